@@ -84,21 +84,34 @@ io::IoResult<LogSlice> Log::read(const ReadSpec& spec) {
 }
 
 OffsetLookup Log::prepare_lookup(base::WallMs timestamp, base::Offset upper_bound) const {
+  // Behind a segment that has such a time, for batches whose headers name one that no record has.
+  constexpr std::size_t kSpare = 16;
   OffsetLookup lookup;
   lookup.timestamp_ = timestamp;
   lookup.start_ = start_;
   lookup.end_ = std::min(upper_bound, end_);
-  for (std::size_t i = index_of(start_); i < segments_.size(); ++i) {
-    if (segments_[i]->base() >= lookup.end_) break;
-    if (segments_[i]->size == 0) continue;
+  std::size_t end = segments_.size();
+  for (std::size_t i = index_of(start_); i < end && segments_[i]->base() < lookup.end_; ++i) {
+    const Segment& segment = *segments_[i];
+    const base::WallMs largest =
+        segment.largest ? segment.largest->timestamp : segment.largest_searched.load();
+    if (segment.size == 0 || (largest >= 0 && largest < timestamp)) continue;
     lookup.add(segments_[i]);
+    if (largest >= 0 && segment.base() >= start_ && !config_.compacted)
+      end = std::min(end, i + kSpare);
   }
   return lookup;
 }
 
 OffsetLookup Log::prepare_max_timestamp(base::Offset upper_bound) const {
-  OffsetLookup lookup = prepare_lookup(0, upper_bound);
+  OffsetLookup lookup;
   lookup.max_ = true;
+  lookup.start_ = start_;
+  lookup.end_ = std::min(upper_bound, end_);
+  for (std::size_t i = index_of(start_); i < segments_.size() && segments_[i]->base() < lookup.end_;
+       ++i) {
+    if (segments_[i]->size > 0) lookup.add(segments_[i]);
+  }
   return lookup;
 }
 

@@ -116,5 +116,34 @@ TEST_F(LookupTest, ColdReadsDoNotWait) {
   EXPECT_FALSE(log->read(spec)->cold);
 }
 
+// Goal: a search looks into a few segments however many there are, after a restart too.
+TEST_F(LookupTest, PassesOverSegmentsThatItKnows) {
+  config.segment_bytes = 200;
+  open();
+  for (int i = 0; i < 200; ++i) append({{.records = 1, .value_bytes = 60, .timestamp = i}});
+  flush();
+  ASSERT_TRUE(log->close());
+  OpenHints clean = hints();
+  clean.clean_shutdown = true;
+  open(clean);
+  EXPECT_EQ(find(150)->offset, base::Offset(150));
+  EXPECT_LE(log->prepare_lookup(100, log->end_offset()).segments(), 16u);
+  EXPECT_EQ(find(100)->offset, base::Offset(100));
+}
+
+// Goal: recovery serves no batch under an offset in which a bit has flipped. Method: the first of
+// three is found 256 ahead.
+TEST_F(LookupTest, FindsNoBatchWhoseOffsetJumped) {
+  open();
+  for (int i = 0; i < 3; ++i) append({{.records = 1, .timestamp = 5}});
+  flush();
+  disk.flip_bit(directory + "/00000000000000000000.log", 6, 0);
+  OpenHints unsynced = hints();
+  unsynced.recovery_point = base::Offset(0);
+  open(unsynced);
+  EXPECT_EQ(log->end_offset(), base::Offset(0));
+  EXPECT_EQ(find(0), std::nullopt);
+}
+
 }  // namespace
 }  // namespace broker

@@ -54,7 +54,9 @@ void OffsetLookup::add(std::shared_ptr<const Segment> segment) {
 
 io::IoResult<std::optional<TimeEntry>> OffsetLookup::largest_of(const Part& part) const {
   if (part.largest) return part.largest;
-  return last_in_file(part.times, part.segment->time_file());
+  auto last = last_in_file(part.times, part.segment->time_file());
+  if (last && *last) part.segment->largest_searched = (*last)->timestamp;
+  return last;
 }
 
 // A batch boundary before which no record has a timestamp at or above `timestamp`.

@@ -30,6 +30,8 @@ class OffsetLookup {
 
   // Nothing: no such record. EBADMSG: the batch that would hold it does not parse.
   io::IoResult<std::optional<TimestampedOffset>> run() const;
+  // How many segments it may have to look into.
+  std::size_t segments() const { return parts_.size(); }
 
  private:
   friend class Log;

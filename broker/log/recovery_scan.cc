@@ -1,5 +1,6 @@
 // The part of recovery that looks at data: which bytes past the recovery point are whole batches.
 #include <algorithm>
+#include <array>
 #include <cerrno>
 
 #include "broker/log/copy_file.h"
@@ -32,6 +33,17 @@ io::IoResult<std::vector<Entry>> good_entries(io::Disk& disk, const std::string&
     entries.push_back(entry);
   }
   return entries;
+}
+
+// No checksum covers a batch's offset. A gap before it may be compaction's, but not if the batch
+// behind it goes on as if there were none.
+bool has_jumped(const record::BatchView& batch, base::Offset due, const io::File& file,
+                std::uint64_t behind) {
+  if (batch.base_offset() == due) return false;
+  std::array<std::byte, sizeof(std::int64_t)> next{};
+  const auto got = file.read_at(next, behind);
+  return got && *got == next.size() &&
+         base::load_be<std::int64_t>(next.data()) == due.value() + batch.last_offset_delta() + 1;
 }
 
 }  // namespace
@@ -219,7 +231,8 @@ io::IoResult<void> Recovery::scan_segment(Segment& segment, std::uint64_t file_s
     const record::BatchView& batch = (*item)->view;
     std::string why;
     if (batch.base_offset() < log_.end_ || batch.last_offset_delta() < 0 ||
-        batch.last_offset() - segment.base() > INT32_MAX) {
+        batch.last_offset() - segment.base() > INT32_MAX ||
+        has_jumped(batch, log_.end_, **file, scanner.position())) {
       why = "the batch has an offset out of order";
     } else {
       auto whole = scanner.checksum_ok(**item);

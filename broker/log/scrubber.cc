@@ -1,6 +1,7 @@
 #include "broker/log/scrubber.h"
 
 #include <algorithm>
+#include <bit>
 #include <cerrno>
 
 #include "broker/log/batch_scanner.h"
@@ -10,6 +11,17 @@ namespace {
 
 // With next to nothing to read, so long until the next look.
 constexpr base::Duration kRestMax = std::chrono::hours(1);
+
+// The checksum of a batch covers neither its offset nor its leader epoch.
+std::string wrong_in_header(const record::BatchView& batch, base::Offset due, base::Offset end,
+                            const EpochCache& epochs) {
+  const std::string which = "the batch at offset " + std::to_string(batch.base_offset().value());
+  if (batch.base_offset() < due || batch.next_offset() > end) return which + " is out of order";
+  const auto epoch = epochs.epoch_at(batch.base_offset());
+  const bool is_flipped = epoch && std::has_single_bit(static_cast<std::uint32_t>(
+                                       epoch->value() ^ batch.leader_epoch().value()));
+  return is_flipped ? which + " has a wrong leader epoch" : "";
+}
 
 }  // namespace
 
@@ -128,12 +140,17 @@ void Scrubber::read_on(CleanableLog& log, const CompactionView& view, std::size_
   segment_ = segment;
   const std::uint64_t size = view.facts[at].size;
   const std::uint64_t before = position_;
-  std::string why = look(*segment, size);
+  const base::Offset due = before == 0 ? segment->base() : due_;
+  EpochCache epochs;
+  log.with_log([&](Log& seen) { epochs = seen.epochs(); });
+  due_ = due;
+  std::string why = look(*segment, view.facts[at], epochs);
   bytes_of_step_ = position_ - before;
   // Once more: it may have been cut, compacted or removed meanwhile.
   if (!why.empty() && still_there(log, view, *segment)) {
     position_ = before;
-    why = look(*segment, size);
+    due_ = due;
+    why = look(*segment, view.facts[at], epochs);
     if (!why.empty() && still_there(log, view, *segment)) {
       damage_ = segment->path(".log") + ": " + why;
       damaged_ = log.name();
@@ -152,7 +169,9 @@ void Scrubber::read_on(CleanableLog& log, const CompactionView& view, std::size_
 }
 
 // Moves `position_` on by a step's bytes. Returns what is wrong with the records there.
-std::string Scrubber::look(const Segment& segment, std::uint64_t size) {
+std::string Scrubber::look(const Segment& segment, const SegmentFacts& facts,
+                           const EpochCache& epochs) {
+  const std::uint64_t size = facts.size;
   const std::uint64_t begin = position_;
   const auto failed = [&](const io::IoError& error) {
     if (is_damage(error)) return error.what;
@@ -172,6 +191,11 @@ std::string Scrubber::look(const Segment& segment, std::uint64_t size) {
       return "at " + std::to_string((*item)->position) + ": the checksum of the batch at offset " +
              std::to_string((*item)->view.base_offset().value()) + " is wrong";
     }
+    if (const auto wrong = wrong_in_header((*item)->view, due_, facts.end, epochs);
+        !wrong.empty()) {
+      return "at " + std::to_string((*item)->position) + ": " + wrong;
+    }
+    due_ = (*item)->view.next_offset();
     position_ = scanner.position();
   }
   return {};

@@ -63,7 +63,7 @@ class Scrubber {
   void end_log();
   bool read_on(CleanableLog& log);
   void read_on(CleanableLog& log, const CompactionView& view, std::size_t at);
-  std::string look(const Segment& segment, std::uint64_t size);
+  std::string look(const Segment& segment, const SegmentFacts& facts, const EpochCache& epochs);
   bool is_damage(const io::IoError& error);
   static bool still_there(CleanableLog& log, const CompactionView& view, const Segment& segment);
 
@@ -89,6 +89,7 @@ class Scrubber {
   base::Offset next_{0};            // of the log under way: its segments before that were read
   std::weak_ptr<Segment> segment_;  // the one after them, if it was begun,
   std::uint64_t position_ = 0;      // and how far
+  base::Offset due_{0};             // the batch there has this offset or a later one
   std::uint64_t bytes_of_step_ = 0;
   std::string damage_;  // found by this step
   PartitionName damaged_;

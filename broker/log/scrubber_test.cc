@@ -119,5 +119,20 @@ TEST_F(ScrubberTest, Stops) {
   EXPECT_EQ(scrubber->stats().bytes_read, 0u);
 }
 
+// Goal: a flipped bit is found in the two fields that no checksum covers.
+TEST_F(ScrubberTest, FindsFlippedOffsetAndEpoch) {
+  make_log("epoch", 40);
+  make_log("offset", 40);
+  disk.flip_bit("data/epoch-0/00000000000000000000.log", 15, 2);
+  disk.flip_bit("data/offset-0/00000000000000000000.log", 6, 0);
+  start();
+  executor.advance(std::chrono::seconds(210));
+  std::map<std::string, std::string> said(found.begin(), found.end());
+  EXPECT_TRUE(said["epoch"].ends_with("at 0: the batch at offset 0 has a wrong leader epoch"))
+      << said["epoch"];
+  EXPECT_TRUE(said["offset"].ends_with("at 0: the batch at offset 256 is out of order"))
+      << said["offset"];
+}
+
 }  // namespace
 }  // namespace broker

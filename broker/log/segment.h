@@ -3,6 +3,7 @@
 // paths and reads of rolled segments' files, which searches without the lock (OffsetLookup) use.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -59,6 +60,8 @@ class Segment {
   std::uint64_t checkpoint_size = 0;      // the indexes in files cover this much
   // Largest timestamp so far and the first batch that has it; nothing until someone looked.
   std::optional<TimeEntry> largest;
+  // While that is not set: the same timestamp as a search without the lock has read it, or -1.
+  mutable std::atomic<base::WallMs> largest_searched{-1};
   std::int64_t last_time_entry = -1;  // timestamp of the newest time entry
   std::optional<base::WallMs> first_batch_timestamp;
   base::WallMs created = 0;
