@@ -120,9 +120,19 @@ void ConsumerGroup::set_held(const ConsumerMember& member, int by) {
   for (const auto& [at, epoch_] : member.revoking) count(at);
 }
 
+void ConsumerGroup::count_wishes(const ConsumerMember& member, int by) {
+  const auto count = [by](auto& counts, const std::string& name) {
+    if ((counts[name] += by) == 0) counts.erase(name);
+  };
+  for (const std::string& topic : member.topics) count(wishes_.topics, topic);
+  if (member.expression) count(wishes_.expressions, *member.expression);
+  if (member.rack) wishes_.racks += by;
+}
+
 void ConsumerGroup::apply_member(const std::string& member_id,
                                  const ConsumerRecord::MemberMetadata& value) {
   const auto known = members.find(member_id);
+  if (known != members.end()) count_wishes(known->second, -1);
   if (known != members.end() && known->second.instance_id) {
     const auto instance = static_members.find(*known->second.instance_id);
     const bool is_its = instance != static_members.end() && instance->second == member_id;
@@ -145,6 +155,7 @@ void ConsumerGroup::apply_member(const std::string& member_id,
   member.rebalance_timeout_ms = value->rebalance_timeout_ms;
   member.assignor = value->server_assignor;
   member.classic = value->classic_member_metadata;
+  count_wishes(member, 1);
   if (member.instance_id) static_members[*member.instance_id] = member_id;
 }
 
@@ -189,15 +200,13 @@ std::set<std::string, std::less<>> ConsumerGroup::topics_of(const ConsumerMember
 }
 
 bool ConsumerGroup::is_subscribed_to(std::string_view topic) const {
-  return std::ranges::any_of(
-             members, [&](const auto& each) { return each.second.topics.contains(topic); }) ||
-         std::ranges::any_of(expressions,
-                             [&](const auto& each) { return each.second.topics.contains(topic); });
+  return wishes_.topics.contains(topic) || std::ranges::any_of(expressions, [&](const auto& each) {
+           return each.second.topics.contains(topic);
+         });
 }
 
 bool ConsumerGroup::uses_expression(std::string_view expression) const {
-  return std::ranges::any_of(
-      members, [&](const auto& each) { return each.second.expression == expression; });
+  return wishes_.expressions.contains(expression);
 }
 
 bool ConsumerGroup::is_all_classic() const {

@@ -146,6 +146,15 @@ class ConsumerGroup {
     friend bool operator==(const Pace&, const Pace&) { return true; }
   } pace;
 
+  // How many members name each topic and each expression, and how many have a rack.
+  struct Wishes {
+    std::map<std::string, std::int32_t, std::less<>> topics;
+    std::map<std::string, std::int32_t, std::less<>> expressions;
+    std::int32_t racks = 0;
+    friend bool operator==(const Wishes&, const Wishes&) = default;
+  };
+  const Wishes& wishes() const { return wishes_; }
+
   // Changes what the record says.
   void apply(const ConsumerRecord& record);
 
@@ -175,11 +184,13 @@ class ConsumerGroup {
  private:
   ConsumerMember& make_member(const std::string& member_id);
   void set_held(const ConsumerMember& member, int by);
+  void count_wishes(const ConsumerMember& member, int by);
   void apply_member(const std::string& member_id, const ConsumerRecord::MemberMetadata& value);
   void apply_current(const std::string& member_id, const ConsumerRecord::Current& value);
 
   // How many members hold it: one at most, but for moments of a replay of a compacted log.
   std::map<PartitionId, std::int32_t> held_;
+  Wishes wishes_;
 };
 
 // ---- the records that say what a value is

@@ -154,5 +154,19 @@ TEST(ConsumerPace, ClassicMembersStayUntilThereIsSomethingToGet) {
   EXPECT_EQ(bench.consumers().state_name(), "Stable");
 }
 
+// Goal: members that join a large group together share their targets, also without a pause set.
+TEST(ConsumerPace, LargeGroupsPauseByThemselves) {
+  ConsumerBench bench(paced(0s));
+  TestMember last;
+  for (int i = 0; i < 260; ++i) {
+    last = {.id = std::to_string(i)};
+    bench.join(last);
+  }
+  EXPECT_EQ(bench.consumers().target_epoch, 200);
+  bench.pass(6ms);
+  bench.beat(last);
+  EXPECT_EQ(bench.consumers().target_epoch, 260);
+}
+
 }  // namespace
 }  // namespace broker::group

@@ -15,6 +15,11 @@
 namespace broker::group {
 namespace {
 
+// A target takes time for each member. A large group pauses in step with its size, so that members
+// who come together share one.
+constexpr std::int64_t kLargeGroup = 200;
+constexpr base::Duration kPausePerMember = std::chrono::microseconds(100);
+
 // FNV-1a.
 class Hash {
  public:
@@ -35,16 +40,10 @@ class Hash {
 // Of the topics the group reads: which there are, with how many partitions, and where those are as
 // far as that matters to anybody.
 std::int64_t hash_of(const ConsumerGroup& group, const Topics& topics) {
-  // Members of a large group mostly read the same: nothing is copied for each of them.
   std::set<std::string_view> names;
-  std::set<std::string_view> expressions;
-  bool has_racks = false;
-  for (const auto& [id_, member] : group.members) {
-    names.insert(member.topics.begin(), member.topics.end());
-    if (member.expression) expressions.insert(*member.expression);
-    has_racks = has_racks || member.rack.has_value();
-  }
-  for (const std::string_view each : expressions) {
+  const bool has_racks = group.wishes().racks > 0;
+  for (const auto& [name, members_] : group.wishes().topics) names.insert(name);
+  for (const auto& [each, members_] : group.wishes().expressions) {
     const auto found = group.expressions.find(each);
     if (found == group.expressions.end()) continue;
     names.insert(found->second.topics.begin(), found->second.topics.end());
@@ -141,7 +140,9 @@ void GroupCoordinator::raise_epoch(Group& group, Beat& beat) {
 
 std::optional<base::Instant> GroupCoordinator::next_target_at(const ConsumerGroup& group) const {
   if (!group.pace.made_at) return std::nullopt;
-  return *group.pace.made_at + group.pace.interval.value_or(config_.consumer_assignment_interval);
+  const base::Duration for_size = (std::ssize(group.members) - kLargeGroup) * kPausePerMember;
+  return *group.pace.made_at +
+         std::max(for_size, group.pace.interval.value_or(config_.consumer_assignment_interval));
 }
 
 std::int32_t GroupCoordinator::reachable_epoch(const ConsumerGroup& group,
