@@ -4,6 +4,8 @@
 #include <time.h>
 
 #include <chrono>
+#include <system_error>
+#include <utility>
 
 namespace host {
 namespace {
@@ -61,11 +63,29 @@ void BlockingPool::run(io::Executor::Work work) {
   }
   queue_.push_back({std::move(work), sched_getcpu()});
   if (queue_.size() > idle_ && threads_.size() < options_.threads_max) {
-    threads_.emplace_back([this] { serve(); });
-    return;
+    if (add_thread()) return;
+    if (threads_.empty()) {
+      work = std::move(queue_.back().work);
+      queue_.pop_back();
+      lock.unlock();
+      return work();
+    }
   }
   lock.unlock();
   wake_.notify_one();
+}
+
+bool BlockingPool::add_thread() {
+  try {
+    threads_.emplace_back([this] { serve(); });
+    return true;
+  } catch (const std::system_error& error) {
+    if (!std::exchange(told_lack_, true) && options_.diag != nullptr) {
+      options_.diag->warn("host", "no more threads can be started: work on disks takes longer",
+                          {{"threads", std::to_string(threads_.size())}, {"error", error.what()}});
+    }
+    return false;
+  }
 }
 
 void BlockingPool::stop() {

@@ -8,6 +8,7 @@
 #include <thread>
 #include <vector>
 
+#include "common/base/diag.h"
 #include "common/base/mutex.h"
 #include "common/io/executor.h"
 
@@ -21,6 +22,7 @@ class BlockingPool {
     // A thread stays on the CPU that last gave it work, as long as that work is short: waking a
     // thread on one's own CPU takes a few microseconds, on an idle other one tens.
     bool follow_caller = true;
+    base::Diag* diag = nullptr;  // is told when the system gives no more threads
   };
   BlockingPool() : BlockingPool(Options{}) {}
   explicit BlockingPool(Options options);
@@ -39,6 +41,7 @@ class BlockingPool {
   };
   class Place;
   void serve();
+  bool add_thread() MOLDAU_REQUIRES(mutex_);
 
   const Options options_;
   mutable base::Mutex mutex_;
@@ -47,6 +50,7 @@ class BlockingPool {
   std::vector<std::thread> threads_ MOLDAU_GUARDED_BY(mutex_);
   std::size_t idle_ MOLDAU_GUARDED_BY(mutex_) = 0;
   bool stopping_ MOLDAU_GUARDED_BY(mutex_) = false;
+  bool told_lack_ MOLDAU_GUARDED_BY(mutex_) = false;
 };
 
 }  // namespace host

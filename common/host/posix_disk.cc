@@ -6,10 +6,12 @@
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <sys/uio.h>
+#include <sys/utsname.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <array>
+#include <cstring>
 #include <filesystem>
 #include <system_error>
 
@@ -285,7 +287,17 @@ io::IoResult<std::unique_ptr<io::DirectoryLock>> PosixDisk::lock(const std::stri
       pwrite(file->get(), pid.data(), pid.size(), 0) != static_cast<ssize_t>(pid.size())) {
     // The pid is only for people: a full disk must not keep us from starting.
   }
+  // For sync_filesystem(): open before anything is written there.
+  if (auto root = open_at("open", directory, O_RDONLY)) {
+    const base::Lock lock(roots_mutex_);
+    roots_[directory] = std::make_shared<Descriptor>(std::move(*root));
+  }
   return std::make_unique<LockFile>(std::move(*file));
+}
+
+bool kernel_reports_failed_syncs() {
+  utsname system{};
+  return uname(&system) == 0 && strverscmp(system.release, "5.8") >= 0;
 }
 
 }  // namespace host

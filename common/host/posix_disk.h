@@ -35,4 +35,7 @@ class PosixDisk final : public io::Disk {
   std::map<std::string, std::shared_ptr<Descriptor>> roots_ MOLDAU_GUARDED_BY(roots_mutex_);
 };
 
+// From Linux 5.8 on. Before, syncfs succeeds though writing back has failed.
+bool kernel_reports_failed_syncs();
+
 }  // namespace host

@@ -1,5 +1,6 @@
 #include <gtest/gtest.h>
 #include <malloc.h>
+#include <pthread.h>
 #include <signal.h>
 #include <sys/ioctl.h>
 #include <sys/resource.h>
@@ -14,6 +15,7 @@
 
 #include "common/base/mutex.h"
 #include "common/base/random.h"
+#include "common/host/blocking_pool.h"
 #include "common/host/posix_disk.h"
 #include "common/host/reactor.h"
 #include "common/host/reactor_pool.h"
@@ -271,6 +273,23 @@ TEST(ReactorPool, MayPinItsReactors) {
     client.send(frame("x"));
     EXPECT_EQ(client.receive(5), frame("x"));
   }
+}
+
+// Goal: work is done though the system gives no thread. Method: stacks larger than any address
+// space.
+TEST(BlockingPool, WorksWithoutThreads) {
+  pthread_attr_t before;
+  pthread_attr_t huge;
+  ASSERT_EQ(pthread_getattr_default_np(&before), 0);
+  pthread_attr_init(&huge);
+  pthread_attr_setstacksize(&huge, std::size_t{1} << 60);
+  ASSERT_EQ(pthread_setattr_default_np(&huge), 0);
+  BlockingPool pool;
+  bool done = false;
+  pool.run([&] { done = true; });
+  pthread_setattr_default_np(&before);
+  EXPECT_EQ(pool.thread_count(), 0u);
+  EXPECT_TRUE(done);
 }
 
 }  // namespace

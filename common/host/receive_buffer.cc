@@ -102,7 +102,11 @@ ReceiveBuffer::Kept ReceiveBuffer::stow_allocated(ReceivePool& pool, const std::
                                                   std::size_t left, Kind kind,
                                                   std::size_t capacity) {
   if (!pool.hold(capacity)) return Kept::kOverLimit;
-  RawMemory memory = allocate(capacity);
+  RawMemory memory(static_cast<std::byte*>(std::malloc(capacity)));
+  if (memory == nullptr) {  // it costs this connection, not the process
+    pool.release(capacity);
+    return Kept::kOverLimit;
+  }
   std::memcpy(memory.get(), from, left);
   free_own(pool);
   own_ = std::move(memory);
