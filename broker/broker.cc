@@ -5,6 +5,7 @@
 #include "broker/api/session.h"
 #include "broker/coordination/group_coordinators.h"
 #include "broker/coordination/producer_ids.h"
+#include "broker/coordination/relocator.h"
 #include "broker/coordination/txn_coordinators.h"
 #include "broker/log/log_directories.h"
 #include "broker/membership/controller_client.h"
@@ -63,7 +64,8 @@ void Broker::introduce(const std::string& cluster_id, std::vector<meta::Listener
           // Without voters the controller is in this process, and goes when it goes.
           .heartbeats = !config_.controller_quorum_voters.empty(),
           .heartbeat_every = std::chrono::milliseconds(config_.broker_heartbeat_interval_ms),
-          .session_timeout = std::chrono::milliseconds(config_.broker_session_timeout_ms)});
+          .session_timeout = std::chrono::milliseconds(config_.broker_session_timeout_ms),
+          .level = seams_.level_max});
   node_.registrar = registrar_.get();
   // A new directory's id is told before it is written: should that fail, the next one is as empty.
   left_ = left;
@@ -139,9 +141,12 @@ void Broker::begin() {
   node_.leader_check = leader_check_.get();
   transactions_ = std::make_unique<TxnCoordinators>(node_);
   node_.transactions = transactions_.get();
+  relocator_ = std::make_unique<Relocator>(node_);
+  node_.relocator = relocator_.get();
   recall_ = std::make_unique<Recall>(node_.broker_id, home(),
                                      [this](bool again) { recall_clients(again); });
   isr_changes_->start();
+  metadata_->on_too_old(refused_);
   metadata_->start(
       node_.broker_id,
       [this](const meta::ImagePtr& before, const meta::ImagePtr& after, const meta::Delta& delta) {
@@ -178,6 +183,8 @@ void Broker::host_partitions() {
     transactions_->on_change(image, image, delta);
     replicator_->on_change(*image, delta);
     directory_watch_->on_applied(*image, delta);
+    hosting_->when_applied(image->offset(), home(),
+                           [this, image] { relocator_->on_applied(*image); });
   });
 }
 
@@ -193,13 +200,15 @@ Replicator::Options Broker::replicator_options() {
                     .wait_max = std::chrono::milliseconds(config_.replica_fetch_wait_max_ms),
                     .frame_bytes_max = config_.socket_request_max_bytes,
                     .throttle = &throttles_.follower,
-                    .losses = &losses_}};
+                    .losses = &losses_,
+                    .level = [this] { return node_.image()->level(); }}};
 }
 
 void Broker::describe_heartbeats() {
   registrar_->describe_with(
       [this](proto::HeartbeatRequest& request) {
         directory_watch_->describe(request);
+        relocator_->describe(request);
         // Until then partitions are being opened, and an empty table would be told as all there is.
         if (!registrar_->fenced()) size_report_.describe(request);
       },
@@ -212,6 +221,7 @@ void Broker::on_applied(const meta::Image& after, const meta::Delta& delta) {
   isr_changes_->count(delta);
   recall_->on_change(after, delta);
   directory_watch_->on_applied(after, delta);
+  relocator_->on_applied(after);
   if (!hosting_->troubled().empty()) registrar_->tell_soon();
   registrar_->applied(after.offset());
   const meta::Broker* self = after.broker(node_.broker_id);
@@ -288,6 +298,7 @@ void Broker::close(std::move_only_function<void()> done) {
       isr_changes_->stop();
       transactions_->stop();
       groups_->stop();
+      relocator_->stop();
       directory_watch_->stop();
       recall_->stop();
       directories_->stop_flushing(

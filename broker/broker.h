@@ -44,6 +44,8 @@ struct Seams {
   std::vector<Reactor> reactors;
   // That logs keep open, in all log directories together.
   std::size_t open_files_max = FileCache::kDefaultOpenMax;
+  // The newest level that it admits to know. Lower only where a test plays an earlier release.
+  std::int16_t level_max = base::kLevelMax;
 };
 
 class Broker {
@@ -114,6 +116,7 @@ class Broker {
   std::unique_ptr<LeaderCheck> leader_check_;
   std::unique_ptr<TxnCoordinators> transactions_;
   std::unique_ptr<GroupCoordinators> groups_;
+  std::unique_ptr<Relocator> relocator_;
   std::unique_ptr<IsrChanges> isr_changes_;
   std::unique_ptr<Replicator> replicator_;
   std::unique_ptr<Recall> recall_;

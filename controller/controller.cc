@@ -45,6 +45,7 @@ void Controller::Core::connect_quorum() {
   transport_ =
       std::make_shared<QuorumTransport>(seams_.executor, seams_.diag, raft::NodeId(config_.node_id),
                                         seams_.connect, config_.endpoints);
+  transport_->tell_level(config_.level_max);
 }
 
 // Not a word from a leader yet: says who would have to be there.
@@ -123,7 +124,14 @@ void Controller::Core::on_installed(const raft::Snapshot& snapshot) {
 }
 
 void Controller::Core::on_committed(const std::vector<raft::Entry>& entries) {
+  const meta::ImagePtr before = state_.committed();
   if (auto done = state_.commit(entries); !done) return broken(done.error());
+  if (!before->cluster_id().is_zero() && before->level() < state_.committed()->level()) {
+    level_rose_ = true;
+    seams_.diag.info("controller",
+                     "a level is finalized: earlier releases cannot run here any more",
+                     {{"level", std::to_string(state_.committed()->level())}});
+  }
   publisher_.committed(entries);
   if (transport_) transport_->cluster(state_.committed()->cluster_id());
   state_.answer();
@@ -183,7 +191,7 @@ void Controller::Core::on_role_changed() {
   if (state_.head()->cluster_id().is_zero()) {
     base::Uuid id = config_.cluster_id;
     if (id.is_zero()) id = base::Uuid::random(random_);
-    append(cluster::bootstrap(id));
+    append(cluster::bootstrap(id, config_.level_max));
   }
 }
 
@@ -251,7 +259,10 @@ void Controller::Core::maybe_started() {
 
 void Controller::Core::maybe_checkpoint() {
   if (!member_ || member_->checkpointing()) return;
-  if (member_->stats().log_bytes < config_.snapshot_after_bytes) return;
+  // With a new level in the snapshot, an earlier release ends before it votes or writes.
+  const bool is_due = std::exchange(level_rose_, false) ||
+                      member_->stats().log_bytes >= config_.snapshot_after_bytes;
+  if (!is_due) return;
   const meta::ImagePtr image = state_.committed();
   if (image->offset() <= member_->raft().log().snapshot().index) return;
   member_->checkpoint(image->offset(),

@@ -19,6 +19,7 @@
 #include <vector>
 
 #include "common/base/diag.h"
+#include "common/base/level.h"
 #include "common/base/random.h"
 #include "common/base/time.h"
 #include "common/base/uuid.h"
@@ -66,6 +67,8 @@ struct Config {
   bool balance_new_brokers = true;
   // The log is cut behind a snapshot when it has grown by this much since the last one.
   std::uint64_t snapshot_after_bytes = 4 << 20;
+  // The newest level that it admits to know. Lower only where a test plays an earlier release.
+  std::int16_t level_max = base::kLevelMax;
   // Validates overrides; the shell fills it from common/config.
   cluster::ConfigRules config_rules;
   // This controller is of no use any more, after it had started: the process should end. Unset:

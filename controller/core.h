@@ -9,6 +9,7 @@
 
 #include "common/base/timer_wheel.h"
 #include "controller/cluster/decide.h"
+#include "controller/cluster/relocation.h"
 #include "controller/cluster/replica_sizes.h"
 #include "controller/cluster/verdict.h"
 #include "controller/controller.h"
@@ -127,7 +128,8 @@ class Controller::Core : public std::enable_shared_from_this<Core> {
   State state_;
   Publisher publisher_;
   Liveness liveness_;
-  cluster::ReplicaSizes sizes_;                 // while it leads
+  cluster::ReplicaSizes sizes_;  // while it leads
+  cluster::RelocationReports relocation_;
   std::shared_ptr<QuorumTransport> transport_;  // null: solitary
   std::shared_ptr<RaftNode> member_;
   std::vector<Joining> joining_;
@@ -136,6 +138,7 @@ class Controller::Core : public std::enable_shared_from_this<Core> {
   Done start_done_;
   std::uint64_t lives_ = 0;
   bool was_leading_ = false;
+  bool level_rose_ = false;  // since the last snapshot
   bool stopping_ = false;
   std::move_only_function<void()> stop_done_;
   bool failed_ = false;

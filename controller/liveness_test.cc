@@ -50,6 +50,7 @@ class ControllerLiveness : public ControllerTest {
   }
   proto::RegisterBrokerReply register_process(Process& process, std::int64_t previous_epoch) {
     proto::RegisterBrokerRequest request;
+    request.set_level(base::kLevelMax);
     request.set_broker_id(process.id);
     request.mutable_incarnation()->set_low(++incarnations);
     request.set_previous_broker_epoch(previous_epoch);

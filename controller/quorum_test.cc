@@ -265,6 +265,7 @@ TEST_F(QuorumTest, SendsSnapshot) {
   const std::int32_t behind = lead == 3 ? 2 : 3;
   kill(behind);
   proto::RegisterBrokerRequest broker;
+  broker.set_level(base::kLevelMax);
   broker.set_broker_id(1);
   broker.mutable_incarnation()->set_low(7);
   auto* listener = broker.add_listeners();

@@ -43,6 +43,7 @@ std::uint64_t unclean_elections(const std::vector<proto::Record>& records,
 }  // namespace
 
 raft::Index Controller::Core::append(const std::vector<proto::Record>& records) {
+  CHECK(cluster::fit_level(records, *state_.head()));
   proto::RecordBatch batch;
   for (const auto& each : records) *batch.add_records() = each;
   unclean_elections_ += unclean_elections(records, *state_.head());
@@ -163,7 +164,7 @@ void Controller::Core::serve_admin() {
       });
   serve_method<proto::UpdateFeaturesRequest>(
       proto::methods::kUpdateFeatures, [this](const auto& request) {
-        return cluster::update_features(request, *state_.head(), levels());
+        return cluster::update_features(request, *state_.head(), levels(), settings_);
       });
 }
 
@@ -202,8 +203,11 @@ void Controller::Core::serve_movement() {
       proto::methods::kDescribeTopics,
       [this](const auto& request) { return cluster::describe_topics(request, *state_.head()); });
   serve_method<proto::DescribeClusterRequest>(
-      proto::methods::kDescribeCluster,
-      [this](const auto& request) { return cluster::describe_cluster(request, *state_.head()); });
+      proto::methods::kDescribeCluster, [this](const auto& request) {
+        auto decision = cluster::describe_cluster(request, *state_.head());
+        decision.reply.set_level_known(cluster::known_to_all(*state_.head(), levels()));
+        return decision;
+      });
   serve_method<proto::RebalanceRequest>(proto::methods::kRebalance, [this](const auto& request) {
     sizes_.advance(seams_.executor.now());
     return cluster::rebalance(request, *state_.head(), settings_, sizes_);
@@ -238,12 +242,12 @@ cluster::MemberLevels Controller::Core::levels() const {
   levels.broker = [this](base::BrokerId id) -> cluster::MemberLevels::Level {
     const meta::Broker* broker = state_.head()->broker(id);
     // One that sends no heartbeats is part of this process.
-    return broker != nullptr && !broker->heartbeats ? meta::kLevelMax : liveness_.level(id);
+    return broker != nullptr && !broker->heartbeats ? config_.level_max : liveness_.level(id);
   };
   for (const raft::Member& each : member_->raft().members().members) {
     const bool is_self = each.id == raft::NodeId(config_.node_id);
     levels.controllers[each.id.value()] =
-        is_self || !transport_ ? meta::kLevelMax : transport_->level_of(each.id);
+        is_self || !transport_ ? config_.level_max : transport_->level_of(each.id);
   }
   return levels;
 }
@@ -271,6 +275,7 @@ cluster::Decision<proto::HeartbeatReply> Controller::Core::heartbeat(
   if (request.want_shutdown() && !decision.records.empty()) {
     liveness_.shutting_down(id, member_->raft().log().last_index().value() + 1);
   }
+  if (decision.records.empty()) relocation_.take(request, *state_.head(), decision.records);
   return decision;
 }
 

@@ -69,6 +69,7 @@ class ControllerTest : public testing::Test {
   }
   proto::RegisterBrokerReply register_broker(bool heartbeats = false) {
     proto::RegisterBrokerRequest request;
+    request.set_level(base::kLevelMax);
     request.set_broker_id(1);
     request.set_heartbeats(heartbeats);
     request.mutable_incarnation()->set_low(7);

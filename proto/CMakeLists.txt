@@ -15,7 +15,13 @@ foreach(name IN ITEMS records controller quorum)
   list(APPEND proto_generated ${stem}.cc)
 endforeach()
 
-add_library(proto STATIC ${proto_generated})
+find_package(Python3 3.9 REQUIRED COMPONENTS Interpreter)
+set(levels ${CMAKE_BINARY_DIR}/gen/proto/levels.pb.h)
+add_custom_command(OUTPUT ${levels}
+  COMMAND ${Python3_EXECUTABLE} -B levels.py records.proto ${levels}
+  DEPENDS levels.py records.proto WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+
+add_library(proto STATIC ${proto_generated} ${levels})
 target_include_directories(proto SYSTEM PUBLIC ${CMAKE_BINARY_DIR}/gen)
 target_link_libraries(proto PUBLIC PkgConfig::protobuf_lite)
 target_compile_options(proto PRIVATE -w)

@@ -16,7 +16,8 @@ inline config::BrokerLayers broker_layers(const Node& node, const meta::Image& i
   return {.broker = &image.broker_configs(node.broker_id),
           .cluster = &image.cluster_configs(),
           .controllers = &image.controller_configs(),
-          .given = &node.config.given};
+          .given = &node.config.given,
+          .level = image.level()};
 }
 
 // Of a topic with so many replicas. Where nobody has set min.insync.replicas, the number that holds

@@ -57,7 +57,8 @@
   X(remove_raft_voter, RemoveRaftVoter, 0, 0)
 
 // Served to those who know of it: not Kafka's, so not advertised.
-#define MOLDAU_OWN_HANDLERS(X) X(moldau_admin, MoldauAdmin, 0, 0)
+#define MOLDAU_OWN_HANDLERS(X) \
+  X(moldau_admin, MoldauAdmin, 0, 0) X(moldau_relocate, MoldauRelocate, 0, 0)
 
 #define MOLDAU_DECLARE(function, Message, version_min, version_max)      \
   namespace wire {                                                       \

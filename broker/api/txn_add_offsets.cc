@@ -3,7 +3,6 @@
 
 #include "broker/api/txn_handlers.h"
 #include "broker/coordination/group_coordinators.h"
-#include "broker/group/partition_of.h"
 #include "common/wire/msg/add_offsets_to_txn_request.h"
 #include "common/wire/msg/add_offsets_to_txn_response.h"
 
@@ -31,8 +30,8 @@ void add_offsets_to_txn(Context& context, const wire::AddOffsetsToTxnRequest& re
         });
     return;
   }
-  const std::int32_t partition =
-      group::partition_of(request.group_id, static_cast<std::int32_t>(topic->partitions.size()));
+  const auto partition = static_cast<std::int32_t>(
+      coordinator_partition(request.group_id, topic->partitions.size(), image->relocation()));
   context.node.transactions->ask(
       request.transactional_id,
       txn::AddPartitions{.id = request.transactional_id,

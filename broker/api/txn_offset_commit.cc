@@ -5,7 +5,6 @@
 
 #include "broker/api/group_ask.h"
 #include "broker/api/txn_handlers.h"
-#include "broker/group/partition_of.h"
 #include "broker/partition/partition.h"
 #include "common/wire/msg/txn_offset_commit_request.h"
 #include "common/wire/msg/txn_offset_commit_response.h"
@@ -84,6 +83,10 @@ void commit(std::shared_ptr<Asked> asked, std::shared_ptr<Partition> partition) 
   const auto guard = asked->commit.guard;
   const std::string group_id = asked->commit.group_id;
   GroupCoordinators& groups = *asked->node.groups;
+  if (guard && groups.partition_of(group_id) != partition) {  // it moved while we asked
+    partition->end_verification(producer, *guard);
+    return asked->finish(ErrorCode::kNotCoordinator);
+  }
   groups.ask(group_id, asked->caller, std::move(asked->commit),
              [asked, partition, producer, guard](GroupAnswer answer) {
                if (guard) partition->end_verification(producer, *guard);

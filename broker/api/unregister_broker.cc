@@ -12,6 +12,7 @@ void unregister_broker(Context& context, const wire::UnregisterBrokerRequest& re
   constexpr std::int32_t kTimeoutMs = 60'000;
   proto::UnregisterBrokerRequest call;
   call.set_broker_id(request.broker_id);
+  call.set_keep_replicas(true);
   Node& node = context.node;
   io::Executor& home = context.reactor.executor;
   node.controller->unregister_broker(

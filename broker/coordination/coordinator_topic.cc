@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "broker/group/partition_of.h"
 #include "broker/hosting/hosting.h"
 #include "broker/membership/controller_client.h"
 
@@ -30,6 +31,12 @@ void add_config(proto::CreateTopicsRequest::Topic& topic, const std::string& key
 }
 
 }  // namespace
+
+std::size_t coordinator_partition(std::string_view key, std::size_t count, meta::Relocation stage) {
+  const auto rule =
+      stage == meta::Relocation::kBefore ? group::first_partition_of : group::partition_of;
+  return static_cast<std::size_t>(rule(key, static_cast<std::int32_t>(count)));
+}
 
 CoordinatorTopic::CoordinatorTopic(Node& node, Shape shape)
     : node_(node), shape_(std::move(shape)), alive_(std::make_shared<bool>(true)) {}

@@ -21,6 +21,9 @@ struct CoordinatorPlace {
   base::BrokerId broker{-1};
 };
 
+// Which of `count` partitions has a group or a transactional id.
+std::size_t coordinator_partition(std::string_view key, std::size_t count, meta::Relocation stage);
+
 class CoordinatorTopic {
  public:
   using Done = std::move_only_function<void(const wire::Error&)>;

@@ -38,6 +38,10 @@ group::Config GroupShard::core_config() const {
   using std::chrono::milliseconds;
   const config::BrokerConfig& broker = node_.config;
   const auto topic = partition_->config();
+  // An offsets topic from before ids were signed names topics of our own that are not signed
+  // either.
+  const base::Uuid cluster = node_.image()->cluster_id();
+  const bool signs = partition_->topic_id().is_signed_by(cluster);
   return {
       .session_timeout_min = milliseconds(broker.group_min_session_timeout_ms),
       .session_timeout_max = milliseconds(broker.group_max_session_timeout_ms),
@@ -60,7 +64,8 @@ group::Config GroupShard::core_config() const {
       .consumer_assignors = assignors(broker.group_consumer_assignors),
       .migration = migration(broker.group_consumer_migration_policy),
       .batch_bytes_max =
-          static_cast<std::size_t>(std::min(topic->max_message_bytes, topic->segment_bytes))};
+          static_cast<std::size_t>(std::min(topic->max_message_bytes, topic->segment_bytes)),
+      .id_signer = signs ? std::optional(cluster) : std::nullopt};
 }
 
 }  // namespace broker

@@ -40,7 +40,9 @@ void Shard<Kind>::read_log() {
   executor_.blocking(
       [loaded, partition = partition_] {
         loaded->result = read_batches(*partition, [&](const record::BatchView& batch) {
-          return Kind::replay(*loaded->core, batch);
+          std::string wrong = Kind::replay(*loaded->core, batch);
+          if (loaded->core->later_records() > 0) wrong = "a record that a later release wrote";
+          return wrong;
         });
       },
       [self = this->shared_from_this(), loaded] { self->on_loaded(*loaded); });

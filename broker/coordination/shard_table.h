@@ -1,5 +1,6 @@
 // The shards that this broker has of one topic of coordinators, kept as the metadata says, and the
-// way from a key to its coordinator. Makes the topic when it is first needed.
+// way from a key to its coordinator. Makes the topic when it is first needed. While the
+// relocation works on the topic (relocator.h) there are no shards, and clients are told to wait.
 #pragma once
 
 #include <atomic>
@@ -14,7 +15,6 @@
 #include <vector>
 
 #include "broker/coordination/coordinator_topic.h"
-#include "broker/group/partition_of.h"
 #include "broker/hosting/hosting.h"
 #include "broker/hosting/partition_table.h"
 #include "broker/node/node.h"
@@ -33,7 +33,7 @@ class ShardTable {
       : node_(node),
         name_(shape.name),
         make_(std::move(make)),
-        shards_(std::make_shared<const Shards>()),
+        table_(std::make_shared<const Table>()),
         topic_(node, std::move(shape)),
         alive_(std::make_shared<bool>(true)) {}
   ~ShardTable() { *alive_ = false; }
@@ -47,8 +47,9 @@ class ShardTable {
     const meta::Topic* old_topic = before->topic(name_);
     const meta::Topic* new_topic = after->topic(name_);
     if (old_topic == nullptr && new_topic == nullptr) return;
-    const bool is_touched = old_topic == nullptr || new_topic == nullptr ||
-                            old_topic->id != new_topic->id || delta.topics.contains(new_topic->id);
+    const bool is_touched =
+        old_topic == nullptr || new_topic == nullptr || old_topic->id != new_topic->id ||
+        delta.topics.contains(new_topic->id) || before->relocation() != after->relocation();
     if (!is_touched) return;
     // Shards need their partitions open.
     node_.hosting->when_applied(after->offset(), home(), [this, alive = alive_, after] {
@@ -65,18 +66,22 @@ class ShardTable {
   }
 
   // Any thread.
-  std::shared_ptr<const Shards> all() const { return shards_.load(); }
+  std::shared_ptr<const Shards> all() const {
+    const auto table = table_.load();
+    return {table, &table->shards};
+  }
   // Any thread. The shard of `key`, or what is answered when there is none to ask.
   std::expected<std::shared_ptr<OneShard>, wire::ErrorCode> shard_of(std::string_view key) const {
-    const auto shards = all();
+    const auto table = table_.load();
+    const Shards* shards = &table->shards;
     const auto image = node_.image();
     const meta::Topic* topic = image->topic(name_);
     const std::size_t count = topic == nullptr ? shards->size() : topic->partitions.size();
     if (count == 0) return std::unexpected(wire::ErrorCode::kNotCoordinator);
-    const auto at =
-        static_cast<std::size_t>(group::partition_of(key, static_cast<std::int32_t>(count)));
-    // Between two images the numbers of partitions may differ: then nobody is asked.
-    if (shards->size() != count || (*shards)[at] == nullptr) {
+    const std::size_t at = coordinator_partition(key, count, image->relocation());
+    // The shards may be of an image with other partitions, or another rule: then nobody is asked.
+    if (table->stage != image->relocation() || shards->size() != count ||
+        (*shards)[at] == nullptr) {
       return std::unexpected(why_missing(topic, at));
     }
     return (*shards)[at];
@@ -91,8 +96,8 @@ class ShardTable {
   // Any thread. Where the coordinator of `key` is, as `topic` (of `image`) says.
   CoordinatorPlace place_of(std::string_view key, const meta::Topic& topic,
                             const meta::Image& image) const {
-    const auto count = static_cast<std::int32_t>(topic.partitions.size());
-    const auto index = static_cast<std::size_t>(group::partition_of(key, count));
+    const std::size_t index =
+        coordinator_partition(key, topic.partitions.size(), image.relocation());
     const base::BrokerId leader = topic.partitions[index].leader;
     const meta::Broker* broker = image.broker(leader);
     if (broker == nullptr || broker->fenced) {
@@ -118,16 +123,23 @@ class ShardTable {
   proto::CreateTopicsRequest creation() const { return topic_.creation(); }
 
  private:
+  struct Table {
+    meta::Relocation stage = meta::Relocation::kBefore;
+    Shards shards;
+  };
+
   io::Executor& home() const { return node_.reactors.front()->executor; }
 
   void update(const meta::ImagePtr& image) {
     const auto before = all();
     const auto table = node_.partitions->snapshot();
     const meta::Topic* topic = image->topic(name_);
-    auto after = std::make_shared<Shards>(topic == nullptr ? 0 : topic->partitions.size());
+    const auto next = std::make_shared<Table>(
+        image->relocation(), Shards(topic == nullptr ? 0 : topic->partitions.size()));
+    Shards* after = &next->shards;
     for (std::size_t i = 0; i < after->size(); ++i) {
       const meta::Partition& state = topic->partitions[i];
-      if (state.leader != node_.broker_id) continue;
+      if (state.leader != node_.broker_id || meta::is_under_way(next->stage)) continue;
       auto partition = table->find(topic->id, static_cast<std::int32_t>(i));
       // Not open yet, as with a full disk: we are told when it is.
       if (partition == nullptr) continue;
@@ -138,7 +150,7 @@ class ShardTable {
           goes_on ? old
                   : make_(static_cast<std::uint32_t>(i), std::move(partition), state.leader_epoch);
     }
-    shards_.store(after);
+    table_.store(next);
     for (std::size_t i = 0; i < before->size(); ++i) {
       const bool is_kept = i < after->size() && (*after)[i] == (*before)[i];
       if ((*before)[i] != nullptr && !is_kept) (*before)[i]->stop();
@@ -152,7 +164,7 @@ class ShardTable {
   Node& node_;
   const std::string name_;
   const Make make_;
-  std::atomic<std::shared_ptr<const Shards>> shards_;
+  std::atomic<std::shared_ptr<const Table>> table_;
   CoordinatorTopic topic_;
   std::shared_ptr<bool> alive_;  // home; false after stop()
 };

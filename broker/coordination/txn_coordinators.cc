@@ -14,8 +14,6 @@ namespace {
 
 using wire::ErrorCode;
 
-constexpr std::int16_t kVerifyVersion = 5;
-
 // What the error of the whole comes to for a partition that is written to.
 ErrorCode as_seen_by_writers(ErrorCode error) {
   switch (error) {
@@ -73,6 +71,9 @@ void TxnCoordinators::ask(const std::string& id, TxnRequest request, io::Executo
 
 void TxnCoordinators::ask_all(const txn::ListTransactions& request, io::Executor& back,
                               std::move_only_function<void(std::vector<TxnAnswer>)> done) {
+  if (meta::is_under_way(node_.image()->relocation())) {
+    return done({std::unexpected(ErrorCode::kCoordinatorLoadInProgress)});
+  }
   auto shards = *shards_->all();
   std::erase(shards, nullptr);
   const auto all = std::make_shared<Gathering<TxnAnswer>>(
@@ -120,7 +121,7 @@ void TxnCoordinators::verify_remote(Reactor& reactor, base::BrokerId coordinator
     transaction.topics.push_back({.name = at.topic, .partitions = {at.partition}});
   }
   node_.peers->call<wire::AddPartitionsToTxnResponse>(
-      reactor, coordinator, asked, kVerifyVersion,
+      reactor, coordinator, std::move(asked),
       [partitions = request.partitions, done = std::move(done)](
           wire::AddPartitionsToTxnResponse* response, const io::IoError&) mutable {
         std::vector<ErrorCode> errors(partitions.size(), ErrorCode::kNotEnoughReplicas);

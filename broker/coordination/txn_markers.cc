@@ -18,8 +18,6 @@ using wire::ErrorCode;
 
 namespace {
 
-constexpr std::int16_t kMarkersVersion = 2;
-
 // Waits for one marker to be committed.
 class MarkerWait final : public PartitionListener {
  public:
@@ -154,7 +152,7 @@ void MarkerSender::send_remote(base::BrokerId broker, txn::OrderNumber number,
     marker.topics.back().partition_indexes.push_back(at.partition);
   }
   node_.peers->call<wire::WriteTxnMarkersResponse>(
-      reactor_, broker, request, kMarkersVersion,
+      reactor_, broker, std::move(request),
       [self = shared_from_this(), number, partitions = std::move(partitions)](
           wire::WriteTxnMarkersResponse* response, const io::IoError&) {
         std::map<txn::TopicPartition, ErrorCode> results;

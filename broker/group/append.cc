@@ -67,13 +67,21 @@ bool GroupCoordinator::drop_offset(Group& group, const TopicPartition& at) {
   return true;
 }
 
+// A topic that was taken over from another cluster has a new id: its offsets go by its name.
+CommittedOffset GroupCoordinator::at_home(CommittedOffset value) const {
+  if (config_.id_signer && !value.topic_id.is_signed_by(*config_.id_signer)) value.topic_id = {};
+  return value;
+}
+
 void GroupCoordinator::replay(base::BytesView key, std::optional<base::BytesView> value) {
   LogRecord record = decode_record(key, value);
   if (std::holds_alternative<MalformedRecord>(record)) {
     ++malformed_records_;
+  } else if (const auto* unknown = std::get_if<UnknownRecord>(&record)) {
+    if (unknown->is_later) ++later_records_;
   } else if (auto* offset = std::get_if<OffsetRecord>(&record)) {
     if (offset->value) {
-      store_offset(make_group(offset->group_id), offset->at, std::move(*offset->value));
+      store_offset(make_group(offset->group_id), offset->at, at_home(std::move(*offset->value)));
     } else if (Group* group = find_group(offset->group_id)) {
       drop_offset(*group, offset->at);
       drop_pending(*group, offset->at);

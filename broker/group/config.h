@@ -55,6 +55,9 @@ struct Config {
   base::Duration expression_refresh_min = std::chrono::seconds(10);
   // max.message.bytes of __consumer_offsets: no batch of ours may be larger.
   std::size_t batch_bytes_max = 1'048'588;
+  // The cluster, if it signs the ids of its topics: an id that it has not signed is another
+  // cluster's.
+  std::optional<base::Uuid> id_signer;
   // A member that waits in its first JoinGroup cannot send heartbeats, and its broken connection
   // cannot be seen: after this long without a rebalance it is dropped and has to ask again.
   base::Duration new_member_join_timeout = std::chrono::minutes(5);

@@ -14,7 +14,7 @@
 namespace broker::group {
 namespace {
 
-constexpr std::int16_t kVersion = 0;
+constexpr std::int16_t kVersion = 0;  // level 1
 
 // The key of each kind of value, and where in it the record's name goes.
 template <class Key>

@@ -70,7 +70,8 @@ class GroupCoordinator {
   ~GroupCoordinator();
 
   // ---- loading: records in log order, then finish_replay once, then everything else.
-  // A record of an unknown kind (a newer version's) is skipped; a malformed one too, and counted.
+  // Kafka's share and streams groups are skipped. Malformed records are too, and counted; as are
+  // those of a later release, without which the state is an old one that must not be served.
   void replay(base::BytesView key, std::optional<base::BytesView> value);
   // The same within a transaction, and its end.
   void replay_pending(base::ProducerId producer, base::BytesView key,
@@ -78,6 +79,7 @@ class GroupCoordinator {
   void replay_end(base::ProducerId producer, bool commit);
   void finish_replay(base::Instant now, base::WallMs wall_ms, Output& out);
   std::uint64_t malformed_records() const { return malformed_records_; }
+  std::uint64_t later_records() const { return later_records_; }
 
   // ---- requests. Each is answered through Output::reply, now or later, with the Response of its
   // kind. Appends to `out`, never reads it.
@@ -151,6 +153,7 @@ class GroupCoordinator {
   void store_offset(Group& group, const TopicPartition& at, CommittedOffset value);
   void place_offset(Group& group, const TopicPartition& at, CommittedOffset value);
   bool drop_offset(Group& group, const TopicPartition& at);
+  CommittedOffset at_home(CommittedOffset value) const;
   void replay_group(const std::string& group_id, std::optional<Group> saved);
 
   // join.cc
@@ -284,6 +287,7 @@ class GroupCoordinator {
   std::map<base::ProducerId, Pending> pending_;
   std::uint64_t last_order_ = 0;  // of offsets, as they came
   std::uint64_t malformed_records_ = 0;
+  std::uint64_t later_records_ = 0;
   Stats stats_;
 };
 

@@ -54,6 +54,17 @@ std::int32_t java_hash(std::string_view utf8) {
 
 std::int32_t partition_of(std::string_view group_id, std::int32_t partition_count) {
   CHECK(partition_count > 0);
+  const std::int32_t hash = java_hash(group_id);
+  return hash == INT32_MIN ? 0 : (hash < 0 ? -hash : hash) % partition_count;
+}
+
+// For a negative hash h the rules take h + 2^31 and -h, which add up to 2^31.
+std::int32_t partner_of(std::int32_t partition, std::int32_t partition_count) {
+  return static_cast<std::int32_t>(((std::int64_t{1} << 31) - partition) % partition_count);
+}
+
+std::int32_t first_partition_of(std::string_view group_id, std::int32_t partition_count) {
+  CHECK(partition_count > 0);
   return (java_hash(group_id) & 0x7fffffff) % partition_count;
 }
 

@@ -19,10 +19,10 @@ namespace {
 // The oldest kind number of an offset's key; its form is that of OffsetCommitKey.
 constexpr std::int16_t kLegacyOffsetKind = 0;
 // Versions of the values we write: the newest that everyday tools can read.
-constexpr std::int16_t kOffsetWithExpiry = 1;
-constexpr std::int16_t kOffsetPlain = 3;
-constexpr std::int16_t kOffsetWithTopicId = 4;
-constexpr std::int16_t kGroupVersion = 3;
+constexpr std::int16_t kOffsetWithExpiry = 1;   // level 1
+constexpr std::int16_t kOffsetPlain = 3;        // level 1
+constexpr std::int16_t kOffsetWithTopicId = 4;  // level 1
+constexpr std::int16_t kGroupVersion = 3;       // level 1
 
 template <class Message>
 base::Bytes encode(std::int16_t prefix, const Message& message, std::int16_t version) {
@@ -148,7 +148,9 @@ LogRecord decode_other(std::int16_t kind, base::BytesView key,
   bool malformed = false;
   if (auto record = decode_consumer(kind, key, value, malformed)) return std::move(*record);
   if (malformed) return MalformedRecord{};
-  return UnknownRecord{};
+  // A kind that Kafka has given up, share groups, streams groups.
+  const bool is_kafkas = kind == 4 || (kind >= 9 && kind <= 15) || (kind >= 17 && kind <= 23);
+  return UnknownRecord{.is_later = !is_kafkas};
 }
 
 }  // namespace

@@ -23,7 +23,9 @@ struct GroupRecord {
   // Nothing: a tombstone. Members offer one protocol, the one that was chosen; nobody waits.
   std::optional<Group> value;
 };
-struct UnknownRecord {};  // of a kind or version that a newer program wrote
+struct UnknownRecord {
+  bool is_later = true;  // a later release wrote it; else it is Kafka's and has no meaning here
+};
 struct MalformedRecord {};
 using LogRecord =
     std::variant<OffsetRecord, GroupRecord, ConsumerRecord, UnknownRecord, MalformedRecord>;

@@ -164,5 +164,22 @@ TEST(PartitionOf, HashesAsJavaDoes) {
   EXPECT_EQ(utf8_prefix("a\u00e9b", 3), "a\u00e9");
 }
 
+// Goal: an id that the two rules place differently goes to the partner of its partition. Method:
+// random ids and numbers of partitions.
+TEST(PartitionOf, IdsMoveBetweenPartners) {
+  base::Random random(1);
+  int moved = 0;
+  for (int i = 0; i < 2000; ++i) {
+    const std::string id = std::to_string(random.next());
+    const auto count = static_cast<std::int32_t>(random.between(1, 100));
+    const std::int32_t from = first_partition_of(id, count);
+    EXPECT_EQ(partner_of(partner_of(from, count), count), from);
+    if (partition_of(id, count) == from) continue;
+    ++moved;
+    EXPECT_EQ(partition_of(id, count), partner_of(from, count)) << id << " of " << count;
+  }
+  EXPECT_GT(moved, 500);
+}
+
 }  // namespace
 }  // namespace broker::group::testing

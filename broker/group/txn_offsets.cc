@@ -74,8 +74,11 @@ void GroupCoordinator::replay_pending(base::ProducerId producer, base::BytesView
   LogRecord record = decode_record(key, value);
   if (std::holds_alternative<MalformedRecord>(record)) {
     ++malformed_records_;
+  } else if (const auto* unknown = std::get_if<UnknownRecord>(&record)) {
+    if (unknown->is_later) ++later_records_;
   } else if (auto* offset = std::get_if<OffsetRecord>(&record); offset && offset->value) {
-    store_pending(make_group(offset->group_id), producer, offset->at, std::move(*offset->value));
+    store_pending(make_group(offset->group_id), producer, offset->at,
+                  at_home(std::move(*offset->value)));
   }
 }
 

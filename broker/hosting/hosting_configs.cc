@@ -14,7 +14,8 @@ std::shared_ptr<const config::TopicConfig> Hosting::resolve(const meta::Image& i
   const config::BrokerLayers layers{.broker = &image.broker_configs(node_.broker_id),
                                     .cluster = &image.cluster_configs(),
                                     .controllers = &image.controller_configs(),
-                                    .given = &node_.config.given};
+                                    .given = &node_.config.given,
+                                    .level = image.level()};
   return std::make_shared<const config::TopicConfig>(
       config::TopicConfig::resolve(topic.configs, layers));
 }
@@ -59,7 +60,7 @@ void Hosting::apply_configs(const Change& change) {
       if (partition != nullptr) partition->set_config(config, log_config(*config));
     }
   };
-  if (!change.delta.broker_configs.empty()) {
+  if (!change.delta.broker_configs.empty() || change.delta.features_changed) {
     node_.throttles->set(
         config::ThrottleRates::resolve({.broker = &change.image->broker_configs(node_.broker_id),
                                         .cluster = &change.image->cluster_configs(),

@@ -73,13 +73,22 @@ void MetadataFollower::retry_later(const std::string& why) {
   if (on_broken_) on_broken_();
 }
 
+void MetadataFollower::on_misfit(const std::string& why) {
+  if (too_old_ && meta::is_of_later_release(why)) {
+    *alive_ = false;
+    return too_old_("the metadata log cannot be applied: " + why);
+  }
+  diag_.error("metadata", "an entry cannot be applied", {{"error", why}});
+  retry_later(why);
+}
+
 void MetadataFollower::on_message(const std::string& bytes) {
   if (retry_.is_set()) return;  // of a stream that is being given up
   proto::MetadataMessage message;
   if (!message.ParseFromString(bytes)) return retry_later("a message that cannot be read");
   if (message.has_snapshot()) {
     auto next = meta::from_snapshot(message.snapshot());
-    if (!next) return retry_later(next.error());
+    if (!next) return on_misfit(next.error());
     const meta::ImagePtr before = image();
     if ((*next)->offset() < before->offset()) {
       diag_.error("metadata", "the controller's metadata is older than this broker's",
@@ -99,10 +108,7 @@ void MetadataFollower::on_message(const std::string& bytes) {
     const bool is_gap = have >= base::Offset(0) && offset != have + 1;
     if (is_gap && !passes_over) return retry_later("a gap in the metadata");
     auto step = meta::apply_entry(image(), offset, entry.epoch(), entry.batch());
-    if (!step) {
-      diag_.error("metadata", "an entry cannot be applied", {{"error", step.error()}});
-      return retry_later(step.error());
-    }
+    if (!step) return on_misfit(step.error());
     advance(std::move(step->image), step->delta);
   }
   backoff_.reset();

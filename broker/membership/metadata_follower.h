@@ -42,6 +42,8 @@ class MetadataFollower {
   // `id` is this broker's, which the controller knows by now. `on_broken` may be null.
   void start(base::BrokerId id, OnChange on_change, OnBroken on_broken);
   void stop();
+  // On the executor, once: the log holds what only a later release can apply. Nothing follows.
+  void on_too_old(std::function<void(const std::string& why)> told) { too_old_ = std::move(told); }
 
   // Never null. Any thread.
   meta::ImagePtr image() const { return image_.load(std::memory_order_acquire); }
@@ -54,6 +56,7 @@ class MetadataFollower {
   void subscribe();
   void on_message(const std::string& bytes);
   void retry_later(const std::string& why);
+  void on_misfit(const std::string& why);
   void advance(meta::ImagePtr next, const meta::Delta& delta);
 
   io::Executor& executor_;
@@ -63,6 +66,7 @@ class MetadataFollower {
   base::BrokerId id_;
   OnChange on_change_;
   OnBroken on_broken_;
+  std::function<void(const std::string&)> too_old_;
   std::unique_ptr<io::RpcStream> stream_;
   base::Timer retry_;
   struct Waiter {

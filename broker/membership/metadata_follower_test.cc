@@ -168,5 +168,20 @@ TEST_F(Follower, ClientTellsWhenNobodyAnswers) {
             (std::vector{wire::ErrorCode::kNotController, wire::ErrorCode::kRequestTimedOut}));
 }
 
+// Goal: a record of a later release ends the following with one line, instead of endless tries.
+TEST_F(Follower, EndsAtARecordOfALaterRelease) {
+  std::vector<std::string> told;
+  follower.on_too_old([&](const std::string& why) { told.push_back(why); });
+  start();
+  proto::RecordBatch batch;
+  batch.add_records();
+  send_entry(1, batch.SerializeAsString());
+  world.run_for(seconds(5));
+  EXPECT_EQ(told, std::vector<std::string>{
+                      "the metadata log cannot be applied: entry 1: written by a later release: a "
+                      "record of a kind that this one does not know"});
+  EXPECT_EQ(asked_from.size(), 1u);
+}
+
 }  // namespace
 }  // namespace broker

@@ -6,7 +6,6 @@
 #include "common/base/check.h"
 #include "common/base/mutant.h"
 #include "common/meta/apply.h"
-#include "common/meta/features.h"
 #include "proto/controller.pb.h"
 
 namespace broker {
@@ -75,7 +74,7 @@ void Registrar::register_broker() {
   request.set_previous_broker_epoch(identity_.previous_epoch.value());
   for (base::Uuid id : identity_.directories) meta::to_proto(id, request.add_directory_ids());
   request.set_some_directories_failed(identity_.some_directories_failed);
-  request.set_level(meta::kLevelMax);
+  request.set_level(options_.level);
   for (const auto& each : identity_.listeners) {
     auto* listener = request.add_listeners();
     listener->set_name(each.name);
@@ -176,7 +175,7 @@ void Registrar::heartbeat() {
   request.set_broker_epoch(epoch().value());
   request.set_metadata_offset(applied_.value());
   request.set_want_shutdown(on_shut_down_ != nullptr);
-  request.set_level(meta::kLevelMax);
+  request.set_level(options_.level);
   if (describe_ && !MUTANT("registrar-tells-nothing-of-its-disks")) describe_(request);
   controller_.heartbeat(
       request,

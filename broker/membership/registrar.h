@@ -18,6 +18,7 @@
 #include "common/base/backoff.h"
 #include "common/base/diag.h"
 #include "common/base/ids.h"
+#include "common/base/level.h"
 #include "common/base/random.h"
 #include "common/base/timer_wheel.h"
 #include "common/base/uuid.h"
@@ -49,6 +50,7 @@ class Registrar {
     base::Duration session_timeout = std::chrono::seconds(3);
     // Most time that an orderly end may wait for its leaderships to move.
     base::Duration shutdown_most = std::chrono::seconds(20);
+    std::int16_t level = base::kLevelMax;  // the newest that this broker knows
   };
   struct Registered {
     base::BrokerEpoch epoch;

@@ -30,6 +30,7 @@ class PartitionTable;
 class ProducerIds;
 class RecentLosses;
 class Registrar;
+class Relocator;
 struct ReplicationThrottles;
 class TxnCoordinators;
 
@@ -47,6 +48,7 @@ struct Node {
   PartitionTable* partitions = nullptr;     // find(): any thread
   GroupCoordinators* groups = nullptr;      // any thread; see its header
   TxnCoordinators* transactions = nullptr;  // the same
+  Relocator* relocator = nullptr;           // page(): any thread
   BrokerPeers* peers = nullptr;             // on any reactor
   LeaderCheck* leader_check = nullptr;      // on any reactor
   Hosting* hosting = nullptr;               // what is said there

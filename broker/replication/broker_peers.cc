@@ -30,7 +30,8 @@ PeerConnection* BrokerPeers::connection_to(Reactor& reactor, base::BrokerId peer
                       std::to_string(reactor.index)),
         PeerConnection::Options{.client_id = name + "-txn",
                                 .frame_bytes_max = kFrameBytesMax,
-                                .request_timeout = kRequestTimeout});
+                                .request_timeout = kRequestTimeout,
+                                .level = [&node = node_] { return node.image()->level(); }});
   }
   connection->set_address(io::Address{listener->host, listener->port});
   return connection.get();

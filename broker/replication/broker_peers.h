@@ -1,5 +1,5 @@
 // Connections of this broker to the others for the calls that brokers make among themselves
-// (WriteTxnMarkers, AddPartitionsToTxn): one per reactor and peer, made when first needed. Calls
+// (peer_versions.h): one per reactor and peer, made when first needed. Calls
 // come on a reactor and are answered on it.
 #pragma once
 
@@ -25,10 +25,10 @@ class BrokerPeers {
   // On `reactor`. Null with why: also when the metadata knows no address of that broker. Calls
   // to one peer are answered in order.
   template <class Response, class Request>
-  void call(Reactor& reactor, base::BrokerId peer, const Request& request, std::int16_t version,
+  void call(Reactor& reactor, base::BrokerId peer, Request request,
             PeerConnection::Done<Response> done) {
     if (PeerConnection* connection = connection_to(reactor, peer)) {
-      return connection->call<Response>(request, version, std::move(done));
+      return connection->call<Response>(std::move(request), std::move(done));
     }
     reactor.executor.post([done = std::move(done)]() mutable {
       done(nullptr, {ENOTCONN, "the broker has no address"});

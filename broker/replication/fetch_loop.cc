@@ -10,7 +10,6 @@ namespace {
 
 using wire::ErrorCode;
 
-constexpr std::int16_t kVersion = 17;
 // Beyond the time that the leader may let us wait.
 constexpr base::Duration kPatience = std::chrono::seconds(5);
 
@@ -34,7 +33,8 @@ FetchLoop::FetchLoop(io::Executor& executor, io::Net& net, base::Diag& diag, bas
           PeerConnection::Options{
               .client_id = "broker-" + std::to_string(options_.self.value()) + "-fetcher",
               .frame_bytes_max = options_.frame_bytes_max,
-              .request_timeout = options_.wait_max + kPatience})),
+              .request_timeout = options_.wait_max + kPatience,
+              .level = options_.level})),
       rest_timer_([this] { end_rests(); }),
       interrupt_timer_([this] { interrupt(); }),
       pause_timer_([this] { step(); }) {}
@@ -158,7 +158,7 @@ void FetchLoop::step() {
   phase_ = Phase::kAsking;
   asked_at_ = executor_.now();
   connection_->call<wire::FetchResponse>(
-      request, kVersion,
+      std::move(request),
       [self = shared_from_this()](wire::FetchResponse* response, const io::IoError& error) {
         self->on_answer(response, error);
       });

@@ -51,6 +51,7 @@ class FetchLoop final : public PartitionListener, public std::enable_shared_from
     std::int32_t frame_bytes_max = 100 << 20;
     ReplicationThrottle* throttle = nullptr;  // outlives the loop; null: nothing is held back
     RecentLosses* losses = nullptr;           // outlives the loop; is told of the leader's
+    std::function<std::int16_t()> level;      // of the cluster; any thread
   };
   FetchLoop(io::Executor& executor, io::Net& net, base::Diag& diag, base::Random random,
             Options options);

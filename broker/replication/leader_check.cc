@@ -10,7 +10,6 @@
 namespace broker {
 namespace {
 
-constexpr std::int16_t kVersion = 0;
 // A leader that lives answers within a fraction of it; one that is frozen is not waited for.
 constexpr std::chrono::milliseconds kPatience{50};
 
@@ -45,7 +44,7 @@ void LeaderCheck::run(Reactor& reactor, const std::set<base::BrokerId>& leaders,
 
 void LeaderCheck::ask(Reactor& reactor, base::BrokerId leader) {
   node_.peers->call<wire::ApiVersionsResponse>(
-      reactor, leader, wire::ApiVersionsRequest{}, kVersion,
+      reactor, leader, wire::ApiVersionsRequest{},
       [this, &reactor, leader](wire::ApiVersionsResponse* answer, const io::IoError& error) {
         if (answer != nullptr) {
           node_.losses->heard(leader);

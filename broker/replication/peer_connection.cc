@@ -3,7 +3,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/replication/peer_versions.h"
 #include "common/base/backoff.h"
+#include "common/base/check.h"
+#include "common/base/level.h"
+#include "common/wire/msg/api_versions_request.h"
 
 namespace broker {
 
@@ -19,7 +23,7 @@ class PeerConnection::Link final : public std::enable_shared_from_this<Link> {
         retry([this] { connect(); }),
         overdue([this] { fail({ETIMEDOUT, "no answer from " + address.to_string()}); }) {}
 
-  void send(std::int32_t id, base::Bytes frame, Answer answer);
+  void send(std::int16_t key, Encode encode, Answer answer);
   void abort();
   void end();
   void forget_failures();
@@ -33,21 +37,25 @@ class PeerConnection::Link final : public std::enable_shared_from_this<Link> {
   std::int32_t correlation_id = 0;
   base::Backoff backoff{options.backoff_first, options.backoff_most};
 
-  bool is_open() const { return stream != nullptr && connected; }
-  bool is_over() const { return over; }
+  bool is_open() const { return served.has_value(); }
 
  private:
   struct Pending {
-    std::int32_t correlation_id;
-    base::Bytes unsent;
+    std::int16_t key;
+    Encode encode;
     Answer answer;
     base::Instant deadline;
+    std::int32_t correlation_id = 0;  // once it is sent
+    std::int16_t version = 0;
   };
   class Stream;
   void connect_when_due();
   void connect();
   void on_connected(const std::shared_ptr<Stream>& from,
                     const io::IoResult<std::shared_ptr<io::Connection>>& made);
+  void on_versions(base::MutableBytes payload);
+  void transmit(Pending& call);
+  void give_up_soon(io::IoError error);
   void on_frame(base::MutableBytes payload);
   void watch_front();
   // The stream is of no use any more; every call is answered.
@@ -56,8 +64,8 @@ class PeerConnection::Link final : public std::enable_shared_from_this<Link> {
 
   bool over = false;
   std::deque<Pending> pending;
-  std::shared_ptr<Stream> stream;  // connecting or open
-  bool connected = false;
+  std::shared_ptr<Stream> stream;                   // connecting or open
+  std::optional<wire::ApiVersionsResponse> served;  // by the peer; set while the stream is open
   bool connecting_soon = false;
   std::uint64_t aborts = 0;
   base::Instant rest_until{};
@@ -109,16 +117,46 @@ class PeerConnection::Link::Stream final : public io::ConnectionHandler {
   std::size_t wanted_ = 0;
 };
 
-void PeerConnection::Link::send(std::int32_t id, base::Bytes frame, Answer answer) {
+void PeerConnection::Link::send(std::int16_t key, Encode encode, Answer answer) {
   Pending& last = pending.emplace_back(
-      Pending{id, {}, std::move(answer), executor.now() + options.request_timeout});
+      Pending{key, std::move(encode), std::move(answer), executor.now() + options.request_timeout});
   if (is_open()) {
-    stream->connection->send(std::move(frame));
+    transmit(last);
   } else {
-    last.unsent = std::move(frame);
     connect_when_due();
   }
   watch_front();
+}
+
+void PeerConnection::Link::transmit(Pending& call) {
+  const std::int16_t level = options.level ? options.level() : base::kFirstLevel;
+  const auto version = agree(call.key, level, *served);
+  if (!version) {
+    return give_up_soon({EPROTONOSUPPORT, address.to_string() + " serves API " +
+                                              std::to_string(call.key) +
+                                              " in no version that this release speaks at level " +
+                                              std::to_string(level)});
+  }
+  call.version = *version;
+  correlation_id = correlation_id % INT32_MAX + 1;
+  call.correlation_id = correlation_id;
+  wire::Writer out;
+  const auto frame = wire::begin_frame(out);
+  wire::encode_request_header(out, {.api_key = call.key,
+                                    .api_version = call.version,
+                                    .correlation_id = call.correlation_id,
+                                    .client_id = options.client_id});
+  std::exchange(call.encode, nullptr)(out, call.version);
+  if (!wire::end_frame(out, frame))
+    return give_up_soon({EINVAL, "a request that cannot be encoded: " + out.error()});
+  stream->connection->send(out.take());
+}
+
+// Nobody is answered from within call().
+void PeerConnection::Link::give_up_soon(io::IoError error) {
+  executor.post([self = shared_from_this(), of = stream, error = std::move(error)] {
+    if (self->stream == of) self->fail(error);
+  });
 }
 
 void PeerConnection::Link::connect_when_due() {
@@ -136,7 +174,6 @@ void PeerConnection::Link::connect() {
   if (over || stream != nullptr || pending.empty()) return;
   auto fresh = std::make_shared<Stream>(shared_from_this());
   stream = fresh;
-  connected = false;
   net.connect(address,
               [fresh](io::IoResult<std::shared_ptr<io::Connection>> made)
                   -> std::shared_ptr<io::ConnectionHandler> {
@@ -151,24 +188,40 @@ void PeerConnection::Link::connect() {
 void PeerConnection::Link::on_connected(const std::shared_ptr<Stream>& from,
                                         const io::IoResult<std::shared_ptr<io::Connection>>& made) {
   if (!made) return fail(made.error());
-  connected = true;
-  for (Pending& each : pending) {
-    if (!each.unsent.empty()) from->connection->send(std::exchange(each.unsent, {}));
-  }
+  wire::Writer out;
+  const auto frame = wire::begin_frame(out);
+  wire::encode_request_header(out, {.api_key = wire::ApiVersionsRequest::kApiKey,
+                                    .api_version = 0,
+                                    .correlation_id = 0,
+                                    .client_id = options.client_id});
+  CHECK(wire::end_frame(out, frame));
+  from->connection->send(out.take());
+}
+
+void PeerConnection::Link::on_versions(base::MutableBytes payload) {
+  wire::Reader in(payload);
+  const bool is_ours = wire::decode_response_header(in, wire::ApiVersionsRequest::kApiKey, 0) == 0;
+  if (!is_ours || !served.emplace().decode(in, 0))
+    return fail({EBADMSG, address.to_string() + " does not say which versions it serves"});
+  for (Pending& each : pending) transmit(each);
 }
 
 void PeerConnection::Link::on_frame(base::MutableBytes payload) {
+  if (!served) return on_versions(payload);
   if (pending.empty()) return fail({EBADMSG, "an answer to nothing"});
+  wire::Reader in(payload);
+  if (const Pending& due = pending.front();
+      wire::decode_response_header(in, due.key, due.version) != due.correlation_id) {
+    return fail({EBADMSG, address.to_string() + ": an answer to another request"});
+  }
   Pending first = std::move(pending.front());
   pending.pop_front();
   backoff.reset();
   rest_until = {};
   watch_front();
-  const auto before = stream;
-  const std::string wrong = first.answer(payload, {});
-  if (!wrong.empty() && !over && stream == before) {
-    fail({EBADMSG, address.to_string() + ": " + wrong});
-  }
+  if (first.answer(&in, first.version, {})) return;
+  pending.push_front(std::move(first));
+  fail({EBADMSG, address.to_string() + ": a malformed response: " + in.error()});
 }
 
 void PeerConnection::Link::watch_front() {
@@ -192,12 +245,12 @@ void PeerConnection::Link::fail(const io::IoError& error) {
   watch_front();
   for (Pending& each : lost) {
     if (aborts != aborts_before) return;
-    each.answer({}, error);
+    each.answer(nullptr, 0, error);
   }
 }
 
 void PeerConnection::Link::drop_stream() {
-  connected = false;
+  served.reset();
   const auto gone = std::exchange(stream, nullptr);
   if (gone == nullptr) return;
   gone->owner = nullptr;
@@ -244,17 +297,9 @@ void PeerConnection::abort() { link_->abort(); }
 void PeerConnection::forget_failures() { link_->forget_failures(); }
 bool PeerConnection::is_open() const { return link_->is_open(); }
 std::uint32_t PeerConnection::failures() const { return link_->backoff.failures(); }
-std::int32_t PeerConnection::next_correlation_id() { return ++link_->correlation_id; }
-const std::string& PeerConnection::client_id() const { return link_->options.client_id; }
 
-void PeerConnection::refuse(const std::string& why, Answer answer) {
-  link_->executor.post([link = link_, answer = std::move(answer), why]() mutable {
-    if (!link->is_over()) answer({}, io::IoError{EINVAL, why});
-  });
-}
-
-void PeerConnection::send(std::int32_t correlation_id, base::Bytes frame, Answer answer) {
-  link_->send(correlation_id, std::move(frame), std::move(answer));
+void PeerConnection::send(std::int16_t key, Encode encode, Answer answer) {
+  link_->send(key, std::move(encode), std::move(answer));
 }
 
 }  // namespace broker

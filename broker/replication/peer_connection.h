@@ -1,7 +1,8 @@
 // A client's connection to another broker's inter-broker listener, for one purpose: requests go out
 // one after the other, answers come back in order and are matched by correlation id. Connects when
 // it is first needed, and again after a break; after failures in a row only once a backoff has
-// passed. Lives on one executor.
+// passed. Each connection begins by asking which versions the peer serves (peer_versions.h): it may
+// run another release than the last time. Lives on one executor.
 //
 //   idle --call--> connecting --> open --break, timeout, abort()--> idle
 //                      └──failure──> resting (backoff) ──> connecting, if a call waits
@@ -33,6 +34,7 @@ class PeerConnection {
     base::Duration request_timeout{};  // from the call to the whole response
     base::Duration backoff_first = std::chrono::milliseconds(5);
     base::Duration backoff_most = std::chrono::seconds(1);
+    std::function<std::int16_t()> level;  // of the cluster, now; unset: the first
   };
   // `executor`, `net` and `diag` outlive it.
   PeerConnection(io::Executor& executor, io::Net& net, base::Diag& diag, base::Random random,
@@ -51,44 +53,20 @@ class PeerConnection {
   template <class Response>
   using Done = std::move_only_function<void(Response*, const io::IoError&)>;
   template <class Response, class Request>
-  void call(const Request& request, std::int16_t version, Done<Response> done) {
-    wire::Writer out;
-    const std::int32_t id = next_correlation_id();
-    const auto frame = wire::begin_frame(out);
-    wire::encode_request_header(out, {.api_key = Request::kApiKey,
-                                      .api_version = version,
-                                      .correlation_id = id,
-                                      .client_id = client_id()});
-    request.encode(out, version);
-    if (!wire::end_frame(out, frame)) {
-      return refuse("a request that cannot be encoded: " + out.error(),
-                    [done = std::move(done)](base::MutableBytes, const io::IoError& error) mutable {
-                      done(nullptr, error);
-                      return std::string();
-                    });
-    }
-    send(id, out.take(),
-         [version, id, done = std::move(done)](base::MutableBytes payload,
-                                               const io::IoError& error) mutable -> std::string {
-           if (payload.empty()) {
-             done(nullptr, error);
-             return "";
-           }
-           wire::Reader in(payload);
-           Response response;
-           std::string why;
-           if (wire::decode_response_header(in, Request::kApiKey, version) != id) {
-             why = "an answer to another request";
-           } else if (!response.decode(in, version) || in.remaining() != 0) {
-             why = "a malformed response: " + in.error();
-           }
-           if (!why.empty()) {
-             done(nullptr, {EBADMSG, why});
-             return why;
-           }
-           done(&response, error);
-           return "";
-         });
+  void call(Request request, Done<Response> done) {
+    send(
+        Request::kApiKey,
+        [request = std::move(request)](wire::Writer& out, std::int16_t version) {
+          request.encode(out, version);
+        },
+        [done = std::move(done)](wire::Reader* in, std::int16_t version,
+                                 const io::IoError& error) mutable {
+          Response response;
+          if (in != nullptr && (!response.decode(*in, version) || in->remaining() != 0))
+            return false;
+          done(in != nullptr ? &response : nullptr, error);
+          return true;
+        });
   }
 
   // Ends the connection and the calls under way, which are not answered. The next call connects
@@ -102,13 +80,12 @@ class PeerConnection {
 
  private:
   class Link;
-  // Gets the response without its size prefix, or nothing and the error. Returns what is wrong with
-  // the response, if anything.
-  using Answer = std::move_only_function<std::string(base::MutableBytes, const io::IoError&)>;
-  std::int32_t next_correlation_id();
-  const std::string& client_id() const;
-  void refuse(const std::string& why, Answer answer);
-  void send(std::int32_t correlation_id, base::Bytes frame, Answer answer);
+  using Encode = std::move_only_function<void(wire::Writer&, std::int16_t version)>;
+  // Gets the body of the response, or null and the error. False: it is malformed, and nobody was
+  // told.
+  using Answer =
+      std::move_only_function<bool(wire::Reader*, std::int16_t version, const io::IoError&)>;
+  void send(std::int16_t key, Encode encode, Answer answer);
 
   std::shared_ptr<Link> link_;
 };

@@ -1,5 +1,6 @@
 #include "broker/replication/peer_connection.h"
 
+#include "broker/replication/peer_versions.h"
 #include "broker/replication/test_leader.h"
 
 namespace broker {
@@ -15,16 +16,14 @@ class Peer : public testing::Test {
 
   void call() {
     connection->call<wire::FetchResponse>(
-        wire::FetchRequest{}, TestLeader::kVersion,
-        [this](wire::FetchResponse* response, const io::IoError& error) {
+        wire::FetchRequest{}, [this](wire::FetchResponse* response, const io::IoError& error) {
           outcomes.push_back(response ? std::to_string(response->session_id) : error.what);
           codes.push_back(response ? 0 : error.code);
         });
   }
   void ask_again() {
     connection->call<wire::FetchResponse>(
-        wire::FetchRequest{}, TestLeader::kVersion,
-        [this](wire::FetchResponse* response, const io::IoError&) {
+        wire::FetchRequest{}, [this](wire::FetchResponse* response, const io::IoError&) {
           codes.push_back(response ? 0 : 1);
           ask_again();
         });
@@ -33,7 +32,7 @@ class Peer : public testing::Test {
     wire::FetchResponse response;
     response.session_id = session;
     leader->answer(response);
-    world.run_for(milliseconds(5));
+    world.run_for(milliseconds(10));
   }
 
   sim::World world{5};
@@ -55,7 +54,7 @@ TEST_F(Peer, AnswersInOrderOverOneConnection) {
   call();
   call();
   EXPECT_TRUE(outcomes.empty());
-  world.run_for(milliseconds(5));
+  world.run_for(milliseconds(10));
   ASSERT_EQ(leader->asked.size(), 2u);
   EXPECT_EQ(leader->asked[0].client_id, "me");
   answer(1);
@@ -104,17 +103,17 @@ TEST_F(Peer, BacksOffUntilThePeerIsKnownToBeBack) {
   EXPECT_LE(codes.size(), 14u);
   leader = std::make_unique<TestLeader>(world, network, "leader");
   connection->forget_failures();
-  world.run_for(milliseconds(5));
+  world.run_for(milliseconds(10));
   EXPECT_EQ(leader->asked.size(), 1u);
 }
 
 // Goal: abort ends the calls without a word, and the next call connects anew.
 TEST_F(Peer, AbortIsSilent) {
   call();
-  world.run_for(milliseconds(5));
+  world.run_for(milliseconds(10));
   connection->abort();
   call();
-  world.run_for(milliseconds(5));
+  world.run_for(milliseconds(10));
   EXPECT_EQ(leader->connections, 2);
   answer(4);
   EXPECT_EQ(outcomes, std::vector<std::string>{"4"});
@@ -122,6 +121,30 @@ TEST_F(Peer, AbortIsSilent) {
   connection = nullptr;
   world.run_for(seconds(3));
   EXPECT_EQ(outcomes.size(), 1u);
+}
+
+// Goal: a peer is sent nothing that it does not serve, and is asked anew with each connection.
+TEST_F(Peer, AsksWhatThePeerServes) {
+  leader->serves.api_keys = {{1, 4, 12}};
+  call();
+  world.run_for(milliseconds(50));
+  EXPECT_EQ(leader->requests, 0);
+  EXPECT_EQ(outcomes,
+            std::vector<std::string>{
+                "leader:9091 serves API 1 in no version that this release speaks at level 1"});
+  leader->serves.api_keys = {{1, 4, 30}};
+  call();
+  world.run_for(milliseconds(50));
+  EXPECT_EQ(leader->requests, 1);
+}
+
+// Goal: the version is the newest that both the level and the peer allow.
+TEST(PeerVersions, FollowLevelAndPeer) {
+  const PeerVersion ours[] = {{1, 17, 1}, {1, 19, 3}};
+  EXPECT_EQ(agree(1, 2, {.api_keys = {{1, 4, 19}}}, ours), 17);
+  EXPECT_EQ(agree(1, 3, {.api_keys = {{1, 4, 19}}}, ours), 19);
+  EXPECT_EQ(agree(1, 3, {.api_keys = {{1, 4, 18}}}, ours), 17);
+  EXPECT_EQ(agree(20001, 1, {}), std::nullopt);
 }
 
 }  // namespace

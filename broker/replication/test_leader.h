@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "common/wire/frame.h"
+#include "common/wire/msg/api_versions_response.h"
 #include "common/wire/msg/fetch_request.h"
 #include "common/wire/msg/fetch_response.h"
 #include "tests/sim/sim_executor.h"
@@ -42,6 +43,7 @@ class TestLeader {
   std::deque<Asked> asked;
   int connections = 0;
   int requests = 0;
+  wire::ApiVersionsResponse serves{.api_keys = {{1, 4, 18}}};
 
   // Answers the oldest.
   void answer(const wire::FetchResponse& response) {
@@ -73,6 +75,10 @@ class TestLeader {
         wire::Reader reader(frame.payload);
         wire::RequestHeader header;
         EXPECT_EQ(wire::decode_request_header(reader, header), wire::HeaderResult::kOk);
+        if (header.api_key != wire::FetchRequest::kApiKey) {
+          tell_versions(header);
+          continue;
+        }
         EXPECT_EQ(header.api_version, kVersion);
         wire::FetchRequest request;
         EXPECT_TRUE(request.decode(reader, kVersion));
@@ -88,6 +94,15 @@ class TestLeader {
     }
 
    private:
+    void tell_versions(const wire::RequestHeader& header) {
+      wire::Writer out;
+      const auto frame = wire::begin_frame(out);
+      wire::encode_response_header(out, header.api_key, 0, header.correlation_id);
+      leader_.serves.encode(out, 0);
+      ASSERT_TRUE(wire::end_frame(out, frame));
+      connection_->send(out.take());
+    }
+
     TestLeader& leader_;
     std::shared_ptr<io::Connection> connection_;
   };

@@ -56,7 +56,7 @@ class Process {
           on_ready();
         },
         [this](const std::string& why) {
-          end(fail("the controller refuses this broker: " + why));
+          end(fail("this broker cannot be in the cluster: " + why));
         });
   }
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "common/host/descriptor_limit.h"
+#include "common/host/timed_disk.h"
 
 namespace broker::shell {
 namespace {
@@ -16,6 +17,7 @@ host::ReactorPool::Options pool_options(const config::BrokerConfig& config, base
   options.reactors = config.reactors > 0 ? static_cast<std::size_t>(config.reactors)
                                          : std::max(1U, std::thread::hardware_concurrency());
   options.reactor.diag = &diag;
+  options.blocking.diag = &diag;
   options.reactor.backlog = config.socket_listen_backlog_size;
   // Each reactor gets its share; the newest go to the one that has the fewest.
   options.reactor.connections_max =
@@ -26,6 +28,13 @@ host::ReactorPool::Options pool_options(const config::BrokerConfig& config, base
   return options;
 }
 
+std::shared_ptr<io::Disk> disk_of_logs(const config::BrokerConfig& config) {
+  auto disk = std::make_shared<host::PosixDisk>();
+  const auto file_systems = host::by_file_system(config.log_dirs);
+  if (file_systems.size() < 2 || config.disk_timeout_ms == 0) return disk;
+  return host::timed_disk(disk, file_systems, std::chrono::milliseconds(config.disk_timeout_ms));
+}
+
 }  // namespace
 
 RealBroker::RealBroker(const config::BrokerConfig& config, base::Diag& diag,
@@ -33,11 +42,16 @@ RealBroker::RealBroker(const config::BrokerConfig& config, base::Diag& diag,
     : config_(config),
       diag_(diag),
       clock_(clock),
+      log_disk_(disk_of_logs(config)),
       pool_(pool_options(config, diag)),
       listening_(pool_, config),
       pages_(pool_, diag) {}
 
 std::string RealBroker::open() {
+  if (!host::kernel_reports_failed_syncs()) {
+    diag_.warn("host",
+               "Linux before 5.8 is not supported: a failed write to a disk may go unnoticed", {});
+  }
   if (auto bound = listening_.bind(); !bound) return bound.error().what;
   pool_.start();
   const auto http = pages_.start({config_.http_listen.host, config_.http_listen.port});
@@ -53,7 +67,7 @@ void RealBroker::start(const std::string& cluster_id, io::RpcClient& controller,
                        base::Random random, Broker::Done ready, Broker::OnRefused refused) {
   std::vector<Seams::Reactor> reactors;
   for (std::size_t i = 0; i < pool_.size(); ++i) reactors.push_back({pool_[i], pool_[i]});
-  broker_ = std::make_unique<Broker>(Seams{.disk = disk_,
+  broker_ = std::make_unique<Broker>(Seams{.disk = *log_disk_,
                                            .clock = clock_,
                                            .diag = diag_,
                                            .controller = controller,

@@ -48,6 +48,7 @@ class RealBroker {
   base::Diag& diag_;
   host::SystemClock& clock_;
   host::PosixDisk disk_;
+  std::shared_ptr<io::Disk> log_disk_;
   host::ReactorPool pool_;
   Listening listening_;
   std::unique_ptr<Broker> broker_;

@@ -13,7 +13,7 @@ namespace {
 
 constexpr std::int16_t kKind = 0;
 // The newest that everyday tools can read, with the fields of transaction version 2.
-constexpr std::int16_t kValueVersion = 1;
+constexpr std::int16_t kValueVersion = 1;  // level 1
 
 template <class Message>
 base::Bytes encode(std::int16_t prefix, const Message& message, std::int16_t version) {

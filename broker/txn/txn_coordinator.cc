@@ -22,6 +22,8 @@ void TxnCoordinator::replay(base::BytesView key, std::optional<base::BytesView> 
   LogRecord record = decode_record(key, value);
   if (std::holds_alternative<MalformedRecord>(record)) {
     ++malformed_records_;
+  } else if (std::holds_alternative<UnknownRecord>(record)) {
+    ++later_records_;
   } else if (auto* known = std::get_if<TransactionRecord>(&record)) {
     if (!known->value || known->value->is(State::kDead)) {
       transactions_.erase(known->id);

@@ -154,6 +154,7 @@ class TxnCoordinator {
   void replay(base::BytesView key, std::optional<base::BytesView> value);
   void finish_replay(base::Instant now, base::WallMs wall_ms, Output& out);
   std::uint64_t malformed_records() const { return malformed_records_; }
+  std::uint64_t later_records() const { return later_records_; }
 
   // ---- requests
   void handle(const Call& call, const InitProducer& request, Output& out);
@@ -234,6 +235,7 @@ class TxnCoordinator {
   base::Instant next_expiration_check_{};
   std::size_t open_count_ = 0;
   std::uint64_t malformed_records_ = 0;
+  std::uint64_t later_records_ = 0;
   Stats stats_;
 };
 

@@ -63,6 +63,8 @@ std::string kind_of(proto::FindingKind kind) {
       return "directory-failed";
     case proto::FINDING_KIND_DIRECTORY_FULL:
       return "directory-full";
+    case proto::FINDING_KIND_RELOCATING:
+      return "coordinators-moving";
     default:
       return "other";
   }

@@ -24,6 +24,10 @@ struct Level {
 };
 
 std::optional<Trouble> trouble_of(const wire::UpdateFeaturesResponse& answer) {
+  // The first release says only that, and not who it is.
+  if (answer.error_message.value_or("").ends_with("does not support this feature.")) {
+    return refusal("the cluster", answer.error_code, "the leading controller knows levels up to 1");
+  }
   if (answer.error_code != wire::ErrorCode::kNone) {
     return refusal("the cluster", answer.error_code, answer.error_message);
   }

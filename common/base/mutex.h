@@ -15,6 +15,15 @@
 
 namespace base {
 
+// The simulator has one thread, and lets the work of others happen before a Lock is taken.
+class LockWatcher {
+ public:
+  virtual ~LockWatcher() = default;
+  virtual void before_lock() = 0;
+  virtual void after_lock() = 0;
+};
+inline LockWatcher* lock_watcher = nullptr;  // null in every program but the simulator
+
 class __attribute__((capability("mutex"))) Mutex {
  public:
   void lock() __attribute__((acquire_capability())) { mutex_.lock(); }
@@ -28,8 +37,16 @@ class __attribute__((capability("mutex"))) Mutex {
 // Holds a mutex while it lives.
 class __attribute__((scoped_lockable)) Lock {
  public:
-  explicit Lock(Mutex& mutex) __attribute__((acquire_capability(mutex))) : lock_(mutex.mutex_) {}
-  ~Lock() __attribute__((release_capability())) = default;
+  explicit Lock(Mutex& mutex) __attribute__((acquire_capability(mutex)))
+      : lock_(mutex.mutex_, std::defer_lock) {
+    if (lock_watcher != nullptr) [[unlikely]]
+      lock_watcher->before_lock();
+    lock_.lock();
+  }
+  ~Lock() __attribute__((release_capability())) {
+    if (lock_watcher != nullptr) [[unlikely]]
+      lock_watcher->after_lock();
+  }
   Lock(const Lock&) = delete;
   Lock& operator=(const Lock&) = delete;
 

@@ -1,5 +1,8 @@
 #include "common/base/uuid.h"
 
+#include "common/base/bytes.h"
+#include "common/base/crc32c.h"
+
 namespace base {
 namespace {
 
@@ -66,6 +69,16 @@ std::optional<Uuid> Uuid::parse(std::string_view text) {
     id.low = (id.low << 8) | bytes[8 + i];
   }
   return id;
+}
+
+Uuid Uuid::signed_by(const Uuid& signer) const {
+  const std::uint64_t kept = low >> 32 << 32;
+  std::array<std::byte, 32> bytes{};
+  store_be(&bytes[0], signer.high);
+  store_be(&bytes[8], signer.low);
+  store_be(&bytes[16], high);
+  store_be(&bytes[24], kept);
+  return {high, kept | crc32c(bytes)};
 }
 
 }  // namespace base

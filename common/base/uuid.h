@@ -25,6 +25,11 @@ struct Uuid {
   static Uuid random(Random& random);
   static std::optional<Uuid> parse(std::string_view text);
   std::string to_string() const;
+
+  // This id with its last 32 bits made from the others and from `signer`. It tells which cluster
+  // gave a topic's id; it is no secret.
+  Uuid signed_by(const Uuid& signer) const;
+  bool is_signed_by(const Uuid& signer) const { return signed_by(signer) == *this; }
 };
 
 }  // namespace base

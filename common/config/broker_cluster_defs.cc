@@ -85,10 +85,20 @@ constexpr Def kDefs[] = {
          "Whether the broker ends its clients' connections once, as soon as nothing is "
          "under way on them, when another broker has fallen silent, so that they ask "
          "who leads now instead of waiting for it."},
+    {.name = "moldau.disk.timeout.ms",
+     .type = Type::kInt,
+     .default_value = "30000",
+     .allowed = {.min = 0},
+     .level = 2,
+     .store = to<&BrokerConfig::disk_timeout_ms>,
+     .documentation =
+         "Where log.dirs are on several file systems, one that does not answer for so long is out "
+         "of service until a restart, and the others go on. 0: it is waited for."},
     {.name = "moldau.scrub.interval.ms",
      .type = Type::kLong,
      .default_value = "2592000000",
      .allowed = {.min = 0, .max = 31'536'000'000},
+     .level = 2,
      .store = to<&BrokerConfig::scrub_interval_ms>,
      .documentation =
          "Time in which a broker reads all of its old records once, slowly, to see whether "

@@ -136,7 +136,12 @@ std::optional<std::string> BrokerLayers::set_value(std::string_view name) const 
     if (layer == nullptr) continue;
     if (const auto at = layer->find(name); at != layer->end()) return at->second;
   }
-  return given_value(name);
+  auto started_with = given_value(name);
+  // Leaders and controllers of both releases must judge alike.
+  if (!started_with && level < base::kMinInSyncLevel && name == "min.insync.replicas") {
+    return std::to_string(base::kFirstMinInSync);
+  }
+  return started_with;
 }
 
 std::optional<std::string> BrokerLayers::given_value(std::string_view name) const {

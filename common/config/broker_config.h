@@ -33,7 +33,8 @@ struct BrokerLayers {
   // What controllers were started with, of configs that are the same everywhere
   // (Change::kClusterOnly).
   const Overrides* controllers = nullptr;
-  const GivenValues* given = nullptr;  // of this process
+  const GivenValues* given = nullptr;    // of this process
+  std::int16_t level = base::kLevelMax;  // of the cluster: a default may have changed with one
 
   // The value in force of a broker config: nothing when it is null.
   std::optional<std::string> value(std::string_view name) const;
@@ -82,6 +83,7 @@ struct BrokerConfig {
   std::string inter_broker_listener_name;      // one of the advertised listeners
   bool balance_new_brokers = false;            // a broker that is added gets its share
   std::int64_t scrub_interval_ms = 0;
+  std::int32_t disk_timeout_ms = 0;
   bool rack_aware_reads = false;                // replica.selector.class sends consumers nearby
   std::vector<Voter> controller_quorum_voters;  // empty: the controller is in this process
   std::string data_dir;

@@ -287,6 +287,13 @@ std::expected<void, Error> validate_dynamic_broker(const Overrides& overrides, b
                                    "Cannot update " + key +
                                        " while brokers run: set it in the "
                                        "configuration of each and restart it"});
+    if (def->allowed.check_dynamic != nullptr) {
+      if (const auto why = def->allowed.check_dynamic(*parse_value(*def, value))) {
+        return std::unexpected(
+            Error{ErrorKind::kInvalidValue, key,
+                  "Cannot set " + key + " to " + value + " while brokers run: " + *why});
+      }
+    }
     if (cluster_wide && def->change == Change::kPerBroker)
       return std::unexpected(Error{ErrorKind::kReadOnly, key,
                                    "Cannot update " + key +
@@ -301,6 +308,13 @@ bool is_for_all(std::string_view broker_key) {
   return def != nullptr && def->change == Change::kClusterOnly;
 }
 
+std::int16_t level_of(Resource resource, std::string_view key, std::string_view value) {
+  const Def* def = find(resource, key);
+  const bool was_taken =
+      def == nullptr || (def->effect == Effect::kHarmless && def->default_value == value);
+  return was_taken ? base::kFirstLevel : def->level;
+}
+
 bool is_list(Resource resource, std::string_view key) {
   const Def* def = find(resource, key);
   return def != nullptr && def->type == Type::kList;
@@ -310,6 +324,12 @@ std::optional<std::string> check_not_zero(std::string_view text) {
   const auto number = parse_number<std::int64_t>(text);
   if (!number || *number != 0) return std::nullopt;
   return "0 would delete everything: -1 is no limit, else it is at least 1";
+}
+
+std::optional<std::string> check_threads(std::string_view text) {
+  const auto number = parse_number<std::int64_t>(text);
+  if (!number || (*number >= 1 && *number <= 100)) return std::nullopt;
+  return "it is between 1 and 100";
 }
 
 std::optional<std::string> check_gzip_level(std::string_view text) {

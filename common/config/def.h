@@ -13,6 +13,8 @@
 #include <string_view>
 #include <vector>
 
+#include "common/base/level.h"
+
 namespace config {
 
 // Numbers are the protocol's (DescribeConfigs).
@@ -61,6 +63,8 @@ struct Allowed {
   bool non_empty = false;                         // of strings and lists
   // Anything else: says what is wrong with the text, or nothing.
   std::optional<std::string> (*check)(std::string_view text) = nullptr;
+  // The same, only of a value that is set while brokers run.
+  std::optional<std::string> (*check_dynamic)(std::string_view text) = nullptr;
 };
 
 // A broker config that a topic or group config falls back to. `scale` turns its value into the
@@ -84,6 +88,9 @@ struct Def {
   Importance importance = Importance::kMedium;
   Change change = Change::kReadOnly;  // of brokers; topics and groups always change at run time
   Effect effect = Effect::kEffective;
+  // Of moldau.version: nodes that know no such level refuse the key (kHarmless: all but its
+  // default).
+  std::int16_t level = base::kFirstLevel;
   // In order of preference. Of topics and groups: broker configs. Of brokers: other broker configs
   // that stand for the same thing, this one first.
   std::span<const Synonym> synonyms;
@@ -128,6 +135,9 @@ std::expected<void, Error> validate_dynamic_broker(const Overrides& overrides, b
 
 // A broker config that has one value for the whole cluster (Change::kClusterOnly).
 bool is_for_all(std::string_view broker_key);
+
+// The level of moldau.version that a node must know to take this value.
+std::int16_t level_of(Resource resource, std::string_view key, std::string_view value);
 
 // True when values are lists, so that APPEND and SUBTRACT make sense.
 bool is_list(Resource resource, std::string_view key);

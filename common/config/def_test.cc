@@ -249,5 +249,25 @@ TEST(Defs, CompactionLagsFitTogether) {
   EXPECT_EQ(refused.error().key, "max.compaction.lag.ms");
 }
 
+// Goal: a value that deletes or stops everything is refused while brokers run, and a file that has
+// it still starts a node.
+TEST(Defs, SomeValuesAreRefusedOnlyAtRunTime) {
+  for (const char* key : {"log.retention.ms", "log.cleaner.threads"}) {
+    EXPECT_TRUE(validate(Resource::kBroker, {{key, "0"}})) << key;
+    EXPECT_FALSE(validate_dynamic_broker({{key, " 0"}}, true)) << key;
+    EXPECT_TRUE(validate_dynamic_broker({{key, "2"}}, true)) << key;
+  }
+  EXPECT_EQ(validate_dynamic_broker({{"log.cleaner.threads", "5000"}}, true).error().message,
+            "Cannot set log.cleaner.threads to 5000 while brokers run: it is between 1 and 100");
+}
+
+// Goal: what the first release refuses needs a later level, and nothing else does.
+TEST(Defs, KnowTheirLevel) {
+  EXPECT_EQ(level_of(Resource::kTopic, "retention.ms", "1"), 1);
+  EXPECT_EQ(level_of(Resource::kTopic, "preallocate", "false"), 1);
+  EXPECT_EQ(level_of(Resource::kTopic, "preallocate", "true"), 2);
+  EXPECT_EQ(level_of(Resource::kBroker, "moldau.disk.timeout.ms", "30000"), 2);
+}
+
 }  // namespace
 }  // namespace config

@@ -26,6 +26,7 @@ std::span<const Def> group_defs();
 // Checks that no range expresses (Allowed::check).
 std::optional<std::string> check_gzip_level(std::string_view text);
 std::optional<std::string> check_not_zero(std::string_view text);
+std::optional<std::string> check_threads(std::string_view text);
 std::optional<std::string> check_listeners(std::string_view text);
 std::optional<std::string> check_host_port(std::string_view text);
 std::optional<std::string> check_voters(std::string_view text);

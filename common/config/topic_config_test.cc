@@ -82,5 +82,11 @@ TEST(TopicConfig, ValidateOptions) {
   EXPECT_EQ(options.level, 9);
 }
 
+// Goal: beside controllers of the first release a leader asks for as many replicas as they do.
+TEST(TopicConfig, MinInSyncIsTwoAtTheFirstLevel) {
+  EXPECT_EQ(TopicConfig::resolve({}, {.level = 1}).min_insync_replicas, 2);
+  EXPECT_EQ(TopicConfig::resolve({}, {.level = 2}).min_insync_replicas, std::nullopt);
+}
+
 }  // namespace
 }  // namespace config

@@ -19,7 +19,14 @@ Builder::Builder(ImagePtr base, base::Offset offset, std::int64_t epoch)
   next_->epoch_ = epoch;
 }
 
+bool is_of_later_release(std::string_view error) { return error.contains(kLaterRelease); }
+
 ApplyResult<void> Builder::apply(const proto::Record& record) {
+  keep_later_fields(record, *next_, next_->later_fields_);
+  return apply_known(record);
+}
+
+ApplyResult<void> Builder::apply_known(const proto::Record& record) {
   switch (record.kind_case()) {
     case proto::Record::kCluster:
       return apply_cluster(record.cluster());
@@ -48,10 +55,12 @@ ApplyResult<void> Builder::apply(const proto::Record& record) {
       return {};
     case proto::Record::kReplicaDirectories:
       return apply_replica_directories(record.replica_directories());
+    case proto::Record::kRelocation:
+      return apply_relocation(record.relocation());
     case proto::Record::KIND_NOT_SET:
       break;
   }
-  return misfit("a later release: a record of a kind that this one does not know");
+  return too_new("a record of a kind that this one does not know");
 }
 
 Step Builder::finish() {

@@ -36,6 +36,7 @@ class Builder {
   Step finish();
 
  private:
+  ApplyResult<void> apply_known(const proto::Record& record);
   ApplyResult<void> apply_cluster(const proto::ClusterRecord& record);
   ApplyResult<void> apply_broker(const proto::BrokerRecord& record);
   ApplyResult<void> apply_broker_change(const proto::BrokerChangeRecord& record);
@@ -48,6 +49,7 @@ class Builder {
   ApplyResult<void> apply_feature(const proto::FeatureRecord& record);
   ApplyResult<void> apply_replica_directories(const proto::ReplicaDirectoriesRecord& record);
   ApplyResult<void> apply_producer_ids(const proto::ProducerIdsRecord& record);
+  ApplyResult<void> apply_relocation(const proto::RelocationRecord& record);
 
   // The topic, copied once per batch so that it can be changed; null when unknown.
   Topic* change_topic(base::Uuid id);
@@ -67,6 +69,9 @@ class Builder {
 // One entry of the log: a serialized proto::RecordBatch (empty bytes: no records).
 ApplyResult<Step> apply_entry(const ImagePtr& base, base::Offset offset, std::int64_t epoch,
                               std::string_view batch);
+
+// The error says that a later release wrote it: trying again does not help.
+bool is_of_later_release(std::string_view error);
 
 // The image that a snapshot holds, and the snapshot of an image. Equal images give equal bytes.
 ApplyResult<ImagePtr> from_snapshot(const proto::Snapshot& snapshot);

@@ -1,5 +1,5 @@
 // The cluster as a whole: ClusterRecord, ConfigRecord, FeatureRecord, ProducerIdsRecord,
-// BalancingRecord.
+// BalancingRecord, RelocationRecord.
 #include "common/base/mutant.h"
 #include "common/meta/features.h"
 #include "common/meta/records.h"
@@ -15,7 +15,12 @@ void put_cluster(const Image& image, proto::Snapshot& out) {
     record->set_name(name);
     record->set_level(level);
   }
-  if (image.balancing()) out.add_records()->mutable_balancing()->set_active(true);
+  if (image.relocation() != Relocation::kBefore) {
+    out.add_records()->mutable_relocation()->set_stage(std::to_underlying(image.relocation()));
+  }
+  if (image.balancing() || image.later_fields().find("balancing") != nullptr) {
+    out.add_records()->mutable_balancing()->set_active(image.balancing());
+  }
   if (image.next_producer_id() > 0 && !MUTANT("snapshot-forgets-producer-ids")) {
     out.add_records()->mutable_producer_ids()->set_next_id(image.next_producer_id());
   }
@@ -72,7 +77,7 @@ ApplyResult<void> Builder::apply_config(const proto::ConfigRecord& record) {
       delta_.group_configs.insert(record.name());
       break;
     default:
-      return misfit("a config of a resource kind that this release does not know");
+      return too_new("a config of a kind of resource that this one does not know");
   }
   if (record.has_value()) {
     (*configs)[record.key()] = record.value();
@@ -87,9 +92,8 @@ ApplyResult<void> Builder::apply_feature(const proto::FeatureRecord& record) {
     return misfit("feature " + record.name() + " at level " + std::to_string(record.level()));
   }
   if (record.name() == kLevelFeature && record.level() > kLevelMax) {
-    return misfit("a later release: the cluster is at level " + std::to_string(record.level()) +
-                  " of " + record.name() + ", this release knows up to " +
-                  std::to_string(kLevelMax));
+    return too_new("the cluster is at level " + std::to_string(record.level()) + " of " +
+                   record.name() + ", this release knows up to " + std::to_string(kLevelMax));
   }
   if (!features_) features_ = *next_->features_;
   if (record.level() == 0) {
@@ -107,6 +111,16 @@ ApplyResult<void> Builder::apply_producer_ids(const proto::ProducerIdsRecord& re
                   " to " + std::to_string(record.next_id()));
   }
   next_->next_producer_id_ = record.next_id();
+  return {};
+}
+
+ApplyResult<void> Builder::apply_relocation(const proto::RelocationRecord& record) {
+  const int now = std::to_underlying(next_->relocation_);
+  if (record.stage() <= now || record.stage() > std::to_underlying(Relocation::kDone)) {
+    return misfit("the relocation goes from stage " + std::to_string(now) + " to " +
+                  std::to_string(record.stage()));
+  }
+  next_->relocation_ = static_cast<Relocation>(record.stage());
   return {};
 }
 

@@ -8,6 +8,8 @@
 #include <cstdint>
 #include <string_view>
 
+#include "common/base/level.h"
+
 namespace meta {
 
 struct SupportedFeature {
@@ -17,12 +19,8 @@ struct SupportedFeature {
   std::int16_t initial = 0;  // finalized in a new cluster; 0: not finalized
 };
 
-// moldau.version is ours: what stands in the metadata and in logs, and what nodes say to each
-// other. Nothing that a level brings is written before that level is finalized, which is refused
-// while a member does not know it. Level 1 is the first release's: it is not stored, and who tells
-// no level is at that one.
-inline constexpr std::string_view kLevelFeature = "moldau.version";
-inline constexpr std::int16_t kLevelMax = 1;
+using base::kLevelFeature;
+using base::kLevelMax;
 
 // What a member told: a level, or nothing, as the first release does.
 constexpr std::int16_t level_told(std::int32_t level) {
@@ -37,7 +35,7 @@ inline constexpr std::array kSupportedFeatures = {
     SupportedFeature{"group.version", 0, 1, 1},
     SupportedFeature{"kraft.version", 1, 1, 1},
     SupportedFeature{"metadata.version", 30, 30, 30},
-    SupportedFeature{kLevelFeature, 1, kLevelMax, kLevelMax > 1 ? kLevelMax : std::int16_t{0}},
+    SupportedFeature{kLevelFeature, 1, kLevelMax, kLevelMax},
     SupportedFeature{"transaction.version", 0, 2, 2},
 };
 

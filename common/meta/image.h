@@ -109,6 +109,18 @@ using BrokerPtr = std::shared_ptr<const Broker>;
 // Finalized feature levels, e.g. "metadata.version". Level 0 is not stored.
 using Features = std::map<std::string, std::int16_t, std::less<>>;
 
+// The way of groups and transactional ids from the partitions in which the first release has them
+// to those in which Kafka has them. The numbers are in the log. docs/decisions/0019-relocation.md.
+enum class Relocation : std::uint8_t { kBefore = 0, kCopying = 1, kClearing = 2, kDone = 3 };
+constexpr bool is_under_way(Relocation stage) {
+  return stage == Relocation::kCopying || stage == Relocation::kClearing;
+}
+inline constexpr std::string_view kCoordinatorTopics[] = {"__consumer_offsets",
+                                                          "__transaction_state"};
+
+// Fields that this release does not know, as they came, by what they are about (later_fields.cc).
+using LaterFields = PersistentMap<std::string, std::shared_ptr<const std::string>>;
+
 class Image {
  public:
   using Topics = PersistentMap<std::string, TopicPtr>;
@@ -161,6 +173,8 @@ class Image {
   std::int64_t next_producer_id() const { return next_producer_id_; }
   // The controller evens out replicas and leaders over the brokers.
   bool balancing() const { return balancing_; }
+  Relocation relocation() const { return relocation_; }
+  const LaterFields& later_fields() const { return later_fields_; }
 
   // All that an image says, compared by value. What is derived from the rest counts too.
   friend bool operator==(const Image& a, const Image& b);
@@ -183,6 +197,8 @@ class Image {
   std::int64_t next_producer_id_ = 0;
   bool balancing_ = false;
   std::int64_t partition_count_ = 0;
+  Relocation relocation_ = Relocation::kBefore;
+  LaterFields later_fields_;
 };
 using ImagePtr = std::shared_ptr<const Image>;
 

@@ -14,6 +14,11 @@ inline std::unexpected<std::string> misfit(std::string why) {
   return std::unexpected(std::move(why));
 }
 
+inline constexpr std::string_view kLaterRelease = "written by a later release: ";
+inline std::unexpected<std::string> too_new(const std::string& what) {
+  return misfit(std::string(kLaterRelease) + what);
+}
+
 template <class Ids>
 std::vector<base::BrokerId> broker_ids(const Ids& ids) {
   std::vector<base::BrokerId> out;
@@ -35,5 +40,10 @@ void put_broker(const Broker& broker, proto::Snapshot& out);
 void put_topic(const Topic& topic, proto::Snapshot& out);
 void put_configs(proto::ConfigResource resource, const std::string& name, const Configs& configs,
                  proto::Snapshot& out);
+
+// Notes the fields of `record` that this release does not know, before it is applied to `image`;
+// and gives them back to the records of a snapshot.
+void keep_later_fields(const proto::Record& record, const Image& image, LaterFields& kept);
+void put_later_fields(const Image& image, proto::Snapshot& out);
 
 }  // namespace meta

@@ -5,6 +5,7 @@
 
 #include "common/base/random.h"
 #include "common/meta/apply.h"
+#include "proto/levels.pb.h"
 
 namespace meta {
 namespace {
@@ -102,6 +103,9 @@ bool fill(proto::Record::KindCase kind, base::Random& random, std::int32_t parti
     case proto::Record::kReplicaDirectories:
       parse(out.mutable_replica_directories());
       return true;
+    case proto::Record::kRelocation:
+      parse(out.mutable_relocation());
+      return true;
     case proto::Record::KIND_NOT_SET:
       return false;
   }
@@ -141,6 +145,47 @@ TEST(Snapshot, HoldsEveryFieldOfEveryRecord) {
     EXPECT_FALSE(image->broker(base::BrokerId(1))->full_directories.empty());
     EXPECT_FALSE(image->partition("t", 0)->removing.empty());
   }
+}
+
+// Goal: fields of a later release are in the snapshot, the newest value of each, and go with what
+// they are about. Method: a partition with two of them, a change of one, the topic's removal.
+TEST(Snapshot, KeepsFieldsOfALaterRelease) {
+  const auto field = [](std::uint64_t number, const std::string& value) {
+    std::string bytes;
+    put_varint(bytes, number << 3 | 2);
+    put_varint(bytes, value.size());
+    return bytes + value;
+  };
+  proto::RecordBatch batch;
+  auto* topic = batch.add_records()->mutable_topic();
+  topic->set_name("t");
+  to_proto(kTopic, topic->mutable_topic_id());
+  auto* partition = batch.add_records()->mutable_partition();
+  ASSERT_TRUE(partition->ParseFromString(field(90, "stays") + field(91, "replaced")));
+  to_proto(kTopic, partition->mutable_topic_id());
+  auto* change = batch.add_records()->mutable_partition_change();
+  ASSERT_TRUE(change->ParseFromString(field(91, "newest")));
+  to_proto(kTopic, change->mutable_topic_id());
+  const auto image = [&] {
+    return apply_entry(std::make_shared<Image>(), base::Offset(1), 1, batch.SerializeAsString())
+        ->image;
+  };
+  const proto::Snapshot twice = to_snapshot(**from_snapshot(to_snapshot(*image())));
+  EXPECT_TRUE(twice.records(1).partition().SerializeAsString().ends_with(field(90, "stays") +
+                                                                         field(91, "newest")));
+  to_proto(kTopic, batch.add_records()->mutable_remove_topic()->mutable_topic_id());
+  EXPECT_TRUE(image()->later_fields().empty());
+}
+
+// Goal: a record needs the level of its kind and of the fields that are set in it.
+TEST(Records, KnowTheirLevel) {
+  proto::Record record;
+  record.mutable_partition_change()->set_leader(1);
+  EXPECT_EQ(proto::level_of(record), 1);
+  record.mutable_partition_change()->set_leader_epoch(0);
+  EXPECT_EQ(proto::level_of(record), 2);
+  record.mutable_relocation();
+  EXPECT_EQ(proto::level_of(record), 2);
 }
 
 }  // namespace

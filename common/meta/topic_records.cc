@@ -132,6 +132,10 @@ ApplyResult<void> Builder::apply_partition_change(const proto::PartitionChangeRe
     partition.leader = base::BrokerId(record.leader());
     if (!MUTANT("keep-leader-epoch")) partition.leader_epoch = partition.leader_epoch + 1;
   }
+  if (record.has_leader_epoch()) {
+    partition.leader_epoch =
+        std::max(partition.leader_epoch, base::LeaderEpoch(record.leader_epoch()));
+  }
   ++partition.partition_epoch;
   delta_.topics[id].partitions.insert(record.partition());
   return {};

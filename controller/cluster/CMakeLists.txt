@@ -3,7 +3,7 @@ moldau_library(cluster
           decide_create_partitions.cc decide_create_topics.cc decide_delete_topics.cc decide_describe.cc
           decide_drain.cc decide_elect_leaders.cc decide_fence.cc decide_health.cc
           decide_reassign.cc decide_rebalance.cc decide_update_features.cc directory_report.cc levels.cc movement.cc partition_change.cc
-          replica_report.cc replica_sizes.cc topic_rules.cc
+          relocation.cc replica_report.cc replica_sizes.cc topic_rules.cc
   DEPS base wire meta place proto)
 moldau_test(cluster_test
   SOURCES decide_alter_partition_test.cc decide_configs_test.cc decide_describe_test.cc decide_fence_test.cc decide_directories_test.cc

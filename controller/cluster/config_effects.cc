@@ -36,8 +36,17 @@ void follow_config_change(proto::ConfigResource kind, const std::string& name,
   } else if (kind == proto::CONFIG_RESOURCE_BROKER && name.empty()) {
     for (const auto& [topic_name, topic] : image.topics()) {
       follow(*topic, TopicRules::of(topic->configs, image, settings),
-             TopicRules::of(topic->configs, after, settings), roster, out);
+             TopicRules::of(topic->configs, after, image.level(), settings), roster, out);
     }
+  }
+}
+
+void follow_level_change(std::int16_t level, const meta::Image& image, const Settings& settings,
+                         std::vector<proto::Record>& out) {
+  const Roster roster(image);
+  for (const auto& [name, topic] : image.topics()) {
+    follow(*topic, TopicRules::of(topic->configs, image, settings),
+           TopicRules::of(topic->configs, image.cluster_configs(), level, settings), roster, out);
   }
 }
 

@@ -15,4 +15,8 @@ void follow_config_change(proto::ConfigResource kind, const std::string& name,
                           const meta::Configs& after, const meta::Image& image,
                           const Settings& settings, std::vector<proto::Record>& out);
 
+// The same of the defaults that come with a level.
+void follow_level_change(std::int16_t level, const meta::Image& image, const Settings& settings,
+                         std::vector<proto::Record>& out);
+
 }  // namespace controller::cluster

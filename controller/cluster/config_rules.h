@@ -23,6 +23,8 @@ struct ConfigRules {
   std::function<bool(proto::ConfigResource, std::string_view key)> is_list;
   // The value in force without an override, for APPEND and SUBTRACT to start from. Unset: none.
   std::function<std::string(proto::ConfigResource, std::string_view key)> default_value;
+  // The level of moldau.version that this value needs. Unset: the first.
+  std::function<int(proto::ConfigResource, std::string_view key, std::string_view value)> level_of;
   // Configs of brokers that have one value for the whole cluster, with what this controller was
   // started with (empty: nothing). Brokers are told, and may have none of their own.
   std::map<std::string, std::string, std::less<>> for_all;

@@ -46,7 +46,7 @@ struct Decision {
 };
 
 // What a new cluster's log begins with.
-std::vector<proto::Record> bootstrap(base::Uuid cluster_id);
+std::vector<proto::Record> bootstrap(base::Uuid cluster_id, std::int16_t level = base::kLevelMax);
 
 Decision<proto::CreateTopicsReply> create_topics(const proto::CreateTopicsRequest& request,
                                                  const meta::Image& image, const Settings& settings,
@@ -63,7 +63,8 @@ Decision<proto::AlterConfigsReply> alter_configs(const proto::AlterConfigsReques
                                                  const Settings& settings);
 Decision<proto::UpdateFeaturesReply> update_features(const proto::UpdateFeaturesRequest& request,
                                                      const meta::Image& image,
-                                                     const MemberLevels& members = {});
+                                                     const MemberLevels& members = {},
+                                                     const Settings& settings = {});
 Decision<proto::AllocateProducerIdsReply> allocate_producer_ids(
     const proto::AllocateProducerIdsRequest& request, const meta::Image& image);
 

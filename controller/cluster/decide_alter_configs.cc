@@ -210,9 +210,13 @@ Decision<proto::AlterConfigsReply> alter(const Request& request, const meta::Ima
       }
       if (settings.config_rules.validate && *configs != *resource->current) {
         if (auto why = settings.config_rules.validate(resource->kind, *configs)) {
-          return refuse(ErrorCode::kInvalidConfig, std::move(*why));
+          const bool of_brokers = resource->kind == proto::CONFIG_RESOURCE_BROKER;  // as in Kafka
+          return refuse(of_brokers ? ErrorCode::kInvalidRequest : ErrorCode::kInvalidConfig,
+                        std::move(*why));
         }
       }
+      auto known = check_config_levels(resource->kind, *configs, image, settings.config_rules);
+      if (!known) return known;
       if (!request.validate_only()) {
         add_records(resource->kind, each.name(), *resource->current, *configs, out.records);
         follow_config_change(resource->kind, each.name(), *configs, image, settings, out.records);

@@ -179,6 +179,7 @@ TEST_F(Decide, RegistersBrokers) {
   add_broker(1);
   create(create_request("a", 2));
   proto::RegisterBrokerRequest request;
+  request.set_level(base::kLevelMax);
   request.set_broker_id(1);
   request.mutable_incarnation()->set_low(101);
   auto* listener = request.add_listeners();

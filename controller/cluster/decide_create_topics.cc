@@ -18,7 +18,7 @@ struct Planned {
 
 // Overrides of the request; a null value or a key given twice is a mistake.
 Verdict<meta::Configs> read_configs(const proto::CreateTopicsRequest::Topic& topic,
-                                    const Settings& settings) {
+                                    const meta::Image& image, const Settings& settings) {
   meta::Configs configs;
   for (const auto& each : topic.configs()) {
     if (!each.has_value()) {
@@ -33,6 +33,9 @@ Verdict<meta::Configs> read_configs(const proto::CreateTopicsRequest::Topic& top
       return refuse(ErrorCode::kInvalidConfig, std::move(*why));
     }
   }
+  auto known =
+      check_config_levels(proto::CONFIG_RESOURCE_TOPIC, configs, image, settings.config_rules);
+  if (!known) return std::unexpected(known.error());
   return configs;
 }
 
@@ -108,7 +111,7 @@ Verdict<Planned> plan(const proto::CreateTopicsRequest::Topic& topic, const meta
     return refuse(ErrorCode::kInvalidTopicException,
                   "Topic '" + topic.name() + "' collides with existing topic: " + *other);
   }
-  auto configs = read_configs(topic, settings);
+  auto configs = read_configs(topic, image, settings);
   if (!configs) return std::unexpected(configs.error());
   auto partitions = place(topic, image, settings, random);
   if (!partitions) return std::unexpected(partitions.error());
@@ -151,7 +154,8 @@ std::int64_t partitions_asked(const proto::CreateTopicsRequest& request, const S
 
 base::Uuid fresh_id(const meta::Image& image, base::Random& random) {
   for (;;) {
-    const base::Uuid id = base::Uuid::random(random);
+    base::Uuid id = base::Uuid::random(random);
+    if (image.level() >= base::kSignedIdsLevel) id = id.signed_by(image.cluster_id());
     if (!image.topic(id)) return id;
   }
 }

@@ -23,6 +23,7 @@ class DecideDirectories : public Decide {
                    bool some_failed = false, std::int64_t previous_epoch = -1,
                    bool same_process = false, bool heartbeats = true) {
     proto::RegisterBrokerRequest request;
+    request.set_level(base::kLevelMax);
     request.set_broker_id(id);
     request.set_heartbeats(heartbeats);
     request.set_previous_broker_epoch(previous_epoch);

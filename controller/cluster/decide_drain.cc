@@ -109,8 +109,19 @@ Decision<proto::UnregisterBrokerReply> unregister_broker(
     return refused({ErrorCode::kInvalidRequest, name + " is running: stop it first."});
   }
   int held = 0;
-  each_partition_of(id, image, [&](const auto&, std::int32_t, const auto&) { ++held; });
-  if (held > 0) {
+  std::string needed_by;
+  each_partition_of(id, image, [&](const auto& topic, std::int32_t index, const auto& now) {
+    ++held;
+    if (contains(now.isr, id) || contains(now.elr, id))
+      needed_by = topic.name + "-" + std::to_string(index);
+  });
+  // The next broker of this id would be believed to have those records.
+  if (request.keep_replicas() && !needed_by.empty()) {
+    return refused({ErrorCode::kInvalidRequest, name + " is among the last that have all of " +
+                                                    needed_by +
+                                                    ": start it, or move that partition first."});
+  }
+  if (held > 0 && !request.keep_replicas()) {
     return refused({ErrorCode::kInvalidRequest,
                     name + " holds " + std::to_string(held) + " replica(s): drain it first."});
   }

@@ -233,6 +233,7 @@ TEST_F(Fence, ShutdownWaitsForOthers) {
 // Goal: a live process is protected from a second one under its id, a silent one is not.
 TEST_F(Fence, RefusesSecondProcess) {
   proto::RegisterBrokerRequest request;
+  request.set_level(base::kLevelMax);
   request.set_broker_id(1);
   request.mutable_incarnation()->set_low(5);
   request.set_heartbeats(true);
@@ -258,6 +259,7 @@ TEST_F(Fence, RefusesSecondProcess) {
 TEST_F(Fence, SameProcessKeepsItsEpoch) {
   const auto epoch = enroll(1, -1);
   proto::RegisterBrokerRequest request;
+  request.set_level(base::kLevelMax);
   request.set_broker_id(1);
   request.mutable_incarnation()->set_low(incarnations);
   request.set_heartbeats(true);

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "controller/cluster/movement.h"
+#include "controller/cluster/relocation.h"
 #include "controller/cluster/verdict.h"
 
 namespace controller::cluster {
@@ -172,6 +173,14 @@ class Examination {
   }
 
   void tell_rest() {
+    if (meta::is_under_way(image_.relocation())) {
+      sick_ = true;
+      const std::string obstacle = relocation_obstacle(image_);
+      tell_broker(
+          meta::kNoBroker, proto::FINDING_KIND_RELOCATING,
+          "Groups and transactions move to other partitions, and their clients wait. " +
+              (obstacle.empty() ? "That ends by itself." : "It may be held up: " + obstacle + "."));
+    }
     tell(moving_, proto::FINDING_KIND_REASSIGNING,
          count_of(moving_.finding.count(), "partition") +
              " are on the move to other brokers. Wait, or cancel the reassignment.");

@@ -114,5 +114,33 @@ TEST_F(DecideReplicas, ProducerIdsRiseAboveThoseOfALog) {
   }
 }
 
+class LostMachine : public Decide {};
+
+// Goal: Kafka's tools unregister a dead broker whose replicas others have; its successor gets them,
+// and is not believed to have their records.
+TEST_F(LostMachine, IsUnregisteredWithItsReplicas) {
+  for (const int id : {1, 2, 3, 4}) boot(id);
+  create_on("t", {{3, 1, 2}, {4, 1, 2}});
+  create_on("alone", {{4}});
+  const auto unregister = [&](int id) {
+    fence(id);
+    proto::UnregisterBrokerRequest request;
+    request.set_broker_id(id);
+    request.set_keep_replicas(true);
+    const auto decision = unregister_broker(request, *image);
+    apply(decision.records);
+    return decision.reply.error().message();
+  };
+  EXPECT_EQ(unregister(4),
+            "Broker 4 is among the last that have all of alone-0: start it, or move that partition "
+            "first.");
+  EXPECT_EQ(unregister(3), "");
+  EXPECT_EQ(image->broker(base::BrokerId(3)), nullptr);
+  EXPECT_TRUE(balance_step(*image, settings).empty());
+  boot(3);
+  EXPECT_EQ(partition().replicas, ids({3, 1, 2}));
+  EXPECT_EQ(partition().isr, ids({1, 2}));
+}
+
 }  // namespace
 }  // namespace controller::cluster

@@ -1,7 +1,9 @@
 #include <set>
 
 #include "common/meta/features.h"
+#include "controller/cluster/config_effects.h"
 #include "controller/cluster/decide.h"
+#include "controller/cluster/relocation.h"
 #include "controller/cluster/verdict.h"
 
 namespace controller::cluster {
@@ -36,6 +38,10 @@ Verdict<void> check(const proto::UpdateFeaturesRequest::Feature& feature, const 
   if (feature.name() == meta::kLevelFeature && feature.level() > current) {
     const std::string why = kept_from(static_cast<std::int16_t>(feature.level()), image, members);
     if (!why.empty()) return invalid(feature, "Not every member knows it: " + why + ".");
+    const bool relocates = image.relocation() == meta::Relocation::kBefore;
+    if (const std::string obstacle = relocation_obstacle(image); relocates && !obstacle.empty()) {
+      return invalid(feature, "It moves groups and transactions, and " + obstacle + ".");
+    }
   }
   switch (feature.upgrade_type()) {
     case kUpgrade:
@@ -56,26 +62,39 @@ Verdict<void> check(const proto::UpdateFeaturesRequest::Feature& feature, const 
   }
 }
 
+// The record of a feature, and what a level of ours sets off.
+void set_feature(std::string_view name, std::int16_t level, const meta::Image& image,
+                 const Settings& settings, std::vector<proto::Record>& out) {
+  auto* record = out.emplace_back().mutable_feature();
+  record->set_name(std::string(name));
+  record->set_level(level);
+  if (name != meta::kLevelFeature) return;
+  follow_level_change(level, image, settings, out);
+  if (level >= base::kRelocationLevel && image.relocation() == meta::Relocation::kBefore) {
+    begin_relocation(image, out);
+  }
+}
+
 }  // namespace
 
-std::vector<proto::Record> bootstrap(base::Uuid cluster_id) {
+std::vector<proto::Record> bootstrap(base::Uuid cluster_id, std::int16_t level) {
   std::vector<proto::Record> records(1);
   auto* cluster = records.front().mutable_cluster()->mutable_cluster_id();
   cluster->set_high(cluster_id.high);
   cluster->set_low(cluster_id.low);
   for (const auto& each : meta::kSupportedFeatures) {
-    if (each.initial == 0) continue;
-    auto* feature = records.emplace_back().mutable_feature();
-    feature->set_name(std::string(each.name));
-    feature->set_level(each.initial);
+    if (each.initial == 0 || each.name == meta::kLevelFeature) continue;
+    set_feature(each.name, each.initial, {}, {}, records);
   }
+  if (level > base::kFirstLevel) set_feature(meta::kLevelFeature, level, {}, {}, records);
   return records;
 }
 
 // All or nothing, as in Kafka: one level that cannot be had refuses the others.
 Decision<proto::UpdateFeaturesReply> update_features(const proto::UpdateFeaturesRequest& request,
                                                      const meta::Image& image,
-                                                     const MemberLevels& members) {
+                                                     const MemberLevels& members,
+                                                     const Settings& settings) {
   Decision<proto::UpdateFeaturesReply> out;
   std::set<std::string> seen;
   for (const auto& feature : request.features()) {
@@ -91,9 +110,8 @@ Decision<proto::UpdateFeaturesReply> update_features(const proto::UpdateFeatures
       continue;
     }
     if (feature.level() == finalized(feature.name(), image)) continue;
-    auto* record = out.records.emplace_back().mutable_feature();
-    record->set_name(feature.name());
-    record->set_level(feature.level());
+    set_feature(feature.name(), static_cast<std::int16_t>(feature.level()), image, settings,
+                out.records);
   }
   if (request.validate_only() || out.reply.has_error()) out.records.clear();
   return out;

@@ -7,8 +7,11 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
+#include "common/base/level.h"
 #include "common/meta/image.h"
+#include "controller/cluster/config_rules.h"
 #include "controller/cluster/verdict.h"
 
 namespace controller::cluster {
@@ -25,5 +28,15 @@ std::string kept_from(std::int16_t level, const meta::Image& image, const Member
 
 // Whether a broker that knows `told` can live in a cluster that is at `level`.
 Verdict<void> check_level(std::int16_t told, std::int16_t level);
+
+// The newest level that every member knows; 0 while one is away.
+std::int16_t known_to_all(const meta::Image& image, const MemberLevels& members);
+
+// Whether every release that may run in the cluster takes these overrides.
+Verdict<void> check_config_levels(proto::ConfigResource resource, const meta::Configs& configs,
+                                  const meta::Image& image, const ConfigRules& rules);
+
+// No record of an entry needs more than the level that is finalized where it stands.
+bool fit_level(const std::vector<proto::Record>& records, const meta::Image& image);
 
 }  // namespace controller::cluster

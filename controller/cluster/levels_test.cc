@@ -4,6 +4,7 @@
 
 #include "common/meta/features.h"
 #include "controller/cluster/decide.h"
+#include "controller/cluster/relocation.h"
 #include "controller/cluster/test_decide.h"
 
 namespace controller::cluster {
@@ -40,20 +41,99 @@ TEST_F(Levels, KeepOldBrokersOut) {
             "up to 1: start a later release.");
 }
 
-// Goal: a level that no release knows is refused, and asking for the present one changes nothing.
-// Method: both.
-TEST_F(Levels, AreFinalizedUpToOurs) {
-  const auto update = [&](int level) {
+// A cluster of the first release whose nodes all know the newest level.
+class FirstLevel : public Decide {
+ protected:
+  FirstLevel() {
+    image = std::make_shared<const meta::Image>();
+    apply(bootstrap({1, 1}, base::kFirstLevel));
+    for (const int id : {1, 2, 3}) boot(id);
+  }
+  // Why not; empty when it was done.
+  std::string finalize(int level) {
     proto::UpdateFeaturesRequest request;
     auto* feature = request.add_features();
     feature->set_name("moldau.version");
     feature->set_level(level);
     feature->set_upgrade_type(1);
-    return update_features(request, *image);
+    const auto decision = update_features(
+        request, *image, {.broker = [](auto) { return base::kLevelMax; }}, settings);
+    EXPECT_TRUE(fit_level(decision.records, *image));
+    apply(decision.records);
+    return decision.reply.error().message();
+  }
+};
+
+// Goal: a level that no release knows is refused, the present one changes nothing, none is left.
+TEST_F(FirstLevel, IsLeftForGood) {
+  EXPECT_NE(finalize(base::kLevelMax + 1), "");
+  EXPECT_EQ(finalize(1), "");
+  EXPECT_EQ(image->feature(base::kLevelFeature), 0);
+  EXPECT_EQ(finalize(2), "");
+  EXPECT_EQ(image->relocation(), meta::Relocation::kDone) << "there is nothing to move";
+  EXPECT_NE(finalize(1), "");
+}
+
+// Goal: neither a record nor a config of a later level gets into the log.
+TEST_F(FirstLevel, TakesNothingOfALaterOne) {
+  std::vector<proto::Record> records;
+  begin_relocation(*image, records);
+  EXPECT_FALSE(fit_level(records, *image));
+  settings.config_rules.level_of = [](auto, auto, auto) { return 2; };
+  auto request = create_request("t");
+  auto* config = request.mutable_topics(0)->add_configs();
+  config->set_key("flush.ms");
+  config->set_value("1");
+  EXPECT_EQ(create(request), ErrorCode::kInvalidConfig);
+  EXPECT_EQ(last_message,
+            "flush.ms needs level 2 of moldau.version, and this cluster is at 1: see `moldau "
+            "cluster upgrade status`.");
+  finalize(2);
+  EXPECT_EQ(create(request), ErrorCode::kNone);
+  EXPECT_TRUE(image->topic("t")->id.is_signed_by(image->cluster_id()));
+}
+
+// Goal: who was eligible under the first level's minimum is not when the leader acknowledges alone.
+TEST_F(FirstLevel, EndsWithItsMinimumOfReplicas) {
+  min_isr = "";
+  create_on("t", {{1, 2}});
+  alter_isr(isr_request({1}));
+  EXPECT_EQ(partition().elr, ids({2}));
+  finalize(2);
+  EXPECT_EQ(partition().elr, ids({}));
+}
+
+// Goal: the relocation begins only where it can end, and a stage ends by its present leaders' word.
+TEST_F(FirstLevel, RelocationWaitsForThePresentLeaders) {
+  const std::string topic = "__consumer_offsets";
+  create_on(topic, {{1, 2}, {2, 3}});
+  alter_isr(isr_request({1}, topic));
+  EXPECT_TRUE(
+      finalize(2).ends_with("It moves groups and transactions, and __consumer_offsets-0 has a "
+                            "replica that is not in sync."));
+  alter_isr(isr_request({1, 2}, topic));
+  EXPECT_EQ(finalize(2), "");
+  EXPECT_EQ(cluster_health({}, *image, settings).reply.findings(0).message(),
+            "Groups and transactions move to other partitions, and their clients wait. That ends "
+            "by itself.");
+  RelocationReports reports;
+  const auto through = [&](std::int32_t index) {
+    proto::HeartbeatRequest request;
+    auto* told = request.add_relocated();
+    meta::to_proto(image->topic(topic)->id, told->mutable_topic_id());
+    told->set_partition(index);
+    told->set_leader_epoch(partition(topic, index).leader_epoch.value());
+    told->set_stage(1);
+    std::vector<proto::Record> records;
+    reports.take(request, *image, records);
+    apply(records);
+    return image->relocation();
   };
-  EXPECT_TRUE(update(meta::kLevelMax + 1).reply.has_error());
-  EXPECT_FALSE(update(1).reply.has_error());
-  EXPECT_TRUE(update(1).records.empty());
+  through(0);
+  fence(1);
+  EXPECT_EQ(through(1), meta::Relocation::kCopying);
+  EXPECT_EQ(through(0), meta::Relocation::kClearing);
+  EXPECT_EQ(through(1), meta::Relocation::kClearing);
 }
 
 }  // namespace

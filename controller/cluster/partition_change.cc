@@ -50,17 +50,19 @@ meta::Storage Roster::storage(base::BrokerId id,
 
 TopicRules TopicRules::of(const meta::Configs& topic, const meta::Image& image,
                           const Settings& settings) {
-  return of(topic, image.cluster_configs(), settings);
+  return of(topic, image.cluster_configs(), image.level(), settings);
 }
 
 TopicRules TopicRules::of(const meta::Configs& topic, const meta::Configs& cluster,
-                          const Settings& settings) {
+                          std::int16_t level, const Settings& settings) {
   TopicRules rules;
   const std::string least = in_force("min.insync.replicas", topic, cluster, settings);
   std::int32_t number = 0;
   const auto [end, error] = std::from_chars(least.data(), least.data() + least.size(), number);
   if (error == std::errc{} && end == least.data() + least.size() && number > 0) {
     rules.min_isr = number;
+  } else if (level < base::kMinInSyncLevel) {
+    rules.min_isr = base::kFirstMinInSync;
   }
   rules.unclean = in_force("unclean.leader.election.enable", topic, cluster, settings) == "true";
   rules.durable = in_force("moldau.durability", topic, cluster, settings) == "fsync";

@@ -68,7 +68,7 @@ struct TopicRules {
 
   static TopicRules of(const meta::Configs& topic, const meta::Image& image,
                        const Settings& settings);
-  static TopicRules of(const meta::Configs& topic, const meta::Configs& cluster,
+  static TopicRules of(const meta::Configs& topic, const meta::Configs& cluster, std::int16_t level,
                        const Settings& settings);
   std::size_t min_isr_of(const Replicas& replicas, const Replicas& adding) const {
     return base::min_in_sync(min_isr, replicas.size(), adding.size());

@@ -52,6 +52,7 @@ std::int64_t RandomCluster::apply(const std::vector<proto::Record>& records) {
 std::int64_t RandomCluster::enroll(std::int32_t id, Kept kept) {
   const meta::Broker* known = image_->broker(base::BrokerId(id));
   proto::RegisterBrokerRequest request;
+  request.set_level(base::kLevelMax);
   request.set_broker_id(id);
   request.set_heartbeats(true);
   request.set_previous_broker_epoch(kept == Kept::kAll && known ? known->epoch.value() : -1);

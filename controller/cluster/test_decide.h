@@ -41,6 +41,7 @@ class Decide : public testing::Test {
   }
   void add_broker(std::int32_t id, const std::string& rack = "") {
     proto::RegisterBrokerRequest request;
+    request.set_level(base::kLevelMax);
     request.set_broker_id(id);
     request.set_rack(rack);
     request.mutable_incarnation()->set_low(static_cast<std::uint64_t>(100 + id));
@@ -55,6 +56,7 @@ class Decide : public testing::Test {
   std::int64_t enroll(std::int32_t id, std::int64_t previous_epoch = -1,
                       const std::string& rack = "") {
     proto::RegisterBrokerRequest request;
+    request.set_level(base::kLevelMax);
     request.set_broker_id(id);
     request.set_rack(rack);
     request.set_heartbeats(true);

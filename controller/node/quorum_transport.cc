@@ -199,7 +199,7 @@ std::string QuorumTransport::step(const std::string& bytes) {
     return reply.SerializeAsString();
   }
   for (const auto& each : request.messages()) take(each);
-  reply.set_level(meta::kLevelMax);
+  reply.set_level(level_);
   return reply.SerializeAsString();
 }
 

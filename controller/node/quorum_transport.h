@@ -12,6 +12,7 @@
 #include <string>
 
 #include "common/base/diag.h"
+#include "common/base/level.h"
 #include "common/base/uuid.h"
 #include "common/io/executor.h"
 #include "common/io/net.h"
@@ -54,6 +55,8 @@ class QuorumTransport : public std::enable_shared_from_this<QuorumTransport> {
   // Where a member is reached; nothing when nobody said.
   std::optional<io::Address> address_of(raft::NodeId id) const;
 
+  // The level of moldau.version that this one tells the others.
+  void tell_level(std::int16_t level) { level_ = level; }
   // The level of moldau.version that a member knows; nothing while it does not answer.
   std::optional<std::int16_t> level_of(raft::NodeId id) const;
 
@@ -99,6 +102,7 @@ class QuorumTransport : public std::enable_shared_from_this<QuorumTransport> {
   std::map<raft::NodeId, Incoming> incoming_;
   std::unique_ptr<io::RpcStream> watched_;
   std::uint64_t watches_ = 0;
+  std::int16_t level_ = base::kLevelMax;
 };
 
 }  // namespace controller

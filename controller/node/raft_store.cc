@@ -71,6 +71,10 @@ io::IoResult<Scan> scan(const std::string& path, base::BytesView bytes, std::uin
     first = false;
     out.end += read->size;
   }
+  if (const auto kind = wal::later_kind(bytes, out.end, generation)) {
+    return damaged(path, "written by a later release: this one cannot read the frame of kind " +
+                             std::to_string(*kind) + " at " + std::to_string(out.end));
+  }
   if (first) return damaged(path, "it does not begin with a header");
   known_durable = std::max(known_durable, wal::durable_behind(bytes, out.end, generation));
   if (out.end < known_durable) {
@@ -165,6 +169,10 @@ io::IoResult<void> RaftStore::read_back(std::uint64_t generation, Opened& out) {
         file_name(static_cast<std::uint64_t>(scanned->header.snapshot_index.value()), ".snapshot");
     auto snapshot_file = disk_.read_file(snapshot_path);
     if (!snapshot_file) return std::unexpected(snapshot_file.error());
+    if (wal::is_later_snapshot(*snapshot_file)) {
+      return damaged(snapshot_path,
+                     "written by a later release, in a form that this one does not know");
+    }
     auto snapshot = wal::decode_snapshot(*snapshot_file);
     if (!snapshot || snapshot->index != scanned->header.snapshot_index ||
         snapshot->term != scanned->header.snapshot_term) {

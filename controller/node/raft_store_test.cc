@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "common/base/crc32c.h"
 #include "controller/node/wal_format.h"
 #include "tests/sim/disk/sim_disk.h"
 
@@ -232,6 +233,30 @@ TEST(WalFormat, ReadsOnlyWholeFrames) {
   ASSERT_TRUE(wal::read(frame, 0, 2).has_value());
   EXPECT_FALSE(wal::read(frame, 0, 3).has_value());     // of another generation
   EXPECT_FALSE(wal::read(frame, 1000, 2).has_value());  // beyond the end
+}
+
+// Goal: a frame of a later release is named, and not cut off as a torn end. Method: the last frame
+// has an unknown kind and a right checksum.
+TEST(RaftStore, LeavesAFrameOfALaterRelease) {
+  sim::SimDisk disk(1);
+  open(disk);
+  const std::string before = *disk.read_file(kSegment);
+  base::Bytes frame;
+  wal::append(frame, entry(1, 1, "a"), 1, before.size(), 0);
+  base::store_be(&frame[6], std::uint16_t{99});
+  base::Bytes place(16);
+  base::store_be(&place[0], std::uint64_t{1});
+  base::store_be(&place[8], std::uint64_t{before.size()});
+  base::store_be(&frame[0], base::crc32c(base::BytesView(frame).subspan(4), base::crc32c(place)));
+  const std::string later = before + std::string(base::as_text(frame));
+  ASSERT_TRUE(disk.replace_file(kSegment, later));
+  const auto opened = RaftStore::open(disk, kDirectory, base::Uuid{1, 2});
+  ASSERT_FALSE(opened);
+  EXPECT_EQ(opened.error().what,
+            kSegment +
+                ": written by a later release: this one cannot read the frame of kind 99 at " +
+                std::to_string(before.size()));
+  EXPECT_EQ(*disk.read_file(kSegment), later);
 }
 
 }  // namespace

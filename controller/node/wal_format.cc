@@ -17,7 +17,12 @@ constexpr std::string_view kSnapshotMagic = "MLSNAP02";  // 01: without members
 constexpr std::string_view kOldSnapshotMagic = "MLSNAP01";
 constexpr std::size_t kMembersMax = 1000;
 
-enum Kind : std::uint16_t { kHeader = 1, kHardState = 2, kEntry = 3, kMembers = 4 };
+enum Kind : std::uint16_t {
+  kHeader = 1,     // level 1
+  kHardState = 2,  // level 1
+  kEntry = 3,      // level 1
+  kMembers = 4,    // level 1
+};
 
 template <class T>
 void put(base::Bytes& to, T number) {
@@ -172,6 +177,21 @@ std::optional<Frame> decode(std::uint16_t kind, base::BytesView body) {
   }
 }
 
+// The bytes of the frame at `position`, if its checksum is right.
+std::optional<base::BytesView> whole_frame(base::BytesView segment, std::uint64_t position,
+                                           std::uint64_t generation) {
+  if (position > segment.size() || segment.size() - position < kHeadSize) return std::nullopt;
+  const base::BytesView rest = segment.subspan(position);
+  if (base::load_be<std::uint16_t>(&rest[4]) != kMagic) return std::nullopt;
+  const std::uint64_t length = base::load_be<std::uint32_t>(&rest[8]);
+  if (length > kEntryBytesMax + 16 || length > rest.size() - kHeadSize) return std::nullopt;
+  const base::BytesView covered = rest.subspan(kCrcSize, kHeadSize - kCrcSize + length);
+  if (base::load_be<std::uint32_t>(&rest[0]) != checksum(covered, generation, position)) {
+    return std::nullopt;
+  }
+  return rest.first(kHeadSize + length);
+}
+
 }  // namespace
 
 void append(base::Bytes& to, const Frame& frame, std::uint64_t generation, std::uint64_t position,
@@ -190,18 +210,19 @@ void append(base::Bytes& to, const Frame& frame, std::uint64_t generation, std::
 
 std::optional<Read> read(base::BytesView segment, std::uint64_t position,
                          std::uint64_t generation) {
-  if (position > segment.size() || segment.size() - position < kHeadSize) return std::nullopt;
-  const base::BytesView rest = segment.subspan(position);
-  if (base::load_be<std::uint16_t>(&rest[4]) != kMagic) return std::nullopt;
-  const std::uint64_t length = base::load_be<std::uint32_t>(&rest[8]);
-  if (length > kEntryBytesMax + 16 || length > rest.size() - kHeadSize) return std::nullopt;
-  const base::BytesView covered = rest.subspan(kCrcSize, kHeadSize - kCrcSize + length);
-  if (base::load_be<std::uint32_t>(&rest[0]) != checksum(covered, generation, position)) {
-    return std::nullopt;
-  }
-  auto frame = decode(base::load_be<std::uint16_t>(&rest[6]), rest.subspan(kHeadSize, length));
+  const auto whole = whole_frame(segment, position, generation);
+  if (!whole) return std::nullopt;
+  const base::BytesView rest = *whole;
+  auto frame = decode(base::load_be<std::uint16_t>(&rest[6]), rest.subspan(kHeadSize));
   if (!frame) return std::nullopt;
-  return Read{std::move(*frame), kHeadSize + length, base::load_be<std::uint64_t>(&rest[12])};
+  return Read{std::move(*frame), rest.size(), base::load_be<std::uint64_t>(&rest[12])};
+}
+
+std::optional<std::uint16_t> later_kind(base::BytesView segment, std::uint64_t position,
+                                        std::uint64_t generation) {
+  const auto whole = whole_frame(segment, position, generation);
+  if (!whole || read(segment, position, generation)) return std::nullopt;
+  return base::load_be<std::uint16_t>(&(*whole)[6]);
 }
 
 std::uint64_t durable_behind(base::BytesView segment, std::uint64_t position,
@@ -254,6 +275,15 @@ std::optional<raft::Snapshot> decode_snapshot(std::string_view file) {
   }
   out.data = std::make_shared<const std::string>(base::as_text(taker.left()));
   return out;
+}
+
+bool is_later_snapshot(std::string_view file) {
+  if (file.size() < kSnapshotMagic.size() + kCrcSize ||
+      file.substr(0, kSnapshotMagic.size()) <= kSnapshotMagic)
+    return false;
+  const base::BytesView bytes = base::as_bytes(file);
+  const std::size_t end = file.size() - kCrcSize;
+  return base::load_be<std::uint32_t>(&bytes[end]) == base::crc32c(bytes.first(end));
 }
 
 }  // namespace controller::wal

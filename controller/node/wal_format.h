@@ -41,6 +41,9 @@ struct Read {
 };
 // The frame at `position`, or nothing when what stands there is not one.
 std::optional<Read> read(base::BytesView segment, std::uint64_t position, std::uint64_t generation);
+// A whole frame stands at `position`, of a kind that this release does not know: that kind.
+std::optional<std::uint16_t> later_kind(base::BytesView segment, std::uint64_t position,
+                                        std::uint64_t generation);
 // The highest `durable` of any whole frame behind `position`: how far the segment is known to have
 // been synced, although what stands at `position` is damaged.
 std::uint64_t durable_behind(base::BytesView segment, std::uint64_t position,
@@ -48,5 +51,7 @@ std::uint64_t durable_behind(base::BytesView segment, std::uint64_t position,
 
 std::string encode_snapshot(const raft::Snapshot& snapshot);
 std::optional<raft::Snapshot> decode_snapshot(std::string_view file);
+// It is whole, and in a form that this release does not know.
+bool is_later_snapshot(std::string_view file);
 
 }  // namespace controller::wal

@@ -31,6 +31,10 @@ cluster::ConfigRules config_rules(const config::GivenValues& given) {
   rules.is_list = [](proto::ConfigResource resource, std::string_view key) {
     return config::is_list(resource_of(resource), key);
   };
+  rules.level_of = [](proto::ConfigResource resource, std::string_view key,
+                      std::string_view value) {
+    return config::level_of(resource_of(resource), key, value);
+  };
   rules.default_value = [given](proto::ConfigResource resource,
                                 std::string_view key) -> std::string {
     const config::Def* def = config::find(resource_of(resource), key);

@@ -1,0 +1,46 @@
+// The versions in which a broker asks another one, each with the level of moldau.version from which
+// on it may. A new version is a new row; the old one stays for as long as its level can be run.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <span>
+
+#include "common/wire/msg/api_versions_response.h"
+
+namespace broker {
+
+struct PeerVersion {
+  std::int16_t key;
+  std::int16_t version;
+  std::int16_t level;
+};
+inline constexpr PeerVersion kPeerVersions[] = {
+    {.key = 1, .version = 17, .level = 1},     // Fetch
+    {.key = 18, .version = 0, .level = 1},     // ApiVersions
+    {.key = 24, .version = 5, .level = 1},     // AddPartitionsToTxn
+    {.key = 27, .version = 2, .level = 1},     // WriteTxnMarkers
+    {.key = 20001, .version = 0, .level = 2},  // MoldauRelocate
+};
+// Our own APIs are not advertised: the level says that they are there.
+inline constexpr std::int16_t kFirstOwnKey = 20'000;
+
+// The newest version that `level` allows and the peer serves.
+inline std::optional<std::int16_t> agree(std::int16_t key, std::int16_t level,
+                                         const wire::ApiVersionsResponse& peer,
+                                         std::span<const PeerVersion> ours = kPeerVersions) {
+  std::optional<std::int16_t> best;
+  for (const PeerVersion& row : ours) {
+    if (row.key != key || row.level > level) continue;
+    const bool is_served =
+        key >= kFirstOwnKey || std::ranges::any_of(peer.api_keys, [&](const auto& api) {
+          return api.api_key == key && api.min_version <= row.version &&
+                 row.version <= api.max_version;
+        });
+    if (is_served && best < row.version) best = row.version;
+  }
+  return best;
+}
+
+}  // namespace broker
