@@ -5,6 +5,22 @@
 
 namespace sim {
 
+Interleaving::Interleaving(World& world) : random_(world.random("interleaving")) {
+  base::lock_watcher = this;
+}
+
+Interleaving::~Interleaving() { base::lock_watcher = nullptr; }
+
+void Interleaving::before_lock() {
+  if (held_ == 0 && running_ != nullptr && !running_->blocked_.empty() && random_.chance(1, 4)) {
+    ++switches_;
+    const auto& blocked = running_->blocked_;
+    running_->run_blocking(
+        std::next(blocked.begin(), random_.between(0, std::ssize(blocked)))->first);
+  }
+  ++held_;
+}
+
 SimExecutor::SimExecutor(World& world, std::string_view name)
     : world_(world), id_(world.join(*this)), random_(world.random(name)) {}
 
@@ -30,6 +46,21 @@ void SimExecutor::at(base::Instant when, Work work) {
 }
 
 void SimExecutor::run(std::uint32_t what) {
+  Interleaving* interleaving = Interleaving::active();
+  if (interleaving != nullptr) interleaving->running_ = this;
+  run_event(what);
+  if (interleaving != nullptr) interleaving->running_ = nullptr;
+}
+
+void SimExecutor::run_blocking(std::uint64_t number) {
+  auto found = blocked_.extract(number);
+  if (found.empty()) return;  // it ran early
+  SimExecutor* before = std::exchange(Interleaving::active()->running_, nullptr);
+  found.mapped()();
+  Interleaving::active()->running_ = before;
+}
+
+void SimExecutor::run_event(std::uint32_t what) {
   if (killed_) return;
   ++ran_;
   if (what == kTurn) return turn();
@@ -48,11 +79,15 @@ void SimExecutor::thaw() {
 
 void SimExecutor::blocking(Work work, Work done) {
   const auto takes = base::Duration(random_.between(blocking_min.count(), blocking_max.count()));
-  at(world_.now() + takes, [this, work = std::move(work), done = std::move(done)]() mutable {
+  Work whole = [this, work = std::move(work), done = std::move(done)]() mutable {
     work();
     // Its own event: a crash may fall between the two.
     post(std::move(done));
-  });
+  };
+  if (Interleaving::active() == nullptr || killed_)
+    return at(world_.now() + takes, std::move(whole));
+  blocked_.emplace(++last_blocked_, std::move(whole));
+  at(world_.now() + takes, [this, number = last_blocked_] { run_blocking(number); });
 }
 
 void SimExecutor::settle() {
@@ -78,6 +113,7 @@ void SimExecutor::turn() {
 void SimExecutor::kill() {
   killed_ = true;
   // Destructors may post; that is dropped.
+  std::exchange(blocked_, {}).clear();
   auto waiting = std::exchange(waiting_, {});
   waiting.clear();
 }

@@ -5,16 +5,40 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string_view>
 #include <utility>
 #include <vector>
 
+#include "common/base/mutex.h"
 #include "common/base/timer_wheel.h"
 #include "common/io/executor.h"
 #include "tests/sim/world.h"
 
 namespace sim {
+
+class SimExecutor;
+
+// While it lives, blocking work may happen in the middle of an event of its process, as another
+// thread's does: wherever that event is about to take a lock and holds none.
+class Interleaving final : private base::LockWatcher {
+ public:
+  explicit Interleaving(World& world);
+  ~Interleaving() override;
+  std::uint64_t switches() const { return switches_; }
+
+ private:
+  friend class SimExecutor;
+  static Interleaving* active() { return static_cast<Interleaving*>(base::lock_watcher); }
+  void before_lock() override;
+  void after_lock() override { --held_; }
+
+  base::Random random_;
+  SimExecutor* running_ = nullptr;  // whose event this is; null within blocking work
+  int held_ = 0;
+  std::uint64_t switches_ = 0;
+};
 
 class SimExecutor final : public io::Executor, private Actor {
  public:
@@ -62,11 +86,14 @@ class SimExecutor final : public io::Executor, private Actor {
   }
 
  private:
+  friend class Interleaving;
   static constexpr std::uint32_t kTurn = UINT32_MAX;  // of the timers; else a place in waiting_
 
   void run(std::uint32_t what) override;
   void settle() override;
   void turn();
+  void run_event(std::uint32_t what);
+  void run_blocking(std::uint64_t number);
   // A timer may have been set: the next turn is looked for after this event.
   void touch() {
     if (!std::exchange(touched_, true)) world_.settle_soon(id_);
@@ -77,6 +104,8 @@ class SimExecutor final : public io::Executor, private Actor {
   base::Random random_;
   base::TimerWheel timers_;
   std::vector<Work> waiting_;
+  std::map<std::uint64_t, Work> blocked_;  // under Interleaving: blocking work that has not run
+  std::uint64_t last_blocked_ = 0;
   std::vector<std::uint32_t> free_;  // places in waiting_
   std::optional<base::Instant> armed_;
   std::uint64_t ran_ = 0;

@@ -16,14 +16,14 @@ constexpr const char* kLogs = "/data/logs";
 constexpr const char* kMoreLogs = "/data/more";
 
 config::BrokerConfig broker_config(std::int32_t id, const std::vector<std::int32_t>& controllers,
-                                   const std::string& rack) {
+                                   const std::string& rack, std::int32_t coordinator_partitions) {
   auto config = config::BrokerConfig::defaults();
   config.node_id = id;
   config.data_dir = kData;
   if (!rack.empty()) config.broker_rack = rack;
   config.log_dirs = {kLogs, kMoreLogs};
-  config.offsets_topic_num_partitions = 2;
-  config.transaction_log_num_partitions = 2;
+  config.offsets_topic_num_partitions = coordinator_partitions;
+  config.transaction_log_num_partitions = coordinator_partitions;
   config.log_retention_check_interval_ms = 700;
   config.replica_lag_time_max_ms = 4000;
   config.scrub_interval_ms = 3000;
@@ -74,13 +74,15 @@ void BrokerMachine::start() {
   }
   quorum_ = std::make_unique<control::QuorumClient>(*executor_, world_.random(name + " quorum"),
                                                     std::move(members));
-  broker_ = std::make_unique<broker::Broker>(broker::Seams{.disk = disk,
-                                                           .clock = clock_,
-                                                           .diag = diag_,
-                                                           .controller = *quorum_,
-                                                           .random = world_.random(name),
-                                                           .reactors = {{*executor_, *net_}}},
-                                             broker_config(id_, controllers_, rack_));
+  broker_ = std::make_unique<broker::Broker>(
+      broker::Seams{.disk = disk,
+                    .clock = clock_,
+                    .diag = diag_,
+                    .controller = *quorum_,
+                    .random = world_.random(name),
+                    .reactors = {{*executor_, *net_}},
+                    .level_max = level_max},
+      broker_config(id_, controllers_, rack_, coordinator_partitions));
   broker_->start(
       "", {{"PLAINTEXT", host_, kNodePort}},
       [this](io::IoResult<void> started) {

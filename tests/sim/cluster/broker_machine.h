@@ -56,6 +56,9 @@ class BrokerMachine {
 
   SimDisk disk;
   bool may_fail_to_start = false;
+  // Of its next process.
+  std::int16_t level_max = base::kLevelMax;
+  std::int32_t coordinator_partitions = 2;
 
  private:
   void forget();

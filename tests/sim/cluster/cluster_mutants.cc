@@ -59,6 +59,12 @@ constexpr Defect kDefects[] = {
     // coordinators
     {"coordinator-loads-too-early", 1, sim::run_coordinators},
     {"hosting-reopens-in-silence", 5, sim::run_coordinators},
+    // the relocation
+    {"relocation-keeps-epochs", 1, sim::run_upgrade},
+    {"relocation-waits-for-nobody", 1, sim::run_upgrade},
+    {"relocation-marks-no-partners", 1, sim::run_upgrade},
+    {"relocation-leaves-open-offsets", 1, sim::run_upgrade},
+    {"relocation-clears-nothing", 1, sim::run_upgrade},
     // between brokers and controllers
     {"registrar-beats-until-a-failure", 6},
     {"registrar-asks-once", 39},

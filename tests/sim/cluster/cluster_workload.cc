@@ -164,4 +164,11 @@ void run_cluster(World& world) {
   run->run();
 }
 
+void run_interleaved(World& world) {
+  const Interleaving interleaving(world);
+  run_cluster(world);
+  if (!world.failed() && interleaving.switches() == 0)
+    world.fail(Verdict::kIncorrect, "no thread came between");
+}
+
 }  // namespace sim

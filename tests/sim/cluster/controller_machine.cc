@@ -46,6 +46,7 @@ void ControllerMachine::start() {
   controller::Config config;
   config.node_id = id_;
   config.voters = voters_;
+  config.level_max = level_max;
   config.snapshot_after_bytes = 8000;
   config.config_rules = controller::shell::config_rules({});
   controller::Seams seams{.disk = disk,

@@ -43,6 +43,7 @@ class ControllerMachine {
 
   SimDisk disk;
   bool may_fail_to_start = false;
+  std::int16_t level_max = base::kLevelMax;  // of its next process
 
  private:
   World& world_;

@@ -39,13 +39,13 @@ class CoordinatorsRun {
     // In some runs the partitions of coordinators are first wanted while all disks are full.
     if (random_.chance(1, 3)) fill_disks(milliseconds(random_.between(100, 5000)));
     for (auto& each : keepers_) each->start();
-    if (!confirmed_again("at first")) return;
+    if (!confirm_again(cluster_.facts, keepers_, 5, "at first")) return;
     mischief();
     world_.run_for(seconds(20));
     over_ = true;
     if (world_.failed()) return;
     cluster_.heal();
-    confirmed_again("after all healed");
+    confirm_again(cluster_.facts, keepers_, 5, "after all healed");
   }
 
  private:
@@ -74,24 +74,6 @@ class CoordinatorsRun {
       });
     }
     world_.after(milliseconds(random_.between(300, 6000)), [this] { mischief(); });
-  }
-
-  // Every keeper is told five times more that all is there.
-  bool confirmed_again(const std::string& when) {
-    std::vector<std::uint64_t> before;
-    for (auto& each : keepers_) before.push_back(each->confirmed());
-    std::string who;
-    const bool good = world_.run_until(
-        [&] {
-          for (std::size_t i = 0; i < keepers_.size(); ++i) {
-            who = keepers_[i]->name();
-            if (keepers_[i]->confirmed() < before[i] + 5) return false;
-          }
-          return true;
-        },
-        seconds(60));
-    if (!good) cluster_.facts.no_progress("60 s " + when + ", no answer for " + who);
-    return good;
   }
 
   World& world_;

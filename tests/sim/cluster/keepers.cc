@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/wire/msg/consumer_group_heartbeat_request.h"
+#include "common/wire/msg/consumer_group_heartbeat_response.h"
 #include "common/wire/msg/find_coordinator_request.h"
 #include "common/wire/msg/find_coordinator_response.h"
 #include "common/wire/msg/init_producer_id_request.h"
@@ -40,7 +42,7 @@ void Keeper::soon(std::function<void()> step) {
 
 void Keeper::find() {
   client_.aim(brokers_[random_.below(brokers_.size())]);
-  const wire::FindCoordinatorRequest request{.key_type = key_type_, .coordinator_keys = {name_}};
+  const wire::FindCoordinatorRequest request{.key_type = key_type_, .coordinator_keys = {key_}};
   client_.call<wire::FindCoordinatorResponse>(request, 4, [this](const auto* response) {
     const bool found = response != nullptr && response->coordinators.size() == 1 &&
                        response->coordinators[0].error_code == ErrorCode::kNone;
@@ -48,6 +50,12 @@ void Keeper::find() {
     client_.aim(response->coordinators[0].host);
     soon([this] { ask(); });
   });
+}
+
+void Keeper::turn_to(std::int8_t key_type, const std::string& key) {
+  key_type_ = key_type;
+  key_ = key;
+  facts_.world.after({}, [this] { find(); });
 }
 
 bool Keeper::went_wrong(bool answered, ErrorCode error) {
@@ -58,6 +66,7 @@ bool Keeper::went_wrong(bool answered, ErrorCode error) {
     case ErrorCode::kCoordinatorNotAvailable:
     case ErrorCode::kCoordinatorLoadInProgress:
     case ErrorCode::kConcurrentTransactions:
+    case ErrorCode::kUnstableOffsetCommit:
     case ErrorCode::kUnknownTopicOrPartition:  // this broker has not heard of it yet
       break;
     default:
@@ -71,6 +80,21 @@ bool Keeper::went_wrong(bool answered, ErrorCode error) {
 void Keeper::confirm() {
   ++confirmed_;
   soon([this] { ask(); });
+}
+
+bool confirm_again(Facts& facts, const std::vector<std::unique_ptr<Keeper>>& keepers,
+                   std::uint64_t times, const std::string& when) {
+  std::vector<std::uint64_t> wanted;
+  wanted.reserve(keepers.size());
+  for (const auto& each : keepers) wanted.push_back(each->confirmed() + times);
+  std::size_t next = 0;
+  const auto all = [&] {
+    while (next < keepers.size() && keepers[next]->confirmed() >= wanted[next]) ++next;
+    return next == keepers.size();
+  };
+  facts.world.run_until(all, std::chrono::seconds(60));
+  if (!all()) facts.no_progress("60 s " + when + ", no answer for " + keepers[next]->name());
+  return !facts.world.failed();
 }
 
 void IdKeeper::ask() {
@@ -124,6 +148,20 @@ void OffsetKeeper::read_back() {
       return facts_.wrong(name_ + " committed " + std::to_string(committed_) + " and is told " +
                           std::to_string(partition.committed_offset));
     }
+    confirm();
+  });
+}
+
+void MemberKeeper::ask() {
+  wire::ConsumerGroupHeartbeatRequest request{.group_id = name_,
+                                              .member_id = "only",
+                                              .member_epoch = epoch_,
+                                              .rebalance_timeout_ms = 60'000};
+  request.subscribed_topic_names.emplace().emplace_back(kTopic);
+  request.topic_partitions.emplace();
+  client_.call<wire::ConsumerGroupHeartbeatResponse>(request, 1, [this](const auto* response) {
+    if (went_wrong(response != nullptr, response ? response->error_code : ErrorCode::kNone)) return;
+    epoch_ = response->member_epoch;
     confirm();
   });
 }

@@ -29,6 +29,8 @@ class Keeper {
   virtual void ask() = 0;
   void soon(std::function<void()> step);
   void find();
+  // Looks for the coordinator of another key from now on.
+  void turn_to(std::int8_t key_type, const std::string& key);
   // An answer with `error`, or none: looks for the coordinator anew. False: not that.
   bool went_wrong(bool answered, wire::ErrorCode error);
   void confirm();
@@ -37,12 +39,17 @@ class Keeper {
   const std::string name_;
   base::Random random_;
   KafkaClient client_;
+  std::uint64_t confirmed_ = 0;
 
  private:
   const std::vector<std::string> brokers_;
-  const std::int8_t key_type_;
-  std::uint64_t confirmed_ = 0;
+  std::int8_t key_type_;
+  std::string key_ = name_;
 };
+
+// Runs until every keeper was told so many times more that all is there. False: the run has failed.
+bool confirm_again(Facts& facts, const std::vector<std::unique_ptr<Keeper>>& keepers,
+                   std::uint64_t times, const std::string& when);
 
 // Registers a transactional id again and again: it keeps its producer id, with rising epochs.
 class IdKeeper : public Keeper {
@@ -69,6 +76,18 @@ class OffsetKeeper : public Keeper {
 
   std::int64_t sent_ = 0;
   std::int64_t committed_ = 0;
+};
+
+// The only member of a group of the consumer protocol: it is never unknown or fenced.
+class MemberKeeper : public Keeper {
+ public:
+  MemberKeeper(Facts& facts, const std::string& name, std::vector<std::string> brokers)
+      : Keeper(facts, name, std::move(brokers), 0) {}
+
+ private:
+  void ask() override;
+
+  std::int32_t epoch_ = 0;
 };
 
 }  // namespace sim

@@ -50,4 +50,14 @@ void run_changing_minimum(World& world);
 // is given up; in the end all racks are used and brokers are even.
 void run_balance(World& world);
 
+// run_cluster, with the work of worker threads between any two calls that take a lock.
+void run_interleaved(World& world);
+
+// The only controller of three brokers freezes for longer than their sessions: nobody is fenced.
+void run_frozen_controller(World& world);
+
+// A cluster of the first level is rolled forward, back and forward under groups and transactions.
+// Then its level is finalized and they move, while brokers and controllers die. Nothing is lost.
+void run_upgrade(World& world);
+
 }  // namespace sim

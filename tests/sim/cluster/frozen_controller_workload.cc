@@ -1,0 +1,33 @@
+// The only controller stands still for longer than a session. Its brokers were there all the time.
+#include "tests/sim/cluster/cluster.h"
+#include "tests/sim/cluster/insistent_admin.h"
+#include "tests/sim/cluster/load.h"
+#include "tests/sim/cluster/workloads.h"
+
+namespace sim {
+
+void run_frozen_controller(World& world) {
+  using std::chrono::milliseconds;
+  base::Random random = world.random("freezes");
+  Cluster cluster(world, {.controllers = 1, .brokers = 3});
+  InsistentAdmin admin(cluster, [&] { return cluster.brokers.front()->host(); });
+  Load load(cluster, "kept", 3);
+  cluster.facts.slowness = 10;
+  cluster.start();
+  if (!admin.create({.name = "kept", .partitions = 3})) return;
+  load.start();
+  if (!load.settles(std::chrono::seconds(30)))
+    return cluster.facts.no_progress("not all replicas are in sync");
+  ControllerMachine& only = *cluster.controllers.front();
+  for (int round = 0; round < 2; ++round) {
+    only.freeze();
+    world.run_for(milliseconds(random.between(2000, 8000)));
+    only.thaw();
+    world.run_for(milliseconds(random.between(1000, 4000)));
+  }
+  if (only.controller()->stats().brokers_fenced > 0)
+    return cluster.facts.wrong("a broker was fenced for the controller's own pause");
+  load.finish();
+}
+
+}  // namespace sim
