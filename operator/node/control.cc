@@ -3,6 +3,7 @@
 #include <map>
 #include <utility>
 
+#include "common/base/level.h"
 #include "operator/node/control_calls.h"
 #include "proto/methods.h"
 
@@ -75,6 +76,10 @@ io::Task<std::expected<ControlSeen, std::string>> Control::observe() {
   out.cluster_id = uuid_of(cluster->cluster_id()).to_string();
   for (const auto& each : cluster->brokers()) out.brokers.push_back(seen(each));
   for (const auto& each : cluster->configs()) out.cluster_configs[each.key()] = each.value();
+  for (const auto& each : cluster->features()) {
+    if (each.name() == base::kLevelFeature) out.level = each.level();
+  }
+  if (cluster->has_level_known()) out.level_known = cluster->level_known();
   brokers_ = out.brokers;
   brokers_at_ = executor_.now();
   out.leader_id = quorum->leader_id();

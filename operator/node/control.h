@@ -88,6 +88,7 @@ class Control {
   io::Task<ControlResult> carry_out(AddVoter order);
   io::Task<ControlResult> carry_out(RemoveVoter order);
   io::Task<ControlResult> carry_out(EvenOut order);
+  io::Task<ControlResult> carry_out(FinalizeLevel order);
   io::Task<ControlResult> carry_out(AlterClusterConfigs order);
   io::Task<ControlResult> carry_out(AlterTopicConfigs order);
   io::Task<ControlResult> carry_out(CreateTopic order);

@@ -2,6 +2,7 @@
 #include <map>
 #include <utility>
 
+#include "common/base/level.h"
 #include "operator/node/control_calls.h"
 #include "proto/methods.h"
 
@@ -103,6 +104,17 @@ io::Task<ControlResult> Control::carry_out(EvenOut) {
   request.set_execute(true);
   const auto reply =
       co_await ask<proto::RebalanceReply>(proto::methods::kRebalance, request, kOrderTimeout);
+  co_return reply ? verdict(reply->error()) : std::unexpected(reply.error());
+}
+
+io::Task<ControlResult> Control::carry_out(FinalizeLevel order) {
+  proto::UpdateFeaturesRequest request;
+  auto* feature = request.add_features();
+  feature->set_name(std::string(base::kLevelFeature));
+  feature->set_level(order.level);
+  feature->set_upgrade_type(1);
+  const auto reply = co_await ask<proto::UpdateFeaturesReply>(proto::methods::kUpdateFeatures,
+                                                              request, kOrderTimeout);
   co_return reply ? verdict(reply->error()) : std::unexpected(reply.error());
 }
 

@@ -23,6 +23,9 @@ struct Words {
     return "remove voter " + number(it.controller);
   }
   std::string operator()(const EvenOut&) const { return "even out replicas"; }
+  std::string operator()(const FinalizeLevel& it) const {
+    return "finalize level " + number(it.level);
+  }
   std::string operator()(const AlterClusterConfigs&) const {
     return "alter configs of all brokers";
   }

@@ -97,6 +97,11 @@ struct RemoveVoter {
 struct EvenOut {
   friend bool operator==(const EvenOut&, const EvenOut&) = default;
 };
+// UpdateFeatures of moldau.version.
+struct FinalizeLevel {
+  std::int32_t level = 0;
+  friend bool operator==(const FinalizeLevel&, const FinalizeLevel&) = default;
+};
 // IncrementalAlterConfigs: a value sets, no value resets.
 using ConfigChanges = std::map<std::string, std::optional<std::string>>;
 // Of all brokers (resource type BROKER, name "").
@@ -137,8 +142,8 @@ struct DeleteTopic {
 
 using Action = std::variant<ApplyObject, DeleteObject, PatchStatus, PatchFinalizers, EmitEvent,
                             DrainBroker, ResumeBroker, UnregisterBroker, AddVoter, RemoveVoter,
-                            EvenOut, AlterClusterConfigs, AlterTopicConfigs, CreateTopic,
-                            CreatePartitions, Reassign, DeleteTopic>;
+                            EvenOut, FinalizeLevel, AlterClusterConfigs, AlterTopicConfigs,
+                            CreateTopic, CreatePartitions, Reassign, DeleteTopic>;
 
 // What the action is and what it concerns, for logs: "apply Pod demo-broker-1".
 std::string describe(const Action& action);

@@ -21,6 +21,7 @@ void decide(Draft& draft) {
   change_online(draft);
   even_out(draft);
   roll(draft);
+  finalize(draft);
 }
 
 bool is_at_rest(const Draft& draft) {

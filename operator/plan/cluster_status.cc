@@ -194,7 +194,7 @@ Json status_of(Draft& draft) {
               {"conditions", conditions_of(resource, all, draft.now)},
               {"message", headline(all)},
               {"version", version_of(draft)},
-              {"image", draft.image},
+              {"image", draft.wanted_image},
               {"bootstrapServers", draft.names.address(draft.names.bootstrap()) + ":" +
                                        std::to_string(draft.spec.listeners.front().port)},
               {"listeners", listeners_of(draft)},
@@ -207,6 +207,7 @@ Json status_of(Draft& draft) {
               {"replicas", std::ranges::count_if(draft.nodes, [](const DraftNode& each) {
                  return each.role == Role::kBroker && each.pool == "broker" && each.lives();
                })}};
+  draft.levels.put(out);
   // What only the controllers know is kept while they do not answer.
   const Json& before = object_at(resource, {"status"});
   if (draft.control != nullptr) {

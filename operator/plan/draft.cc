@@ -29,8 +29,10 @@ Draft::Draft(const ClusterHave& seen, const OperatorSettings& settings, ClusterS
       now(wall),
       names(seen.resource),
       spec(std::move(wanted)),
-      image(image_for(spec, settings)),
-      config(split_config(spec.config)) {
+      levels(seen),
+      wanted_image(image_for(spec, settings)),
+      image(levels.image_instead_of(wanted_image)),
+      config(split_config(levels.allowed(spec.config))) {
   for (const NodePool& each : spec.pools) pools[each.name] = each;
   pools[spec.controllers.name] = spec.controllers;
   for (Node& each : nodes_of(names, seen.objects)) {

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "operator/plan/cluster.h"
+#include "operator/plan/levels.h"
 #include "operator/plan/nodes.h"
 #include "operator/plan/render.h"
 #include "operator/types/cluster.h"
@@ -38,8 +39,10 @@ struct Draft {
   const base::WallMs now;
   const Names names;
   const ClusterSpec spec;
-  const std::string image;
-  const SplitConfig config;
+  const Levels levels;
+  const std::string wanted_image;
+  const std::string image;                // the wanted one, unless that is too old
+  const SplitConfig config;               // without what the level does not allow yet
   std::map<std::string, NodePool> pools;  // by name; with those that only nodes are left of
   std::vector<DraftNode> nodes;           // by role and id; with those that this plan makes
 
@@ -72,6 +75,7 @@ void keep_up(Draft& draft);             // Services, volumes, configurations, Po
 void change_online(Draft& draft);       // configs that need no restart
 void even_out(Draft& draft);            // replicas onto brokers that came later
 void roll(Draft& draft);                // at most one restart in a plan
+void finalize(Draft& draft);  // the level of a new release, once all have run it for a while
 // The status that follows from all that, and events about what became worse.
 Json status_of(Draft& draft);
 // The status of a resource whose spec is not valid.

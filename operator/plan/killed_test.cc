@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "operator/plan/test_world.h"
+#include "operator/plan/test_run.h"
 
 namespace kube {
 namespace {

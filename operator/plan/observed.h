@@ -71,6 +71,8 @@ struct ControlSeen {
   std::vector<BrokerSeen> brokers;  // registered, by id
   std::vector<FindingSeen> findings;
   bool healthy = false;
+  std::int32_t level = 1;        // of moldau.version, finalized
+  std::int32_t level_known = 1;  // the newest that every member knows; 0: one is away
   std::map<std::string, std::string> cluster_configs;  // dynamic, of all brokers (BROKER, name "")
   // Answers to ClusterQuestions; what was not asked is absent.
   std::map<std::int32_t, MayRestart> may_restart;

@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "operator/plan/status.h"
-#include "operator/plan/test_world.h"
+#include "operator/plan/test_run.h"
 
 namespace kube {
 namespace {

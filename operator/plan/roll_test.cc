@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "operator/plan/nodes.h"
-#include "operator/plan/test_world.h"
+#include "operator/plan/test_run.h"
 
 namespace kube {
 namespace {

@@ -11,9 +11,12 @@
 #include <string>
 #include <vector>
 
+#include "common/base/level.h"
 #include "operator/plan/cluster.h"
 #include "operator/plan/labels.h"
 #include "operator/plan/names.h"
+#include "operator/plan/nodes.h"
+#include "operator/plan/status.h"
 
 namespace kube::test {
 
@@ -43,6 +46,12 @@ class World {
     for (const auto& [id, broker] : brokers) control.brokers.push_back(broker);
     control.cluster_configs = configs;
     control.healthy = true;
+    control.level = level;
+    control.level_known = base::kLevelMax;
+    for (const std::string& name : pods()) {
+      control.level_known =
+          std::min(control.level_known, is_ready(name) ? level_of(*pod(name)) : 0);
+    }
     if (under_replicated) {
       control.findings.push_back({FindingSeen::Kind::kUnderReplicated, 1, -1, "1 partition lags."});
     }
@@ -134,6 +143,7 @@ class World {
   std::map<std::int32_t, BrokerSeen> brokers;
   std::map<std::string, std::string> configs;
   std::set<std::string> broken_images;
+  std::int32_t level = base::kLevelMax;  // images named "first..." know only the first
   std::map<std::string, std::string> node_racks;
   bool under_replicated = false;
   std::vector<FindingSeen> findings;  // more of them
@@ -148,6 +158,10 @@ class World {
   std::vector<std::string> done;  // describe() of each action but statuses and events
 
  private:
+  static int level_of(const Json& pod) {
+    return image_of(pod).starts_with("first") ? 1 : base::kLevelMax;
+  }
+
   std::int32_t leader() const {
     std::int32_t first = 0;
     std::size_t there = 0;
@@ -222,6 +236,13 @@ class World {
                             {{"reason", "ImagePullBackOff"}, {"message", "no such image"}}}}}}})}};
       return false;
     }
+    if (level_of(pod) < level) {
+      Json& container = pod["status"]["containerStatuses"][0];
+      container["state"]["waiting"]["reason"] = "CrashLoopBackOff";
+      container["lastState"]["terminated"]["message"] =
+          std::string(base::kTooOldWords) + "1: start";
+      return false;
+    }
     const std::string id = text_at(pod, {"metadata", "labels", label::kNodeId});
     const bool broker = text_at(pod, {"metadata", "labels", label::kComponent}) == "broker";
     if (text_at(pod, {"status", "phase"}) != "Running") {
@@ -233,6 +254,7 @@ class World {
     if (is_ready(name) || leader() == 0) return false;
     if (!broker && !voters.contains(std::stoi(id))) return false;  // it knows of no leader
     pod["status"]["conditions"] = Json::array({{{"type", "Ready"}, {"status", "True"}}});
+    pod["status"]["conditions"][0]["lastTransitionTime"] = timestamp(now);
     if (broker && !brokers.contains(std::stoi(id))) {
       brokers[std::stoi(id)] = {
           std::stoi(id), "", false, false, voters.empty() ? 0 : first_load, 0};
@@ -304,6 +326,7 @@ class World {
     note(it);
     for (auto& [id, broker] : brokers) broker.replicas += broker.replicas == 0 ? 1 : 0;
   }
+  void carry_out(const FinalizeLevel& it) { level = it.level; }
   void carry_out(const AlterClusterConfigs& it) {
     note(it);
     for (const auto& [key, value] : it.changes) {
@@ -324,53 +347,5 @@ class World {
   int first_load = 2;  // replicas that a new broker gets at once
   std::vector<std::string> events;
 };
-
-inline constexpr int kStepsMax = 400;
-
-// How many actions of a plan are done before the operator is killed: all, or the first `left`.
-struct Life {
-  int left = -1;
-};
-
-// Lets operator and world take turns until both have nothing to do. `watch` sees every moment.
-template <class Watch>
-void run(World& world, Life life, Watch watch) {
-  for (int i = 0; i < kStepsMax; ++i) {
-    const Plan plan = world.plan();
-    for (const Action& action : plan.actions) {
-      if (life.left == 0) break;
-      if (life.left > 0) --life.left;
-      world.act(action);
-      watch();
-    }
-    life.left = -1;  // another one takes over
-    const bool moved = world.step();
-    watch();
-    if (!moved && plan.actions.empty()) return;
-  }
-  const Plan plan = world.plan();
-  for (const Action& each : plan.actions) ADD_FAILURE() << "still to do: " << describe(each);
-  FAIL() << "does not come to rest: " << world.cluster["status"].dump(1);
-}
-
-inline void run(World& world) {
-  run(world, {}, [] {});
-}
-
-inline World installed(Json spec = Json::object()) {
-  World world(std::move(spec));
-  run(world);
-  world.done.clear();
-  world.restarted.clear();
-  return world;
-}
-
-// Never two of a kind away at once.
-inline auto one_at_a_time(World& world) {
-  return [&world] {
-    EXPECT_LE(world.not_ready("broker"), 1);
-    EXPECT_LE(world.not_ready("controller"), 1);
-  };
-}
 
 }  // namespace kube::test

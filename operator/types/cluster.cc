@@ -84,6 +84,8 @@ ClusterSpec spec_of(const Json& from) {
   add_metrics(object_at(from, {"metrics"}), out);
   out.paused = flag_at(from, {"updatePolicy", "paused"});
   out.max_unavailable = static_cast<int>(number_at(from, {"updatePolicy", "maxUnavailable"}, 1));
+  out.finalizes = text_at(from, {"updatePolicy", "finalize"}) != "Manual";
+  out.finalize_after_seconds = number_at(from, {"updatePolicy", "finalizeAfterSeconds"});
   out.window = window_of(object_at(from, {"updatePolicy"}));
   if (text_at(from, {"deletionPolicy"}) == "Delete") {
     out.deletion_policy = DeletionPolicy::kDelete;

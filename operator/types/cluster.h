@@ -52,6 +52,8 @@ struct ClusterSpec {
   bool paused = false;                        // no restarts
   int max_unavailable = 1;                    // brokers away at once for a restart
   std::optional<MaintenanceWindow> window;
+  bool finalizes = true;                    // a new level, once all nodes know it
+  std::int64_t finalize_after_seconds = 0;  // and have been ready for so long
   DeletionPolicy deletion_policy = DeletionPolicy::kRetain;
 };
 

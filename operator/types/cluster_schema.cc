@@ -142,6 +142,13 @@ Json update_policy() {
                 "each only when the controllers say that no partition suffers. Controllers go one "
                 "at a time.",
                 {{"minimum", 1}, {"maximum", 50}, {"default", 1}})},
+       {"finalize",
+        choice("Who finalizes the level of a new release, after which earlier releases cannot run "
+               "here. Automatic: the operator. Manual: `moldau cluster upgrade finalize`.",
+               {"Automatic", "Manual"}, "Automatic")},
+       {"finalizeAfterSeconds", integer("How long every node must have been ready with the new "
+                                        "release before the operator finalizes.",
+                                        {{"minimum", 0}, {"maximum", 2592000}, {"default", 300}})},
        {"maintenanceWindow",
         object("Restarts begin only then.",
                {{"days", list("Days of the week; every day when not given.",
@@ -212,6 +219,11 @@ Json status() {
       {{"clusterId", text("The cluster's identity, kept on its volumes.")},
        {"version", text("What all nodes run; empty while they differ.")},
        {"image", text("The image that is wanted.")},
+       {"level",
+        integer("The finalized level of moldau.version: an image must know it to run here.")},
+       {"imageLevels",
+        keyed_list("The images that were tried here last, with the newest level that each knows.",
+                   "image", object("", {{"image", text("")}, {"level", integer("")}}, {"image"}))},
        {"bootstrapServers", text("For clients within the Kubernetes cluster.")},
        {"listeners",
         keyed_list("Where clients connect.", "name",

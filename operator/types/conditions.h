@@ -44,6 +44,9 @@ inline constexpr std::string_view kOutsideWindow = "OutsideMaintenanceWindow";
 inline constexpr std::string_view kMayNotRestart = "MayNotRestart";
 inline constexpr std::string_view kWaitingForInSync = "WaitingForInSync";
 inline constexpr std::string_view kQuorumNotCaughtUp = "QuorumNotCaughtUp";
+inline constexpr std::string_view kFinalizing = "Finalizing";
+inline constexpr std::string_view kDowngradeRefused = "DowngradeRefused";
+inline constexpr std::string_view kConfigNeedsLevel = "ConfigNeedsLevel";
 // Of a Topic.
 inline constexpr std::string_view kClusterNotFound = "ClusterNotFound";
 inline constexpr std::string_view kClusterUnreachable = "ClusterUnreachable";

@@ -25,6 +25,7 @@ import image as moldau_image  # noqa: E402
 import test_image  # noqa: E402
 import test_long  # noqa: E402
 import test_short  # noqa: E402
+import test_upgrade  # noqa: E402
 
 
 class WholeWords(Suite):
@@ -53,7 +54,7 @@ def main():
         moldau_image.build(arguments.binaries, following, NEXT)
         client_image.build(client)
         try:
-            world.start([arguments.image, following, client])
+            world.start([arguments.image, following, client, *(test_upgrade.images(folder) if arguments.all else [])])
             world.install()
             test_short.run_short(suite, world)
             if arguments.all:

@@ -11,6 +11,7 @@ from harness.suite import check, equal
 from test_life import LIFE, made
 from test_observe import OBSERVE
 from test_short import cluster
+from test_upgrade import upgrade
 
 PARTITIONS = 6
 KILLS = 50
@@ -220,7 +221,7 @@ LONG = (("scaled", scaled), ("no-such-image", no_such_image), ("never-bound", ne
 
 
 def run_long(suite, world):
-    for name, test in (*LONG[:3], *LIFE, *OBSERVE, *LONG[3:]):
+    for name, test in (*LONG[:3], *LIFE, ("releases", upgrade), *OBSERVE, *LONG[3:]):
         full = f"kube long: {name}: {test.__doc__.splitlines()[0]}"
         if not suite.wants(full):
             continue

@@ -557,6 +557,20 @@ spec:
                 default: {}
                 description: When Pods may be restarted for a change. Lost Pods come back in any case.
                 properties:
+                  finalize:
+                    default: Automatic
+                    description: "Who finalizes the level of a new release, after which earlier releases cannot run here. Automatic: the operator. Manual: `moldau cluster upgrade finalize`."
+                    enum:
+                    - Automatic
+                    - Manual
+                    type: string
+                  finalizeAfterSeconds:
+                    default: 300
+                    description: How long every node must have been ready with the new release before the operator finalizes.
+                    format: int32
+                    maximum: 2592000
+                    minimum: 0
+                    type: integer
                   maintenanceWindow:
                     description: Restarts begin only then.
                     properties:
@@ -728,9 +742,29 @@ spec:
               image:
                 description: The image that is wanted.
                 type: string
+              imageLevels:
+                description: "The images that were tried here last, with the newest level that each knows."
+                items:
+                  properties:
+                    image:
+                      type: string
+                    level:
+                      format: int32
+                      type: integer
+                  required:
+                  - image
+                  type: object
+                type: array
+                x-kubernetes-list-map-keys:
+                - image
+                x-kubernetes-list-type: map
               labelSelector:
                 description: "Of the Pods of spec.brokers, for the scale subresource."
                 type: string
+              level:
+                description: "The finalized level of moldau.version: an image must know it to run here."
+                format: int32
+                type: integer
               listeners:
                 description: Where clients connect.
                 items:

@@ -1,0 +1,58 @@
+"""From the last release to this one on Kubernetes. Run by `./dev kube test --all`."""
+
+import os
+import sys
+
+from harness.suite import check, equal
+from test_life import PARTITIONS, made, patch, told, uids
+from world import IMAGE, ROOT, Load, ready, until
+
+sys.path.append(os.path.join(ROOT, "tests/chaos"))
+import image
+import releases
+
+LAST, UNSEEN = "localhost/moldau:last", "localhost/moldau:unseen"
+
+
+def images(folder):
+    """Of the last release, under two names."""
+    paths = [os.path.join(folder, name) for name in ("last.tar", "unseen.tar")]
+    for path, name in zip(paths, (LAST, UNSEEN), strict=True):
+        image.build(releases.programs_of(releases.LAST), path, name)
+    return paths
+
+
+def upgrade(world, namespace):
+    """The last release is rolled forward, back and forward under load, finalized by itself, and then kept out."""
+    def wait(what, question):
+        until(what, 300, question, explain=lambda: world.told(namespace))
+
+    def all_run(name):
+        pods = world.pods(namespace, "demo")
+        return len(pods) == 6 and all(ready(pod) and pod["spec"]["containers"][0]["image"] == name for pod in pods)
+
+    def level():
+        return world.api.get("Cluster", "demo", namespace)["status"]["level"]
+
+    def refused(name):
+        _, reason, message = told(world, namespace, "UpgradeBlocked")
+        return reason == "DowngradeRefused" and name in message and all_run(IMAGE)
+
+    made(world, namespace, image=LAST)
+    world.topic(namespace, "demo", "upgraded", PARTITIONS)
+    load = Load(world, namespace, "demo", "upgraded", PARTITIONS)
+    for name in IMAGE, LAST, IMAGE:
+        patch(world, namespace, {"image": name})
+        wait(f"every pod runs {name}", lambda name=name: all_run(name))
+    wait("it is watched", lambda: told(world, namespace, "Progressing")[1] == "Finalizing")
+    before = level()
+    patch(world, namespace, {"updatePolicy": {"finalizeAfterSeconds": 5}})
+    wait("the level is finalized", lambda: level() > before)
+    pods = uids(world, namespace)
+    patch(world, namespace, {"image": LAST})
+    wait("a known old image is refused", lambda: refused(LAST))
+    equal(uids(world, namespace), pods, "the pods after that")
+    patch(world, namespace, {"image": UNSEEN})
+    wait("an unknown old image is refused", lambda: refused(UNSEEN))
+    check(len(uids(world, namespace).items() - pods.items()) == 1, "more than one pod has tried it")
+    return {**load.end(), "said": told(world, namespace, "UpgradeBlocked")[2]}
