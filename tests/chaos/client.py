@@ -103,7 +103,8 @@ def seen(message):
 
 
 def follow(bootstrap, topic, partitions, name, protocol):
-    consumer = Consumer({"bootstrap.servers": bootstrap, "group.id": f"chaos.{protocol}", "client.id": name,
+    # Both names are of those that level 2 moves to another partition.
+    consumer = Consumer({"bootstrap.servers": bootstrap, "group.id": f"{protocol}.chaos", "client.id": name,
                          "auto.offset.reset": "earliest", "group.protocol": protocol, "log_level": 0,
                          "auto.commit.interval.ms": 500, **PROTOCOLS[protocol]})
     consumer.subscribe([topic], on_assign=lambda _, given: tell("given", *(each.partition for each in given)))

@@ -18,7 +18,7 @@ from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaError, KafkaExcepti
 
 from client import Ending, tell, until_told
 
-GROUP = "chaos.copiers"
+GROUP = "copiers.chaos"  # level 2 moves it to another partition, and the transactional ids too
 BATCH, PATIENCE = 2000, 15
 
 
@@ -66,7 +66,7 @@ class Copier:
         """Until all is done, or a transaction fails."""
         consumer = consumer_of(self.bootstrap, **{"session.timeout.ms": 6000, "client.id": self.name})
         try:
-            producer = Producer({"bootstrap.servers": self.bootstrap, "transactional.id": f"chaos.{self.name}", "log_level": 0,
+            producer = Producer({"bootstrap.servers": self.bootstrap, "transactional.id": f"txn.{self.name}", "log_level": 0,
                                  "transaction.timeout.ms": 20000})
             producer.init_transactions(PATIENCE)
             consumer.subscribe([self.source])

@@ -133,7 +133,7 @@ def kinds(dice, cluster):
         makers.update({
             "fill-broker": lambda k: fill(k, broker()),
             "fill-controller": lambda k: fill(k, controller()),
-            "stall-broker": lambda k: stall(k, broker()),
+            "stall-disk": lambda k: stall(k, broker()),
             "stall-controller": lambda k: stall(k, controller()),
         })
     return makers

@@ -22,6 +22,7 @@ import test_balance  # noqa: E402
 import test_damaged  # noqa: E402
 import test_dev  # noqa: E402
 import test_directories  # noqa: E402
+import test_hanging  # noqa: E402
 import test_lost_disk  # noqa: E402
 import test_moves  # noqa: E402
 import test_quorum  # noqa: E402
@@ -236,6 +237,7 @@ def main():
     test_lost_disk.run_lost_disk(suite, arguments.binaries)
     test_damaged.run_damaged(suite, arguments.binaries)
     test_directories.run_directories(suite, arguments.binaries)
+    test_hanging.run_hanging(suite, arguments.binaries)
     test_moves.run_moves(suite, arguments.binaries, sys.modules[__name__])
     test_balance.run_balance(suite, arguments.binaries)
     test_racks.run_racks(suite, arguments.binaries)

@@ -1,14 +1,16 @@
 """What a client leaves in a cluster, and what it finds there later.
 
-usage: stored_data.py write BOOTSTRAP REPLICAS    every codec, a compacted topic, transactions that were committed, aborted
-                                                  and left open, groups of both protocols, configurations
-       stored_data.py check BOOTSTRAP             all of that is there; the same groups and transactional ids go on
+usage: stored_data.py create BOOTSTRAP REPLICAS         only the topics
+       stored_data.py write BOOTSTRAP REPLICAS [kafka]  every codec, a compacted topic, transactions that were
+                                                        committed, aborted and left open, groups of both protocols
+       stored_data.py check BOOTSTRAP                   all of that is there; the same groups and ids go on
 
 Ends with 1 and says what is wrong."""
 
 import os
 import sys
 import time
+from collections.abc import Callable
 from typing import Any
 
 from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaError, Message, Producer, TopicPartition
@@ -21,10 +23,12 @@ TOPICS = {
     "codecs": (len(CODECS), ALWAYS),
     "compacted": (1, {"cleanup.policy": "compact", "min.cleanable.dirty.ratio": "0.01"}),
     "transactions": (1, ALWAYS),
-    "configured": (1, {**ALWAYS, "max.message.bytes": "54321", "segment.bytes": "1048576", "moldau.durability": "interval"}),
+    "configured": (1, {**ALWAYS, "max.message.bytes": "54321", "segment.bytes": "1048576",
+                       "moldau.durability": "interval"}),
 }
 RECORDS, KEYS = 40, 7
 WAIT = 30
+MOVES = "-stored"  # the first release and Kafka have groups and ids with this ending in different partitions
 
 
 def client(bootstrap: str, **more: Any) -> dict[str, Any]:
@@ -43,7 +47,8 @@ def produce(producer: Producer, topic: str, partition: int, values: list[str]) -
 
 
 def transactional(bootstrap: str, name: str) -> Producer:
-    producer = Producer(client(bootstrap, **{"transactional.id": name, "transaction.timeout.ms": 600_000}))
+    producer = Producer(client(bootstrap, **{"transactional.id": name + MOVES,
+                                             "transaction.timeout.ms": 600_000}))
     producer.init_transactions(WAIT)
     producer.begin_transaction()
     return producer
@@ -51,7 +56,7 @@ def transactional(bootstrap: str, name: str) -> Producer:
 
 def first_of_group(bootstrap: str, protocol: str) -> Message:
     """What a member of the group is given first. Its offset is committed."""
-    consumer = Consumer(client(bootstrap, **{"group.id": f"group-{protocol}", "group.protocol": protocol,
+    consumer = Consumer(client(bootstrap, **{"group.id": protocol + MOVES, "group.protocol": protocol,
                                              "enable.auto.commit": False, "auto.offset.reset": "earliest"}))
     consumer.subscribe(["configured"])
     until = time.monotonic() + WAIT
@@ -64,12 +69,18 @@ def first_of_group(bootstrap: str, protocol: str) -> Message:
     raise SystemExit(f"the group of the {protocol} protocol was given nothing")
 
 
-def write(bootstrap: str, replicas: str) -> None:
+def create(bootstrap: str, replicas: str) -> None:
     admin = AdminClient(client(bootstrap))  # it has to live until all is answered
     made = admin.create_topics(
         [NewTopic(name, partitions, int(replicas), config=config) for name, (partitions, config) in TOPICS.items()])
     for each in made.values():
         each.result(WAIT)
+
+
+def write(bootstrap: str, replicas: str, broker: str = "moldau") -> None:
+    if broker == "kafka":
+        del TOPICS["configured"][1]["moldau.durability"]
+    create(bootstrap, replicas)
     for partition, codec in enumerate(CODECS):
         produce(Producer(client(bootstrap, **{"compression.type": codec, "enable.idempotence": True, "linger.ms": 50})),
                 "codecs", partition, [f"{codec} {number} " + "x" * 100 for number in range(RECORDS)])
@@ -131,13 +142,14 @@ def check(bootstrap: str) -> None:
     for partition, codec in enumerate(CODECS):
         equal(f"the records compressed with {codec}", codecs[f"codecs-{partition}"],
               [[number, f"key{number % KEYS}", f"{codec} {number} " + "x" * 100] for number in range(RECORDS)])
-    equal("the newest value of each key", {key: value for _, key, value in records(bootstrap, "compacted")["compacted-0"]},
+    equal("the newest value of each key",
+          {key: value for _, key, value in records(bootstrap, "compacted")["compacted-0"]},
           {f"key{number}": f"turn 2 {number}" for number in range(KEYS)})
     equal("the configurations of topics", configs(bootstrap), {topic: config for topic, (_, config) in TOPICS.items()})
 
     committed = [f"committed {number}" for number in range(10)]
-    equal("what may be read of transactions", [value for _, _, value in records(bootstrap, "transactions")["transactions-0"]],
-          committed)
+    equal("what may be read of transactions",
+          [value for _, _, value in records(bootstrap, "transactions")["transactions-0"]], committed)
     producer = transactional(bootstrap, "open")
     produce(producer, "transactions", 0, ["after all"])
     producer.commit_transaction(WAIT)
@@ -148,4 +160,5 @@ def check(bootstrap: str) -> None:
 
 
 if __name__ == "__main__":
-    {"write": write, "check": check}[sys.argv[1]](*sys.argv[2:])
+    commands: dict[str, Callable[..., None]] = {"create": create, "write": write, "check": check}
+    commands[sys.argv[1]](*sys.argv[2:])

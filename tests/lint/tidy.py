@@ -169,7 +169,8 @@ def check_words(root, files):
         if "testdata/" in path or path.endswith((".bin", ".png")):
             continue
         for number, line in enumerate(read(root, path).splitlines(), 1):
-            if outside.search(line):
+            # Tests may use the programs of releases where somebody has put them.
+            if outside.search(line) and not (path.startswith("tests/") and "/released" in line):
                 problems.append(f"{path}:{number}: names a folder outside the repository")
             if todo.search(line) and not path.startswith("tests/lint/") and not path.endswith(".md"):
                 problems.append(f"{path}:{number}: work left undone needs an issue: TO" + "DO(#123)")

@@ -1,5 +1,4 @@
-"""Differences between Moldau and Apache Kafka that are known, each with its reason. Those in KEPT are meant
-to stay; those in OPEN wait for work, and their entry goes with the change that mends them."""
+"""Differences between Moldau and Apache Kafka that are known, each with its reason."""
 
 import dataclasses
 import json
@@ -29,7 +28,7 @@ class Known:
         return all(re.fullmatch(pattern, text, re.DOTALL) for pattern, text in pairs)
 
 
-KEPT = [
+KNOWN = [
     Known(
         "Moldau has configs of its own, and of later versions",
         r".*\.Configs\.[^.]+(\.[^.]+)*",
@@ -67,13 +66,3 @@ KEPT = [
         "Produce.*",
     ),
 ]
-OPEN = [
-    Known(
-        "a group is in another partition of __consumer_offsets",
-        r".*\.Topics\.0\.Partitions\.0",
-        r"\d+",
-        r"\d+",
-        "DescribeTransactions.*",
-    ),
-]
-KNOWN = KEPT + OPEN

@@ -1,0 +1,75 @@
+"""What people and other releases rely on in a tree and its programs: a name for each thing, and the level of
+moldau.version that stands beside its definition where it is stored or sent between nodes."""
+
+import pathlib
+import re
+import subprocess
+import sys
+from collections.abc import Iterator
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "proto"))
+import levels
+
+PROGRAMS = "moldau", "moldau-broker", "moldau-controller", "moldau-operator"
+Surface = dict[str, int | None]
+
+
+def texts(tree: pathlib.Path, *patterns: str) -> Iterator[tuple[pathlib.Path, str]]:
+    for pattern in patterns:
+        for path in sorted(tree.glob(pattern)):
+            if "test" not in path.name:
+                yield path, path.read_text(encoding="utf-8")
+
+
+def level_in(text: str) -> int:
+    found = re.search(r"(?:\.level =|// level) (\d+)", text)
+    return int(found[1]) if found else 1
+
+
+def stored_and_sent(tree: pathlib.Path) -> Iterator[tuple[str, int]]:
+    for path, text in texts(tree, "common/config/*_defs.cc"):
+        for row in text.split('{.name = "')[1:]:
+            key = row.split('"')[0]
+            yield f"config {path.name.split('_')[0]} {key}", level_in(row)
+    for field in levels.fields_of((tree / "proto/records.proto").read_text()):
+        yield f"record {field.owner}.{field.name} = {field.number} {field.label} {field.type}", field.level
+    for _, text in texts(tree, "controller/node/wal_format.*"):
+        for kinds in re.findall(r"enum Kind .*?\};", text, re.S):
+            for number, comment in re.findall(r"= (\d+),?( *//.*)?", kinds):
+                yield f"frame {number}", level_in(comment)
+        for value, comment in re.findall(r'k(?:Version|\w*SnapshotMagic) = "?(\w+)"?;(.*)', text):
+            yield f"metadata-file {value}", level_in(comment)
+    for path, text in texts(tree, "broker/*/*codec.cc"):
+        for name, value, comment in re.findall(r"std::int16_t (k\w*Version|kOffset\w+) = (\d+);(.*)", text):
+            yield f"value-version {path.parent.name} {name} {value}", level_in(comment)
+    for _, text in texts(tree, "broker/replication/peer_versions.h"):
+        for key, version, rest in re.findall(r"\.key = (\d+), \.version = (\d+)(.*)", text):
+            yield f"between-brokers API {key} version {version}", level_in(rest)
+
+
+def written_against(tree: pathlib.Path) -> Iterator[str]:
+    folders = "broker", "controller", "common", "operator"
+    for _, text in texts(tree, *(f"{folder}/**/*.{end}" for folder in folders for end in ("h", "cc"))):
+        yield from ("metric " + name for name in re.findall(r'"((?:moldau|kafka|process)_[a-z_0-9]+)"', text))
+    for _, text in texts(tree, "broker/api/moldau_admin.cc"):
+        yield from ("admin-method " + name for name in re.findall(r'(?:"Admin/|methods::k)(\w+)', text))
+    for _, text in texts(tree, "proto/controller.proto", "proto/quorum.proto"):
+        yield from (f"rpc {each.owner}.{each.name} = {each.number} {each.type}" for each in levels.fields_of(text))
+    for page in (tree / "docs/reference/crd.md").read_text().split("\n## ")[1:]:
+        yield from (f"crd {page.split()[0]} {name}" for name in re.findall(r"^\| `(.*?)`", page, re.M))
+
+
+def flags(binaries: pathlib.Path, *command: str) -> Iterator[str]:
+    said = subprocess.run([binaries / command[0], *command[1:], "--help"], check=True, capture_output=True, text=True)
+    options, _, commands = said.stdout.partition("Subcommands:\n")
+    yield "command " + " ".join(command)
+    for names in re.findall(r"^  (-[-\w,]+)", options, re.M):
+        yield from (f"flag {' '.join(command)} {name}" for name in names.split(",") if name not in ("-h", "--help"))
+    for name in re.findall(r"^  ([a-z][-\w]*)", commands.split("\n\n")[0], re.M):
+        yield from flags(binaries, *command, name)
+
+
+def surface(tree: pathlib.Path, binaries: pathlib.Path) -> Surface:
+    names = [*written_against(tree), *(line for program in PROGRAMS for line in flags(binaries, program))]
+    found: Surface = {**dict.fromkeys(names), **dict(stored_and_sent(tree))}
+    return {" ".join(name.split()): level for name, level in found.items()}
