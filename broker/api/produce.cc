@@ -95,6 +95,7 @@ void ProduceOperation::check_batch(Node& node, Item& item, const wire::Records& 
       item.record_errors.push_back(
           {.batch_index = bad.index, .batch_index_error_message = std::move(bad.message)});
     }
+    begin_though_refused(item);
     return;
   }
   if (!checked->rewritten.empty()) {

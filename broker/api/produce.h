@@ -58,6 +58,7 @@ class ProduceOperation final : public PartitionListener,
   void refuse(Item& item, wire::ErrorCode error, std::string message = {});
   // produce_txn.cc: batches that may begin a transaction in their partition.
   bool needs_verification(Item& item, const record::BatchView& batch);
+  void begin_though_refused(Item& item);
   void stand_in_line();
   void on_turn(wire::ErrorCode error);
   void leave_line(wire::ErrorCode why);

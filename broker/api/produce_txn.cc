@@ -52,7 +52,7 @@ bool ProduceOperation::needs_verification(Item& item, const record::BatchView& b
   const auto guard = item.partition->begin_verification(producer.id, producer.epoch);
   if (!guard) return false;
   // The frame is gone when the answer comes.
-  if (item.append.rewritten.empty()) {
+  if (item.append.rewritten.empty() && item.append.error == ErrorCode::kNone) {
     item.append.rewritten.assign(item.append.batch.begin(), item.append.batch.end());
     item.append.batch = item.append.rewritten;
   }
@@ -60,6 +60,14 @@ bool ProduceOperation::needs_verification(Item& item, const record::BatchView& b
   item.unverified = producer;
   ++unverified_;
   return true;
+}
+
+// For its producer the transaction has begun, and it may go on to commit it.
+void ProduceOperation::begin_though_refused(Item& item) {
+  if (reply_.version() < kImplicitSince || request_.transactional_id.value_or("").empty()) return;
+  const auto batch = record::BatchView::parse(item.append.batch);
+  if (batch && batch->is_transactional() && batch->has_producer_id())
+    needs_verification(item, *batch);
 }
 
 // One that came earlier for the same producer asks the coordinator for all behind it: when it has
@@ -175,7 +183,7 @@ void ProduceOperation::take_verdict(Item& item, ErrorCode error) {
   if (error != ErrorCode::kNone) {
     refuse(item, told(error, reply_.version()),
            "not in the transaction: " + std::string(wire::name(error)));
-  } else {
+  } else if (item.append.error == ErrorCode::kNone) {
     item.fit = true;
     item.partition->append(item.append, node_.clock.wall_ms());
   }

@@ -24,13 +24,13 @@ struct Defect {
 constexpr Defect kDefects[] = {
     // the quorum
     {"store-skips-sync", 2},
-    {"raft-keeps-conflicting-entries", 25},
+    {"raft-keeps-conflicting-entries", 56},
     // who leads, who is in sync
     {"keep-leader-epoch", 1},
     {"broker-keeps-its-epoch", 2},
     {"elr-outlives-its-reason", 1},
     {"elects-unclean", 1},
-    {"keep-elr-over-config", 136, sim::run_changing_minimum},
+    {"keep-elr-over-config", 126, sim::run_changing_minimum},
     {"synced-tail-counts-as-lost", 1},
     // leaders
     {"node-acks-before-sync", 1},
@@ -40,12 +40,12 @@ constexpr Defect kDefects[] = {
     {"node-shows-unsynced", 2},
     {"node-finds-no-divergence", 1},
     {"node-leads-on-when-replaced", 2},
-    {"replica-acks-alone", 2},
+    {"replica-acks-alone", 1},
     {"replica-counts-minimal-isr", 5},
     {"replica-counts-unsynced-leader", 10},
     {"replica-joins-behind", 1},
     // log directories
-    {"takes-what-was-left-elsewhere", 5},
+    {"takes-what-was-left-elsewhere", 64},
     {"recovery-believes-all", 1, sim::run_rot},
     {"hosting-believes-old-records", 1, sim::run_rot},
     // followers
@@ -60,20 +60,20 @@ constexpr Defect kDefects[] = {
     {"coordinator-loads-too-early", 1, sim::run_coordinators},
     {"hosting-reopens-in-silence", 5, sim::run_coordinators},
     // the relocation
-    {"relocation-keeps-epochs", 1, sim::run_upgrade},
+    {"relocation-keeps-epochs", 11, sim::run_upgrade},
     {"relocation-waits-for-nobody", 1, sim::run_upgrade},
     {"relocation-marks-no-partners", 1, sim::run_upgrade},
     {"relocation-leaves-open-offsets", 1, sim::run_upgrade},
     {"relocation-clears-nothing", 1, sim::run_upgrade},
     // between brokers and controllers
     {"registrar-beats-until-a-failure", 6},
-    {"registrar-asks-once", 39},
+    {"registrar-asks-once", 257},
     {"registrar-tells-nothing-of-its-disks", 371},
-    {"isr-rests-for-ever", 3},
+    {"isr-rests-for-ever", 15},
     {"isr-names-its-own-epoch-for-all", 1},
-    {"isr-takes-refusals-for-outdated", 3},
-    {"isr-forgets-what-was-not-answered", 3},
-    {"isr-takes-silence-for-consent", 3},
+    {"isr-takes-refusals-for-outdated", 15},
+    {"isr-forgets-what-was-not-answered", 15},
+    {"isr-takes-silence-for-consent", 15},
     {"follower-asks-too-far", 2},
     {"follower-follows-once", 2},
     {"follower-passes-over-entries", 6},

@@ -55,6 +55,7 @@ class PipelinedProducer {
     });
   }
   int committed() const { return committed_; }
+  ErrorCode expected = ErrorCode::kNone;  // of every batch
   // How long each request of a committed transaction took, in the order they were sent.
   const std::vector<std::vector<base::Duration>>& took() const { return took_; }
 
@@ -90,8 +91,7 @@ class PipelinedProducer {
     client_.call<wire::ProduceResponse>(
         request, 12, [this, batch = sent_, at = world_.now()](const auto* response) {
           ASSERT_NE(response, nullptr);
-          ASSERT_EQ(response->responses.at(0).partition_responses.at(0).error_code,
-                    ErrorCode::kNone)
+          ASSERT_EQ(response->responses.at(0).partition_responses.at(0).error_code, expected)
               << "batch " << batch << " of transaction " << committed_;
           took_.back().at(static_cast<std::size_t>(batch)) = world_.now() - at;
           if (sent_ < kBatches) send();
@@ -150,6 +150,23 @@ TEST(PipelinedTransaction, GoesOnWithoutPausesOnceItHasBegun) {
     const auto longest = *std::max_element(transaction.begin() + 2 * kUnderWay, transaction.end());
     EXPECT_LT(longest, milliseconds(10));  // a sync of the simulated disk takes 3 at most
   }
+}
+
+// Goal: a transaction whose records were all refused can be committed, as in Kafka.
+TEST(PipelinedTransaction, BeginsWithARefusedBatch) {
+  World world(3);
+  Facts facts(world);
+  SimRpc rpc(world);
+  NodeProcess node(world, facts.network, rpc);
+  node.start();
+  Administrator administrator(facts, "administrator",
+                              {{.name = kTopic, .configs = {{"max.message.bytes", "10"}}}});
+  administrator.create_all();
+  ASSERT_TRUE(world.run_until([&] { return administrator.created(); }, std::chrono::seconds(20)));
+  PipelinedProducer producer(facts);
+  producer.expected = ErrorCode::kMessageTooLarge;
+  producer.find();
+  EXPECT_TRUE(world.run_until([&] { return producer.committed() == 2; }, std::chrono::minutes(1)));
 }
 
 }  // namespace
