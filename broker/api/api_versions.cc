@@ -6,7 +6,7 @@
 
 #include "broker/api/handlers.h"
 #include "broker/api/table.h"
-#include "common/meta/features.h"
+#include "common/meta/features_told.h"
 #include "common/wire/msg/api_versions_request.h"
 #include "common/wire/msg/api_versions_response.h"
 
@@ -56,20 +56,7 @@ void api_versions(Context& context, const wire::ApiVersionsRequest& request,
     return reply(response);
   }
   list_apis(response);
-  for (const meta::SupportedFeature& feature : meta::kSupportedFeatures) {
-    // Before v4 clients reject a range that starts at 0 (KAFKA-17492).
-    if (feature.min == 0 && context.version < 4) continue;
-    response.supported_features.push_back({std::string(feature.name), feature.min, feature.max});
-  }
-  const auto image = context.node.image();
-  response.finalized_features_epoch = image->offset().value();
-  if (image->feature(meta::kLevelFeature) == 0) {
-    response.finalized_features.push_back(
-        {std::string(meta::kLevelFeature), image->level(), image->level()});
-  }
-  for (const auto& [name, level] : image->features()) {
-    response.finalized_features.push_back({name, level, level});
-  }
+  meta::tell_features(*context.node.image(), context.version, response);
   reply(response);
 }
 

@@ -4,7 +4,7 @@ pkg_check_modules(cpp_httplib REQUIRED IMPORTED_TARGET cpp-httplib)
 moldau_library(host SOURCES
     blocking_pool.cc connector.cc console_diag.cc crash_report.cc descriptor_limit.cc entropy.cc http_admin.cc http_stream.cc listener.cc
     local_rpc.cc metrics.cc node_exit.cc posix_disk.cc process_metrics.cc reactor.cc reactor_core.cc
-    reactor_pool.cc receive_buffer.cc send_queue.cc signals.cc socket_address.cc system_clock.cc
+    reactor_pool.cc receive_buffer.cc send_queue.cc shared_port.cc signals.cc socket_address.cc system_clock.cc
     tcp_connection.cc timed_disk.cc
   DEPS io base Threads::Threads)
 set_source_files_properties(process_metrics.cc

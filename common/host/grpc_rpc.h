@@ -46,6 +46,9 @@ class GrpcServer {
   io::RpcServer& server();
   // Takes calls from now on. Port 0 picks one; the bound address is returned. Any thread.
   io::IoResult<io::Address> listen(const io::Address& address);
+  // Instead of listen(): serves the connected sockets that it is given, and closes them.
+  void start_without_port();
+  void adopt(int socket);
   // Breaks every call and stream and waits until gRPC has let go of them. Any thread; no handler is
   // begun afterwards. Replies and sinks that a service still holds do nothing.
   void stop();

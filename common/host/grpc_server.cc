@@ -1,6 +1,9 @@
 #include <grpcpp/generic/async_generic_service.h>
 #include <grpcpp/server.h>
 #include <grpcpp/server_builder.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <sys/socket.h>
 
 #include <atomic>
 #include <deque>
@@ -190,16 +193,13 @@ class GrpcServer::Hub final : public io::RpcServer,
     return exchange.get();
   }
 
-  io::IoResult<io::Address> listen(const io::Address& address) {
+  void prepare(grpc::ServerBuilder& builder) {
     CHECK(server_ == nullptr);
     grpc_detail::silence_grpc_log();
     const auto ms = [](base::Duration duration) {
       return static_cast<int>(
           std::chrono::duration_cast<std::chrono::milliseconds>(duration).count());
     };
-    grpc::ServerBuilder builder;
-    int port = 0;
-    builder.AddListeningPort(address.to_string(), grpc::InsecureServerCredentials(), &port);
     builder.RegisterCallbackGenericService(this);
     builder.SetMaxReceiveMessageSize(static_cast<int>(limits.message_bytes_max));
     builder.SetMaxSendMessageSize(static_cast<int>(limits.message_bytes_max));
@@ -211,6 +211,33 @@ class GrpcServer::Hub final : public io::RpcServer,
     builder.AddChannelArgument(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);
     builder.AddChannelArgument(GRPC_ARG_HTTP2_MIN_RECV_PING_INTERVAL_WITHOUT_DATA_MS, 100);
     builder.AddChannelArgument(GRPC_ARG_HTTP2_MAX_PING_STRIKES, 0);
+  }
+
+  void start_without_port() {
+    grpc::ServerBuilder builder;
+    prepare(builder);
+    acceptor_ = builder.experimental().AddExternalConnectionAcceptor(
+        grpc::ServerBuilder::experimental_type::ExternalConnectionType::FROM_FD,
+        grpc::InsecureServerCredentials());
+    server_ = builder.BuildAndStart();
+    CHECK(server_ != nullptr);
+  }
+
+  void adopt(int socket) {
+    // What gRPC sets on a socket of its own: bytes that nobody acknowledges end the connection.
+    const auto timeout_ms =
+        static_cast<int>(limits.keepalive_timeout / std::chrono::milliseconds(1));
+    setsockopt(socket, IPPROTO_TCP, TCP_USER_TIMEOUT, &timeout_ms, sizeof timeout_ms);
+    grpc::experimental::ExternalConnectionAcceptor::NewConnectionParameters connection;
+    connection.fd = socket;
+    acceptor_->HandleNewConnection(&connection);
+  }
+
+  io::IoResult<io::Address> listen(const io::Address& address) {
+    grpc::ServerBuilder builder;
+    prepare(builder);
+    int port = 0;
+    builder.AddListeningPort(address.to_string(), grpc::InsecureServerCredentials(), &port);
     grpc_detail::LogCapture log;
     auto server = builder.BuildAndStart();
     if (server == nullptr || port == 0) {
@@ -252,6 +279,7 @@ class GrpcServer::Hub final : public io::RpcServer,
 
   const GatePtr gate_;
   std::unique_ptr<grpc::Server> server_;
+  std::unique_ptr<grpc::experimental::ExternalConnectionAcceptor> acceptor_;
   std::map<std::string, Unary> unary_;
   std::map<std::string, Streaming> streaming_;
 };
@@ -263,6 +291,8 @@ io::RpcServer& GrpcServer::server() { return *hub_; }
 io::IoResult<io::Address> GrpcServer::listen(const io::Address& address) {
   return hub_->listen(address);
 }
+void GrpcServer::start_without_port() { hub_->start_without_port(); }
+void GrpcServer::adopt(int socket) { hub_->adopt(socket); }
 void GrpcServer::stop() { hub_->stop(); }
 
 }  // namespace host

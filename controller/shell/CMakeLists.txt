@@ -1,7 +1,7 @@
 moldau_library(controller_rules SOURCES config_rules.cc controller_config.cc DEPS cluster controller config)
 
-moldau_library(controller_process SOURCES controller_pages.cc controller_process.cc
-  DEPS controller_rules controller host host_grpc config)
+moldau_library(controller_process SOURCES controller_pages.cc controller_process.cc tool_session.cc
+  DEPS control controller_rules controller host host_grpc config)
 
 add_executable(moldau-controller main.cc)
 target_link_libraries(moldau-controller PRIVATE controller_process host_node_main host_allocator)

@@ -6,27 +6,37 @@
 #include <latch>
 #include <utility>
 
+#include "common/control/quorum_client.h"
 #include "common/host/entropy.h"
 #include "common/host/grpc_rpc.h"
 #include "common/host/node_exit.h"
 #include "common/host/posix_disk.h"
 #include "common/host/reactor_pool.h"
+#include "common/host/shared_port.h"
 #include "common/host/signals.h"
 #include "controller/controller.h"
 #include "controller/shell/controller_config.h"
 #include "controller/shell/controller_pages.h"
+#include "controller/shell/tool_session.h"
 
 namespace controller::shell {
 namespace {
+
+constexpr std::size_t kToolsMax = 64;  // connections; more are closed at once
 
 class Process {
  public:
   Process(const config::BrokerConfig& config, base::Diag& diag, host::SystemClock& clock)
       : config_(config),
         diag_(diag),
+        clock_(clock),
         random_(host::system_seed()),
-        pool_({.reactors = 1, .reactor = {.diag = &diag}, .blocking = {.threads_max = 4}}),
+        pool_({.reactors = 1,
+               .reactor = {.connections_max = kToolsMax, .diag = &diag},
+               .blocking = {.threads_max = 4}}),
         grpc_(pool_[0]),
+        port_(pool_[0], [this](host::Descriptor socket,
+                               std::byte first) { serve(std::move(socket), first); }),
         controller_(Seams{.disk = disk_,
                           .executor = pool_[0],
                           .clock = clock,
@@ -89,9 +99,23 @@ class Process {
                   {"grpc", grpc_address_.to_string()},
                   {"http", http_address_.to_string()}});
     });
-    const auto bound = grpc_.listen({config_.grpc_listen.host, config_.grpc_listen.port});
+    grpc_.start_without_port();
+    const auto bound = port_.listen({config_.grpc_listen.host, config_.grpc_listen.port});
     if (!bound) return end(fail("moldau.grpc.listen: " + bound.error().what));
     grpc_address_ = *bound;
+  }
+
+  // A request of Kafka's protocol begins with its size, so with 0. HTTP/2 begins with a letter.
+  void serve(host::Descriptor socket, std::byte first) {
+    if (first != std::byte{0}) return grpc_.adopt(socket.release());
+    pool_[0].adopt(socket.release(), [this](std::shared_ptr<io::Connection> connection) {
+      control::QuorumClient::Addresses members = controller_config(config_).endpoints;
+      members[*config_.node_id] = connection->local();
+      auto quorum = std::make_unique<control::QuorumClient>(
+          pool_[0], random_.split("tool"), std::move(members),
+          [this](std::int32_t, const io::Address& at) { return host::grpc_client(pool_[0], at); });
+      return tool_session(std::move(connection), std::move(quorum), controller_, clock_);
+    });
   }
 
   void on_signal(int number) {
@@ -103,15 +127,20 @@ class Process {
   void end(int code) {
     if (std::exchange(stopping_, true)) return;
     exit_code_ = code;
-    controller_.stop([this] { ended_.count_down(); });
+    controller_.stop([this] {
+      pool_[0].stop_listening();
+      ended_.count_down();
+    });
   }
 
   const config::BrokerConfig& config_;
   base::Diag& diag_;
+  host::SystemClock& clock_;
   base::Random random_;
   host::PosixDisk disk_;
   host::ReactorPool pool_;
   host::GrpcServer grpc_;
+  host::SharedPort port_;
   Controller controller_;
   ControllerPages pages_;
   io::Address grpc_address_;

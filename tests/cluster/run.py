@@ -19,6 +19,7 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, HERE)
 from cluster import ROOT, Cluster  # noqa: E402
 import test_balance  # noqa: E402
+import test_controller_port  # noqa: E402
 import test_damaged  # noqa: E402
 import test_dev  # noqa: E402
 import test_directories  # noqa: E402
@@ -233,6 +234,7 @@ def main():
                 print(f"again with: tests/cluster/run.py --seed {arguments.seed}; its data: {kept}\n{cluster.logs()}")
             nodes.end_all()
     test_quorum.run_quorum(suite, arguments.binaries)
+    test_controller_port.run_controller_port(suite, arguments.binaries)
     test_stored.run_stored(suite, arguments.binaries)
     test_lost_disk.run_lost_disk(suite, arguments.binaries)
     test_damaged.run_damaged(suite, arguments.binaries)
