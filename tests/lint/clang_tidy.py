@@ -5,7 +5,6 @@ source there is, and every line.
 usage: clang_tidy.py [--all | FILE...]"""
 
 import concurrent.futures
-import glob
 import os
 import re
 import shutil
@@ -14,6 +13,7 @@ import sys
 from collections.abc import Iterator
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+from headers import generated_folder  # noqa: E402
 from tree import ROOT  # noqa: E402
 
 FILES_MAX = 16
@@ -64,9 +64,9 @@ def is_new(problem: str, new: set[tuple[str, int]]) -> bool:
 
 
 def build_folder() -> str | None:
-    """The newest one that says how each source is compiled."""
-    databases = glob.glob(os.path.join(ROOT, "build/*/compile_commands.json"))
-    return os.path.dirname(max(databases, key=os.path.getmtime)) if databases else None
+    """The newest one that has all generated headers."""
+    generated = generated_folder(ROOT)
+    return os.path.dirname(generated) if generated else None
 
 
 def look_at(folder: str, path: str) -> list[str]:

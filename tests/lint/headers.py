@@ -28,7 +28,7 @@ def generated_folder(root):
     newest = {}
     for folder in glob.glob(os.path.join(root, "build/*/gen")):
         times = [os.path.getmtime(h) for h in glob.glob(os.path.join(folder, "**/*.h"), recursive=True)]
-        if times:
+        if os.path.exists(os.path.join(folder, "proto/controller.pb.h")):  # the build of parsers has only some
             newest[folder] = max(times)
     return max(newest, key=newest.get) if newest else None
 
