@@ -15,7 +15,7 @@ namespace broker {
 namespace {
 
 // Of a page and of a batch. A record that is larger goes alone.
-constexpr std::size_t kPageBytes = 64 << 10;
+constexpr std::size_t kPageBytes = 16 << 10;
 // What a record takes beside its key and value, at most; also room for a batch's header.
 constexpr std::size_t kFramingBytes = 64;
 // Partners wait for each other at first. After some seconds it is worth a line.
@@ -148,7 +148,9 @@ void RelocatingPartition::ask_partner(base::BrokerId leader,
     }
     if (!self->take_page(page)) return;
     next.from += std::ssize(page.entries);
-    if (page.more) return self->ask_partner(leader, next);
+    if (page.more && !MUTANT("relocation-takes-one-page")) {
+      return self->ask_partner(leader, next);
+    }
     if (self->write(self->leavers_->widened())) self->await_log();
   };
   if (leader == node_.broker_id)

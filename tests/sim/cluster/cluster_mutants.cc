@@ -64,6 +64,7 @@ constexpr Defect kDefects[] = {
     {"relocation-waits-for-nobody", 1, sim::run_upgrade},
     {"relocation-marks-no-partners", 1, sim::run_upgrade},
     {"relocation-leaves-open-offsets", 1, sim::run_upgrade},
+    {"relocation-takes-one-page", 41, sim::run_upgrade},
     {"relocation-clears-nothing", 1, sim::run_upgrade},
     // between brokers and controllers
     {"registrar-beats-until-a-failure", 6},

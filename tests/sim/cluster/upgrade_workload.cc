@@ -66,8 +66,11 @@ class UpgradeRun {
 
   template <class Kind>
   void add(auto... more) {
-    keepers_.push_back(std::make_unique<Kind>(cluster_.facts, std::to_string(random_.next()),
-                                              cluster_.broker_hosts(), more...));
+    // With long names what moves fills several pages.
+    const std::string name =
+        std::to_string(random_.next()) + std::string(random_.chance(1, 8) ? 5000 : 0, '.');
+    keepers_.push_back(
+        std::make_unique<Kind>(cluster_.facts, name, cluster_.broker_hosts(), more...));
   }
 
   bool settles() {
