@@ -130,7 +130,7 @@ void Controller::Core::on_committed(const std::vector<raft::Entry>& entries) {
     level_rose_ = true;
     seams_.diag.info("controller",
                      "a level is finalized: earlier releases cannot run here any more",
-                     {{"level", std::to_string(state_.committed()->level())}});
+                     {{"finalized", std::to_string(state_.committed()->level())}});
   }
   publisher_.committed(entries);
   if (transport_) transport_->cluster(state_.committed()->cluster_id());
