@@ -66,6 +66,7 @@ std::string RealBroker::open() {
 void RealBroker::start(const std::string& cluster_id, io::RpcClient& controller,
                        base::Random random, Broker::Done ready, Broker::OnRefused refused) {
   std::vector<Seams::Reactor> reactors;
+  reactors.reserve(pool_.size());
   for (std::size_t i = 0; i < pool_.size(); ++i) reactors.push_back({pool_[i], pool_[i]});
   broker_ = std::make_unique<Broker>(Seams{.disk = *log_disk_,
                                            .clock = clock_,
