@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "broker/access/gate.h"
 #include "broker/api/session.h"
 #include "broker/coordination/group_coordinators.h"
 #include "broker/coordination/producer_ids.h"
@@ -23,6 +24,9 @@ Broker::Broker(Seams seams, config::BrokerConfig config)
       config_(std::move(config)),
       node_{.config = config_, .disk = seams_.disk, .clock = seams_.clock, .diag = seams_.diag} {
   node_.broker_id = base::BrokerId(config_.node_id.value_or(1));
+  gate_ = std::make_unique<Gate>(config_, seams_.diag, seams_.reactors.size(), seams_.secret,
+                                 seams_.token_keys);
+  node_.gate = gate_.get();
   node_.partitions = &table_;
   node_.throttles = &throttles_;
   node_.losses = &losses_;
@@ -150,6 +154,7 @@ void Broker::begin() {
   metadata_->start(
       node_.broker_id,
       [this](const meta::ImagePtr& before, const meta::ImagePtr& after, const meta::Delta& delta) {
+        gate_->on_change(*after, delta);
         losses_.on_change(*before, *after, delta, home().now());
         producer_ids_->on_change(*before, *after);
         hosting_->on_change(after, delta);
@@ -223,6 +228,11 @@ void Broker::on_applied(const meta::Image& after, const meta::Delta& delta) {
   directory_watch_->on_applied(after, delta);
   relocator_->on_applied(after);
   if (!hosting_->troubled().empty()) registrar_->tell_soon();
+  // Before it is counted on. Nobody could log in, not even to finalize.
+  if (started_ != nullptr && !gate_->is_open && after.level() < base::kSecurityLevel &&
+      after.offset().value() >= registrar_->epoch().value()) {
+    return refused_(std::string(meta::kAccessNeedsLevel) + " Start it without them, and finalize.");
+  }
   registrar_->applied(after.offset());
   const meta::Broker* self = after.broker(node_.broker_id);
   if (started_ == nullptr || self == nullptr || self->fenced ||

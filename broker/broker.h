@@ -8,6 +8,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -31,6 +32,8 @@
 
 namespace broker {
 
+class KeySource;
+
 struct Seams {
   io::Disk& disk;
   io::Clock& clock;
@@ -46,6 +49,8 @@ struct Seams {
   std::size_t open_files_max = FileCache::kDefaultOpenMax;
   // The newest level that it admits to know. Lower only where a test plays an earlier release.
   std::int16_t level_max = base::kLevelMax;
+  std::string secret;                            // that nobody can guess
+  std::map<std::string, KeySource*> token_keys;  // by listener
 };
 
 class Broker {
@@ -97,6 +102,7 @@ class Broker {
   Seams seams_;
   config::BrokerConfig config_;
   Node node_;
+  std::unique_ptr<Gate> gate_;
   Done started_;
   OnRefused refused_;
   LogDirectories::Left left_;     // by the process before; ids are on the disks or about to be

@@ -8,7 +8,8 @@ add_subdirectory(dump)
 add_subdirectory(ask)
 
 moldau_library(cli SOURCES
-  app.cc command/admin_options.cc command/balance.cc command/broker.cc command/broker_drain.cc
+  app.cc command/acl.cc command/cert.cc command/profile.cc command/quota.cc command/user.cc
+  command/admin_options.cc command/balance.cc command/broker.cc command/broker_drain.cc
   command/cluster.cc command/cluster_facts.cc command/cluster_health.cc command/cluster_upgrade.cc command/completion.cc command/config.cc command/config_change.cc
   command/consume.cc command/context.cc command/copying.cc command/dev.cc command/dev_control.cc command/group.cc command/group_describe.cc
   command/group_seek.cc command/txn.cc

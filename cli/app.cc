@@ -28,6 +28,11 @@ void add_commands(CLI::App& root, Context& context) {
   add_partition_commands(root, context);
   add_balance_commands(root, context);
   add_quorum_commands(root, context);
+  add_user_commands(root, context);
+  add_acl_commands(root, context);
+  add_quota_commands(root, context);
+  add_cert_commands(root, context);
+  add_profile_commands(root, context);
   add_log_commands(root, context);
   add_completion_command(root, context);
   add_version_command(root, context);

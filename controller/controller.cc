@@ -193,6 +193,11 @@ void Controller::Core::on_role_changed() {
     if (id.is_zero()) id = base::Uuid::random(random_);
     append(cluster::bootstrap(id, config_.level_max));
   }
+  if (const auto user = cluster::add_first_user(config_.first_user, *state_.head());
+      !user.empty()) {
+    seams_.diag.info("audit", "first user made", {{"user", config_.first_user.front().user()}});
+    append(user);
+  }
 }
 
 // The log holds what this release cannot apply: going on would diverge from everybody else.

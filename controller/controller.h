@@ -71,6 +71,8 @@ struct Config {
   std::int16_t level_max = base::kLevelMax;
   // Validates overrides; the shell fills it from common/config.
   cluster::ConfigRules config_rules;
+  // Added by who begins to lead, if there is no such user.
+  std::vector<proto::CredentialRecord> first_user;
   // This controller is of no use any more, after it had started: the process should end. Unset:
   // it stays, and refuses what would change the metadata.
   std::function<void(const std::string& why)> on_broken;

@@ -9,6 +9,7 @@ inline constexpr const char* kDeleteTopics = "Admin/DeleteTopics";
 inline constexpr const char* kCreatePartitions = "Admin/CreatePartitions";
 inline constexpr const char* kIncrementalAlterConfigs = "Admin/IncrementalAlterConfigs";
 inline constexpr const char* kAlterConfigs = "Admin/AlterConfigs";
+inline constexpr const char* kAlterAccess = "Admin/AlterAccess";
 inline constexpr const char* kUpdateFeatures = "Admin/UpdateFeatures";
 inline constexpr const char* kElectLeaders = "Admin/ElectLeaders";
 inline constexpr const char* kAlterPartitionReassignments = "Admin/AlterPartitionReassignments";

@@ -22,7 +22,7 @@ void describe_cluster(Context& context, const wire::DescribeClusterRequest& requ
   response.cluster_id = context.node.cluster_id;
   response.controller_id = context.node.broker_id.value();
   if (request.include_cluster_authorized_operations) {
-    response.cluster_authorized_operations = kClusterOperations;
+    response.cluster_authorized_operations = context.may.cluster_operations();
   }
   for (const auto& [id, broker] : image->brokers()) {
     if (broker->fenced && !request.include_fenced_brokers) continue;

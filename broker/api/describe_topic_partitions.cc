@@ -47,7 +47,9 @@ void describe_topic_partitions(Context& context,
   Response response;
   std::set<std::string> names;
   if (request.topics.empty()) {
-    for (const auto& [name, topic] : image->topics()) names.insert(name);
+    for (const auto& [name, topic] : image->topics()) {
+      if (context.may.see_topic(name)) names.insert(name);
+    }
   } else {
     for (const auto& topic : request.topics) names.insert(topic.name);
   }
@@ -64,13 +66,14 @@ void describe_topic_partitions(Context& context,
     }
     auto& out = response.topics.emplace_back();
     out.name = *name;
-    if (topic == nullptr) {
-      out.error_code = ErrorCode::kUnknownTopicOrPartition;
+    if (const bool allowed = context.may.topic(*name); !allowed || topic == nullptr) {
+      out.error_code =
+          allowed ? ErrorCode::kUnknownTopicOrPartition : ErrorCode::kTopicAuthorizationFailed;
       continue;
     }
     out.topic_id = topic->id;
     out.is_internal = topic->is_internal;
-    out.topic_authorized_operations = kTopicOperations;
+    out.topic_authorized_operations = context.may.topic_operations(*name);
     const auto count = static_cast<std::int32_t>(topic->partitions.size());
     for (; start < count && left > 0; ++start, --left) {
       describe(*image, topic->partitions[static_cast<std::size_t>(start)], start,

@@ -8,6 +8,7 @@
 #include "broker/limits.h"
 #include "broker/node/stats.h"
 #include "broker/partition/replication_throttle.h"
+#include "common/config/security_config.h"
 
 namespace broker::api {
 namespace {
@@ -80,8 +81,16 @@ FetchOperation::FetchOperation(Context& context, const wire::FetchRequest& reque
       with_hints_(context.version >= 16),
       follower_(follower_of(context, request)),
       any_replica_(!follower_ && context.version >= 11),
-      listener_(context.listener) {
-  if (follower_) context.use.replica = true;
+      listener_(context.listener),
+      may_(context.may),
+      is_impostor_(follower_ && !may_.act_as_broker(follower_->id.value())),
+      quota_(follower_ ? Quota() : context.caller.quota(auth::QuotaKind::kFetch)) {
+  if (follower_ && !is_impostor_) context.use.replica = true;
+  if (quota_) {  // more than a window's worth would never pass
+    const auto& window = *node_.config.security;
+    const double most = quota_.limit * (window.quota_samples - 1) * window.quota_sample_seconds;
+    bytes_max_ = static_cast<std::int64_t>(std::min(most, static_cast<double>(bytes_max_)));
+  }
   // As Kafka does: more than fits can never come.
   bytes_min_ = std::min<std::int64_t>(request.min_bytes, bytes_max_);
   auto& targets = plan_.session ? plan_.session->targets() : plan_.targets;
@@ -108,6 +117,11 @@ void FetchOperation::resolve(const PartitionTable::Snapshot& table) {
   for (auto& item : items_) {
     const FetchKey& key = item.target->key;
     const TopicPartitions* topic = by_id_ ? table.find(key.topic_id) : table.find(key.topic);
+    const bool has_name = !by_id_ || topic != nullptr;
+    if (follower_ ? is_impostor_ : has_name && !may_.topic(by_id_ ? topic->name : key.topic)) {
+      item.error = ErrorCode::kTopicAuthorizationFailed;
+      continue;
+    }
     if (topic == nullptr) {
       item.error = by_id_ ? ErrorCode::kUnknownTopicId : ErrorCode::kUnknownTopicOrPartition;
       continue;
@@ -283,6 +297,15 @@ bool FetchOperation::worth_telling(const Item& item) const {
          answer.log_start.value() != item.target->told_log_start;
 }
 
+// Over its quota a consumer gets nothing, and that is not counted (KIP-219).
+bool FetchOperation::is_held_back() {
+  if (!quota_ || bytes_ == 0) return false;
+  const auto wait =
+      quota_.bucket->try_use(static_cast<double>(bytes_), quota_.limit, reactor_.executor.now());
+  reply_.throttle(wait);
+  return wait > base::Duration();
+}
+
 void FetchOperation::answer() {
   answered_ = true;
   wire::FetchResponse response;
@@ -293,6 +316,11 @@ void FetchOperation::answer() {
     return reply_(response);
   }
   if (plan_.session) response.session_id = plan_.session->id();
+  if (is_held_back()) {
+    // Clients take an empty full answer for no session.
+    if (!plan_.incremental) reactor_.fetch_sessions->drop(std::exchange(response.session_id, 0));
+    return reply_(response);
+  }
   for (auto& item : items_) {
     if (worth_telling(item)) tell(item, response, slices);
   }

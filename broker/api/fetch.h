@@ -54,6 +54,7 @@ class FetchOperation final : public PartitionListener,
   void stop_waiting();
   // True when the slices are in the page cache; else brings them there and runs on then.
   bool warm_up();
+  bool is_held_back();
   void answer();
   bool worth_telling(const Item& item) const;
   bool is_behind(const Item& item) const;
@@ -75,6 +76,9 @@ class FetchOperation final : public PartitionListener,
   bool any_replica_;                               // followers may serve it (KIP-392)
   std::vector<base::BrokerId> nearby_;             // brokers in its rack that it may be sent to
   std::string listener_;
+  const Permit may_;
+  const bool is_impostor_;  // it says that it follows, and is no broker
+  const Quota quota_;
   bool answered_ = false;
   bool parked_ = false;
   std::uint32_t warm_ups_ = 0;

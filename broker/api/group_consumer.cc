@@ -35,7 +35,7 @@ void consumer_group_heartbeat(Context& context, const wire::ConsumerGroupHeartbe
                                                            broker_layers(context.node, *image));
   using std::chrono::milliseconds;
   group::ConsumerHeartbeat ask{.request = request,
-                               .topics = group_topics(image),
+                               .topics = group_topics(image, context.caller.rights()),
                                .session_timeout = milliseconds(config.session_timeout_ms),
                                .heartbeat_interval = milliseconds(config.heartbeat_interval_ms),
                                .assignment_interval = milliseconds(config.assignment_interval_ms)};
@@ -60,7 +60,7 @@ void consumer_group_describe(Context& context, const wire::ConsumerGroupDescribe
     context.node.groups->ask(
         group_id, group_caller(context),
         group::DescribeConsumerGroup{.group_id = group_id, .topics = topics},
-        [all, i, with_operations](GroupAnswer answer) {
+        [all, i, with_operations, may = context.may](GroupAnswer answer) {
           auto& described = all->response.groups[i];
           if (answer) {
             described = std::get<group::DescribedConsumerGroup>(*std::move(answer)).group;
@@ -68,7 +68,7 @@ void consumer_group_describe(Context& context, const wire::ConsumerGroupDescribe
             described.error_code = answer.error();
           }
           if (with_operations && described.error_code == ErrorCode::kNone) {
-            described.authorized_operations = kGroupOperations;
+            described.authorized_operations = may.group_operations(described.group_id);
           }
           all->one_done();
         });

@@ -34,7 +34,7 @@ wire::ListGroupsResponse merged(std::vector<GroupAnswer> answers) {
   return response;
 }
 
-void describe(group::DescribedGroup from, bool with_operations,
+void describe(group::DescribedGroup from, bool with_operations, const Permit& may,
               wire::DescribeGroupsResponse::DescribedGroup& to) {
   to.error_code = from.error;
   to.error_message = std::move(from.error_message);
@@ -42,7 +42,7 @@ void describe(group::DescribedGroup from, bool with_operations,
   to.protocol_type = std::move(from.protocol_type);
   to.protocol_data = std::move(from.protocol);
   if (with_operations && from.error == ErrorCode::kNone) {
-    to.authorized_operations = kGroupOperations;
+    to.authorized_operations = may.group_operations(to.group_id);
   }
   for (group::DescribedMember& member : from.members) {
     to.members.push_back({.member_id = std::move(member.member_id),
@@ -75,11 +75,11 @@ void describe_groups(Context& context, const wire::DescribeGroupsRequest& reques
     all->response.groups[i].group_id = group_id;
     all->wait_for_one();
     context.node.groups->ask(group_id, group_caller(context), group::DescribeGroup{group_id},
-                             [all, i, with_operations](GroupAnswer answer) {
+                             [all, i, with_operations, may = context.may](GroupAnswer answer) {
                                auto& to = all->response.groups[i];
                                if (answer) {
                                  describe(std::get<group::DescribedGroup>(std::move(*answer)),
-                                          with_operations, to);
+                                          with_operations, may, to);
                                } else {
                                  to.error_code = answer.error();
                                }

@@ -9,18 +9,22 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
+#include "broker/api/permit.h"
 #include "broker/node/node.h"
 #include "common/io/net.h"
 #include "common/wire/frame.h"
 #include "common/wire/writer.h"
 
 namespace broker::api {
+
+class Login;
 
 // What a connection was used for. Lives as long as the connection.
 struct ConnectionUse {
@@ -39,6 +43,9 @@ struct Context {
   const io::Address& local;
   std::string_view listener;  // name of the listener that the connection came in by
   ConnectionUse& use;         // of the connection that the request came by
+  const Caller& caller;
+  Login& login;
+  Permit may;
 };
 
 // Where finished responses go: the session, which sends them in the order of the requests.
@@ -48,6 +55,9 @@ class ReplyTarget {
   // `frame` is the whole response with its size prefix.
   virtual void finish(std::uint64_t slot, wire::Writer frame,
                       std::vector<io::FileSlice> slices) = 0;
+  // The client is over a quota: nothing more is read for so long. Returns the longest wait of this
+  // request, in ms.
+  virtual std::int32_t throttle(std::uint64_t slot, base::Duration wait) = 0;
   // No response is due (acks=0).
   virtual void finish_silently(std::uint64_t slot) = 0;
   // The connection cannot go on; `why` is for operators.
@@ -73,6 +83,27 @@ class Reply {
 
   // `slices` are the file parts that the response's records fields refer to by external_index.
   void operator()(const Response& response, std::vector<io::FileSlice> slices = {}) {
+    const std::int32_t wait_ms = target_->throttle(slot_, {});
+    if (wait_ms == 0 && amends_.empty()) return send(response, std::move(slices));
+    Response amended = response;
+    for (auto& change : amends_) change(amended);
+    if constexpr (requires { amended.throttle_time_ms; }) amended.throttle_time_ms = wait_ms;
+    send(amended, std::move(slices));
+  }
+  // For guards (guard.h): changes the response before it leaves.
+  void amend(std::move_only_function<void(Response&)> change) {
+    amends_.push_back(std::move(change));
+  }
+  void throttle(base::Duration wait) { target_->throttle(slot_, wait); }
+  // The request turned out malformed: the session itself ends the connection.
+  void forget() { target_ = nullptr; }
+  void silently() { take()->finish_silently(slot_); }
+  void close_connection(const std::string& why) { take()->abandon(slot_, why); }
+
+  std::int16_t version() const { return version_; }
+
+ private:
+  void send(const Response& response, std::vector<io::FileSlice> slices) {
     wire::Writer frame;
     const auto start = wire::begin_frame(frame);
     wire::encode_response_header(frame, Response::kApiKey, version_, correlation_id_);
@@ -82,20 +113,13 @@ class Reply {
     }
     take()->finish(slot_, std::move(frame), std::move(slices));
   }
-  // The request turned out malformed: the session itself ends the connection.
-  void forget() { target_ = nullptr; }
-  void silently() { take()->finish_silently(slot_); }
-  void close_connection(const std::string& why) { take()->abandon(slot_, why); }
-
-  std::int16_t version() const { return version_; }
-
- private:
   std::shared_ptr<ReplyTarget> take() { return std::exchange(target_, nullptr); }
 
   std::shared_ptr<ReplyTarget> target_;
   std::uint64_t slot_;
   std::int32_t correlation_id_;
   std::int16_t version_;
+  std::vector<std::move_only_function<void(Response&)>> amends_;
 };
 
 }  // namespace broker::api

@@ -28,10 +28,4 @@ wire::ErrorCode check_leader(const Partition::Bounds& bounds, std::int32_t epoch
 // nobody can lead, although they are away.
 std::vector<base::BrokerId> in_sync_now(const meta::Image& image, const meta::Partition& partition);
 
-// Everything that may be done to a topic or a cluster while nobody is denied anything: the bit sets
-// that Metadata and DescribeCluster answer with.
-inline constexpr std::int32_t kTopicOperations = 0b1101'1111'1000;
-inline constexpr std::int32_t kClusterOperations = 0b1'1111'1010'0000;
-inline constexpr std::int32_t kGroupOperations = 0b1101'0100'1000;
-
 }  // namespace broker::api

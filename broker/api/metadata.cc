@@ -8,6 +8,7 @@
 
 #include "broker/api/handlers.h"
 #include "broker/api/lookup.h"
+#include "broker/api/permissions.h"
 #include "broker/coordination/group_coordinators.h"
 #include "broker/coordination/txn_coordinators.h"
 #include "broker/hosting/hosting.h"
@@ -31,6 +32,8 @@ constexpr std::chrono::seconds kAutoCreateTimeout{10};
 constexpr std::size_t kCheckedLeadersMax = 8;
 
 struct Wanted {
+  Permit may;
+  std::vector<Topic> refused;  // no longer among `topics`
   bool all = false;
   std::vector<wire::MetadataRequest::MetadataRequestTopic> topics;
   bool topic_operations = false;
@@ -51,7 +54,8 @@ Topic describe(const meta::Topic& topic, const meta::Image& image, const Wanted&
   out.name = topic.name;
   out.topic_id = topic.id;
   out.is_internal = topic.is_internal;
-  if (wanted.topic_operations) out.topic_authorized_operations = kTopicOperations;
+  if (wanted.topic_operations)
+    out.topic_authorized_operations = wanted.may.topic_operations(topic.name);
   out.partitions.reserve(topic.partitions.size());
   for (std::size_t i = 0; i < topic.partitions.size(); ++i) {
     const meta::Partition& partition = topic.partitions[i];
@@ -105,10 +109,11 @@ wire::MetadataResponse build(const Node& node, const Wanted& wanted, const Refus
   }
   // Any broker forwards what concerns the controller: this one will do.
   response.controller_id = node.broker_id.value();
-  if (wanted.cluster_operations) response.cluster_authorized_operations = kClusterOperations;
+  if (wanted.cluster_operations)
+    response.cluster_authorized_operations = wanted.may.cluster_operations();
   if (wanted.all) {
     for (const auto& [name, topic] : image->topics()) {
-      response.topics.push_back(describe(*topic, *image, wanted));
+      if (wanted.may.see_topic(name)) response.topics.push_back(describe(*topic, *image, wanted));
     }
     return response;
   }
@@ -118,12 +123,31 @@ wire::MetadataResponse build(const Node& node, const Wanted& wanted, const Refus
     response.topics.push_back(found != nullptr ? describe(*found, *image, wanted)
                                                : missing(topic, refusals, wanted));
   }
+  response.topics.insert(response.topics.end(), wanted.refused.begin(), wanted.refused.end());
   return response;
 }
 
+// An unknown id is answered at once: it may turn out to be a denied topic's.
+void sift_wanted(const Context& context, const meta::Image& image, bool creates, Wanted& wanted) {
+  const Permit may_create(context.caller, *permission_of("CreateTopics"));
+  std::erase_if(wanted.topics, [&](const auto& topic) {
+    const std::string name = topic.name.value_or("");
+    const meta::Topic* found = by_id(topic) ? image.topic(topic.topic_id) : image.topic(name);
+    const bool is_unknown_id = found == nullptr && by_id(topic);
+    const bool allowed =
+        is_unknown_id ? context.may.everything()
+                      : context.may.topic(found != nullptr ? found->name : name) &&
+                            (found != nullptr || !creates || may_create.topic_or_cluster(name));
+    if (allowed) return false;
+    wanted.refused.push_back(missing(topic, {}, wanted));
+    if (!is_unknown_id) wanted.refused.back().error_code = ErrorCode::kTopicAuthorizationFailed;
+    return true;
+  });
+}
+
 // Asks the controller for what is missing and may be created.
-proto::CreateTopicsRequest to_create(const Node& node, const Wanted& wanted) {
-  const auto image = node.image();
+proto::CreateTopicsRequest to_create(const Node& node, const meta::ImagePtr& image,
+                                     const Wanted& wanted) {
   proto::CreateTopicsRequest request;
   for (const auto& topic : wanted.topics) {
     if (by_id(topic) || !topic.name || image->topic(*topic.name) != nullptr) continue;
@@ -239,7 +263,7 @@ class CheckedAnswer : public std::enable_shared_from_this<CheckedAnswer> {
 
 void metadata(Context& context, const wire::MetadataRequest& request,
               Reply<wire::MetadataResponse> reply) {
-  Wanted wanted;
+  Wanted wanted{.may = context.may};
   wanted.version = context.version;
   wanted.listener = context.listener;
   wanted.topic_operations = request.include_topic_authorized_operations;
@@ -249,8 +273,10 @@ void metadata(Context& context, const wire::MetadataRequest& request,
   if (request.topics) wanted.topics = *request.topics;
   const bool may_create = context.node.config.auto_create_topics_enable &&
                           (context.version < 4 || request.allow_auto_topic_creation);
+  const auto image = context.node.image();
+  sift_wanted(context, *image, may_create, wanted);
   if (!wanted.all && may_create) {
-    auto create = to_create(context.node, wanted);
+    auto create = to_create(context.node, image, wanted);
     if (create.topics_size() > 0) {
       return create_then_reply(context, std::move(wanted), std::move(create), std::move(reply));
     }

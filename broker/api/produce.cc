@@ -38,6 +38,7 @@ ProduceOperation::ProduceOperation(Context& context, PendingReply reply)
     : reads_all_(context.use.produces < kReadAtFirst || context.use.produces % kReadOneOf == 0),
       node_(context.node),
       reactor_(context.reactor),
+      may_(context.may),
       client_id_(context.client_id),
       listener_(context.listener),
       reply_(std::move(reply.target), reply.slot, reply.correlation_id, reply.version) {
@@ -55,14 +56,19 @@ void ProduceOperation::check(Node& node) {
   std::size_t count = 0;
   for (const auto& topic : request_.topic_data) count += topic.partition_data.size();
   items_.reserve(count);
+  const bool owns_id = !request_.transactional_id || may_.transaction(*request_.transactional_id);
   for (std::size_t t = 0; t < request_.topic_data.size(); ++t) {
     auto& topic = request_.topic_data[t];
     const TopicPartitions* found = by_id ? table->find(topic.topic_id) : table->find(topic.name);
+    const bool writes = (by_id && found == nullptr) || may_.topic(by_id ? found->name : topic.name);
     for (auto& data : topic.partition_data) {
       Item& item = items_.emplace_back();
       item.topic = t;
       item.index = data.index;
-      if (request_.acks != 0 && request_.acks != 1 && request_.acks != kAcksAll) {
+      if (!owns_id || !writes) {
+        refuse(item, owns_id ? ErrorCode::kTopicAuthorizationFailed
+                             : ErrorCode::kTransactionalIdAuthorizationFailed);
+      } else if (request_.acks != 0 && request_.acks != 1 && request_.acks != kAcksAll) {
         refuse(item, ErrorCode::kInvalidRequiredAcks);
       } else if (found == nullptr) {
         refuse(item, by_id ? ErrorCode::kUnknownTopicId : ErrorCode::kUnknownTopicOrPartition);

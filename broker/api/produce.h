@@ -78,6 +78,7 @@ class ProduceOperation final : public PartitionListener,
   const bool reads_all_;  // of the records, compressed ones too
   Node& node_;
   Reactor& reactor_;
+  const Permit may_;
   std::string client_id_;
   std::string listener_;
   wire::ProduceRequest request_;

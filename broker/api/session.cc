@@ -2,12 +2,14 @@
 
 #include <algorithm>
 
+#include "broker/access/gate.h"
 #include "broker/api/produce.h"
 #include "broker/api/table.h"
 #include "broker/limits.h"
 #include "broker/node/stats.h"
 #include "common/base/check.h"
 #include "common/base/mutant.h"
+#include "common/wire/api_key.h"
 #include "common/wire/msg/fetch_request.h"
 
 namespace broker::api {
@@ -17,7 +19,10 @@ Session::Session(Node& node, Reactor& reactor, std::shared_ptr<io::Connection> c
     : node_(node),
       reactor_(reactor),
       connection_(std::move(connection)),
-      listener_(std::move(listener)) {
+      listener_(std::move(listener)),
+      caller_(*node.gate, node.gate->door(listener_), connection_->peer().host),
+      login_(node, reactor, caller_,
+             [this](std::string_view what, const std::string& why) { end(what, why); }) {
   reactor_.stats->connections_opened.add(1);
 }
 
@@ -28,6 +33,7 @@ void Session::start() {
   last_activity_ = reactor_.executor.now();
   idle_timer_.on_fire([this] { check_idle(); });
   check_idle();
+  admit();
 }
 
 std::size_t Session::on_data(base::MutableBytes in) {
@@ -41,39 +47,24 @@ std::size_t Session::on_data(base::MutableBytes in) {
     return in.size();
   }
   in_on_data_ = true;
+  const bool is_timed = static_cast<bool>(caller_.quota(auth::QuotaKind::kRequest));
+  const base::Instant began = is_timed ? node_.clock.now() : base::Instant();
+  login_.on_data(in);
   while (!closed_ && !recalled_) {
-    const auto rest = in.subspan(consumed);
-    const wire::Frame frame = wire::parse_frame(rest, node_.config.socket_request_max_bytes);
-    const bool too_long = frame.size > limits::kOtherRequestBytesMax &&
-                          rest.size() >= wire::kFrameSizeBytes + 2 &&
-                          !next_is_produce(rest.subspan(wire::kFrameSizeBytes));
-    if (frame.state == wire::FrameState::kIncomplete && !too_long) {
-      wanted_ = rest.empty() ? 0 : frame.frame_size;
-      break;
-    }
-    if (too_long) {
-      end("refused: request too long",
-          "a request of " + std::to_string(frame.size) + " bytes that is no Produce; at most " +
-              std::to_string(limits::kOtherRequestBytesMax) + " are allowed");
-      break;
-    }
-    if (frame.state != wire::FrameState::kComplete) {
-      end("refused: bad frame size", "a frame of " + std::to_string(frame.size) +
-                                         " bytes; at most " +
-                                         std::to_string(node_.config.socket_request_max_bytes) +
-                                         " are allowed (socket.request.max.bytes)");
-      break;
-    }
-    const bool is_produce = next_is_produce(frame.payload);
+    const auto frame = next_frame(in.subspan(consumed));
+    if (!frame) break;
+    const bool is_produce = next_is_produce(frame->payload);
     if (!is_produce) run_produce();
     // What is told behind a slow acknowledgement must be true when it is told: metadata that was
     // gathered before a failover and sent after it costs a client seconds.
     waits_for_all_ = !is_produce && !slots_.empty();
     if (waits_for_all_ || !may_start_next()) break;
-    consumed += frame.frame_size;
-    handle_frame(frame.payload);
+    consumed += frame->frame_size;
+    handle_frame(frame->payload);
   }
   run_produce();
+  if (is_timed) charge_time(began);
+  if (!login_.is_in()) login_.hold(std::max(wanted_, in.size() - consumed));
   in_on_data_ = false;
   reactor_.stats->bytes_in.add(consumed);
   leave();
@@ -90,11 +81,16 @@ bool Session::next_is_produce(base::BytesView frame) const {
 }
 
 bool Session::may_start_next() const {
-  return !recalled_ && blocking_slots_ == 0 && slots_.size() < limits::kRequestsInFlightMax &&
+  return !recalled_ && !mute_timer_.is_set() && blocking_slots_ == 0 &&
+         slots_.size() < limits::kRequestsInFlightMax &&
          connection_->queued_bytes() < limits::kSendQueueBytesMax;
 }
 
 void Session::handle_frame(base::BytesView frame) {
+  if (login_.wants_bare_token()) {
+    const ApiEntry& entry = *find_api(std::to_underlying(wire::ApiKey::kSaslAuthenticate));
+    return login_.take_bare_token(frame, {shared_from_this(), open_slot(entry), 0, 0});
+  }
   wire::Reader in(frame);
   wire::RequestHeader header;
   const auto result = wire::decode_request_header(in, header);
@@ -104,7 +100,10 @@ void Session::handle_frame(base::BytesView frame) {
     return end("refused: unknown api",
                "api key " + std::to_string(header.api_key) + " is not served");
   }
+  caller_.refresh(header.client_id.value_or(""), reactor_.executor.now());
+  if (!login_.admits(*entry, header.api_version)) return;
   const auto slot = open_slot(*entry);
+  charge(slot, *entry, frame.size());
   PendingReply reply{shared_from_this(), slot, header.correlation_id, header.api_version};
   if (result == wire::HeaderResult::kUnknownApiVersionsVersion) {
     return reply_unsupported_api_versions(std::move(reply));
@@ -122,7 +121,10 @@ void Session::handle_frame(base::BytesView frame) {
                   connection_->peer(),
                   connection_->local(),
                   listener_,
-                  use_};
+                  use_,
+                  caller_,
+                  login_,
+                  Permit(caller_, *entry->permission)};
   use_.records = use_.records || entry->key == wire::ProduceRequest::kApiKey ||
                  entry->key == wire::FetchRequest::kApiKey;
   if (entry->pipelined) {
@@ -237,10 +239,12 @@ void Session::go_on() {
 void Session::on_drained() { go_on(); }
 
 void Session::end(std::string_view what, const std::string& why) {
+  login_.stop();
   if (closed_) return;
   closed_ = true;
   // `what` is constant: repeats of one kind are rationed, other kinds still get through.
-  node_.diag.warn("session", what, {{"peer", connection_->peer().to_string()}, {"why", why}});
+  if (!what.empty())
+    node_.diag.warn("session", what, {{"peer", connection_->peer().to_string()}, {"why", why}});
   reactor_.stats->connections_refused.add(1);
   idle_timer_.cancel();
   // What was answered before the offence still leaves.
@@ -255,6 +259,9 @@ void Session::on_closed(const std::string& error) {
   closed_ = true;
   if (place_) reactor_.client_sessions->remove(*std::exchange(place_, std::nullopt));
   idle_timer_.cancel();
+  mute_timer_.cancel();
+  login_.stop();
+  if (std::exchange(is_admitted_, false)) node_.gate->connections.leave(caller_.host());
   slots_.clear();
   produce_run_.clear();
 }
@@ -263,7 +270,7 @@ void Session::check_idle() {
   const auto idle_max = std::chrono::milliseconds(node_.config.connections_max_idle_ms);
   const auto now = reactor_.executor.now();
   // Waiting for us is not idling; a partial frame must make progress sooner than an idle client.
-  const bool partial = wanted_ != 0 && slots_.empty();
+  const bool partial = wanted_ != 0 && slots_.empty() && !mute_timer_.is_set();
   const auto limit = partial ? std::min<base::Duration>(idle_max, limits::kPartialFrameMax)
                              : base::Duration(idle_max);
   if (slots_.empty() && now - last_activity_ >= limit) {

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "broker/api/handler.h"
+#include "broker/api/login.h"
 #include "broker/membership/client_sessions.h"
 #include "common/base/timer_wheel.h"
 
@@ -30,11 +31,12 @@ class Session final : public io::ConnectionHandler,
   Session(Node& node, Reactor& reactor, std::shared_ptr<io::Connection> connection,
           std::string listener);
   ~Session() override;
-  // Once, after construction: starts the idle timer.
+  // Once, after construction: counts it against the limits, and starts its timers.
   void start();
 
   std::size_t on_data(base::MutableBytes in) override;
   std::size_t bytes_wanted() const override { return wanted_; }
+  void on_secured(const io::PeerIdentity& peer) override { login_.on_secured(peer); }
   void on_drained() override;
   void on_closed(const std::string& error) override;
 
@@ -44,6 +46,7 @@ class Session final : public io::ConnectionHandler,
   void recall(bool again) override;
 
   void finish(std::uint64_t slot, wire::Writer frame, std::vector<io::FileSlice> slices) override;
+  std::int32_t throttle(std::uint64_t slot, base::Duration wait) override;
   void finish_silently(std::uint64_t slot) override;
   void abandon(std::uint64_t slot, const std::string& why) override;
 
@@ -52,10 +55,18 @@ class Session final : public io::ConnectionHandler,
     bool done = false;
     bool pipelined = false;
     std::int16_t api_key = 0;
+    std::int32_t throttle_ms = 0;
     base::Instant received{};
     wire::Writer frame;
     std::vector<io::FileSlice> slices;
   };
+
+  // session_limits.cc
+  void admit();
+  std::optional<wire::Frame> next_frame(base::MutableBytes rest);
+  void mute(base::Duration wait);
+  void charge(std::uint64_t slot, const ApiEntry& entry, std::size_t bytes);
+  void charge_time(base::Instant since);
 
   void handle_frame(base::BytesView frame);
   void run_produce();
@@ -66,7 +77,8 @@ class Session final : public io::ConnectionHandler,
   bool may_start_next() const;
   void go_on();
   void leave();
-  // Logs `what` (one of a few constants) with the peer and the details, and ends the connection.
+  // Logs `what` (one of a few constants; not when empty) with the peer and the details, and ends
+  // the connection.
   void end(std::string_view what, const std::string& why);
   void check_idle();
   bool next_is_produce(base::BytesView frame) const;
@@ -89,6 +101,11 @@ class Session final : public io::ConnectionHandler,
   bool recalled_ = false;  // takes nothing more, and ends when all is answered
   std::optional<ClientSessions::Place> place_;
   base::Timer idle_timer_;
+  Caller caller_;
+  Login login_;
+  bool is_admitted_ = false;
+  base::Instant muted_until_{};
+  base::Timer mute_timer_;
 };
 
 }  // namespace broker::api

@@ -4,6 +4,7 @@
 #include <array>
 
 #include "broker/api/handlers.h"
+#include "broker/api/permissions.h"
 #include "common/wire/all_messages.h"
 
 namespace broker::api {
@@ -18,25 +19,26 @@ bool decode_and_run(Context& context, wire::Reader& body, PendingReply pending) 
     reply.forget();
     return false;
   }
-  handler(context, request, std::move(reply));
+  if (guard(context, request, reply)) handler(context, request, std::move(reply));
   return true;
 }
 
 template <class Request, class Response, void (*handler)(Context&, const Request&, Reply<Response>)>
-constexpr ApiEntry entry(std::string_view name, std::int16_t version_min,
+consteval ApiEntry entry(std::string_view name, std::int16_t version_min,
                          std::int16_t version_max) {
   static_assert(Request::kApiKey == Response::kApiKey);
-  return {Request::kApiKey, name,  version_min,
-          version_max,      false, &decode_and_run<Request, Response, handler>};
+  return {Request::kApiKey,   name,  version_min,
+          version_max,        false, &decode_and_run<Request, Response, handler>,
+          permission_of(name)};
 }
 
 // The client-facing profile of Apache Kafka 4.4 as far as this release goes.
 #define MOLDAU_ENTRY(function, Message, version_min, version_max)                          \
   entry<wire::Message##Request, wire::Message##Response, &function>(#Message, version_min, \
                                                                     version_max),
-constexpr auto kServed =
-    std::to_array<ApiEntry>({{wire::ProduceRequest::kApiKey, "Produce", 0, 13, true, nullptr},
-                             MOLDAU_API_HANDLERS(MOLDAU_ENTRY)});
+constexpr auto kServed = std::to_array<ApiEntry>(
+    {{wire::ProduceRequest::kApiKey, "Produce", 0, 13, true, nullptr, permission_of("Produce")},
+     MOLDAU_API_HANDLERS(MOLDAU_ENTRY)});
 static_assert(std::ranges::is_sorted(kServed, {}, &ApiEntry::key));
 
 constexpr auto kOwn = std::to_array<ApiEntry>({MOLDAU_OWN_HANDLERS(MOLDAU_ENTRY)});

@@ -26,6 +26,7 @@ struct ApiEntry {
   bool pipelined;  // Produce: several may wait for acknowledgement at once
   // Decodes the body and runs the handler; false when the body is malformed (nothing was changed).
   bool (*handle)(Context& context, wire::Reader& body, PendingReply reply);
+  const Permission* permission;
 };
 
 // Null for keys that are not served.

@@ -8,7 +8,8 @@ namespace {
 
 class ImageTopics final : public group::Topics {
  public:
-  explicit ImageTopics(meta::ImagePtr image) : image_(std::move(image)) {}
+  ImageTopics(meta::ImagePtr image, auth::Rights rights)
+      : image_(std::move(image)), rights_(std::move(rights)) {}
 
   // From 1, so that 0 is none.
   std::uint64_t version() const override {
@@ -41,18 +42,21 @@ class ImageTopics final : public group::Topics {
   }
   void for_each_name(const std::function<void(std::string_view)>& visit) const override {
     for (const auto& [name, topic] : image_->topics()) {
-      if (!topic->is_internal) visit(name);
+      if (!topic->is_internal &&
+          rights_.allows(auth::Operation::kDescribe, auth::Resource::kTopic, name))
+        visit(name);
     }
   }
 
  private:
   const meta::ImagePtr image_;
+  const auth::Rights rights_;
 };
 
 }  // namespace
 
-std::shared_ptr<const group::Topics> group_topics(meta::ImagePtr image) {
-  return std::make_shared<ImageTopics>(std::move(image));
+std::shared_ptr<const group::Topics> group_topics(meta::ImagePtr image, auth::Rights rights) {
+  return std::make_shared<ImageTopics>(std::move(image), std::move(rights));
 }
 
 }  // namespace broker

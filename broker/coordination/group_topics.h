@@ -4,10 +4,13 @@
 #include <memory>
 
 #include "broker/group/consumer_topics.h"
+#include "common/auth/rights.h"
 #include "common/meta/image.h"
 
 namespace broker {
 
-std::shared_ptr<const group::Topics> group_topics(meta::ImagePtr image);
+// Expressions find the topics that `rights` may describe.
+std::shared_ptr<const group::Topics> group_topics(meta::ImagePtr image,
+                                                  auth::Rights rights = auth::Rights::unlimited());
 
 }  // namespace broker

@@ -87,13 +87,13 @@ class FetchSessions {
 
   // One that is in use keeps its place: when there is none left, others are served without.
   FetchPlan begin(const wire::FetchRequest& request, std::int16_t version, base::Instant now);
+  void drop(std::int32_t id);
   std::size_t size() const { return sessions_.size(); }
 
  private:
   FetchPlan begin_full(const wire::FetchRequest& request, bool by_id, bool keep, base::Instant now);
   FetchPlan go_on(const wire::FetchRequest& request, bool by_id, base::Instant now);
   bool has_room(base::Instant now);
-  void drop(std::int32_t id);
 
   std::size_t sessions_max_;
   base::Random random_;

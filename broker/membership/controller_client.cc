@@ -80,6 +80,13 @@ void ControllerClient::alter_configs(const proto::AlterConfigsRequest& request,
   call(proto::methods::kAlterConfigs, request, timeout, back, std::move(done));
 }
 
+void ControllerClient::alter_access(const proto::AlterAccessRequest& request,
+                                    base::Duration timeout, io::Executor& back,
+                                    Done<proto::AlterAccessReply> done) {
+  call<proto::AlterAccessReply>(proto::methods::kAlterAccess, request, timeout, back,
+                                std::move(done));
+}
+
 void ControllerClient::update_features(const proto::UpdateFeaturesRequest& request,
                                        base::Duration timeout, io::Executor& back,
                                        Done<proto::UpdateFeaturesReply> done) {

@@ -41,6 +41,8 @@ class ControllerClient {
                                  Done<proto::AlterConfigsReply> done);
   void alter_configs(const proto::AlterConfigsRequest& request, base::Duration timeout,
                      io::Executor& back, Done<proto::AlterConfigsReply> done);
+  void alter_access(const proto::AlterAccessRequest& request, base::Duration timeout,
+                    io::Executor& back, Done<proto::AlterAccessReply> done);
   void update_features(const proto::UpdateFeaturesRequest& request, base::Duration timeout,
                        io::Executor& back, Done<proto::UpdateFeaturesReply> done);
   void allocate_producer_ids(const proto::AllocateProducerIdsRequest& request,

@@ -1,7 +1,9 @@
 moldau_library(broker_shell
-  SOURCES admin_pages.cc broker_metrics.cc group_metrics.cc held_partitions.cc kafka_names.cc
+  SOURCES access_metrics.cc admin_pages.cc broker_metrics.cc fetched_keys.cc keyring.cc group_metrics.cc held_partitions.cc kafka_names.cc
           listening.cc real_broker.cc topic_traffic.cc
   DEPS broker host config)
+pkg_check_modules(cpp_httplib REQUIRED IMPORTED_TARGET cpp-httplib)
+target_link_libraries(broker_shell PRIVATE PkgConfig::cpp_httplib)
 
 # Apart, as it needs gRPC: `moldau dev` with one process links none.
 moldau_library(broker_process SOURCES broker_process.cc DEPS broker_shell control host_grpc)

@@ -4,7 +4,9 @@
 #include <string>
 
 #include "broker/log/log_directories.h"
+#include "broker/shell/access_metrics.h"
 #include "broker/shell/broker_metrics.h"
+#include "common/host/metrics_page.h"
 
 namespace broker::shell {
 
@@ -46,17 +48,17 @@ void AdminPages::add_ready(std::string name, std::function<std::string(Broker&)>
 
 void AdminPages::show(Broker& broker, bool kafka_names) {
   add_broker_metrics(metrics_, broker, kafka_names);
+  add_access_metrics(metrics_, *broker.node().gate);
   broker_.store(&broker, std::memory_order_release);
 }
 
-io::IoResult<io::Address> AdminPages::start(const io::Address& address) {
+io::IoResult<io::Address> AdminPages::start(const io::Address& address,
+                                            const std::string& token_file) {
   host::HttpAdminOptions options;
   options.address = address;
   http_ = std::make_unique<host::HttpAdmin>(options, diag_);
   health_.serve_on(*http_);
-  http_->route("GET", "/metrics", [this](const host::HttpRequest&) {
-    return host::HttpReply{200, metrics_.text(), "text/plain; version=0.0.4; charset=utf-8"};
-  });
+  host::serve_metrics(*http_, metrics_, token_file);
   return http_->start();
 }
 

@@ -18,7 +18,7 @@ class AdminPages {
   // Both outlive it.
   AdminPages(host::ReactorPool& pool, base::Diag& diag);
   // The bound address. Port 0 picks one. The pool must run for /livez to be answered well.
-  io::IoResult<io::Address> start(const io::Address& address);
+  io::IoResult<io::Address> start(const io::Address& address, const std::string& token_file);
   // The broker has started, and outlives this: from now on its parts are shown.
   void show(Broker& broker, bool kafka_names);
   host::Metrics& metrics() { return metrics_; }

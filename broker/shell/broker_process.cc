@@ -23,6 +23,8 @@ class Process {
 
   int run() {
     host::Signals signals(reactor(), [this](int number) { on_signal(number); });
+    if (const std::string trouble = broker_.load_keys(); !trouble.empty())
+      return fail(trouble, host::kExitBadConfig);
     if (const std::string trouble = broker_.open(); !trouble.empty()) return fail(trouble);
     reactor().post([this] { start(); });
     ended_.wait();
@@ -47,7 +49,9 @@ class Process {
     }
     controllers_ = std::make_unique<control::QuorumClient>(
         reactor(), random_.split("controllers"), std::move(addresses),
-        [this](std::int32_t, const io::Address& at) { return host::grpc_client(reactor(), at); });
+        [this](std::int32_t, const io::Address& at) {
+          return host::grpc_client(reactor(), at, {}, broker_.keyring().to_controllers);
+        });
     broker_.start(
         config_.cluster_id.value_or(""), *controllers_, random_.split("broker"),
         [this](io::IoResult<void> started) {

@@ -39,11 +39,12 @@ std::vector<meta::Listener> Listening::advertised() const {
   return out;
 }
 
-void Listening::open(Broker& broker) {
+void Listening::open(Broker& broker, const std::vector<host::TlsOffer>& offers) {
   for (const config::Listener& each : config_.listeners) {
     auto& by_reactor = accept_.emplace_back();
     for (std::size_t i = 0; i < pool_.size(); ++i) {
-      by_reactor.push_back(broker.accept_on(i, each.name));
+      by_reactor.push_back(
+          host::offering(offers[accept_.size() - 1], broker.accept_on(i, each.name)));
     }
   }
   for (const Early& each : std::exchange(early_, {})) hand_over(each.listener, each.socket);

@@ -11,6 +11,7 @@
 #include "broker/broker.h"
 #include "common/config/broker_config.h"
 #include "common/host/reactor_pool.h"
+#include "common/host/tls_net.h"
 #include "common/meta/image.h"
 
 namespace broker::shell {
@@ -32,7 +33,7 @@ class Listening {
   const io::Address& address(std::size_t listener) const { return addresses_[listener]; }
 
   // From now on connections are served. `broker` outlives the pool's connections.
-  void open(Broker& broker);
+  void open(Broker& broker, const std::vector<host::TlsOffer>& offers);
 
  private:
   void hand_over(std::size_t listener, int socket);

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "common/host/descriptor_limit.h"
+#include "common/host/entropy.h"
 #include "common/host/timed_disk.h"
 
 namespace broker::shell {
@@ -20,9 +21,7 @@ host::ReactorPool::Options pool_options(const config::BrokerConfig& config, base
   options.blocking.diag = &diag;
   options.reactor.backlog = config.socket_listen_backlog_size;
   // Each reactor gets its share; the newest go to the one that has the fewest.
-  options.reactor.connections_max =
-      std::min(static_cast<std::size_t>(config.connections_max),
-               host::share_descriptors().connections / options.reactors + 1);
+  options.reactor.connections_max = host::share_descriptors().connections / options.reactors + 1;
   options.reactor.frame_bytes_max = static_cast<std::size_t>(config.socket_request_max_bytes) + 4;
   options.blocking.threads_max = static_cast<std::size_t>(std::max(4, config.background_threads));
   return options;
@@ -47,6 +46,11 @@ RealBroker::RealBroker(const config::BrokerConfig& config, base::Diag& diag,
       listening_(pool_, config),
       pages_(pool_, diag) {}
 
+std::string RealBroker::load_keys() {
+  const auto loaded = keyring_.load(config_, pages_.metrics());
+  return loaded ? "" : loaded.error();
+}
+
 std::string RealBroker::open() {
   if (!host::kernel_reports_failed_syncs()) {
     diag_.warn("host",
@@ -54,7 +58,8 @@ std::string RealBroker::open() {
   }
   if (auto bound = listening_.bind(); !bound) return bound.error().what;
   pool_.start();
-  const auto http = pages_.start({config_.http_listen.host, config_.http_listen.port});
+  const auto http = pages_.start({config_.http_listen.host, config_.http_listen.port},
+                                 config_.security->metrics_token_file);
   if (!http) {
     pool_.stop();
     return "moldau.http.listen: " + http.error().what;
@@ -67,14 +72,21 @@ void RealBroker::start(const std::string& cluster_id, io::RpcClient& controller,
                        base::Random random, Broker::Done ready, Broker::OnRefused refused) {
   std::vector<Seams::Reactor> reactors;
   reactors.reserve(pool_.size());
-  for (std::size_t i = 0; i < pool_.size(); ++i) reactors.push_back({pool_[i], pool_[i]});
+  for (std::size_t i = 0; i < pool_.size(); ++i) {
+    io::Net* net = &pool_[i];
+    if (keyring_.to_brokers != nullptr)
+      net = &tls_nets_.emplace_back(pool_[i], *keyring_.to_brokers);
+    reactors.push_back({pool_[i], *net});
+  }
   broker_ = std::make_unique<Broker>(Seams{.disk = *log_disk_,
                                            .clock = clock_,
                                            .diag = diag_,
                                            .controller = controller,
                                            .random = random,
                                            .reactors = std::move(reactors),
-                                           .open_files_max = host::share_descriptors().files},
+                                           .open_files_max = host::share_descriptors().files,
+                                           .secret = host::system_secret(),
+                                           .token_keys = keyring_.token_keys},
                                      config_);
   progress_timer_.on_fire([this] { say_progress(); });
   pool_[0].timers().set(progress_timer_, pool_[0].now() + kProgressEvery);
@@ -84,7 +96,7 @@ void RealBroker::start(const std::string& cluster_id, io::RpcClient& controller,
         progress_timer_.cancel();
         if (stopping_) return;
         if (started) {
-          listening_.open(*broker_);
+          listening_.open(*broker_, keyring_.offers);
           pages_.show(*broker_, config_.metrics_kafka_names);
         }
         ready(std::move(started));

@@ -9,6 +9,7 @@
 
 #include "broker/broker.h"
 #include "broker/shell/admin_pages.h"
+#include "broker/shell/keyring.h"
 #include "broker/shell/listening.h"
 #include "common/base/timer_wheel.h"
 #include "common/host/posix_disk.h"
@@ -22,6 +23,8 @@ class RealBroker {
   // All outlive it.
   RealBroker(const config::BrokerConfig& config, base::Diag& diag, host::SystemClock& clock);
 
+  // Reads certificates and keys, before open(). What is wrong with them; empty: nothing.
+  std::string load_keys();
   // Binds all listeners and starts the reactors and the pages, so that a taken port is said at
   // once. What cannot be had, as a text for people; empty: nothing.
   std::string open();
@@ -35,6 +38,7 @@ class RealBroker {
   void close();
 
   host::ReactorPool& pool() { return pool_; }
+  const Keyring& keyring() const { return keyring_; }
   host::PosixDisk& disk() { return disk_; }
   AdminPages& pages() { return pages_; }
   Broker& broker() { return *broker_; }  // after start()
@@ -49,7 +53,9 @@ class RealBroker {
   host::SystemClock& clock_;
   host::PosixDisk disk_;
   std::shared_ptr<io::Disk> log_disk_;
+  Keyring keyring_{diag_};
   host::ReactorPool pool_;
+  std::list<host::TlsNet> tls_nets_;
   Listening listening_;
   std::unique_ptr<Broker> broker_;
   AdminPages pages_;

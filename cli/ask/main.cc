@@ -1,4 +1,5 @@
-// moldau-ask CONTROLLERS METHOD TIMEOUT_MS: asks the controller that leads, over gRPC, for `moldau
+// moldau-ask CONTROLLERS METHOD TIMEOUT_MS [TLS_FOLDER]: asks the controller that leads, over gRPC,
+// for `moldau
 // --controllers`. The request comes on standard input, the reply goes to standard output. A program
 // of its own, so that `moldau` need not load gRPC (docs/decisions/0009-grpc.md).
 #include <unistd.h>
@@ -12,6 +13,7 @@
 #include "common/control/quorum_client.h"
 #include "common/host/grpc_rpc.h"
 #include "common/host/reactor_pool.h"
+#include "common/host/tls_context.h"
 
 namespace {
 
@@ -44,7 +46,7 @@ bool read_request(std::string& request) {
 
 io::IoResult<std::string> ask(const std::vector<io::Address>& controllers,
                               const std::string& method, std::string request,
-                              std::chrono::milliseconds timeout) {
+                              std::chrono::milliseconds timeout, const host::TlsContext* node) {
   host::ReactorPool pool({.reactors = 1});
   pool.start();
   std::promise<io::IoResult<std::string>> promise;
@@ -55,7 +57,7 @@ io::IoResult<std::string> ask(const std::vector<io::Address>& controllers,
     // Which id is whose is theirs to know: a wrong guess costs one more question.
     for (const io::Address& each : controllers) {
       const auto id = static_cast<std::int32_t>(members.size()) + 1;
-      members[id] = host::grpc_client(pool[0], each);
+      members[id] = host::grpc_client(pool[0], each, {}, node);
     }
     const auto seed = static_cast<std::uint64_t>(::getpid());
     quorum =
@@ -78,9 +80,10 @@ io::IoResult<std::string> ask(const std::vector<io::Address>& controllers,
 }  // namespace
 
 int main(int argc, char** argv) {
-  const auto controllers = argc == 4 ? parse(argv[1]) : std::vector<io::Address>{};
+  const auto controllers = argc == 4 || argc == 5 ? parse(argv[1]) : std::vector<io::Address>{};
   if (controllers.empty()) {
-    std::fprintf(stderr, "usage: moldau-ask HOST:PORT,... METHOD TIMEOUT_MS <request >reply\n");
+    std::fprintf(
+        stderr, "usage: moldau-ask HOST:PORT,... METHOD TIMEOUT_MS [TLS_FOLDER] <request >reply\n");
     return 2;
   }
   std::string request;
@@ -89,10 +92,12 @@ int main(int argc, char** argv) {
     return 2;
   }
   const std::chrono::milliseconds timeout(std::strtol(argv[3], nullptr, 10));
-  const auto reply = ask(controllers, argv[2], std::move(request), timeout);
+  const auto node = argc == 5 ? host::TlsContext::of_node(argv[4]) : host::TlsContext::Made();
+  const auto reply = node ? ask(controllers, argv[2], std::move(request), timeout, node->get())
+                          : io::io_failure(EACCES, node.error());
   if (!reply) {
     std::fprintf(stderr, "%s\n", reply.error().what.c_str());
-    return reply.error().code == ENOSYS ? 3 : 1;
+    return reply.error().code == ENOSYS || reply.error().code == EACCES ? 3 : 1;
   }
   return std::fwrite(reply->data(), 1, reply->size(), stdout) == reply->size() ? 0 : 1;
 }

@@ -32,7 +32,7 @@ Try<std::string> Admin::exchange(const std::string& method, const std::string& b
   auto answer = ask_broker(method, bytes, until);
   const bool nobody = !answer && answer.error().code == wire::ErrorCode::kNone;
   if (!nobody || controllers_.empty()) return answer;
-  link_ = std::make_unique<ControllerLink>(controllers_);
+  link_ = std::make_unique<ControllerLink>(controllers_, cluster_.security().node_folder);
   return link_->call(method, bytes, until);
 }
 
@@ -51,7 +51,7 @@ Try<std::string> Admin::ask_broker(const std::string& method, const std::string&
     if (until.passed() || ++broken_ < kBrokenMax) return std::unexpected(reply.error());
     return std::unexpected(Trouble{
         fmt::format("broker {} ends the connection when it is asked for {}", address, method),
-        "only brokers of Moldau know this request", false});
+        "only brokers of Moldau know this request, and some ask for a login first", false});
   }
   broken_ = 0;
   if (reply->body.error_code == wire::ErrorCode::kNone) {

@@ -40,7 +40,8 @@ void Cluster::Patience::after(const Trouble& trouble) {
   Deadline until = cluster_.ever_connected_
                        ? until_
                        : until_.within(std::max(kBootstrapWait - pause_ * 2, milliseconds(0)));
-  if (!trouble.retriable) throw Failure(trouble.what, trouble.hint);
+  hung_up_ = trouble.hint == kMayNeedLogin ? hung_up_ + 1 : 0;
+  if (!trouble.retriable || hung_up_ == 6) throw Failure(trouble.what, trouble.hint);
   if (until.left() <= pause_) {
     std::string what = trouble.what;
     if (cluster_.ever_connected_ && trouble.code != wire::ErrorCode::kNone) {
@@ -81,7 +82,7 @@ Try<Connection*> Cluster::any(Deadline deadline) {
   }
   Trouble last{"no broker address is known", {}, false};
   for (const Address& address : candidates) {
-    auto opened = Connection::open(address, deadline.within(kConnectWait));
+    auto opened = Connection::open(address, options_.security, deadline.within(kConnectWait));
     if (opened) {
       ever_connected_ = true;
       bootstrap_ = std::move(*opened);
@@ -89,7 +90,7 @@ Try<Connection*> Cluster::any(Deadline deadline) {
     }
     last = opened.error();
   }
-  if (!ever_connected_ && last.retriable) {
+  if (!ever_connected_ && last.retriable && last.hint.empty()) {
     if (options_.bootstrap.size() > 1) {
       last.what = fmt::format("none of {} answers; {}", list_of(options_.bootstrap), last.what);
     }
@@ -115,14 +116,15 @@ Try<Connection*> Cluster::broker(std::int32_t id, Deadline deadline, int lane) {
   connection.reset();
   auto address = address_of(id, deadline);
   if (!address) return std::unexpected(address.error());
-  auto opened = Connection::open(*address, deadline.within(kConnectWait));
+  auto opened = Connection::open(*address, options_.security, deadline.within(kConnectWait));
   if (opened) {
     connection = std::move(*opened);
     return connection.get();
   }
   brokers_.erase(id);  // it may have moved: ask again
   Trouble trouble = opened.error();
-  if (std::ranges::find(options_.bootstrap, *address) == options_.bootstrap.end()) {
+  if (trouble.retriable &&
+      std::ranges::find(options_.bootstrap, *address) == options_.bootstrap.end()) {
     trouble.hint = fmt::format("broker {} tells clients to use {}: check its advertised.listeners",
                                id, address->to_string());
   }

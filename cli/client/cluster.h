@@ -56,9 +56,11 @@ class Cluster {
   struct Options {
     std::vector<Address> bootstrap;
     std::chrono::milliseconds timeout{30'000};  // of one operation, its repetitions included
+    Security security;
   };
   explicit Cluster(Options options);
 
+  const Security& security() const { return options_.security; }
   Deadline deadline() const { return Deadline::in(options_.timeout); }
   std::int32_t timeout_ms() const { return static_cast<std::int32_t>(options_.timeout.count()); }
 
@@ -134,6 +136,7 @@ class Cluster {
     Cluster& cluster_;
     Deadline until_;
     std::chrono::milliseconds pause_{50};
+    int hung_up_ = 0;  // in a row, at the first request
   };
 
   Try<wire::MetadataResponse> try_metadata(const std::optional<std::vector<std::string>>& topics,

@@ -13,6 +13,7 @@
 #include <cstring>
 
 #include "cli/client/interrupt.h"
+#include "common/host/tls_stream.h"
 #include "common/wire/api_key.h"
 #include "common/wire/msg/api_versions_request.h"
 #include "common/wire/msg/moldau_admin_request.h"
@@ -89,18 +90,23 @@ std::expected<int, std::string> connect_any(const Address& address, Deadline dea
 
 }  // namespace
 
-Try<std::unique_ptr<Connection>> Connection::open(const Address& address, Deadline deadline) {
+Try<std::unique_ptr<Connection>> Connection::open(const Address& address, const Security& security,
+                                                  Deadline deadline) {
   auto socket = connect_any(address, deadline);
   if (!socket) {
     return std::unexpected(
         Trouble{fmt::format("broker {}: {}", address.to_string(), socket.error()), {}, true});
   }
-  std::unique_ptr<Connection> connection(new Connection(address, *socket));
-  if (auto asked = connection->ask_versions(deadline); !asked) {
-    return std::unexpected(asked.error());
-  }
+  std::unique_ptr<Connection> connection(new Connection(address, security, *socket));
+  Try<void> good = connection->secure(deadline);
+  if (good) good = connection->ask_versions(deadline);
+  if (good) good = connection->log_in(deadline);
+  if (!good) return std::unexpected(good.error());
   return connection;
 }
+
+Connection::Connection(Address address, const Security& security, int socket)
+    : address_(std::move(address)), security_(security), socket_(socket) {}
 
 Connection::~Connection() { close(socket_); }
 
@@ -180,11 +186,11 @@ Try<void> Connection::finish(std::int16_t api_key, std::int16_t version, Deadlin
   return write_all(out_.bytes(), deadline);
 }
 
-Try<base::BytesView> Connection::receive_frame(std::int16_t api_key, base::Bytes& frame,
-                                               std::int16_t& version, Deadline deadline) {
+Try<void> Connection::read_frame(base::Bytes& frame, Deadline deadline) {
   std::byte prefix[wire::kFrameSizeBytes];
   if (auto got = read_all(prefix, deadline); !got) return std::unexpected(got.error());
   auto size = base::load_be<std::int32_t>(prefix);
+  if (ranges_.empty() && size >> 16 == 0x1503) return std::unexpected(closed("it speaks TLS"));
   if (size < 0 || size > kFrameSizeMax) {
     return std::unexpected(malformed(fmt::format("an answer of {} bytes", size)));
   }
@@ -194,6 +200,17 @@ Try<base::BytesView> Connection::receive_frame(std::int16_t api_key, base::Bytes
     frame.resize(std::min(static_cast<std::size_t>(size), have + step));
     auto got = read_all(base::MutableBytes(frame).subspan(have), deadline);
     if (!got) return std::unexpected(got.error());
+  }
+  return {};
+}
+
+Try<base::BytesView> Connection::receive_frame(std::int16_t api_key, base::Bytes& frame,
+                                               std::int16_t& version, Deadline deadline) {
+  if (!read_early_.empty()) {
+    frame = std::move(read_early_.front());
+    read_early_.pop_front();
+  } else if (auto read = read_frame(frame, deadline); !read) {
+    return std::unexpected(read.error());
   }
   if (sent_.empty()) return std::unexpected(malformed("an answer to nothing"));
   Sent sent = sent_.front();
@@ -215,6 +232,7 @@ Try<void> Connection::wait_for(short events, Deadline deadline) {
 }
 
 Try<void> Connection::write_all(base::BytesView bytes, Deadline deadline) {
+  if (tls_) return write_tls(bytes, deadline);
   while (!bytes.empty()) {
     ssize_t count = ::send(socket_, bytes.data(), bytes.size(), MSG_NOSIGNAL);
     if (count >= 0) {
@@ -229,12 +247,13 @@ Try<void> Connection::write_all(base::BytesView bytes, Deadline deadline) {
 }
 
 Try<void> Connection::read_all(base::MutableBytes bytes, Deadline deadline) {
+  if (tls_) return read_tls(bytes, deadline);
   while (!bytes.empty()) {
     ssize_t count = ::recv(socket_, bytes.data(), bytes.size(), 0);
     if (count > 0) {
       bytes = bytes.subspan(static_cast<std::size_t>(count));
     } else if (count == 0) {
-      return std::unexpected(broke("the broker closed the connection"));
+      return std::unexpected(closed("the broker closed the connection"));
     } else if (errno == EAGAIN) {
       if (auto ready = wait_for(POLLIN, deadline); !ready) return ready;
     } else if (errno != EINTR) {

@@ -11,6 +11,7 @@
 
 #include "cli/client/address.h"
 #include "cli/client/deadline.h"
+#include "cli/client/security.h"
 #include "cli/client/trouble.h"
 #include "common/base/bytes.h"
 #include "common/wire/frame.h"
@@ -36,8 +37,9 @@ struct Versions {
 
 class Connection {
  public:
-  // Connects and asks for the broker's versions.
-  static Try<std::unique_ptr<Connection>> open(const Address& address, Deadline deadline);
+  // Connects, asks for the broker's versions, and logs in. `security` outlives it.
+  static Try<std::unique_ptr<Connection>> open(const Address& address, const Security& security,
+                                               Deadline deadline);
   ~Connection();
   Connection(const Connection&) = delete;
   Connection& operator=(const Connection&) = delete;
@@ -56,6 +58,7 @@ class Connection {
   Try<void> send(const Request& request, Deadline deadline, Versions versions = {}) {
     auto version = pick(Request::kApiKey, Request::kVersionMin, Request::kVersionMax, versions);
     if (!version) return std::unexpected(version.error());
+    if (auto renewed = renew_login(deadline); !renewed) return renewed;
     begin(Request::kApiKey, *version);
     request.encode(out_, *version);
     return finish(Request::kApiKey, *version, deadline);
@@ -80,7 +83,19 @@ class Connection {
     std::int32_t correlation_id;
   };
 
-  Connection(Address address, int socket) : address_(std::move(address)), socket_(socket) {}
+  Connection(Address address, const Security& security, int socket);
+
+  // connection_security.cc
+  Try<void> secure(Deadline deadline);
+  Try<void> flush_tls(Deadline deadline);
+  Try<void> write_tls(base::BytesView bytes, Deadline deadline);
+  Try<void> read_tls(base::MutableBytes bytes, Deadline deadline);
+  Try<void> log_in(Deadline deadline);
+  Try<void> prove(auth::Mechanism mechanism, Deadline deadline);
+  Try<std::string> exchange_token(const std::string& token, Deadline deadline);
+  Try<void> renew_login(Deadline deadline);
+  Trouble shut_out(std::string_view why, std::string hint);
+  Trouble closed(std::string_view why);
   Try<void> ask_versions(Deadline deadline);
   Try<std::int16_t> pick(std::int16_t api_key, std::int16_t min, std::int16_t max,
                          Versions versions) const;
@@ -89,6 +104,7 @@ class Connection {
   // The body of the next answer, a view into `frame`.
   Try<base::BytesView> receive_frame(std::int16_t api_key, base::Bytes& frame,
                                      std::int16_t& version, Deadline deadline);
+  Try<void> read_frame(base::Bytes& frame, Deadline deadline);
   Try<void> write_all(base::BytesView bytes, Deadline deadline);
   Try<void> read_all(base::MutableBytes bytes, Deadline deadline);
   Try<void> wait_for(short events, Deadline deadline);
@@ -96,6 +112,10 @@ class Connection {
   Trouble malformed(std::string_view why);
 
   Address address_;
+  const Security& security_;
+  std::unique_ptr<host::TlsStream> tls_;
+  std::optional<Deadline> renew_at_;
+  std::deque<base::Bytes> read_early_;  // answers that stood before a new login
   int socket_;
   bool broken_ = false;
   std::int32_t next_correlation_id_ = 1;

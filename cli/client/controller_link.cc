@@ -104,7 +104,8 @@ std::expected<Ended, int> run(std::vector<std::string> words, const std::string&
 
 }  // namespace
 
-ControllerLink::ControllerLink(const std::vector<Address>& controllers) {
+ControllerLink::ControllerLink(const std::vector<Address>& controllers, std::string node_folder)
+    : node_folder_(std::move(node_folder)) {
   for (const Address& each : controllers) {
     if (!controllers_.empty()) controllers_ += ',';
     controllers_ += fmt::format("{}:{}", each.host, each.port);
@@ -114,8 +115,10 @@ ControllerLink::ControllerLink(const std::vector<Address>& controllers) {
 Try<std::string> ControllerLink::call(const std::string& method, const std::string& request,
                                       Deadline until) {
   const std::string program = beside_this_program("moldau-ask");
-  const auto ended =
-      run({program, controllers_, method, std::to_string(until.left().count())}, request);
+  std::vector<std::string> words{program, controllers_, method,
+                                 std::to_string(until.left().count())};
+  if (!node_folder_.empty()) words.push_back(node_folder_);
+  const auto ended = run(std::move(words), request);
   if (!ended) {
     return std::unexpected(Trouble{
         fmt::format("{} cannot be run: {}", program, std::system_category().message(ended.error())),

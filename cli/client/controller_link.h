@@ -13,13 +13,15 @@ namespace cli {
 
 class ControllerLink {
  public:
-  explicit ControllerLink(const std::vector<Address>& controllers);
+  // `node_folder`: of an operator's certificate; empty: no TLS.
+  ControllerLink(const std::vector<Address>& controllers, std::string node_folder);
 
   // Finds the controller that leads, and asks it.
   Try<std::string> call(const std::string& method, const std::string& request, Deadline until);
 
  private:
   std::string controllers_;  // host:port,...
+  std::string node_folder_;
 };
 
 }  // namespace cli

@@ -39,9 +39,9 @@ constexpr Hint kHints[] = {
      "the partition has no leader now: see `moldau topic describe`"},
     {wire::ErrorCode::kNotLeaderOrFollower,
      "the partition has no leader now: see `moldau topic describe`"},
-    {wire::ErrorCode::kTopicAuthorizationFailed, "this client may not do that"},
-    {wire::ErrorCode::kGroupAuthorizationFailed, "this client may not do that"},
-    {wire::ErrorCode::kClusterAuthorizationFailed, "this client may not do that"},
+    {wire::ErrorCode::kTopicAuthorizationFailed, "`moldau acl explain` says which rule decides"},
+    {wire::ErrorCode::kGroupAuthorizationFailed, "`moldau acl explain` says which rule decides"},
+    {wire::ErrorCode::kClusterAuthorizationFailed, "`moldau acl explain` says which rule decides"},
     {wire::ErrorCode::kKafkaStorageError,
      "the broker's disk failed or is full: see the broker's log"},
 };

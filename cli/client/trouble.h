@@ -10,6 +10,10 @@
 
 namespace cli {
 
+// The hint when a broker hangs up at the first request after ApiVersions.
+inline constexpr std::string_view kMayNeedLogin =
+    "does it ask for a login? give a --profile: see `moldau profile --help`";
+
 struct Trouble {
   std::string what;
   std::string hint;

@@ -10,6 +10,7 @@
 #include <iostream>
 
 #include "cli/client/admin.h"
+#include "cli/command/profile.h"
 #include "cli/text/quantity.h"
 
 namespace cli {
@@ -26,9 +27,7 @@ std::string environment(const char* name, const char* otherwise) {
 }  // namespace
 
 Context::Context()
-    : brokers_(environment("MOLDAU_BROKERS", kDefaultBrokers)),
-      controllers_(environment("MOLDAU_CONTROLLERS", "")),
-      stdout_is_terminal_(isatty(STDOUT_FILENO) != 0),
+    : stdout_is_terminal_(isatty(STDOUT_FILENO) != 0),
       stderr_is_terminal_(isatty(STDERR_FILENO) != 0) {
   bool wanted = environment("NO_COLOR", "").empty() && environment("TERM", "") != "dumb";
   color_ = wanted && stdout_is_terminal_;
@@ -42,7 +41,19 @@ void Context::add_connection_options(CLI::App& command) {
       .add_option("-b,--brokers", brokers_,
                   fmt::format("Brokers to start from, comma-separated (MOLDAU_BROKERS, else {})",
                               kDefaultBrokers))
+      ->check([](const std::string& given) { return given.empty() ? "no address" : ""; })
       ->type_name("HOST:PORT,...")
+      ->group(kCommonGroup);
+  command
+      .add_option("--profile,--command-config", profile_,
+                  "A profile, or a client's file of properties (MOLDAU_PROFILE)")
+      ->type_name("NAME|FILE")
+      ->group(kCommonGroup);
+  command.add_option("-X", "A setting of the profile; may be given again")
+      ->each([this](const std::string& set) { sets_.push_back(set); })
+      ->type_name("KEY=VALUE")
+      ->expected(1)
+      ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)
       ->group(kCommonGroup);
   command.add_option("--timeout", timeout_, "How long to try before giving up (default 30s)")
       ->type_name("TIME")
@@ -55,6 +66,13 @@ void Context::add_json_option(CLI::App& command) {
 
 Cluster& Context::cluster() {
   if (cluster_) return *cluster_;
+  Properties profile =
+      load_profile(profile_.empty() ? environment("MOLDAU_PROFILE", "") : profile_, sets_);
+  // The profile comes before the environment: its password is for its brokers.
+  if (brokers_.empty()) brokers_ = profile["bootstrap.servers"];
+  if (brokers_.empty()) brokers_ = environment("MOLDAU_BROKERS", kDefaultBrokers);
+  if (controllers_.empty()) controllers_ = profile["moldau.controllers"];
+  if (controllers_.empty()) controllers_ = environment("MOLDAU_CONTROLLERS", "");
   auto addresses = parse_addresses(brokers_);
   if (!addresses) {
     throw usage_failure(fmt::format("--brokers {}: {}", brokers_, addresses.error()),
@@ -66,7 +84,9 @@ Cluster& Context::cluster() {
                         "write it as 500ms, 10s or 5m");
   }
   cluster_ = std::make_unique<Cluster>(
-      Cluster::Options{.bootstrap = std::move(*addresses), .timeout = *timeout});
+      Cluster::Options{.bootstrap = std::move(*addresses),
+                       .timeout = *timeout,
+                       .security = security_of(profile, stderr_is_terminal_)});
   return *cluster_;
 }
 
@@ -80,6 +100,7 @@ void Context::add_controllers_option(CLI::App& command) {
 
 Admin& Context::admin() {
   if (admin_) return *admin_;
+  Cluster& brokers = cluster();  // reads the profile
   std::vector<Address> controllers;
   if (!controllers_.empty()) {
     auto addresses = parse_addresses(controllers_);
@@ -89,7 +110,7 @@ Admin& Context::admin() {
     }
     controllers = std::move(*addresses);
   }
-  admin_ = std::make_unique<Admin>(cluster(), std::move(controllers));
+  admin_ = std::make_unique<Admin>(brokers, std::move(controllers));
   return *admin_;
 }
 

@@ -21,11 +21,11 @@ using Json = nlohmann::ordered_json;
 
 class Context {
  public:
-  // Reads MOLDAU_BROKERS, MOLDAU_CONTROLLERS, NO_COLOR and whether stdout and stderr are terminals.
+  // Reads NO_COLOR and whether stdout and stderr are terminals.
   Context();
   ~Context();
 
-  // --brokers and --timeout; --json; both in the group that help shows last.
+  // --brokers, --profile, -X and --timeout; --json; both in the group that help shows last.
   void add_connection_options(CLI::App& command);
   void add_json_option(CLI::App& command);
 
@@ -66,6 +66,8 @@ class Context {
  private:
   std::string brokers_;
   std::string controllers_;
+  std::string profile_;
+  std::vector<std::string> sets_;
   std::string timeout_ = "30s";
   bool json_ = false;
   bool color_ = false;
@@ -90,6 +92,11 @@ void add_balance_commands(CLI::App& root, Context& context);
 void add_quorum_commands(CLI::App& root, Context& context);
 void add_group_commands(CLI::App& root, Context& context);
 void add_txn_commands(CLI::App& root, Context& context);
+void add_user_commands(CLI::App& root, Context& context);
+void add_acl_commands(CLI::App& root, Context& context);
+void add_quota_commands(CLI::App& root, Context& context);
+void add_cert_commands(CLI::App& root, Context& context);
+void add_profile_commands(CLI::App& root, Context& context);
 void add_log_commands(CLI::App& root, Context& context);
 void add_version_command(CLI::App& root, Context& context);
 void add_completion_command(CLI::App& root, Context& context);

@@ -78,6 +78,8 @@ void add_place_options(CLI::App& command, DevChoice& choice) {
 }
 
 void add_config_options(CLI::App& command, DevOptions& options) {
+  command.add_flag("--secure", options.secure,
+                   "Lock it: TLS, a user admin, ACLs. Files for clients go to DIR/clients");
   command.add_option("--config", options.config_file, "YAML file with the configuration")
       ->type_name("FILE");
   command.add_option("--set", options.sets, "A configuration value; may be given again")

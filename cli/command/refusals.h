@@ -25,4 +25,23 @@ class Refusals {
   std::string hint_;
 };
 
+// For Cluster::call: the error of the response as a whole.
+inline auto whole_refusal(std::string subject) {
+  return [subject = std::move(subject)](const auto& response) -> std::optional<Trouble> {
+    if (response.error_code == wire::ErrorCode::kNone) return std::nullopt;
+    return refusal(subject, response.error_code, response.error_message);
+  };
+}
+
+// The same for the first of its `results` that has one.
+auto any_refusal(std::string subject, auto results) {
+  return [of_one = whole_refusal(std::move(subject)),
+          results](const auto& response) -> std::optional<Trouble> {
+    for (const auto& each : response.*results) {
+      if (auto trouble = of_one(each)) return trouble;
+    }
+    return std::nullopt;
+  };
+}
+
 }  // namespace cli

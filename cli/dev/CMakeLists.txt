@@ -2,8 +2,8 @@ find_package(fmt REQUIRED)
 find_package(nlohmann_json REQUIRED)
 
 moldau_library(cli_dev SOURCES
-  control_socket.cc dev_cluster.cc dev_config.cc dev_list.cc dev_plan.cc dev_texts.cc
-  local_ports.cc process.cc
+  control_socket.cc dev_cluster.cc dev_config.cc dev_files.cc dev_list.cc dev_plan.cc dev_security.cc dev_texts.cc
+  local_authority.cc local_ports.cc process.cc
   DEPS config host host_config cli_text fmt::fmt nlohmann_json::nlohmann_json)
 moldau_library(cli_dev_node SOURCES dev_node.cc
   DEPS cli_dev broker_shell controller controller_rules config)

@@ -12,11 +12,11 @@
 #include <cstdio>
 #include <cstring>
 #include <ctime>
-#include <fstream>
 
 #include "cli/client/deadline.h"
 #include "cli/dev/control_socket.h"
 #include "cli/dev/dev_config.h"
+#include "cli/dev/dev_files.h"
 #include "cli/dev/dev_texts.h"
 #include "cli/dev/local_ports.h"
 #include "common/host/load_config.h"
@@ -125,13 +125,8 @@ class DevCluster {
   }
 
   int write_files() {
+    write_member_files(options_, members_, given_);
     for (const DevMember& member : members_) {
-      const std::string folder = folder_of(options_.data_dir, member);
-      if (auto made = disk_.make_directories(folder); !made) return fail(made.error().what);
-      std::ofstream file(config_file(member), std::ios::trunc);
-      file << config_text(member, members_, given_, options_.data_dir);
-      file.close();
-      if (!file) return fail("cannot write " + config_file(member));
       if (!disk_.exists(own_directory() + "/" + member.program())) {
         return fail(
             fmt::format("{} is not in {}, beside this program", member.program(), own_directory()));
@@ -143,10 +138,6 @@ class DevCluster {
   int save() {
     auto written = write_members(options_.data_dir, members_);
     return written ? 0 : fail(written.error());
-  }
-
-  std::string config_file(const DevMember& member) const {
-    return folder_of(options_.data_dir, member) + "/moldau.yaml";
   }
 
   // ---- starting
@@ -168,7 +159,8 @@ class DevCluster {
       }
     }
     std::vector<std::string> arguments{own_directory() + "/" + member.program(), "--config",
-                                       config_file(member), "--log-level", options_.log_level};
+                                       config_file(options_.data_dir, member), "--log-level",
+                                       options_.log_level};
     arguments.insert(arguments.end(),
                      {"--log-format", options_.log_format.empty() ? "text" : options_.log_format});
     auto process = spawn(arguments, member.log);
@@ -273,7 +265,8 @@ class DevCluster {
 
   void greet() {
     if (std::exchange(greeted_, true)) return;
-    fmt::print("{}", texts::greeting(members_, options_.data_dir));
+    fmt::print("{}", texts::greeting(members_, options_.data_dir,
+                                     invite_clients(options_, members_, given_)));
     std::fflush(stdout);
   }
 

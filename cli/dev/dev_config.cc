@@ -1,5 +1,8 @@
 #include "cli/dev/dev_config.h"
 
+#include "cli/dev/dev_plan.h"
+#include "cli/dev/dev_security.h"
+#include "common/config/number.h"
 #include "common/host/load_config.h"
 
 namespace cli {
@@ -11,21 +14,24 @@ std::expected<config::BrokerConfig, std::string> load_dev_config(const DevOption
     given->try_emplace(key, config::GivenValue{value, "moldau dev"});
   };
   if (!options.data_dir.empty()) (*given)["moldau.data.dir"] = {options.data_dir, "--data-dir"};
-  if (options.port) {
-    (*given)["listeners"] = {"PLAINTEXT://127.0.0.1:" + std::to_string(*options.port), "--port"};
+  unless_given("node.id", "1");
+  const config::BrokerLayers layers{.given = &*given};
+  if (const DevSecurity security(layers.value("moldau.data.dir").value_or("."));
+      options.secure || security.was_locked()) {
+    security.add_settings(base::NodeRole::kBroker,
+                          config::number<std::int32_t>(given->at("node.id").value), *given);
   }
+  if (options.port) (*given)["listeners"] = {dev_listeners(*given, *options.port, 0), "--port"};
   if (options.http_port) {
     (*given)["moldau.http.listen"] = {"127.0.0.1:" + std::to_string(*options.http_port),
                                       "--http-port"};
   }
-  unless_given("node.id", "1");
   unless_given("listeners", "PLAINTEXT://127.0.0.1:" + std::to_string(kDefaultPort));
   unless_given("moldau.http.listen", "127.0.0.1:" + std::to_string(kDefaultHttpPort));
   // One person waits for one consumer here: nobody else is about to join.
   unless_given("group.initial.rebalance.delay.ms", "0");
   auto made = config::BrokerConfig::from(std::move(*given));
   if (!made) return std::unexpected(made.error().message);
-  if (made->listeners.size() != 1) return std::unexpected("listeners: one listener is served");
   return std::move(*made);
 }
 

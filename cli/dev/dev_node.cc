@@ -8,6 +8,8 @@
 
 #include "broker/shell/real_broker.h"
 #include "cli/dev/dev_config.h"
+#include "cli/dev/dev_security.h"
+#include "cli/failure.h"
 #include "common/host/console_diag.h"
 #include "common/host/crash_report.h"
 #include "common/host/descriptor_limit.h"
@@ -32,9 +34,17 @@ class DevNode {
         broker_(config_, diag, clock),
         rpc_(reactor()) {}
 
-  int run() {
+  int run(bool secure) {
     if (int code = lock_directory(); code != 0) return code;
+    if (const DevSecurity security(config_.data_dir); secure || security.was_locked()) {
+      security_ = security;
+      security.make_secrets(base::NodeRole::kBroker, config_.node_id.value_or(1), config_.given);
+    }
+    if (const std::string trouble = controller::shell::check_files(config_); !trouble.empty())
+      return fail(trouble, host::kExitBadConfig);
     host::Signals signals(reactor(), [this](int number) { on_signal(number); });
+    if (const std::string trouble = broker_.load_keys(); !trouble.empty())
+      return fail(trouble, host::kExitBadConfig);
     if (const std::string trouble = broker_.open(); !trouble.empty()) return fail(trouble);
     reactor().post([this] { start_controller(); });
     ended_.wait();
@@ -94,17 +104,28 @@ class DevNode {
   void say_hello() {
     const io::Address& address = broker_.kafka_address();
     const std::string brokers = address.to_string();
-    const std::string flag = address.port == kDefaultPort ? "" : " --brokers " + brokers;
+    const std::string flag =
+        address.port == kDefaultPort || security_ ? "" : " --brokers " + brokers;
+    DevSecurity::Lines lines;
+    try {
+      const bool anywhere = address.host == "0.0.0.0" || address.host == "::";
+      if (security_)
+        lines = security_->invite(config_.given,
+                                  anywhere ? "127.0.0.1:" + std::to_string(address.port) : brokers,
+                                  broker_.http_address().to_string());
+    } catch (const Failure& failure) {
+      return end(fail(failure.message()));
+    }
     std::printf(
         "moldau is listening on %s   (data in %s, health and metrics on http://%s)\n"
         "\n"
-        "  moldau topic create hello%s\n"
+        "%s  moldau topic create hello%s\n"
         "  echo 'it flows' | moldau produce hello%s\n"
         "  moldau consume hello -o beginning -e%s\n"
         "\n"
-        "Ctrl-C ends it.\n",
+        "%sCtrl-C ends it.\n",
         brokers.c_str(), config_.data_dir.c_str(), broker_.http_address().to_string().c_str(),
-        flag.c_str(), flag.c_str(), flag.c_str());
+        lines.profile.c_str(), flag.c_str(), flag.c_str(), flag.c_str(), lines.others.c_str());
     std::fflush(stdout);
   }
 
@@ -134,6 +155,7 @@ class DevNode {
   std::unique_ptr<controller::Controller> controller_;
   // Goes first: replies that are still on their way then end while the broker is there.
   std::unique_ptr<io::RpcClient> client_;
+  std::optional<DevSecurity> security_;
   bool stopping_ = false;
   int exit_code_ = 0;
   std::latch ended_{1};
@@ -162,7 +184,7 @@ int run_dev(const DevOptions& options) {
   if (options.log_format == "text") diag_options.format = host::ConsoleDiag::Format::kText;
   if (options.log_format == "json") diag_options.format = host::ConsoleDiag::Format::kJson;
   host::ConsoleDiag diag(clock, diag_options);
-  return DevNode(*config, diag, clock).run();
+  return DevNode(*config, diag, clock).run(options.secure);
 }
 
 }  // namespace cli

@@ -15,6 +15,7 @@ struct DevOptions {
   std::optional<std::uint16_t> http_port;  // health and metrics; 0 picks one. None: 9644
   std::string config_file;                 // YAML; empty: none
   std::vector<std::string> sets;           // "key=value", over the file
+  bool secure = false;
   std::string log_level = "info";
   std::string log_format;  // "text" or "json"; empty: by what stdout is
 };

@@ -11,6 +11,8 @@ namespace cli {
 namespace {
 
 constexpr int kBrokersMax = 16;
+// The further listeners of one broker from those of the next.
+constexpr int kListenersApart = 100;
 
 std::int32_t count(const DevMembers& members, DevRole role) {
   return static_cast<std::int32_t>(std::ranges::count(members, role, &DevMember::role));
@@ -83,14 +85,20 @@ std::optional<std::string> take_wanted_ports(const DevShape& shape, DevMember& f
 
 using Lines = std::map<std::string, std::string>;
 
-void add_broker_lines(const DevMember& member, const std::string& folder, Lines& lines) {
-  const auto listener = [](std::string_view name, std::uint16_t port) {
-    return fmt::format("{}://127.0.0.1:{}", name, port);
-  };
+void add_broker_lines(const DevMember& member, const config::GivenValues& given,
+                      const std::string& folder, Lines& lines) {
   lines["listeners"] =
-      listener("PLAINTEXT", member.kafka) + "," + listener("INTERNAL", member.internal);
-  lines["advertised.listeners"] = lines["listeners"];
-  lines["listener.security.protocol.map"] = "PLAINTEXT:PLAINTEXT,INTERNAL:PLAINTEXT";
+      fmt::format("{},INTERNAL://127.0.0.1:{}",
+                  dev_listeners(given, member.kafka, (member.id - 1) * kListenersApart, "INTERNAL"),
+                  member.internal);
+  lines.erase("advertised.listeners");
+  if (const auto map = lines.find("listener.security.protocol.map"); map != lines.end()) {
+    for (const std::string name : {"PLAINTEXT", "INTERNAL"}) {
+      const auto is_its = [&](const std::string& pair) { return pair.starts_with(name + ":"); };
+      if (std::ranges::none_of(config::split_list(map->second), is_its))
+        map->second += "," + name + ":PLAINTEXT";
+    }
+  }
   lines["inter.broker.listener.name"] = "INTERNAL";
   lines["moldau.data.dir"] = folder + "/data";
   lines["log.dirs"] = folder + "/data/logs";
@@ -158,6 +166,21 @@ std::string folder_of(const std::string& directory, const DevMember& member) {
   return fmt::format("{}/{}-{}", directory, name(member.role), member.id);
 }
 
+std::string dev_listeners(const config::GivenValues& given, std::uint16_t port, int distance,
+                          std::string_view without) {
+  std::string text;
+  for (const std::string& each :
+       config::split_list(config::BrokerLayers{.given = &given}.value("listeners").value_or(""))) {
+    const std::string name = each.substr(0, each.find("://"));
+    const auto address = config::parse_host_port(each.substr(name.size() + 3));
+    if (name == without || !address) continue;
+    text += text.empty() ? fmt::format("{}://127.0.0.1:{}", name, port)
+                         : fmt::format(",{}:{}", each.substr(0, each.rfind(':')),
+                                       address->port == 0 ? 0 : address->port + distance);
+  }
+  return text.empty() ? fmt::format("PLAINTEXT://127.0.0.1:{}", port) : text;
+}
+
 std::string config_text(const DevMember& member, const DevMembers& all,
                         const config::GivenValues& given, const std::string& directory) {
   Lines lines;
@@ -172,7 +195,7 @@ std::string config_text(const DevMember& member, const DevMembers& all,
   lines["moldau.http.listen"] = fmt::format("127.0.0.1:{}", member.http);
   const std::string folder = folder_of(directory, member);
   if (member.role == DevRole::kBroker) {
-    add_broker_lines(member, folder, lines);
+    add_broker_lines(member, given, folder, lines);
   } else {
     add_controller_lines(member, folder, lines);
   }

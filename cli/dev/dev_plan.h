@@ -36,6 +36,11 @@ int brokers_wanted(const DevShape& shape, const DevMembers& before);
 // Where the member has its configuration, its log and its data: DIRECTORY/broker-2.
 std::string folder_of(const std::string& directory, const DevMember& member);
 
+// The listeners that are given, with the first on 127.0.0.1:`port` and the others `distance` beyond
+// their own ports. `without` is left out.
+std::string dev_listeners(const config::GivenValues& given, std::uint16_t port, int distance,
+                          std::string_view without = "");
+
 // The text of its moldau.yaml: `given` (file, environment and flags of `moldau dev`), and over that
 // what makes it this member. Each is one line `key: "value"`.
 std::string config_text(const DevMember& member, const DevMembers& all,

@@ -57,23 +57,31 @@ std::string directory_flag(const std::string& directory) {
   return directory == default_cluster_dir() ? "" : " --data-dir " + directory;
 }
 
-std::string greeting(const DevMembers& members, const std::string& directory) {
+std::string addresses(const DevMembers& members) {
+  std::string brokers;
+  for (const DevMember& each : members) {
+    if (each.role != DevRole::kBroker || !each.process) continue;
+    brokers += fmt::format("{}127.0.0.1:{}", brokers.empty() ? "" : ",", each.kafka);
+  }
+  return brokers;
+}
+
+std::string greeting(const DevMembers& members, const std::string& directory,
+                     const DevSecurity::Lines& locked) {
   Table table({{"NODE"}, {"CLIENTS"}, {"HEALTH AND METRICS"}, {"PID", true}});
   for (const DevMember& each : members) {
     if (!each.process) continue;
     table.add({each.title(), each.kafka == 0 ? "-" : fmt::format("127.0.0.1:{}", each.kafka),
                fmt::format("http://127.0.0.1:{}", each.http), std::to_string(each.process->pid)});
   }
-  std::string brokers;
-  for (const DevMember& each : members) {
-    if (each.role != DevRole::kBroker || !each.process) continue;
-    brokers += fmt::format("{}127.0.0.1:{}", brokers.empty() ? "" : ",", each.kafka);
-  }
+  const std::string first = locked.profile.empty()
+                                ? "  export MOLDAU_BROKERS=" + addresses(members) + "\n"
+                                : locked.profile;
   const std::string where = directory_flag(directory);
   return fmt::format(
       "moldau is listening on 127.0.0.1:{}   ({} and {}, data in {})\n"
       "\n{}\n"
-      "  export MOLDAU_BROKERS={}\n"
+      "{}"
       "  moldau topic create hello -p 6\n"
       "  echo 'it flows' | moldau produce hello\n"
       "  moldau consume hello -o beginning -e\n"
@@ -82,10 +90,10 @@ std::string greeting(const DevMembers& members, const std::string& directory) {
       "  moldau dev kill broker 2{}\n"
       "  moldau dev restart broker 2{}\n"
       "\n"
-      "Ctrl-C ends all.\n",
+      "{}Ctrl-C ends all.\n",
       members.front().kafka, counted_members(members, DevRole::kBroker),
-      counted_members(members, DevRole::kController), directory, table.draw(false), brokers, where,
-      where);
+      counted_members(members, DevRole::kController), directory, table.draw(false), first, where,
+      where, locked.others);
 }
 
 std::string end_of_file(const std::string& path, int lines) {

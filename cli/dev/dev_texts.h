@@ -4,6 +4,7 @@
 #include <string>
 
 #include "cli/dev/dev_list.h"
+#include "cli/dev/dev_security.h"
 
 namespace cli::texts {
 
@@ -11,7 +12,10 @@ namespace cli::texts {
 std::string time_of_day();
 
 // When all are ready: where to connect, and what to try.
-std::string greeting(const DevMembers& members, const std::string& directory);
+std::string greeting(const DevMembers& members, const std::string& directory,
+                     const DevSecurity::Lines& locked);
+// Of the brokers that run, with commas between.
+std::string addresses(const DevMembers& members);
 
 // Who died of what (`status` of waitpid), the end of its log, and how it comes back.
 std::string of_death(const DevMember& member, int status, const std::string& directory);

@@ -18,8 +18,10 @@ inline constexpr std::int16_t kSignedIdsLevel = 2;
 // Where min.insync.replicas is not set it follows the number of replicas. Before, it is 2.
 inline constexpr std::int16_t kMinInSyncLevel = 2;
 inline constexpr std::int32_t kFirstMinInSync = 2;
+// ACLs, users and quotas in the metadata; TLS and logins.
+inline constexpr std::int16_t kSecurityLevel = 3;
 // The newest that this release knows.
-inline constexpr std::int16_t kLevelMax = 2;
+inline constexpr std::int16_t kLevelMax = 3;
 
 // In the refusal of a broker that is too old, before its level. The operator looks for them.
 inline constexpr std::string_view kTooOldWords = "the broker's release knows levels up to ";

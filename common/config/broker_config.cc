@@ -6,6 +6,7 @@
 #include "common/base/check.h"
 #include "common/config/consumer_group_config.h"
 #include "common/config/listeners.h"
+#include "common/config/security_config.h"
 #include "common/config/store.h"
 
 namespace config {
@@ -58,7 +59,9 @@ std::expected<void, Error> read_inter_broker_listener(const Values& values, Brok
     return std::ranges::any_of(config.advertised_listeners,
                                [&](const Listener& each) { return each.name == name; });
   };
-  const auto wanted = values.text("inter.broker.listener.name");
+  auto wanted = values.text("inter.broker.listener.name");
+  const std::string protocol = values.required("security.inter.broker.protocol");
+  if (!wanted && protocol != "PLAINTEXT") wanted = protocol;
   if (wanted && !named(*wanted))
     return std::unexpected(
         bad("inter.broker.listener.name", *wanted + " is not one of the advertised listeners"));
@@ -177,6 +180,9 @@ std::expected<BrokerConfig, Error> BrokerConfig::from(GivenValues given) {
   if (auto read = read_cluster(values, config); !read)
     return std::unexpected(std::move(read.error()));
   read_groups(values, config);
+  auto security = SecurityConfig::from(config);
+  if (!security) return std::unexpected(std::move(security.error()));
+  config.security = std::make_shared<SecurityConfig>(*std::move(security));
   if (auto checked = check_relations(config); !checked)
     return std::unexpected(std::move(checked.error()));
   return config;

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <expected>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -71,6 +72,8 @@ struct Voter {
 // Of controller.quorum.voters. The error is text.
 std::expected<std::vector<Voter>, std::string> parse_voters(std::string_view text);
 
+struct SecurityConfig;
+
 // Typed values. Members are named like the keys; units are in the names. The rows of *_defs.cc have
 // the defaults: what a member begins with here is never in force.
 struct BrokerConfig {
@@ -102,7 +105,6 @@ struct BrokerConfig {
   std::int32_t socket_receive_buffer_bytes = 0;  // -1: as the system has it
   std::int64_t connections_max_idle_ms = 0;
   std::int32_t connections_max = 0;
-  std::int32_t connections_max_per_ip = 0;
   std::int32_t fetch_max_bytes = 0;
   std::int32_t fetch_session_slots = 0;
   std::int32_t request_partition_size_limit = 0;
@@ -165,6 +167,8 @@ struct BrokerConfig {
   std::int32_t transaction_log_min_isr = 0;
   std::int32_t transaction_log_segment_bytes = 0;
   std::int32_t transactional_id_expiration_ms = 0;
+
+  std::shared_ptr<const SecurityConfig> security;  // security_config.h; never null
 
   // As they were given at start: for describe() and for what topics inherit.
   GivenValues given;

@@ -107,7 +107,7 @@ constexpr Def kDefs[] = {
      .default_value = "2147483647",
      .allowed = {.min = 0},
      .store = to<&BrokerConfig::connections_max>,
-     .documentation = "Most connections of this broker."},
+     .documentation = "Most connections of clients to this broker."},
     {.name = "max.decompressed.message.bytes",
      .type = Type::kInt,
      .default_value = "33554432",

@@ -19,8 +19,8 @@ const std::vector<Def>& all_broker_defs() {
     std::vector<Def> defs;
     for (const auto& table :
          {effective_broker_defs(), effective_broker_log_defs(), effective_broker_cluster_defs(),
-          effective_broker_group_defs(), effective_broker_txn_defs(), inert_broker_defs(),
-          inert_broker_group_defs()})
+          effective_broker_group_defs(), effective_broker_txn_defs(), security_defs(),
+          listener_defs(), inert_broker_defs(), inert_broker_group_defs()})
       defs.insert(defs.end(), table.begin(), table.end());
     std::ranges::sort(defs, {}, &Def::name);
     return defs;
@@ -181,6 +181,10 @@ std::string inert_text(const Def& def, std::string_view text) {
                             : ", which is to be unset");
 }
 
+bool was_always_taken(const Def& def, std::string_view key, std::string_view value) {
+  return def.default_at_any_level && def.name == key && is_default(def, value);
+}
+
 Error unknown_key(Resource resource, std::string_view key) {
   std::string message = "Unknown configuration " + std::string(key);
   if (const auto near = did_you_mean(resource, key))
@@ -226,7 +230,20 @@ std::span<const Def> defs(Resource resource) {
   return {};
 }
 
+std::optional<ListenerKey> listener_key(std::string_view name) {
+  constexpr std::string_view kStart = "listener.name.";
+  if (!name.starts_with(kStart)) return std::nullopt;
+  name.remove_prefix(kStart.size());
+  for (const Def& def : listener_defs()) {
+    if (name.ends_with("." + std::string(def.name)))
+      return ListenerKey{name.substr(0, name.size() - def.name.size() - 1), &def};
+  }
+  return std::nullopt;
+}
+
 const Def* find(Resource resource, std::string_view name) {
+  if (const auto prefixed = listener_key(name); prefixed && resource == Resource::kBroker)
+    return prefixed->def;
   const auto table = defs(resource);
   const auto at = std::ranges::lower_bound(table, name, {}, &Def::name);
   return at != table.end() && at->name == name ? &*at : nullptr;
@@ -282,7 +299,7 @@ std::expected<void, Error> validate_dynamic_broker(const Overrides& overrides, b
   if (auto valid = validate(Resource::kBroker, overrides); !valid) return valid;
   for (const auto& [key, value] : overrides) {
     const Def* def = find(Resource::kBroker, key);
-    if (def->change == Change::kReadOnly)
+    if (def->change == Change::kReadOnly && !was_always_taken(*def, key, value))
       return std::unexpected(Error{ErrorKind::kReadOnly, key,
                                    "Cannot update " + key +
                                        " while brokers run: set it in the "
@@ -310,8 +327,8 @@ bool is_for_all(std::string_view broker_key) {
 
 std::int16_t level_of(Resource resource, std::string_view key, std::string_view value) {
   const Def* def = find(resource, key);
-  const bool was_taken =
-      def == nullptr || (def->effect == Effect::kHarmless && def->default_value == value);
+  const bool was_taken = def == nullptr || was_always_taken(*def, key, value) ||
+                         (def->effect == Effect::kHarmless && def->default_value == value);
   return was_taken ? base::kFirstLevel : def->level;
 }
 

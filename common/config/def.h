@@ -91,6 +91,7 @@ struct Def {
   // Of moldau.version: nodes that know no such level refuse the key (kHarmless: all but its
   // default).
   std::int16_t level = base::kFirstLevel;
+  bool default_at_any_level = false;  // earlier releases took the key, with its default only
   // In order of preference. Of topics and groups: broker configs. Of brokers: other broker configs
   // that stand for the same thing, this one first.
   std::span<const Synonym> synonyms;
@@ -104,6 +105,12 @@ struct Def {
 std::span<const Def> defs(Resource resource);
 // Nothing when there is no such key.
 const Def* find(Resource resource, std::string_view name);
+// The parts of listener.name.NAME.[MECHANISM.]KEY.
+struct ListenerKey {
+  std::string_view scope;  // NAME or NAME.MECHANISM
+  const Def* def = nullptr;
+};
+std::optional<ListenerKey> listener_key(std::string_view name);
 // The known key that looks most like `name`, when one is near enough to suggest it.
 std::optional<std::string_view> did_you_mean(Resource resource, std::string_view name);
 

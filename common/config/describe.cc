@@ -113,6 +113,17 @@ std::vector<Entry> describe_broker(const BrokerLayers& layers) {
     hide_if_sensitive(entry);
     entries.push_back(std::move(entry));
   }
+  if (layers.given == nullptr) return entries;
+  for (const auto& [key, given] : *layers.given) {
+    const auto prefixed = listener_key(key);
+    if (!prefixed) continue;
+    Entry& entry = entries.emplace_back(entry_of(*prefixed->def));
+    entry.name = key;
+    entry.value = given.value;
+    entry.source = Source::kStaticBroker;
+    entry.is_read_only = true;
+    hide_if_sensitive(entry);
+  }
   return entries;
 }
 

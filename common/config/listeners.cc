@@ -58,9 +58,6 @@ std::expected<Listener, std::string> parse_listener(std::string_view text,
   if (protocol == protocols.end())
     return std::unexpected(listener.name + " is not in listener.security.protocol.map");
   listener.protocol = protocol->second;
-  if (listener.protocol != kPlaintext)
-    return std::unexpected(listener.name + " needs " + listener.protocol +
-                           ", which this release does not have: only PLAINTEXT is served");
   return listener;
 }
 

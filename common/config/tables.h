@@ -19,6 +19,8 @@ std::span<const Def> effective_broker_log_defs();
 std::span<const Def> effective_broker_cluster_defs();
 std::span<const Def> effective_broker_group_defs();
 std::span<const Def> effective_broker_txn_defs();
+std::span<const Def> security_defs();
+std::span<const Def> listener_defs();  // those that a listener may have for itself
 std::span<const Def> inert_broker_defs();
 std::span<const Def> inert_broker_group_defs();
 std::span<const Def> group_defs();

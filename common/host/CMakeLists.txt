@@ -1,12 +1,17 @@
 pkg_check_modules(prometheus_cpp REQUIRED IMPORTED_TARGET prometheus-cpp-core)
 pkg_check_modules(cpp_httplib REQUIRED IMPORTED_TARGET cpp-httplib)
 
+# Also for clients, which have no reactor.
+moldau_library(host_tls
+  SOURCES authority.cc certificate.cc entropy.cc secret_file.cc system_clock.cc tls_context.cc tls_stream.cc
+  DEPS auth io base OpenSSL::SSL)
+
 moldau_library(host SOURCES
-    blocking_pool.cc connector.cc console_diag.cc crash_report.cc descriptor_limit.cc entropy.cc http_admin.cc http_stream.cc listener.cc
+    blocking_pool.cc connector.cc console_diag.cc crash_report.cc descriptor_limit.cc http_admin.cc http_stream.cc listener.cc
     local_rpc.cc metrics.cc node_exit.cc posix_disk.cc process_metrics.cc reactor.cc reactor_core.cc
-    reactor_pool.cc receive_buffer.cc send_queue.cc shared_port.cc signals.cc socket_address.cc system_clock.cc
-    tcp_connection.cc timed_disk.cc
-  DEPS io base Threads::Threads)
+    reactor_pool.cc receive_buffer.cc send_queue.cc shared_port.cc signals.cc socket_address.cc
+    tcp_connection.cc timed_disk.cc tls_watch.cc metrics_page.cc
+  DEPS host_tls io base Threads::Threads)
 set_source_files_properties(process_metrics.cc
   PROPERTIES COMPILE_DEFINITIONS MOLDAU_VERSION="${PROJECT_VERSION}")
 # httplib's macros change the layout of its classes: only the package's own flags fit its library.
@@ -14,7 +19,7 @@ target_link_libraries(host PRIVATE PkgConfig::cpp_httplib PkgConfig::prometheus_
 
 # Apart, so that programs of one process link no gRPC (docs/decisions/0009-grpc.md).
 pkg_check_modules(grpcpp REQUIRED IMPORTED_TARGET grpc++)
-moldau_library(host_grpc SOURCES grpc_client.cc grpc_common.cc grpc_server.cc DEPS host io base)
+moldau_library(host_grpc SOURCES grpc_client.cc grpc_common.cc grpc_server.cc grpc_tls.cc DEPS host io base)
 target_link_libraries(host_grpc PRIVATE PkgConfig::grpcpp)
 
 moldau_library(host_config SOURCES load_config.cc DEPS config)

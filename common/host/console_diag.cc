@@ -181,7 +181,7 @@ std::optional<std::uint64_t> ConsoleDiag::admit(std::string_view component,
     repeats.second = second;
     repeats.count = 0;
   }
-  if (repeats.count >= repeats_max_) {
+  if (repeats.count >= (component == kAudit ? kAuditRepeatsMax : repeats_max_)) {
     ++repeats.suppressed;
     return std::nullopt;
   }
@@ -191,7 +191,7 @@ std::optional<std::uint64_t> ConsoleDiag::admit(std::string_view component,
 
 void ConsoleDiag::write(Level level, std::string_view component, std::string_view message,
                         const Details& details) {
-  if (level < this->level()) return;
+  if (level < this->level() && component != kAudit) return;
   const base::WallMs wall_ms = clock_.wall_ms();
   const auto line = format_ == Format::kText ? &text_line : &json_line;
   const base::Lock lock(mutex_);

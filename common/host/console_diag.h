@@ -20,6 +20,9 @@ namespace host {
 class ConsoleDiag final : public base::Diag {
  public:
   enum class Format { kText, kJson };
+  // Lines of this component are written at every level, and more of them in a second.
+  static constexpr std::string_view kAudit = "audit";
+  static constexpr unsigned kAuditRepeatsMax = 200;
   struct Options {
     std::optional<Format> format;  // none: text on a terminal, JSON otherwise
     Level level = Level::kInfo;

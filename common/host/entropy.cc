@@ -12,4 +12,10 @@ std::uint64_t system_seed() {
   return seed;
 }
 
+std::string system_secret() {
+  std::string secret(32, '\0');
+  CHECK(getentropy(secret.data(), secret.size()) == 0);
+  return secret;
+}
+
 }  // namespace host

@@ -2,9 +2,12 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 
 namespace host {
 
 std::uint64_t system_seed();
+// 32 bytes that nobody can guess, for salts, nonces and passwords.
+std::string system_secret();
 
 }  // namespace host

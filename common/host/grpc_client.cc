@@ -7,6 +7,7 @@
 #include <map>
 
 #include "common/host/grpc_common.h"
+#include "common/host/grpc_tls.h"
 
 namespace host {
 namespace {
@@ -14,7 +15,8 @@ namespace {
 using grpc_detail::Gate;
 using GatePtr = std::shared_ptr<Gate>;
 
-std::shared_ptr<grpc::Channel> open_channel(const io::Address& address, const GrpcLimits& limits) {
+std::shared_ptr<grpc::Channel> open_channel(const io::Address& address, const GrpcLimits& limits,
+                                            const TlsContext* node) {
   const auto ms = [](base::Duration duration) {
     return static_cast<int>(
         std::chrono::duration_cast<std::chrono::milliseconds>(duration).count());
@@ -37,8 +39,9 @@ std::shared_ptr<grpc::Channel> open_channel(const io::Address& address, const Gr
   args.SetInt(GRPC_ARG_SERVICE_CONFIG_DISABLE_RESOLUTION, 1);
   // A name may have moved when a connection breaks.
   args.SetInt(GRPC_ARG_DNS_MIN_TIME_BETWEEN_RESOLUTIONS_MS, ms(limits.reconnect_max));
-  return grpc::CreateCustomChannel("dns:///" + address.to_string(),
-                                   grpc::InsecureChannelCredentials(), args);
+  return grpc::CreateCustomChannel(
+      "dns:///" + address.to_string(),
+      node != nullptr ? channel_credentials(*node) : grpc::InsecureChannelCredentials(), args);
 }
 
 // gRPC names the connection that carried a call; one that never left has only its target's name.
@@ -161,13 +164,14 @@ class Stream final : public io::RpcStream {
 
 class Client final : public io::RpcClient {
  public:
-  Client(io::Executor& executor, const io::Address& address, const GrpcLimits& limits)
+  Client(io::Executor& executor, const io::Address& address, const GrpcLimits& limits,
+         const TlsContext* node)
       : executor_(executor),
         address_(address),
         limits_(limits),
         gate_(std::make_shared<Gate>(executor)),
         calls_(std::make_shared<Calls>()),
-        stub_(open_channel(address, limits)) {}
+        stub_(open_channel(address, limits, node)) {}
   ~Client() override {
     gate_->close();
     for (auto& [id, open] : calls_->open) open.call->context.TryCancel();
@@ -236,9 +240,9 @@ class Client final : public io::RpcClient {
 }  // namespace
 
 std::unique_ptr<io::RpcClient> grpc_client(io::Executor& executor, const io::Address& address,
-                                           GrpcLimits limits) {
+                                           GrpcLimits limits, const TlsContext* node) {
   grpc_detail::silence_grpc_log();
-  return std::make_unique<Client>(executor, address, limits);
+  return std::make_unique<Client>(executor, address, limits, node);
 }
 
 }  // namespace host

@@ -15,12 +15,15 @@
 #include <chrono>
 #include <memory>
 
+#include "common/base/node_identity.h"
 #include "common/io/error.h"
 #include "common/io/executor.h"
 #include "common/io/net.h"
 #include "common/io/rpc.h"
 
 namespace host {
+
+class TlsContext;
 
 struct GrpcLimits {
   std::size_t message_bytes_max = 64 << 20;
@@ -47,8 +50,15 @@ class GrpcServer {
   // Takes calls from now on. Port 0 picks one; the bound address is returned. Any thread.
   io::IoResult<io::Address> listen(const io::Address& address);
   // Instead of listen(): serves the connected sockets that it is given, and closes them.
-  void start_without_port();
-  void adopt(int socket);
+  // With `nodes`, which outlives this, also by mutual TLS, to nodes of its cluster.
+  void start_without_port(const TlsContext* nodes = nullptr);
+  void adopt(int socket, bool is_tls = false);
+  // Asked on the executor before every handler: why not, which is answered as EACCES. A plain
+  // connection has no `caller`.
+  using Guard = std::function<std::optional<std::string>(
+      const std::optional<base::NodeIdentity>& caller, const std::string& method,
+      const std::string& request)>;
+  void guard(Guard guard);
   // Breaks every call and stream and waits until gRPC has let go of them. Any thread; no handler is
   // begun afterwards. Replies and sinks that a service still holds do nothing.
   void stop();
@@ -62,8 +72,10 @@ class GrpcServer {
 // A client of the server at `address` (a name is resolved again at every connection). It connects
 // when first used and reconnects by itself; while there is no connection calls fail at once. Use
 // and destroy it, and the streams it made, on `executor`, which outlives them. Calls that are open
-// when it is destroyed are not answered.
+// when it is destroyed are not answered. With `node`, which outlives it, it speaks mutual TLS, and
+// only to a controller of that cluster.
 std::unique_ptr<io::RpcClient> grpc_client(io::Executor& executor, const io::Address& address,
-                                           GrpcLimits limits = {});
+                                           GrpcLimits limits = {},
+                                           const TlsContext* node = nullptr);
 
 }  // namespace host

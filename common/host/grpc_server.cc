@@ -12,6 +12,7 @@
 #include "common/base/check.h"
 #include "common/base/mutex.h"
 #include "common/host/grpc_common.h"
+#include "common/host/grpc_tls.h"
 
 namespace host {
 namespace {
@@ -106,6 +107,7 @@ class Exchange final : public grpc::ServerGenericBidiReactor,
     if (!writing_) write_next();
   }
 
+  std::optional<base::NodeIdentity> caller;
   std::weak_ptr<io::RpcSink> sink;  // executor
 
  private:
@@ -189,6 +191,7 @@ class GrpcServer::Hub final : public io::RpcServer,
           }
         },
         limits);
+    if (guard) exchange->caller = caller_of(context->auth_context().get());
     exchange->begin();
     return exchange.get();
   }
@@ -213,24 +216,30 @@ class GrpcServer::Hub final : public io::RpcServer,
     builder.AddChannelArgument(GRPC_ARG_HTTP2_MAX_PING_STRIKES, 0);
   }
 
-  void start_without_port() {
+  void start_without_port(const TlsContext* nodes) {
     grpc::ServerBuilder builder;
     prepare(builder);
     acceptor_ = builder.experimental().AddExternalConnectionAcceptor(
         grpc::ServerBuilder::experimental_type::ExternalConnectionType::FROM_FD,
         grpc::InsecureServerCredentials());
+    if (nodes != nullptr) {
+      builder.AddChannelArgument(GRPC_ARG_SERVER_HANDSHAKE_TIMEOUT_MS, 10'000);
+      tls_acceptor_ = builder.experimental().AddExternalConnectionAcceptor(
+          grpc::ServerBuilder::experimental_type::ExternalConnectionType::FROM_FD,
+          server_credentials(*nodes));
+    }
     server_ = builder.BuildAndStart();
     CHECK(server_ != nullptr);
   }
 
-  void adopt(int socket) {
+  void adopt(int socket, bool is_tls) {
     // What gRPC sets on a socket of its own: bytes that nobody acknowledges end the connection.
     const auto timeout_ms =
         static_cast<int>(limits.keepalive_timeout / std::chrono::milliseconds(1));
     setsockopt(socket, IPPROTO_TCP, TCP_USER_TIMEOUT, &timeout_ms, sizeof timeout_ms);
     grpc::experimental::ExternalConnectionAcceptor::NewConnectionParameters connection;
     connection.fd = socket;
-    acceptor_->HandleNewConnection(&connection);
+    (is_tls ? tls_acceptor_ : acceptor_)->HandleNewConnection(&connection);
   }
 
   io::IoResult<io::Address> listen(const io::Address& address) {
@@ -261,10 +270,14 @@ class GrpcServer::Hub final : public io::RpcServer,
   }
 
   const GrpcLimits limits;
+  Guard guard;
 
  private:
   void dispatch(const std::string& method, std::string request,
                 const std::shared_ptr<Exchange>& exchange) {
+    if (const auto why = guard ? guard(exchange->caller, method, request) : std::nullopt) {
+      return exchange->reply(io::io_failure(EACCES, *why));
+    }
     if (const auto at = unary_.find(method); at != unary_.end()) {
       return at->second(std::move(request),
                         [exchange](io::IoResult<std::string> result) { exchange->reply(result); });
@@ -280,6 +293,7 @@ class GrpcServer::Hub final : public io::RpcServer,
   const GatePtr gate_;
   std::unique_ptr<grpc::Server> server_;
   std::unique_ptr<grpc::experimental::ExternalConnectionAcceptor> acceptor_;
+  std::unique_ptr<grpc::experimental::ExternalConnectionAcceptor> tls_acceptor_;
   std::map<std::string, Unary> unary_;
   std::map<std::string, Streaming> streaming_;
 };
@@ -291,8 +305,9 @@ io::RpcServer& GrpcServer::server() { return *hub_; }
 io::IoResult<io::Address> GrpcServer::listen(const io::Address& address) {
   return hub_->listen(address);
 }
-void GrpcServer::start_without_port() { hub_->start_without_port(); }
-void GrpcServer::adopt(int socket) { hub_->adopt(socket); }
+void GrpcServer::start_without_port(const TlsContext* nodes) { hub_->start_without_port(nodes); }
+void GrpcServer::adopt(int socket, bool is_tls) { hub_->adopt(socket, is_tls); }
+void GrpcServer::guard(Guard guard) { hub_->guard = std::move(guard); }
 void GrpcServer::stop() { hub_->stop(); }
 
 }  // namespace host

@@ -239,6 +239,7 @@ void HttpServer::serve(const httplib::Request& in, httplib::Response& out) const
   request.path = in.target.substr(0, in.target.find('?'));
   request.query = {in.params.begin(), in.params.end()};
   request.body = in.body;
+  request.authorization = in.get_header_value("Authorization");
   request.peer = in.remote_addr + ":" + std::to_string(in.remote_port);
   HttpReply reply;
   try {
@@ -248,6 +249,7 @@ void HttpServer::serve(const httplib::Request& in, httplib::Response& out) const
     reply = {500, "the handler failed; see the log\n"};
   }
   out.status = reply.status;
+  if (reply.status == 401) out.set_header("WWW-Authenticate", "Bearer");
   out.set_content(std::move(reply.body), reply.content_type);
 }
 

@@ -32,6 +32,7 @@ struct HttpRequest {
   std::vector<std::string> captures;  // the segments that `*` of the route matched
   std::string body;
   std::string peer;  // host:port
+  std::string authorization;
   bool has(const std::string& key) const { return query.contains(key); }
 };
 

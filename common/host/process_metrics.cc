@@ -76,6 +76,8 @@ void add_reactor_metrics(Metrics& metrics, const Reactor& reactor) {
                   stats.connections_refused);
   metrics.counter("moldau_connections_closed_total", "Connections that ended.", {},
                   stats.connections_closed);
+  metrics.counter("moldau_tls_handshakes_failed_total", "TLS handshakes that failed.", {},
+                  stats.handshakes_failed);
   metrics.counter("moldau_accept_pauses_total",
                   "Times that accepting rested because no file descriptor was left.", {},
                   stats.accept_pauses);

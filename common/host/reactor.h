@@ -31,6 +31,8 @@ struct ReactorOptions {
   // Per connection and turn, for fairness between connections.
   std::size_t receive_bytes_per_turn = 1 << 20;
   std::size_t send_bytes_per_turn = 1 << 20;
+  // Of TLS, begun by all connections together: each takes half a millisecond.
+  std::size_t handshakes_per_turn = 8;
   std::uint64_t queue_high_bytes = 8 << 20;
   std::uint64_t queue_low_bytes = 2 << 20;
   // Of all connections together; beyond it a connection that needs more is closed and logged.
@@ -52,6 +54,7 @@ struct ReactorStats {
   base::Counter connections_accepted;
   base::Counter connections_refused;
   base::Counter connections_closed;
+  base::Counter handshakes_failed;
   base::Counter accept_pauses;  // no descriptor left
   base::Histogram turn_ns;      // busy part of a turn
 };

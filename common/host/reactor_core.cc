@@ -176,6 +176,7 @@ void ReactorCore::turn() {
   asleep_.store(false, std::memory_order_relaxed);
   now = clock_now();
   stats.turns.add();
+  handshakes_left = options.handshakes_per_turn;
   for (int i = 0; i < count; ++i) {
     const auto& event = events[static_cast<std::size_t>(i)];
     if (event.data.ptr != nullptr) {

@@ -67,6 +67,7 @@ class ReactorCore {
   base::Instant now;
   base::TimerWheel timers;
   ReceivePool receive_pool;
+  std::size_t handshakes_left = 0;  // in this turn
   std::vector<Listener*> listeners;
   std::map<int, Watch*> watches;  // by descriptor
   std::atomic<std::size_t> connection_count{0};

@@ -11,12 +11,13 @@
 #include <system_error>
 
 #include "common/base/check.h"
+#include "common/host/tls_stream.h"
 
 namespace host {
 namespace {
 
 constexpr std::size_t kPartsMax = 256;              // of one gathered send; IOV_MAX is 1024
-constexpr std::uint64_t kCopyBytesMax = 128 << 10;  // of a slice without a descriptor
+constexpr std::uint64_t kCopyBytesMax = 128 << 10;  // of what cannot leave by sendfile
 
 // Holds back partial segments while several sends make one answer.
 class Cork {
@@ -96,6 +97,43 @@ io::IoResult<SendQueue::Outcome> SendQueue::write_to(int socket, std::uint64_t b
   }
   clear();
   return Outcome::kEmpty;
+}
+
+io::IoResult<SendQueue::Outcome> SendQueue::write_to(TlsStream& stream, std::uint64_t budget,
+                                                     std::uint64_t& sent) {
+  thread_local base::Bytes clear_text(kCopyBytesMax);
+  while (true) {
+    const auto flushed = stream.flush();
+    if (!flushed) return io::io_failure(EPIPE, flushed.error());
+    if (!*flushed) return Outcome::kBlocked;
+    if (empty()) clear();
+    if (empty() || !stream.is_secured()) return Outcome::kEmpty;
+    if (budget == 0) return Outcome::kBudget;
+    const auto count = take(clear_text);
+    if (!count) return std::unexpected(count.error());
+    if (auto wrote = stream.write({clear_text.data(), *count}); !wrote)
+      return io::io_failure(EPROTO, wrote.error());
+    sent += *count;
+    budget -= std::min(budget, *count);
+  }
+}
+
+io::IoResult<std::size_t> SendQueue::take(base::MutableBytes to) {
+  std::size_t count = 0;
+  while (!empty() && count < to.size()) {
+    const Piece& piece = pieces_[first_];
+    const auto part = to.subspan(count, std::min(piece.left(), to.size() - count));
+    if (const auto* slice = std::get_if<io::FileSlice>(&piece.what)) {
+      const auto read = slice->file->read_at(part, slice->position + piece.done);
+      if (!read) return read;
+      if (*read < part.size()) return io::io_failure(EIO, "send: the file ends before the slice");
+    } else {
+      std::memcpy(part.data(), std::get<base::Bytes>(piece.what).data() + piece.done, part.size());
+    }
+    count += part.size();
+    advance(part.size());
+  }
+  return count;
 }
 
 io::IoResult<std::uint64_t> SendQueue::write_bytes(int socket, std::uint64_t budget) {

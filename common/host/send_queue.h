@@ -10,6 +10,8 @@
 
 namespace host {
 
+class TlsStream;
+
 class SendQueue {
  public:
   void push(base::Bytes bytes);
@@ -27,6 +29,8 @@ class SendQueue {
   // Sends up to about `budget` bytes: runs of bytes as one gathered send, slices by sendfile. Adds
   // what went to `sent`. An error ends the connection.
   io::IoResult<Outcome> write_to(int socket, std::uint64_t budget, std::uint64_t& sent);
+  // The same through TLS, where slices are read and encrypted.
+  io::IoResult<Outcome> write_to(TlsStream& stream, std::uint64_t budget, std::uint64_t& sent);
 
  private:
   struct Piece {
@@ -39,6 +43,7 @@ class SendQueue {
   io::IoResult<std::uint64_t> write_slice(int socket, std::uint64_t budget);
   io::IoResult<std::uint64_t> copy_slice(int socket, const io::FileSlice& slice, std::uint64_t done,
                                          std::uint64_t length);
+  io::IoResult<std::size_t> take(base::MutableBytes to);
   void advance(std::uint64_t bytes);
   bool slice_is_next(std::size_t index) const;
   bool more_than_a_head_and_a_slice() const;

@@ -73,7 +73,9 @@ void TcpConnection::flush() {
 
 void TcpConnection::write_queue() {
   std::uint64_t sent = 0;
-  const auto outcome = queue_.write_to(socket_.get(), reactor_.options.send_bytes_per_turn, sent);
+  const std::uint64_t budget = reactor_.options.send_bytes_per_turn;
+  const auto outcome =
+      tls_ ? queue_.write_to(*tls_, budget, sent) : queue_.write_to(socket_.get(), budget, sent);
   reactor_.stats.bytes_sent.add(sent);
   if (!outcome) {
     end(outcome.error().what);
@@ -98,7 +100,8 @@ void TcpConnection::end_of_turn() {
 }
 
 void TcpConnection::end_when_flushed() {
-  if (queue_.empty()) {
+  if (queue_.empty() && !blocked_) {
+    if (tls_) tls_->say_goodbye();
     discard_received();
     end({});
   } else if (flush_limit_ == nullptr) {
@@ -152,31 +155,64 @@ void TcpConnection::on_events(std::uint32_t events) {
 }
 
 void TcpConnection::receive() {
+  if (!is_past_handshake()) return;
   input_.open(reactor_.receive_pool);
-  std::size_t budget = reactor_.options.receive_bytes_per_turn;
-  bool ended_by_peer = false;
-  int failure = 0;
-  while (budget > 0) {
-    const base::MutableBytes room = input_.room();
-    const std::size_t asked = std::min(room.size(), budget);
-    if (asked == 0) break;
-    const ssize_t count = recv(socket_.get(), room.data(), asked, MSG_DONTWAIT);
-    if (count < 0 && errno == EINTR) continue;
-    if (count < 0 && errno != EAGAIN && errno != EWOULDBLOCK) failure = errno;
-    if (count == 0) ended_by_peer = true;
-    if (count <= 0) break;
-    const auto bytes = static_cast<std::size_t>(count);
-    input_.received(bytes);
-    reactor_.stats.bytes_received.add(bytes);
-    budget -= bytes;
-    if (bytes < asked) break;  // the socket is empty
-  }
+  const base::MutableBytes room = input_.room();
+  const auto got = read(room.first(std::min(room.size(), reactor_.options.receive_bytes_per_turn)));
+  input_.received(got.bytes);
+  reactor_.stats.bytes_received.add(got.bytes);
   hand_over();
-  if (failure != 0) {
-    end(reason("recv", failure));
-  } else if (ended_by_peer) {
-    close(!queue_.empty());
+  if (!got.error.empty()) {
+    end(got.error);
+  } else if (got.ended) {
+    close(!queue_.empty() || blocked_);
+  } else if (tls_ && tls_->has_input()) {
+    reactor_.mark_again(*this);  // epoll does not know of it
   }
+}
+
+TlsStream::Read TcpConnection::read(base::MutableBytes to) {
+  if (to.empty()) return {};
+  if (tls_) return tls_->read(to);
+  const ssize_t count = recv(socket_.get(), to.data(), to.size(), MSG_DONTWAIT);
+  if (count >= 0) return {.bytes = static_cast<std::size_t>(count), .ended = count == 0};
+  if (errno == EAGAIN || errno == EINTR) return {};
+  return {.ended = true, .error = reason("recv", errno)};
+}
+
+void TcpConnection::begin_tls(const TlsContext& context, const std::string& server) {
+  tls_ = std::make_unique<TlsStream>(socket_.get(), context, server);
+  shake_hands();
+}
+
+bool TcpConnection::is_past_handshake() {
+  if (!offer_ && (!tls_ || tls_->is_secured())) return true;
+  if (offer_) {
+    // Only beginnings wait for their turn: what is begun holds memory, and should end soon.
+    if (reactor_.handshakes_left == 0) return false;
+    std::byte first{};
+    if (recv(socket_.get(), &first, 1, MSG_PEEK | MSG_DONTWAIT) < 0 && errno == EAGAIN)
+      return false;
+    if (first == kTlsHello) tls_ = std::make_unique<TlsStream>(socket_.get(), *offer_);
+    offer_.reset();
+    if (!tls_) return true;
+    --reactor_.handshakes_left;
+  }
+  shake_hands();
+  if (tls_->is_secured()) handler_->on_secured(tls_->peer());
+  return tls_->is_secured() && reading();
+}
+
+void TcpConnection::shake_hands() {
+  const auto shaken = tls_->shake_hands();
+  if (shaken) return reactor_.mark_dirty(*this);
+  if (shaken.error().empty()) return end({});
+  reactor_.stats.handshakes_failed.add();
+  reactor_.log(base::Diag::Level::kWarn, "TLS handshake failed",
+               {{"peer", peer_.to_string()}, {"why", shaken.error()}});
+  tls_->say_goodbye();
+  discard_received();
+  end("TLS: " + shaken.error());
 }
 
 void TcpConnection::hand_over() {
@@ -204,7 +240,9 @@ void TcpConnection::hand_over() {
 
 void TcpConnection::hand_over_again() {
   if (state_ != State::kOpen) return;
-  if (reading() && input_.size() > 0 && input_.size() >= wanted_) {
+  if (reading() && tls_ && tls_->has_input()) {
+    receive();
+  } else if (reading() && input_.size() > 0 && input_.size() >= wanted_) {
     input_.open(reactor_.receive_pool);
     hand_over();
   }
@@ -251,6 +289,7 @@ void TcpConnection::finish() {
   flush_limit_.reset();
   input_.drop(reactor_.receive_pool);
   queue_.clear();
+  if (const auto tls = std::move(tls_)) tls->say_goodbye();
   socket_.reset();  // leaves epoll with it
   if (const auto handler = std::move(handler_)) handler->on_closed(error_);
 }

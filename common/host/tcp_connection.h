@@ -14,6 +14,7 @@
 #include "common/host/descriptor.h"
 #include "common/host/receive_buffer.h"
 #include "common/host/send_queue.h"
+#include "common/host/tls_stream.h"
 #include "common/io/net.h"
 
 namespace host {
@@ -42,6 +43,10 @@ class TcpConnection final : public io::Connection, public EventSource {
   const io::Address& peer() const override { return peer_; }
   const io::Address& local() const override;
 
+  // Before start(). What is offered is spoken if the peer begins with it.
+  void offer_tls(TlsOffer offer) { offer_ = offer; }
+  void begin_tls(const TlsContext& context, const std::string& server);
+
   // For ReactorCore.
   void start(std::shared_ptr<io::ConnectionHandler> handler);
   void on_events(std::uint32_t events) override;
@@ -59,6 +64,9 @@ class TcpConnection final : public io::Connection, public EventSource {
     return state_ == State::kOpen && wants_input_ && !congested_ && handler_ != nullptr;
   }
   void receive();
+  bool is_past_handshake();
+  void shake_hands();
+  TlsStream::Read read(base::MutableBytes to);
   void hand_over();
   void write_queue();
   bool ended() const { return state_ == State::kEnding || state_ == State::kClosed; }
@@ -74,6 +82,8 @@ class TcpConnection final : public io::Connection, public EventSource {
   std::shared_ptr<io::ConnectionHandler> handler_;
   ReceiveBuffer input_;
   SendQueue queue_;
+  std::optional<TlsOffer> offer_;  // until the first byte
+  std::unique_ptr<TlsStream> tls_;
   std::size_t wanted_ = 0;
   std::uint32_t armed_ = 0;  // the events that epoll watches
   State state_ = State::kOpen;

@@ -9,6 +9,7 @@
 #include <string>
 
 #include "common/base/bytes.h"
+#include "common/base/node_identity.h"
 #include "common/io/disk.h"
 #include "common/io/error.h"
 
@@ -26,6 +27,12 @@ struct FileSlice {
   std::shared_ptr<const File> file;
   std::uint64_t position = 0;
   std::uint64_t length = 0;
+};
+
+// What a TLS handshake has proved of the other side.
+struct PeerIdentity {
+  std::optional<std::string> subject;      // of its certificate, as Java spells it
+  std::optional<base::NodeIdentity> node;  // it belongs to this cluster
 };
 
 class Connection {
@@ -60,6 +67,8 @@ class ConnectionHandler {
   // How many bytes from the start of the unconsumed run are needed before on_data can make
   // progress: sizes the receive buffer. Asked after on_data; 0 when unknown. The handler bounds it.
   virtual std::size_t bytes_wanted() const { return 0; }
+  // A TLS handshake is complete. Before any on_data; a connection without it is plain.
+  virtual void on_secured(const PeerIdentity&) {}
   // Queued output fell below the low mark after having been above the high mark.
   virtual void on_drained() {}
   // Last call. `error` is empty for an orderly end by the peer or by close().

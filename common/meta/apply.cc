@@ -57,6 +57,10 @@ ApplyResult<void> Builder::apply_known(const proto::Record& record) {
       return apply_replica_directories(record.replica_directories());
     case proto::Record::kRelocation:
       return apply_relocation(record.relocation());
+    case proto::Record::kAcl:
+    case proto::Record::kCredential:
+    case proto::Record::kQuota:
+      return apply_access(record);
     case proto::Record::KIND_NOT_SET:
       break;
   }

@@ -49,6 +49,7 @@ class Builder {
   ApplyResult<void> apply_feature(const proto::FeatureRecord& record);
   ApplyResult<void> apply_replica_directories(const proto::ReplicaDirectoriesRecord& record);
   ApplyResult<void> apply_producer_ids(const proto::ProducerIdsRecord& record);
+  ApplyResult<void> apply_access(const proto::Record& record);
   ApplyResult<void> apply_relocation(const proto::RelocationRecord& record);
 
   // The topic, copied once per batch so that it can be changed; null when unknown.
@@ -64,6 +65,7 @@ class Builder {
   std::map<std::string, std::shared_ptr<Configs>> broker_configs_;
   std::map<std::string, std::shared_ptr<Configs>> group_configs_;
   std::optional<Features> features_;
+  std::shared_ptr<Access> access_;  // null: not changed
 };
 
 // One entry of the log: a serialized proto::RecordBatch (empty bytes: no records).

@@ -121,6 +121,9 @@ inline constexpr std::string_view kCoordinatorTopics[] = {"__consumer_offsets",
 // Fields that this release does not know, as they came, by what they are about (later_fields.cc).
 using LaterFields = PersistentMap<std::string, std::shared_ptr<const std::string>>;
 
+struct Access;  // access.h
+std::shared_ptr<const Access> no_access();
+
 class Image {
  public:
   using Topics = PersistentMap<std::string, TopicPtr>;
@@ -174,6 +177,8 @@ class Image {
   // The controller evens out replicas and leaders over the brokers.
   bool balancing() const { return balancing_; }
   Relocation relocation() const { return relocation_; }
+  // Never null. The same pointer for as long as none of it changes.
+  const std::shared_ptr<const Access>& access() const { return access_; }
   const LaterFields& later_fields() const { return later_fields_; }
 
   // All that an image says, compared by value. What is derived from the rest counts too.
@@ -198,6 +203,7 @@ class Image {
   bool balancing_ = false;
   std::int64_t partition_count_ = 0;
   Relocation relocation_ = Relocation::kBefore;
+  std::shared_ptr<const Access> access_ = no_access();
   LaterFields later_fields_;
 };
 using ImagePtr = std::shared_ptr<const Image>;

@@ -5,6 +5,7 @@
 
 #include <map>
 
+#include "common/meta/access.h"
 #include "common/meta/records.h"
 
 namespace meta {
@@ -46,6 +47,28 @@ std::string config_subject(const proto::ConfigRecord& record) {
     return topic_subject(record.name()) + "config " + record.key() + "/";
   return "config " + std::to_string(record.resource()) + " " + record.key() + " " +
          std::to_string(record.name().size()) + " " + record.name() + "/";
+}
+
+// A record with nothing but its key names what it is about.
+std::string key_subject(const char* kind, const google::protobuf::MessageLite& key) {
+  return kind + std::to_string(key.ByteSizeLong()) + " " + key.SerializeAsString();
+}
+
+void with_access_subject(const proto::Record& record, const auto& visit) {
+  const auto does = [](bool removes) { return removes ? Does::kRemove : Does::kState; };
+  if (record.has_acl()) {
+    visit(record.acl(), does(record.acl().removed()),
+          [](const auto& of) { return key_subject("acl ", record_of(acl_of(of))); });
+  } else if (record.has_credential()) {
+    visit(record.credential(), does(record.credential().removed()), [](const auto& of) {
+      return key_subject("user ",
+                         record_of(of.user(), auth::Credential{credential_of(of).mechanism}));
+    });
+  } else {
+    visit(record.quota(), does(!record.quota().has_value()), [](const auto& of) {
+      return key_subject("quota ", record_of(quota_of(of), std::nullopt));
+    });
+  }
 }
 
 // Calls `visit(message, does, subject)`; `subject(message)` names what the record is about.
@@ -91,6 +114,10 @@ void with_subject(const proto::Record& record, const Image& image, const auto& v
       return visit(record.balancing(), Does::kState, fixed("balancing"));
     case proto::Record::kRelocation:
       return visit(record.relocation(), Does::kState, fixed("relocation"));
+    case proto::Record::kAcl:
+    case proto::Record::kCredential:
+    case proto::Record::kQuota:
+      return with_access_subject(record, visit);
     case proto::Record::kReplicaDirectories:  // about many things, and in no snapshot
     case proto::Record::KIND_NOT_SET:
       return;

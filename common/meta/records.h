@@ -1,5 +1,5 @@
 // What the files of records share: each kind of record is applied and put into a snapshot in one
-// file (broker_records.cc, topic_records.cc, cluster_records.cc). Internal to this folder.
+// file (*_records.cc). Internal to this folder.
 #pragma once
 
 #include <string>
@@ -36,6 +36,7 @@ inline std::vector<base::Uuid> uuids(const auto& ids) {
 
 // The records that make this part of the image again, from nothing.
 void put_cluster(const Image& image, proto::Snapshot& out);
+void put_access(const Access& access, proto::Snapshot& out);
 void put_broker(const Broker& broker, proto::Snapshot& out);
 void put_topic(const Topic& topic, proto::Snapshot& out);
 void put_configs(proto::ConfigResource resource, const std::string& name, const Configs& configs,

@@ -64,6 +64,17 @@ bool fill(proto::Record::KindCase kind, base::Random& random, std::int32_t parti
     case proto::Record::kBroker:
       parse(out.mutable_broker());
       return true;
+    case proto::Record::kAcl:
+      parse(out.mutable_acl());
+      out.mutable_acl()->clear_removed();
+      return true;
+    case proto::Record::kCredential:
+      parse(out.mutable_credential());
+      out.mutable_credential()->clear_removed();
+      return true;
+    case proto::Record::kQuota:
+      parse(out.mutable_quota());
+      return true;
     case proto::Record::kTopic:
       return false;  // the test makes one
     case proto::Record::kPartition:

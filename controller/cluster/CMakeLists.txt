@@ -1,5 +1,5 @@
 moldau_library(cluster
-  SOURCES config_effects.cc decide_alter_configs.cc decide_alter_partition.cc decide_broker.cc
+  SOURCES callers.cc config_effects.cc decide_access.cc decide_alter_configs.cc decide_alter_partition.cc decide_broker.cc
           decide_create_partitions.cc decide_create_topics.cc decide_delete_topics.cc decide_describe.cc
           decide_drain.cc decide_elect_leaders.cc decide_fence.cc decide_health.cc
           decide_reassign.cc decide_rebalance.cc decide_update_features.cc directory_report.cc levels.cc movement.cc partition_change.cc

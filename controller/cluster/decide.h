@@ -65,6 +65,11 @@ Decision<proto::UpdateFeaturesReply> update_features(const proto::UpdateFeatures
                                                      const meta::Image& image,
                                                      const MemberLevels& members = {},
                                                      const Settings& settings = {});
+Decision<proto::AlterAccessReply> alter_access(const proto::AlterAccessRequest& request,
+                                               const meta::Image& image);
+// The credentials of one user, unless it has some.
+std::vector<proto::Record> add_first_user(const std::vector<proto::CredentialRecord>& credentials,
+                                          const meta::Image& image);
 Decision<proto::AllocateProducerIdsReply> allocate_producer_ids(
     const proto::AllocateProducerIdsRequest& request, const meta::Image& image);
 

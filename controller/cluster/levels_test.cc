@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "common/meta/access.h"
 #include "common/meta/features.h"
 #include "controller/cluster/decide.h"
 #include "controller/cluster/relocation.h"
@@ -101,6 +102,30 @@ TEST_F(FirstLevel, EndsWithItsMinimumOfReplicas) {
   EXPECT_EQ(partition().elr, ids({2}));
   finalize(2);
   EXPECT_EQ(partition().elr, ids({}));
+}
+
+// Goal: coordinators are not stopped for a move that has no room.
+TEST_F(FirstLevel, RelocationNeedsRoom) {
+  create_on("__consumer_offsets", {{1}});
+  proto::Snapshot snapshot = meta::to_snapshot(*image);
+  for (auto& record : *snapshot.mutable_records()) {
+    if (!record.has_broker()) continue;
+    record.mutable_broker()->clear_directory_ids();
+    meta::to_proto({1, 1}, record.mutable_broker()->add_directory_ids());
+    meta::to_proto({1, 1}, record.mutable_broker()->add_full_directory_ids());
+  }
+  image = meta::from_snapshot(snapshot).value();
+  EXPECT_TRUE(finalize(2).ends_with("__consumer_offsets-0 is on a full disk."));
+}
+
+// Goal: no user is stored before its level, and the first one never replaces a password.
+TEST_F(FirstLevel, UsersWaitForTheirLevel) {
+  const std::vector first{meta::record_of("admin", auth::Credential{.salt = "salt"})};
+  EXPECT_TRUE(add_first_user(first, *image).empty());
+  EXPECT_EQ(finalize(base::kSecurityLevel), "");
+  apply(add_first_user(first, *image));
+  EXPECT_EQ(image->access()->credentials.size(), 1U);
+  EXPECT_TRUE(add_first_user(first, *image).empty());
 }
 
 // Goal: the relocation begins only where it can end, and a stage ends by its present leaders' word.

@@ -22,6 +22,13 @@ void each_of_coordinators(const meta::Image& image, const auto& visit) {
 std::string relocation_obstacle(const meta::Image& image) {
   std::string obstacle;
   each_of_coordinators(image, [&](const auto& topic, std::int32_t index, const auto& partition) {
+    for (const base::BrokerId id : partition.isr) {
+      const meta::Broker* broker = image.broker(id);
+      if (broker != nullptr &&
+          meta::storage_of(*broker, partition.directories) == meta::Storage::kFull) {
+        obstacle = topic.name + "-" + std::to_string(index) + " is on a full disk";
+      }
+    }
     const bool is_led = partition.leader != meta::kNoBroker;
     const bool is_whole =
         partition.isr.size() + partition.adding.size() >= partition.replicas.size();

@@ -1,4 +1,4 @@
-moldau_library(controller_rules SOURCES config_rules.cc controller_config.cc DEPS cluster controller config)
+moldau_library(controller_rules SOURCES config_rules.cc controller_config.cc DEPS cluster controller config host_tls)
 
 moldau_library(controller_process SOURCES controller_pages.cc controller_process.cc tool_session.cc
   DEPS control controller_rules controller host host_grpc config)

@@ -5,6 +5,8 @@
 #include <utility>
 #include <vector>
 
+#include "common/host/metrics_page.h"
+
 namespace controller::shell {
 namespace {
 
@@ -22,7 +24,8 @@ std::optional<Stats> ControllerPages::stats() const {
   return host::ask<Stats>(pool_[0], [this] { return controller_.stats(); }, kPatience);
 }
 
-io::IoResult<io::Address> ControllerPages::start(const io::Address& address) {
+io::IoResult<io::Address> ControllerPages::start(const io::Address& address,
+                                                 const std::string& token_file) {
   host::HttpAdminOptions options;
   options.address = address;
   http_ = std::make_unique<host::HttpAdmin>(options, diag_);
@@ -43,9 +46,7 @@ io::IoResult<io::Address> ControllerPages::start(const io::Address& address) {
   add_metrics();
   host::add_reactor_metrics(metrics_, pool_[0]);
   host::add_process_metrics(metrics_);
-  http_->route("GET", "/metrics", [this](const host::HttpRequest&) {
-    return host::HttpReply{200, metrics_.text(), "text/plain; version=0.0.4; charset=utf-8"};
-  });
+  host::serve_metrics(*http_, metrics_, token_file);
   return http_->start();
 }
 

@@ -19,7 +19,8 @@ class ControllerPages {
   ControllerPages(host::ReactorPool& pool, const Controller& controller, base::Diag& diag,
                   bool kafka_names);
   // The bound address. Port 0 picks one. The pool must run.
-  io::IoResult<io::Address> start(const io::Address& address);
+  io::IoResult<io::Address> start(const io::Address& address, const std::string& token_file);
+  host::Metrics& metrics() { return metrics_; }
   void stop();
 
  private:

@@ -6,7 +6,9 @@
 #include <latch>
 #include <utility>
 
+#include "common/config/security_config.h"
 #include "common/control/quorum_client.h"
+#include "common/host/descriptor_limit.h"
 #include "common/host/entropy.h"
 #include "common/host/grpc_rpc.h"
 #include "common/host/node_exit.h"
@@ -14,6 +16,10 @@
 #include "common/host/reactor_pool.h"
 #include "common/host/shared_port.h"
 #include "common/host/signals.h"
+#include "common/host/socket_address.h"
+#include "common/host/tls_stream.h"
+#include "common/host/tls_watch.h"
+#include "controller/cluster/callers.h"
 #include "controller/controller.h"
 #include "controller/shell/controller_config.h"
 #include "controller/shell/controller_pages.h"
@@ -22,6 +28,7 @@
 namespace controller::shell {
 namespace {
 
+constexpr std::size_t kDescriptorsMax = 8192;
 constexpr std::size_t kToolsMax = 64;  // connections; more are closed at once
 
 class Process {
@@ -43,20 +50,21 @@ class Process {
                           .diag = diag,
                           .rpc = grpc_.server(),
                           .random = random_.split("controller"),
-                          .connect =
-                              [this](std::int32_t, const io::Address& address) {
-                                return host::grpc_client(pool_[0], address);
-                              }},
+                          .connect = [this](std::int32_t,
+                                            const io::Address& address) { return dial(address); }},
                     with_end(controller_config(config))),
         pages_(pool_, controller_, diag, config.metrics_kafka_names) {}
 
   int run() {
+    if (const std::string trouble = lock(); !trouble.empty())
+      return fail(trouble, host::kExitBadConfig);
     if (auto made = disk_.make_directories(config_.log_dirs.front()); !made) {
       return fail("log.dirs: " + made.error().what);
     }
     host::Signals signals(pool_[0], [this](int number) { on_signal(number); });
     pool_.start();
-    const auto http = pages_.start({config_.http_listen.host, config_.http_listen.port});
+    const auto http = pages_.start({config_.http_listen.host, config_.http_listen.port},
+                                   config_.security->metrics_token_file);
     if (!http) {
       pool_.stop();
       return fail("moldau.http.listen: " + http.error().what);
@@ -72,6 +80,38 @@ class Process {
   }
 
  private:
+  std::string lock() {
+    if (std::string trouble = check_files(config_); !trouble.empty()) return trouble;
+    if (node_tls_ == config::NodeTls::kOff) return "";
+    const auto own =
+        certificates_.add_node(config_.security->node_tls_folder, base::NodeRole::kController,
+                               config_.node_id.value_or(0));
+    if (!own) return own.error();
+    own_ = *own;
+    certificates_.start(pages_.metrics());
+    pages_.metrics().counter("moldau_controller_plain_calls_total",
+                             "Calls that came without TLS, while that is accepted.", {},
+                             plain_calls_);
+    grpc_.guard(std::bind_front(&Process::refusal, this));
+    return "";
+  }
+
+  std::optional<std::string> refusal(const std::optional<base::NodeIdentity>& caller,
+                                     const std::string& method, const std::string& request) {
+    if (!caller) plain_calls_.add();
+    if (caller ? cluster::may_call(*caller, method, request)
+               : node_tls_ != config::NodeTls::kRequire)
+      return std::nullopt;
+    const std::string who = caller ? caller->uri() : "nobody";
+    diag_.warn("audit", "denied", {{"principal", who}, {"api", method.substr(0, 100)}});
+    return who + " may not make this call of " + method;
+  }
+
+  std::unique_ptr<io::RpcClient> dial(const io::Address& address) {
+    return host::grpc_client(pool_[0], address, {},
+                             node_tls_ >= config::NodeTls::kUse ? own_ : nullptr);
+  }
+
   Config with_end(Config config) {
     config.on_broken = [this](const std::string& why) {
       pool_[0].post([this, why] { end(fail(why)); });
@@ -99,7 +139,7 @@ class Process {
                   {"grpc", grpc_address_.to_string()},
                   {"http", http_address_.to_string()}});
     });
-    grpc_.start_without_port();
+    grpc_.start_without_port(own_);
     const auto bound = port_.listen({config_.grpc_listen.host, config_.grpc_listen.port});
     if (!bound) return end(fail("moldau.grpc.listen: " + bound.error().what));
     grpc_address_ = *bound;
@@ -107,13 +147,27 @@ class Process {
 
   // A request of Kafka's protocol begins with its size, so with 0. HTTP/2 begins with a letter.
   void serve(host::Descriptor socket, std::byte first) {
-    if (first != std::byte{0}) return grpc_.adopt(socket.release());
+    // Descriptors are given lowest first. The metadata log must still get one.
+    if (static_cast<std::size_t>(socket.get()) >
+        std::min(kDescriptorsMax, host::share_descriptors().connections)) {
+      return diag_.warn("controller", "connection refused: too many are open");
+    }
+    const bool is_tls = first == host::kTlsHello;
+    if (node_tls_ == (is_tls ? config::NodeTls::kOff : config::NodeTls::kRequire)) {
+      return diag_.warn(
+          "controller",
+          is_tls ? "refused: TLS, but moldau.node.tls.location is not set" : "refused: no TLS",
+          {{"peer", host::peer_address(socket.get()).to_string()}});
+    }
+    if (first != std::byte{0}) return grpc_.adopt(socket.release(), is_tls);
     pool_[0].adopt(socket.release(), [this](std::shared_ptr<io::Connection> connection) {
-      control::QuorumClient::Addresses members = controller_config(config_).endpoints;
+      control::QuorumClient::Addresses members;
+      for (const auto& each : config_.controller_quorum_voters)
+        members[each.id] = {each.address.host, each.address.port};
       members[*config_.node_id] = connection->local();
       auto quorum = std::make_unique<control::QuorumClient>(
           pool_[0], random_.split("tool"), std::move(members),
-          [this](std::int32_t, const io::Address& at) { return host::grpc_client(pool_[0], at); });
+          [this](std::int32_t, const io::Address& at) { return dial(at); });
       return tool_session(std::move(connection), std::move(quorum), controller_, clock_);
     });
   }
@@ -137,6 +191,10 @@ class Process {
   base::Diag& diag_;
   host::SystemClock& clock_;
   base::Random random_;
+  const config::NodeTls node_tls_ = config_.security->node_tls;
+  host::TlsWatch certificates_{diag_};
+  const host::TlsContext* own_ = nullptr;
+  base::Counter plain_calls_;
   host::PosixDisk disk_;
   host::ReactorPool pool_;
   host::GrpcServer grpc_;

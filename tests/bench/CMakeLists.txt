@@ -7,7 +7,7 @@ if(NOT rdkafka_FOUND OR NOT CLI11_FOUND OR NOT nlohmann_json_FOUND)
   return()
 endif()
 
-add_executable(bench_load load.cc client.cc consume.cc measure.cc open_loop.cc payload.cc produce.cc
+add_executable(bench_load load.cc client.cc consume.cc crowd.cc measure.cc open_loop.cc payload.cc produce.cc
                           transact.cc)
-target_link_libraries(bench_load PRIVATE PkgConfig::rdkafka CLI11::CLI11
+target_link_libraries(bench_load PRIVATE PkgConfig::rdkafka OpenSSL::SSL CLI11::CLI11
                                          nlohmann_json::nlohmann_json Threads::Threads)

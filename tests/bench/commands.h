@@ -1,4 +1,4 @@
-// The four loads. Each runs a warm-up, measures, and returns what it saw as JSON.
+// The loads. Each runs a warm-up, measures, and returns what it saw as JSON.
 #pragma once
 
 #include <cstdint>
@@ -57,5 +57,12 @@ struct TransactOptions {
 // One transactional producer that commits every so often; the next transaction begins when the
 // commit is answered.
 nlohmann::json transact(const ClientOptions& client, const TransactOptions& options);
+
+struct CrowdOptions {
+  int connections = 10'000;
+};
+// TLS connections to a port of 127.0.0.1, thousands at once, each until ApiVersions is answered. No
+// certificate is checked: the client shares the cores with the broker.
+nlohmann::json crowd(const ClientOptions& client, const CrowdOptions& options);
 
 }  // namespace bench

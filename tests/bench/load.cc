@@ -62,7 +62,11 @@ int main(int argc, char** argv) {
   auto* consume = app.add_subcommand("consume", "a whole topic, several times");
   auto* open_loop = app.add_subcommand("openloop", "latency on a fixed schedule");
   auto* transact = app.add_subcommand("transact", "transactions, one after the other");
-  for (auto* each : {produce, consume, open_loop, transact}) add_client_options(each, client);
+  bench::CrowdOptions crowd_options;
+  auto* crowd = app.add_subcommand("crowd", "many TLS connections");
+  crowd->add_option("--connections", crowd_options.connections);
+  for (auto* each : {produce, consume, open_loop, transact, crowd})
+    add_client_options(each, client);
   add_produce_options(produce, produce_options);
   add_consume_options(consume, consume_options);
   add_open_loop_options(open_loop, open_loop_options);
@@ -74,6 +78,7 @@ int main(int argc, char** argv) {
   if (consume->parsed()) result = bench::consume(client, consume_options);
   if (open_loop->parsed()) result = bench::open_loop(client, open_loop_options);
   if (transact->parsed()) result = bench::transact(client, transact_options);
+  if (crowd->parsed()) result = bench::crowd(client, crowd_options);
   std::printf("%s\n", result.dump().c_str());
   return 0;
 }

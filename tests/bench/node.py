@@ -178,12 +178,13 @@ def has_leaders(body, with_topic):
 class Moldau(Node):
     name = "moldau"
 
-    def __init__(self, folder, control, binary):
-        super().__init__(folder, control)
-        self.binary = binary
+    def __init__(self, folder, control, binary, more=None, ports=None):
+        super().__init__(folder, control, ports)
+        self.binary, self.more = binary, more or {}
 
     def command(self):
-        return [self.binary, "dev", "--data-dir", self.data, "--port", str(self.port), "--http-port", str(self.ports[1])]
+        return [self.binary, "dev", "--data-dir", self.data, "--port", str(self.port), "--http-port", str(self.ports[1]),
+                *(f"--set={key}={value}" for key, value in self.more.items())]
 
 
 def cluster_identity():

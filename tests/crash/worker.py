@@ -4,15 +4,19 @@ usage: worker.py write BOOTSTRAP TOPIC PARTITIONS    numbers records per partiti
                                                      prints `acked PARTITION NUMBER OFFSET` and `failed ...`
        worker.py read BOOTSTRAP TOPIC PARTITIONS     prints `record PARTITION OFFSET NUMBER` of everything"""
 
+import os
 import sys
 import threading
 
 from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
 
+sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "../client/py"))
+from login import for_librdkafka  # noqa: E402
+
 
 def write(bootstrap, topic, partitions):
     producer = Producer({
-        "bootstrap.servers": bootstrap, "enable.idempotence": True, "acks": "all", "linger.ms": 2,
+        "bootstrap.servers": bootstrap, **for_librdkafka(), "enable.idempotence": True, "acks": "all", "linger.ms": 2,
         "batch.num.messages": 50, "compression.type": "lz4", "message.timeout.ms": 120000,
         "reconnect.backoff.ms": 20, "reconnect.backoff.max.ms": 200, "retry.backoff.ms": 20, "socket.timeout.ms": 5000,
         "log_level": 0,
@@ -47,7 +51,7 @@ def write(bootstrap, topic, partitions):
 
 
 def read(bootstrap, topic, partitions):
-    consumer = Consumer({"bootstrap.servers": bootstrap, "group.id": "crash.reader", "enable.auto.commit": False,
+    consumer = Consumer({"bootstrap.servers": bootstrap, **for_librdkafka(), "group.id": "crash.reader", "enable.auto.commit": False,
                          "auto.offset.reset": "earliest"})
     ends = {}
     for partition in range(partitions):

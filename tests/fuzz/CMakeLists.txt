@@ -2,3 +2,4 @@
 # `build/fuzz/fuzz/NAME tests/fuzz/corpus/DIR`, with -runs=N or -max_total_time=S.
 moldau_fuzz(fuzz_wire SOURCES fuzz_wire.cc DEPS wire_codecs)
 moldau_fuzz(fuzz_frame SOURCES fuzz_frame.cc DEPS wire)
+moldau_fuzz(fuzz_login SOURCES fuzz_login.cc DEPS host_tls)

@@ -26,7 +26,7 @@ WORLD = [
 ]
 # A lock belongs to a node object or a shell, never to a core.
 LOCK = re.compile(r"\bstd::(?:recursive_|shared_|timed_)*mutex\b|\bcondition_variable\b|\bbase::(?:Mutex|Condition)\b")
-LOCKS_IN = SHELLS + ("common/base/mutex.h", "broker/membership/", "broker/partition/", "broker/hosting/", "broker/log/", "controller/node/", "broker/broker", "controller/controller",
+LOCKS_IN = SHELLS + ("common/base/mutex.h", "broker/access/", "broker/membership/", "broker/partition/", "broker/hosting/", "broker/log/", "controller/node/", "broker/broker", "controller/controller",
                      "broker/api/", "tests/")
 VAGUE = re.compile(r"(?:^|/)(?:\w*_)?(?:utils?|helpers?|misc|manager|types)\.(?:h|cc)$")
 

@@ -24,10 +24,22 @@ static void check(int ok, const char* what, const char* why) {
   exit(1);
 }
 
+static void add_login(rd_kafka_conf_t* conf, const char* folder) {
+  char text[1024], key[128], error[512];
+  snprintf(text, sizeof text, "%s/librdkafka", folder);
+  FILE* file = fopen(text, "r");
+  check(file != NULL, "opening", text);
+  while (fscanf(file, " %127[^=]=%1023[^\n]", key, text) == 2) {
+    check(rd_kafka_conf_set(conf, key, text, error, sizeof error) == RD_KAFKA_CONF_OK, key, error);
+  }
+  fclose(file);
+}
+
 static rd_kafka_t* client(rd_kafka_type_t type, const char* const* pairs) {
   char error[512];
   rd_kafka_conf_t* conf = rd_kafka_conf_new();
   rd_kafka_conf_set(conf, "bootstrap.servers", bootstrap, error, sizeof error);
+  if (getenv("MOLDAU_TEST_LOGIN")) add_login(conf, getenv("MOLDAU_TEST_LOGIN"));
   for (; *pairs; pairs += 2) {
     check(rd_kafka_conf_set(conf, pairs[0], pairs[1], error, sizeof error) == RD_KAFKA_CONF_OK,
           pairs[0], error);

@@ -9,7 +9,7 @@ import (
 )
 
 func franzClient(j job, options ...kgo.Opt) (*kgo.Client, *kadm.Client) {
-	client, err := kgo.NewClient(append(options, kgo.SeedBrokers(j.bootstrap...))...)
+	client, err := kgo.NewClient(append(franzLogin(options), kgo.SeedBrokers(j.bootstrap...))...)
 	must(err, "connecting")
 	return client, kadm.NewClient(client)
 }

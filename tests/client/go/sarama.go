@@ -9,7 +9,7 @@ import (
 )
 
 func saramaConfig() *sarama.Config {
-	config := sarama.NewConfig()
+	config := saramaLogin(sarama.NewConfig())
 	config.Version = sarama.MaxVersion
 	config.Producer.Return.Successes = true
 	config.Producer.RequiredAcks = sarama.WaitForAll

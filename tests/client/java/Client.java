@@ -69,6 +69,12 @@ public class Client {
     Map<String, Object> config(Object... pairs) {
         Map<String, Object> config = new HashMap<>();
         config.put("bootstrap.servers", bootstrap);
+        String login = System.getenv("MOLDAU_TEST_LOGIN");
+        try {
+            if (login != null) org.apache.kafka.common.utils.Utils.loadProps(login + "/java").forEach((k, v) -> config.put((String) k, v));
+        } catch (java.io.IOException error) {
+            throw new java.io.UncheckedIOException(error);
+        }
         for (int i = 0; i < pairs.length; i += 2) config.put((String) pairs[i], pairs[i + 1]);
         return config;
     }

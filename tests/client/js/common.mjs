@@ -1,4 +1,15 @@
 // What both JavaScript clients share. What a client has to do and to print is in tests/client/README.md.
+import { readFileSync } from 'node:fs'
+
+// How to get into a locked node: tests/security/test_clients.py.
+const login = process.env.MOLDAU_TEST_LOGIN && JSON.parse(readFileSync(`${process.env.MOLDAU_TEST_LOGIN}/json`))
+export const tls = login?.protocol.endsWith('SSL')
+  ? { ca: readFileSync(login.ca), cert: readFileSync(login.own), key: readFileSync(login.own) }
+  : undefined
+export const sasl = login?.mechanism
+  ? { mechanism: login.mechanism, username: login.user, password: login.password, token: login.token }
+  : undefined
+
 export const codecs = ['none', 'gzip', 'snappy', 'lz4', 'zstd']
 export const key = (codec, i) => `${codec}-${i}`
 export const value = (codec, i) => `${key(codec, i)}:${'moldau '.repeat(i % 40)}`

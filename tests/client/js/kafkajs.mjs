@@ -2,7 +2,7 @@
 import zlib from 'node:zlib'
 import kafkajs from 'kafkajs'
 import { lz4Compress, lz4Decompress, snappyCompress, snappyDecompress } from '@platformatic/wasm-utils'
-import { check, checkBrokers, codecs, committed, done, eventually, key, main, read, replicas, value } from './common.mjs'
+import { check, checkBrokers, codecs, committed, done, eventually, key, main, read, replicas, sasl, tls, value } from './common.mjs'
 
 const { Kafka, CompressionCodecs, CompressionTypes, ConfigResourceTypes, logLevel } = kafkajs
 const codec = (compress, decompress) => () => ({
@@ -17,7 +17,8 @@ const types = {
   lz4: CompressionTypes.LZ4, zstd: CompressionTypes.ZSTD
 }
 
-const connect = job => new Kafka({ clientId: 'kafkajs', brokers: job.bootstrap, logLevel: logLevel.ERROR })
+const connect = job => new Kafka({ clientId: 'kafkajs', brokers: job.bootstrap, logLevel: logLevel.ERROR,
+  ssl: tls, sasl: sasl && { ...sasl, oauthBearerProvider: async () => ({ value: sasl.token }) } })
 
 async function withAdmin (job, work) {
   const admin = connect(job).admin()

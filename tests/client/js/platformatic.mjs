@@ -3,9 +3,9 @@ import {
   Admin, ConfigResourceTypes, Consumer, IncrementalAlterConfigOperationTypes, ListOffsetTimestamps, MessagesStreamFallbackModes,
   MessagesStreamModes, Producer, stringDeserializers, stringSerializers
 } from '@platformatic/kafka'
-import { check, checkBrokers, codecs, committed, done, eventually, key, main, read, replicas, value } from './common.mjs'
+import { check, checkBrokers, codecs, committed, done, eventually, key, main, read, replicas, sasl, tls, value } from './common.mjs'
 
-const options = job => ({ clientId: 'platformatic', bootstrapBrokers: job.bootstrap, retries: 3 })
+const options = job => ({ clientId: 'platformatic', bootstrapBrokers: job.bootstrap, retries: 3, tls, sasl })
 
 async function readThroughGroup (job, want) {
   const consumer = new Consumer({ ...options(job), groupId: job.group, autocommit: false, maxWaitTime: 500, deserializers: stringDeserializers })

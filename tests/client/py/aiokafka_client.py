@@ -7,17 +7,21 @@ from aiokafka.admin import AIOKafkaAdminClient, NewPartitions, NewTopic, Records
 from aiokafka.admin.config_resource import ConfigResource, ConfigResourceType
 
 from common import CODECS, REPLICAS, check, check_brokers, committed, done, headers, job, key, read, value
+from aiokafka.abc import AbstractTokenProvider
+from login import for_python
+
+LOGIN = for_python(AbstractTokenProvider, lambda token: asyncio.sleep(0, token))
 
 
 async def first(job):
-    admin = AIOKafkaAdminClient(bootstrap_servers=job.bootstrap)
+    admin = AIOKafkaAdminClient(bootstrap_servers=job.bootstrap, **LOGIN)
     await admin.start()
     answer = await admin.create_topics([NewTopic(job.topic, 3, REPLICAS, topic_configs={"retention.ms": "3600000"})])
     check(answer.topic_errors[0][1] == 0, f"creating the topic: {answer}")
     await admin.close()
     done("create-topic")
     for codec in CODECS:
-        producer = AIOKafkaProducer(bootstrap_servers=job.bootstrap, compression_type=None if codec == "none" else codec,
+        producer = AIOKafkaProducer(bootstrap_servers=job.bootstrap, **LOGIN, compression_type=None if codec == "none" else codec,
                                     linger_ms=20, enable_idempotence=True)
         await producer.start()
         sent = [await producer.send(job.topic, key=key(codec, i).encode(), value=value(codec, i).encode(),
@@ -29,7 +33,7 @@ async def first(job):
 
 
 async def read_through_group(job, want):
-    consumer = AIOKafkaConsumer(job.topic, bootstrap_servers=job.bootstrap, group_id=job.group, enable_auto_commit=False,
+    consumer = AIOKafkaConsumer(job.topic, bootstrap_servers=job.bootstrap, **LOGIN, group_id=job.group, enable_auto_commit=False,
                                 auto_offset_reset="earliest")
     await consumer.start()
     following = {}
@@ -47,7 +51,7 @@ async def read_through_group(job, want):
 async def rest(job):
     total = job.count * len(CODECS)
     await read_through_group(job, total - total // 2)
-    admin = AIOKafkaAdminClient(bootstrap_servers=job.bootstrap)
+    admin = AIOKafkaAdminClient(bootstrap_servers=job.bootstrap, **LOGIN)
     await admin.start()
     check_brokers(len((await admin.describe_cluster())["brokers"]))
     done("describe-cluster")
@@ -88,7 +92,7 @@ async def configs(admin, job):
 
 
 async def offsets(job, total):
-    consumer = AIOKafkaConsumer(bootstrap_servers=job.bootstrap)
+    consumer = AIOKafkaConsumer(bootstrap_servers=job.bootstrap, **LOGIN)
     await consumer.start()
     parts = [TopicPartition(job.topic, p) for p in range(3)]
     check(sum((await consumer.end_offsets(parts)).values()) == total, "the ends of the partitions")

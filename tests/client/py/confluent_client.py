@@ -6,15 +6,18 @@ from confluent_kafka.admin import (AdminClient, AlterConfigOpType, ConfigEntry, 
                                    OffsetSpec, ResourceType)
 
 from common import CODECS, REPLICAS, check, check_brokers, committed, done, eventually, headers, job, key, read, value
+from login import for_librdkafka
+
+LOGIN = for_librdkafka()
 
 
 def first(job):
-    admin = AdminClient({"bootstrap.servers": job.bootstrap})
+    admin = AdminClient({"bootstrap.servers": job.bootstrap, **LOGIN})
     wait(admin.create_topics([NewTopic(job.topic, 3, REPLICAS, config={"retention.ms": "3600000"})]))
     done("create-topic")
     for codec in CODECS:
         failures = []
-        producer = Producer({"bootstrap.servers": job.bootstrap, "compression.type": codec, "enable.idempotence": True,
+        producer = Producer({"bootstrap.servers": job.bootstrap, **LOGIN, "compression.type": codec, "enable.idempotence": True,
                              "linger.ms": 20})
         for i in range(job.count):
             producer.produce(job.topic, key=key(codec, i), value=value(codec, i), headers=headers(codec, i),
@@ -25,7 +28,7 @@ def first(job):
 
 
 def read_through_group(job, want):
-    consumer = Consumer({"bootstrap.servers": job.bootstrap, "group.id": job.group, "enable.auto.commit": False,
+    consumer = Consumer({"bootstrap.servers": job.bootstrap, **LOGIN, "group.id": job.group, "enable.auto.commit": False,
                          "auto.offset.reset": "earliest"})
     consumer.subscribe([job.topic])
     following = {}
@@ -50,7 +53,7 @@ def wait(futures):
 def rest(job):
     total = job.count * len(CODECS)
     read_through_group(job, total - total // 2)
-    admin = AdminClient({"bootstrap.servers": job.bootstrap})
+    admin = AdminClient({"bootstrap.servers": job.bootstrap, **LOGIN})
     cluster = admin.describe_cluster().result(30)
     check_brokers(len(cluster.nodes))
     done("describe-cluster")

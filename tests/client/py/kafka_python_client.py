@@ -5,16 +5,20 @@ from kafka.admin import ConfigResource, OffsetSpec
 from kafka.structs import OffsetAndMetadata
 
 from common import CODECS, REPLICAS, check, check_brokers, committed, done, eventually, headers, job, key, read, value
+from kafka.net.sasl.oauth import AbstractTokenProvider
+from login import for_python
+
+LOGIN = for_python(AbstractTokenProvider, str)
 
 
 def first(job):
-    admin = KafkaAdminClient(bootstrap_servers=job.bootstrap)
+    admin = KafkaAdminClient(bootstrap_servers=job.bootstrap, **LOGIN)
     admin.create_topics({job.topic: {"num_partitions": 3, "replication_factor": REPLICAS,
                                      "configs": {"retention.ms": "3600000"}}})
     admin.close()
     done("create-topic")
     for codec in CODECS:
-        producer = KafkaProducer(bootstrap_servers=job.bootstrap, compression_type=None if codec == "none" else codec,
+        producer = KafkaProducer(bootstrap_servers=job.bootstrap, **LOGIN, compression_type=None if codec == "none" else codec,
                                  linger_ms=20, enable_idempotence=True)
         sent = [producer.send(job.topic, key=key(codec, i).encode(), value=value(codec, i).encode(), headers=headers(codec, i))
                 for i in range(job.count)]
@@ -26,7 +30,7 @@ def first(job):
 
 
 def read_through_group(job, want):
-    consumer = KafkaConsumer(job.topic, bootstrap_servers=job.bootstrap, group_id=job.group, enable_auto_commit=False,
+    consumer = KafkaConsumer(job.topic, bootstrap_servers=job.bootstrap, **LOGIN, group_id=job.group, enable_auto_commit=False,
                              auto_offset_reset="earliest", consumer_timeout_ms=30000)
     following = {}
     taken = 0
@@ -47,7 +51,7 @@ def read_through_group(job, want):
 def rest(job):
     total = job.count * len(CODECS)
     read_through_group(job, total - total // 2)
-    admin = KafkaAdminClient(bootstrap_servers=job.bootstrap)
+    admin = KafkaAdminClient(bootstrap_servers=job.bootstrap, **LOGIN)
     check_brokers(len(admin.describe_cluster()["brokers"]))
     done("describe-cluster")
     check(job.topic in admin.list_topics(), "the topic is listed")

@@ -16,8 +16,9 @@ constexpr const char* kLogs = "/data/logs";
 constexpr const char* kMoreLogs = "/data/more";
 
 config::BrokerConfig broker_config(std::int32_t id, const std::vector<std::int32_t>& controllers,
-                                   const std::string& rack, std::int32_t coordinator_partitions) {
-  auto config = config::BrokerConfig::defaults();
+                                   const std::string& rack, std::int32_t coordinator_partitions,
+                                   const config::GivenValues& given) {
+  auto config = config::BrokerConfig::from(given).value();
   config.node_id = id;
   config.data_dir = kData;
   if (!rack.empty()) config.broker_rack = rack;
@@ -82,7 +83,7 @@ void BrokerMachine::start() {
                     .random = world_.random(name),
                     .reactors = {{*executor_, *net_}},
                     .level_max = level_max},
-      broker_config(id_, controllers_, rack_, coordinator_partitions));
+      broker_config(id_, controllers_, rack_, coordinator_partitions, given));
   broker_->start(
       "", {{"PLAINTEXT", host_, kNodePort}},
       [this](io::IoResult<void> started) {

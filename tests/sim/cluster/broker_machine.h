@@ -59,6 +59,7 @@ class BrokerMachine {
   // Of its next process.
   std::int16_t level_max = base::kLevelMax;
   std::int32_t coordinator_partitions = 2;
+  config::GivenValues given;
 
  private:
   void forget();

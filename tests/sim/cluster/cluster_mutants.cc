@@ -30,6 +30,7 @@ constexpr Defect kDefects[] = {
     {"broker-keeps-its-epoch", 2},
     {"elr-outlives-its-reason", 1},
     {"elects-unclean", 1},
+    {"connections-keep-their-rights", 1, sim::run_access},
     {"keep-elr-over-config", 126, sim::run_changing_minimum},
     {"synced-tail-counts-as-lost", 1},
     // leaders

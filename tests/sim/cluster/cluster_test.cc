@@ -62,5 +62,8 @@ TEST(ClusterSimulation, LivesWithASickController) { run_seeds(run_sick_controlle
 // Method: seeds of the workload of that name.
 TEST(ClusterSimulation, ChangesTheMinimumAtAnyTime) { run_seeds(run_changing_minimum, 6); }
 
+// Goal: ACLs and passwords hold on every broker, whoever dies. Method: some seeds.
+TEST(ClusterSimulation, GoesByTheLatestRights) { run_seeds(run_access, 4); }
+
 }  // namespace
 }  // namespace sim

@@ -45,6 +45,9 @@ void run_sick_controllers(World& world);
 // value stays.
 void run_changing_minimum(World& world);
 
+// ACLs and a password change while controllers and brokers die.
+void run_access(World& world);
+
 // Three controllers and up to five brokers in three racks that join, drain and fail while balancing
 // is started and paused: nothing moves in a cluster that is not well, few replicas at a time, none
 // is given up; in the end all racks are used and brokers are even.

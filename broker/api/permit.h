@@ -1,0 +1,69 @@
+// What the caller may do with the request at hand, by its API's row in permissions.h. A copy is
+// good on the connection's reactor for as long as the request's reply is pending.
+#pragma once
+
+#include <string_view>
+
+#include "broker/access/caller.h"
+
+namespace broker::api {
+
+// The operation that is needed on each kind of resource that a request names.
+struct Permission {
+  std::string_view api;
+  auth::Operation topic{};
+  auth::Operation group{};
+  auth::Operation transaction{};
+  auth::Operation cluster{};
+  bool changes = false;  // what is allowed goes to the audit log too
+  std::string_view note;
+};
+
+class Permit {
+ public:
+  Permit(const Caller& caller, const Permission& row) : caller_(&caller), row_(&row) {}
+
+  // A refusal goes to the audit log.
+  bool topic(std::string_view name) const {
+    return check(row_->topic, auth::Resource::kTopic, name);
+  }
+  bool group(std::string_view name) const {
+    return check(row_->group, auth::Resource::kGroup, name);
+  }
+  bool transaction(std::string_view id) const {
+    return check(row_->transaction, auth::Resource::kTransactionalId, id);
+  }
+  bool cluster() const {
+    return check(row_->cluster, auth::Resource::kCluster, auth::kClusterName);
+  }
+  bool topic_or_cluster(std::string_view name) const;
+  bool act_as_broker(std::optional<std::int32_t> id = std::nullopt) const;
+
+  // These are quiet.
+  bool everything() const { return caller_->rights().is_unlimited(); }
+  bool whole_cluster() const {
+    return caller_->rights().allows(row_->cluster, auth::Resource::kCluster, auth::kClusterName);
+  }
+  bool see(auth::Resource resource, std::string_view name) const {
+    return caller_->rights().allows(auth::Operation::kDescribe, resource, name);
+  }
+  bool see_topic(std::string_view name) const { return see(auth::Resource::kTopic, name); }
+  // For the fields AuthorizedOperations.
+  std::int32_t topic_operations(std::string_view name) const;
+  std::int32_t group_operations(std::string_view name) const;
+  std::int32_t cluster_operations() const;
+
+ private:
+  bool check(auth::Operation operation, auth::Resource resource, std::string_view name) const {
+    const bool allowed = caller_->rights().allows(operation, resource, name);
+    if (!allowed || row_->changes) tell(allowed, operation, resource, name);
+    return allowed;
+  }
+  void tell(bool allowed, auth::Operation operation, auth::Resource resource,
+            std::string_view name) const;
+
+  const Caller* caller_;
+  const Permission* row_;
+};
+
+}  // namespace broker::api

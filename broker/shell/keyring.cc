@@ -1,0 +1,53 @@
+#include "broker/shell/keyring.h"
+
+#include "common/host/secret_file.h"
+
+namespace broker::shell {
+
+std::expected<void, std::string> Keyring::load(const config::BrokerConfig& config,
+                                               host::Metrics& metrics) {
+  const config::SecurityConfig& security = *config.security;
+  if (!security.metrics_token_file.empty()) {
+    const auto token = host::read_secret(security.metrics_token_file);
+    if (!token) return std::unexpected("moldau.metrics.token.file: " + token.error());
+  }
+  host::TlsWatch::Added node = nullptr;
+  if (security.node_tls != config::NodeTls::kOff)
+    node = certificates_.add_node(security.node_tls_folder, base::NodeRole::kBroker,
+                                  config.node_id.value_or(1));
+  if (!node) return std::unexpected(node.error());
+  if (security.node_tls >= config::NodeTls::kUse) to_brokers = to_controllers = *node;
+  for (const config::ListenerSecurity& each : security.listeners) {
+    offers.push_back({.nodes = each.is_between_brokers ? *node : nullptr});
+    const bool dials = each.is_between_brokers && to_brokers == nullptr &&
+                       !config.controller_quorum_voters.empty();
+    if (const auto good = load(each, dials); !good)
+      return std::unexpected("listener " + each.name + ": " + good.error());
+  }
+  certificates_.start(metrics);
+  return {};
+}
+
+std::expected<void, std::string> Keyring::load(const config::ListenerSecurity& listener,
+                                               bool dials) {
+  using host::TlsContext;
+  if (listener.has(&config::Protocol::tls)) {
+    const auto server =
+        certificates_.add(listener.name, TlsContext::make(listener.tls, TlsContext::Side::kServer));
+    if (!server) return std::unexpected(server.error());
+    offers.back().clients = *server;
+  }
+  // As in Kafka: without node certificates, brokers are clients of each other's listener.
+  if (const auto known_to_all = listener.former ? listener.former : listener.protocol;
+      dials && known_to_all && known_to_all->tls) {
+    const auto client = certificates_.add(
+        listener.name + " as client", TlsContext::make(listener.tls, TlsContext::Side::kClient));
+    if (!client) return std::unexpected(client.error());
+    to_brokers = *client;
+  }
+  if (listener.key_set.url.empty()) return {};
+  token_keys[listener.name] = &key_sets_.emplace_back(listener.key_set, diag_);
+  return key_sets_.back().start();
+}
+
+}  // namespace broker::shell

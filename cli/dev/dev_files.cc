@@ -1,0 +1,37 @@
+#include "cli/dev/dev_files.h"
+
+#include "cli/dev/dev_texts.h"
+#include "cli/dev/local_authority.h"
+
+namespace cli {
+
+std::string config_file(const std::string& directory, const DevMember& member) {
+  return folder_of(directory, member) + "/moldau.yaml";
+}
+
+void write_member_files(const DevOptions& options, const DevMembers& members,
+                        const config::GivenValues& given) {
+  const DevSecurity security(options.data_dir);
+  for (const DevMember& member : members) {
+    config::GivenValues own = given;
+    if (options.secure || security.was_locked()) {
+      const auto role =
+          member.role == DevRole::kBroker ? base::NodeRole::kBroker : base::NodeRole::kController;
+      security.add_settings(role, member.id, own);
+      security.make_secrets(role, member.id, own);
+    }
+    write_file(config_file(options.data_dir, member),
+               config_text(member, members, own, options.data_dir));
+  }
+}
+
+DevSecurity::Lines invite_clients(const DevOptions& options, const DevMembers& members,
+                                  config::GivenValues given) {
+  const DevSecurity security(options.data_dir);
+  if ((!options.secure && !security.was_locked()) || texts::addresses(members).empty()) return {};
+  security.add_settings(base::NodeRole::kBroker, 1, given);
+  return security.invite(given, texts::addresses(members),
+                         "127.0.0.1:" + std::to_string(members.front().http));
+}
+
+}  // namespace cli

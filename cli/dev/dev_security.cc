@@ -1,0 +1,135 @@
+#include "cli/dev/dev_security.h"
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <filesystem>
+
+#include "cli/dev/local_authority.h"
+#include "cli/failure.h"
+#include "cli/text/properties.h"
+#include "common/auth/scram.h"
+#include "common/host/entropy.h"
+#include "common/host/secret_file.h"
+
+namespace cli {
+namespace {
+
+constexpr const char* kPasswordKey = "moldau.first.user.password.file";
+constexpr const char* kTokenKey = "moldau.metrics.token.file";
+
+std::string setting(const config::GivenValues& given, std::string_view key) {
+  return config::BrokerLayers{.given = &given}.value(key).value_or("");
+}
+
+std::string secret_in(const std::string& path) {
+  const auto read = host::read_secret(path);
+  if (!read) throw Failure(read.error());
+  return *read;
+}
+
+std::string for_shell(const std::string& path) {
+  if (path.find_first_of(" '\"$&;()<>|*?`\\#!") == std::string::npos) return path;
+  std::string quoted = "'";
+  for (const char each : path) quoted += each == '\'' ? "'\\''" : std::string(1, each);
+  return quoted + "'";
+}
+
+std::string for_jaas(const std::string& text) {
+  std::string quoted = "\"";
+  for (const char each : text)
+    quoted += (each == '"' || each == '\\' ? "\\" : "") + std::string(1, each);
+  return as_property(quoted + "\"");
+}
+
+}  // namespace
+
+DevSecurity::DevSecurity(const std::string& data_dir)
+    : secrets_(std::filesystem::absolute(data_dir + "/secrets").lexically_normal()),
+      clients_(std::filesystem::absolute(data_dir + "/clients").lexically_normal()) {}
+
+bool DevSecurity::was_locked() const { return access((secrets_ + "/locked").c_str(), F_OK) == 0; }
+
+std::string DevSecurity::folder_of(const base::NodeIdentity& node) const {
+  return secrets_ + "/" + node.path();
+}
+
+void DevSecurity::add_settings(base::NodeRole role, std::int32_t id,
+                               config::GivenValues& given) const {
+  const auto unless_given = [&](const std::string& key, const std::string& value) {
+    given.try_emplace(key, config::GivenValue{value, "--secure"});
+  };
+  const std::string own = folder_of({.role = role, .id = id});
+  unless_given("moldau.node.tls.location", own);
+  unless_given(kPasswordKey, secrets_ + "/admin.password");
+  unless_given(kTokenKey, secrets_ + "/metrics.token");
+  unless_given("listeners", "SASL_SSL://127.0.0.1:9092");
+  const auto listeners = config::parse_listeners(setting(given, "listeners"),
+                                                 setting(given, "listener.security.protocol.map"));
+  if (listeners && !listeners->empty() && listeners->front().protocol != "SASL_SSL") {
+    throw Failure(
+        "listeners: with --secure the first one is SASL_SSL, not " + listeners->front().protocol,
+        "the files for clients are made for it", Exit::kBadConfig);
+  }
+  unless_given("ssl.keystore.location", own);
+  unless_given("authorizer.class.name", "moldau");
+  std::string& super_users = given["super.users"].value;
+  super_users +=
+      (super_users.empty() ? "User:" : ";User:") + setting(given, "moldau.first.user.name");
+}
+
+void DevSecurity::make_secrets(base::NodeRole role, std::int32_t id,
+                               const config::GivenValues& given) const {
+  for (const char* file : {"/admin.password", "/metrics.token"}) {
+    if (access((secrets_ + file).c_str(), F_OK) != 0)
+      write_file(secrets_ + file, auth::word_from(host::system_secret()) + "\n");
+  }
+  const base::NodeIdentity node{"dev", role, id};
+  LocalOrder order{secrets_ + "/ca",
+                   folder_of(node),
+                   node.path(),
+                   {node.uri(), "localhost", "127.0.0.1", "::1"}};
+  for (const char* key : {"listeners", "advertised.listeners"}) {
+    for (const std::string& each : config::split_list(setting(given, key))) {
+      const auto address = config::parse_host_port(each.substr(each.find("://") + 3));
+      if (address && !address->host.empty() && std::ranges::count(order.names, address->host) == 0)
+        order.names.push_back(address->host);
+    }
+  }
+  issue_locally(order);
+}
+
+DevSecurity::Lines DevSecurity::invite(const config::GivenValues& given, const std::string& brokers,
+                                       const std::string& http) const {
+  make_secrets(base::NodeRole::kOperator, -1, {});
+  const std::string ca = clients_ + "/ca.crt";
+  const std::string user = setting(given, "moldau.first.user.name");
+  const std::string password = secret_in(setting(given, kPasswordKey));
+  write_file(ca, secret_in(secrets_ + "/ca/tls.crt") + "\n", true);
+  const std::string common = "bootstrap.servers=" + brokers +
+                             "\nsecurity.protocol=SASL_SSL\nsasl.mechanism=SCRAM-SHA-512\n";
+  write_file(
+      clients_ + "/java.properties",
+      fmt::format(
+          "{}sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required "
+          "username={} password={};\nssl.truststore.type=PEM\nssl.truststore.location={}\n",
+          common, for_jaas(user), for_jaas(password), as_property(ca)));
+  const std::string librdkafka = fmt::format(
+      "{}sasl.username={}\nsasl.password={}\nssl.ca.location={}\n", common, user, password, ca);
+  write_file(clients_ + "/librdkafka.properties", librdkafka);
+  write_file(clients_ + "/moldau.properties",
+             librdkafka + "moldau.node.tls.location=" + folder_of({}) + "\n");
+  write_file(secrets_ + "/locked",
+             "While this file is here, `moldau dev` runs as with --secure.\n");
+  return {
+      "  export MOLDAU_PROFILE=" + for_shell(clients_ + "/moldau.properties") + "\n",
+      fmt::format(
+          "It is locked: TLS, logins, ACLs. User {} may do everything. With other tools:\n\n"
+          "  kcat -F {} -L\n  kafka-topics.sh --bootstrap-server {} --command-config {} --list\n"
+          "  sed 's/^/Authorization: Bearer /' {} | curl -H @- http://{}/metrics\n\n",
+          user, for_shell(clients_ + "/librdkafka.properties"),
+          brokers.substr(0, brokers.find(',')), for_shell(clients_ + "/java.properties"),
+          for_shell(setting(given, kTokenKey)), http)};
+}
+
+}  // namespace cli

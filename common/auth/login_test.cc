@@ -1,0 +1,71 @@
+// The parts of a login. Real clients and tokens are in tests/security.
+#include <gtest/gtest.h>
+
+#include "common/auth/base64.h"
+#include "common/auth/jaas.h"
+#include "common/auth/name_rules.h"
+#include "common/auth/scram.h"
+#include "common/base/node_identity.h"
+
+namespace auth {
+namespace {
+
+// Goal: both sides agree, and every byte of the proof counts. Method: change each in turn.
+TEST(Scram, TakesNoChangedProof) {
+  Credential credential{.salt = "salt"};
+  credential.set_keys(credential.salted("pässword"));
+  ScramClient client(credential.mechanism, "a,b=c", "mine");
+  ScramServer server;
+  EXPECT_EQ(server.read_first(client.first()), "a,b=c");
+  const std::string proof =
+      client.answer(server.challenge(credential, "ours"), "pässword").value_or("");
+  EXPECT_TRUE(client.trusts(server.read_final(credential, proof).value_or("")));
+  EXPECT_FALSE(client.trusts("v="));
+  for (std::size_t i = 0; i < proof.size(); ++i) {
+    std::string changed = proof;
+    changed[i] ^= 1;
+    EXPECT_FALSE(server.read_final(credential, changed)) << changed;
+  }
+  for (const char* weak :
+       {"r=mine1,s=AAAA,i=1", "r=other,s=AAAA,i=4096", "r=mine1,s=AAAA,i=2000000000"})
+    EXPECT_FALSE(client.answer(weak, "p")) << weak;
+  for (const char* wrong :
+       {"", "p=tls-unique,,n=a,r=b", "n,a=c,n=a,r=b", "n,,n=a=,r=b", "n,,n=a,r="})
+    EXPECT_FALSE(ScramServer().read_first(wrong)) << wrong;
+}
+
+// Goal: the round trip, and nothing else. Method: all short lengths.
+TEST(Base64, MakesTheRoundTrip) {
+  for (std::string bytes; bytes.size() < 9; bytes += '\xFB')
+    EXPECT_EQ(from_base64(to_base64(bytes)), bytes);
+  for (const char* wrong : {"A", "AB", " AAA", "A=AA"}) EXPECT_FALSE(from_base64(wrong)) << wrong;
+}
+
+// Goal: rules work as in Java. Method: a table.
+TEST(NameRules, ReplaceAsJavaDoes) {
+  const auto user = [](const char* rules) {
+    return NameRules::parse(rules).value().user_of("CN=Žofie/1,OU=b");
+  };
+  EXPECT_EQ(user("RULE:.*/x/"), "xx");
+  EXPECT_EQ(user("RULE:^O=.*$/no/, RULE:^CN=(.*)\\/1,OU=(.*)$/$1@$2$3/L"), "žofie@b$3");
+  EXPECT_EQ(user("RULE:CN/x/,DEFAULT"), "CN=Žofie/1,OU=b");
+  EXPECT_EQ(user("RULE:CN/x/"), std::nullopt);
+  for (const char* wrong : {"RULE:a/b", "RULE:a/b/X", "default", "RULE:(/b/"})
+    EXPECT_FALSE(NameRules::parse(wrong)) << wrong;
+}
+
+// Goal: small forms are read exactly. Method: a table.
+TEST(Login, ReadsJaasAndNodeNames) {
+  EXPECT_EQ(parse_jaas(R"(M required a = "x\"; y" b='2' c=3 ;)"),
+            (JaasOptions{{"a", "x\"; y"}, {"b", "2"}, {"c", "3"}}));
+  EXPECT_FALSE(parse_jaas("M required a=\"open;"));
+  for (const char* right :
+       {"moldau://c/broker/0", "moldau://broker/controller/1", "moldau://c/operator"})
+    EXPECT_TRUE(base::NodeIdentity::parse(right)) << right;
+  for (const char* wrong :
+       {"moldau://", "moldau://c/broker/-1", "moldau://c/broker/01", "moldau://c/x/broker/1"})
+    EXPECT_FALSE(base::NodeIdentity::parse(wrong)) << wrong;
+}
+
+}  // namespace
+}  // namespace auth

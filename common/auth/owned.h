@@ -1,0 +1,13 @@
+// Owners for what OpenSSL hands out.
+#pragma once
+
+#include <memory>
+
+namespace auth {
+
+template <class Thing, class Result>
+std::unique_ptr<Thing, Result (*)(Thing*)> owned(Thing* thing, Result (*free)(Thing*)) {
+  return {thing, free};
+}
+
+}  // namespace auth

@@ -1,0 +1,202 @@
+#include "common/auth/rights.h"
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <utility>
+
+namespace auth {
+namespace {
+
+struct Verdict {
+  Operations allowed = 0;
+  Operations denied = 0;
+  void add(Verdict more) {
+    allowed |= more.allowed;
+    denied |= more.denied;
+  }
+};
+
+// A wildcard is the empty prefix.
+std::string_view path_of(const Acl* acl) {
+  return acl->is_wildcard() ? std::string_view() : acl->name;
+}
+bool is_prefix(const Acl* acl) { return acl->is_wildcard() || acl->pattern == Pattern::kPrefixed; }
+
+}  // namespace
+
+// A radix tree for each type of resource, all in one array. The roots come first, by type.
+class NameTree {
+ public:
+  struct Written {
+    std::string name;
+    bool is_prefix;
+  };
+
+  explicit NameTree(std::vector<const Acl*> acls) {
+    std::ranges::sort(acls, {},
+                      [](const Acl* acl) { return std::pair(acl->resource, path_of(acl)); });
+    std::vector<Branch> branches;
+    for (int type = 0; type <= std::to_underlying(Resource::kUser); ++type) {
+      const auto below = [type](const Acl* acl) {
+        return std::to_underlying(acl->resource) < type;
+      };
+      const auto up_to = [type](const Acl* acl) {
+        return std::to_underlying(acl->resource) <= type;
+      };
+      branches.push_back(
+          {{std::ranges::partition_point(acls, below), std::ranges::partition_point(acls, up_to)},
+           0});
+      first_bytes_ += '\0';
+    }
+    for (std::size_t i = 0; i < branches.size(); ++i) nodes_.push_back(grow(branches[i], branches));
+  }
+
+  // `as_prefix`: only what holds for every name that begins so.
+  Verdict find(Resource resource, std::string_view name, bool as_prefix = false) const {
+    Verdict found;
+    for (const Node* node = &nodes_[static_cast<std::size_t>(resource)];;) {
+      if (node->label_size > 0) {
+        if (!name.starts_with({labels_.data() + node->label, node->label_size})) return found;
+        name.remove_prefix(node->label_size);
+      }
+      found.add(node->prefixed);
+      if (name.empty()) {
+        if (!as_prefix) found.add(node->literal);
+        return found;
+      }
+      const std::size_t child =
+          std::string_view(first_bytes_.data() + node->first_child, node->children)
+              .find(name.front());
+      if (child == std::string_view::npos) return found;
+      node = &nodes_[node->first_child + child];
+      name.remove_prefix(1);
+    }
+  }
+
+  const std::vector<Written>& written_topics() const { return written_topics_; }
+
+ private:
+  struct Node {
+    std::uint32_t label = 0;  // what follows its first byte
+    std::uint32_t first_child = 0;
+    std::uint16_t label_size = 0;
+    std::uint16_t children = 0;
+    Verdict prefixed;
+    Verdict literal;
+  };
+  // The rules at and below a node. Their paths share `depth` bytes.
+  struct Branch {
+    std::span<const Acl*> acls;
+    std::size_t depth;
+  };
+
+  Node grow(Branch branch, std::vector<Branch>& branches) {
+    Node node{.label = static_cast<std::uint32_t>(labels_.size()),
+              .first_child = static_cast<std::uint32_t>(branches.size())};
+    if (branch.acls.empty()) return node;
+    const std::string_view first = path_of(branch.acls.front());
+    const auto depth = static_cast<std::size_t>(
+        std::ranges::mismatch(first, path_of(branch.acls.back())).in1 - first.begin());
+    node.label_size = static_cast<std::uint16_t>(depth - branch.depth);
+    labels_ += first.substr(branch.depth, node.label_size);
+    auto at = branch.acls.begin();
+    for (; at != branch.acls.end() && path_of(*at).size() == depth; ++at) add(*at, node);
+    while (at != branch.acls.end()) {
+      const char byte = path_of(*at)[depth];
+      const auto end = std::find_if(at, branch.acls.end(),
+                                    [&](const Acl* acl) { return path_of(acl)[depth] != byte; });
+      branches.push_back({{at, end}, depth + 1});
+      first_bytes_ += byte;
+      ++node.children;
+      at = end;
+    }
+    return node;
+  }
+
+  void add(const Acl* acl, Node& node) {
+    const bool allows = acl->permission == Permission::kAllow;
+    Verdict& verdict = is_prefix(acl) ? node.prefixed : node.literal;
+    (allows ? verdict.allowed : verdict.denied) |= acl->operations();
+    if (allows && acl->resource == Resource::kTopic &&
+        (acl->operations() & bit(Operation::kWrite)) != 0) {
+      written_topics_.push_back({std::string(path_of(acl)), is_prefix(acl)});
+    }
+  }
+
+  std::vector<Node> nodes_;
+  std::string first_bytes_;  // by node
+  std::string labels_;
+  std::vector<Written> written_topics_;
+};
+
+class CompiledAcls {
+ public:
+  using Who = std::pair<std::string, std::string>;  // principal and host
+  std::map<Who, NameTree> trees;
+  std::optional<NameTree> ruled;  // all rules, where what has none is open
+
+  bool is_open(Resource resource, std::string_view name) const {
+    if (!ruled) return false;
+    const Verdict any = ruled->find(resource, name);
+    return any.allowed == 0 && any.denied == 0;
+  }
+};
+
+std::shared_ptr<const CompiledAcls> compile(std::span<const Acl* const> acls,
+                                            bool open_without_rules) {
+  std::map<CompiledAcls::Who, std::vector<const Acl*>> by_whom;
+  std::vector<const Acl*>* same = nullptr;
+  for (const Acl* acl : acls) {
+    if (same == nullptr || same->back()->principal != acl->principal ||
+        same->back()->host != acl->host) {
+      same = &by_whom[{acl->principal, canonical_host(acl->host)}];
+    }
+    same->push_back(acl);
+  }
+  auto compiled = std::make_shared<CompiledAcls>();
+  for (auto& [who, own] : by_whom) compiled->trees.emplace(who, std::move(own));
+  if (open_without_rules) compiled->ruled.emplace(std::vector(acls.begin(), acls.end()));
+  return compiled;
+}
+
+Rights::Rights(std::shared_ptr<const CompiledAcls> acls, const std::string& principal,
+               const std::string& host)
+    : acls_(std::move(acls)) {
+  for (const std::string& who : {principal, std::string(kEveryUser)}) {
+    for (const std::string& from : {canonical_host(host), std::string("*")}) {
+      const auto found = acls_->trees.find({who, from});
+      if (found != acls_->trees.end()) trees_[tree_count_++] = &found->second;
+    }
+  }
+}
+
+Rights Rights::unlimited() {
+  Rights all;
+  all.is_unlimited_ = true;
+  return all;
+}
+
+Operations Rights::look_up(Resource resource, std::string_view name) const {
+  Verdict verdict;
+  for (const NameTree* tree : std::span(trees_).first(tree_count_))
+    verdict.add(tree->find(resource, name));
+  if (verdict.allowed == 0 && acls_ != nullptr && acls_->is_open(resource, name)) return UINT16_MAX;
+  return static_cast<Operations>(verdict.allowed & ~verdict.denied);
+}
+
+bool Rights::writes_some_topic() const {
+  if (allows(Operation::kWrite, Resource::kTopic, "")) return true;
+  const auto trees = std::span(trees_).first(tree_count_);
+  const auto is_left = [&](const NameTree::Written& topic) {
+    return std::ranges::none_of(trees, [&](const NameTree* tree) {
+      return (tree->find(Resource::kTopic, topic.name, topic.is_prefix).denied &
+              bit(Operation::kWrite)) != 0;
+    });
+  };
+  return std::ranges::any_of(trees, [&](const NameTree* tree) {
+    return std::ranges::any_of(tree->written_topics(), is_left);
+  });
+}
+
+}  // namespace auth

@@ -1,0 +1,81 @@
+// What ACLs decide.
+#include "common/auth/rights.h"
+
+#include <gtest/gtest.h>
+
+#include "common/base/random.h"
+
+namespace auth {
+namespace {
+
+Rights rights_of_a(const std::vector<Acl>& acls, bool open) {
+  std::vector<const Acl*> all;
+  all.reserve(acls.size());
+  for (const Acl& each : acls) all.push_back(&each);
+  return {compile(all, open), "User:a", "::1"};
+}
+
+// Goal: the trees decide as the rules do one by one. Method: random rules over few letters.
+TEST(Rights, DecideAsTheRulesOneByOne) {
+  base::Random random(1);
+  const auto pick = [&]<class Value>(std::initializer_list<Value> from) {
+    return from.begin()[random.below(from.size())];
+  };
+  const auto any_name = [&] {
+    std::string name(1 + random.below(4), 'a');
+    for (char& each : name) each = pick({'a', 'a', 'b', '*', '\xC3'});
+    return name;
+  };
+  for (int round = 0; round < 400; ++round) {
+    std::vector<Acl> acls(random.below(60));
+    for (Acl& acl : acls) {
+      acl = {pick({"User:a", "User:b", "User:*"}),
+             pick({"*", "*", "0:0:0:0:0:0:0:1", "192.0.2.1"}),
+             pick({Resource::kTopic, Resource::kGroup}),
+             any_name(),
+             pick({Pattern::kLiteral, Pattern::kPrefixed}),
+             static_cast<Operation>(2 + random.below(10)),
+             pick({Permission::kAllow, Permission::kAllow, Permission::kDeny})};
+    }
+    const bool open = random.chance(1, 2);
+    const Rights rights = rights_of_a(acls, open);
+    for (int i = 0; i < 100; ++i) {
+      const Action action{"User:a", "::1", pick({Resource::kTopic, Resource::kGroup}), any_name(),
+                          static_cast<Operation>(3 + random.below(9))};
+      const auto [rule, has_rules] = explain(acls, action);
+      ASSERT_EQ(rights.allows(action.operation, action.resource, action.name),
+                rule != nullptr ? rule->permission == Permission::kAllow : open && !has_rules)
+          << round;
+    }
+  }
+  EXPECT_EQ(Rights().on(Resource::kTopic, "a"), 0);
+}
+
+// Goal: "some topic" is one that no denial covers. Method: a prefix under denials of each kind.
+TEST(Rights, WriteSomeTopicUnlessADenialCoversIt) {
+  const auto writes_despite = [](const char* name, Pattern pattern) {
+    return rights_of_a(
+               {{"User:a", "*", Resource::kTopic, "ab", Pattern::kPrefixed, Operation::kWrite},
+                {"User:*", "*", Resource::kTopic, name, pattern, Operation::kAll,
+                 Permission::kDeny}},
+               false)
+        .writes_some_topic();
+  };
+  EXPECT_TRUE(writes_despite("ab", Pattern::kLiteral));
+  EXPECT_TRUE(writes_despite("abc", Pattern::kPrefixed));
+  EXPECT_FALSE(writes_despite("a", Pattern::kPrefixed));
+  EXPECT_FALSE(writes_despite("*", Pattern::kLiteral));
+  EXPECT_FALSE(rights_of_a({}, false).writes_some_topic());
+  EXPECT_TRUE(rights_of_a({}, true).writes_some_topic());
+}
+
+// Goal: an address has one spelling. Method: a table.
+TEST(Rights, KnowAnAddressInEverySpelling) {
+  EXPECT_EQ(canonical_address("::ffff:192.0.2.1"), "192.0.2.1");
+  EXPECT_EQ(canonical_address("2001:DB8::0a"), "2001:db8:0:0:0:0:0:a");
+  for (const char* wrong : {"", "*", "host.example", "192.0.2.0/24", "1.2.3.256", "1::2::3"})
+    EXPECT_FALSE(canonical_address(wrong)) << wrong;
+}
+
+}  // namespace
+}  // namespace auth

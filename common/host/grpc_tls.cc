@@ -1,0 +1,78 @@
+#include "common/host/grpc_tls.h"
+
+#include <grpcpp/security/tls_credentials_options.h>
+
+namespace host {
+namespace {
+
+namespace tls = grpc::experimental;
+
+std::optional<base::NodeIdentity> node_among(const std::vector<grpc::string_ref>& uris) {
+  for (const grpc::string_ref& each : uris) {
+    if (auto node = base::NodeIdentity::parse({each.data(), each.size()})) return node;
+  }
+  return std::nullopt;
+}
+
+// Asked after the chain was found good, in place of a check of host names.
+class NodeVerifier final : public tls::ExternalCertificateVerifier {
+ public:
+  NodeVerifier(std::string cluster, bool of_controllers)
+      : cluster_(std::move(cluster)), of_controllers_(of_controllers) {}
+
+  bool Verify(tls::TlsCustomVerificationCheckRequest* request, std::function<void(grpc::Status)>,
+              grpc::Status* status) override {
+    const auto node = node_among(request->uri_names());
+    const bool fits = node && node->cluster == cluster_ &&
+                      (!of_controllers_ || node->role == base::NodeRole::kController);
+    *status =
+        fits ? grpc::Status::OK
+             : grpc::Status(grpc::StatusCode::UNAUTHENTICATED,
+                            "the certificate is not of the right node of moldau://" + cluster_);
+    return true;
+  }
+  void Cancel(tls::TlsCustomVerificationCheckRequest*) override {}
+
+ private:
+  const std::string cluster_;
+  const bool of_controllers_;
+};
+
+std::shared_ptr<tls::CertificateProviderInterface> provider_of(const TlsContext& node) {
+  [[maybe_unused]] static const bool kStarted = (grpc_init(), true);
+  return std::make_shared<tls::FileWatcherCertificateProvider>(
+      node.checked_identity_file(), node.checked_identity_file(), node.checked_trust_file(), 1);
+}
+
+void complete(tls::TlsCredentialsOptions& options, const TlsContext& node, bool to_controllers) {
+  options.watch_root_certs();
+  options.watch_identity_key_cert_pairs();
+  options.set_check_call_host(false);
+  options.set_certificate_verifier(tls::ExternalCertificateVerifier::Create<NodeVerifier>(
+      node.node().value().cluster, to_controllers));
+}
+
+}  // namespace
+
+std::shared_ptr<grpc::ServerCredentials> server_credentials(const TlsContext& node) {
+  tls::TlsServerCredentialsOptions options(provider_of(node));
+  options.set_cert_request_type(GRPC_SSL_REQUEST_AND_REQUIRE_CLIENT_CERTIFICATE_AND_VERIFY);
+  complete(options, node, false);
+  return tls::TlsServerCredentials(options);
+}
+
+std::shared_ptr<grpc::ChannelCredentials> channel_credentials(const TlsContext& node) {
+  const auto provider = provider_of(node);
+  tls::TlsChannelCredentialsOptions options;
+  options.set_certificate_provider(provider);
+  options.set_verify_server_certs(true);
+  complete(options, node, true);
+  return tls::TlsCredentials(options);
+}
+
+std::optional<base::NodeIdentity> caller_of(const grpc::AuthContext* context) {
+  return context == nullptr ? std::nullopt
+                            : node_among(context->FindPropertyValues(GRPC_PEER_URI_PROPERTY_NAME));
+}
+
+}  // namespace host

@@ -1,0 +1,42 @@
+// The certificates of a process: reads their files every second, and tells what becomes of them.
+#pragma once
+
+#include <future>
+#include <list>
+#include <thread>
+
+#include "common/base/diag.h"
+#include "common/host/metrics.h"
+#include "common/host/tls_context.h"
+
+namespace host {
+
+class TlsWatch {
+ public:
+  explicit TlsWatch(base::Diag& diag) : diag_(diag) {}
+  ~TlsWatch();
+
+  // Before start(). The context lives as long as this.
+  using Added = std::expected<const TlsContext*, std::string>;
+  Added add(const std::string& name, const TlsContext::Made& made);
+  // Of moldau.node.tls.location, which must be this node's.
+  Added add_node(const std::string& folder, base::NodeRole role, std::int32_t id);
+  // No page of `metrics` is asked for once this is gone.
+  void start(Metrics& metrics);
+
+ private:
+  struct Watched {
+    std::string name;
+    std::shared_ptr<TlsContext> context;
+    std::string trouble;
+    std::atomic<int> troubled_rounds{0};
+  };
+  void look(Watched& watched);
+
+  base::Diag& diag_;
+  std::list<Watched> all_;
+  std::promise<void> end_;
+  std::thread thread_;
+};
+
+}  // namespace host

@@ -1,0 +1,42 @@
+// The ACLs, users and quotas of an image, and their records.
+#pragma once
+
+#include <string>
+#include <utility>
+#include <variant>
+
+#include "common/auth/acl.h"
+#include "common/auth/quota.h"
+#include "common/auth/scram.h"
+#include "common/meta/persistent_map.h"
+
+namespace proto {
+class AclRecord;
+class CredentialRecord;
+class QuotaRecord;
+}  // namespace proto
+
+namespace meta {
+
+inline constexpr std::string_view kAccessNeedsLevel =
+    "TLS, logins, ACLs and quotas need level 3 of moldau.version: see `moldau cluster upgrade "
+    "status`.";
+
+struct Access {
+  PersistentMap<auth::Acl, std::monostate> acls;
+  PersistentMap<std::pair<std::string, auth::Mechanism>, auth::Credential> credentials;
+  PersistentMap<auth::QuotaKey, double> quotas;
+  friend bool operator==(const Access& a, const Access& b);
+};
+
+auth::Acl acl_of(const proto::AclRecord& record);
+auth::AclFilter filter_of(const proto::AclRecord& record);
+auth::Credential credential_of(const proto::CredentialRecord& record);
+auth::QuotaKey quota_of(const proto::QuotaRecord& record);
+
+proto::AclRecord record_of(const auth::Acl& acl);
+proto::AclRecord record_of(const auth::AclFilter& filter);
+proto::CredentialRecord record_of(const std::string& user, const auth::Credential& credential);
+proto::QuotaRecord record_of(const auth::QuotaKey& key, std::optional<double> value);
+
+}  // namespace meta

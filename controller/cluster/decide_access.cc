@@ -1,0 +1,157 @@
+// Changes of ACLs, users and quotas.
+#include "common/meta/access.h"
+#include "controller/cluster/decide.h"
+#include "controller/cluster/verdict.h"
+
+namespace controller::cluster {
+namespace {
+
+using wire::ErrorCode;
+using AccessChange = proto::AlterAccessRequest::Change;
+
+// Kafka's bound on one request.
+constexpr std::size_t kAccessRecordsMax = 10'000;
+// Of ACLs, of credentials, of quotas: every node has them in memory.
+constexpr std::size_t kAccessEntriesMax = 200'000;
+constexpr std::size_t kCredentialBytesMax = 2048;
+// ACLs that the filters of one request may look at. Heartbeats wait meanwhile.
+constexpr std::size_t kLookedAtMax = 20'000'000;
+
+class AccessChanges {
+ public:
+  AccessChanges(const meta::Access& before, std::vector<proto::Record>& records)
+      : before_(before), records_(records) {}
+
+  Verdict<void> add(const AccessChange& change, proto::AlterAccessReply::Result& result) {
+    if (change.has_refused())
+      return refuse(static_cast<ErrorCode>(change.refused().code()), change.refused().message());
+    Verdict<void> good;
+    if (change.has_remove_matching())
+      good = remove(meta::filter_of(change.remove_matching()), result);
+    const auto add_all = [&](const auto& records) {
+      for (const auto& each : records) {
+        if (good) good = add(each);
+      }
+    };
+    add_all(change.acls());
+    add_all(change.credentials());
+    add_all(change.quotas());
+    return good;
+  }
+
+ private:
+  Verdict<void> remove(const auth::AclFilter& filter, proto::AlterAccessReply::Result& result) {
+    if (!filter.is_valid())
+      return refuse(ErrorCode::kInvalidRequest, "The filter has an unknown code.");
+    auto at =
+        before_.acls.lower_bound(auth::Acl{.principal = filter.principal.value_or(""), .host = ""});
+    for (;
+         at != before_.acls.end() && (!filter.principal || at->key.principal == *filter.principal);
+         ++at) {
+      if (++looked_at_ > kLookedAtMax)
+        return refuse(ErrorCode::kInvalidRequest, "There are too many filters in one request.");
+      if (!filter.matches(at->key)) continue;
+      if (records_.size() >= kAccessRecordsMax) {
+        looked_at_ = kLookedAtMax;
+        return refuse(ErrorCode::kInvalidRequest, "One request removes at most 10,000 ACLs.");
+      }
+      proto::AclRecord& record = *result.add_removed() = meta::record_of(at->key);
+      record.set_removed(true);
+      *records_.emplace_back().mutable_acl() = record;
+    }
+    return {};
+  }
+
+  Verdict<void> room_in(const auto& map, const auto& key) const {
+    if (map.size() + records_.size() <= kAccessEntriesMax || map.find(key) != nullptr) return {};
+    return refuse(ErrorCode::kPolicyViolation, "A cluster holds at most 200,000 of these.");
+  }
+
+  Verdict<void> add(const proto::AclRecord& record) {
+    const auth::Acl acl = meta::acl_of(record);
+    if (const auto why = acl.why_invalid()) return refuse(ErrorCode::kInvalidRequest, *why);
+    if ((before_.acls.find(acl) == nullptr) == record.removed()) return {};
+    *records_.emplace_back().mutable_acl() = record;
+    return room_in(before_.acls, acl);
+  }
+
+  Verdict<void> add(const proto::CredentialRecord& record) {
+    const std::pair key(record.user(), meta::credential_of(record).mechanism);
+    if (record.user().empty())
+      return refuse(ErrorCode::kUnacceptableCredential, "The user has no name.");
+    if (!auth::is_scram(key.second))
+      return refuse(ErrorCode::kUnsupportedSaslMechanism,
+                    "The mechanism is SCRAM-SHA-256 or SCRAM-SHA-512.");
+    if (record.removed()) {
+      if (before_.credentials.find(key) == nullptr)
+        return refuse(ErrorCode::kResourceNotFound, "The user has no password for this mechanism.");
+    } else if (record.iterations() < auth::kIterationsMin ||
+               record.iterations() > auth::kIterationsMax) {
+      return refuse(ErrorCode::kUnacceptableCredential, "Iterations are between 4096 and 16384.");
+    } else if (record.salt().empty() || record.ByteSizeLong() > kCredentialBytesMax) {
+      return refuse(ErrorCode::kUnacceptableCredential,
+                    "The salt is empty, or name and salt are too long.");
+    }
+    *records_.emplace_back().mutable_credential() = record;
+    return room_in(before_.credentials, key);
+  }
+
+  Verdict<void> add(const proto::QuotaRecord& record) {
+    auth::QuotaKey key = meta::quota_of(record);
+    const auto value = record.has_value() ? std::optional(record.value()) : std::nullopt;
+    if (const auto why = key.why_invalid(value)) return refuse(ErrorCode::kInvalidRequest, *why);
+    if (key.entity.ip) key.entity.ip = auth::canonical_host(*key.entity.ip);
+    const double* now = before_.quotas.find(key);
+    if (now == nullptr ? !value : value == *now) return {};
+    *records_.emplace_back().mutable_quota() = meta::record_of(key, value);
+    return room_in(before_.quotas, key);
+  }
+
+  const meta::Access& before_;
+  std::vector<proto::Record>& records_;
+  std::size_t looked_at_ = 0;
+};
+
+}  // namespace
+
+Decision<proto::AlterAccessReply> alter_access(const proto::AlterAccessRequest& request,
+                                               const meta::Image& image) {
+  Decision<proto::AlterAccessReply> out;
+  if (image.level() < base::kSecurityLevel) {
+    set_error(out.reply.mutable_error(),
+              {ErrorCode::kUnsupportedVersion, std::string(meta::kAccessNeedsLevel)});
+    return out;
+  }
+  AccessChanges changes(*image.access(), out.records);
+  for (const AccessChange& change : request.changes()) {
+    const std::size_t before = out.records.size();
+    auto& result = *out.reply.add_results();
+    if (const auto good = changes.add(change, result); !good) {
+      out.records.resize(before);
+      result.clear_removed();
+      set_error(result.mutable_error(), good.error());
+    }
+    if (out.records.size() > kAccessRecordsMax) {
+      out = {};
+      set_error(out.reply.mutable_error(),
+                {ErrorCode::kPolicyViolation, "One request makes at most 10,000 changes."});
+      break;
+    }
+  }
+  if (request.validate_only()) out.records.clear();
+  return out;
+}
+
+std::vector<proto::Record> add_first_user(const std::vector<proto::CredentialRecord>& credentials,
+                                          const meta::Image& image) {
+  proto::AlterAccessRequest request;
+  for (const auto& each : credentials) {
+    if (image.access()->credentials.find(
+            std::pair(each.user(), meta::credential_of(each).mechanism)) != nullptr)
+      return {};
+    *request.add_changes()->add_credentials() = each;
+  }
+  return alter_access(request, image).records;
+}
+
+}  // namespace controller::cluster

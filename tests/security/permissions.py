@@ -1,0 +1,31 @@
+#!/usr/bin/env python3
+"""Reads the table of broker/api/permissions.h. As a program it writes docs/reference/permissions.md."""
+
+import pathlib
+import re
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+PAGE = ROOT / "docs/reference/permissions.md"
+COLUMNS = ["api", "topic", "group", "transaction", "cluster", "note"]
+
+
+def rows() -> list[dict[str, str]]:
+    table = re.findall(r"\{(\.api = .*?)\}", (ROOT / "broker/api/permissions.h").read_text(), re.S)
+    return [
+        {key: text or word for key, text, word in re.findall(r'\.(\w+) =\s+(?:"(.*?)"|k(\w+))', row)} for row in table
+    ]
+
+
+def page() -> str:
+    head = [
+        "# Permissions\n",
+        "The operation that each API needs on what it names. [Security](../security.md) says how ACLs decide.",
+        "`tests/security/permissions.py` writes this page from `broker/api/permissions.h`.\n",
+        "| API | topic | group | transactional id | cluster | |",
+        "|---|---|---|---|---|---|",
+    ]
+    return "\n".join([*head, *("| " + " | ".join(row.get(key, "") for key in COLUMNS) + " |" for row in rows()), ""])
+
+
+if __name__ == "__main__":
+    PAGE.write_text(page())

@@ -1,0 +1,130 @@
+"""The clients of tests/client, each through its whole programme, by each mechanism on each kind of listener. A client
+finds its way in under MOLDAU_TEST_LOGIN: a folder with the same settings for Java, for librdkafka and as JSON."""
+
+import concurrent.futures
+import http.server
+import json
+import threading
+import types
+
+import clients
+from harness.proc import run
+from harness.suite import Failed, check, equal
+from locked import MECHANISMS, MODULES, PASSWORD, SECURITY, Locked
+
+FOR_KAFKA_TOO = True
+WAYS = [(listener, each) for listener in ("SASL_SSL", "SASL_PLAINTEXT") for each in MECHANISMS] + [("SSL", "")]
+
+
+def token_server(world):
+    body = json.dumps({"access_token": world.signer.token("alice")}).encode()
+
+    class Tokens(http.server.BaseHTTPRequestHandler):
+        def do_POST(self):
+            self.rfile.read(int(self.headers["Content-Length"]))
+            self.send_response_only(200)
+            self.send_header("Content-Length", len(body))
+            self.send_header("Content-Type", "application/json")
+            self.end_headers()
+            self.wfile.write(body)
+
+    server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Tokens)
+    threading.Thread(target=server.serve_forever, daemon=True).start()
+    return f"http://127.0.0.1:{server.server_port}/token"
+
+
+def write_login(world, listener, mechanism, tokens=""):
+    folder, ca, own = world.new_folder(), str(world.ca / "ca.crt"), str(world.alice / "both.pem")
+    both = {"security.protocol": listener} | ({"sasl.mechanism": mechanism} if mechanism else {})
+    java, c = both | {"ssl.truststore.type": "PEM", "ssl.truststore.location": ca}, both | {"ssl.ca.location": ca}
+    if mechanism == "OAUTHBEARER":
+        java["sasl.jaas.config"] = f'{SECURITY}.{MODULES[mechanism]}LoginModule required clientId="a" clientSecret="b";'
+        java["sasl.login.callback.handler.class"] = f"{SECURITY}.oauthbearer.OAuthBearerLoginCallbackHandler"
+        c |= {
+            "sasl.oauthbearer.method": "oidc",
+            "sasl.oauthbearer.client.id": "a",
+            "sasl.oauthbearer.client.secret": "b",
+        }
+        java["sasl.oauthbearer.token.endpoint.url"] = c["sasl.oauthbearer.token.endpoint.url"] = tokens
+    elif mechanism:
+        java["sasl.jaas.config"] = (
+            f'{SECURITY}.{MODULES[mechanism]}LoginModule required \\\n  username="alice" password="{PASSWORD}";'
+        )
+        c |= {"sasl.username": "alice", "sasl.password": PASSWORD}
+    else:
+        java |= {"ssl.keystore.type": "PEM", "ssl.keystore.location": own}
+        c |= {"ssl.certificate.location": own, "ssl.key.location": own}
+    for name, settings in ("java", java), ("librdkafka", c):
+        (folder / name).write_text("".join(f"{key}={value}\n" for key, value in settings.items()))
+    plain = {"protocol": listener, "mechanism": mechanism, "user": "alice", "password": PASSWORD, "ca": ca, "own": own}
+    (folder / "json").write_text(json.dumps(plain | {"token": world.signer.token("alice")}))
+    return folder
+
+
+def can(world, name, mechanism):
+    """Debian's librdkafka sends its nonce twice, which Kafka 4 refuses."""
+    return not (name in ("kcat", "librdkafka") and world.is_kafka and mechanism.startswith("SCRAM"))
+
+
+def test_ten_clients_get_in(world):
+    tokens = token_server(world)
+    with Locked(world, {"connections.max.reauth.ms": 600_000}) as node:
+
+        def attempt(name, make, listener, mechanism):
+            client, login = make(), write_login(world, listener, mechanism, tokens)
+            client.topic, client.group = (f"{each}.{listener}.{mechanism}" for each in (client.topic, client.group))
+            allowed = f"JAVA_TOOL_OPTIONS=-Dorg.apache.kafka.sasl.oauthbearer.allowed.urls={tokens}"
+            client.command = [
+                "env",
+                f"MOLDAU_TEST_LOGIN={login}",
+                f"KCAT_CONFIG={login}/librdkafka",
+                allowed,
+                *client.command,
+            ]
+            door = types.SimpleNamespace(
+                bootstrap=f"127.0.0.1:{node.ports[listener]}", all_logs=node.node.all_logs, brokers_listed=(1,)
+            )
+            try:
+                clients.begin(client, door)
+                clients.end(client, door)
+            except Failed as failure:
+                return f"{name} by {listener} {mechanism}: {str(failure)[-500:]}"
+
+        pairs = [
+            (name, make, *way)
+            for i, (name, make) in enumerate(clients.all_clients(True))
+            for way in (WAYS if world.is_whole else [WAYS[i % len(WAYS)]])
+            if can(world, name, way[1])
+        ]
+        with concurrent.futures.ThreadPoolExecutor(3) as pool:
+            failed = [each for each in pool.map(lambda pair: attempt(*pair), pairs) if each]
+        check(not failed, "\n".join(failed))
+        return f"{len(pairs)} pairs of a client and a way in"
+
+
+def test_the_command_line_gets_in_with_the_files_of_other_clients(world):
+    token = world.new_folder() / "token"
+    token.write_text(world.signer.token("alice"))
+    with Locked(world, {"listener.name.sasl_ssl.plain.connections.max.reauth.ms": 3000}) as node:
+        node.add_topic("t")
+        for listener, mechanism in WAYS:
+            login = write_login(world, listener, mechanism)
+            ways = [["--profile", login / "java"], ["--command-config", login / "librdkafka"]]
+            if mechanism == "OAUTHBEARER":
+                ways = [
+                    [
+                        "-X",
+                        f"security.protocol={listener}",
+                        "-X",
+                        f"sasl.token.file={token}",
+                        "-X",
+                        f"ssl.ca.location={world.ca}",
+                    ]
+                ]
+            for way in ways:
+                listed = run([world.moldau, *way, "topic", "list", "-b", f"127.0.0.1:{node.ports[listener]}"]).out
+                check("\nt " in listed, f"{way}: {listed}")
+        moldau = f"{world.moldau} -b localhost:{node.ports['SASL_SSL']} --profile {write_login(world, 'SASL_SSL', 'PLAIN')}/java"
+        slowly = f"for i in $(seq 50); do echo $i; sleep 0.1; done | {moldau} produce t & {moldau} consume t -o beginning -n 50; wait $!"
+        equal(run(["bash", "-c", slowly]).out.split(), [str(i) for i in range(1, 51)], "over renewed logins")
+        check(world.is_kafka or node.metric('moldau_logins_total{listener="SASL_SSL"') > 11, "no login was renewed")

@@ -1,0 +1,272 @@
+"""Every API in every version, asked by users with all kinds of rights. A run against Apache Kafka records its answers;
+Moldau's must be the same in their errors, in what they name and hide, and in the operations that they tell."""
+
+import collections
+import gzip
+import json
+import pathlib
+import random
+
+import permissions
+from compare import messages
+from harness.suite import check, equal
+from locked import OPERATIONS, RESOURCES, Locked, acl, credential
+from peer import eventually, hangs_up, records
+from requests_by_api import ANY_ACL, NAMES, requests, topics
+
+FOR_KAFKA_TOO = True
+NAMING = {
+    "Name",
+    "Topic",
+    "TopicName",
+    "GroupId",
+    "Key",
+    "TransactionalId",
+    "ResourceName",
+    "ResourceType",
+    "User",
+    "NumPartitions",
+}
+OF_THE_NODE = {
+    "ApiKeys",
+    "SupportedFeatures",
+    "FinalizedFeatures",
+    "Nodes",
+    "Observers",
+    "Brokers",
+    "AbortedTransactions",
+}
+
+
+def as_kafka(world, name, answers):
+    path = pathlib.Path(__file__).parent / "recorded" / f"{name}.json.gz"
+    if world.is_kafka:
+        path.write_bytes(gzip.compress(json.dumps(answers).encode(), mtime=0))
+    kafka = json.loads(gzip.decompress(path.read_bytes()))
+    check(kafka.keys() == answers.keys(), "other requests were recorded: ./dev test security --against kafka")
+    wrong = {key.split()[0]: key for key in answers if answers[key] != kafka[key]}
+    check(not wrong, "\n".join(f"{k}\n  Kafka  {kafka[k]}\n  Moldau {answers[k]}" for k in wrong.values()))
+    return f"{len(answers)} answers as Apache Kafka's"
+
+
+def outline(answer, ids):
+    parts = []
+    for key, value in answer.items():
+        if key in ("Configs", "Records"):
+            parts += [key] if value else []
+        elif isinstance(value, list) and key not in OF_THE_NODE:
+            inner = sorted(outline(each, ids) for each in value if isinstance(each, dict))
+            parts += [f"[{', '.join(inner)}]"] if inner else []
+        elif key == "TopicId":
+            parts += [f"#{name}" for name in ids if ids[name] == value]
+        elif key in NAMING or key.endswith("ErrorCode") or (key.endswith("Operations") and not answer.get("ErrorCode")):
+            parts.append(str(value))
+    return " ".join(parts)
+
+
+def users():
+    """Each single right, what each row of the table asks for with and without each part, and all but one denied."""
+    sets = {(), *(((resource, operation),) for resource in RESOURCES for operation in OPERATIONS)}
+    for row in permissions.rows():
+        needed = tuple((resource, row[resource]) for resource in RESOURCES if resource in row)
+        sets |= {needed, *(needed[:i] + needed[i + 1 :] for i in range(len(needed)))}
+    found = {}
+    for rights in sorted(sets):
+        name = "+".join("-".join(each) for each in rights) or "nobody"
+        found[name] = [acl(name, operation, resource, "ok.*") for resource, operation in rights]
+    for operation in "Describe", "Read", "Write":
+        name = f"all-but-{operation}"
+        found[name] = [
+            acl(name, what, each, "ok.*", what == "All") for each in RESOURCES for what in ("All", operation)
+        ]
+    found["elsewhere"] = [acl("elsewhere", "All", each, host="192.0.2.1") for each in RESOURCES]
+    return found
+
+
+def join(peer, group, **subscription):
+    return peer.ask(
+        "ConsumerGroupHeartbeat",
+        1,
+        GroupId=group,
+        MemberId="m",
+        RebalanceTimeoutMs=9000,
+        TopicPartitions=[],
+        **subscription,
+    )
+
+
+def furnish(node):
+    ids = {"ok.missing": "1" * 32, "no.missing": "2" * 32}
+    ids |= {name: node.add_topic(name) for name in (*NAMES[:2], "ok.gone", "no.gone")}
+    ask = node.admin.ask
+    for kind in 0, 1:
+        eventually(lambda kind=kind: not ask("FindCoordinator", 1, Key="x", KeyType=kind)["ErrorCode"], "coordinators")
+    for name in NAMES[:2]:
+        ask("Produce", 9, Acks=-1, TimeoutMs=9000, TopicData=[records(name)])
+        eventually(
+            lambda n=name: (join(node.admin, f"ok.reads.{n}", SubscribedTopicNames=[n])["Assignment"] or {}).get(
+                "TopicPartitions"
+            ),
+            "a member",
+        )
+        ask("OffsetCommit", 8, GroupId=name, Topics=topics(ids, {}, NAMES[:2]))
+        begin = {"TransactionalId": name, "TransactionTimeoutMs": 900_000}
+        eventually(lambda begin=begin: not ask("InitProducerId", 1, **begin)["ErrorCode"], "a producer id")
+        own = {**ask("InitProducerId", 1, **begin), **begin, "Topics": topics(ids, 0, NAMES[:2])}
+        ask("AddPartitionsToTxn", 1, **{f"V3AndBelow{key}": value for key, value in own.items()})
+    return ids
+
+
+def test_every_api_and_version_is_allowed_denied_and_hidden_as_by_kafka(world):
+    long = {f"group.consumer.{key}session.timeout.ms": 3_000_000 for key in ("", "max.")}
+    # Moldau takes brokers on the listener between brokers alone.
+    inside = {} if world.is_kafka else {"inter.broker.listener.name": "SASL_SSL"}
+    with Locked(world, {"auto.create.topics.enable": "false", **long, **inside}) as node:
+        ids, rights, answers = furnish(node), users(), {}
+        node.add_users(*rights)
+        node.allow(*(each for acls in rights.values() for each in acls))
+        peers = {user: node.login(user) for user in rights}
+        for api in (row["api"] for row in permissions.rows() if not row["api"].startswith("Moldau")):
+            first, last = messages.versions(api)
+            for version in range(3 if api == "Produce" else first, last + 1):
+                bodies = requests(ids, version)[api]
+                for user, peer in peers.items():
+                    for i, body in enumerate(bodies):
+                        answer = peer.ask(api, version, **body)
+                        answers[f"{api} {version} #{i} by {user}"] = outline(answer, ids)
+                    for each in answer["Responses"] if api == "DeleteTopics" else []:
+                        if not each["ErrorCode"]:
+                            node.change("Metadata", 1)
+                            ids[each["Name"]] = node.add_topic(each["Name"])
+                            bodies = requests(ids, version)[api]
+        return as_kafka(world, "rights", answers)
+
+
+def random_change(dice):
+    """(API, the request): most are right, some are wrong in one way."""
+    pick = dice.choice
+
+    def mostly(usual, *odd):
+        return pick(odd if dice.random() < 0.08 else usual)
+
+    def entity(type_):
+        return {"EntityType": type_, "EntityName": pick([None, "192.0.2.1" if type_ == "ip" else pick("ab")])}
+
+    rule = acl(
+        pick("ab*"),
+        pick(["Read", "All"]),
+        pick(["topic", "group"]),
+        pick(["*", "a", "ab", "a*", "ab*"]),
+        pick([True, False]),
+    )
+    wrong = mostly([{}], {"ResourceName": ""}, {"ResourceType": 4}, {"Principal": "bare"})
+    filter_ = ANY_ACL | {
+        "PrincipalFilter": f"User:{pick('ab*')}",
+        "ResourceNameFilter": pick([None, "a", "abc", "*"]),
+        "PatternTypeFilter": pick([1, 2, 3, 4]),
+        "Operation": pick([1, 2, 3]),
+    }
+    types = mostly([["user"], ["client-id"], ["user", "client-id"], ["ip"]], ["ip", "user"], ["other"], [])
+    keys = ["connection_creation_rate"] if types == ["ip"] else ["producer_byte_rate", "request_percentage"]
+    op = {
+        "Key": mostly(keys, "other", "connection_creation_rate"),
+        "Value": mostly([1e6, 2e6], 0, -1, 1e6 + 0.5),
+        "Remove": dice.random() < 0.3,
+    }
+    parts = [
+        {"EntityType": e["EntityType"], "Match": e["EntityName"], "MatchType": 0 if e["EntityName"] else pick([1, 2])}
+        for e in map(entity, types)
+    ]
+    user = credential(pick("abc"), pick([256, 512])) | mostly(
+        [{}], {"Iterations": 9}, {"Iterations": 99999}, {"Name": ""}, {"Mechanism": 7}
+    )
+    return pick(
+        [
+            *[("CreateAcls", {"Creations": [rule | wrong]})] * 3,
+            ("DescribeAcls", filter_),
+            ("DeleteAcls", {"Filters": [filter_] * pick([1, 2])}),
+            *[("AlterClientQuotas", {"Entries": [{"Entity": [*map(entity, types)], "Ops": [op]}]})] * 2,
+            ("DescribeClientQuotas", {"Components": parts, "Strict": pick([True, False])}),
+            ("AlterUserScramCredentials", {"Upsertions": [user]}),
+            ("AlterUserScramCredentials", {"Deletions": [user]}),
+            ("DescribeUserScramCredentials", {"Users": pick([None, [{"Name": pick("abc")}, {"Name": pick("abc")}]])}),
+        ]
+    )
+
+
+def in_order(value):
+    if isinstance(value, dict):
+        return {key: in_order(each) for key, each in value.items() if key not in ("ErrorMessage", "ThrottleTimeMs")}
+    return sorted(map(in_order, value), key=str) if isinstance(value, list) else value
+
+
+def test_acls_users_and_quotas_are_changed_and_found_as_in_kafka(world):
+    dice, answers = random.Random(1), {}
+    with Locked(world) as node:
+        for step in range(400):
+            api, body = random_change(dice)
+            answers[f"{api} {step} {body}"] = in_order(node.change(api, dice.randint(*messages.versions(api)), **body))
+
+        def everything():
+            asked = ("DescribeAcls", 1), ("DescribeClientQuotas", 1), ("DescribeUserScramCredentials", 0)
+            return [in_order(node.peer("PLAINTEXT").ask(api, version, **ANY_ACL)) for api, version in asked]
+
+        if not world.is_kafka:
+            before = everything()
+            node.node.kill()
+            node.node.start()
+            equal(everything(), before, "after kill -9")
+    return as_kafka(world, "changes", answers)
+
+
+def test_rights_on_open_connections_creating_by_metadata_and_expressions(world):
+    with Locked(world) as node:
+        ids = furnish(node)
+        node.add_users("bob")
+        bob = node.login("bob")
+        node.allow(
+            acl("bob", "Read", "topic", "ok.t*", host="127.0.0.1"),
+            acl("bob", "Read", "group"),
+            acl("bob", "Create", "topic", "ok.two"),
+        )
+        got = eventually(
+            lambda: (join(bob, "g", SubscribedTopicRegex=".*")["Assignment"] or {}).get("TopicPartitions"), "topics"
+        )
+        equal([each["TopicId"] for each in got], [ids["ok.there"]], "what the expression finds")
+        told = bob.ask("Metadata", 12, Topics=[{"Name": "ok.two"}, {"Name": "ok.three"}])["Topics"]
+        equal([each["Name"] for each in told if each["ErrorCode"] == 29], ["ok.three"], "what may not be created")
+        eventually(lambda: sorted(each["Name"] for each in bob.metadata()["Topics"]) == ["ok.there", "ok.two"], "made")
+
+        def error(answer):
+            return answer["Responses"][0]["Partitions"][0]["ErrorCode"]
+
+        equal(error(bob.fetch("ok.there", ReplicaId=2)), 29, "a client that says it follows")
+        first = bob.fetch("ok.there", SessionEpoch=0)
+        equal(error(first), 0, "a fetch")
+        node.allow(acl("*", "Read", "topic", "ok.there", allow=False))
+        equal(
+            error(bob.ask("Fetch", 12, SessionId=first["SessionId"], SessionEpoch=1)), 29, "its session, after a denial"
+        )
+        check(
+            hangs_up(lambda: bob.ask("Produce", 9, Acks=0, TopicData=[records("ok.there")])),
+            "acks=0 is told by the end",
+        )
+
+
+def test_without_an_authorizer_and_with_an_open_one(world):
+    with Locked(world, {"authorizer.class.name": None}) as node:
+        told = [
+            node.admin.ask(api, 1, **requests(collections.defaultdict(str), 1)[api][0])
+            for api in ("DescribeAcls", "CreateAcls", "DeleteAcls")
+        ]
+        equal([outline(each, {}) for each in told], ["54", "[54]", "[54]"], "SECURITY_DISABLED")
+    with Locked(world, {"allow.everyone.if.no.acl.found": "true"}) as node:
+        node.change("DeleteAcls", 1, Filters=[ANY_ACL])
+        node.add_topic("open")
+        node.add_topic("ruled")
+        node.allow(acl("bob", "Read", "topic", "rul*"))
+        equal([each["Name"] for each in node.login().metadata()["Topics"]], ["open"], "what has no rule is open")
+
+
+def test_the_page_of_permissions_is_the_table(_):
+    check(permissions.PAGE.read_text() == permissions.page(), "run tests/security/permissions.py")

@@ -1,0 +1,171 @@
+// ACLs and a password change while controllers and brokers die. Every broker must go by what was
+// acknowledged, also on connections that are older.
+#include <set>
+
+#include "common/auth/acl.h"
+#include "common/auth/scram.h"
+#include "common/meta/access.h"
+#include "common/wire/msg/alter_user_scram_credentials_request.h"
+#include "common/wire/msg/alter_user_scram_credentials_response.h"
+#include "common/wire/msg/create_acls_request.h"
+#include "common/wire/msg/create_acls_response.h"
+#include "common/wire/msg/delete_acls_request.h"
+#include "common/wire/msg/delete_acls_response.h"
+#include "common/wire/msg/metadata_request.h"
+#include "common/wire/msg/metadata_response.h"
+#include "common/wire/msg/sasl_authenticate_request.h"
+#include "common/wire/msg/sasl_authenticate_response.h"
+#include "common/wire/msg/sasl_handshake_request.h"
+#include "common/wire/msg/sasl_handshake_response.h"
+#include "tests/sim/cluster/insistent_admin.h"
+#include "tests/sim/cluster/workloads.h"
+
+namespace sim {
+namespace {
+
+class AccessRun {
+ public:
+  explicit AccessRun(World& world)
+      : world_(world),
+        random_(world.random("access")),
+        cluster_(world, {}),
+        admin_(cluster_, [this] { return cluster_.brokers[random_.below(3)]->host(); }) {
+    for (const auto& broker : cluster_.brokers) {
+      broker->given = {{"listener.security.protocol.map", {"PLAINTEXT:SASL_PLAINTEXT"}},
+                       {"moldau.former.protocol", {"PLAINTEXT"}},
+                       {"sasl.enabled.mechanisms", {"PLAIN"}},
+                       {"authorizer.class.name", {"moldau"}},
+                       {"super.users", {"User:ANONYMOUS"}}};
+      alices_.push_back(std::make_unique<KafkaClient>(world, cluster_.facts.network,
+                                                      "alice at " + broker->host()));
+      alices_.back()->aim(broker->host());
+    }
+  }
+
+  void run() {
+    cluster_.start();
+    for (const char* name : kNames) {
+      if (!admin_.create({.name = name})) return;
+    }
+    for (int round = 0; round < 6 && !world_.failed(); ++round) {
+      world_.after(std::chrono::milliseconds(random_.between(0, 20)), [this] {
+        cluster_.controllers[random_.below(3)]->crash(random_.chance(1, 2));
+        cluster_.brokers[random_.below(3)]->crash(random_.chance(1, 2));
+      });
+      // A request that was given up may still come. So one round only adds, or only removes.
+      bool changed = set_password(std::to_string(round));
+      for (int i = 0; i < 3 && changed; ++i) changed = round % 3 == 2 ? remove() : add();
+      world_.run_for(std::chrono::seconds(5));
+      cluster_.heal();
+      if (!changed ||
+          !world_.run_until([this] { return is_settled(); }, std::chrono::seconds(60))) {
+        return cluster_.facts.no_progress("a change of rights does not reach every broker");
+      }
+      for (std::size_t i = 0; i < alices_.size(); ++i) look(i, round);
+    }
+  }
+
+ private:
+  static constexpr const char* kNames[] = {"a", "ab", "abc", "b"};
+  static constexpr std::int8_t kAny = 1;
+  static constexpr auto kGood = wire::ErrorCode::kNone;
+
+  static base::Bytes bytes(const std::string& text) {
+    return {base::as_bytes(text).begin(), base::as_bytes(text).end()};
+  }
+
+  bool set_password(const std::string& password) {
+    const auth::Credential credential{auth::Mechanism::kScramSha256, auth::kIterationsMin, "salt"};
+    const wire::AlterUserScramCredentialsRequest request{
+        .upsertions = {{"alice", 1, credential.iterations, bytes("salt"),
+                        bytes(credential.salted(password))}}};
+    return admin_.insist<wire::AlterUserScramCredentialsResponse>(
+        request, 0, [](const auto& told) { return told.results.at(0).error_code == kGood; });
+  }
+
+  bool add() {
+    const auth::Acl& acl = model_.emplace_back(
+        auth::Acl{random_.chance(1, 4) ? "User:*" : "User:alice", "*", auth::Resource::kTopic,
+                  kNames[random_.below(4)],
+                  random_.chance(1, 2) ? auth::Pattern::kLiteral : auth::Pattern::kPrefixed,
+                  auth::Operation::kAll,
+                  random_.chance(1, 3) ? auth::Permission::kDeny : auth::Permission::kAllow});
+    const wire::CreateAclsRequest request{
+        {{std::to_underlying(acl.resource), acl.name, std::to_underlying(acl.pattern),
+          acl.principal, acl.host, std::to_underlying(acl.operation),
+          std::to_underlying(acl.permission)}}};
+    return admin_.insist<wire::CreateAclsResponse>(
+        request, 3, [](const auto& told) { return told.results.at(0).error_code == kGood; });
+  }
+
+  bool remove() {
+    const std::string name = kNames[random_.below(4)];
+    std::erase_if(model_, [&](const auth::Acl& acl) { return acl.name == name; });
+    const wire::DeleteAclsRequest request{
+        {{kAny, name, kAny, std::nullopt, std::nullopt, kAny, kAny}}};
+    return admin_.insist<wire::DeleteAclsResponse>(
+        request, 3, [](const auto& told) { return told.filter_results.at(0).error_code == kGood; });
+  }
+
+  bool is_settled() const {
+    const auto image = cluster_.image();
+    return image && cluster_.everybody_serves() &&
+           std::ranges::all_of(cluster_.brokers, [&](const auto& each) {
+             return *each->broker()->node().image()->access() == *image->access();
+           });
+  }
+
+  template <class Response>
+  Response ask(KafkaClient& client, const auto& request) {
+    Response answer{.error_code = wire::ErrorCode::kNetworkException};
+    client.call<Response>(request, 1,
+                          [&](const Response* told) { answer = told == nullptr ? answer : *told; });
+    world_.run_until([&] { return client.idle(); }, std::chrono::seconds(30));
+    return answer;
+  }
+
+  bool logs_in(KafkaClient& client, int password) {
+    client.drop();
+    ask<wire::SaslHandshakeResponse>(client, wire::SaslHandshakeRequest{"PLAIN"});
+    return ask<wire::SaslAuthenticateResponse>(
+               client, wire::SaslAuthenticateRequest{bytes(std::string("\0alice\0", 7) +
+                                                           std::to_string(password))})
+               .error_code == kGood;
+  }
+
+  void look(std::size_t broker, int round) {
+    KafkaClient& alice = *alices_[broker];
+    const int life = cluster_.brokers[broker]->progress().first;
+    if (std::exchange(lives_[broker], life) != life &&
+        (logs_in(alice, round - 1) || !logs_in(alice, round))) {
+      return world_.fail(Verdict::kIncorrect,
+                         alice.host() + " is not judged by the latest password");
+    }
+    const auto told =
+        ask<wire::MetadataResponse>(alice, wire::MetadataRequest{.topics = std::nullopt});
+    for (const char* name : kNames) {
+      const auth::Acl* rule = auth::explain(model_, {"User:alice", "", auth::Resource::kTopic, name,
+                                                     auth::Operation::kDescribe})
+                                  .rule;
+      const bool sees =
+          std::ranges::any_of(told.topics, [&](const auto& each) { return each.name == name; });
+      if (sees != (rule != nullptr && rule->permission == auth::Permission::kAllow))
+        world_.fail(Verdict::kIncorrect,
+                    alice.host() + (sees ? " sees " : " does not see ") + name);
+    }
+  }
+
+  World& world_;
+  base::Random random_;
+  Cluster cluster_;
+  InsistentAdmin admin_;
+  std::vector<std::unique_ptr<KafkaClient>> alices_;  // by broker
+  std::array<int, 3> lives_{-1, -1, -1};              // in which each logged in
+  std::vector<auth::Acl> model_;
+};
+
+}  // namespace
+
+void run_access(World& world) { std::make_unique<AccessRun>(world)->run(); }
+
+}  // namespace sim
