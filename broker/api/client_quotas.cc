@@ -67,6 +67,7 @@ std::string read_entry(const wire::AlterClientQuotasRequest::EntryData& entry,
   std::set<std::string> keys;
   for (const auto& op : entry.ops) {
     const auto* key = std::ranges::find(auth::kQuotaKeys, op.key);
+    if (key == auth::kQuotaKeys.end() && op.remove) continue;
     if (key == auth::kQuotaKeys.end()) return "There is no quota " + op.key.substr(0, 100) + ".";
     if (!keys.insert(op.key).second) return op.key + " is named twice.";
     const auto kind = static_cast<auth::QuotaKind>(key - auth::kQuotaKeys.begin());

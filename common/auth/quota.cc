@@ -40,9 +40,9 @@ std::optional<std::string> QuotaKey::why_invalid(std::optional<double> value) co
   if (entity.to_string().size() > kNameBytesMax) return "The name is too long.";
   if (entity.ip && !entity.ip->empty() && !canonical_address(*entity.ip))
     return *entity.ip + " is no IP address.";
+  if (!value) return std::nullopt;
   if (entity.ip.has_value() != (kind == QuotaKind::kConnection))
     return key + " is not for " + entity.to_string() + ".";
-  if (!value) return std::nullopt;
   if (!std::isfinite(*value) || *value <= 0) return key + " must be above 0.";
   if (kind == QuotaKind::kRequest || kind == QuotaKind::kMutation) return std::nullopt;
   if (*value > (entity.ip ? INT32_MAX : 0x1p63)) return key + " is too large.";

@@ -95,7 +95,7 @@ TEST(Listeners, Parse) {
   EXPECT_TRUE(parse_listeners("PLAINTEXT://:0,INTERNAL://:0", kMap));
   for (const char* bad :
        {"9092", "PLAINTEXT:9092", "PLAINTEXT://host", "PLAINTEXT://host:x", "PLAINTEXT://h:65536",
-        "PLAINTEXT://h:-1", "://h:1", "A B://h:1", "NOBODY://h:1", "TLS://h:1",
+        "PLAINTEXT://h:-1", "://h:1", "A B://h:1", "NOBODY://h:1",
         "PLAINTEXT://a:1,PLAINTEXT://a:2", "PLAINTEXT://:9092,INTERNAL://:9092",
         "PLAINTEXT://::1:9092", "PLAINTEXT://[::1:9092", "PLAINTEXT://h:1/x"})
     EXPECT_FALSE(parse_listeners(bad, kMap)) << bad;

@@ -50,31 +50,38 @@ proto::Record::KindCase kind_of(std::uint64_t field) {
   return record.kind_case();
 }
 
+bool parsed(google::protobuf::MessageLite& record, const std::string& fields) {
+  EXPECT_TRUE(record.ParseFromString(fields));
+  return true;
+}
+
+bool fill_access(proto::Record::KindCase kind, const std::string& fields, proto::Record& out) {
+  const auto added = [&](auto* record) {
+    parsed(*record, fields);
+    if constexpr (requires { record->clear_removed(); }) record->clear_removed();
+    return true;
+  };
+  if (kind == proto::Record::kQuota) return added(out.mutable_quota());
+  return kind == proto::Record::kAcl ? added(out.mutable_acl()) : added(out.mutable_credential());
+}
+
 // A record of this kind with all fields set, but for what it must fit to. False when there is none
 // of the kind.
 bool fill(proto::Record::KindCase kind, base::Random& random, std::int32_t partitions,
           proto::Record& out) {
   const std::string fields = every_field(random);
-  const auto parse = [&](auto* record) { ASSERT_TRUE(record->ParseFromString(fields)); };
+  const auto parse = [&](auto* record) { return parsed(*record, fields); };
   switch (kind) {  // without a default: a new kind does not compile until it stands here
     case proto::Record::kCluster:
       parse(out.mutable_cluster());
       to_proto({9, 9}, out.mutable_cluster()->mutable_cluster_id());
       return true;
     case proto::Record::kBroker:
-      parse(out.mutable_broker());
-      return true;
+      return parse(out.mutable_broker());
     case proto::Record::kAcl:
-      parse(out.mutable_acl());
-      out.mutable_acl()->clear_removed();
-      return true;
     case proto::Record::kCredential:
-      parse(out.mutable_credential());
-      out.mutable_credential()->clear_removed();
-      return true;
     case proto::Record::kQuota:
-      parse(out.mutable_quota());
-      return true;
+      return fill_access(kind, fields, out);
     case proto::Record::kTopic:
       return false;  // the test makes one
     case proto::Record::kPartition:
@@ -95,8 +102,7 @@ bool fill(proto::Record::KindCase kind, base::Random& random, std::int32_t parti
                                                              : proto::CONFIG_RESOURCE_GROUP);
       return true;
     case proto::Record::kFeature:
-      parse(out.mutable_feature());
-      return true;
+      return parse(out.mutable_feature());
     case proto::Record::kProducerIds:
       parse(out.mutable_producer_ids());
       out.mutable_producer_ids()->set_next_id(1000);
@@ -109,14 +115,11 @@ bool fill(proto::Record::KindCase kind, base::Random& random, std::int32_t parti
     case proto::Record::kRemoveBroker:
       return false;
     case proto::Record::kBalancing:
-      parse(out.mutable_balancing());
-      return true;
+      return parse(out.mutable_balancing());
     case proto::Record::kReplicaDirectories:
-      parse(out.mutable_replica_directories());
-      return true;
+      return parse(out.mutable_replica_directories());
     case proto::Record::kRelocation:
-      parse(out.mutable_relocation());
-      return true;
+      return parse(out.mutable_relocation());
     case proto::Record::KIND_NOT_SET:
       return false;
   }

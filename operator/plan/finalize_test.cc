@@ -58,8 +58,9 @@ TEST_F(PlanLevels, RefusesADowngrade) {
   wait(300);
   want("first");
   EXPECT_THAT(world.restarted, testing::IsEmpty());
-  EXPECT_EQ(status("message"),
-            "first knows levels up to 1, and level 2 is finalized. The nodes stay with second.");
+  EXPECT_EQ(status("message"), "first knows levels up to 1, and level " +
+                                   std::to_string(base::kLevelMax) +
+                                   " is finalized. The nodes stay with second.");
   want("first-by-another-name");
   EXPECT_THAT(world.restarted, testing::ElementsAre("demo-broker-1", "demo-broker-1"));
   EXPECT_EQ(world.condition("UpgradeBlocked"), "True DowngradeRefused");

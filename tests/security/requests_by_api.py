@@ -25,7 +25,7 @@ def topics(ids: dict[str, str], partition: object = 0, names: list[str] = NAMES)
 
 def of_topics(ids: dict[str, str], version: int) -> Requests:
     produced = [records(name) | {"TopicId": ids[name]} for name in NAMES]
-    of_transaction = records("ok.there") | {"TopicId": ids["ok.there"]}
+    of_transaction: Values = records("ok.there") | {"TopicId": ids["ok.there"]}
     of_transaction["PartitionData"][0]["Records"][0] |= {"transactional": True, "producer": (9999, 0, 0)}
     named = [{"Name": name} for name in NAMES]
     gone = ["ok.gone", "no.gone", "ok.missing", "no.missing"]

@@ -124,7 +124,9 @@ def test_the_command_line_gets_in_with_the_files_of_other_clients(world):
             for way in ways:
                 listed = run([world.moldau, *way, "topic", "list", "-b", f"127.0.0.1:{node.ports[listener]}"]).out
                 check("\nt " in listed, f"{way}: {listed}")
-        moldau = f"{world.moldau} -b localhost:{node.ports['SASL_SSL']} --profile {write_login(world, 'SASL_SSL', 'PLAIN')}/java"
-        slowly = f"for i in $(seq 50); do echo $i; sleep 0.1; done | {moldau} produce t & {moldau} consume t -o beginning -n 50; wait $!"
+        login = write_login(world, "SASL_SSL", "PLAIN")
+        moldau = f"{world.moldau} -b localhost:{node.ports['SASL_SSL']} --profile {login}/java"
+        slowly = f"for i in $(seq 50); do echo $i; sleep 0.1; done | {moldau} produce t &"
+        slowly += f"{moldau} consume t -o beginning -n 50; wait $!"
         equal(run(["bash", "-c", slowly]).out.split(), [str(i) for i in range(1, 51)], "over renewed logins")
         check(world.is_kafka or node.metric('moldau_logins_total{listener="SASL_SSL"') > 11, "no login was renewed")

@@ -1,4 +1,4 @@
-"""Quotas, on Moldau and on Apache Kafka. The window is an hour and more, so that what is told does not depend on how fast
+"""Quotas, on Moldau and on Apache Kafka. The window is an hour, so that what is told does not depend on how fast
 the test runs: a wait is the amount over the limit, less the window."""
 
 import time

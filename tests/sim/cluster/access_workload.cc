@@ -135,9 +135,10 @@ class AccessRun {
 
   void look(std::size_t broker, int round) {
     KafkaClient& alice = *alices_[broker];
-    const int life = cluster_.brokers[broker]->progress().first;
-    if (std::exchange(lives_[broker], life) != life &&
-        (logs_in(alice, round - 1) || !logs_in(alice, round))) {
+    const bool is_in =
+        ask<wire::SaslHandshakeResponse>(alice, wire::SaslHandshakeRequest{"PLAIN"}).error_code ==
+        wire::ErrorCode::kIllegalSaslState;
+    if (!is_in && (logs_in(alice, round - 1) || !logs_in(alice, round))) {
       return world_.fail(Verdict::kIncorrect,
                          alice.host() + " is not judged by the latest password");
     }
@@ -160,7 +161,6 @@ class AccessRun {
   Cluster cluster_;
   InsistentAdmin admin_;
   std::vector<std::unique_ptr<KafkaClient>> alices_;  // by broker
-  std::array<int, 3> lives_{-1, -1, -1};              // in which each logged in
   std::vector<auth::Acl> model_;
 };
 
