@@ -4,6 +4,7 @@
 #include <thread>
 #include <utility>
 
+#include "common/host/allocator.h"
 #include "common/host/descriptor_limit.h"
 #include "common/host/entropy.h"
 #include "common/host/timed_disk.h"
@@ -57,6 +58,7 @@ std::string RealBroker::open() {
                "Linux before 5.8 is not supported: a failed write to a disk may go unnoticed", {});
   }
   if (auto bound = listening_.bind(); !bound) return bound.error().what;
+  host::return_memory_when_idle();
   pool_.start();
   const auto http = pages_.start({config_.http_listen.host, config_.http_listen.port},
                                  config_.security->metrics_token_file);

@@ -56,19 +56,21 @@ class NameTree {
   Verdict find(Resource resource, std::string_view name, bool as_prefix = false) const {
     Verdict found;
     for (const Node* node = &nodes_[static_cast<std::size_t>(resource)];;) {
-      if (node->label_size > 0) {
-        if (!name.starts_with({labels_.data() + node->label, node->label_size})) return found;
-        name.remove_prefix(node->label_size);
+      // Labels and rows of children are short: loops are quicker than calls.
+      if (name.size() < node->label_size) return found;
+      for (std::size_t i = 0; i < node->label_size; ++i) {
+        if (name[i] != labels_[node->label + i]) return found;
       }
+      name.remove_prefix(node->label_size);
       found.add(node->prefixed);
       if (name.empty()) {
         if (!as_prefix) found.add(node->literal);
         return found;
       }
-      const std::size_t child =
-          std::string_view(first_bytes_.data() + node->first_child, node->children)
-              .find(name.front());
-      if (child == std::string_view::npos) return found;
+      std::size_t child = 0;
+      while (child < node->children && first_bytes_[node->first_child + child] != name.front())
+        ++child;
+      if (child == node->children) return found;
       node = &nodes_[node->first_child + child];
       name.remove_prefix(1);
     }

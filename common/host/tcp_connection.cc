@@ -14,6 +14,10 @@
 namespace host {
 namespace {
 
+// OpenSSL may hold most of a record that nobody has counted yet.
+constexpr std::size_t kRecordBytesMax = 17 << 10;
+constexpr std::size_t kLowWaterMin = 16 << 10;
+constexpr std::size_t kLowWaterMax = 256 << 10;
 constexpr auto kFlushTime = std::chrono::seconds(5);
 
 std::string reason(const char* operation, int code) {
@@ -236,6 +240,16 @@ void TcpConnection::hand_over() {
     refuse("no receive memory left: " + std::to_string(reactor_.receive_pool.held_bytes()) +
            " bytes are held by incomplete frames");
   }
+  await_rest();
+}
+
+// A long frame comes in many pieces, and none is worth a wake before the last.
+void TcpConnection::await_rest() {
+  const std::size_t here = input_.size() + (tls_ ? kRecordBytesMax : 0);
+  const std::size_t rest = wanted_ - std::min(wanted_, here);
+  const int low_water = rest < kLowWaterMin ? 1 : static_cast<int>(std::min(rest, kLowWaterMax));
+  if (std::exchange(low_water_, low_water) == low_water) return;
+  setsockopt(socket_.get(), SOL_SOCKET, SO_RCVLOWAT, &low_water, sizeof low_water);
 }
 
 void TcpConnection::hand_over_again() {

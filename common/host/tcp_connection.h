@@ -68,6 +68,7 @@ class TcpConnection final : public io::Connection, public EventSource {
   void shake_hands();
   TlsStream::Read read(base::MutableBytes to);
   void hand_over();
+  void await_rest();
   void write_queue();
   bool ended() const { return state_ == State::kEnding || state_ == State::kClosed; }
   void queued();
@@ -85,6 +86,7 @@ class TcpConnection final : public io::Connection, public EventSource {
   std::optional<TlsOffer> offer_;  // until the first byte
   std::unique_ptr<TlsStream> tls_;
   std::size_t wanted_ = 0;
+  int low_water_ = 1;        // so many bytes wake the reactor
   std::uint32_t armed_ = 0;  // the events that epoll watches
   State state_ = State::kOpen;
   bool wants_input_ = true;

@@ -60,6 +60,8 @@ nlohmann::json transact(const ClientOptions& client, const TransactOptions& opti
 
 struct CrowdOptions {
   int connections = 10'000;
+  // What Java, Go and OpenSSL offer first, unless a machine is set up otherwise.
+  std::string group = "X25519";
 };
 // TLS connections to a port of 127.0.0.1, thousands at once, each until ApiVersions is answered. No
 // certificate is checked: the client shares the cores with the broker.

@@ -51,6 +51,7 @@ nlohmann::json crowd(const ClientOptions& client, const CrowdOptions& options) {
   const auto port = static_cast<std::uint16_t>(
       std::stoi(client.bootstrap.substr(client.bootstrap.rfind(':') + 1)));
   SSL_CTX* context = SSL_CTX_new(TLS_client_method());
+  if (SSL_CTX_set1_groups_list(context, options.group.c_str()) != 1) fail("no such group");
   SSL_CTX_set_mode(context, SSL_MODE_RELEASE_BUFFERS);
   SSL_CTX_set_cert_verify_callback(context, [](X509_STORE_CTX*, void*) { return 1; }, nullptr);
   const int epoll = epoll_create1(0);

@@ -65,6 +65,7 @@ int main(int argc, char** argv) {
   bench::CrowdOptions crowd_options;
   auto* crowd = app.add_subcommand("crowd", "many TLS connections");
   crowd->add_option("--connections", crowd_options.connections);
+  crowd->add_option("--group", crowd_options.group, "of the key exchange");
   for (auto* each : {produce, consume, open_loop, transact, crowd})
     add_client_options(each, client);
   add_produce_options(produce, produce_options);

@@ -71,38 +71,29 @@ class Side:
 
 
 def volume(side: Side) -> Figures:
+    """The ways take turns, and the client's queues are short: memory that is new to a virtual machine costs more than
+    encryption."""
     found = {}
-    workloads.cycle(side.node, lambda *arguments: side.load("TLS", *arguments))
-    for way in side.ports:
-        for topic in f"in-{way}", f"out-{way}":
-            side.node.create_topic(topic, workloads.PARTITIONS)
-        produce = ["produce", "--set", "acks=1", "--topic"]
-        paced = side.load(way, *produce, f"in-{way}", "--warm", 300_000, "--rate", 100_000, "--records", 600_000)
-        closed = side.load(way, *produce, f"in-{way}", "--records", 1_000_000)
-        side.load(way, *produce, f"out-{way}", "--records", 200_000)
-        read = side.load(
-            way,
-            "consume",
-            "--topic",
-            f"out-{way}",
-            "--partitions",
-            100,
-            "--records",
-            200_000,
-            "--warm-passes",
-            4,
-            "--passes",
-            8,
-            "--set",
-            "queued.max.messages.kbytes=1000000",
-            "--set",
-            "queued.min.messages=1000000",
-            "--set",
-            "fetch.wait.max.ms=10",
-        )
-        for what, cpu, speed in ("produce", paced, closed), ("fetch", read, read):
-            found[f"{what}, {way}: CPU s/GB"] = cpu["broker_cpu_s"] / cpu["bytes"] * 1e9
-            found[f"{what}, {way}: MB/s"] = speed["bytes"] / speed["seconds"] / 1e6
+
+    def measure(what: str, units: list[str], *load: object) -> None:
+        turns = [{way: side.load(way, *load) for way in side.ports} for _ in range(3)]
+        for way in side.ports:
+            cpu, seconds = (
+                statistics.median(turn[way][key] / turn[way]["bytes"] for turn in turns)
+                for key in ("broker_cpu_s", "seconds")
+            )
+            found.update({f"{what}, {way}: {unit}": 1e-6 / seconds if unit == "MB/s" else cpu * 1e9 for unit in units})
+
+    for topic in "in", "out":
+        side.node.create_topic(topic, workloads.PARTITIONS)
+    produce = ["produce", "--set", "acks=1", "--set", "queue.buffering.max.kbytes=32768", "--topic"]
+    side.load("TLS", *produce, "in", "--records", pages.CYCLE // 1024)
+    measure("produce", ["MB/s"], *produce, "in", "--warm", 100_000, "--records", 800_000)
+    measure("produce", ["CPU s/GB"], *produce, "in", "--rate", 125_000, "--records", 300_000)
+    side.load("TLS", *produce, "out", "--records", 200_000)
+    consume = "consume --topic out --partitions 100 --records 200000 --passes 6 --set fetch.wait.max.ms=10"
+    unbraked = "--set queued.max.messages.kbytes=1000000 --set queued.min.messages=1000000"
+    measure("fetch", ["CPU s/GB", "MB/s"], *consume.split(), *unbraked.split())
     return found | {
         f"{what}: MB/s, TLS / plain": found[f"{what}, TLS: MB/s"] / found[f"{what}, plain: MB/s"]
         for what in ("produce", "fetch")

@@ -96,8 +96,9 @@ def test_subjects_of_certificates_are_spelled_as_by_java(world):
     subjects = {
         "/O=Acme/CN=JÖRG": "jörg",
         '/DC=com/O=Ac, me/OU=A+UID=u7/CN=Jörg "x"/emailAddress=j@x.de/serialNumber=12': (
-"2.5.4.5=#13023132,1.2.840.113549.1.9.1=#16066a40782e6465,"
-        r"CN=Jörg \"x\",OU=A+UID=u7,O=Ac\, me,DC=com",
+            "2.5.4.5=#13023132,1.2.840.113549.1.9.1=#16066a40782e6465,"
+            r"CN=Jörg \"x\",OU=A+UID=u7,O=Ac\, me,DC=com"
+        ),
         "/C=CZ/ST=a=b/L=#1;<x>/street=s/CN= edge ": r"CN=\ edge\ ,STREET=s,L=\#1\;\<x\>,ST=a\=b,C=CZ",
     }
     with Locked(world) as node:
