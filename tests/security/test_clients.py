@@ -62,8 +62,9 @@ def write_login(world, listener, mechanism, tokens=""):
 
 
 def can(world, name, mechanism):
-    """Debian's librdkafka sends its nonce twice, which Kafka 4 refuses."""
-    return not (name in ("kcat", "librdkafka") and world.is_kafka and mechanism.startswith("SCRAM"))
+    """Debian's librdkafka cannot fetch tokens, and sends its nonce twice, which Kafka 4 refuses."""
+    cannot = mechanism == "OAUTHBEARER" or (world.is_kafka and mechanism.startswith("SCRAM"))
+    return not (name in ("kcat", "librdkafka") and cannot)
 
 
 def test_ten_clients_get_in(world):
