@@ -222,6 +222,11 @@ void Broker::describe_heartbeats() {
 
 // The partitions have taken the roles that this change gave them.
 void Broker::on_applied(const meta::Image& after, const meta::Delta& delta) {
+  if (after.level() >= base::kJournalLevel) {
+    for (const auto& directory : directories_->all()) {
+      directory->journal().allow(static_cast<std::uint64_t>(config_.journal_bytes));
+    }
+  }
   replicator_->on_change(after, delta);
   isr_changes_->count(delta);
   recall_->on_change(after, delta);

@@ -105,6 +105,7 @@ constexpr std::uint64_t kWorthPaying = 64 << 10;
 void Hosting::pay_recovery_debt(LogDirectory& directory) {
   if (directory.failed()) return;
   directory.debt().pay();
+  if (!directory.journal().recycle()) return;
   std::vector<std::shared_ptr<Upkeep>> upkeeps;
   for (const auto& partition : all_partitions()) {
     if (partition->directory() != &directory) continue;

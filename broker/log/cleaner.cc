@@ -357,6 +357,8 @@ io::IoResult<void> Cleaner::secure(CleanableLog& log, base::Offset end) {
   base::Offset point{0};
   log.with_log([&](Log& seen) { point = seen.recovery_point(); });
   if (point < end) return io::io_failure(EAGAIN, "the recovery point is behind");
+  if (auto left = directory_.journal().release(directory_.partition_path(log.name()), end); !left)
+    return left;
   directory_.note_recovery_point(log.name(), point);
   return directory_.write_recovery_points();
 }

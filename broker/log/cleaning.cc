@@ -235,6 +235,7 @@ io::IoResult<void> Cleaning::write_out() {
   if (output_->buffer.empty()) return {};
   auto wrote = output_->file->write_at(base::BytesView(output_->buffer), output_->written);
   if (!wrote) return wrote;
+  output_->file->start_write_back(output_->written, output_->buffer.size());
   step_bytes_ += output_->buffer.size();
   output_->written += output_->buffer.size();
   output_->buffer.clear();

@@ -55,7 +55,8 @@ class Cleaning {
     KeyMap::Options keys;
     std::size_t batch_bytes_max = 256 << 20;  // uncompressed
     std::size_t group_segments_max = 128;     // become one
-    // Makes a recovery point at or above the offset durable. Blocks. EAGAIN: not yet.
+    // Makes a recovery point at or above the offset durable, and has the journal release what is
+    // below it. Blocks. EAGAIN: not yet.
     std::function<io::IoResult<void>(base::Offset)> secure;
   };
   enum class Progress : std::uint8_t { kMore, kDone };

@@ -13,12 +13,20 @@
 
 namespace broker {
 
+// Pages of a segment that may go to the medium before anybody waits for them.
+struct WrittenRange {
+  std::weak_ptr<io::File> file;
+  std::uint64_t position = 0;
+  std::uint64_t length = 0;
+};
+
 struct FlushBatch {
   struct Data {
     base::Offset segment;
     std::uint64_t size = 0;  // that is durable once the file is synced
     std::uint32_t cuts = 0;
     std::shared_ptr<io::File> file;
+    std::uint64_t from = 0;  // for the journal: what is before is durable
   };
   std::string directory;
   bool sync_directory = false;  // a segment was created since the last flush
@@ -28,6 +36,7 @@ struct FlushBatch {
   // truncated meanwhile.
   base::Offset end{0};
   std::uint64_t truncations = 0;
+  bool for_journal = false;  // it is not the files that are synced
   // To run afterwards, when nobody waits for it; may be null.
   std::shared_ptr<Upkeep> upkeep;
 

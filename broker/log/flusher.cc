@@ -22,19 +22,30 @@ Flusher::~Flusher() {
 }
 
 void Flusher::request_sync(std::shared_ptr<Flushable> partition) {
-  bool start = false;
-  {
-    base::Lock lock(mutex_);
-    if (is_over_locked() || !waiting_set_.insert(partition.get()).second) return;
-    scheduled_.erase(partition.get());
-    waiting_.push_back(std::move(partition));
-    start = start_worker_locked();
-  }
-  if (start) wake();
+  request(By::kSync, std::move(partition));
 }
 
-bool Flusher::start_worker_locked() {
-  if (std::exchange(rounds_running_, true)) return false;
+void Flusher::request_small(std::shared_ptr<Flushable> partition) {
+  const Journal* journal = options_.journal;
+  request(journal != nullptr && journal->is_ready() ? By::kJournal : By::kSync,
+          std::move(partition));
+  if (journal != nullptr) tend_journal();
+}
+
+void Flusher::request(By by, std::shared_ptr<Flushable> partition) {
+  {
+    base::Lock lock(mutex_);
+    Lane& to = lane(by);
+    if (is_over_locked() || !to.waiting_set.insert(partition.get()).second) return;
+    scheduled_.erase(partition.get());
+    to.waiting.push_back(std::move(partition));
+    if (!start_worker_locked(to.running)) return;
+  }
+  wake([this, by] { run_rounds(by); });
+}
+
+bool Flusher::start_worker_locked(bool& running) {
+  if (std::exchange(running, true)) return false;
   ++workers_;
   return true;
 }
@@ -43,7 +54,9 @@ void Flusher::schedule(std::shared_ptr<Flushable> partition, std::uint64_t appen
   bool arm = false;
   {
     base::Lock lock(mutex_);
-    if (is_over_locked() || waiting_set_.contains(partition.get())) return;
+    if (is_over_locked() || syncs_.waiting_set.contains(partition.get()) ||
+        smalls_.waiting_set.contains(partition.get()))
+      return;
     Scheduled& scheduled = scheduled_[partition.get()];
     scheduled.bytes += appended_bytes;
     if (!scheduled.partition) scheduled.partition = partition;
@@ -67,71 +80,107 @@ void Flusher::on_interval() {
     base::Lock lock(mutex_);
     timer_wanted_ = false;
     for (auto& [key, scheduled] : scheduled_) {
-      waiting_set_.insert(key);
-      waiting_.push_back(std::move(scheduled.partition));
+      syncs_.waiting_set.insert(key);
+      syncs_.waiting.push_back(std::move(scheduled.partition));
     }
     scheduled_.clear();
-    if (!waiting_.empty()) start = start_worker_locked();
+    if (!syncs_.waiting.empty()) start = start_worker_locked(syncs_.running);
   }
-  if (start) wake();
+  if (start) wake([this] { run_rounds(By::kSync); });
 }
 
-void Flusher::wake() {
-  home_.blocking([this] { run_rounds(); }, [this] { worker_ended(); });
+void Flusher::wake(io::Executor::Work work) {
+  home_.blocking(std::move(work), [this] { worker_ended(); });
 }
 
 // Rounds follow each other on the worker: no hop to the home thread in between.
-void Flusher::run_rounds() {
+void Flusher::run_rounds(By by) {
   while (true) {
     Partitions partitions;
     {
       base::Lock lock(mutex_);
-      if (waiting_.empty()) {
-        rounds_running_ = false;
+      Lane& from = lane(by);
+      if (from.waiting.empty()) {
+        from.running = false;
         return;
       }
-      partitions.swap(waiting_);
-      waiting_set_.clear();
+      partitions.swap(from.waiting);
+      from.waiting_set.clear();
     }
-    run_round(partitions);
+    if (health_.failed()) {
+      for (const auto& partition : partitions) refuse(partition);
+    } else if (by == By::kJournal) {
+      run_journal_round(partitions);
+    } else {
+      run_round(partitions);
+    }
   }
 }
 
 void Flusher::refuse(const std::shared_ptr<Flushable>& partition) {
   const auto reason = health_.reason();
   CHECK(reason.has_value());
-  partition->flushed({}, std::unexpected(*reason));
+  partition->refused(*reason);
+}
+
+base::Instant Flusher::now() const {
+  return options_.clock != nullptr ? options_.clock->now() : base::Instant{};
+}
+
+void Flusher::count_round(std::size_t partitions, base::Instant began) {
+  stats_.rounds.fetch_add(1, std::memory_order_relaxed);
+  stats_.partitions.fetch_add(partitions, std::memory_order_relaxed);
+  if (options_.clock == nullptr) return;
+  const auto took = now() - began;
+  base::Lock lock(mutex_);
+  stats_.sync_ns.record(static_cast<std::uint64_t>(std::max<std::int64_t>(took.count(), 0)));
+}
+
+void Flusher::run_journal_round(const Partitions& partitions) {
+  constexpr std::int64_t kGentleBytes = 32 << 20;
+  const std::uint64_t era = options_.journal->era();
+  Partitions taken;
+  std::vector<FlushBatch> batches;
+  for (const auto& partition : partitions) {
+    if (auto batch = partition->take_unjournaled(*this)) {
+      taken.push_back(partition);
+      batches.push_back(std::move(*batch));
+    } else {
+      request_sync(partition);
+    }
+  }
+  const auto began = now();
+  const auto wrote = options_.journal->write(batches, era);
+  if (!wrote) stats_.failures.fetch_add(1, std::memory_order_relaxed);
+  if (wrote == true && !std::ranges::all_of(batches, &FlushBatch::nothing_to_sync)) {
+    count_round(taken.size(), began);
+    stats_.journal_rounds.fetch_add(1, std::memory_order_relaxed);
+    gentle_bytes_.store(kGentleBytes, std::memory_order_relaxed);
+  }
+  for (std::size_t i = 0; i < taken.size(); ++i) {
+    if (wrote == true) {
+      taken[i]->flushed(batches[i], {});
+    } else if (wrote) {
+      taken[i]->flushed({}, {});
+      request_sync(taken[i]);
+    } else {
+      taken[i]->flushed({}, std::unexpected(wrote.error()));
+    }
+  }
+  tend_journal();
 }
 
 void Flusher::run_round(const Partitions& partitions) {
-  stats_.rounds.fetch_add(1, std::memory_order_relaxed);
-  stats_.partitions.fetch_add(partitions.size(), std::memory_order_relaxed);
-  if (health_.failed()) {
-    for (const auto& partition : partitions) refuse(partition);
-    return;
-  }
   std::vector<FlushBatch> batches;
   batches.reserve(partitions.size());
   for (const auto& partition : partitions) batches.push_back(partition->take_unflushed(*this));
   std::vector<io::IoResult<void>> results(partitions.size());
-  const auto began = options_.clock != nullptr ? options_.clock->now() : base::Instant{};
+  const auto began = now();
   sync_round(batches, results);
-  if (options_.clock != nullptr) {
-    const auto took = options_.clock->now() - began;
-    stats_.sync_ns.record(static_cast<std::uint64_t>(std::max<std::int64_t>(took.count(), 0)));
-  }
-  bool start_upkeep = false;
+  count_round(partitions.size(), began);
   for (std::size_t i = 0; i < partitions.size(); ++i) {
     partitions[i]->flushed(batches[i], results[i]);
-    if (!results[i] || !batches[i].upkeep) continue;
-    base::Lock lock(mutex_);
-    upkeeps_.push_back(std::move(batches[i].upkeep));
-    if (std::exchange(upkeep_running_, true)) continue;
-    ++workers_;
-    start_upkeep = true;
-  }
-  if (start_upkeep) {
-    home_.blocking([this] { run_upkeep(); }, [this] { worker_ended(); });
+    if (results[i] && batches[i].upkeep) add_upkeep(std::move(batches[i].upkeep));
   }
 }
 
@@ -162,28 +211,6 @@ void Flusher::sync_round(std::vector<FlushBatch>& batches,
   }
 }
 
-void Flusher::run_upkeep() {
-  while (true) {
-    std::vector<std::shared_ptr<Upkeep>> upkeeps;
-    {
-      base::Lock lock(mutex_);
-      if (upkeeps_.empty()) {
-        upkeep_running_ = false;
-        return;
-      }
-      upkeeps.swap(upkeeps_);
-    }
-    for (const auto& upkeep : upkeeps) {
-      if (health_.failed()) continue;
-      stats_.upkeeps.fetch_add(1, std::memory_order_relaxed);
-      if (auto ran = upkeep->run(disk_); !ran) {
-        stats_.failures.fetch_add(1, std::memory_order_relaxed);
-        health_.fail(ran.error());
-      }
-    }
-  }
-}
-
 // Home thread, once for each worker.
 void Flusher::worker_ended() {
   std::move_only_function<void()> done;
@@ -197,11 +224,12 @@ void Flusher::worker_ended() {
 
 void Flusher::abandon() {
   // A partition may have moved on, and must not outlive the directory that it is in now.
-  Partitions waiting;
+  Lane syncs;
+  Lane smalls;
   std::unordered_map<Flushable*, Scheduled> scheduled;
   base::Lock lock(mutex_);
-  waiting.swap(waiting_);
-  waiting_set_.clear();
+  std::swap(syncs, syncs_);
+  std::swap(smalls, smalls_);
   scheduled.swap(scheduled_);
   stopped_ = true;
   workers_ = 0;

@@ -1,7 +1,8 @@
-// Group commit over one log directory. A request starts a sync at once when none runs; requests
-// that come while one runs wait, and the next sync covers them all. A few dirty partitions are
-// synced file by file, many by one sync of the file system. A failed sync takes the directory out
-// of service (LogHealth), fails everybody who waits, and is never retried.
+// Group commit over one log directory, in two lanes that do not wait for each other. In each, a
+// request starts a round at once when none runs; requests that come meanwhile share the next one.
+// Small appends take one write to the journal. The rest is synced file by file or, when there are
+// many, by one sync of the file system. A failure takes the directory out of service (LogHealth),
+// fails everybody who waits, and is never retried.
 //
 // Thread-safe; may be called with a partition's lock held, and calls partitions without its own.
 // Blocking work runs through the home executor's blocking(); docs/decisions/0006-flush.md has the
@@ -13,12 +14,14 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <unordered_map>
 #include <unordered_set>
 #include <vector>
 
 #include "broker/log/flush_batch.h"
+#include "broker/log/journal.h"
 #include "broker/log/log_health.h"
 #include "common/base/histogram.h"
 #include "common/base/mutex.h"
@@ -31,7 +34,7 @@ namespace broker {
 
 class Flusher;
 
-// What can be flushed: a partition, which puts its own lock around its log. Both calls come on a
+// What can be flushed: a partition, which puts its own lock around its log. All calls come on a
 // worker thread of blocking(), never while the flusher's own lock is held.
 class Flushable {
  public:
@@ -39,10 +42,13 @@ class Flushable {
   // Log::take_unflushed() under the partition's lock. Every append before the request is
   // in it, unless the partition is of another directory than `by` by now.
   virtual FlushBatch take_unflushed(const Flusher& by) = 0;
-  // Once for every take_unflushed(). On success: Log::mark_flushed() under the lock, then wake who
-  // waits (post to their executors). On failure nothing of the batch may be called durable. Also
-  // called, with an empty batch, for a request that came after a failure.
+  // Log::take_unjournaled(), likewise. After nothing, flushed() is not called.
+  virtual std::optional<FlushBatch> take_unjournaled(const Flusher& by) = 0;
+  // Once for every batch that was taken. On success: Log::mark_flushed() under the lock, then wake
+  // who waits (post to their executors). On failure nothing of the batch may be called durable.
   virtual void flushed(const FlushBatch& batch, const io::IoResult<void>& result) = 0;
+  // In place of all that, for a request that came after a failure.
+  virtual void refused(const io::IoError& why) = 0;
 };
 
 struct FlusherOptions {
@@ -51,6 +57,7 @@ struct FlusherOptions {
   // Bounds of schedule(): moldau.durability=interval.
   base::Duration interval = std::chrono::milliseconds(100);
   std::uint64_t interval_bytes = 256 << 10;
+  Journal* journal = nullptr;
   const io::Clock* clock = nullptr;  // measures rounds; without one nothing does
 };
 
@@ -59,9 +66,10 @@ struct FlusherStats {
   std::atomic<std::uint64_t> rounds{0};
   std::atomic<std::uint64_t> partitions{0};
   std::atomic<std::uint64_t> whole_filesystem_rounds{0};
+  std::atomic<std::uint64_t> journal_rounds{0};
   std::atomic<std::uint64_t> upkeeps{0};
   std::atomic<std::uint64_t> failures{0};
-  base::Histogram sync_ns;  // what the syncs of a round took; rounds follow each other
+  base::Histogram sync_ns;  // what the syncs of a round took; recorded under the lock
 };
 
 class Flusher {
@@ -77,9 +85,15 @@ class Flusher {
   // Asks for everything appended so far to be made durable. Requests of the same partition that
   // are still waiting for their round are one.
   void request_sync(std::shared_ptr<Flushable> partition);
+  // The same for a log that fits the journal, whether there is one or not.
+  void request_small(std::shared_ptr<Flushable> partition);
   // Asks for the same within Options::interval, or sooner once interval_bytes have been appended
   // since. `appended_bytes` is what this call's append added.
   void schedule(std::shared_ptr<Flushable> partition, std::uint64_t appended_bytes);
+  // Steady write-back, so that no sync finds a flood. Ranges are small while the journal is in use,
+  // as its writes queue behind them, and large otherwise, which is cheaper.
+  std::uint64_t write_back_bytes() const;
+  void write_back(WrittenRange range);
   const Stats& stats() const { return stats_; }
   // Home thread. Serves what was requested or scheduled; `done` runs on the home executor when the
   // last round and its upkeep have ended. From then on requests are dropped: nobody may wait any
@@ -94,12 +108,27 @@ class Flusher {
     std::shared_ptr<Flushable> partition;
     std::uint64_t bytes = 0;
   };
-  void wake();        // any thread, without the lock
-  void run_rounds();  // worker thread
+  struct Lane {
+    Partitions waiting;
+    std::unordered_set<Flushable*> waiting_set;
+    bool running = false;
+  };
+  enum class By : std::uint8_t { kSync, kJournal };
+  Lane& lane(By by) MOLDAU_REQUIRES(mutex_) { return by == By::kSync ? syncs_ : smalls_; }
+  void request(By by, std::shared_ptr<Flushable> partition);
+  void wake(io::Executor::Work work);  // any thread, without the lock
+  void run_rounds(By by);              // worker thread
   void run_round(const Partitions& partitions);
+  void run_journal_round(const Partitions& partitions);
+  base::Instant now() const;
+  void count_round(std::size_t partitions, base::Instant began);
   void sync_round(std::vector<FlushBatch>& batches, std::vector<io::IoResult<void>>& results);
-  void run_upkeep();  // worker thread
-  bool start_worker_locked() MOLDAU_REQUIRES(mutex_);
+  // What nobody waits for, each on a worker of its own: flusher_chores.cc.
+  void add_upkeep(std::shared_ptr<Upkeep> upkeep);
+  void run_upkeep();
+  void tend_journal();
+  void run_write_back();
+  bool start_worker_locked(bool& running) MOLDAU_REQUIRES(mutex_);
   bool is_over_locked() const MOLDAU_REQUIRES(mutex_) { return stopped_ && workers_ == 0; }
   void refuse(const std::shared_ptr<Flushable>& partition);
   void arm_timer();     // home thread
@@ -112,13 +141,17 @@ class Flusher {
   io::Executor& home_;
   const Options options_;
   Stats stats_;
+  std::atomic<std::int64_t> gentle_bytes_{0};  // so much more is written back in small ranges
 
   base::Mutex mutex_;
-  Partitions waiting_ MOLDAU_GUARDED_BY(mutex_);
-  std::unordered_set<Flushable*> waiting_set_ MOLDAU_GUARDED_BY(mutex_);
+  Lane syncs_ MOLDAU_GUARDED_BY(mutex_);
+  Lane smalls_ MOLDAU_GUARDED_BY(mutex_);
   std::unordered_map<Flushable*, Scheduled> scheduled_ MOLDAU_GUARDED_BY(mutex_);
   std::vector<std::shared_ptr<Upkeep>> upkeeps_ MOLDAU_GUARDED_BY(mutex_);
-  bool rounds_running_ MOLDAU_GUARDED_BY(mutex_) = false;
+  std::vector<WrittenRange> ranges_ MOLDAU_GUARDED_BY(mutex_);
+  std::uint64_t ranges_bytes_ MOLDAU_GUARDED_BY(mutex_) = 0;
+  bool write_back_running_ MOLDAU_GUARDED_BY(mutex_) = false;
+  bool tending_ MOLDAU_GUARDED_BY(mutex_) = false;
   bool upkeep_running_ MOLDAU_GUARDED_BY(mutex_) = false;
   bool timer_wanted_ MOLDAU_GUARDED_BY(mutex_) = false;
   bool stopped_ MOLDAU_GUARDED_BY(mutex_) = false;

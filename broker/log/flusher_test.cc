@@ -61,6 +61,10 @@ class Partition final : public Flushable {
     if (on_take) on_take();
     return log_.take_unflushed();
   }
+  std::optional<FlushBatch> take_unjournaled(const Flusher&) override {
+    return log_.take_unjournaled();
+  }
+  void refused(const io::IoError& why) override { flushed({}, std::unexpected(why)); }
   void flushed(const FlushBatch& batch, const io::IoResult<void>& result) override {
     ++rounds;
     last = result;
@@ -155,6 +159,8 @@ class GivenBatch final : public Flushable {
  public:
   explicit GivenBatch(FlushBatch batch) : batch_(std::move(batch)) {}
   FlushBatch take_unflushed(const Flusher&) override { return batch_; }
+  std::optional<FlushBatch> take_unjournaled(const Flusher&) override { return std::nullopt; }
+  void refused(const io::IoError& why) override { flushed({}, std::unexpected(why)); }
   void flushed(const FlushBatch&, const io::IoResult<void>& result) override {
     told.push_back(result);
   }

@@ -46,6 +46,8 @@
 
 namespace broker {
 
+class Journal;
+
 // What logs of one directory share. All of it outlives them.
 struct LogServices {
   io::Disk& disk;
@@ -53,6 +55,7 @@ struct LogServices {
   LogHealth& health;
   base::Diag& diag;
   RecoveryDebt* debt = nullptr;  // none: nobody counts
+  Journal* journal = nullptr;
 };
 
 // What is known of a log before its files are looked at.
@@ -244,9 +247,17 @@ class Log {
   // Everything that must reach the medium for the log to be durable up to its end now. Empty when
   // nothing is to do. Any number may be under way; each is marked when its work has succeeded.
   FlushBatch take_unflushed();
+  // All that is not durable is a small append to a file that is.
+  bool fits_journal() const;
+  // That append, for Journal::write(); nothing when it does not fit.
+  std::optional<FlushBatch> take_unjournaled();
+  // The whole pages that were appended since the last time, once they are `least` bytes.
+  std::optional<WrittenRange> take_written(std::uint64_t least);
   void mark_flushed(const FlushBatch& batch);
   // True when a flush would do something: also when only a rolled segment is to be sealed.
   bool wants_flush() const;
+  // take_unflushed() would hand out upkeep.
+  bool wants_upkeep();
   // What makes recovery begin at the end as it is now, if that spares it `least` bytes or more;
   // else, or while an earlier one runs, null. The caller runs it: run_together().
   std::shared_ptr<Upkeep> take_checkpoint(std::uint64_t least);
@@ -286,6 +297,7 @@ class Log {
   void roll_in_memory(base::WallMs now);
 
   io::IoResult<bool> cut_straddles_start(base::Offset offset) const;
+  io::IoResult<void> leave_journal();
   io::IoResult<void> remove_newest_segment();
   io::IoResult<void> cut_active(base::Offset offset);
   io::IoResult<void> cut_indexes(Segment& segment, base::Offset end);

@@ -58,17 +58,20 @@ std::optional<DirectoryIdentity> parse_identity(std::string_view text) {
 
 }  // namespace
 
-LogDirectory::LogDirectory(io::Disk& disk, std::string path, base::Diag& diag, Options options)
+LogDirectory::LogDirectory(io::Disk& disk, std::string path, base::Diag& diag, Options options,
+                           std::uint64_t secret)
     : disk_(disk),
       path_(std::move(path)),
       diag_(diag),
       files_(disk, options.open_files_max),
       debt_(options.recovery_bytes_max),
+      journal_(disk, path_, health_, secret),
       left_(disk_, path_),
       recovery_points_(disk, path_ + "/recovery-point-offset-checkpoint"),
       starts_(disk, path_ + "/log-start-offset-checkpoint"),
       high_watermarks_(disk, path_ + "/replication-offset-checkpoint") {
   if (options.home != nullptr) {
+    options.flushing.journal = &journal_;
     flusher_ = std::make_unique<Flusher>(disk_, path_, health_, *options.home, options.flushing);
   }
   // Blocks whoever saw the failure; nothing else will be written here.
@@ -77,7 +80,7 @@ LogDirectory::LogDirectory(io::Disk& disk, std::string path, base::Diag& diag, O
 
 LogDirectory::~LogDirectory() = default;
 
-LogServices LogDirectory::services() { return {disk_, files_, health_, diag_, &debt_}; }
+LogServices LogDirectory::services() { return {disk_, files_, health_, diag_, &debt_, &journal_}; }
 
 io::IoResult<std::unique_ptr<LogDirectory>> LogDirectory::open(io::Disk& disk, std::string path,
                                                                const std::string& cluster_id,
@@ -85,7 +88,8 @@ io::IoResult<std::unique_ptr<LogDirectory>> LogDirectory::open(io::Disk& disk, s
                                                                base::Random& random,
                                                                base::Diag& diag, Options options) {
   if (auto made = disk.make_directories(path); !made) return std::unexpected(made.error());
-  std::unique_ptr<LogDirectory> directory(new LogDirectory(disk, std::move(path), diag, options));
+  std::unique_ptr<LogDirectory> directory(
+      new LogDirectory(disk, std::move(path), diag, options, random.split("journal").next()));
   auto lock = disk.lock(directory->path_);
   if (!lock) return std::unexpected(lock.error());
   directory->lock_ = std::move(*lock);
@@ -163,7 +167,8 @@ io::IoResult<void> LogDirectory::take_clean_marker() {
   const std::string path = path_ + std::string(kCleanMarker);
   was_clean_ = disk_.exists(path);
   if (!was_clean_) {
-    auto synced = disk_.sync_filesystem(path_);
+    auto synced = replay_journal(disk_, path_, diag_);
+    if (synced) synced = disk_.sync_filesystem(path_);
     if (!synced) mark_failed_sync(disk_, path_);
     return synced;
   }
@@ -222,6 +227,8 @@ io::IoResult<Log::Opened> LogDirectory::open_partition(const PartitionName& name
                         .now = now,
                         .synced = true,
                         .tolerate_loss = tolerate_loss};
+  if (auto left = journal_.release(partition_path(name)); !left)
+    return std::unexpected(left.error());
   auto opened = Log::open(services(), partition_path(name), config, hints);
   if (!opened) note_failure(opened.error());
   return opened;
@@ -363,6 +370,7 @@ io::IoResult<void> LogDirectory::write_high_watermarks() {
 }
 
 io::IoResult<void> LogDirectory::close_clean(base::BrokerEpoch broker_epoch) {
+  if (auto closed = journal_.close(); !closed) return closed;
   for (OffsetCheckpoint* checkpoint : {&starts_, &high_watermarks_, &recovery_points_}) {
     if (auto wrote = write_checkpoint(*checkpoint); !wrote) return wrote;
   }

@@ -18,6 +18,7 @@
 #include "broker/log/file_cache.h"
 #include "broker/log/flusher.h"
 #include "broker/log/full_disk.h"  // IWYU pragma: export
+#include "broker/log/journal.h"
 #include "broker/log/left_partitions.h"
 #include "broker/log/log.h"
 #include "broker/log/log_config.h"
@@ -67,10 +68,9 @@ class LogDirectory {
 
   // Makes and locks the directory, checks that it belongs to `want` (writing meta.properties with a
   // new directory id when there is none), takes note of the clean-shutdown marker and
-  // removes it, mends what a failed sync left (failed_sync.h), removes leftovers of deletes, names
-  // what was set aside.
-  // Errors: EWOULDBLOCK held by another process, EINVAL belongs to another node or cluster, EBADMSG
-  // malformed.
+  // removes it, replays the journal, mends what a failed sync left (failed_sync.h), removes
+  // leftovers of deletes, names what was set aside. Errors: EWOULDBLOCK held by another process,
+  // EINVAL belongs to another node or cluster, EBADMSG malformed.
   static io::IoResult<std::unique_ptr<LogDirectory>> open(io::Disk& disk, std::string path,
                                                           const std::string& cluster_id,
                                                           base::BrokerId node_id,
@@ -95,6 +95,7 @@ class LogDirectory {
   LogHealth& health() { return health_; }
   FileCache& files() { return files_; }
   RecoveryDebt& debt() { return debt_; }
+  Journal& journal() { return journal_; }
   LogServices services();
   // Out of service; see LogHealth::reason().
   bool failed() const { return health_.failed(); }
@@ -166,8 +167,8 @@ class LogDirectory {
   io::IoResult<void> write_recovery_points();  // every so often, and before a truncation
   io::IoResult<void> write_high_watermarks();
 
-  // Writes all checkpoints and then the clean-shutdown marker. Every Log was closed with success,
-  // its recovery point and start noted. `broker_epoch` is -1 when unknown.
+  // Removes the journal, writes all checkpoints and then the clean-shutdown marker. Every Log was
+  // closed with success, its recovery point and start noted. `broker_epoch` is -1 when unknown.
   io::IoResult<void> close_clean(base::BrokerEpoch broker_epoch);
 
   std::string partition_path(const PartitionName& name) const {
@@ -175,7 +176,8 @@ class LogDirectory {
   }
 
  private:
-  LogDirectory(io::Disk& disk, std::string path, base::Diag& diag, Options options);
+  LogDirectory(io::Disk& disk, std::string path, base::Diag& diag, Options options,
+               std::uint64_t secret);
   io::IoResult<void> load_identity(const std::string& cluster_id, base::BrokerId node_id,
                                    const base::Uuid& fresh);
   io::IoResult<void> take_clean_marker();
@@ -203,6 +205,7 @@ class LogDirectory {
   LogHealth health_;
   FileCache files_;
   RecoveryDebt debt_;
+  Journal journal_;
   std::vector<Future> left_futures_;
   LeftPartitions left_;
   OffsetCheckpoint recovery_points_;

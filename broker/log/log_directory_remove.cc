@@ -38,6 +38,7 @@ io::IoResult<void> LogDirectory::set_aside(const PartitionName& name, const base
 
 io::IoResult<void> LogDirectory::rename_partition(const PartitionName& name,
                                                   const std::string& to) {
+  if (auto left = journal_.release(partition_path(name)); !left) return left;
   if (auto renamed = disk_.rename(partition_path(name), to); !renamed) return renamed;
   if (auto synced = disk_.sync_directory(path_); !synced) {
     health_.fail(synced.error());

@@ -1,6 +1,7 @@
 // What of a log has to reach the medium, and what is known to have.
 #include <algorithm>
 
+#include "broker/log/journal.h"
 #include "broker/log/log.h"
 #include "common/base/check.h"
 
@@ -36,13 +37,48 @@ FlushBatch Log::take_unflushed() {
   return batch;
 }
 
+bool Log::fits_journal() const {
+  const Segment& last = active();
+  if (failed_ || names_dirty_ || !last.exists || last.cuts != last.durable_cuts) return false;
+  if (segments_.size() > 1) {
+    const Segment& before = *segments_[segments_.size() - 2];
+    if (!before.exists || !before.is_durable()) return false;
+  }
+  return last.size - std::max(last.durable_size, last.journaled_size) <= Journal::kAppendMax;
+}
+
+std::optional<FlushBatch> Log::take_unjournaled() {
+  if (!fits_journal()) return std::nullopt;
+  FlushBatch batch{
+      .directory = directory_, .end = end_, .truncations = truncations_, .for_journal = true};
+  const Segment& last = active();
+  const std::uint64_t from = std::max(last.durable_size, last.journaled_size);
+  if (from == last.size) return batch;
+  auto file = last.file();
+  if (!file) return std::nullopt;
+  batch.data.push_back({last.base(), last.size, last.cuts, std::move(*file), from});
+  return batch;
+}
+
+std::optional<WrittenRange> Log::take_written(std::uint64_t least) {
+  Segment& last = active();
+  const std::uint64_t from = std::max(last.written_back, last.durable_size);
+  const std::uint64_t to = last.size / io::File::kBlock * io::File::kBlock;
+  if (to < from + least) return std::nullopt;
+  const auto file = last.file();
+  if (!file) return std::nullopt;
+  last.written_back = to;
+  return WrittenRange{*file, from, to - from};
+}
+
 void Log::mark_flushed(const FlushBatch& batch) {
   if (batch.truncations != truncations_) return;
   for (const FlushBatch::Data& data : batch.data) {
     const std::size_t index = index_of(data.segment);
     Segment& segment = *segments_[index];
     if (segment.base() != data.segment) continue;  // removed meanwhile
-    segment.durable_size = std::max(segment.durable_size, std::min(data.size, segment.size));
+    auto& size = batch.for_journal ? segment.journaled_size : segment.durable_size;
+    size = std::max(size, std::min(data.size, segment.size));
     segment.durable_cuts = std::max(segment.durable_cuts, data.cuts);
   }
   if (batch.sync_directory && batch.names_version == names_version_) names_dirty_ = false;
@@ -53,6 +89,11 @@ bool Log::wants_flush() const {
   if (durable_end_ < end_ || names_dirty_ || !active().is_durable()) return true;
   if (upkeep_) return upkeep_->state.load(std::memory_order_acquire) != Upkeep::State::kPending;
   return upkeep_due();
+}
+
+bool Log::wants_upkeep() {
+  collect_upkeep();
+  return !upkeep_ && upkeep_due();
 }
 
 bool Log::upkeep_due() const {

@@ -4,6 +4,7 @@
 #include <cerrno>
 
 #include "broker/log/batch_scanner.h"
+#include "broker/log/journal.h"
 #include "broker/log/log.h"
 
 namespace broker {
@@ -164,9 +165,14 @@ io::IoResult<void> Log::cut_active(base::Offset offset) {
     if (auto synced = (*file)->sync_data(); !synced) return synced;
     segment.durable_cuts = segment.cuts;
   }
-  segment.durable_size = segment.size;
+  segment.durable_size = segment.journaled_size = segment.written_back = segment.size;
   if (auto cut = cut_indexes(segment, end_); !cut) return cut;
   return load_active_state(segment);
+}
+
+io::IoResult<void> Log::leave_journal() {
+  if (services_.journal == nullptr) return {};
+  return services_.journal->release(directory_);
 }
 
 io::IoResult<void> Log::truncated(io::IoResult<void> result) {
@@ -198,6 +204,7 @@ io::IoResult<void> Log::truncate_to(base::Offset offset, base::WallMs now) {
   mark_flushed(batch);
   if (upkeep_) upkeep_->finish();
   collect_upkeep();
+  if (auto left = leave_journal(); !left) return truncated(left);
   ++truncations_;
   recent_.clear();
   while (segments_.size() > 1 && active().base() >= offset) {
@@ -224,6 +231,7 @@ io::IoResult<void> Log::truncate_fully_and_start_at(base::Offset offset, base::W
   finish_swap();
   if (upkeep_) upkeep_->finish();
   collect_upkeep();
+  if (auto left = leave_journal(); !left) return truncated(left);
   ++truncations_;
   recent_.clear();
   while (!segments_.empty()) {

@@ -45,7 +45,9 @@ class Segment {
   }
 
   std::uint64_t size = 0;
-  std::uint64_t durable_size = 0;
+  std::uint64_t durable_size = 0;    // by a sync of the file
+  std::uint64_t journaled_size = 0;  // by the journal
+  std::uint64_t written_back = 0;    // on its way to the medium
   // How often the file was cut without a sync, and how many of those cuts a sync has covered: until
   // then a crash may bring back what was cut off.
   std::uint32_t cuts = 0;

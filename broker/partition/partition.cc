@@ -183,11 +183,13 @@ void Partition::write_locked(std::span<BatchAppend* const> batches, base::WallMs
 
 void Partition::after_write_locked(std::uint64_t bytes, bool rolled) {
   if (rolled) return flusher_->request_sync(shared_from_this());
+  if (auto range = log_->take_written(flusher_->write_back_bytes()))
+    flusher_->write_back(std::move(*range));
   switch (config_->durability) {
     case config::Durability::kFsync:
       // Who waits, for the commit or to read, asks for a sync itself; the rest is synced in its
       // time, without a bound in bytes: it was promised to nobody.
-      if (waiters_.has_consumer()) return flusher_->request_sync(shared_from_this());
+      if (waiters_.has_consumer()) return request_durable_locked();
       return flusher_->schedule(shared_from_this(), 0);
     case config::Durability::kInterval:
       return flusher_->schedule(shared_from_this(), bytes);

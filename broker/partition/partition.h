@@ -274,6 +274,8 @@ class Partition final : public Flushable, public std::enable_shared_from_this<Pa
 
   // Flushable, on a worker thread.
   FlushBatch take_unflushed(const Flusher& by) override;
+  std::optional<FlushBatch> take_unjournaled(const Flusher& by) override;
+  void refused(const io::IoError& why) override;
   void flushed(const FlushBatch& batch, const io::IoResult<void>& result) override;
 
  private:
@@ -318,6 +320,8 @@ class Partition final : public Flushable, public std::enable_shared_from_this<Pa
   Followed cut_log(const LeaderAnswer& answer);
   // Without the lock: while `cutting_`, nobody else touches the log.
   io::IoResult<void> carry_out(const Cut& cut) MOLDAU_UNCHECKED_LOCKS;
+  void request_durable_locked() MOLDAU_REQUIRES(mutex_);
+  bool is_flushed_by(const Flusher& by) const MOLDAU_REQUIRES(mutex_);
   void work_ended_locked() MOLDAU_REQUIRES(mutex_);
 
   void await_uncut(base::Lock& lock) MOLDAU_REQUIRES(mutex_);

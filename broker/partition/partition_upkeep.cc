@@ -11,13 +11,36 @@ using wire::ErrorCode;
 
 // ---- flushing
 
+void Partition::request_durable_locked() {
+  if (!cutting_ && log_->fits_journal()) return flusher_->request_small(shared_from_this());
+  flusher_->request_sync(shared_from_this());
+}
+
+// A cut makes durable what it leaves. The flusher of a directory that the log has left must not
+// call anything durable.
+bool Partition::is_flushed_by(const Flusher& by) const {
+  return closed_ == ErrorCode::kNone && !cutting_ && !exchanging_ && &by == flusher_;
+}
+
 FlushBatch Partition::take_unflushed(const Flusher& by) {
   base::Lock lock(mutex_);
   ++works_under_way_;
-  // A cut makes durable what it leaves. The flusher of a directory that the log has left must not
-  // call anything durable.
-  const bool quiet = closed_ != ErrorCode::kNone || cutting_ || exchanging_;
-  return quiet || &by != flusher_ ? FlushBatch() : log_->take_unflushed();
+  return is_flushed_by(by) ? log_->take_unflushed() : FlushBatch();
+}
+
+std::optional<FlushBatch> Partition::take_unjournaled(const Flusher& by) {
+  base::Lock lock(mutex_);
+  auto batch = is_flushed_by(by) ? log_->take_unjournaled() : std::nullopt;
+  if (batch) ++works_under_way_;
+  return batch;
+}
+
+void Partition::refused(const io::IoError& why) {
+  {
+    base::Lock lock(mutex_);
+    ++works_under_way_;
+  }
+  flushed({}, std::unexpected(why));
 }
 
 void Partition::await_uncut(base::Lock& lock) {
@@ -29,12 +52,12 @@ void Partition::flushed(const FlushBatch& batch, const io::IoResult<void>& resul
   {
     base::Lock lock(mutex_);
     await_uncut(lock);
-    // A request that is refused, as the directory has failed, took nothing before.
-    CHECK(works_under_way_ > 0 || !result);
-    if (works_under_way_ > 0) work_ended_locked();
+    CHECK(works_under_way_ > 0);
+    work_ended_locked();
     if (closed_ != ErrorCode::kNone) return;  // every waiter has been told
     if (result) {
       log_->mark_flushed(batch);
+      if (batch.for_journal && log_->wants_upkeep()) flusher_->request_sync(shared_from_this());
       woken = after_change_locked();
     } else {
       // Nothing that waits will ever be known to be durable.

@@ -18,7 +18,7 @@ Waiters::Ends Partition::ends_locked() const {
 
 void Partition::sync_for_waiter_locked() {
   if (config_->durability != config::Durability::kFsync || log_->failed()) return;
-  if (log_->durable_end() < log_->end_offset()) flusher_->request_sync(shared_from_this());
+  if (log_->durable_end() < log_->end_offset()) request_durable_locked();
 }
 
 bool Partition::await_committed(base::Offset end, io::Executor& home,
@@ -80,7 +80,7 @@ bool Partition::await_flushed(base::Offset end, io::Executor& home,
     return false;
   }
   waiters_.add(std::move(waiter));
-  flusher_->request_sync(shared_from_this());
+  request_durable_locked();
   return false;
 }
 

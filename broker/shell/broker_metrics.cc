@@ -151,6 +151,8 @@ void add_flusher(host::Metrics& metrics, const FlusherStats& stats,
   count("moldau_flush_rounds_total", "Group commits of the log directory.", stats.rounds);
   count("moldau_flush_partitions_total", "Partitions made durable by group commits.",
         stats.partitions);
+  count("moldau_flush_journal_rounds_total", "Group commits that were one write to the journal.",
+        stats.journal_rounds);
   count("moldau_flush_failures_total", "Group commits that failed.", stats.failures);
   metrics.histogram("moldau_flush_seconds", "What the syncs of one group commit took.", labels,
                     stats.sync_ns);

@@ -20,8 +20,10 @@ inline constexpr std::int16_t kMinInSyncLevel = 2;
 inline constexpr std::int32_t kFirstMinInSync = 2;
 // ACLs, users and quotas in the metadata; TLS and logins.
 inline constexpr std::int16_t kSecurityLevel = 3;
+// What was acknowledged may be in a log directory's journal alone.
+inline constexpr std::int16_t kJournalLevel = 4;
 // The newest that this release knows.
-inline constexpr std::int16_t kLevelMax = 3;
+inline constexpr std::int16_t kLevelMax = 4;
 
 // In the refusal of a broker that is too old, before its level. The operator looks for them.
 inline constexpr std::string_view kTooOldWords = "the broker's release knows levels up to ";

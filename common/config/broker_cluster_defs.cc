@@ -94,6 +94,15 @@ constexpr Def kDefs[] = {
      .documentation =
          "Where log.dirs are on several file systems, one that does not answer for so long is out "
          "of service until a restart, and the others go on. 0: it is waited for."},
+    {.name = "moldau.journal.bytes",
+     .type = Type::kInt,
+     .default_value = "33554432",
+     .allowed = {.min = 0, .max = 268'435'456},
+     .level = 4,
+     .store = to<&BrokerConfig::journal_bytes>,
+     .documentation =
+         "The size of each log directory's journal, by which one write makes small appends to many "
+         "partitions durable. 0: none, each partition's file is synced."},
     {.name = "moldau.scrub.interval.ms",
      .type = Type::kLong,
      .default_value = "2592000000",

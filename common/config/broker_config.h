@@ -87,6 +87,7 @@ struct BrokerConfig {
   bool balance_new_brokers = false;            // a broker that is added gets its share
   std::int64_t scrub_interval_ms = 0;
   std::int32_t disk_timeout_ms = 0;
+  std::int32_t journal_bytes = 0;
   bool rack_aware_reads = false;                // replica.selector.class sends consumers nearby
   std::vector<Voter> controller_quorum_voters;  // empty: the controller is in this process
   std::string data_dir;

@@ -11,9 +11,12 @@
 
 #include <algorithm>
 #include <array>
+#include <atomic>
 #include <cstring>
 #include <filesystem>
+#include <memory>
 #include <system_error>
+#include <utility>
 
 #include "common/host/descriptor.h"
 
@@ -59,6 +62,12 @@ class PosixFile final : public io::File {
   io::IoResult<void> sync_data() override {
     return check("fdatasync", path_, [&] { return fdatasync(file_.get()); });
   }
+  io::IoResult<void> write_through(base::BytesView blocks, std::uint64_t position) override;
+  void start_write_back(std::uint64_t position, std::uint64_t length) override {
+    // Without waiting, so a failure stays for the next sync to report.
+    sync_file_range(file_.get(), static_cast<off64_t>(position), static_cast<off64_t>(length),
+                    SYNC_FILE_RANGE_WRITE);
+  }
   io::IoResult<void> truncate(std::uint64_t size) override {
     return check("ftruncate", path_,
                  [&] { return ftruncate(file_.get(), static_cast<off_t>(size)); });
@@ -71,6 +80,7 @@ class PosixFile final : public io::File {
   io::IoResult<std::size_t> read(base::MutableBytes out, std::uint64_t position, int flags) const;
 
   const Descriptor file_;
+  std::atomic<bool> direct_tried_{false};
   const std::string path_;
 };
 
@@ -119,6 +129,23 @@ io::IoResult<void> PosixFile::write_at(std::span<const base::BytesView> parts,
     left.advance(static_cast<std::size_t>(count));
     position += static_cast<std::uint64_t>(count);
   }
+}
+
+io::IoResult<void> PosixFile::write_through(base::BytesView blocks, std::uint64_t position) {
+  if (!direct_tried_.exchange(true)) fcntl(file_.get(), F_SETFL, O_DIRECT);
+  std::size_t room = blocks.size() + kBlock;
+  const auto memory = std::make_unique_for_overwrite<std::byte[]>(room);
+  void* aligned = memory.get();
+  std::memcpy(std::align(kBlock, blocks.size(), aligned, room), blocks.data(), blocks.size());
+  const iovec part{aligned, blocks.size()};
+  const ssize_t count = pwritev2(file_.get(), &part, 1, static_cast<off_t>(position), RWF_DSYNC);
+  if (std::cmp_equal(count, blocks.size())) return {};
+  if (count < 0 && errno != EINVAL && errno != EOPNOTSUPP && errno != EINTR) {
+    return failure("write", path_, errno);
+  }
+  // The file system has larger blocks, or cannot do it.
+  fcntl(file_.get(), F_SETFL, 0);
+  return File::write_through(blocks, position);
 }
 
 io::IoResult<std::size_t> PosixFile::read(base::MutableBytes out, std::uint64_t position,

@@ -114,6 +114,17 @@ class TimedFile final : public io::File {
   io::IoResult<void> sync_data() override {
     return lane_->call([file = inner_] { return file->sync_data(); });
   }
+  io::IoResult<void> write_through(base::BytesView blocks, std::uint64_t position) override {
+    return lane_->call([file = inner_, copy = base::Bytes(blocks.begin(), blocks.end()), position] {
+      return file->write_through(copy, position);
+    });
+  }
+  void start_write_back(std::uint64_t position, std::uint64_t length) override {
+    std::ignore = lane_->call([file = inner_, position, length] {
+      file->start_write_back(position, length);
+      return io::IoResult<void>();
+    });
+  }
   io::IoResult<void> truncate(std::uint64_t size) override {
     return lane_->call([file = inner_, size] { return file->truncate(size); });
   }

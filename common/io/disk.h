@@ -40,6 +40,15 @@ class File {
   virtual void prefetch(std::uint64_t position, std::uint64_t length) const = 0;
   // fdatasync.
   virtual IoResult<void> sync_data() = 0;
+  // Writes whole blocks, which are durable when this returns. The page cache is left out where that
+  // is possible, so a File that is written in this way is used in no other.
+  static constexpr std::size_t kBlock = 4096;
+  virtual IoResult<void> write_through(base::BytesView blocks, std::uint64_t position) {
+    const auto wrote = write_at(blocks, position);
+    return wrote ? sync_data() : wrote;
+  }
+  // Sends what was written there on its way to the medium, and promises nothing. May block.
+  virtual void start_write_back(std::uint64_t /*position*/, std::uint64_t /*length*/) {}
   virtual IoResult<void> truncate(std::uint64_t size) = 0;
   // Reserves blocks up to `size` without changing the file's size. A refusal (EOPNOTSUPP) is fine.
   virtual IoResult<void> reserve(std::uint64_t size) = 0;

@@ -11,3 +11,6 @@ add_executable(bench_load load.cc client.cc consume.cc crowd.cc measure.cc open_
                           transact.cc)
 target_link_libraries(bench_load PRIVATE PkgConfig::rdkafka OpenSSL::SSL CLI11::CLI11
                                          nlohmann_json::nlohmann_json Threads::Threads)
+
+add_executable(bench_floor floor.cc)
+target_link_libraries(bench_floor PRIVATE record wire Threads::Threads)

@@ -187,6 +187,19 @@ class Moldau(Node):
                 *(f"--set={key}={value}" for key, value in self.more.items())]
 
 
+class Floor(Node):
+    """floor.cc: the least that a broker does for producers."""
+
+    name = "floor"
+
+    def __init__(self, folder, control, binary):
+        super().__init__(folder, control)
+        self.binary = binary
+
+    def command(self):
+        return [self.binary, str(self.port), self.folder]
+
+
 def cluster_identity():
     """A new cluster id for Kafka's storage tool; its first letter must not look like an option."""
     return "M" + base64.urlsafe_b64encode(uuid.uuid4().bytes).decode().rstrip("=")[1:]

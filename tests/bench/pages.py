@@ -11,7 +11,7 @@ import sys
 
 CACHE = 384 << 20  # page cache of either broker
 # What it needs besides: Kafka its heap of 1 GiB and what else its JVM takes, Moldau about its RSS after load.
-OWN = {"kafka": 1400 << 20, "moldau": 64 << 20}
+OWN = {"kafka": 1400 << 20, "moldau": 64 << 20, "floor": 64 << 20}
 CYCLE = 3 * CACHE  # to be written before anything is measured
 
 

@@ -35,10 +35,10 @@ WORKLOADS = (
         Metric("cpu_s_per_gb", "s/GB", "CPU of the cluster per GB", 0.25),
         Metric("rate", "k/s", "records/s, closed loop", more_is_better=True)), None),
     Workload("latency", "the same, open loop at half of Kafka's closed loop", "", (
-        Metric("p50_us", "us", "ack p50"), Metric("p99_us", "us", "ack p99", 0.3), Metric("p999_us", "us", "ack p99.9"),
+        Metric("p50_us", "us", "ack p50", 0.1), Metric("p99_us", "us", "ack p99", 0.02), Metric("p999_us", "us", "ack p99.9"),
         Metric("cpu_s", "s", "CPU of the cluster")), None),
     Workload("transactions", "Kafka's own transactional producer, 1 KiB, commit every 100 ms, 3 replicas", "", (
-        Metric("p50_ms", "ms", "commit p50"), Metric("p99_ms", "ms", "commit p99", 0.5),
+        Metric("p50_ms", "ms", "commit p50", 0.25), Metric("p99_ms", "ms", "commit p99", 0.5),
         Metric("cpu_s_per_gb", "s/GB", "CPU of the cluster per GB", 0.3)), None),
 )
 

@@ -10,7 +10,7 @@ def summarise(workloads, measured):
         pairs = sorted({pair for name, pair, _ in measured if name == workload.name})
         for metric in workload.metrics:
             sides = {side: [measured.get((workload.name, pair, side), {}).get(metric.key) for pair in pairs]
-                     for side in ("kafka", "moldau")}
+                     for side in ("kafka", "moldau", "floor")}
             if any(value is not None for values in sides.values() for value in values):
                 rows.append(row(workload, metric, sides))
     return rows
@@ -18,13 +18,14 @@ def summarise(workloads, measured):
 
 def row(workload, metric, sides):
     ratios = [ours / theirs for theirs, ours in zip(sides["kafka"], sides["moldau"]) if theirs and ours is not None]
+    to_floor = [ours / least for least, ours in zip(sides["floor"], sides["moldau"]) if least and ours is not None]
     known = {side: [value for value in values if value is not None] for side, values in sides.items()}
     ratio = {"median": median(ratios), "min": min(ratios), "max": max(ratios)} if ratios else None
     reached = None
     if ratio and metric.target is not None:
         reached = ratio["median"] <= metric.target
     return {"workload": workload.name, "title": workload.title, "metric": metric.title, "unit": metric.unit,
-            "target": metric.target, "ratio": ratio, "reached": reached,
+            "target": metric.target, "ratio": ratio, "reached": reached, "to_floor": median(to_floor) if to_floor else None,
             **{side: {"median": median(values) if values else None, "values": values} for side, values in known.items()}}
 
 
@@ -36,7 +37,7 @@ def number(value):
     return f"{value:.3g}" if value >= 0.001 else f"{value:.1g}"
 
 
-HEADINGS = ("work", "metric", "Kafka", "Moldau", "ratio", "of pairs", "target", "")
+HEADINGS = ("work", "metric", "Kafka", "Moldau", "floor", "to floor", "to Kafka", "of pairs", "target", "")
 
 
 def cells(each):
@@ -44,7 +45,8 @@ def cells(each):
     spread = f"{number(ratio['min'])} .. {number(ratio['max'])}" if ratio else "-"
     verdict = {True: "reached", False: "missed", None: ""}[each["reached"]]
     return (each["title"], f"{each['metric']} ({each['unit']})", number(each["kafka"]["median"]),
-            number(each["moldau"]["median"]), number(ratio["median"]) if ratio else "-", spread,
+            number(each["moldau"]["median"]), number(each["floor"]["median"]), number(each["to_floor"]),
+            number(ratio["median"]) if ratio else "-", spread,
             f"<= {each['target']:g}" if each["target"] is not None else "", verdict)
 
 
@@ -53,7 +55,7 @@ def table(rows):
     widths = [max(len(line[column]) for line in lines) for column in range(len(HEADINGS))]
     out, last = [], None
     for line in lines:
-        shown = [cell.rjust(width) if 2 <= column <= 5 else cell.ljust(width)
+        shown = [cell.rjust(width) if 2 <= column <= 7 else cell.ljust(width)
                  for column, (cell, width) in enumerate(zip(line, widths))]
         if line[0] == last:
             shown[0] = " " * widths[0]

@@ -2,11 +2,13 @@
 reach. Volumes are of the full run; `Scale` makes them smaller for --quick."""
 
 import time
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
 
 from pages import CYCLE
 
 PARTITIONS = 100
+SPREAD = ("--set", "linger.ms=0", "--set", "sticky.partitioning.linger.ms=0")  # each record to any partition, at once
 
 
 @dataclass(frozen=True)
@@ -25,6 +27,10 @@ class Workload:
     group: str
     metrics: tuple
     run: object = field(repr=False)  # (node, load, scale) -> {metric key: value, ...}
+
+    @property
+    def has_floor(self):
+        return self.name.startswith("produce-") or self.name == "open-1"
 
 
 @dataclass(frozen=True)
@@ -71,16 +77,21 @@ def consume(node, load, scale):
     return result
 
 
-def open_loop(rate):
+def open_loop(topic, partitions, bulk_rate=0):
     def run(node, load, scale):
-        warm, topic = f"warm-{rate}", f"open-{rate}"
-        node.create_topic(warm, 1)
-        node.create_topic(topic, 1)
+        node.create_topic(f"warm-{topic}", 1)
+        node.create_topic(topic, partitions)
         # Small requests at first, as many as the JVM wants to see before it has compiled their path.
-        load("produce", "--topic", warm, "--size", 512, "--records", scale.warm_records, "--set", "acks=all",
+        load("produce", "--topic", f"warm-{topic}", "--size", 512, "--records", scale.warm_records, "--set", "acks=all",
              "--set", "batch.size=16384")
-        return load("openloop", "--topic", topic, "--rate", rate, "--seconds", scale.open_loop_seconds, "--warm-seconds", 4,
-                    "--set", "acks=all", "--set", "linger.ms=0")
+        with ThreadPoolExecutor() as pool:
+            measured = pool.submit(load, "openloop", "--topic", topic, "--rate", 5000, "--seconds", scale.open_loop_seconds,
+                                   "--warm-seconds", 4, "--set", "acks=all", *SPREAD)
+            if not bulk_rate:
+                return measured.result()
+            load("produce", "--topic", f"warm-{topic}", "--set", "acks=1", "--rate", bulk_rate,
+                 "--records", int(bulk_rate * (scale.open_loop_seconds + 4)))
+            return {key: value for key, value in measured.result().items() if key != "other_cpu_s"}
     return run
 
 
@@ -103,6 +114,8 @@ def rss_loaded(node, load, scale):
 CPU_GB = ("cpu_s_per_gb", "s/GB", "broker CPU per GB")
 CPU_RECORD = ("cpu_us_per_record", "us", "broker CPU per record")
 RATE = Metric("closed_loop_rate", "k/s", "records/s, closed loop", more_is_better=True)
+P50, P99 = Metric("p50_us", "us", "ack p50", 1.2), Metric("p99_us", "us", "ack p99", 1)
+CPU = Metric("broker_cpu_s", "s", "broker CPU", 0.4)
 
 WORKLOADS = (
     Workload("rss-idle", "memory, idle", "volume", (Metric("rss_mb", "MB", "RSS", 0.05),), rss_idle),
@@ -115,18 +128,19 @@ WORKLOADS = (
     Workload("produce-zstd", "produce 100 B text, zstd, acks=1", "small",
              (Metric("cpu_s_per_gb", "s/GB", "broker CPU per raw GB", 0.08),),
              produce("produce-zstd", 1, 100, 600_000, 1, "compression.type=zstd", text=True)),
-    Workload("produce-16k", "produce 1 KiB in 16 KB requests, acks=1", "requests", (Metric(*CPU_RECORD, 0.15), RATE),
+    Workload("produce-16k", "produce 1 KiB in 16 KB requests, acks=1", "requests", (Metric(*CPU_RECORD, 0.13), RATE),
              produce("produce-16k", 1, 1024, 60_000, 1, "batch.size=16384")),
     Workload("produce-idempotent", "produce 1 KiB, idempotent, acks=all, 100 partitions", "requests", (Metric(*CPU_GB, 0.30), RATE),
              produce("produce-idempotent", PARTITIONS, 1024, 125_000, "all", "enable.idempotence=true")),
-    Workload("open-1000", "open loop, 1,000/s of 512 B, acks=all", "latency",
-             (Metric("p50_us", "us", "ack p50", 1.3), Metric("p99_us", "us", "ack p99", 0.6),
-              Metric("p999_us", "us", "ack p99.9"), Metric("broker_cpu_s", "s", "broker CPU")), open_loop(1000)),
-    Workload("open-5000", "open loop, 5,000/s of 512 B, acks=all", "latency",
-             (Metric("p50_us", "us", "ack p50", 1.2), Metric("p99_us", "us", "ack p99", 0.15),
-              Metric("p999_us", "us", "ack p99.9", 0.3), Metric("broker_cpu_s", "s", "broker CPU", 0.35)), open_loop(5000)),
+    Workload("open-1", "5,000/s of 512 B, acks=all, 1 partition", "latency", (P50, P99, CPU), open_loop("one", 1)),
+    Workload("open-spread", "5,000/s of 512 B, acks=all, 100 partitions", "latency", (P50, P99, CPU),
+             open_loop("spread", PARTITIONS)),
+    Workload("open-bulk", "the same beside 100 MB/s with acks=1", "latency", (Metric("p50_us", "us", "ack p50"), P99, CPU),
+             open_loop("beside", PARTITIONS, bulk_rate=97_656)),
     Workload("start", "ready after start, empty", "start", (Metric("ready_s", "s", "start to first answer", 0.05),), None),
     Workload("crash", "ready after kill -9 under {crash_gb:g} GB of logs", "crash",
              (Metric("ready_s", "s", "start to first answer", 0.05),), None),
+    Workload("many", "100,000 empty partitions", "many",
+             (Metric("each_kb", "KB", "memory each"), Metric("restart_s", "s", "restart")), None),
 )
 GROUPS = tuple(dict.fromkeys(w.group for w in WORKLOADS))

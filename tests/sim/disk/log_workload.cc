@@ -21,6 +21,7 @@ constexpr base::Uuid kTopicId{1, 2};
 std::unique_ptr<io::Disk> wrap(io::Disk& disk, Mutant mutant) {
   MutantDiskOptions options;
   if (mutant == Mutant::kCleanMarkerStays) options.keeps = ".kafka_cleanshutdown";
+  if (mutant == Mutant::kJournalStays) options.keeps = ".moldau-journal";
   options.truncate_does_nothing = mutant == Mutant::kTruncateDoesNothing;
   return std::make_unique<MutantDisk>(disk, options);
 }
@@ -51,6 +52,8 @@ const char* name_of(Mutant mutant) {
       return "snapshot before indexes";
     case Mutant::kTruncateDoesNothing:
       return "truncate does nothing";
+    case Mutant::kJournalStays:
+      return "journal stays";
   }
   return "";
 }
@@ -167,7 +170,8 @@ LogWorkload::Step LogWorkload::start() {
 
 LogWorkload::Step LogWorkload::step() {
   const auto dice = random_.below(100);
-  if (dice < 45) return append();
+  if (dice < 25) return append();
+  if (dice < 50) return append_by_journal();
   if (dice < 65) return flush();
   if (dice < 72) return run_upkeep();
   if (dice < 80) return checkpoint();
@@ -257,6 +261,27 @@ LogWorkload::Step LogWorkload::flush() {
     if (!wrote && wrote.error().code != ENOSPC) return wrote;
   }
   if (batch.upkeep) session_->upkeeps.push_back(std::move(batch.upkeep));
+  return {};
+}
+
+LogWorkload::Step LogWorkload::append_by_journal() {
+  if (auto done = append(); !done) return done;
+  broker::Journal& journal = session_->directory->journal();
+  journal.allow(8 << 10);
+  if (random_.chance(1, 2)) {
+    if (auto tended = journal.tend(); !tended) return tended;
+  }
+  Log& log = *session_->log;
+  const std::uint64_t era = journal.era();
+  const auto batch = log.take_unjournaled();
+  if (!batch) return flush();
+  if (random_.chance(1, 4)) {
+    if (auto done = random_.chance(1, 3) ? truncate() : append(); !done) return done;
+  }
+  const auto wrote = journal.write({&*batch, 1}, era);
+  if (!wrote) return std::unexpected(wrote.error());
+  if (*wrote) log.mark_flushed(*batch);
+  model_.acknowledged_end = std::max(model_.acknowledged_end, log.durable_end().value());
   return {};
 }
 

@@ -30,6 +30,7 @@ enum class Mutant {
   kCleanMarkerStays,         // the marker of a clean end is never removed
   kSnapshotBeforeIndexes,    // a snapshot overtakes what it vouches for
   kTruncateDoesNothing,      // cutting a file is forgotten by the disk
+  kJournalStays,             // a journal that was replayed is not removed
 };
 inline constexpr Mutant kMutants[] = {Mutant::kLyingSync,
                                       Mutant::kLyingDirectorySync,
@@ -40,7 +41,8 @@ inline constexpr Mutant kMutants[] = {Mutant::kLyingSync,
                                       Mutant::kTruncateUnderCheckpoint,
                                       Mutant::kCleanMarkerStays,
                                       Mutant::kSnapshotBeforeIndexes,
-                                      Mutant::kTruncateDoesNothing};
+                                      Mutant::kTruncateDoesNothing,
+                                      Mutant::kJournalStays};
 const char* name_of(Mutant mutant);
 
 // What the log was told and what it answered.
@@ -91,6 +93,7 @@ class LogWorkload {
   Step step();
   Step append();
   Step flush();
+  Step append_by_journal();
   Step run_upkeep();
   Step checkpoint();
   Step delete_records();

@@ -11,6 +11,6 @@ moldau_test(sim_pipelined_txn_test SOURCES pipelined_txn_test.cc DEPS sim_node)
 moldau_test(sim_session_test SOURCES made_topics_test.cc session_test.cc recalled_session_test.cc DEPS sim_node)
 
 # The same with seeded defects.
-moldau_mutants(sim_node_mutants SOURCES node_mutants.cc MUTABLE broker_hosting broker_partition DEPS sim_node)
+moldau_mutants(sim_node_mutants SOURCES node_mutants.cc MUTABLE broker_hosting broker_partition broker_log DEPS sim_node)
 moldau_mutants(sim_txn_mutants SOURCES txn_mutants.cc
   MUTABLE broker_coordination broker_partition broker_group broker_txn DEPS sim_node)

@@ -22,6 +22,7 @@ constexpr Mutant kMutants[] = {
     {"node-checks-no-sequence", &sim::run_node}, {"node-acks-failed-sync", &sim::run_node},
     {"node-forgets-starts", &sim::run_node},     {"node-acks-duplicates-at-once", &sim::run_node},
     {"move-counts-before-flush", &run_moves},    {"move-counts-at-once", &run_moves},
+    {"journal-is-not-replayed", &sim::run_node}, {"journal-retires-unsynced", &sim::run_node},
 };
 constexpr std::uint64_t kSeedsMax = 60;
 

@@ -20,6 +20,7 @@ config::BrokerConfig node_config(const std::vector<std::string>& log_dirs) {
   config.transaction_log_num_partitions = 2;
   config.transaction_abort_check_interval_ms = 300;
   config.log_retention_check_interval_ms = 700;
+  config.journal_bytes = 16 << 10;
   return config;
 }
 

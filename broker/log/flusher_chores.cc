@@ -1,0 +1,92 @@
+// What the flusher does that nobody waits for: indexes, the journal's file, write-back.
+#include "broker/log/flusher.h"
+
+namespace broker {
+namespace {
+
+constexpr std::uint64_t kSmallRange = 64 << 10;
+constexpr std::uint64_t kLargeRange = 16 << 20;
+constexpr std::uint64_t kWorthWaking = 256 << 10;
+constexpr std::size_t kRangesMax = 4096;  // a disk that is so far behind is left to the next sync
+
+}  // namespace
+
+void Flusher::add_upkeep(std::shared_ptr<Upkeep> upkeep) {
+  {
+    base::Lock lock(mutex_);
+    upkeeps_.push_back(std::move(upkeep));
+    if (!start_worker_locked(upkeep_running_)) return;
+  }
+  wake([this] { run_upkeep(); });
+}
+
+void Flusher::run_upkeep() {
+  while (true) {
+    std::vector<std::shared_ptr<Upkeep>> upkeeps;
+    {
+      base::Lock lock(mutex_);
+      if (upkeeps_.empty()) {
+        upkeep_running_ = false;
+        return;
+      }
+      upkeeps.swap(upkeeps_);
+    }
+    for (const auto& upkeep : upkeeps) {
+      if (health_.failed()) continue;
+      stats_.upkeeps.fetch_add(1, std::memory_order_relaxed);
+      if (auto ran = upkeep->run(disk_); !ran) {
+        stats_.failures.fetch_add(1, std::memory_order_relaxed);
+        health_.fail(ran.error());
+      }
+    }
+  }
+}
+
+void Flusher::tend_journal() {
+  if (!options_.journal->wants_tending() || health_.failed()) return;
+  {
+    base::Lock lock(mutex_);
+    if (stopped_ || !start_worker_locked(tending_)) return;
+  }
+  wake([this] {
+    if (!options_.journal->tend()) stats_.failures.fetch_add(1, std::memory_order_relaxed);
+    base::Lock lock(mutex_);
+    tending_ = false;
+  });
+}
+
+std::uint64_t Flusher::write_back_bytes() const {
+  return gentle_bytes_.load(std::memory_order_relaxed) > 0 ? kSmallRange : kLargeRange;
+}
+
+void Flusher::write_back(WrittenRange range) {
+  gentle_bytes_.fetch_sub(static_cast<std::int64_t>(range.length), std::memory_order_relaxed);
+  {
+    base::Lock lock(mutex_);
+    if (stopped_ || ranges_.size() >= kRangesMax) return;
+    ranges_bytes_ += range.length;
+    ranges_.push_back(std::move(range));
+    if (ranges_bytes_ < kWorthWaking || !start_worker_locked(write_back_running_)) return;
+  }
+  wake([this] { run_write_back(); });
+}
+
+void Flusher::run_write_back() {
+  while (true) {
+    std::vector<WrittenRange> ranges;
+    {
+      base::Lock lock(mutex_);
+      if (ranges_bytes_ < kWorthWaking) {
+        write_back_running_ = false;
+        return;
+      }
+      ranges.swap(ranges_);
+      ranges_bytes_ = 0;
+    }
+    for (const WrittenRange& range : ranges) {
+      if (const auto file = range.file.lock()) file->start_write_back(range.position, range.length);
+    }
+  }
+}
+
+}  // namespace broker
