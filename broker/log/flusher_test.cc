@@ -230,5 +230,72 @@ TEST_F(FlusherTest, ScheduledSyncsComeInTime) {
   EXPECT_EQ(partition->rounds, 2);
 }
 
+class FlusherWithJournalTest : public FlusherTest {
+ protected:
+  void SetUp() override {
+    FlusherTest::SetUp();
+    journal.emplace(disk, directory, health, 1);
+    journal->allow(8 << 10);
+    make_flusher({.journal = &*journal});
+    append_small();  // the first one is synced, and has the journal made
+    executor.run_all();
+  }
+  void append_small() {
+    append({{}});
+    flusher->request_small(partition);
+  }
+
+  std::optional<Journal> journal;
+};
+
+TEST_F(FlusherWithJournalTest, SmallAppendsDoNotWaitForASync) {
+  flusher->request_sync(partition);
+  auto slow_sync = std::exchange(executor.workers, {});
+  append_small();
+  executor.run_all();
+  EXPECT_EQ(log->durable_end(), base::Offset(2));
+  EXPECT_EQ(flusher->stats().journal_rounds.load(), 1u);
+  executor.workers = std::move(slow_sync);
+}
+
+TEST_F(FlusherWithJournalTest, TheJournalIsRecycledByItself) {
+  for (int i = 0; i < 300; ++i) {
+    append_small();
+    executor.run_all();
+  }
+  EXPECT_EQ(flusher->stats().journal_rounds.load(), 300u);
+}
+
+TEST_F(FlusherWithJournalTest, WhatTheJournalDeclinesIsSynced) {
+  for (int i = 0; i < 100; ++i) append_small();
+  executor.run_all();
+  EXPECT_EQ(log->durable_end(), log->end_offset());
+  EXPECT_EQ(flusher->stats().journal_rounds.load(), 0u);
+}
+
+TEST_F(FlusherWithJournalTest, AFailedWriteFailsWhoWaits) {
+  disk.faults.fail_sync = disk.syncs();
+  append_small();
+  executor.run_all();
+  EXPECT_FALSE(partition->last);
+  EXPECT_TRUE(health.failed());
+  EXPECT_EQ(log->durable_end(), base::Offset(1));
+}
+
+TEST_F(FlusherWithJournalTest, WriteBackIsInSmallStepsWhileTheJournalIsInUse) {
+  const std::uint64_t large = flusher->write_back_bytes();
+  append_small();
+  executor.run_all();
+  const std::uint64_t small = flusher->write_back_bytes();
+  EXPECT_LT(small, large);
+  std::optional<WrittenRange> range;
+  for (; !range; range = log->take_written(small)) append({{}});
+  EXPECT_EQ(range->position + range->length, log->size_bytes() / 4096 * 4096);
+  EXPECT_FALSE(log->take_written(1));
+  flusher->write_back({.length = 4 * large});
+  EXPECT_EQ(executor.workers.size(), 1u);
+  EXPECT_EQ(flusher->write_back_bytes(), large);
+}
+
 }  // namespace
 }  // namespace broker

@@ -276,17 +276,28 @@ io::IoResult<void> PosixDisk::sync_directory(const std::string& directory) {
 
 // The kernel tells a failed write-back once to each descriptor that was open at the time: one that
 // is opened anew may come too late.
+// The kernel tells of a failure once for each descriptor. So callers take turns, and all who come
+// later are told too.
+struct PosixDisk::Root {
+  explicit Root(Descriptor opened) : file(std::move(opened)) {}
+  const Descriptor file;
+  base::Mutex mutex;
+  io::IoResult<void> synced MOLDAU_GUARDED_BY(mutex);
+};
+
 io::IoResult<void> PosixDisk::sync_filesystem(const std::string& path) {
   base::Lock lock(roots_mutex_);
   auto at = roots_.find(path);
   if (at == roots_.end()) {
     auto file = open_at("open", path, O_RDONLY);
     if (!file) return std::unexpected(file.error());
-    at = roots_.emplace(path, std::make_shared<Descriptor>(std::move(*file))).first;
+    at = roots_.emplace(path, std::make_shared<Root>(std::move(*file))).first;
   }
-  const std::shared_ptr<Descriptor> root = at->second;
+  const std::shared_ptr<Root> root = at->second;
   lock.unlock();
-  return check("syncfs", path, [&] { return syncfs(root->get()); });
+  base::Lock turn(root->mutex);
+  if (root->synced) root->synced = check("syncfs", path, [&] { return syncfs(root->file.get()); });
+  return root->synced;
 }
 
 io::IoResult<io::Space> PosixDisk::space(const std::string& path) const {
@@ -317,7 +328,7 @@ io::IoResult<std::unique_ptr<io::DirectoryLock>> PosixDisk::lock(const std::stri
   // For sync_filesystem(): open before anything is written there.
   if (auto root = open_at("open", directory, O_RDONLY)) {
     const base::Lock lock(roots_mutex_);
-    roots_[directory] = std::make_shared<Descriptor>(std::move(*root));
+    roots_[directory] = std::make_shared<Root>(std::move(*root));
   }
   return std::make_unique<LockFile>(std::move(*file));
 }

@@ -30,9 +30,10 @@ class PosixDisk final : public io::Disk {
   io::IoResult<std::unique_ptr<io::DirectoryLock>> lock(const std::string& directory) override;
 
  private:
+  struct Root;
   base::Mutex roots_mutex_;
   // Of file systems that were synced as a whole; open for as long as this is.
-  std::map<std::string, std::shared_ptr<Descriptor>> roots_ MOLDAU_GUARDED_BY(roots_mutex_);
+  std::map<std::string, std::shared_ptr<Root>> roots_ MOLDAU_GUARDED_BY(roots_mutex_);
 };
 
 // From Linux 5.8 on. Before, syncfs succeeds though writing back has failed.

@@ -180,5 +180,16 @@ TEST_F(PosixDiskTest, FullDisk) {
   file = io::io_failure(0, "");
 }
 
+TEST_F(PosixDiskTest, WritesBlocksThroughFromAnyMemory) {
+  const auto file = disk_.open(directory_ + "/a", io::OpenMode::kCreate).value();
+  const std::string first(2 * io::File::kBlock + 1, 'a');
+  const std::string second(io::File::kBlock, 'b');
+  ASSERT_TRUE(file->write_through(base::as_bytes(first).subspan(1), 0));
+  ASSERT_TRUE(file->write_through(base::as_bytes(second), io::File::kBlock));
+  // What a device does not take directly goes through the page cache.
+  ASSERT_TRUE(file->write_through(base::as_bytes("c"), 2 * io::File::kBlock));
+  EXPECT_EQ(disk_.read_file(directory_ + "/a"), first.substr(0, io::File::kBlock) + second + "c");
+}
+
 }  // namespace
 }  // namespace host

@@ -44,8 +44,9 @@ def finalize(cluster: Any, arguments: argparse.Namespace, dice: random.Random) -
 
     def disturbances() -> dict[str, list[str]]:
         clients = [path for pattern in ("c?", "classic?", "consumer?") for path in folder.glob(pattern)]
-        return {path.name: [line for line in path.read_text().splitlines() if DISTURBED.match(line)]
-                for path in clients}
+        return {
+            path.name: [line for line in path.read_text().splitlines() if DISTURBED.match(line)] for path in clients
+        }
 
     def done() -> None:
         began = time.monotonic()
@@ -62,6 +63,10 @@ def finalize(cluster: Any, arguments: argparse.Namespace, dice: random.Random) -
     if (after := disturbances()) != before:
         raise checker.Wrong(f"clients were disturbed by finalizing: first {before}, then {after}")
     return happened
+
+
+def journals(cluster: Any) -> list[pathlib.Path]:
+    return [path for broker in cluster.brokers for path in pathlib.Path(broker.data).glob("*/.moldau-journal")]
 
 
 def by_mistake(node: Any, arguments: argparse.Namespace, says: str) -> Any:
@@ -94,15 +99,20 @@ def roll(cluster: Any, arguments: argparse.Namespace, dice: random.Random) -> li
             if node is order[-1] and programs == arguments.bin:
                 check_kept_back(cluster, node)
             log.append(run.suffer(cluster, arguments, dice, faults.change_release(kind, node, programs)))
+    if journals(cluster):
+        raise checker.Wrong(f"journals before the level is finalized: {journals(cluster)}")
     log.append(finalize(cluster, arguments, dice))
+    if not journals(cluster):
+        raise checker.Wrong("no journal after the level is finalized")
     for nodes, says in (cluster.brokers, "start a later release"), (cluster.controllers, "this release does not know"):
         log.append(run.suffer(cluster, arguments, dice, by_mistake(dice.choice(nodes), arguments, says)))
     return log
 
 
 def main() -> int:
-    parser = argparse.ArgumentParser(prog="./dev test upgrade", description=__doc__,
-                                     formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser = argparse.ArgumentParser(
+        prog="./dev test upgrade", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
+    )
     parser.add_argument("--bin", default=os.path.join(ROOT, "build/release/bin"), help="the programs of this tree")
     parser.add_argument("--release", help="the folder of another release's programs (default: the last one's)")
     parser.add_argument("--seed", type=int, default=int.from_bytes(os.urandom(4), "big"))

@@ -9,6 +9,7 @@ at the offset that was acknowledged, and the numbers of each partition have to r
 
 import argparse
 import os
+import pathlib
 import random
 import signal
 import subprocess
@@ -104,6 +105,39 @@ def crash(node, rounds, seed):
             f"ready again in {took[len(took) // 2]:.3f} s (median), {took[-1]:.3f} s (worst)")
 
 
+def lose_pages(node):
+    """A kill leaves the page cache. Cutting the files does what a loss of power may do."""
+    logs = pathlib.Path(node.logs)
+    files = [logs / f"lost-{partition}" / f"{0:020}.log" for partition in range(PARTITIONS)]
+    node.start()
+    with wire.Connection(node) as c:
+        def write(rounds):
+            for i in range(rounds * PARTITIONS):
+                equal(wire.produce(c, "lost", wire.batch(), -1, i % PARTITIONS)[0], 0, "producing")
+
+        equal(wire.create_topic(c, "lost", PARTITIONS), 0, "creating the topic")
+        end = time.monotonic() + 60
+        while not (logs / ".moldau-journal").exists() or not any((logs / ".moldau-journal").read_bytes()[:16]):
+            check(time.monotonic() < end, "nothing is written to a journal")
+            write(5)
+        write(25)
+    node.kill()
+    whole = [file.read_bytes() for file in files]
+    journal = (logs / ".moldau-journal").read_bytes()
+    size, cut = len(wire.batch()), 0
+    for file, content in zip(files, whole):
+        # An append is not in the journal if a sync of its file came first.
+        while content and file.parent.name.encode() + content[-size:] in journal:
+            content, cut = content[:-size], cut + 1
+        file.write_bytes(content)
+    check(cut > 0, "the journal has none of the last appends")
+    node.start()
+    node.stop()
+    check([file.read_bytes() for file in files] == whole, "the files are not as they were")
+    check(not (logs / ".moldau-journal").exists(), "a clean stop leaves a journal")
+    return f"{cut} batches came back"
+
+
 def main():
     parser = argparse.ArgumentParser()
     parser.add_argument("--moldau", default="build/release/bin/moldau")
@@ -122,6 +156,8 @@ def main():
             print(f"seed {arguments.seed}", flush=True)
             suite.run("crash: kill -9 in a loop loses nothing that was acknowledged",
                       lambda: crash(node, arguments.rounds, arguments.seed))
+            if arguments.against == "moldau" and not suite.failed:
+                suite.run("crash: the journal brings back what the files lost", lambda: lose_pages(node))
             if suite.failed:
                 print(f"again with: tests/crash/run.py --seed {arguments.seed}\n{node.log()[-3000:]}")
         finally:

@@ -4,8 +4,10 @@
 #include <cstdlib>
 
 #include "broker/log/batch_scanner.h"
+#include "broker/log/journal_format.h"
 #include "broker/log/log.h"
 #include "common/base/check.h"
+#include "common/base/crc32c.h"
 #include "common/record/builder.h"
 #include "tests/sim/disk/sim_disk.h"
 
@@ -49,11 +51,22 @@ void use(Log& log) {
   (void)log.aborted_transactions(log.start_offset(), log.end_offset());
 }
 
+// As it is, and as the entries of a frame whose checksum holds.
+void read_as_journal(base::BytesView input) {
+  broker::read_journal_half(input);
+  base::Bytes frame(16, std::byte{1});
+  frame.insert(frame.end(), input.begin(), input.end());
+  base::store_be(&frame[4], static_cast<std::uint32_t>(input.size()));
+  base::store_be(frame.data(), base::crc32c(base::BytesView(frame).subspan(4)));
+  CHECK(broker::journal_frame_size(broker::read_journal_half(frame).entries) <= frame.size());
+}
+
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   base::BytesView input(reinterpret_cast<const std::byte*>(data), size);
   if (input.size() < 2) return 0;
+  read_as_journal(input);
   const auto flags = static_cast<unsigned>(input[0]);
   const base::Offset point(static_cast<std::int64_t>(input[1]) % 16);
   input = input.subspan(2);

@@ -21,7 +21,6 @@ constexpr base::Uuid kTopicId{1, 2};
 std::unique_ptr<io::Disk> wrap(io::Disk& disk, Mutant mutant) {
   MutantDiskOptions options;
   if (mutant == Mutant::kCleanMarkerStays) options.keeps = ".kafka_cleanshutdown";
-  if (mutant == Mutant::kJournalStays) options.keeps = ".moldau-journal";
   options.truncate_does_nothing = mutant == Mutant::kTruncateDoesNothing;
   return std::make_unique<MutantDisk>(disk, options);
 }
@@ -52,8 +51,8 @@ const char* name_of(Mutant mutant) {
       return "snapshot before indexes";
     case Mutant::kTruncateDoesNothing:
       return "truncate does nothing";
-    case Mutant::kJournalStays:
-      return "journal stays";
+    case Mutant::kJournalNotWritten:
+      return "journal not written";
   }
   return "";
 }
@@ -278,7 +277,8 @@ LogWorkload::Step LogWorkload::append_by_journal() {
   if (random_.chance(1, 4)) {
     if (auto done = random_.chance(1, 3) ? truncate() : append(); !done) return done;
   }
-  const auto wrote = journal.write({&*batch, 1}, era);
+  const auto wrote =
+      mutant_ == Mutant::kJournalNotWritten ? true : journal.write({&*batch, 1}, era);
   if (!wrote) return std::unexpected(wrote.error());
   if (*wrote) log.mark_flushed(*batch);
   model_.acknowledged_end = std::max(model_.acknowledged_end, log.durable_end().value());

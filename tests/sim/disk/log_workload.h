@@ -30,7 +30,7 @@ enum class Mutant {
   kCleanMarkerStays,         // the marker of a clean end is never removed
   kSnapshotBeforeIndexes,    // a snapshot overtakes what it vouches for
   kTruncateDoesNothing,      // cutting a file is forgotten by the disk
-  kJournalStays,             // a journal that was replayed is not removed
+  kJournalNotWritten,        // what was taken for the journal counts as durable
 };
 inline constexpr Mutant kMutants[] = {Mutant::kLyingSync,
                                       Mutant::kLyingDirectorySync,
@@ -42,7 +42,7 @@ inline constexpr Mutant kMutants[] = {Mutant::kLyingSync,
                                       Mutant::kCleanMarkerStays,
                                       Mutant::kSnapshotBeforeIndexes,
                                       Mutant::kTruncateDoesNothing,
-                                      Mutant::kJournalStays};
+                                      Mutant::kJournalNotWritten};
 const char* name_of(Mutant mutant);
 
 // What the log was told and what it answered.

@@ -68,6 +68,10 @@ class SimDisk::SimFile final : public io::File {
       if (failed != ECANCELED) state_->drop_unsynced(*inode_);
       return io::io_failure(failed, "sync " + path_);
     }
+    if (state_->filesystem_failed == state_->generation &&
+        std::ranges::any_of(inode_->data_ops, &SimState::DataOp::dropped)) {
+      return io::io_failure(EIO, "sync " + path_);
+    }
     if (!state_->faults->lying_sync) state_->make_durable(*inode_);
     return {};
   }
@@ -326,8 +330,10 @@ IoResult<void> SimDisk::sync_filesystem(const std::string& path) {
   if (state_->is_dead(path)) return io::io_failure(EIO, path + ": the disk is dead");
   if (const int failed = state_->begin_sync()) {
     if (failed != ECANCELED) state_->drop_all_unsynced(*state_->root);
+    state_->filesystem_failed = state_->generation;
     return io::io_failure(failed, "sync " + path);
   }
+  if (state_->filesystem_failed == state_->generation) return io::io_failure(EIO, "sync " + path);
   state_->sync_tree(*state_->root);
   return {};
 }

@@ -100,6 +100,9 @@ struct SimState {
   std::uint64_t generation = 0;
   std::uint64_t operations = 0;
   std::uint64_t syncs = 0;
+  // The generation in which a sync of the file system failed. As on Linux, each file that lost
+  // pages by it says so at its own sync, and so does the file system to its other users.
+  std::optional<std::uint64_t> filesystem_failed;
   std::optional<std::uint64_t> stop_at;
 };
 
