@@ -9,8 +9,6 @@
 namespace broker {
 namespace {
 
-using test::TestLog;
-
 constexpr std::uint64_t kSize = 16 << 10;
 constexpr const char* kPath = "data/.moldau-journal";
 

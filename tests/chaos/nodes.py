@@ -168,6 +168,8 @@ class Cluster:
                 config["listeners"] = f"PLAINTEXT://{machine.address}:{KAFKA},INTERNAL://{machine.address}:{INTERNAL}"
                 config["listener.security.protocol.map"] = "PLAINTEXT:PLAINTEXT,INTERNAL:PLAINTEXT"
                 config["inter.broker.listener.name"] = "INTERNAL"
+                if disk_mb:  # the default is too large for a small disk
+                    config["moldau.journal.bytes"] = 1 << 20
                 config.update(settings or {})
             home = os.path.join(folder, role + str(number))
             os.makedirs(home)

@@ -66,7 +66,7 @@ def finalize(cluster: Any, arguments: argparse.Namespace, dice: random.Random) -
 
 
 def journals(cluster: Any) -> list[pathlib.Path]:
-    return [path for broker in cluster.brokers for path in pathlib.Path(broker.data).glob("*/.moldau-journal")]
+    return [path for broker in cluster.brokers for path in pathlib.Path(broker.data).glob(".moldau-journal")]
 
 
 def by_mistake(node: Any, arguments: argparse.Namespace, says: str) -> Any:
