@@ -116,6 +116,36 @@ TEST_F(JournalTest, IsNotMadeOnADiskThatIsNearlyFull) {
   EXPECT_TRUE(round());
 }
 
+// As on file systems that need space to overwrite.
+TEST_F(JournalTest, GivesWayWhenItsOwnWritesFindNoSpace) {
+  begin(1);
+  ASSERT_TRUE(round());
+  const auto batches = append_all();
+  disk.faults = {.fail_operation = disk.operations(), .fail_code = ENOSPC};
+  EXPECT_EQ(journal().write(batches, journal().era()), false);
+  ASSERT_TRUE(round());
+  disk.faults.fail_operation = disk.operations() + 1;  // the write that marks a half empty
+  ASSERT_TRUE(journal().tend());
+  EXPECT_FALSE(disk.exists(kPath) || directory->failed());
+  start_again();
+  EXPECT_EQ(end_of("t0"), 4);
+}
+
+TEST_F(JournalTest, StaysWhenThereIsNoSpaceToReplayIt) {
+  begin(1);
+  const std::uint64_t synced = first_segment().size();
+  ASSERT_TRUE(round());
+  const auto file = disk.open("data/t0-0/00000000000000000000.log", io::OpenMode::kReadWrite);
+  ASSERT_TRUE(file.value()->truncate(synced));
+  disk.faults.capacity_bytes = 1;
+  const auto replayed = replay_journal(disk, "data", diag);
+  ASSERT_FALSE(replayed);
+  EXPECT_EQ(replayed.error().code, ENOSPC);
+  EXPECT_TRUE(replayed.error().what.contains("data/t0-0/"));
+  start_again();
+  EXPECT_EQ(end_of("t0"), 2);
+}
+
 TEST_F(JournalTest, ACleanEndLeavesNone) {
   begin(1);
   ASSERT_TRUE(round() && disk.exists(kPath));

@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <span>
 #include <utility>
 
+#include "broker/log/failed_sync.h"
 #include "common/base/check.h"
 #include "common/base/mutant.h"
 
@@ -21,6 +23,17 @@ io::IoResult<std::int64_t> count_partitions(io::Disk& disk, const std::string& p
   return std::ranges::count_if(*entries, [](const io::DirectoryEntry& entry) {
     return entry.is_directory && PartitionName::parse(entry.name).has_value();
   });
+}
+
+// Directories may share a file system, and then one's failed sync may have cost the others pages.
+// One that ended cleanly has heard of that by its own syncs.
+void share_failed_sync_mark(io::Disk& disk, const LogDirectories::Left& left, std::size_t opened) {
+  const auto is_marked = [&](const auto& each) { return has_failed_sync_mark(disk, each.path); };
+  if (std::ranges::none_of(left.candidates, is_marked)) return;
+  for (const auto& each : std::span(left.candidates).subspan(opened)) {
+    const auto found = LogDirectory::look_at(disk, each.path);
+    if (found && found->clean_epoch.value() < 0) mark_failed_sync(disk, each.path);
+  }
 }
 
 }  // namespace
@@ -79,7 +92,9 @@ io::IoResult<std::unique_ptr<LogDirectories>> LogDirectories::open(const Service
                                                                    base::BrokerId node_id,
                                                                    base::Random& random) {
   std::unique_ptr<LogDirectories> out(new LogDirectories());
-  for (const Candidate& each : left.candidates) {
+  for (std::size_t i = 0; i < left.candidates.size(); ++i) {
+    const Candidate& each = left.candidates[i];
+    share_failed_sync_mark(services.disk, left, i);  // each time: opening may fail a sync too
     if (each.failure) {
       out->unreadable_.push_back({each.path, std::nullopt, *each.failure});
       continue;

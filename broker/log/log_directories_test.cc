@@ -299,5 +299,19 @@ TEST(MoveMark, IsReadBack) {
   EXPECT_FALSE(PartitionName::parse("a.b-c-7.0123456789abcdef-future"));
 }
 
+// Goal: what a start has seen is on the medium, though a neighbour's failed sync dropped its pages.
+TEST_F(Directories, AFailedSyncOfOneIsMendedInAll) {
+  ASSERT_TRUE(open());
+  const std::string path = create("t")->path() + "/t-0/00000000000000000000.log";
+  const std::string bytes(20'000, 'r');
+  ASSERT_TRUE(disk.open(path, io::OpenMode::kCreate).value()->write_at(base::as_bytes(bytes), 0));
+  disk.faults.fail_sync = disk.syncs();
+  open_->all()[2]->health().fail(disk.sync_filesystem("/c").error());
+  open_.reset();
+  disk.kill_process();
+  ASSERT_TRUE(open());
+  EXPECT_TRUE(disk.clone(1)->read_file(path) == bytes);
+}
+
 }  // namespace
 }  // namespace broker
