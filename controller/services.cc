@@ -143,6 +143,9 @@ void Controller::Core::serve() {
 }
 
 void Controller::Core::serve_admin() {
+  serve_method<proto::DescribeUserRequest>(
+      proto::methods::kDescribeUser,
+      [this](const auto& request) { return cluster::describe_user(request, *state_.head()); });
   serve_method<proto::AlterAccessRequest>(
       proto::methods::kAlterAccess,
       [this](const auto& request) { return cluster::alter_access(request, *state_.head()); });

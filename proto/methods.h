@@ -20,6 +20,7 @@ inline constexpr const char* kResumeBroker = "Admin/ResumeBroker";
 inline constexpr const char* kMayRestart = "Admin/MayRestart";
 inline constexpr const char* kClusterHealth = "Admin/ClusterHealth";
 inline constexpr const char* kDescribeTopics = "Admin/DescribeTopics";
+inline constexpr const char* kDescribeUser = "Admin/DescribeUser";
 inline constexpr const char* kDescribeCluster = "Admin/DescribeCluster";
 inline constexpr const char* kDescribeQuorum = "Admin/DescribeQuorum";
 inline constexpr const char* kRebalance = "Admin/Rebalance";

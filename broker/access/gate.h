@@ -23,6 +23,7 @@ struct Door {
   KeySource* keys = nullptr;
   bool is_spared = false;  // by the limits on connections: replication must go on
   std::atomic<std::int64_t> former_connections{0};
+  std::atomic<std::int64_t> former_connections_ended{0};
   std::atomic<std::int64_t> logins{0};
   std::atomic<std::int64_t> failed_logins{0};
   std::atomic<std::int64_t> denials{0};

@@ -50,7 +50,9 @@ void Login::start(base::Duration delay) {
 void Login::stop() {
   stage_ = Stage::kEnded;
   end_waiting();
-  if (std::exchange(is_former_, false)) --caller_.door().former_connections;
+  if (!std::exchange(is_former_, false)) return;
+  ++caller_.door().former_connections_ended;
+  --caller_.door().former_connections;
 }
 
 void Login::begin_waiting(base::Duration delay) {

@@ -53,13 +53,33 @@ void AdminPages::show(Broker& broker, bool kafka_names) {
 }
 
 io::IoResult<io::Address> AdminPages::start(const io::Address& address,
-                                            const std::string& token_file) {
+                                            const std::string& token_file,
+                                            const host::TlsWatch& certificates) {
   host::HttpAdminOptions options;
   options.address = address;
   http_ = std::make_unique<host::HttpAdmin>(options, diag_);
   health_.serve_on(*http_);
   host::serve_metrics(*http_, metrics_, token_file);
+  http_->route("GET", "/security", [this, &certificates](const host::HttpRequest&) {
+    return host::HttpReply{
+        200, certificates.report() + "quiet_seconds " + std::to_string(quiet_seconds()) + "\n"};
+  });
   return http_->start();
+}
+
+std::int64_t AdminPages::quiet_seconds() {
+  Broker* broker = broker_.load(std::memory_order_acquire);
+  if (broker == nullptr) return 0;
+  const base::Lock lock(mutex_);
+  std::int64_t ended = 0;
+  for (const Door& each : broker->node().gate->doors()) {
+    if (each.is_spared) continue;
+    if (each.former_connections > 0) return 0;
+    ended += each.former_connections_ended;
+  }
+  const auto now = std::chrono::steady_clock::now();
+  if (std::exchange(former_ended_, ended) != ended) quiet_since_ = now;
+  return (now - quiet_since_) / std::chrono::seconds(1);
 }
 
 void AdminPages::stop() {

@@ -18,6 +18,8 @@ class Keyring {
   // The error is for people.
   std::expected<void, std::string> load(const config::BrokerConfig& config, host::Metrics& metrics);
 
+  const host::TlsWatch& certificates() const { return certificates_; }
+
   std::vector<host::TlsOffer> offers;  // by listener
   std::map<std::string, KeySource*> token_keys;
   // Null: plain.

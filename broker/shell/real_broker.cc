@@ -61,7 +61,7 @@ std::string RealBroker::open() {
   host::return_memory_when_idle();
   pool_.start();
   const auto http = pages_.start({config_.http_listen.host, config_.http_listen.port},
-                                 config_.security->metrics_token_file);
+                                 config_.security->metrics_token_file, keyring_.certificates());
   if (!http) {
     pool_.stop();
     return "moldau.http.listen: " + http.error().what;

@@ -4,6 +4,7 @@
 #include "common/auth/base64.h"
 #include "common/auth/jaas.h"
 #include "common/auth/name_rules.h"
+#include "common/auth/sasl_server.h"
 #include "common/auth/scram.h"
 #include "common/base/node_identity.h"
 
@@ -32,6 +33,35 @@ TEST(Scram, TakesNoChangedProof) {
   for (const char* wrong :
        {"", "p=tls-unique,,n=a,r=b", "n,a=c,n=a,r=b", "n,,n=a=,r=b", "n,,n=a,r="})
     EXPECT_FALSE(ScramServer().read_first(wrong)) << wrong;
+}
+
+// Goal: the former password counts until its time, also when it is replaced within a login.
+TEST(Scram, TakesTheFormerPasswordForAWhile) {
+  const auto logs_in = [](const char* password, base::WallMs now) {
+    Credential stored{.salt = "salt"};
+    stored.set_keys(stored.salted("old"));
+    const JaasOptions nobody;
+    const KeySet keys;
+    const TokenRules rules;
+    const LoginFacts facts{[&](const std::string&, Mechanism) { return &stored; },
+                           nobody,
+                           keys,
+                           rules,
+                           "id",
+                           "nonce",
+                           now};
+    SaslServer server(stored.mechanism);
+    ScramClient client(stored.mechanism, "alice", "mine");
+    const std::string challenge = server.step(client.first(), facts).text;
+    stored.former = {stored.stored_key, stored.server_key, 100};
+    stored.set_keys(stored.salted("new"));
+    return client.trusts(server.step(client.answer(challenge, password).value_or(""), facts).text);
+  };
+  EXPECT_TRUE(logs_in("old", 99));
+  EXPECT_TRUE(logs_in("new", 99));
+  EXPECT_FALSE(logs_in("other", 99));
+  EXPECT_FALSE(logs_in("old", 100));
+  EXPECT_TRUE(logs_in("new", 100));
 }
 
 // Goal: the round trip, and nothing else. Method: all short lengths.

@@ -26,7 +26,9 @@ Credential SaslServer::look_up(const LoginFacts& facts) const {
   const Credential* found = facts.credential(user_, first);
   if (found == nullptr && !is_scram(mechanism_))
     found = facts.credential(user_, Mechanism::kScramSha256);
-  return found == nullptr ? decoy : *found;
+  Credential in_force = found == nullptr ? decoy : *found;
+  if (facts.now >= in_force.former.until_ms) in_force.former = {};
+  return in_force;
 }
 
 bool SaslServer::is_outdated(const LoginFacts& facts) const {
@@ -40,8 +42,10 @@ SaslStep SaslServer::scram(std::string_view message, const LoginFacts& facts) {
     credential_ = look_up(facts);
     return {kChallenge, scram_.challenge(credential_, facts.nonce)};
   }
-  const auto signature = scram_.read_final(credential_, message);
-  if (!signature || is_outdated(facts)) return {kRefused, std::string(kWrongPassword)};
+  // By what counts now: a password that has become the former one since the challenge is still
+  // good.
+  const auto signature = scram_.read_final(look_up(facts), message);
+  if (!signature) return {kRefused, std::string(kWrongPassword)};
   return {kAccepted, *signature};
 }
 

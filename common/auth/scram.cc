@@ -1,6 +1,7 @@
 #include "common/auth/scram.h"
 
 #include <charconv>
+#include <tuple>
 
 #include "common/auth/base64.h"
 #include "common/auth/crypto.h"
@@ -63,7 +64,8 @@ void Credential::set_keys(std::string_view salted_password) {
 bool Credential::accepts(std::string_view password) const {
   Credential tried = *this;
   tried.set_keys(salted(password));
-  return same_secret(tried.stored_key, stored_key);
+  return same_secret(tried.stored_key, stored_key) ||
+         same_secret(tried.stored_key, former.stored_key);
 }
 
 std::string word_from(std::string_view seed) {
@@ -108,9 +110,14 @@ std::optional<std::string> ScramServer::read_final(const Credential& credential,
   if (!proof) return std::nullopt;
   const Hash hash = hash_of(credential.mechanism);
   const std::string said = transcript_ + std::string(message.substr(0, message.rfind(',')));
-  const std::string client_key = exclusive_or(*proof, hmac(hash, credential.stored_key, said));
-  if (!same_secret(digest(hash, client_key), credential.stored_key)) return std::nullopt;
-  return "v=" + to_base64(hmac(hash, credential.server_key, said));
+  for (const auto& [stored, server] :
+       {std::tie(credential.stored_key, credential.server_key),
+        std::tie(credential.former.stored_key, credential.former.server_key)}) {
+    const std::string client_key = exclusive_or(*proof, hmac(hash, stored, said));
+    if (same_secret(digest(hash, client_key), stored))
+      return "v=" + to_base64(hmac(hash, server, said));
+  }
+  return std::nullopt;
 }
 
 ScramClient::ScramClient(Mechanism mechanism, std::string_view user, std::string nonce)

@@ -27,6 +27,13 @@ struct Credential {
   std::string salt;
   std::string stored_key;
   std::string server_key;
+  // The password before, under the same salt.
+  struct Former {
+    std::string stored_key;
+    std::string server_key;
+    std::int64_t until_ms = 0;
+    friend bool operator==(const Former&, const Former&) = default;
+  } former;
   friend bool operator==(const Credential&, const Credential&) = default;
 
   // As good as the password itself. Takes milliseconds, as does accepts().

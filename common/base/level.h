@@ -22,8 +22,10 @@ inline constexpr std::int32_t kFirstMinInSync = 2;
 inline constexpr std::int16_t kSecurityLevel = 3;
 // What was acknowledged may be in a log directory's journal alone.
 inline constexpr std::int16_t kJournalLevel = 4;
+// A user may have two passwords for a while. Nodes tell what the operator needs to lock them.
+inline constexpr std::int16_t kUsersLevel = 5;
 // The newest that this release knows.
-inline constexpr std::int16_t kLevelMax = 4;
+inline constexpr std::int16_t kLevelMax = 5;
 
 // In the refusal of a broker that is too old, before its level. The operator looks for them.
 inline constexpr std::string_view kTooOldWords = "the broker's release knows levels up to ";

@@ -22,7 +22,6 @@ io::IoResult<SocketAddress> resolve(const io::Address& address, Resolve how) {
   hints.ai_socktype = SOCK_STREAM;
   hints.ai_flags = AI_NUMERICSERV | AI_PASSIVE;
   if (how == Resolve::kNumbersOnly) hints.ai_flags |= AI_NUMERICHOST;
-  // The wildcard is IPv4 only when nothing else is said, as in Kafka's examples.
   const char* const name = address.host.empty() ? "0.0.0.0" : address.host.c_str();
   addrinfo* list = nullptr;
   const int code = getaddrinfo(name, std::to_string(address.port).c_str(), &hints, &list);
@@ -68,6 +67,10 @@ io::Address peer_address(int socket) {
 }
 
 io::IoResult<int> listening_socket(const io::Address& address, int backlog) {
+  if (address.host.empty()) {  // both families, where the machine has IPv6
+    auto both = listening_socket({"::", address.port}, backlog);
+    if (both || both.error().code == EADDRINUSE) return both;
+  }
   const auto where = resolve(address, Resolve::kNames);
   if (!where) return std::unexpected(where.error());
   const int socket =
@@ -75,6 +78,9 @@ io::IoResult<int> listening_socket(const io::Address& address, int backlog) {
   if (socket < 0) return std::unexpected(socket_error("socket", address, errno));
   const int on = 1;
   setsockopt(socket, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
+  const int off = 0;
+  if (where->storage.ss_family == AF_INET6)
+    setsockopt(socket, IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof off);
   const char* failed = nullptr;
   if (bind(socket, where->get(), where->length) != 0) {
     failed = "bind";

@@ -10,6 +10,7 @@
 
 #include "common/auth/crypto.h"
 #include "common/auth/owned.h"
+#include "common/auth/scram.h"
 #include "common/host/certificate.h"
 #include "common/host/secret_file.h"
 #include "common/host/system_clock.h"
@@ -202,6 +203,8 @@ std::expected<bool, std::string> TlsContext::refresh() {
   }
   current_ = next;
   in_force_ = files;
+  fingerprint_ = auth::word_from(to_pem({nullptr, own->certificates}) +
+                                 to_pem({nullptr, authorities->certificates}));
   return true;
 }
 

@@ -36,6 +36,8 @@ class TlsContext {
   std::expected<bool, std::string> refresh();
 
   std::shared_ptr<SSL_CTX> current() const { return current_.load(); }
+  // Of the certificates in use, as PEM, its own before the trusted. For the thread that refreshes.
+  const std::string& fingerprint() const { return fingerprint_; }
   base::WallMs valid_until() const { return valid_until_; }
   bool checks_host() const {
     return side_ == Side::kClient && !settings_.endpoint_identification.empty();
@@ -54,6 +56,7 @@ class TlsContext {
   const config::TlsSettings settings_;
   const Side side_;
   std::string in_force_;  // a digest of the files
+  std::string fingerprint_;
   std::atomic<std::shared_ptr<SSL_CTX>> current_;
   std::atomic<base::WallMs> valid_until_{0};
   std::optional<base::NodeIdentity> node_;

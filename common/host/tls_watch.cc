@@ -46,6 +46,10 @@ void TlsWatch::start(Metrics& metrics) {
 
 void TlsWatch::look(Watched& watched) {
   const auto changed = watched.context->refresh();
+  if (changed && *changed) watched.rounds_in_use = 0;
+  // gRPC takes them up to a second later.
+  if (watched.context->node() && watched.rounds_in_use < 3 && ++watched.rounds_in_use == 3)
+    fingerprint_ = std::make_shared<const std::string>(watched.context->fingerprint());
   if (changed && *changed)
     diag_.info("tls", "certificate reloaded", {{"certificate", watched.name}});
   std::string trouble = changed ? "" : changed.error() + "; the one before stays in use";

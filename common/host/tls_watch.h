@@ -23,18 +23,23 @@ class TlsWatch {
   Added add_node(const std::string& folder, base::NodeRole role, std::int32_t id);
   // No page of `metrics` is asked for once this is gone.
   void start(Metrics& metrics);
+  // For the page /security: the line "certificates FINGERPRINT" of the node's. Any thread.
+  std::string report() const { return "certificates " + *fingerprint_.load() + "\n"; }
 
  private:
   struct Watched {
     std::string name;
     std::shared_ptr<TlsContext> context;
     std::string trouble;
+    int rounds_in_use = 0;
     std::atomic<int> troubled_rounds{0};
   };
   void look(Watched& watched);
 
   base::Diag& diag_;
   std::list<Watched> all_;
+  std::atomic<std::shared_ptr<const std::string>> fingerprint_{
+      std::make_shared<const std::string>("none")};
   std::promise<void> end_;
   std::thread thread_;
 };

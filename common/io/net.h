@@ -18,7 +18,10 @@ namespace io {
 struct Address {
   std::string host;
   std::uint16_t port = 0;
-  std::string to_string() const { return host + ":" + std::to_string(port); }
+  std::string to_string() const {
+    return (host.contains(':') && !host.starts_with('[') ? "[" + host + "]" : host) + ":" +
+           std::to_string(port);
+  }
   friend bool operator==(const Address&, const Address&) = default;
 };
 

@@ -41,8 +41,12 @@ auth::Acl acl_of(const proto::AclRecord& record) {
 }
 
 auth::Credential credential_of(const proto::CredentialRecord& record) {
-  return {static_cast<auth::Mechanism>(record.mechanism()), record.iterations(), record.salt(),
-          record.stored_key(), record.server_key()};
+  return {static_cast<auth::Mechanism>(record.mechanism()),
+          record.iterations(),
+          record.salt(),
+          record.stored_key(),
+          record.server_key(),
+          {record.former_stored_key(), record.former_server_key(), record.former_until_ms()}};
 }
 
 auth::QuotaKey quota_of(const proto::QuotaRecord& record) {
@@ -77,6 +81,9 @@ proto::CredentialRecord record_of(const std::string& user, const auth::Credentia
   record.set_salt(credential.salt);
   record.set_stored_key(credential.stored_key);
   record.set_server_key(credential.server_key);
+  record.set_former_stored_key(credential.former.stored_key);
+  record.set_former_server_key(credential.former.server_key);
+  record.set_former_until_ms(credential.former.until_ms);
   return record;
 }
 

@@ -67,6 +67,8 @@ Decision<proto::UpdateFeaturesReply> update_features(const proto::UpdateFeatures
                                                      const Settings& settings = {});
 Decision<proto::AlterAccessReply> alter_access(const proto::AlterAccessRequest& request,
                                                const meta::Image& image);
+Decision<proto::DescribeUserReply> describe_user(const proto::DescribeUserRequest& request,
+                                                 const meta::Image& image);
 // The credentials of one user, unless it has some.
 std::vector<proto::Record> add_first_user(const std::vector<proto::CredentialRecord>& credentials,
                                           const meta::Image& image);

@@ -1,6 +1,7 @@
 // Changes of ACLs, users and quotas.
 #include "common/meta/access.h"
 #include "controller/cluster/decide.h"
+#include "controller/cluster/levels.h"
 #include "controller/cluster/verdict.h"
 
 namespace controller::cluster {
@@ -138,7 +139,33 @@ Decision<proto::AlterAccessReply> alter_access(const proto::AlterAccessRequest& 
       break;
     }
   }
+  if (!fit_level(out.records, image)) {
+    out = {};
+    set_error(out.reply.mutable_error(), {ErrorCode::kUnsupportedVersion,
+                                          "A second password needs level 5 of moldau.version."});
+  }
   if (request.validate_only()) out.records.clear();
+  return out;
+}
+
+Decision<proto::DescribeUserReply> describe_user(const proto::DescribeUserRequest& request,
+                                                 const meta::Image& image) {
+  Decision<proto::DescribeUserReply> out;
+  const meta::Access& access = *image.access();
+  const std::string principal = "User:" + request.user();
+  for (auto at = access.acls.lower_bound(auth::Acl{.principal = principal, .host = ""});
+       at != access.acls.end() && at->key.principal == principal; ++at) {
+    *out.reply.add_acls() = meta::record_of(at->key);
+  }
+  for (const auto mechanism : {auth::Mechanism::kScramSha256, auth::Mechanism::kScramSha512}) {
+    if (const auto* found = access.credentials.find(std::pair(request.user(), mechanism)))
+      *out.reply.add_credentials() = meta::record_of(request.user(), *found);
+  }
+  for (std::size_t kind = 0; kind < auth::kQuotaKeys.size(); ++kind) {
+    const auth::QuotaKey key{{.user = request.user()}, static_cast<auth::QuotaKind>(kind)};
+    if (const double* value = access.quotas.find(key))
+      *out.reply.add_quotas() = meta::record_of(key, *value);
+  }
   return out;
 }
 

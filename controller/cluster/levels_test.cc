@@ -128,6 +128,23 @@ TEST_F(FirstLevel, UsersWaitForTheirLevel) {
   EXPECT_TRUE(add_first_user(first, *image).empty());
 }
 
+// Goal: a second password is refused before its level, and comes back from a snapshot after it.
+TEST_F(FirstLevel, ASecondPasswordWaitsForItsLevel) {
+  const auth::Credential both{.salt = "salt", .former = {"stored", "server", 7}};
+  proto::AlterAccessRequest request;
+  *request.add_changes()->add_credentials() = meta::record_of("alice", both);
+  EXPECT_EQ(finalize(base::kJournalLevel), "");
+  EXPECT_TRUE(alter_access(request, *image).reply.error().message().contains("level 5"));
+  EXPECT_EQ(finalize(base::kUsersLevel), "");
+  apply(alter_access(request, *image).records);
+  proto::DescribeUserRequest question;
+  question.set_user("alice");
+  const auto told =
+      describe_user(question, *meta::from_snapshot(meta::to_snapshot(*image)).value()).reply;
+  ASSERT_EQ(told.credentials_size(), 1);
+  EXPECT_EQ(meta::credential_of(told.credentials(0)), both);
+}
+
 // Goal: the relocation begins only where it can end, and a stage ends by its present leaders' word.
 TEST_F(FirstLevel, RelocationWaitsForThePresentLeaders) {
   const std::string topic = "__consumer_offsets";

@@ -25,7 +25,8 @@ std::optional<Stats> ControllerPages::stats() const {
 }
 
 io::IoResult<io::Address> ControllerPages::start(const io::Address& address,
-                                                 const std::string& token_file) {
+                                                 const std::string& token_file,
+                                                 const host::TlsWatch& certificates) {
   host::HttpAdminOptions options;
   options.address = address;
   http_ = std::make_unique<host::HttpAdmin>(options, diag_);
@@ -47,6 +48,9 @@ io::IoResult<io::Address> ControllerPages::start(const io::Address& address,
   host::add_reactor_metrics(metrics_, pool_[0]);
   host::add_process_metrics(metrics_);
   host::serve_metrics(*http_, metrics_, token_file);
+  http_->route("GET", "/security", [&certificates](const host::HttpRequest&) {
+    return host::HttpReply{200, certificates.report()};
+  });
   return http_->start();
 }
 

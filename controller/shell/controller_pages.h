@@ -1,4 +1,4 @@
-// What a controller process serves over HTTP: /livez, /readyz and /metrics.
+// What a controller process serves over HTTP: /livez, /readyz, /metrics and /security.
 #pragma once
 
 #include <chrono>
@@ -9,6 +9,7 @@
 #include "common/host/http_admin.h"
 #include "common/host/metrics.h"
 #include "common/host/reactor_pool.h"
+#include "common/host/tls_watch.h"
 #include "controller/controller.h"
 
 namespace controller::shell {
@@ -19,7 +20,8 @@ class ControllerPages {
   ControllerPages(host::ReactorPool& pool, const Controller& controller, base::Diag& diag,
                   bool kafka_names);
   // The bound address. Port 0 picks one. The pool must run.
-  io::IoResult<io::Address> start(const io::Address& address, const std::string& token_file);
+  io::IoResult<io::Address> start(const io::Address& address, const std::string& token_file,
+                                  const host::TlsWatch& certificates);
   host::Metrics& metrics() { return metrics_; }
   void stop();
 

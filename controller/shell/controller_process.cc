@@ -64,7 +64,7 @@ class Process {
     host::Signals signals(pool_[0], [this](int number) { on_signal(number); });
     pool_.start();
     const auto http = pages_.start({config_.http_listen.host, config_.http_listen.port},
-                                   config_.security->metrics_token_file);
+                                   config_.security->metrics_token_file, certificates_);
     if (!http) {
       pool_.stop();
       return fail("moldau.http.listen: " + http.error().what);

@@ -18,6 +18,7 @@
 #include "common/wire/msg/sasl_handshake_request.h"
 #include "common/wire/msg/sasl_handshake_response.h"
 #include "tests/sim/cluster/insistent_admin.h"
+#include "tests/sim/cluster/operator_client.h"
 #include "tests/sim/cluster/workloads.h"
 
 namespace sim {
@@ -63,6 +64,7 @@ class AccessRun {
       }
       for (std::size_t i = 0; i < alices_.size(); ++i) look(i, round);
     }
+    if (!world_.failed()) overlap_passwords();
   }
 
  private:
@@ -133,6 +135,30 @@ class AccessRun {
                .error_code == kGood;
   }
 
+  // Both count on every broker, also after a crash. A broker's own clock ends the former one.
+  void overlap_passwords() {
+    constexpr base::WallMs kHour = 3'600'000;
+    auth::Credential both{auth::Mechanism::kScramSha256, auth::kIterationsMin, "salt"};
+    both.set_keys(both.salted("10"));
+    both.former = {both.stored_key, both.server_key, SimClock(world_).wall_ms() + kHour};
+    both.set_keys(both.salted("11"));
+    for (int tries = 0; tries < 30; ++tries) {
+      const auto done = operator_.set_password("alice", both);
+      if (world_.run_until([&] { return *done; }, OperatorClient::kPatience)) break;
+    }
+    for (const auto& each : cluster_.controllers) each->crash(true);
+    cluster_.brokers[0]->crash(true);
+    cluster_.heal();
+    world_.run_for(std::chrono::seconds(5));
+    if (!world_.run_until([this] { return is_settled(); }, std::chrono::seconds(60)))
+      return cluster_.facts.no_progress("a second password does not reach every broker");
+    cluster_.brokers[2]->skew(2 * kHour);
+    for (std::size_t i = 0; i < alices_.size(); ++i) {
+      if (!logs_in(*alices_[i], 11) || logs_in(*alices_[i], 10) != (i != 2))
+        world_.fail(Verdict::kIncorrect, alices_[i]->host() + " is not judged by both passwords");
+    }
+  }
+
   void look(std::size_t broker, int round) {
     KafkaClient& alice = *alices_[broker];
     const bool is_in =
@@ -160,6 +186,7 @@ class AccessRun {
   base::Random random_;
   Cluster cluster_;
   InsistentAdmin admin_;
+  OperatorClient operator_{cluster_};
   std::vector<std::unique_ptr<KafkaClient>> alices_;  // by broker
   std::vector<auth::Acl> model_;
 };

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "common/meta/access.h"
 #include "proto/controller.pb.h"
 #include "proto/methods.h"
 
@@ -49,6 +50,13 @@ OperatorClient::Confirmed OperatorClient::resume(std::int32_t broker) {
   proto::ResumeBrokerRequest request;
   request.set_broker_id(broker);
   return ask<proto::ResumeBrokerReply>(proto::methods::kResumeBroker, request);
+}
+
+OperatorClient::Confirmed OperatorClient::set_password(const std::string& user,
+                                                       const auth::Credential& credential) {
+  proto::AlterAccessRequest request;
+  *request.add_changes()->add_credentials() = meta::record_of(user, credential);
+  return ask<proto::AlterAccessReply>(proto::methods::kAlterAccess, request);
 }
 
 }  // namespace sim

@@ -6,6 +6,7 @@
 #include <memory>
 #include <string>
 
+#include "common/auth/scram.h"
 #include "common/control/quorum_client.h"
 #include "tests/sim/cluster/cluster.h"
 
@@ -24,6 +25,7 @@ class OperatorClient {
   Confirmed balance(bool on);
   Confirmed drain(std::int32_t broker);
   Confirmed resume(std::int32_t broker);
+  Confirmed set_password(const std::string& user, const auth::Credential& credential);
 
  private:
   template <class Reply, class Request>
