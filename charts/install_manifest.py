@@ -23,17 +23,24 @@ metadata:
 """
 
 
-def text(helm):
+# Apart, for Kubernetes 1.29 does not know its kinds.
+GUARD = os.path.join(ROOT, "manifests/guard.yaml")
+GUARD_HEAD = "# Keeps the operator from Secrets of others, from Kubernetes 1.30 on. Made by charts/install_manifest.py: do not edit.\n"
+
+
+def text(helm, path=PATH):
+    part = ["--set", "rbac.guardSecrets=false"] if path == PATH else ["--show-only", "templates/guard.yaml"]
     result = subprocess.run(
         [helm, "template", "moldau", os.path.join(HERE, "moldau"), "--namespace", NAMESPACE, "--set", "crds.enabled=false",
-         "--kube-version", "1.34.0"],
+         "--kube-version", "1.34.0", *part],
         stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=60, check=True)
     # Nobody here is Helm.
     lines = [line for line in result.stdout.splitlines()
              if not line.lstrip().startswith(("helm.sh/chart:", "# Source:", "app.kubernetes.io/managed-by: Helm"))]
-    return HEAD + "\n".join(lines) + "\n"
+    return (HEAD if path == PATH else GUARD_HEAD) + "\n".join(lines) + "\n"
 
 
 if __name__ == "__main__":
-    with open(PATH, "w", encoding="utf-8") as file:
-        file.write(text(sys.argv[1]))
+    for each in PATH, GUARD:
+        with open(each, "w", encoding="utf-8") as file:
+            file.write(text(sys.argv[1], each))

@@ -54,13 +54,13 @@ metadata:
     app.kubernetes.io/part-of: moldau
 rules:
   - apiGroups: [moldau.dev]
-    resources: [clusters, topics]
+    resources: [clusters, topics, users]
     verbs: [get, list, watch, patch]
   - apiGroups: [moldau.dev]
-    resources: [clusters/status, topics/status]
+    resources: [clusters/status, topics/status, users/status]
     verbs: [patch]
   - apiGroups: [moldau.dev]
-    resources: [clusters/finalizers, topics/finalizers]
+    resources: [clusters/finalizers, topics/finalizers, users/finalizers]
     verbs: [update]
   - apiGroups: [""]
     resources: [pods, persistentvolumeclaims, services, configmaps]
@@ -68,10 +68,26 @@ rules:
   - apiGroups: [policy]
     resources: [poddisruptionbudgets]
     verbs: [get, list, watch, create, patch, delete]
+  # Not get, list or watch: these three pass the admission policy, which limits them to Moldau's own.
+  - apiGroups: [""]
+    resources: [secrets]
+    verbs: [create, patch, delete]
+  - apiGroups: [networking.k8s.io]
+    resources: [networkpolicies]
+    verbs: [list, watch, create, patch, delete]
+  - apiGroups: [gateway.networking.k8s.io]
+    resources: [tlsroutes]
+    verbs: [list, watch, create, patch, delete]
+  - apiGroups: [route.openshift.io]
+    resources: [routes]
+    verbs: [list, watch, create, patch, delete]
+  - apiGroups: [route.openshift.io]
+    resources: [routes/custom-host]
+    verbs: [create, update]
   - apiGroups: [events.k8s.io]
     resources: [events]
     verbs: [create]
-  # spec.rack: the label of a Node that is a broker's rack.
+  # A broker's rack, and the external address of its machine.
   - apiGroups: [""]
     resources: [nodes]
     verbs: [list]
@@ -89,7 +105,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
   - apiGroups: [moldau.dev]
-    resources: [clusters, topics]
+    resources: [clusters, topics, users]
     verbs: [get, list, watch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -106,7 +122,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
   - apiGroups: [moldau.dev]
-    resources: [clusters, topics]
+    resources: [clusters, topics, users]
     verbs: [create, update, patch, delete, deletecollection]
   - apiGroups: [moldau.dev]
     resources: [clusters/scale]
@@ -201,6 +217,8 @@ spec:
         app.kubernetes.io/component: operator
         app.kubernetes.io/version: "0.1.0"
         app.kubernetes.io/part-of: moldau
+      annotations:
+        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp
     spec:
       serviceAccountName: moldau
       automountServiceAccountToken: true

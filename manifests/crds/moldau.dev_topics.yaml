@@ -2,6 +2,9 @@
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
+  annotations:
+    argocd.argoproj.io/sync-options: "Prune=false,Delete=false"
+    kustomize.toolkit.fluxcd.io/prune: disabled
   labels:
     app.kubernetes.io/name: moldau
   name: topics.moldau.dev
@@ -170,7 +173,7 @@ spec:
                       - Unknown
                       type: string
                     type:
-                      description: "Ready, Progressing, Degraded, UpgradeBlocked or Stable."
+                      description: "Ready, Progressing, Degraded, UpgradeBlocked, Stable, Reconciling, Stalled; of a Cluster also Locked."
                       type: string
                   required:
                   - type

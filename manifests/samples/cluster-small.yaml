@@ -4,6 +4,8 @@ kind: Cluster
 metadata:
   name: small
 spec:
+  security: {enabled: true}
+  updatePolicy: {followOperator: false}  # an update of the operator restarts nothing; spec.version does
   controllers:
     replicas: 1
     storage: {size: 1Gi}

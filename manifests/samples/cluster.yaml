@@ -4,6 +4,8 @@ kind: Cluster
 metadata:
   name: demo
 spec:
+  security: {enabled: true}
+  updatePolicy: {followOperator: false}  # an update of the operator restarts nothing; spec.version does
   controllers:
     replicas: 3
     storage: {size: 2Gi}

@@ -1,3 +1,4 @@
+# For an open cluster; a locked one gets such a policy from the operator.
 # Who may talk to the cluster demo: clients to 9092, monitoring to 9644, its own nodes and the operator to the rest.
 # Change the operator's namespace if it is another.
 apiVersion: networking.k8s.io/v1

@@ -18,6 +18,18 @@ bool is_report(const Action& action) {
   return std::holds_alternative<PatchStatus>(action) || std::holds_alternative<EmitEvent>(action);
 }
 
+bool needs_any(const Action& action, const std::set<std::string>& undone) {
+  return std::visit(
+      [&](const auto& each) {
+        if constexpr (requires { each.needs; }) {
+          return std::ranges::any_of(
+              each.needs, [&](const std::string& need) { return undone.contains(need); });
+        }
+        return false;
+      },
+      action);
+}
+
 // What a plan goes by when it takes a Pod away: which there are, and how they are.
 std::map<std::string, std::string> essence(const std::vector<const Json*>& pods) {
   std::map<std::string, std::string> out;
@@ -54,25 +66,34 @@ std::string cut(std::string text, std::size_t most) {
 
 io::Task<Outcome> Actor::carry_out(Plan plan, JsonPtr resource, std::shared_ptr<Control> control) {
   Outcome out;
+  std::set<std::string> undone;
   for (Action& action : plan.actions) {
     // What only tells how things are does so also when they are bad.
-    if (out.failure && !is_report(action)) continue;
+    if (plan.goes_on ? needs_any(action, undone) : !undone.empty() && !is_report(action)) {
+      undone.insert(describe(action));
+      continue;
+    }
     if (!seams_.may_write()) {
       out.outdated = true;
       co_return out;
     }
     const std::string what = describe(action);
+    const bool is_object = std::holds_alternative<ApplyObject>(action) ||
+                           std::holds_alternative<DeleteObject>(action) ||
+                           std::holds_alternative<WriteSecret>(action);
     auto result = co_await act(std::move(action), resource, control);
     if (!result) {
       seams_.diag.warn("act", "failed",
                        {{"resource", meta_namespace(*resource) + "/" + meta_name(*resource)},
                         {"action", what},
                         {"error", result.error()}});
-      if (!out.failure) out.failure = Failure{what, result.error()};
+      out.failures.push_back({what, result.error()});
+      undone.insert(what);
       continue;
     }
     if (*result == Step::kDone) {
       ++out.changes;
+      out.has_advanced = out.has_advanced || is_object;
       seams_.diag.info(
           "act", "done",
           {{"resource", meta_namespace(*resource) + "/" + meta_name(*resource)}, {"action", what}});
@@ -88,6 +109,8 @@ io::Task<Outcome> Actor::carry_out(Plan plan, JsonPtr resource, std::shared_ptr<
 io::Task<Actor::Result> Actor::act(Action action, JsonPtr resource,
                                    std::shared_ptr<Control> control) {
   if (auto* each = std::get_if<ApplyObject>(&action)) co_return co_await apply(std::move(*each));
+  if (auto* each = std::get_if<WriteSecret>(&action)) co_return co_await write(std::move(*each));
+  if (auto* each = std::get_if<AnnotatePod>(&action)) co_return co_await annotate(std::move(*each));
   if (auto* each = std::get_if<DeleteObject>(&action)) {
     co_return co_await remove(std::move(*each), resource);
   }
@@ -112,7 +135,8 @@ void Actor::remember(const Kind& kind, Json object) {
 }
 
 io::Task<Actor::Result> Actor::apply(ApplyObject action) {
-  const Kind* kind = kind_named(text_at(action.object, {"kind"}));
+  const Kind* kind =
+      kind_named(text_at(action.object, {"kind"}), text_at(action.object, {"apiVersion"}));
   if (!kind) co_return std::unexpected("a kind that the operator does not know");
   ApiCall request;
   request.verb = Verb::kApply;
@@ -123,11 +147,46 @@ io::Task<Actor::Result> Actor::apply(ApplyObject action) {
   const JsonPtr before = store ? store->find(request.ns, request.name) : nullptr;
   request.body = std::move(action.object);
   auto after = co_await call(seams_.api, std::move(request));
+  if (!after && after.error().is_not_found() && after.error().reason.empty())
+    co_return std::unexpected("this Kubernetes has no such kind in " + kind->api_version());
   if (!after) co_return std::unexpected(after.error().to_string());
   ++stats_.applied;
   const bool same = before && meta_version(*before) == meta_version(*after);
   remember(*kind, std::move(*after));
   co_return same ? Step::kNothing : Step::kDone;
+}
+
+io::Task<Actor::Result> Actor::write(WriteSecret action) {
+  const std::string ns = meta_namespace(action.object);
+  const std::string name = meta_name(action.object);
+  const bool is_new = meta_version(action.object).empty();
+  ApiCall request{is_new ? Verb::kCreate : Verb::kMergePatch,
+                  &kSecrets,
+                  ns,
+                  is_new ? "" : name,
+                  "",
+                  std::move(action.object)};
+  const auto after = co_await call(seams_.api, std::move(request));
+  secrets_.forget(ns, name);
+  if (!after && (after.error().is_conflict() || after.error().is_not_found()))
+    co_return Step::kOutdated;
+  if (!after) co_return std::unexpected(after.error().to_string());
+  ++stats_.applied;
+  co_return Step::kDone;
+}
+
+io::Task<Actor::Result> Actor::annotate(AnnotatePod action) {
+  ApiCall request{Verb::kMergePatch, &kPods, action.pod.name_space, action.pod.name};
+  request.body["metadata"]["annotations"] = std::move(action.annotations);
+  auto after = co_await call(seams_.api, std::move(request));
+  if (!after && after.error().is_not_found()) co_return Step::kNothing;
+  if (!after) co_return std::unexpected(after.error().to_string());
+  ++stats_.applied;
+  // A Pod that has changed meanwhile must not pass for one that the plan saw.
+  const JsonPtr before = caches_.pods.find(action.pod.name_space, action.pod.name);
+  const bool same = before && essence({before.get()}) == essence({&*after});
+  if (same) remember(kPods, std::move(*after));
+  co_return same ? Step::kDone : Step::kOutdated;
 }
 
 // True when the API server, past the caches, has the cluster's Pods as the caches have them.
@@ -149,7 +208,7 @@ io::Task<std::expected<bool, std::string>> Actor::pods_as_seen(std::string ns,
 }
 
 io::Task<Actor::Result> Actor::remove(DeleteObject action, JsonPtr resource) {
-  const Kind* kind = kind_named(action.object.kind);
+  const Kind* kind = kind_named(action.object.kind, action.object.api_version);
   if (!kind) co_return std::unexpected("a kind that the operator does not know");
   const std::string ns = action.object.name_space;
   if (kind->name == kPods.name || kind->name == kVolumeClaims.name) {
@@ -166,6 +225,7 @@ io::Task<Actor::Result> Actor::remove(DeleteObject action, JsonPtr resource) {
   request.uid = action.uid;
   request.resource_version = action.resource_version;
   auto after = co_await call(seams_.api, std::move(request));
+  if (kind == &kSecrets) secrets_.forget(ns, action.object.name);
   Store* store = caches_.of(*kind);
   if (!after) {
     if (after.error().is_not_found()) {

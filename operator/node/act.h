@@ -1,7 +1,7 @@
-// Carries out a plan: its actions in order, up to the first that fails. What was written is in the
-// caches at once. Nothing is written unless may_write() says so at that moment; before a Pod or a
-// volume is deleted, the Pods of its cluster are read from the API server, past the caches, and
-// must be as the plan saw them. One executor.
+// Carries out a plan: its actions in order, without those that a failure rules out. What was
+// written is in the caches at once. Nothing is written unless may_write() says so at that moment;
+// before a Pod or a volume is deleted, the Pods of its cluster are read from the API server, past
+// the caches, and must be as the plan saw them. One executor.
 #pragma once
 
 #include <cstdint>
@@ -17,14 +17,16 @@
 #include "common/io/executor.h"
 #include "operator/node/caches.h"
 #include "operator/node/control.h"
+#include "operator/node/secrets.h"
 #include "operator/plan/action.h"
 #include "operator/plan/observed.h"
 
 namespace kube {
 
 struct Outcome {
-  int changes = 0;  // that had an effect
-  std::optional<Failure> failure;
+  int changes = 0;            // that had an effect
+  bool has_advanced = false;  // an object was changed, not only a status
+  std::vector<Failure> failures;
   // The plan was no longer right, for something changed meanwhile: no failure, plan again.
   bool outdated = false;
 };
@@ -48,9 +50,10 @@ class Actor {
     std::function<bool()> may_write;
     std::string instance;  // this process, as events name it
   };
-  Actor(Seams seams, Caches& caches) : seams_(std::move(seams)), caches_(caches) {}
+  Actor(Seams seams, Caches& caches, Secrets& secrets)
+      : seams_(std::move(seams)), caches_(caches), secrets_(secrets) {}
 
-  // `resource` is the Cluster or Topic that the plan is for, as it was observed; `control` may be
+  // `resource` is what the plan is for, as it was observed; `control` may be
   // null.
   io::Task<Outcome> carry_out(Plan plan, JsonPtr resource, std::shared_ptr<Control> control);
   const ActStats& stats() const { return stats_; }
@@ -61,6 +64,8 @@ class Actor {
 
   io::Task<Result> act(Action action, JsonPtr resource, std::shared_ptr<Control> control);
   io::Task<Result> apply(ApplyObject action);
+  io::Task<Result> write(WriteSecret action);
+  io::Task<Result> annotate(AnnotatePod action);
   io::Task<Result> remove(DeleteObject action, JsonPtr resource);
   io::Task<Result> patch_status(PatchStatus action, JsonPtr resource);
   io::Task<Result> patch_finalizers(PatchFinalizers action, JsonPtr resource);
@@ -71,6 +76,7 @@ class Actor {
 
   const Seams seams_;
   Caches& caches_;
+  Secrets& secrets_;
   ActStats stats_;
   std::map<std::string, base::Instant> told_;  // events, and when
 };

@@ -15,6 +15,9 @@ std::string cluster_index(const std::string& ns, const std::string& cluster);
 std::string topic_index(const std::string& ns, const std::string& cluster,
                         const std::string& topic);
 
+// The same of the Users for one user.
+std::string user_index(const Json& user);
+
 struct Caches {
   Caches();
   Store clusters;
@@ -24,6 +27,10 @@ struct Caches {
   Store services;
   Store config_maps;
   Store budgets;
+  Store policies;
+  Store routes;
+  Store tls_routes;
+  Store users;
 
   // Null when that kind is not followed.
   Store* of(const Kind& kind);

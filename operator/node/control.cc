@@ -95,6 +95,16 @@ io::Task<std::expected<ControlSeen, std::string>> Control::observe() {
   co_return out;
 }
 
+void Control::if_out_of_sync(std::function<void()> then) {
+  ask<proto::ClusterHealthReply>(
+      proto::methods::kClusterHealth, std::string(), [then = std::move(then)](const auto& reply) {
+        if (!reply) return;
+        for (const auto& each : reply->findings()) {
+          if (kind_of(each.kind()) == FindingSeen::Kind::kUnderReplicated) return then();
+        }
+      });
+}
+
 io::Task<void> Control::answer(ClusterQuestions questions, ControlSeen& seen) {
   for (const std::int32_t id : questions.may_restart) {
     proto::MayRestartRequest request;

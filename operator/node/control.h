@@ -68,6 +68,9 @@ class Control {
   io::Task<void> answer(ClusterQuestions questions, ControlSeen& seen);
   // Nothing: there is no such topic.
   io::Task<std::expected<std::optional<TopicSeen>, std::string>> topic(std::string name);
+  io::Task<std::expected<UserSeen, std::string>> user(std::string name);
+  // Cheap enough for every few seconds. `then` comes only if a replica is out of sync.
+  void if_out_of_sync(std::function<void()> then);
   // Not older than a second or so: asked for every Topic.
   io::Task<std::expected<std::vector<BrokerSeen>, std::string>> brokers();
 
@@ -95,6 +98,7 @@ class Control {
   io::Task<ControlResult> carry_out(CreatePartitions order);
   io::Task<ControlResult> carry_out(Reassign order);
   io::Task<ControlResult> carry_out(DeleteTopic order);
+  io::Task<ControlResult> carry_out(AlterUser order);
 
   using Described = std::expected<std::optional<TopicSeen>, std::string>;
   template <class Item, class Result>

@@ -152,6 +152,7 @@ void Informer::watch_ended(std::optional<ApiError> error) {
 // At once when nothing was wrong, otherwise after a while that doubles.
 void Informer::later(void (Informer::*what)(), const ApiError& why) {
   const bool wrong = why.status != 0 || !why.message.empty();
+  if (scope_.is_optional && (why.status == 403 || why.status == 404)) is_missing_ = true;
   base::Duration pause = std::chrono::milliseconds(1);
   if (wrong) {
     pause = backoff_.next(random_);

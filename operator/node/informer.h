@@ -27,7 +27,8 @@ class Informer {
     const Kind* kind = nullptr;
     std::string ns;  // empty: all
     std::string label_selector;
-    int page = 250;  // objects per page of a list
+    int page = 250;            // objects per page of a list
+    bool is_optional = false;  // rights or definitions of an earlier release lack it
   };
   // Called after the store changed. The object is the new one, or the last one of what is gone.
   using Changed = std::function<void(const Json& object, bool gone)>;
@@ -41,6 +42,8 @@ class Informer {
   void start();
   // Has been complete once: what is not in the store was not there.
   bool synced() const { return synced_; }
+  // It is optional, and was never to be had. It is asked for again and again.
+  bool is_missing() const { return is_missing_ && !synced_; }
   // Cut off from the API server: since when, and why.
   const std::string& trouble() const { return trouble_; }
   const Scope& scope() const { return scope_; }
@@ -70,6 +73,7 @@ class Informer {
   std::string continue_;
   base::Backoff backoff_{std::chrono::milliseconds(200), std::chrono::seconds(15)};
   bool synced_ = false;
+  bool is_missing_ = false;
   std::string trouble_;
   std::uint64_t lists_ = 0;
   std::shared_ptr<Informer*> self_;  // null inside once destroyed

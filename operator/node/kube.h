@@ -36,6 +36,13 @@ struct Kind {
 
 inline constexpr Kind kClusters{"moldau.dev", "v1", "clusters", "Cluster"};
 inline constexpr Kind kTopics{"moldau.dev", "v1", "topics", "Topic"};
+inline constexpr Kind kUsers{"moldau.dev", "v1", "users", "User"};
+inline constexpr Kind kSecrets{"", "v1", "secrets", "Secret"};
+inline constexpr Kind kPolicies{"networking.k8s.io", "v1", "networkpolicies", "NetworkPolicy"};
+inline constexpr Kind kRoutes{"route.openshift.io", "v1", "routes", "Route"};
+inline constexpr Kind kTlsRoutes{"gateway.networking.k8s.io", "v1", "tlsroutes", "TLSRoute"};
+inline constexpr Kind kEarlyTlsRoutes{"gateway.networking.k8s.io", "v1alpha2", "tlsroutes",
+                                      "TLSRoute"};
 inline constexpr Kind kPods{"", "v1", "pods", "Pod"};
 inline constexpr Kind kVolumeClaims{"", "v1", "persistentvolumeclaims", "PersistentVolumeClaim"};
 inline constexpr Kind kServices{"", "v1", "services", "Service"};
@@ -49,7 +56,7 @@ inline constexpr Kind kStorageClasses{"storage.k8s.io", "v1", "storageclasses", 
 inline constexpr Kind kNodes{"", "v1", "nodes", "Node", false};
 
 // Null when the operator does not deal with such a kind.
-const Kind* kind_named(std::string_view name);
+const Kind* kind_named(std::string_view name, std::string_view api_version = "");
 
 // Why a call failed, as the server's Status says it.
 struct ApiError {
@@ -72,12 +79,17 @@ using ApiResult = std::expected<T, ApiError>;
 enum class Verb : std::uint8_t {
   kGet,
   kList,
+  kPeek,  // a get as the dry run of an empty patch, which admission policies see (secrets.h)
   kCreate,
   kApply,       // server-side apply, forced, as kFieldManager (operator/plan/action.h)
   kMergePatch,  // with metadata.resourceVersion in the body it is refused (409) when that is old
   kReplace,     // needs metadata.resourceVersion in the body
   kDelete,
 };
+
+constexpr bool is_write(Verb verb) {
+  return verb != Verb::kGet && verb != Verb::kList && verb != Verb::kPeek;
+}
 
 struct ApiCall {
   Verb verb = Verb::kGet;

@@ -68,7 +68,7 @@ void Lease::step_later() {
 }
 
 void Lease::read(ApiResult<Json> result) {
-  if (state_ == State::kLost || state_ == State::kReleased) return;
+  if (state_ == State::kReleased) return;
   if (!result) {
     if (!result.error().is_not_found()) {
       diag_.warn("lease", "cannot be read", {{"error", result.error().to_string()}});
@@ -89,9 +89,9 @@ void Lease::read(ApiResult<Json> result) {
   const bool free = holder_.empty() || holder_ == options_.identity;
   if (!free && state_ == State::kLeading) {
     // Somebody took what we could not renew.
-    state_ = State::kLost;
+    state_ = State::kWaiting;
     diag_.error("lease", "lost to another operator", {{"holder", holder_}});
-    return on_lost_();
+    on_lost_();
   }
   if (!free && executor_.now() < seen_at_ + options_.duration) return step_later();
   take(std::move(*result), false);
@@ -130,7 +130,7 @@ void Lease::take(Json lease, bool create) {
 }
 
 void Lease::wrote(base::Instant began, ApiResult<Json> result) {
-  if (state_ == State::kLost || state_ == State::kReleased) return;
+  if (state_ == State::kReleased) return;
   if (!result) {
     diag_.warn("lease", "cannot be written", {{"error", result.error().to_string()}});
     return step_later();
@@ -149,7 +149,7 @@ void Lease::wrote(base::Instant began, ApiResult<Json> result) {
 
 void Lease::check_deadline() {
   if (state_ != State::kLeading) return;
-  state_ = State::kLost;
+  state_ = State::kWaiting;
   diag_.error("lease", "could not be renewed in time");
   on_lost_();
 }

@@ -3,7 +3,7 @@
 // for its duration by our own clock. Who cannot renew for renew_deadline has lost, before anybody
 // else can have taken over. A lease is no fence: ask leading() before what cannot be undone.
 //
-//   waiting -> (free, expired) leading -> (renewals fail) lost, for good: the process ends
+//   waiting -> (free, expired) leading -> (renewals fail) waiting
 #pragma once
 
 #include <functional>
@@ -63,7 +63,7 @@ class Lease {
   const std::function<void()> on_leading_;
   const std::function<void()> on_lost_;
 
-  enum class State { kWaiting, kLeading, kLost, kReleased };
+  enum class State { kWaiting, kLeading, kReleased };
   State state_ = State::kWaiting;
   std::string holder_;
   Json seen_;                // the record that was last seen to change

@@ -75,6 +75,16 @@ TEST_F(LeaseTest, CutOffIsLostBeforeTheNextLeads) {
   EXPECT_EQ((*server.find(kLeases, "n", "moldau-operator"))["spec"]["leaseTransitions"], 1);
 }
 
+// Goal: who could not renew in time leads again when the API server is back.
+TEST_F(LeaseTest, IsTakenAgainAfterASilence) {
+  a.lease.start();
+  ASSERT_TRUE(until([&] { return a.leads; }, seconds(5)));
+  a.api.cut(true);
+  ASSERT_TRUE(until([&] { return a.lost; }, seconds(30)));
+  a.api.cut(false);
+  EXPECT_TRUE(until([&] { return a.lease.leading(); }, seconds(30)));
+}
+
 // Goal: clocks that differ by an hour change nothing.
 TEST_F(LeaseTest, BelievesNoOtherClock) {
   b.clock.wall_offset = 3'600'000;

@@ -6,12 +6,15 @@
 
 #include "operator/plan/labels.h"
 #include "operator/plan/topic.h"
+#include "operator/plan/user.h"
 
 namespace kube {
 namespace {
 
 // Changes come in flurries: one look sees them all.
 constexpr base::Duration kSettle = std::chrono::milliseconds(20);
+// So long a budget may stay open after a replica has fallen out of sync.
+constexpr base::Duration kHealthEvery = std::chrono::seconds(5);
 
 std::size_t digest(const Plan& plan) {
   std::size_t out = plan.actions.size();
@@ -33,18 +36,19 @@ Operator::Operator(Seams seams, Config config)
       config_(std::move(config)),
       random_(seams_.random.split("operator")),
       queue_(seams_.random.split("queue")),
-      observer_(seams_.executor, seams_.api, caches_, seams_.connect, config_.settings),
+      observer_(seams_.executor, seams_.api, caches_, secrets_, seams_.connect, config_.settings),
       actor_({.executor = seams_.executor,
               .api = seams_.api,
               .clock = seams_.clock,
               .diag = seams_.diag,
               .may_write = [this] { return !stopping_ && seams_.may_write(); },
               .instance = config_.instance},
-             caches_) {
+             caches_, secrets_) {
+  health_.on_fire([this] { watch_health(); });
   wake_.on_fire([this] { pump(); });
 }
 
-Operator::~Operator() = default;
+Operator::~Operator() { *alive_ = false; }
 
 void Operator::start() {
   std::vector<std::string> namespaces = config_.namespaces;
@@ -57,25 +61,68 @@ void Operator::start() {
     }
     follow(kClusters, ns, "");
     follow(kTopics, ns, "");
+    follow(kPolicies, ns, label::kCluster, true);
+    if (config_.settings.notary != nullptr) follow(kUsers, ns, "", true);
   }
-  for (const auto& each : informers_) each->start();
+  watch_health();
 }
 
-void Operator::follow(const Kind& kind, const std::string& ns, const std::string& selector) {
+void Operator::follow(const Kind& kind, const std::string& ns, const std::string& selector,
+                      bool is_optional) {
+  if (follower_of(kind, ns) != nullptr) return;
   informers_.push_back(std::make_unique<Informer>(
       seams_.executor, seams_.api, seams_.diag,
       seams_.random.split(std::string(kind.plural) + "/" + ns),
-      Informer::Scope{&kind, ns, selector}, *caches_.of(kind),
+      Informer::Scope{
+          .kind = &kind, .ns = ns, .label_selector = selector, .is_optional = is_optional},
+      *caches_.of(kind),
       [this, &kind](const Json& object, bool gone) { changed(kind, object, gone); }));
+  informers_.back()->start();
+}
+
+const Informer* Operator::follower_of(const Kind& kind, const std::string& ns) const {
+  for (const auto& each : informers_) {
+    if (each->scope().kind == &kind && (each->scope().ns.empty() || each->scope().ns == ns))
+      return each.get();
+  }
+  return nullptr;
+}
+
+// Most Kubernetes clusters have neither kind.
+void Operator::follow_routes(const Json& cluster) {
+  const std::string ns = config_.namespaces.empty() ? "" : meta_namespace(cluster);
+  for (const Json& each : list_at(cluster, {"spec", "listeners"})) {
+    const std::string type = text_at(each, {"type"});
+    const bool is_early = text_at(each, {"gateway", "routeVersion"}) == kEarlyTlsRoutes.version;
+    if (type == "route") follow(kRoutes, ns, label::kCluster, true);
+    if (type == "tlsRoute")
+      follow(is_early ? kEarlyTlsRoutes : kTlsRoutes, ns, label::kCluster, true);
+  }
+}
+
+void Operator::watch_health() {
+  seams_.executor.timers().set(health_, seams_.executor.now() + kHealthEvery);
+  if (!seams_.may_write()) return;
+  for (const auto& [ns, name] : caches_.clusters.names()) {
+    const auto control = observer_.control(ns, name);
+    if (!control) continue;
+    control->if_out_of_sync([this, alive = alive_, ns, name] {
+      if (*alive) enqueue(Key::Sort::kCluster, ns, name);
+    });
+  }
 }
 
 bool Operator::synced() const {
-  return std::ranges::all_of(informers_, [](const auto& each) { return each->synced(); });
+  return std::ranges::all_of(informers_, [](const auto& each) {
+    // What is not known of routes and policies is only applied once more.
+    return each->synced() || each->is_missing() ||
+           (each->scope().is_optional && each->scope().kind != &kUsers);
+  });
 }
 
 std::string Operator::trouble() const {
   for (const auto& each : informers_) {
-    if (!each->trouble().empty()) {
+    if (!each->trouble().empty() && !each->scope().is_optional) {
       return std::string(each->scope().kind->plural) + ": " + each->trouble();
     }
   }
@@ -96,6 +143,11 @@ void Operator::topics_of(const std::string& ns, const std::string& cluster) {
   }
 }
 
+void Operator::users_of(const std::string& ns, const std::string& cluster) {
+  for (const JsonPtr& each : caches_.users.of(cluster_index(ns, cluster)))
+    enqueue(Key::Sort::kUser, meta_namespace(*each), meta_name(*each));
+}
+
 void Operator::changed(const Kind& kind, const Json& object, bool gone) {
   const std::string ns = meta_namespace(object);
   const std::string name = meta_name(object);
@@ -107,6 +159,12 @@ void Operator::changed(const Kind& kind, const Json& object, bool gone) {
     for (const JsonPtr& each : caches_.topics.of(index)) {
       if (meta_name(*each) != name) enqueue(Key::Sort::kTopic, ns, meta_name(*each));
     }
+    return;
+  }
+  if (kind.name == kUsers.name) {
+    enqueue(Key::Sort::kUser, ns, name);
+    for (const JsonPtr& each : caches_.users.of(user_index(object)))
+      enqueue(Key::Sort::kUser, meta_namespace(*each), meta_name(*each));
     return;
   }
   const std::string cluster = Caches::cluster_of(object);
@@ -121,7 +179,10 @@ void Operator::cluster_changed(const Json& object, bool gone) {
   const bool present = !gone && !is_being_deleted(object);
   bool& was = present_[cluster_index(ns, name)];
   if (std::exchange(was, present) != present) topics_of(ns, name);
+  if (present) follow_routes(object);
   if (gone) {
+    users_of(ns, name);
+    for_users_.erase(cluster_index(ns, name));
     present_.erase(cluster_index(ns, name));
     reachable_.erase(cluster_index(ns, name));
     observer_.forget(ns, name);
@@ -131,16 +192,18 @@ void Operator::cluster_changed(const Json& object, bool gone) {
 // Begins what is due, as far as there is room, and sets the timer for the rest.
 void Operator::pump() {
   if (stopping_) return;
+  if (!seams_.may_write())
+    return seams_.executor.timers().set(wake_, seams_.executor.now() + std::chrono::seconds(1));
   if (!synced()) {
     // Informers tell nobody that they are complete.
     return seams_.executor.timers().set(wake_, seams_.executor.now() + kSettle);
   }
   const base::Instant now = seams_.executor.now();
   std::optional<base::Instant> next;
-  for (const Key::Sort sort : {Key::Sort::kCluster, Key::Sort::kTopic}) {
-    const bool cluster = sort == Key::Sort::kCluster;
+  for (const Key::Sort sort : Key::kSorts) {
     std::size_t& running = running_[static_cast<std::size_t>(sort)];
-    const std::size_t most = cluster ? config_.clusters_at_once : config_.topics_at_once;
+    const std::size_t most = std::array{config_.clusters_at_once, config_.topics_at_once,
+                                        config_.users_at_once}[static_cast<std::size_t>(sort)];
     while (running < most) {
       const auto key = queue_.take(sort, now);
       if (!key) break;
@@ -165,9 +228,7 @@ void Operator::pump() {
 io::Task<void> Operator::reconcile(Key key) {
   SortStats& stats = stats_[static_cast<std::size_t>(key.sort)];
   const base::Instant began = seams_.executor.now();
-  const bool cluster = key.sort == Key::Sort::kCluster;
-  const Store& store = cluster ? caches_.clusters : caches_.topics;
-  const JsonPtr resource = store.find(key.ns, key.name);
+  const JsonPtr resource = caches_.of(*kind_named(Key::kind_of(key.sort)))->find(key.ns, key.name);
   if (!resource) {
     queue_.forget(key);
     failures_.erase(key);
@@ -175,8 +236,10 @@ io::Task<void> Operator::reconcile(Key key) {
     co_return;
   }
   stats.reconciles.add();
-  if (cluster) {
+  if (key.sort == Key::Sort::kCluster) {
     co_await reconcile_cluster(key, resource);
+  } else if (key.sort == Key::Sort::kUser) {
+    co_await reconcile_user(key, resource);
   } else {
     co_await reconcile_topic(key, resource);
   }
@@ -185,18 +248,30 @@ io::Task<void> Operator::reconcile(Key key) {
 
 std::vector<Failure> Operator::failures_of(const Key& key) const {
   const auto at = failures_.find(key);
-  return at == failures_.end() ? std::vector<Failure>() : std::vector<Failure>{at->second};
+  return at == failures_.end() ? std::vector<Failure>() : at->second;
 }
 
 io::Task<void> Operator::reconcile_cluster(Key key, JsonPtr resource) {
   auto view = co_await observer_.cluster(resource);
   view.have.failures = failures_of(key);
+  view.have.reports = reports_.recent();
+  const Informer* policies = follower_of(kPolicies, key.ns);
+  view.have.may_keep_policies = policies != nullptr && !policies->is_missing();
+  const std::string for_users = hash_of({number_at(*resource, {"metadata", "generation"}),
+                                         text_at(*resource, {"status", "security", "revision"}),
+                                         list_at(*resource, {"status", "listeners"})});
   const bool answers = view.have.control.has_value();
   Plan plan = plan_cluster(view.have, config_.settings, seams_.clock.wall_ms());
   const Outcome outcome = co_await actor_.carry_out(
       plan, std::make_shared<const Json>(std::move(view.have.resource)), view.control);
   bool& was = reachable_[cluster_index(key.ns, key.name)];
   if (std::exchange(was, answers) != answers) topics_of(key.ns, key.name);
+  if (std::exchange(for_users_[cluster_index(key.ns, key.name)], for_users) != for_users)
+    users_of(key.ns, key.name);
+  if (plan.wants_reports) {
+    for (const JsonPtr& each : caches_.pods.of(cluster_index(key.ns, key.name)))
+      reports_.ask(*each);
+  }
   take_outcome(key, plan, outcome);
 }
 
@@ -208,13 +283,22 @@ io::Task<void> Operator::reconcile_topic(Key key, JsonPtr resource) {
   take_outcome(key, plan, outcome);
 }
 
+io::Task<void> Operator::reconcile_user(Key key, JsonPtr resource) {
+  auto view = co_await observer_.user(resource);
+  view.have.failures = failures_of(key);
+  const Plan plan = plan_user(view.have, *config_.settings.notary, seams_.clock.wall_ms());
+  take_outcome(key, plan, co_await actor_.carry_out(plan, resource, view.control));
+}
+
 // When the key comes again.
 void Operator::take_outcome(const Key& key, const Plan& plan, const Outcome& outcome) {
   SortStats& stats = stats_[static_cast<std::size_t>(key.sort)];
   const base::Instant now = seams_.executor.now();
-  if (outcome.failure) {
+  if (!outcome.failures.empty()) {
     stats.failures.add();
-    failures_[key] = *outcome.failure;
+    failures_[key] = outcome.failures;
+    if (plan.goes_on && outcome.has_advanced)
+      queue_.forget(key);  // the rest does not wait for what is refused
     last_plans_.erase(key);
     return queue_.retry(key, now);
   }
@@ -241,6 +325,7 @@ void Operator::take_outcome(const Key& key, const Plan& plan, const Outcome& out
 void Operator::stop(std::function<void()> done) {
   stopping_ = true;
   wake_.cancel();
+  health_.cancel();
   informers_.clear();
   if (queue_.working() == 0) return done();
   stopped_ = std::move(done);

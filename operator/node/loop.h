@@ -1,4 +1,4 @@
-// The operator: follows the API server, and brings each Cluster and Topic nearer to what is wanted,
+// The operator: follows the API server, and brings each resource nearer to what is wanted,
 // one plan at a time. Assembled from seams; main and the tests start the same object. One executor.
 //
 //   informers -> keys -> queue -> observe -> plan -> act -> (changed something) the key again
@@ -24,6 +24,7 @@
 #include "operator/node/informer.h"
 #include "operator/node/observe.h"
 #include "operator/node/queue.h"
+#include "operator/node/reports.h"
 
 namespace kube {
 
@@ -45,6 +46,7 @@ class Operator {
     base::Random random;
     ConnectControl connect;
     std::function<bool()> may_write;  // asked before every write: do we lead?
+    AskNode ask_node;
   };
   struct Config {
     std::vector<std::string> namespaces;  // empty: all
@@ -52,6 +54,7 @@ class Operator {
     std::string instance = "moldau-operator";
     std::size_t clusters_at_once = 4;
     std::size_t topics_at_once = 64;
+    std::size_t users_at_once = 8;
     // Everything is looked at again that often, though nothing was heard of it.
     base::Duration resync = std::chrono::minutes(5);
   };
@@ -75,7 +78,13 @@ class Operator {
   const SortStats& stats(Key::Sort sort) const { return stats_[static_cast<std::size_t>(sort)]; }
 
  private:
-  void follow(const Kind& kind, const std::string& ns, const std::string& selector);
+  // Once, however often it is asked for.
+  void follow(const Kind& kind, const std::string& ns, const std::string& selector,
+              bool is_optional = false);
+  const Informer* follower_of(const Kind& kind, const std::string& ns) const;
+  void follow_routes(const Json& cluster);
+  void watch_health();
+  void users_of(const std::string& ns, const std::string& cluster);
   void changed(const Kind& kind, const Json& object, bool gone);
   void cluster_changed(const Json& object, bool gone);
   void topics_of(const std::string& ns, const std::string& cluster);
@@ -84,6 +93,7 @@ class Operator {
   io::Task<void> reconcile(Key key);
   io::Task<void> reconcile_cluster(Key key, JsonPtr resource);
   io::Task<void> reconcile_topic(Key key, JsonPtr resource);
+  io::Task<void> reconcile_user(Key key, JsonPtr resource);
   void take_outcome(const Key& key, const Plan& plan, const Outcome& outcome);
   std::vector<Failure> failures_of(const Key& key) const;
 
@@ -91,20 +101,26 @@ class Operator {
   const Config config_;
   base::Random random_;
   Caches caches_;
+  Secrets secrets_{seams_.executor, seams_.api};
+  Reports reports_{seams_.executor, seams_.ask_node};
   Queue queue_;
   Observer observer_;
   Actor actor_;
   std::vector<std::unique_ptr<Informer>> informers_;
   base::Timer wake_;
-  std::size_t running_[2] = {0, 0};
-  SortStats stats_[2];
+  base::Timer health_;
+  const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  std::size_t running_[Key::kSorts.size()] = {};
+  SortStats stats_[Key::kSorts.size()];
   bool stopping_ = false;
   std::function<void()> stopped_;
   // Of the last plan of a key: what failed, and a digest of what it asked for.
-  std::map<Key, Failure> failures_;
+  std::map<Key, std::vector<Failure>> failures_;
   std::map<Key, std::size_t> last_plans_;
   std::map<std::string, bool> reachable_;  // by cluster_index: a controller answered
   std::map<std::string, bool> present_;    // by cluster_index: seen, and not being deleted
+  std::map<std::string, std::string>
+      for_users_;  // by cluster_index: a hash of what its Users go by
 };
 
 }  // namespace kube

@@ -147,6 +147,24 @@ TEST_F(LoopTest, WhatIsRefusedForGoodIsTriedRarely) {
   EXPECT_EQ(pods(), 0u);
 }
 
+// Goal: volumes that cannot grow stop neither a roll nor the way back.
+TEST_F(LoopTest, ARefusedWriteStopsNothingElse) {
+  apply_cluster();
+  start();
+  ASSERT_TRUE(until([&] { return ready(); })) << why();
+  server.refuse = [](const ApiCall& call) {
+    return call.kind == &kVolumeClaims ? std::optional(ApiError{403, "Forbidden", "cannot grow"})
+                                       : std::nullopt;
+  };
+  apply_cluster("demo", {{"image", "moldau:next"}, {"brokers", {{"storage", {{"size", "20Gi"}}}}}});
+  ASSERT_TRUE(until([&] {
+    return text_at(*server.find(kClusters, "n", "demo"), {"status", "version"}) == "next";
+  })) << why();
+  EXPECT_TRUE(why().contains("cannot grow"));
+  apply_cluster("demo", {{"image", "moldau:next"}});
+  EXPECT_TRUE(until([&] { return ready(); })) << why();
+}
+
 // Goal: who does not lead writes nothing, whatever it sees.
 TEST_F(LoopTest, WritesNothingWithoutLeading) {
   apply_cluster();

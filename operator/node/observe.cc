@@ -3,20 +3,33 @@
 #include <algorithm>
 #include <utility>
 
+#include "operator/plan/names.h"
 #include "operator/plan/topic.h"
+#include "operator/types/user.h"
 
 namespace kube {
 namespace {
 
-constexpr base::Duration kRacksFresh = std::chrono::seconds(30);
+constexpr base::Duration kMachinesFresh = std::chrono::seconds(30);
 constexpr int kNodesPerPage = 500;
 constexpr std::size_t kPagesMax = 100;
 constexpr std::int64_t kReplicasDefault = 3;  // min(3, live brokers): controller/cluster/decide.h
 
-bool same(const std::vector<ControllerAddress>& a, const std::vector<ControllerAddress>& b) {
-  return std::ranges::equal(a, b, [](const auto& x, const auto& y) {
-    return x.id == y.id && x.host == y.host && x.pod_ip == y.pod_ip && x.port == y.port;
-  });
+std::vector<Rival> rivals_among(const std::vector<JsonPtr>& all, const Json& resource) {
+  std::vector<Rival> out;
+  for (const JsonPtr& each : all) {
+    if (meta_uid(*each) == meta_uid(resource) || is_being_deleted(*each)) continue;
+    out.push_back(
+        {meta_name(*each), meta_uid(*each), text_at(*each, {"metadata", "creationTimestamp"})});
+  }
+  return out;
+}
+
+std::string external_address(const Json& machine) {
+  for (const Json& each : list_at(machine, {"status", "addresses"})) {
+    if (text_at(each, {"type"}) == "ExternalIP") return text_at(each, {"address"});
+  }
+  return "";
 }
 
 // The brokers' default gives a topic as many replicas as there are brokers at that moment, up to
@@ -32,11 +45,12 @@ bool is_early(const Json& cluster, const Json& topic, const std::vector<BrokerSe
 
 }  // namespace
 
-Observer::Observer(io::Executor& executor, Api& api, Caches& caches, ConnectControl connect,
-                   OperatorSettings settings)
+Observer::Observer(io::Executor& executor, Api& api, Caches& caches, Secrets& secrets,
+                   ConnectControl connect, OperatorSettings settings)
     : executor_(executor),
       api_(api),
       caches_(caches),
+      secrets_(secrets),
       connect_(std::move(connect)),
       settings_(std::move(settings)) {}
 
@@ -56,13 +70,38 @@ Observer::Known& Observer::known(const std::string& ns, const std::string& clust
   std::vector<Json> pods;
   for (const JsonPtr& each : caches_.pods.of(index)) pods.push_back(*each);
   auto addresses = controller_addresses(pods);
-  if (known.control && same(addresses, known.addresses)) return known;
+  if (known.control && addresses == known.addresses) return known;
   known.addresses = std::move(addresses);
   known.control = nullptr;
-  if (auto client = connect_(ns, cluster, known.addresses)) {
+  if (auto client = connect_(ns, cluster, known.addresses, known.identity)) {
     known.control = std::make_shared<Control>(executor_, std::move(client));
   }
   return known;
+}
+
+io::Task<void> Observer::identify(JsonPtr cluster) {
+  const Names names(*cluster);
+  if (std::ranges::none_of(known(names.name_space(), names.cluster()).addresses,
+                           &ControllerAddress::has_tls))
+    co_return;
+  SecretData identity = data_of(co_await secrets_.read(names.name_space(), names.operator_tls()));
+  Known& now = known(names.name_space(), names.cluster());
+  if (identity.empty() || identity == now.identity) co_return;
+  now.identity = std::move(identity);
+  now.control = nullptr;
+  now.stale = true;
+}
+
+io::Task<void> Observer::look_up(ClusterHave& have) {
+  const std::string ns = meta_namespace(have.resource);
+  for (const JsonPtr& each : caches_.owned(ns, meta_name(have.resource)))
+    have.objects.push_back(*each);
+  const ClusterLookups wanted = cluster_lookups(have);
+  have.objects.clear();
+  if (!wanted.rack_label.empty()) have.node_racks = co_await machines(wanted.rack_label);
+  if (wanted.node_addresses) have.node_addresses = co_await machines("");
+  for (const std::string& each : wanted.secrets)
+    have.secrets[each] = co_await secrets_.read(ns, each);
 }
 
 io::Task<Observer::ClusterView> Observer::cluster(JsonPtr resource) {
@@ -70,6 +109,8 @@ io::Task<Observer::ClusterView> Observer::cluster(JsonPtr resource) {
   const std::string name = meta_name(*resource);
   ClusterView view;
   view.have.resource = *resource;
+  co_await look_up(view.have);
+  co_await identify(resource);
   view.control = known(ns, name).control;
   if (!view.control) {
     view.have.control_error = "no controller's Pod runs";
@@ -93,12 +134,11 @@ io::Task<Observer::ClusterView> Observer::cluster(JsonPtr resource) {
       view.control = nullptr;
     }
   }
-  if (const std::string key = rack_topology_key(*resource); !key.empty()) {
-    view.have.node_racks = co_await racks(key);
-  }
   // As late as can be: what was asked meanwhile may have taken a while.
   for (const JsonPtr& each : caches_.owned(ns, name)) view.have.objects.push_back(*each);
-  if (const JsonPtr now = caches_.clusters.find(ns, name)) view.have.resource = *now;
+  // But not another spec than was looked up for.
+  const JsonPtr now = caches_.clusters.find(ns, name);
+  if (now && object_at(*now, {"spec"}) == object_at(*resource, {"spec"})) view.have.resource = *now;
   if (view.have.control) {
     const ClusterQuestions questions = cluster_questions(view.have, settings_);
     co_await view.control->answer(questions, *view.have.control);
@@ -112,11 +152,7 @@ io::Task<Observer::TopicView> Observer::topic(JsonPtr resource) {
   const std::string name = topic_name(*resource);
   TopicView view;
   view.have.resource = *resource;
-  for (const JsonPtr& each : caches_.topics.of(topic_index(ns, cluster, name))) {
-    if (meta_uid(*each) == meta_uid(*resource) || is_being_deleted(*each)) continue;
-    view.have.rivals.push_back(
-        {meta_name(*each), meta_uid(*each), text_at(*each, {"metadata", "creationTimestamp"})});
-  }
+  view.have.rivals = rivals_among(caches_.topics.of(topic_index(ns, cluster, name)), *resource);
   const JsonPtr owner = caches_.clusters.find(ns, cluster);
   if (!owner) co_return view;
   view.have.cluster = ClusterPresence::kUnreachable;
@@ -149,29 +185,59 @@ io::Task<Observer::TopicView> Observer::topic(JsonPtr resource) {
   co_return view;
 }
 
+io::Task<Observer::UserView> Observer::user(JsonPtr resource) {
+  UserView view;
+  UserHave& have = view.have;
+  have.resource = *resource;
+  have.rivals = rivals_among(caches_.users.of(user_index(*resource)), *resource);
+  const auto [ns, cluster] = cluster_of_user(*resource);
+  const JsonPtr owner = caches_.clusters.find(ns, cluster);
+  if (!owner || is_being_deleted(*owner)) co_return view;
+  have.cluster = *owner;
+  const Names names(*owner);
+  if (const JsonPtr record = caches_.config_maps.find(ns, names.record())) have.record = *record;
+  if (const auto spec = user_spec(*resource); spec && spec->type != UserSpec::Type::kExternal) {
+    have.authority = co_await secrets_.read(ns, names.authority());
+    // Never by an old look: what is in it is written to the cluster.
+    have.secret = co_await secrets_.read_now(meta_namespace(*resource), spec->secret);
+    if (!spec->password_secret.empty())
+      have.password = co_await secrets_.read_now(meta_namespace(*resource), spec->password_secret);
+  }
+  view.control = known(ns, cluster).control;
+  if (!view.control) {
+    have.control_error = "no controller's Pod runs";
+  } else if (auto told = co_await view.control->user(user_name(*resource)); !told) {
+    have.control_error = told.error();
+  } else {
+    have.user = std::move(*told);
+  }
+  co_return view;
+}
+
 // Nodes come and go rarely, and what is asked is one label: they are not followed.
-io::Task<std::map<std::string, std::string>> Observer::racks(std::string topology_key) {
-  if (const auto at = racks_.find(topology_key);
-      at != racks_.end() && executor_.now() < at->second.at + kRacksFresh) {
+io::Task<std::map<std::string, std::string>> Observer::machines(std::string label) {
+  if (const auto at = machines_.find(label);
+      at != machines_.end() && executor_.now() < at->second.at + kMachinesFresh) {
     co_return at->second.by_node;
   }
-  Racks fresh{executor_.now(), {}};
+  Machines fresh{executor_.now(), {}};
   ApiCall request;
   request.verb = Verb::kList;
   request.kind = &kNodes;
-  request.label_selector = topology_key;
+  request.label_selector = label;
   request.limit = kNodesPerPage;
   for (std::size_t page = 0; page < kPagesMax; ++page) {
     const auto nodes = co_await call(api_, request);
     // Rather the racks that were than none: a Node's label does not change for no reason.
-    if (!nodes) co_return racks_[topology_key].by_node;
+    if (!nodes) co_return machines_[label].by_node;
     for (const Json& each : list_at(*nodes, {"items"})) {
-      fresh.by_node[meta_name(each)] = meta_label(each, topology_key);
+      fresh.by_node[meta_name(each)] =
+          label.empty() ? external_address(each) : meta_label(each, label);
     }
     request.continue_token = text_at(*nodes, {"metadata", "continue"});
     if (request.continue_token.empty()) break;
   }
-  racks_[topology_key] = fresh;
+  machines_[label] = fresh;
   co_return fresh.by_node;
 }
 

@@ -12,20 +12,22 @@
 #include "common/io/executor.h"
 #include "operator/node/caches.h"
 #include "operator/node/control.h"
+#include "operator/node/secrets.h"
 #include "operator/plan/cluster.h"
 #include "operator/plan/observed.h"
+#include "operator/plan/secret.h"
 
 namespace kube {
 
 // A client of the controllers of that cluster, who answer there. Null: none can be made.
-using ConnectControl =
-    std::function<std::shared_ptr<io::RpcClient>(const std::string& ns, const std::string& cluster,
-                                                 const std::vector<ControllerAddress>& addresses)>;
+using ConnectControl = std::function<std::shared_ptr<io::RpcClient>(
+    const std::string& ns, const std::string& cluster,
+    const std::vector<ControllerAddress>& addresses, const SecretData& identity)>;
 
 class Observer {
  public:
-  Observer(io::Executor& executor, Api& api, Caches& caches, ConnectControl connect,
-           OperatorSettings settings);
+  Observer(io::Executor& executor, Api& api, Caches& caches, Secrets& secrets,
+           ConnectControl connect, OperatorSettings settings);
 
   struct ClusterView {
     ClusterHave have;
@@ -40,6 +42,17 @@ class Observer {
   };
   io::Task<TopicView> topic(JsonPtr resource);
 
+  struct UserView {
+    UserHave have;
+    std::shared_ptr<Control> control;
+  };
+  io::Task<UserView> user(JsonPtr resource);
+
+  // Null: nobody to ask.
+  std::shared_ptr<Control> control(const std::string& ns, const std::string& cluster) {
+    return known(ns, cluster).control;
+  }
+
   // A Pod of that cluster changed: its controllers may answer elsewhere.
   void pods_changed(const std::string& ns, const std::string& cluster);
   void forget(const std::string& ns, const std::string& cluster);
@@ -48,24 +61,29 @@ class Observer {
   struct Known {
     bool stale = true;  // the addresses are to be looked at again
     std::vector<ControllerAddress> addresses;
+    SecretData identity;  // of the operator, in a locked cluster
     std::shared_ptr<Control> control;
     std::string uid;         // of the resource that `cluster_id` was seen for
     std::string cluster_id;  // empty: not seen yet
   };
   Known& known(const std::string& ns, const std::string& cluster);
-  io::Task<std::map<std::string, std::string>> racks(std::string topology_key);
+  io::Task<void> identify(JsonPtr cluster);
+  io::Task<void> look_up(ClusterHave& have);
+  // By the name of a Node: that label, or without one its external address.
+  io::Task<std::map<std::string, std::string>> machines(std::string label);
 
   io::Executor& executor_;
   Api& api_;
   Caches& caches_;
+  Secrets& secrets_;
   const ConnectControl connect_;
   const OperatorSettings settings_;
   std::map<std::string, Known> known_;  // by cluster_index
-  struct Racks {
+  struct Machines {
     base::Instant at{};
     std::map<std::string, std::string> by_node;
   };
-  std::map<std::string, Racks> racks_;  // by topology key
+  std::map<std::string, Machines> machines_;  // by label
 };
 
 }  // namespace kube

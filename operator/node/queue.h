@@ -4,6 +4,7 @@
 // what is there then. One thread; told the time.
 #pragma once
 
+#include <array>
 #include <compare>
 #include <cstdint>
 #include <map>
@@ -17,14 +18,16 @@
 namespace kube {
 
 struct Key {
-  enum class Sort : std::uint8_t { kCluster, kTopic };
+  enum class Sort : std::uint8_t { kCluster, kTopic, kUser };
+  static constexpr std::array kSorts = {Sort::kCluster, Sort::kTopic, Sort::kUser};
+  static const char* kind_of(Sort sort) {
+    return sort == Sort::kCluster ? "Cluster" : sort == Sort::kTopic ? "Topic" : "User";
+  }
   Sort sort = Sort::kCluster;
   std::string ns;
   std::string name;
   friend auto operator<=>(const Key&, const Key&) = default;
-  std::string to_string() const {
-    return std::string(sort == Sort::kCluster ? "Cluster " : "Topic ") + ns + "/" + name;
-  }
+  std::string to_string() const { return std::string(kind_of(sort)) + " " + ns + "/" + name; }
 };
 
 class Queue {
@@ -73,7 +76,7 @@ class Queue {
   base::Random random_;
   const Backoff backoff_;
   std::uint64_t sequence_ = 0;
-  Line lines_[2];
+  Line lines_[Key::kSorts.size()];
   std::map<Key, Place> places_;
   // Worked on, and when each shall come again afterwards.
   std::map<Key, std::optional<base::Instant>> working_;

@@ -53,10 +53,9 @@ bool selected(const Json& object, const std::string& selector) {
   return !meta_label(object, selector).empty();
 }
 
-bool is_write(Verb verb) { return verb != Verb::kGet && verb != Verb::kList; }
-
 const char* word_of(Verb verb) {
   switch (verb) {
+    case Verb::kPeek:
     case Verb::kGet:
       return "get";
     case Verb::kList:
@@ -90,6 +89,7 @@ ApiResult<Json> TestServer::serve(const ApiCall& call) {
     }
   }
   switch (call.verb) {
+    case Verb::kPeek:
     case Verb::kGet: {
       const Json* found = find(*call.kind, call.ns, call.name);
       if (!found) return refused(404, "NotFound", call.name);

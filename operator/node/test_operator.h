@@ -35,8 +35,8 @@ struct Instance {
                 .diag = diag,
                 .random = world.random("operator-" + std::to_string(number)),
                 .connect = [this, &nodes](const std::string& ns, const std::string& name,
-                                          const std::vector<ControllerAddress>& at)
-                    -> std::shared_ptr<io::RpcClient> {
+                                          const std::vector<ControllerAddress>& at,
+                                          const SecretData&) -> std::shared_ptr<io::RpcClient> {
                   const bool any = std::ranges::any_of(
                       at, [](const auto& each) { return !each.pod_ip.empty(); });
                   return any ? nodes.connect(executor, ns, name) : nullptr;

@@ -10,6 +10,11 @@ struct Words {
     return "apply " + text_at(it.object, {"kind"}) + " " + text_at(it.object, {"metadata", "name"});
   }
   std::string operator()(const DeleteObject& it) const { return "delete " + called(it.object); }
+  std::string operator()(const WriteSecret& it) const {
+    return "write Secret " + text_at(it.object, {"metadata", "name"});
+  }
+  std::string operator()(const AnnotatePod& it) const { return "annotate " + called(it.pod); }
+  std::string operator()(const AlterUser& it) const { return "alter user " + it.user; }
   std::string operator()(const PatchStatus&) const { return "write the status"; }
   std::string operator()(const PatchFinalizers&) const { return "write the finalizers"; }
   std::string operator()(const EmitEvent& it) const { return "tell of " + it.reason; }

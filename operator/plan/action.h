@@ -1,6 +1,6 @@
 // What a plan asks to be done, as plain values. The operator's node carries actions out one after
-// the other and stops at the first that fails; the plan is then made anew from what is seen. So
-// every action may be the last one that happens, and each may be repeated.
+// the other; the plan is then made anew from what is seen. Every action may be the last one that
+// happens, and each may be repeated.
 #pragma once
 
 #include <chrono>
@@ -11,6 +11,7 @@
 #include <variant>
 #include <vector>
 
+#include "operator/plan/observed.h"
 #include "operator/types/json.h"
 
 namespace kube {
@@ -29,9 +30,13 @@ struct ObjectName {
 
 // ---- at the API server
 
+// Earlier actions of the plan, as describe() calls them. When one fails, this one is left out.
+using Needs = std::vector<std::string>;
+
 // Server-side apply of the whole object as we want it, with force, as kFieldManager.
 struct ApplyObject {
   Json object;
+  Needs needs;
   friend bool operator==(const ApplyObject&, const ApplyObject&) = default;
 };
 // Only that very object: `uid` and, unless empty, `resource_version` are preconditions. That it is
@@ -40,8 +45,23 @@ struct DeleteObject {
   ObjectName object;
   std::string uid;
   std::string resource_version;
+  Needs needs;
   friend bool operator==(const DeleteObject&, const DeleteObject&) = default;
 };
+// Created; with a resource version it is a merge patch of that very version. So no Secret is
+// overwritten unseen.
+struct WriteSecret {
+  Json object;
+  friend bool operator==(const WriteSecret&, const WriteSecret&) = default;
+};
+
+// That it is gone is a success.
+struct AnnotatePod {
+  ObjectName pod;
+  Json annotations;
+  friend bool operator==(const AnnotatePod&, const AnnotatePod&) = default;
+};
+
 // The resource's status as a whole: server-side apply of {apiVersion, kind, metadata, status} to
 // its subresource /status, with force. That the resource is gone is a success.
 struct PatchStatus {
@@ -140,10 +160,19 @@ struct DeleteTopic {
   friend bool operator==(const DeleteTopic&, const DeleteTopic&) = default;
 };
 
-using Action = std::variant<ApplyObject, DeleteObject, PatchStatus, PatchFinalizers, EmitEvent,
-                            DrainBroker, ResumeBroker, UnregisterBroker, AddVoter, RemoveVoter,
-                            EvenOut, FinalizeLevel, AlterClusterConfigs, AlterTopicConfigs,
-                            CreateTopic, CreatePartitions, Reassign, DeleteTopic>;
+// AlterAccess: what differs between the two, as one change.
+struct AlterUser {
+  std::string user;
+  UserSeen from;
+  UserSeen to;
+  friend bool operator==(const AlterUser&, const AlterUser&) = default;
+};
+
+using Action =
+    std::variant<ApplyObject, DeleteObject, PatchStatus, PatchFinalizers, EmitEvent, DrainBroker,
+                 ResumeBroker, UnregisterBroker, AddVoter, RemoveVoter, EvenOut, FinalizeLevel,
+                 AlterClusterConfigs, AlterTopicConfigs, CreateTopic, CreatePartitions, Reassign,
+                 DeleteTopic, WriteSecret, AnnotatePod, AlterUser>;
 
 // What the action is and what it concerns, for logs: "apply Pod demo-broker-1".
 std::string describe(const Action& action);
@@ -153,6 +182,10 @@ struct Plan {
   // Look again after that, also when no object changes meanwhile: what the controllers say is not
   // watched. Nothing: not needed.
   std::optional<std::chrono::milliseconds> look_again;
+  // After a failure all is still done that does not need it. Otherwise only statuses and events
+  // are.
+  bool goes_on = false;
+  bool wants_reports = false;  // of the nodes, for the next plan
 };
 
 }  // namespace kube

@@ -10,18 +10,10 @@ namespace {
 
 constexpr const char* kToReset = "(to be reset)";
 
-const Json* recorded(const Draft& draft) {
-  const auto at = std::ranges::find_if(draft.have.objects, [&](const Json& each) {
-    return text_at(each, {"kind"}) == "ConfigMap" &&
-           text_at(each, {"metadata", "name"}) == draft.names.online_config();
-  });
-  return at == draft.have.objects.end() ? nullptr : &*at;
-}
-
 }  // namespace
 
 void change_online(Draft& draft) {
-  const Json* before = recorded(draft);
+  const Json* before = object_called(draft.have.objects, "ConfigMap", draft.names.online_config());
   if (draft.control == nullptr || (before == nullptr && draft.config.online.empty())) return;
   const auto& set = draft.control->cluster_configs;
   ConfigChanges changes;
@@ -42,6 +34,8 @@ void change_online(Draft& draft) {
     Json record = draft.names.object("v1", "ConfigMap", draft.names.online_config(), Role::kBroker);
     record["data"] = data;
     draft.actions.push_back(ApplyObject{std::move(record)});
+    draft.progress.push_back({reason::kChanging, "Configs are changed."});
+    return;
   }
   if (!changes.empty()) draft.actions.push_back(AlterClusterConfigs{std::move(changes)});
 }

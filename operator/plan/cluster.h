@@ -9,12 +9,16 @@
 
 #include "common/base/time.h"
 #include "operator/plan/action.h"
+#include "operator/plan/notary.h"
 #include "operator/plan/observed.h"
 
 namespace kube {
 
 struct OperatorSettings {
   std::string image = "localhost/moldau:dev";  // of nodes whose Cluster names none
+  std::string name_space;                      // the operator's own; empty: not known
+  bool assigned_ids = false;                   // the platform gives Pods their user and group
+  const Notary* notary = nullptr;              // null: certificates are not looked at
 };
 
 // What to ask the active controller before the plan is made. `have.control` may be filled without
@@ -22,7 +26,8 @@ struct OperatorSettings {
 ClusterQuestions cluster_questions(const ClusterHave& have, const OperatorSettings& settings);
 
 // `now` is for conditions and maintenance windows only. A spec that is not valid makes a plan that
-// says so in the status and touches nothing else. A Cluster that is being deleted: an empty plan.
+// says so in the status, and keeps the cluster as the last good one says. A Cluster that is being
+// deleted: an empty plan.
 Plan plan_cluster(const ClusterHave& have, const OperatorSettings& settings, base::WallMs now);
 
 // Where the controllers of a cluster answer gRPC: one of each controller Pod among `objects`.
@@ -31,10 +36,17 @@ struct ControllerAddress {
   std::string host;    // its name in DNS, for those within the Kubernetes cluster
   std::string pod_ip;  // empty while it has none
   std::uint16_t port = 0;
+  bool has_tls = false;
+  friend bool operator==(const ControllerAddress&, const ControllerAddress&) = default;
 };
 std::vector<ControllerAddress> controller_addresses(const std::vector<Json>& objects);
 
-// Of a Cluster's spec: the Node label that is its rack; empty: none.
-std::string rack_topology_key(const Json& cluster);
+// What is to be read for a plan beyond what is followed. Nothing, for most open clusters.
+struct ClusterLookups {
+  std::vector<std::string> secrets;
+  std::string rack_label;  // of Nodes
+  bool node_addresses = false;
+};
+ClusterLookups cluster_lookups(const ClusterHave& have);
 
 }  // namespace kube

@@ -1,5 +1,6 @@
 // The status of a Cluster.
 #include <algorithm>
+#include <ranges>
 #include <set>
 
 #include "operator/plan/draft.h"
@@ -41,27 +42,23 @@ std::string version_of(const Draft& draft) {
     if (each.pod != nullptr) images.insert(image_of(*each.pod));
   }
   if (images.size() != 1) return "";
-  const std::string& image = *images.begin();
-  const std::size_t colon = image.rfind(':');
-  return colon == std::string::npos || image.find('/', colon) != std::string::npos
-             ? image
-             : image.substr(colon + 1);
+  const std::string tag = split_image(*images.begin()).second;
+  return tag.empty() ? *images.begin() : tag;
 }
 
 // From outside: what the Service of that listener has; on every machine with a broker when it is a
 // port of machines. Empty while it has none.
 std::string outside_bootstrap(const Draft& draft, const ListenerSpec& listener) {
   const auto [host, number] = bootstrap_address(draft.names, listener, draft.have.objects);
-  if (host != kHostIp) return host.empty() ? "" : host + ":" + std::to_string(number);
+  if (host != kHostIp && host != kNodeIp) return host.empty() ? "" : host_and_port(host, number);
   std::set<std::string> machines;
   for (const DraftNode& each : draft.nodes) {
-    if (each.role != Role::kBroker || each.pod == nullptr) continue;
-    machines.insert(text_at(*each.pod, {"status", "hostIP"}));
+    machines.insert(draft.machine_address(each, host));
   }
   std::string out;
   for (const std::string& each : machines) {
     if (each.empty()) continue;
-    out += (out.empty() ? "" : ",") + each + ":" + std::to_string(number);
+    out += (out.empty() ? "" : ",") + host_and_port(each, number);
   }
   return out;
 }
@@ -144,10 +141,43 @@ void tell(Draft& draft, const Condition& condition) {
 
 // Before all that is on its way: it explains why the rest does not come.
 void note_refusals(Draft& draft) {
-  for (const Failure& each : draft.have.failures) {
-    draft.progress.insert(draft.progress.begin(),
-                          {reason::kActionFailed, each.action + ": " + each.message});
+  if (!draft.problems.empty()) {
+    for (auto* notes : {&draft.degraded, &draft.blocked})
+      notes->insert(notes->begin(), {reason::kInvalidSpec, draft.problems});
   }
+  std::string all;
+  for (const Failure& each : draft.have.failures | std::views::take(3))
+    all += (all.empty() ? "" : "; ") + each.action + ": " + each.message;
+  if (!all.empty()) draft.progress.insert(draft.progress.begin(), {reason::kActionFailed, all});
+}
+
+std::string volumes_that_stay(const Draft& draft) {
+  for (const DraftNode& each : draft.nodes) {
+    if (each.volume == nullptr || !each.lives()) continue;
+    const NodePool& pool = draft.pools.at(each.pool);
+    const std::string size = text_at(*each.volume, {"spec", "resources", "requests", "storage"});
+    const std::string storage_class = text_at(*each.volume, {"spec", "storageClassName"});
+    if (amount_of(size) > amount_of(pool.storage_size) ||
+        pool.storage_class.value_or(storage_class) != storage_class)
+      return Names::volume(each.pod_name) +
+             " keeps its size and class: only new volumes get the spec's.";
+  }
+  return "";
+}
+
+void put_what_was_told(const Draft& draft, Json& out) {
+  // What only the controllers know is kept while they do not answer.
+  const Json& before = object_at(draft.have.resource, {"status"});
+  if (draft.control != nullptr) {
+    out["clusterId"] = draft.control->cluster_id;
+    out["activeController"] = draft.control->leader_id;
+  } else {
+    for (const char* each : {"clusterId", "activeController"}) {
+      if (before.contains(each)) out[each] = before[each];
+    }
+  }
+  const Json* security = draft.security.is_null() ? find(before, {"security"}) : &draft.security;
+  if (security != nullptr && draft.record.lock != Lock::kOpen) out["security"] = *security;
 }
 
 // What matters most, for `kubectl get`.
@@ -157,7 +187,8 @@ std::string headline(const std::vector<Condition>& all) {
   for (const Condition* each : {&degraded, &blocked, &progressing}) {
     if (each->is_true) return each->message;
   }
-  return ready.message;
+  if (all[5].reason == reason::kPlainClients) return all[5].message;
+  return stable.message.empty() ? ready.message : ready.message + " " + stable.message;
 }
 
 }  // namespace
@@ -174,14 +205,17 @@ Json status_of(Draft& draft) {
         {draft.is_established() ? reason::kPodNotReady : reason::kStarting,
          of(brokers) + " brokers and " + of(controllers) + " controllers are ready."});
   }
-  note_refusals(draft);
   examine(draft, !draft.progress.empty());
+  note_refusals(draft);
   std::vector<Condition> all = {ready(draft, brokers, controllers),
                                 of_notes(condition::kProgressing, draft.progress),
                                 of_notes(condition::kDegraded, draft.degraded),
                                 of_notes(condition::kUpgradeBlocked, draft.blocked)};
   const bool stable = all[0].is_true && !all[1].is_true && !all[2].is_true && !all[3].is_true;
-  all.push_back({condition::kStable, stable, stable ? reason::kAsWanted : reason::kChanging, ""});
+  all.push_back({condition::kStable, stable, stable ? reason::kAsWanted : reason::kChanging,
+                 volumes_that_stay(draft)});
+  all.push_back(draft.locked);
+  if (!draft.problems.empty()) all[0].reason = reason::kInvalidSpec;
   tell(draft, all[2]);
   tell(draft, all[3]);
   const Json& was = condition_of(draft.have.resource, condition::kStable);
@@ -208,16 +242,7 @@ Json status_of(Draft& draft) {
                  return each.role == Role::kBroker && each.pool == "broker" && each.lives();
                })}};
   draft.levels.put(out);
-  // What only the controllers know is kept while they do not answer.
-  const Json& before = object_at(resource, {"status"});
-  if (draft.control != nullptr) {
-    out["clusterId"] = draft.control->cluster_id;
-    out["activeController"] = draft.control->leader_id;
-  } else {
-    for (const char* each : {"clusterId", "activeController"}) {
-      if (before.contains(each)) out[each] = before[each];
-    }
-  }
+  put_what_was_told(draft, out);
   return out;
 }
 

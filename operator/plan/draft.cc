@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "operator/plan/labels.h"
 #include "operator/types/conditions.h"
 
 namespace kube {
@@ -10,27 +11,39 @@ namespace {
 
 constexpr std::size_t kNoteMax = 1'000;  // the API server drops longer ones
 
-std::string image_for(const ClusterSpec& spec, const OperatorSettings& settings) {
+constexpr std::int64_t kCaughtUpMs = 5'000;
+
+std::string image_for(const ClusterSpec& spec, const OperatorSettings& settings,
+                      const Record& record) {
   if (!spec.image.empty()) return spec.image;
-  if (spec.version.empty()) return settings.image;
-  // The tag stands behind the last colon that is not of a port: "host:5000/moldau:dev".
-  const std::size_t slash = settings.image.rfind('/');
-  const std::size_t colon = settings.image.rfind(':');
-  const bool tagged = colon != std::string::npos && (slash == std::string::npos || colon > slash);
-  return settings.image.substr(0, tagged ? colon : std::string::npos) + ":" + spec.version;
+  if (spec.version.empty())
+    return spec.follows_operator || record.image.empty() ? settings.image : record.image;
+  const auto [repository, tag] = split_image(settings.image);
+  // A digest is that of one version, and the operator's goes with its next update.
+  return repository + ":" + spec.version;
+}
+
+// A listener for the outside that came with spec.security is never open.
+ClusterSpec as_far_as_locked(ClusterSpec spec, const Record& record) {
+  if (!spec.security.enabled || record.lock != Lock::kOpen) return spec;
+  std::erase_if(spec.listeners,
+                [&](const ListenerSpec& each) { return !takes_plain_clients(each, record); });
+  return spec;
 }
 
 }  // namespace
 
-Draft::Draft(const ClusterHave& seen, const OperatorSettings& settings, ClusterSpec wanted,
+Draft::Draft(const ClusterHave& seen, const OperatorSettings& given, ClusterSpec wanted,
              base::WallMs wall)
     : have(seen),
       control(seen.control ? &*seen.control : nullptr),
       now(wall),
       names(seen.resource),
-      spec(std::move(wanted)),
+      settings(given),
+      record(Record::of(seen, wanted)),
+      spec(as_far_as_locked(std::move(wanted), record)),
       levels(seen),
-      wanted_image(image_for(spec, settings)),
+      wanted_image(image_for(spec, settings, record)),
       image(levels.image_instead_of(wanted_image)),
       config(split_config(levels.allowed(spec.config))) {
   for (const NodePool& each : spec.pools) pools[each.name] = each;
@@ -84,11 +97,12 @@ int Draft::count(Role role) const {
       nodes, [&](const DraftNode& each) { return each.role == role && each.lives(); }));
 }
 
-std::optional<NodePlan> Draft::node_plan(const DraftNode& node) {
-  NodePlan out{&pools.at(node.pool), image, "", config.at_start};
+std::optional<NodePlan> Draft::node_plan(const DraftNode& node, const ClusterSpec* other) {
+  NodePlan out{&pools.at(node.pool), image, "", config.at_start, &record, settings.assigned_ids};
   if (node.role == Role::kController) return out;
   std::string waiting;
-  auto advertised = advertised_listeners(names, spec, node, have.objects, waiting);
+  auto advertised =
+      advertised_listeners(names, other != nullptr ? *other : spec, node, have.objects, waiting);
   if (!advertised) {
     progress.push_back({reason::kWaitingForAddress, "Service " + waiting + " has no address yet."});
     return std::nullopt;
@@ -105,10 +119,42 @@ void Draft::event(EmitEvent::Type type, std::string_view reason, std::string act
   actions.push_back(std::move(out));
 }
 
-void Draft::remove(const Json& object, bool exactly_as_seen) {
-  actions.push_back(
-      DeleteObject{name_of(object), text_at(object, {"metadata", "uid"}),
-                   exactly_as_seen ? text_at(object, {"metadata", "resourceVersion"}) : ""});
+void Draft::remove(const Json& object, bool exactly_as_seen, Needs needs) {
+  actions.push_back(DeleteObject{
+      name_of(object), text_at(object, {"metadata", "uid"}),
+      exactly_as_seen ? text_at(object, {"metadata", "resourceVersion"}) : "", std::move(needs)});
+}
+
+void Draft::keep(Json want) {
+  const ObjectName called = name_of(want);
+  kept.insert(called.kind + "/" + called.name);
+  const Json* there = object_called(have.objects, called.kind, called.name);
+  if (is_ending(there)) return;
+  // So that a field that is no longer wanted makes a difference too.
+  if (want.contains("spec"))
+    put(want, {"metadata", "annotations", annotation::kRevision}, hash_of(want));
+  // Of data nothing may be too much: a file that is not ours would be read.
+  const bool same = there != nullptr && is_within(want, *there) &&
+                    object_at(want, {"data"}) == object_at(*there, {"data"});
+  if (!same) actions.emplace_back(ApplyObject{std::move(want)});
+}
+
+const NodeReport* Draft::report_of(const Node& node) const {
+  if (node.pod == nullptr) return nullptr;
+  const auto at = have.reports.find(text_at(*node.pod, {"metadata", "uid"}));
+  return at == have.reports.end() ? nullptr : &at->second;
+}
+
+std::string Draft::machine_address(const Node& broker, std::string_view which) const {
+  if (broker.pod == nullptr || broker.role != Role::kBroker) return "";
+  if (which == kHostIp) return text_at(*broker.pod, {"status", "hostIP"});
+  const auto at = have.node_addresses.find(text_at(*broker.pod, {"spec", "nodeName"}));
+  return at == have.node_addresses.end() ? "" : at->second;
+}
+
+bool Draft::lags(const VoterSeen& voter) const {
+  return voter.id != control->leader_id &&
+         (voter.last_caught_up_ms < 0 || voter.last_caught_up_ms > kCaughtUpMs);
 }
 
 }  // namespace kube

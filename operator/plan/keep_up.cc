@@ -1,5 +1,5 @@
-// What must be there all the time: Services, budgets, volumes, configurations, Pods. And nothing
-// else of ours.
+// What must be there all the time: Services, routes, the policy, volumes, configurations, Pods. And
+// nothing else of ours.
 #include <algorithm>
 
 #include "operator/plan/draft.h"
@@ -9,36 +9,37 @@
 namespace kube {
 namespace {
 
-const Json* there(const Draft& draft, const Json& want) {
-  const auto at = std::ranges::find_if(draft.have.objects, [&](const Json& each) {
-    return text_at(each, {"kind"}) == text_at(want, {"kind"}) &&
-           text_at(each, {"metadata", "name"}) == text_at(want, {"metadata", "name"});
-  });
-  return at == draft.have.objects.end() ? nullptr : &*at;
-}
-
-void keep(Draft& draft, Json want, std::set<std::string>& kept) {
-  kept.insert(text_at(want, {"kind"}) + "/" + text_at(want, {"metadata", "name"}));
-  const Json* have = there(draft, want);
-  if (is_ending(have)) return;
-  // Of data nothing may be too much: a file that is not ours would be read.
-  const bool same = have != nullptr && is_within(want, *have) &&
-                    object_at(want, {"data"}) == object_at(*have, {"data"});
-  if (!same) draft.actions.push_back(ApplyObject{std::move(want)});
+std::string making_of_volume(const Node& node) {
+  return "apply PersistentVolumeClaim " + Names::volume(node.pod_name);
 }
 
 void keep_volume(Draft& draft, const DraftNode& node) {
   // A retired node's volume is only marked, and one that is going is let go.
   if (is_ending(node.volume) || (node.volume == nullptr && !node.lives())) return;
   const NodePool& pool = draft.pools.at(node.pool);
-  Json want = render_volume(draft.names, draft.spec, node, pool, node.marks);
-  if (node.volume == nullptr || volume_differs(draft.names, want, *node.volume)) {
-    draft.actions.push_back(ApplyObject{std::move(want)});
+  if (node.volume == nullptr) {
+    Needs needs;
+    if (node.role == Role::kBroker && !draft.is_established()) {
+      for (const DraftNode* each : draft.live(Role::kController))
+        needs.push_back(making_of_volume(*each));
+    }
+    draft.actions.emplace_back(ApplyObject{
+        render_volume(draft.names, draft.spec, node, pool, node.marks), std::move(needs)});
+    return;
   }
-  if (node.volume == nullptr || !node.lives()) return;
+  // Marks first and alone: growing may be refused.
+  NodePool as_it_is = pool;
+  as_it_is.storage_size = "1";
+  for (const NodePool* each : {&std::as_const(as_it_is), &pool}) {
+    Json want = render_volume(draft.names, draft.spec, node, *each, node.marks);
+    if (!volume_differs(draft.names, want, *node.volume)) continue;
+    draft.actions.emplace_back(ApplyObject{std::move(want)});
+    break;
+  }
+  if (!node.lives()) return;
   const auto asked = amount_of(text_at(*node.volume, {"spec", "resources", "requests", "storage"}));
   const auto given = amount_of(text_at(*node.volume, {"status", "capacity", "storage"}));
-  if (asked && given && *given < *asked) {
+  if (asked && given && *given < *asked && given < amount_of(pool.storage_size)) {
     draft.progress.push_back(
         {reason::kVolumeResizing, "Volume " + Names::volume(node.pod_name) + " grows."});
   }
@@ -67,9 +68,17 @@ std::optional<std::string> rack_of(const Draft& draft, const DraftNode& node) {
   return rack == draft.have.node_racks.end() ? "" : rack->second;
 }
 
-void keep_config(Draft& draft, const DraftNode& node, const NodePlan& plan,
-                 std::set<std::string>& kept) {
-  kept.insert("ConfigMap/" + Names::config(node.pod_name));
+void keep_config(Draft& draft, const ClusterSpec& spec, const DraftNode& node,
+                 const NodePlan& plan) {
+  draft.kept.insert("ConfigMap/" + Names::config(node.pod_name));
+  const std::string address = draft.machine_address(node, kNodeIp);
+  if (plan.advertised.contains(kNodeIp) && address.empty()) {
+    if (node.pod == nullptr && node.config != nullptr)
+      draft.remove(*node.config, false);  // it is another machine's
+    draft.progress.push_back({reason::kWaitingForAddress,
+                              "No ExternalIP is known of the machine of " + node.pod_name + "."});
+    return;
+  }
   const auto rack = rack_of(draft, node);
   // The Pod is scheduled first; until its rack is known it waits for this file.
   if (!rack) return;
@@ -77,15 +86,19 @@ void keep_config(Draft& draft, const DraftNode& node, const NodePlan& plan,
   const bool unsure = node.role == Role::kController && draft.control == nullptr &&
                       node.marks.founders.empty() && node.config != nullptr;
   if (unsure || draft.count(Role::kController) == 0) return;
-  keep(draft, render_config(draft.names, draft.spec, node, plan, voters_for(draft, node), *rack),
-       kept);
+  Json file = render_config(draft.names, spec, node, plan, voters_for(draft, node), *rack);
+  if (!address.empty()) file["data"][kNodeIpKey] = address;
+  draft.keep(std::move(file));
 }
 
-void keep_pod(Draft& draft, const DraftNode& node, const NodePlan& plan) {
+void keep_pod(Draft& draft, const ClusterSpec& spec, const DraftNode& node, const NodePlan& plan) {
   switch (phase_of(node)) {
     case PodPhase::kAbsent:
-      if (is_ending(node.volume)) return;
-      draft.actions.push_back(ApplyObject{render_pod(draft.names, draft.spec, node, plan)});
+      if (is_ending(node.volume) || node.lacks_certificate) return;
+      draft.actions.emplace_back(
+          ApplyObject{render_pod(draft.names, spec, node, plan),
+                      {"apply ConfigMap " + Names::config(node.pod_name),
+                       node.volume == nullptr ? making_of_volume(node) : ""}});
       return;
     case PodPhase::kEnded:
       draft.event(EmitEvent::Type::kWarning, reason::kPodNotReady, "Replace",
@@ -99,28 +112,42 @@ void keep_pod(Draft& draft, const DraftNode& node, const NodePlan& plan) {
   }
 }
 
-void keep_node(Draft& draft, const DraftNode& node, std::set<std::string>& kept) {
-  kept.insert("Pod/" + node.pod_name);
+// A broker that has run comes back without a listener that gets no address.
+void heal_without_address(Draft& draft, const DraftNode& node) {
+  ClusterSpec rest = draft.spec;
+  std::erase_if(rest.listeners, [&](const ListenerSpec& each) {
+    const auto [host, number] = broker_address(draft.names, each, node, draft.have.objects);
+    return host.empty() || number == 0;
+  });
+  const auto plan = draft.node_plan(node, &rest);
+  if (!plan) return;
+  if (!is_running(node)) keep_config(draft, rest, node, *plan);
+  keep_pod(draft, rest, node, *plan);
+}
+
+void keep_node(Draft& draft, const DraftNode& node) {
+  draft.kept.insert("Pod/" + node.pod_name);
   if (!node.lives()) {
     // Its file stays until its Pod is gone.
-    if (node.pod != nullptr) kept.insert("ConfigMap/" + Names::config(node.pod_name));
+    if (node.pod != nullptr) draft.kept.insert("ConfigMap/" + Names::config(node.pod_name));
     return;
   }
   const auto plan = draft.node_plan(node);
   if (!plan) {
-    kept.insert("ConfigMap/" + Names::config(node.pod_name));
+    draft.kept.insert("ConfigMap/" + Names::config(node.pod_name));
+    if (node.config != nullptr) heal_without_address(draft, node);
     return;
   }
-  keep_config(draft, node, *plan, kept);
-  keep_pod(draft, node, *plan);
+  keep_config(draft, draft.spec, node, *plan);
+  keep_pod(draft, draft.spec, node, *plan);
 }
 
-void remove_rest(Draft& draft, const std::set<std::string>& kept) {
+void remove_rest(Draft& draft) {
   for (const Json& each : draft.have.objects) {
     const std::string kind = text_at(each, {"kind"});
-    if (kind != "Service" && kind != "ConfigMap" && kind != "PodDisruptionBudget") continue;
+    if (kind == "Pod" || kind == "PersistentVolumeClaim" || kind == "PodDisruptionBudget") continue;
     if (!draft.names.owns(each) || is_ending(&each)) continue;
-    if (kept.contains(kind + "/" + text_at(each, {"metadata", "name"}))) continue;
+    if (draft.kept.contains(kind + "/" + text_at(each, {"metadata", "name"}))) continue;
     draft.remove(each, false);
   }
 }
@@ -128,15 +155,17 @@ void remove_rest(Draft& draft, const std::set<std::string>& kept) {
 }  // namespace
 
 void keep_up(Draft& draft) {
-  std::set<std::string> kept = {"ConfigMap/" + draft.names.online_config()};
+  draft.kept.insert("ConfigMap/" + draft.names.online_config());
   std::vector<Node> brokers;
   for (const DraftNode* each : draft.live(Role::kBroker)) brokers.push_back(*each);
   for (Json& each : render_services(draft.names, draft.spec, brokers)) {
-    keep(draft, std::move(each), kept);
+    draft.keep(std::move(each));
   }
-  for (const Role role : {Role::kController, Role::kBroker}) {
-    keep(draft, render_budget(draft.names, role, draft.count(role)), kept);
-  }
+  // Policies add up. Beside an open cluster ours would let in whom somebody's own keeps out.
+  const bool by_default =
+      names_peers(draft.spec) || (draft.locked.is_true && draft.have.may_keep_policies);
+  if (flag_at(draft.spec.network_policy, {"enabled"}, by_default))
+    draft.keep(render_policy(draft.names, draft.spec, draft.settings.name_space));
   // Controllers first: brokers' volumes without controllers' are a cluster that lost its identity.
   for (const Role role : {Role::kController, Role::kBroker}) {
     for (const DraftNode& each : draft.nodes) {
@@ -145,10 +174,10 @@ void keep_up(Draft& draft) {
   }
   for (const Role role : {Role::kController, Role::kBroker}) {
     for (const DraftNode& each : draft.nodes) {
-      if (each.role == role) keep_node(draft, each, kept);
+      if (each.role == role) keep_node(draft, each);
     }
   }
-  remove_rest(draft, kept);
+  remove_rest(draft);
 }
 
 }  // namespace kube

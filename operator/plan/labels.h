@@ -11,6 +11,8 @@ namespace label {
 inline constexpr const char* kCluster = "moldau.dev/cluster";  // on everything
 inline constexpr const char* kPool = "moldau.dev/pool";        // Pods and volumes
 inline constexpr const char* kNodeId = "moldau.dev/node-id";   // Pods and volumes
+// Put by people on a Secret of theirs that the operator may read.
+inline constexpr const char* kShared = "moldau.dev/shared";
 inline constexpr const char* kComponent = "app.kubernetes.io/component";
 inline constexpr const char* kName = "app.kubernetes.io/name";
 inline constexpr const char* kInstance = "app.kubernetes.io/instance";
@@ -26,6 +28,14 @@ inline constexpr const char* kFounders = "moldau.dev/founders";
 inline constexpr const char* kEvenOut = "moldau.dev/even-out";
 // On Pods: the hash of what a restart would be needed for.
 inline constexpr const char* kRevision = "moldau.dev/revision";
+// On Pods: how far the node is locked (record.h). Absent: open.
+inline constexpr const char* kLock = "moldau.dev/lock";
+// On Pods: the fingerprint of their Secret. A change makes the kubelet mount it at once.
+inline constexpr const char* kCertificates = "moldau.dev/certificates";
+// Put by people: each new value renews a Cluster's authority, a User's password or certificate.
+inline constexpr const char* kRenew = "moldau.dev/renew";
+// On Secrets: "Cluster/demo", "User/billing". No other resource writes them.
+inline constexpr const char* kMadeFor = "moldau.dev/made-for";
 }  // namespace annotation
 
 namespace port {

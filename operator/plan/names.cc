@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "operator/plan/labels.h"
+#include "operator/types/crd.h"
 
 namespace kube {
 
@@ -41,7 +42,12 @@ Json Names::object(std::string_view api_version, std::string_view kind, const st
                   {label::kInstance, cluster_},
                   {label::kManagedBy, kFieldManager},
                   {label::kCluster, cluster_}}}}}};
-  if (owned) out["metadata"]["ownerReferences"] = Json::array({owner()});
+  if (owned) {
+    out["metadata"]["ownerReferences"] = Json::array({owner()});
+  } else {  // Argo CD takes what has the label of an instance and no owner for its own
+    out["metadata"]["annotations"] = never_pruned();
+    out["metadata"]["annotations"]["argocd.argoproj.io/compare-options"] = "IgnoreExtraneous";
+  }
   return out;
 }
 
@@ -59,6 +65,14 @@ bool Names::owns(const Json& object) const {
 
 Json Names::selector(Role role) const {
   return {{label::kCluster, cluster_}, {label::kComponent, kube::name(role)}};
+}
+
+const Json* object_called(const std::vector<Json>& objects, std::string_view kind,
+                          std::string_view name) {
+  const auto at = std::ranges::find_if(objects, [&](const Json& each) {
+    return text_at(each, {"kind"}) == kind && text_at(each, {"metadata", "name"}) == name;
+  });
+  return at == objects.end() ? nullptr : &*at;
 }
 
 ObjectName name_of(const Json& object) {

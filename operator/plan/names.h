@@ -20,11 +20,19 @@ class Names {
 
   const std::string& cluster() const { return cluster_; }
   const std::string& uid() const { return uid_; }
+  const std::string& name_space() const { return name_space_; }
 
   std::string brokers() const { return cluster_ + "-brokers"; }
   std::string controllers() const { return cluster_ + "-controllers"; }
   std::string bootstrap() const { return cluster_ + "-bootstrap"; }
   std::string online_config() const { return cluster_ + "-online-config"; }
+  std::string record() const { return cluster_ + "-state"; }
+  std::string authority() const { return cluster_ + "-authority"; }
+  std::string trust() const { return cluster_ + "-cluster-ca-cert"; }  // as Strimzi calls it
+  std::string operator_tls() const { return cluster_ + "-operator-tls"; }
+  static std::string tls(const std::string& pod) { return pod + "-tls"; }
+  // In the certificates of nodes, and the audience of tokens.
+  std::string uri() const { return "moldau://" + cluster_ + "." + name_space_; }
   std::string pod(std::string_view pool, std::int32_t id) const;
   static std::string volume(const std::string& pod) { return "data-" + pod; }
   static std::string config(const std::string& pod) { return pod + "-config"; }
@@ -55,5 +63,8 @@ class Names {
 
 // For messages and deletions.
 ObjectName name_of(const Json& object);
+// Null when there is none.
+const Json* object_called(const std::vector<Json>& objects, std::string_view kind,
+                          std::string_view name);
 
 }  // namespace kube

@@ -62,6 +62,14 @@ Complaint complaint(const Json& pod) {
   return {};
 }
 
+// Of containers or their statuses. Others may stand before it.
+const Json& own_among(const Json& pod, const Json& list) {
+  for (const Json& each : list) {
+    if (text_at(each, {"name"}) == label_of(pod, label::kComponent)) return each;
+  }
+  return list[0];
+}
+
 bool is_ready(const Json& pod) {
   return std::ranges::any_of(list_at(pod, {"status", "conditions"}), [](const Json& each) {
     return text_at(each, {"type"}) == "Ready" && text_at(each, {"status"}) == "True";
@@ -143,7 +151,8 @@ std::string complaint_of(const Node& node) {
 bool is_running(const Node& node) {
   if (node.pod == nullptr || is_ending(node.pod)) return false;
   const Json& containers = list_at(*node.pod, {"status", "containerStatuses"});
-  return !containers.empty() && find(containers[0], {"state", "running"}) != nullptr;
+  return !containers.empty() &&
+         find(own_among(*node.pod, containers), {"state", "running"}) != nullptr;
 }
 
 std::string revision_of(const Json& pod) {
@@ -152,7 +161,14 @@ std::string revision_of(const Json& pod) {
 
 std::string image_of(const Json& pod) {
   const Json& containers = list_at(pod, {"spec", "containers"});
-  return containers.empty() ? "" : text_at(containers[0], {"image"});
+  return containers.empty() ? "" : text_at(own_among(pod, containers), {"image"});
+}
+
+std::pair<std::string, std::string> split_image(std::string image) {
+  image = image.substr(0, image.find('@'));
+  const std::size_t last = image.find_last_of(":/");  // "host:5000/moldau" has none
+  if (last == std::string::npos || image[last] == '/') return {image, ""};
+  return {image.substr(0, last), image.substr(last + 1)};
 }
 
 std::set<std::int32_t> founders_of(const std::vector<Node>& nodes) {

@@ -53,6 +53,8 @@ bool is_running(const Node& node);  // its container has started
 bool is_ending(const Json* object);
 std::string revision_of(const Json& pod);
 std::string image_of(const Json& pod);
+// The repository and the tag, which may be empty; without a digest.
+std::pair<std::string, std::string> split_image(std::string image);
 
 // Of a controller's volume: who founds the quorum together. Empty: it is founded.
 std::set<std::int32_t> founders_of(const std::vector<Node>& nodes);

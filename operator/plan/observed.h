@@ -9,6 +9,9 @@
 #include <string>
 #include <vector>
 
+#include "common/auth/acl.h"
+#include "common/auth/quota.h"
+#include "common/auth/scram.h"
 #include "operator/types/json.h"
 
 namespace kube {
@@ -17,6 +20,18 @@ namespace kube {
 struct Failure {
   std::string action;   // describe(action)
   std::string message;  // what the API server or the controller said
+};
+
+struct SecretSeen {
+  Json object;              // null: there is none, or it cannot be read
+  std::string refusal;      // why it cannot
+  bool is_passing = false;  // the API server did not answer
+};
+
+// What a node says at /security.
+struct NodeReport {
+  std::string certificates;        // their fingerprint
+  std::int64_t quiet_seconds = 0;  // without a plain client
 };
 
 // ---- what the active controller says
@@ -92,8 +107,8 @@ struct ClusterQuestions {
 
 struct ClusterHave {
   Json resource;  // the Cluster, as the API server has it
-  // Every Pod, PersistentVolumeClaim, Service, ConfigMap and PodDisruptionBudget of its namespace
-  // with the label moldau.dev/cluster=<its name>. Only these kinds; kind and apiVersion set.
+  // All of its namespace with the label moldau.dev/cluster=<its name>, but Secrets. Kind and
+  // apiVersion are set.
   std::vector<Json> objects;
   // Nothing when no active controller answered; then control_error says why.
   std::optional<ControlSeen> control;
@@ -101,6 +116,10 @@ struct ClusterHave {
   // Only when spec.rack is given: the label at spec.rack.topologyKey of the Nodes that have it, by
   // the Node's name.
   std::map<std::string, std::string> node_racks;
+  std::map<std::string, std::string> node_addresses;  // external, when a listener tells them
+  std::map<std::string, SecretSeen> secrets;          // those of cluster_lookups()
+  std::map<std::string, NodeReport> reports;  // by the Pod's uid; of those that answered lately
+  bool may_keep_policies = true;  // rights written for an earlier release do not allow it
   std::vector<Failure> failures;
 };
 
@@ -139,6 +158,28 @@ struct TopicHave {
   std::optional<TopicSeen> topic;   // nothing: the cluster has none of that name
   std::vector<BrokerSeen> brokers;  // registered
   std::vector<Rival> rivals;        // that have no deletion timestamp
+  std::vector<Failure> failures;
+};
+
+// ---- all about one User
+
+struct UserSeen {
+  std::set<auth::Acl> acls;
+  std::map<auth::Mechanism, auth::Credential> credentials;
+  std::map<auth::QuotaKind, double> quotas;
+  friend bool operator==(const UserSeen&, const UserSeen&) = default;
+};
+
+struct UserHave {
+  Json resource;
+  Json cluster;                  // null: there is none, or it is being deleted
+  Json record;                   // the Cluster's (record.h); null: none yet
+  std::optional<UserSeen> user;  // nothing: no controller answered, and control_error says why
+  std::string control_error;
+  SecretSeen authority;
+  SecretSeen secret;
+  SecretSeen password;  // of one's own
+  std::vector<Rival> rivals;
   std::vector<Failure> failures;
 };
 

@@ -13,6 +13,7 @@
 
 #include "operator/plan/names.h"
 #include "operator/plan/nodes.h"
+#include "operator/plan/record.h"
 #include "operator/types/cluster.h"
 
 namespace kube {
@@ -27,10 +28,16 @@ SplitConfig split_config(const std::map<std::string, std::string>& config);
 // ---- what exists once
 
 // Services of the controllers, the brokers and each listener; `brokers`: those that get Services of
-// their own for listeners from outside.
+// their own for listeners from outside. With the routes to them.
 std::vector<Json> render_services(const Names& names, const ClusterSpec& spec,
                                   const std::vector<Node>& brokers);
-// A budget that lets one of `count` be evicted at a time.
+// The Route or TLSRoute by which `host` leads to that Service.
+Json render_route(const ListenerSpec& listener, const Json& service, const std::string& host);
+Json render_policy(const Names& names, const ClusterSpec& spec,
+                   const std::string& operator_namespace);
+// The spec says who may connect to some port.
+bool names_peers(const ClusterSpec& spec);
+// A budget that keeps so many.
 Json render_budget(const Names& names, Role role, int count);
 
 // ---- of a node
@@ -51,18 +58,40 @@ std::pair<std::string, std::int64_t> bootstrap_address(const Names& names,
                                                        const std::vector<Json>& objects);
 // Stands for the address of a broker's machine.
 inline constexpr std::string_view kHostIp = "$(HOST_IP)";
+// And for its external one, which is under that key in the broker's ConfigMap.
+inline constexpr std::string_view kNodeIp = "$(NODE_IP)";
+inline constexpr const char* kNodeIpKey = "node-ip";
+// Whether some listener tells one of these two.
+bool tells(const ClusterSpec& spec, std::string_view which);
+// What a broker tells its clients; an empty host or port 0 while there is none.
+std::pair<std::string, std::int64_t> broker_address(const Names& names,
+                                                    const ListenerSpec& listener,
+                                                    const Node& broker,
+                                                    const std::vector<Json>& objects);
+std::string host_and_port(const std::string& host, std::int64_t port);
+// The name of a listener in the brokers' configuration.
+std::string config_name(const ListenerSpec& listener);
 
 struct NodePlan {
   const NodePool* pool = nullptr;
   std::string image;
   std::string advertised;                     // of a broker
   std::map<std::string, std::string> config;  // that takes a restart
+  const Record* record = nullptr;
+  bool assigned_ids = false;
 };
 // Changes when, and only when, a restart is needed.
 std::string revision(const Node& node, const ClusterSpec& spec, const NodePlan& plan);
 Json render_pod(const Names& names, const ClusterSpec& spec, const Node& node,
                 const NodePlan& plan);
 
+// While a cluster is on its way to being locked.
+bool takes_plain_clients(const ListenerSpec& listener, const Record& record);
+// Adds the mounts and the settings of its step.
+void lock_pod(const Names& names, const ClusterSpec& spec, const Node& node, const Record& record,
+              Json& pod);
+// The config `listeners`.
+std::string render_listeners(const ClusterSpec& spec);
 // The node's configuration file. `voters`: text of controller.quorum.voters.
 Json render_config(const Names& names, const ClusterSpec& spec, const Node& node,
                    const NodePlan& plan, const std::string& voters, const std::string& rack);

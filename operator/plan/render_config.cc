@@ -8,21 +8,12 @@ namespace {
 
 using Lines = std::map<std::string, std::string>;
 
-std::string upper(std::string text) {
-  for (char& c : text) {
-    if (c >= 'a' && c <= 'z') c = static_cast<char>(c - 32);
-  }
-  return text;
-}
-
 void add_broker_lines(const ClusterSpec& spec, Lines& lines) {
-  std::string listeners = "INTERNAL://:" + std::to_string(port::kInternal);
   std::string protocols = "INTERNAL:PLAINTEXT";
   for (const ListenerSpec& each : spec.listeners) {
-    listeners += "," + upper(each.name) + "://:" + std::to_string(each.port);
-    protocols += "," + upper(each.name) + ":PLAINTEXT";
+    protocols += "," + config_name(each) + ":PLAINTEXT";
   }
-  lines["listeners"] = listeners;
+  lines["listeners"] = render_listeners(spec);
   lines["listener.security.protocol.map"] = protocols;
   lines["inter.broker.listener.name"] = "INTERNAL";
   lines["log.dirs"] = "/var/lib/moldau/logs";
@@ -46,6 +37,21 @@ SplitConfig split_config(const std::map<std::string, std::string>& config) {
   return out;
 }
 
+std::string config_name(const ListenerSpec& listener) {
+  std::string text = listener.name;
+  for (char& c : text) {
+    if (c >= 'a' && c <= 'z') c = static_cast<char>(c - 32);
+  }
+  return text;
+}
+
+std::string render_listeners(const ClusterSpec& spec) {
+  std::string out = "INTERNAL://:" + std::to_string(port::kInternal);
+  for (const ListenerSpec& each : spec.listeners)
+    out += "," + config_name(each) + "://:" + std::to_string(each.port);
+  return out;
+}
+
 std::string render_voters(const Names& names, const std::set<std::int32_t>& controllers) {
   std::string out;
   for (const std::int32_t id : controllers) {
@@ -61,7 +67,7 @@ Json render_config(const Names& names, const ClusterSpec& spec, const Node& node
   Lines lines(plan.config.begin(), plan.config.end());
   lines["node.id"] = std::to_string(node.id);
   lines["controller.quorum.voters"] = voters;
-  lines["moldau.http.listen"] = "0.0.0.0:" + std::to_string(port::kHttp);
+  lines["moldau.http.listen"] = ":" + std::to_string(port::kHttp);
   lines["moldau.data.dir"] = "/var/lib/moldau";
   if (node.role == Role::kBroker) {
     add_broker_lines(spec, lines);

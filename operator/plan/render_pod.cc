@@ -16,13 +16,21 @@ Json security() {
           {"capabilities", {{"drop", Json::array({"ALL"})}}}};
 }
 
-Json pod_security() {
-  return {{"runAsNonRoot", true},
-          {"runAsUser", kUser},
-          {"runAsGroup", kUser},
-          {"fsGroup", kUser},
-          {"fsGroupChangePolicy", "OnRootMismatch"},
-          {"seccompProfile", {{"type", "RuntimeDefault"}}}};
+Json pod_security(bool assigned_ids) {
+  Json out = {{"runAsNonRoot", true},
+              {"fsGroupChangePolicy", "OnRootMismatch"},
+              {"seccompProfile", {{"type", "RuntimeDefault"}}}};
+  if (!assigned_ids) out["runAsUser"] = out["runAsGroup"] = out["fsGroup"] = kUser;
+  return out;
+}
+
+// The address of a machine may be of IPv6, and one of IPv4 may stand in brackets too.
+std::string with_brackets(std::string text) {
+  for (std::size_t at = 0; (at = text.find("$(", at)) != std::string::npos; at += 2) {
+    text.insert(text.find(')', at) + 1, "]");
+    text.insert(at, "[");
+  }
+  return text;
 }
 
 Json probe(const char* path, int every_s, int failures, int timeout_s) {
@@ -68,9 +76,14 @@ Json container(const ClusterSpec& spec, const Node& node, const NodePlan& plan) 
   if (!plan.pool->resources.empty()) out["resources"] = plan.pool->resources;
   if (node.role == Role::kBroker) {
     const Json address = {{"fieldRef", {{"apiVersion", "v1"}, {"fieldPath", "status.hostIP"}}}};
-    out["env"] = Json::array(
-        {{{"name", "HOST_IP"}, {"valueFrom", address}},
-         {{"name", config::environment_name("advertised.listeners")}, {"value", plan.advertised}}});
+    out["env"] = Json::array({{{"name", "HOST_IP"}, {"valueFrom", address}},
+                              {{"name", config::environment_name("advertised.listeners")},
+                               {"value", with_brackets(plan.advertised)}}});
+    if (plan.advertised.contains(kNodeIp)) {
+      const Json key = {
+          {"configMapKeyRef", {{"name", Names::config(node.pod_name)}, {"key", kNodeIpKey}}}};
+      out["env"].insert(out["env"].begin(), Json{{"name", "NODE_IP"}, {"valueFrom", key}});
+    }
   }
   return out;
 }
@@ -100,17 +113,6 @@ void add_racks(const Names& names, const ClusterSpec& spec, Role role, Json& out
                     {"labelSelector", {{"matchLabels", names.selector(role)}}}}});
 }
 
-// 64-bit FNV-1a.
-std::string hash_of(const Json& value) {
-  std::uint64_t hash = 0xcbf29ce484222325ULL;
-  for (const char c : value.dump(-1, ' ', false, Json::error_handler_t::replace)) {
-    hash = (hash ^ static_cast<unsigned char>(c)) * 0x100000001b3ULL;
-  }
-  std::string out;
-  for (int shift = 60; shift >= 0; shift -= 4) out += "0123456789abcdef"[(hash >> shift) & 15];
-  return out;
-}
-
 }  // namespace
 
 // Made from what was asked for and not from the Pod that follows from it: a newer operator that
@@ -125,6 +127,15 @@ std::string revision(const Node& node, const ClusterSpec& spec, const NodePlan& 
     for (const ListenerSpec& each : spec.listeners) from["ports"].push_back(each.port);
   }
   if (!spec.rack_topology_key.empty()) from["rack"] = spec.rack_topology_key;
+  if (plan.record->lock == Lock::kOpen) return hash_of(from);
+  from["lock"] = std::to_underlying(plan.record->lock);
+  if (node.role == Role::kController) return hash_of(from);
+  for (const ListenerSpec& each : spec.listeners) {
+    from["logins"].push_back(
+        {each.authentication, each.tls, takes_plain_clients(each, *plan.record),
+         object_at(each.fields, {"oauth"}), text_at(each.fields, {"certificate", "secretName"}),
+         text_at(each.fields, {"clientAuthority", "secretName"})});
+  }
   return hash_of(from);
 }
 
@@ -138,6 +149,8 @@ Json render_pod(const Names& names, const ClusterSpec& spec, const Node& node,
   labels[label::kNodeId] = std::to_string(node.id);
   out["metadata"]["labels"] = std::move(labels);
   Json annotations = object_at(more, {"annotations"});
+  annotations.emplace("cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes", "tmp");
+  annotations.erase(annotation::kLock);
   annotations[annotation::kRevision] = revision(node, spec, plan);
   out["metadata"]["annotations"] = std::move(annotations);
   const bool broker = node.role == Role::kBroker;
@@ -148,7 +161,7 @@ Json render_pod(const Names& names, const ClusterSpec& spec, const Node& node,
       {"automountServiceAccountToken", false},
       // Variables of a Service named moldau-... would be taken for configuration.
       {"enableServiceLinks", false},
-      {"securityContext", pod_security()},
+      {"securityContext", pod_security(plan.assigned_ids)},
       {"terminationGracePeriodSeconds", number_at(more, {"terminationGracePeriodSeconds"}, 60)},
       {"affinity", apart(names, node.role)},
       {"containers", Json::array({container(spec, node, plan)})},
@@ -159,6 +172,9 @@ Json render_pod(const Names& names, const ClusterSpec& spec, const Node& node,
   }
   add_racks(names, spec, node.role, inside);
   out["spec"] = std::move(inside);
+  if (plan.record->lock != Lock::kOpen) lock_pod(names, spec, node, *plan.record, out);
+  overlay(out["spec"]["containers"][0], object_at(more, {"container"}));
+  overlay(out["spec"], object_at(more, {"pod"}));
   return out;
 }
 

@@ -34,14 +34,46 @@ Json bootstrap(const Names& names, const ClusterSpec& spec) {
   return out;
 }
 
-Json from_outside(const Names& names, const ListenerSpec& listener, const std::string& name) {
-  const bool balanced = listener.type == ListenerSpec::Type::kLoadBalancer;
+std::string with_node_id(std::string text, std::int32_t id) {
+  constexpr std::string_view kPlace = "{nodeId}";
+  for (std::size_t at = text.find(kPlace); at != std::string::npos; at = text.find(kPlace, at)) {
+    text.replace(at, kPlace.size(), std::to_string(id));
+  }
+  return text;
+}
+
+// Of a broker, or with id 0 where clients begin.
+void add_outside(const Names& names, const ListenerSpec& listener, const std::string& name,
+                 std::int32_t id, std::vector<Json>& all) {
+  const Json& fields = listener.fields;
   Json out = names.object("v1", "Service", name, Role::kBroker);
+  for (const auto& [key, value] : object_at(fields, {"labels"}).items())
+    out["metadata"]["labels"].emplace(key, value);
   if (!listener.annotations.empty()) out["metadata"]["annotations"] = listener.annotations;
-  out["spec"] = {{"type", balanced ? "LoadBalancer" : "NodePort"},
-                 {"selector", names.selector(Role::kBroker)},
-                 {"ports", Json::array({port_of(listener.name, listener.port)})}};
-  return out;
+  for (const auto& [key, value] :
+       object_at(fields, {id == 0 ? "bootstrapAnnotations" : "brokerAnnotations"}).items())
+    out["metadata"]["annotations"][key] = with_node_id(value, id);
+  const bool balanced = listener.type == ListenerSpec::Type::kLoadBalancer;
+  Json& spec = out["spec"] = {{"type", listener.is_routed() ? "ClusterIP"
+                                       : balanced           ? "LoadBalancer"
+                                                            : "NodePort"},
+                              {"selector", names.selector(Role::kBroker)},
+                              {"ports", Json::array({port_of(listener.name, listener.port)})}};
+  for (const char* each :
+       {"loadBalancerSourceRanges", "loadBalancerClass", "externalTrafficPolicy"}) {
+    if (fields.contains(each) && !fields[each].empty()) spec[each] = fields[each];
+  }
+  if (fields.contains("nodePort"))
+    spec["ports"][0]["nodePort"] = number_at(fields, {"nodePort"}) + id;
+  if (id != 0) {
+    spec["selector"][label::kNodeId] = std::to_string(id);
+    spec["publishNotReadyAddresses"] = true;
+  }
+  all.push_back(out);
+  if (listener.is_routed())
+    all.push_back(render_route(
+        listener, out,
+        id == 0 ? text_at(fields, {"bootstrapHost"}) : with_node_id(listener.advertised_host, id)));
 }
 
 std::string outside_service(const Names& names, const ListenerSpec& listener) {
@@ -66,13 +98,13 @@ std::vector<Json> render_services(const Names& names, const ClusterSpec& spec,
   out.push_back(bootstrap(names, spec));
   for (const ListenerSpec& listener : spec.listeners) {
     if (listener.type == ListenerSpec::Type::kInternal) continue;
-    out.push_back(from_outside(names, listener, outside_service(names, listener)));
-    for (const Node& node : brokers) {
-      Json service = from_outside(names, listener, listener_service(node.pod_name, listener));
-      service["spec"]["selector"][label::kNodeId] = std::to_string(node.id);
-      service["spec"]["publishNotReadyAddresses"] = true;
-      out.push_back(std::move(service));
-    }
+    add_outside(names, listener, outside_service(names, listener), 0, out);
+    for (const Node& node : brokers)
+      add_outside(names, listener, listener_service(node.pod_name, listener), node.id, out);
+  }
+  for (Json& each : out) {
+    if (!spec.ip_family_policy.empty() && each["kind"] == "Service")
+      each["spec"]["ipFamilyPolicy"] = spec.ip_family_policy;
   }
   return out;
 }
@@ -81,48 +113,33 @@ Json render_budget(const Names& names, Role role, int count) {
   Json out = names.object("policy/v1", "PodDisruptionBudget",
                           role == Role::kBroker ? names.brokers() : names.controllers(), role);
   // Not maxUnavailable: Kubernetes knows that of its own controllers only.
-  out["spec"] = {{"minAvailable", std::max(0, count - 1)},
+  out["spec"] = {{"minAvailable", std::max(0, count)},
+                 {"unhealthyPodEvictionPolicy", "AlwaysAllow"},
                  {"selector", {{"matchLabels", names.selector(role)}}}};
   return out;
 }
 
 namespace {
 
-const Json* service_called(const std::string& name, const std::vector<Json>& objects) {
-  const auto at = std::ranges::find_if(objects, [&](const Json& each) {
-    return text_at(each, {"kind"}) == "Service" && text_at(each, {"metadata", "name"}) == name;
-  });
-  return at == objects.end() ? nullptr : &*at;
-}
-
-std::string with_node_id(std::string text, std::int32_t id) {
-  constexpr std::string_view kPlace = "{nodeId}";
-  for (std::size_t at = text.find(kPlace); at != std::string::npos; at = text.find(kPlace, at)) {
-    text.replace(at, kPlace.size(), std::to_string(id));
-  }
-  return text;
+std::string_view machine_word(const ListenerSpec& listener) {
+  return text_at(listener.fields, {"nodeAddress"}) == "ExternalIP" ? kNodeIp : kHostIp;
 }
 
 // What Kubernetes says: host and port, or an empty host while it does not.
 std::pair<std::string, std::int64_t> given_address(const ListenerSpec& listener,
                                                    const Json* service) {
+  if (listener.is_routed())
+    return {"", listener.advertised_port != 0 ? listener.advertised_port : 443};
   if (service == nullptr) return {};
   if (listener.type == ListenerSpec::Type::kNodePort) {
     const Json& ports = list_at(*service, {"spec", "ports"});
     const std::int64_t number = ports.empty() ? 0 : number_at(ports[0], {"nodePort"});
     if (number == 0) return {};
-    return {std::string(kHostIp), number};
+    return {std::string(machine_word(listener)), number};
   }
   const Json& ingress = list_at(*service, {"status", "loadBalancer", "ingress"});
   if (ingress.empty()) return {};
   return {text_at(ingress[0], {"hostname"}, text_at(ingress[0], {"ip"})), listener.port};
-}
-
-std::string upper(std::string text) {
-  std::ranges::transform(text, text.begin(), [](char c) {
-    return c >= 'a' && c <= 'z' ? static_cast<char>(c - 32) : c;
-  });
-  return text;
 }
 
 }  // namespace
@@ -130,7 +147,34 @@ std::string upper(std::string text) {
 std::pair<std::string, std::int64_t> bootstrap_address(const Names& names,
                                                        const ListenerSpec& listener,
                                                        const std::vector<Json>& objects) {
-  return given_address(listener, service_called(outside_service(names, listener), objects));
+  const auto [host, number] =
+      given_address(listener, object_called(objects, "Service", outside_service(names, listener)));
+  return {number == 0 ? "" : text_at(listener.fields, {"bootstrapHost"}, host), number};
+}
+
+std::pair<std::string, std::int64_t> broker_address(const Names& names,
+                                                    const ListenerSpec& listener,
+                                                    const Node& broker,
+                                                    const std::vector<Json>& objects) {
+  if (listener.type == ListenerSpec::Type::kInternal)
+    return {names.address(Role::kBroker, broker.pod_name), listener.port};
+  auto [host, number] = given_address(
+      listener, object_called(objects, "Service", listener_service(broker.pod_name, listener)));
+  if (!listener.advertised_host.empty()) host = with_node_id(listener.advertised_host, broker.id);
+  if (listener.advertised_port != 0 && !listener.is_routed())
+    number = listener.advertised_port + broker.id;
+  return {host, number};
+}
+
+bool tells(const ClusterSpec& spec, std::string_view which) {
+  return std::ranges::any_of(spec.listeners, [&](const ListenerSpec& each) {
+    return each.type == ListenerSpec::Type::kNodePort && each.advertised_host.empty() &&
+           machine_word(each) == which;
+  });
+}
+
+std::string host_and_port(const std::string& host, std::int64_t port) {
+  return (host.contains(':') ? "[" + host + "]" : host) + ":" + std::to_string(port);
 }
 
 std::optional<std::string> advertised_listeners(const Names& names, const ClusterSpec& spec,
@@ -140,19 +184,12 @@ std::optional<std::string> advertised_listeners(const Names& names, const Cluste
   const std::string within = names.address(Role::kBroker, broker.pod_name);
   std::string out = "INTERNAL://" + within + ":" + std::to_string(port::kInternal);
   for (const ListenerSpec& each : spec.listeners) {
-    std::string host = within;
-    std::int64_t number = each.port;
-    if (each.type != ListenerSpec::Type::kInternal) {
-      const std::string service = listener_service(broker.pod_name, each);
-      std::tie(host, number) = given_address(each, service_called(service, objects));
-      if (!each.advertised_host.empty()) host = with_node_id(each.advertised_host, broker.id);
-      if (each.advertised_port != 0) number = each.advertised_port + broker.id;
-      if (host.empty() || number == 0) {
-        waiting = service;
-        return std::nullopt;
-      }
+    const auto [host, number] = broker_address(names, each, broker, objects);
+    if (host.empty() || number == 0) {
+      waiting = listener_service(broker.pod_name, each);
+      return std::nullopt;
     }
-    out += "," + upper(each.name) + "://" + host + ":" + std::to_string(number);
+    out += "," + config_name(each) + "://" + host_and_port(host, number);
   }
   return out;
 }

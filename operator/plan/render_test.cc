@@ -44,7 +44,7 @@ TEST(Listeners, OfNodePortsAreToldTheMachinesAddress) {
     (*service)["spec"]["ports"][0]["nodePort"] = 30000 + id;
   }
   run(world);
-  EXPECT_THAT(advertised(world, "demo-broker-2"), HasSubstr(",OUTSIDE://$(HOST_IP):30002"));
+  EXPECT_THAT(advertised(world, "demo-broker-2"), HasSubstr(",OUTSIDE://[$(HOST_IP)]:30002"));
   EXPECT_THAT(file_of(world, "demo-broker-2"),
               HasSubstr("listeners: \"INTERNAL://:9091,CLIENT://:9092,OUTSIDE://:9095\"\n"));
   EXPECT_EQ(world.condition("Stable"), "True AsWanted");

@@ -63,9 +63,13 @@ Json render_volume(const Names& names, const ClusterSpec& spec, const Node& node
     notes[annotation::kFounders] = ids;
   }
   if (marks.even_out) notes[annotation::kEvenOut] = "pending";
+  for (const auto& [part, more] : pool.claim.items()) {
+    for (const auto& [key, value] : more.items()) out["metadata"][part].emplace(key, value);
+  }
   std::string size = pool.storage_size;
   Json modes = Json::array({"ReadWriteOnce"});
-  if (pool.storage_class) out["spec"]["storageClassName"] = *pool.storage_class;
+  if (pool.storage_class && node.volume == nullptr)
+    out["spec"]["storageClassName"] = *pool.storage_class;
   if (node.volume != nullptr) {
     // What is there cannot shrink or change its class, whatever a Cluster says that finds it.
     if (!requested(*node.volume).empty()) size = larger(requested(*node.volume), size);

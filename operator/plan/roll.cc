@@ -14,7 +14,6 @@
 namespace kube {
 namespace {
 
-constexpr std::int64_t kCaughtUpMs = 5'000;
 // A Pod that waits for its volume or its image for so long is no news yet.
 constexpr base::WallMs kPatienceMs = 20'000;
 
@@ -84,9 +83,11 @@ bool is_open(const std::optional<MaintenanceWindow>& window, base::WallMs now) {
 }
 
 void restart(Draft& draft, const DraftNode& node, const std::string& why) {
+  if (node.lacks_certificate && is_running(node)) return;
+  for (DraftNode& each : draft.nodes) each.restarts = &each == &node;
   draft.event(EmitEvent::Type::kNormal, reason::kRolling, "Restart", node.pod_name + ": " + why,
               node.pod);
-  draft.remove(*node.pod, true);
+  draft.remove(*node.pod, true, {"apply ConfigMap " + Names::config(node.pod_name)});
 }
 
 // Brokers that are on their way back from a restart, or on their way there.
@@ -207,10 +208,20 @@ Away candidates_of(const Draft& draft, const Away& outdated, const Away& away) {
   return out;
 }
 
+bool would_lose_a_volume(Draft& draft) {
+  for (const DraftNode& each : draft.nodes) {
+    if (!each.lives() || each.pod == nullptr || !is_ending(each.volume)) continue;
+    draft.degraded.push_back({reason::kVolumeDeleted, "Claim " + Names::volume(each.pod_name) +
+                                                          " was deleted, and goes with its Pod."});
+    if (draft.outdated > 0) draft.blocked.push_back(draft.degraded.back());
+    return true;
+  }
+  return false;
+}
+
 void roll_controller(Draft& draft, const DraftNode& node) {
   for (const VoterSeen& each : draft.control->voters) {
-    const bool behind = each.last_caught_up_ms < 0 || each.last_caught_up_ms > kCaughtUpMs;
-    if (each.id == node.id || each.id == draft.control->leader_id || !behind) continue;
+    if (each.id == node.id || !draft.lags(each)) continue;
     draft.blocked.push_back({reason::kQuorumNotCaughtUp,
                              "Controller " + std::to_string(each.id) + " has not caught up."});
     return;
@@ -230,13 +241,17 @@ void roll(Draft& draft) {
     draft.progress.push_back({reason::kRolling, std::to_string(draft.outdated) +
                                                     " Pods do not run yet what is wanted."});
   }
+  if (would_lose_a_volume(draft)) return;
   if (draft.outdated > 0 && draft.spec.paused) {
     look_around(draft);
     draft.blocked.push_back({reason::kPaused, "spec.updatePolicy.paused is true."});
     return;
   }
   for (const DraftNode* each : outdated) {
-    if (phase_of(*each) != PodPhase::kStuck) continue;
+    // One that waits for a mount does not say so.
+    const bool never_began =
+        text_at(*each->pod, {"status", "phase"}) == "Pending" && is_silent(draft, *each);
+    if (phase_of(*each) != PodPhase::kStuck && !never_began) continue;
     return restart(draft, *each, "is stuck and replaced. " + complaint_of(*each));
   }
   auto away = look_around(draft);

@@ -1,10 +1,40 @@
 #include "operator/plan/status.h"
 
+#include <algorithm>
 #include <array>
 #include <chrono>
 #include <cstdio>
 
+#include "operator/types/conditions.h"
+
 namespace kube {
+namespace {
+
+// These end only when somebody changes something.
+constexpr std::string_view kStalling[] = {reason::kInvalidSpec,          reason::kDowngradeRefused,
+                                          reason::kControllersLost,      reason::kConflict,
+                                          reason::kPartitionDecrease,    reason::kTopicVanished,
+                                          reason::kTopicIdentityChanged, reason::kVolumeDeleted};
+
+std::vector<Condition> with_kstatus(std::vector<Condition> all) {
+  Condition reconciling{condition::kReconciling, false, reason::kAsWanted};
+  Condition stalled{condition::kStalled, false, reason::kAsWanted};
+  for (const Condition& each : all) {
+    if (!stalled.is_true && !each.message.empty() && std::ranges::count(kStalling, each.reason) > 0)
+      stalled = {condition::kStalled, true, each.reason, each.message};
+    // While a level waits to be finalized, all nodes run what is wanted.
+    const bool waits = each.type == condition::kProgressing ||
+                       each.type == condition::kUpgradeBlocked ||
+                       each.reason == reason::kSecretRefused;
+    if (waits && each.is_true && each.reason != reason::kFinalizing)
+      reconciling = {condition::kReconciling, true, each.reason, each.message};
+  }
+  if (stalled.is_true) reconciling = {condition::kReconciling, false, stalled.reason};
+  all.insert(all.end(), {reconciling, stalled});
+  return all;
+}
+
+}  // namespace
 
 std::string timestamp(base::WallMs at) {
   using namespace std::chrono;
@@ -46,7 +76,7 @@ const Json& condition_of(const Json& resource, std::string_view type) {
 Json conditions_of(const Json& resource, const std::vector<Condition>& conditions,
                    base::WallMs now) {
   Json out = Json::array();
-  for (const Condition& each : conditions) {
+  for (const Condition& each : with_kstatus(conditions)) {
     const Json& before = condition_of(resource, each.type);
     const std::string status = each.is_true ? "True" : "False";
     const bool same = text_at(before, {"status"}) == status;
@@ -58,6 +88,9 @@ Json conditions_of(const Json& resource, const std::vector<Condition>& condition
          {"observedGeneration", number_at(resource, {"metadata", "generation"})},
          {"lastTransitionTime",
           same ? text_at(before, {"lastTransitionTime"}, timestamp(now)) : timestamp(now)}});
+    // It serves, but not by this spec: `kubectl wait` goes by the generation.
+    if (each.type == condition::kReady && each.is_true && each.reason == reason::kInvalidSpec)
+      out.back()["observedGeneration"] = number_at(before, {"observedGeneration"});
   }
   return out;
 }

@@ -20,7 +20,7 @@ struct Condition {
 };
 
 // As in a status: with the generation of `resource`, and the time of the last change kept from its
-// status where that has the same.
+// status where that has the same. Reconciling and Stalled are added.
 Json conditions_of(const Json& resource, const std::vector<Condition>& conditions,
                    base::WallMs now);
 

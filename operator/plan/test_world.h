@@ -36,6 +36,9 @@ class World {
     ClusterHave have;
     have.resource = cluster;
     for (const auto& [key, object] : objects) have.objects.push_back(object);
+    for (const std::string& name : cluster_lookups(have).secrets)
+      have.secrets[name] = secrets[name];
+    have.reports = reports;
     have.node_racks = node_racks;
     have.control_error = "nobody leads";
     if (leader() == 0) return have;
@@ -139,6 +142,8 @@ class World {
 
   Json cluster;
   std::map<std::string, Json> objects;  // by "Kind/name"
+  std::map<std::string, SecretSeen> secrets;
+  std::map<std::string, NodeReport> reports;
   std::set<std::int32_t> voters;
   std::map<std::int32_t, BrokerSeen> brokers;
   std::map<std::string, std::string> configs;
@@ -289,11 +294,18 @@ class World {
   }
   void carry_out(const DeleteObject& it) {
     note(it);
+    if (it.object.kind == "Secret") secrets.erase(it.object.name);
     Json* there = at(it.object.kind + "/" + it.object.name);
     if (there == nullptr || text_at(*there, {"metadata", "uid"}) != it.uid) return;
     (*there)["metadata"]["deletionTimestamp"] = "2026-01-01T00:00:00Z";
     ++writes;
     if (it.object.kind == "Pod") restarted.push_back(it.object.name);
+  }
+  void carry_out(const WriteSecret& it) {
+    secrets[text_at(it.object, {"metadata", "name"})].object.merge_patch(it.object);
+  }
+  void carry_out(const AnnotatePod& it) {
+    (*pod(it.pod.name))["metadata"]["annotations"].update(it.annotations);
   }
   void carry_out(const PatchStatus& it) {
     cluster["status"] = it.status;

@@ -8,6 +8,7 @@
 #include "operator/plan/nodes.h"
 #include "operator/plan/replicas.h"
 #include "operator/plan/status.h"
+#include "operator/plan/verdict.h"
 #include "operator/types/conditions.h"
 #include "operator/types/topic.h"
 
@@ -17,41 +18,7 @@ namespace {
 constexpr std::chrono::milliseconds kSoon{500};
 constexpr std::chrono::milliseconds kLater{5'000};
 
-// What keeps the topic from being as wanted, for the status; `ready` alone when nothing does.
-struct Verdict {
-  bool ready = false;
-  bool degraded = false;  // it will not mend itself
-  std::string_view reason = reason::kReady;
-  std::string message;
-};
-
-bool has_finalizer(const Json& resource) {
-  return std::ranges::count(list_at(resource, {"metadata", "finalizers"}), Json(kTopicFinalizer)) >
-         0;
-}
-
-PatchFinalizers with_finalizer(const Json& resource, bool wanted) {
-  PatchFinalizers out;
-  out.resource_version = text_at(resource, {"metadata", "resourceVersion"});
-  for (const Json& each : list_at(resource, {"metadata", "finalizers"})) {
-    if (each.is_string() && each != kTopicFinalizer) out.finalizers.push_back(each);
-  }
-  if (wanted) out.finalizers.emplace_back(kTopicFinalizer);
-  return out;
-}
-
-// The oldest Topic of a name stands for it; of two of one second, the one with the lesser uid.
-const Rival* older_rival(const TopicHave& have) {
-  const auto age = [](const std::string& created, const std::string& uid) {
-    return std::pair(created, uid);
-  };
-  const auto mine = age(text_at(have.resource, {"metadata", "creationTimestamp"}),
-                        text_at(have.resource, {"metadata", "uid"}));
-  for (const Rival& each : have.rivals) {
-    if (age(each.creation_timestamp, each.uid) < mine) return &each;
-  }
-  return nullptr;
-}
+const Rival* older_rival(const TopicHave& have) { return older_among(have.rivals, have.resource); }
 
 std::string known_id(const TopicHave& have) {
   return text_at(have.resource, {"status", "topicId"});
@@ -69,8 +36,8 @@ class TopicPlan {
     }
     const bool wanted = spec_.deletion_policy == DeletionPolicy::kDelete;
     const bool stands = older_rival(have_) == nullptr;
-    if (has_finalizer(have_.resource) != (wanted && stands)) {
-      plan_.actions.push_back(with_finalizer(have_.resource, wanted && stands));
+    if (has_finalizer(have_.resource, kTopicFinalizer) != (wanted && stands)) {
+      plan_.actions.push_back(with_finalizer(have_.resource, kTopicFinalizer, wanted && stands));
     }
     const Verdict verdict = judge();
     if (verdict.reason != reason::kReady) plan_.look_again = verdict.degraded ? kLater : kSoon;
@@ -84,7 +51,7 @@ class TopicPlan {
   // The finalizer holds the resource until the topic is deleted; it never waits for a cluster that
   // is gone, nor deletes a topic that is not its own.
   void end() {
-    if (!has_finalizer(have_.resource)) return;
+    if (!has_finalizer(have_.resource, kTopicFinalizer)) return;
     const bool gone =
         have_.cluster == ClusterPresence::kAbsent || have_.cluster == ClusterPresence::kDeleting;
     const bool keep = spec_.deletion_policy != DeletionPolicy::kDelete || older_rival(have_);
@@ -99,7 +66,7 @@ class TopicPlan {
     if (!gone && !keep && same) {
       plan_.actions.push_back(DeleteTopic{spec_.name, have_.topic->id});
     }
-    plan_.actions.push_back(with_finalizer(have_.resource, false));
+    plan_.actions.push_back(with_finalizer(have_.resource, kTopicFinalizer, false));
   }
 
   Verdict judge() {
@@ -219,28 +186,8 @@ class TopicPlan {
   }
 
   Json status_with(const Verdict& verdict) const {
-    const Json& resource = have_.resource;
-    const bool failed = !have_.failures.empty() && !verdict.ready;
-    const std::string_view reason = failed ? reason::kActionFailed : verdict.reason;
-    const std::string message =
-        failed ? have_.failures.front().action + ": " + have_.failures.front().message
-               : verdict.message;
-    const bool progressing = !verdict.ready && !verdict.degraded;
-    Json out = object_at(resource, {"status"});
-    out["observedGeneration"] = number_at(resource, {"metadata", "generation"});
-    out["message"] = message;
+    Json out = status_of(have_.resource, verdict, have_.failures, now_);
     out["topicName"] = spec_.name;
-    const bool changing = progressing && !failed;
-    out["conditions"] = conditions_of(
-        resource,
-        {{condition::kReady, verdict.ready, reason, message},
-         {condition::kProgressing, progressing, progressing ? reason : reason::kAsWanted, ""},
-         {condition::kDegraded, !verdict.ready && !changing,
-          !verdict.ready && !changing ? reason : reason::kAsWanted, ""},
-         {condition::kUpgradeBlocked, false, reason::kAsWanted, ""},
-         {condition::kStable, verdict.ready, verdict.ready ? reason::kAsWanted : reason::kChanging,
-          ""}},
-        now_);
     if (!have_.topic || older_rival(have_)) return out;
     if (known_id(have_).empty()) out["topicId"] = have_.topic->id;
     if (known_id(have_).empty() || known_id(have_) == have_.topic->id) add_facts(out);
@@ -265,14 +212,7 @@ class TopicPlan {
   }
 
   void report(const Verdict& verdict) {
-    Json status = status_with(verdict);
-    if (status == object_at(have_.resource, {"status"})) return;
-    const Json& before = condition_of(have_.resource, condition::kReady);
-    if (verdict.degraded && text_at(before, {"reason"}) != verdict.reason) {
-      plan_.actions.push_back(EmitEvent{EmitEvent::Type::kWarning, std::string(verdict.reason),
-                                        "Reconcile", verdict.message, std::nullopt});
-    }
-    plan_.actions.insert(plan_.actions.begin(), PatchStatus{std::move(status)});
+    add_report(have_.resource, verdict, status_with(verdict), plan_);
   }
 
   const TopicHave& have_;
@@ -284,7 +224,8 @@ class TopicPlan {
 Plan of_invalid(const TopicHave& have, const std::string& problems, base::WallMs now) {
   Plan plan;
   if (is_ending(&have.resource)) {
-    if (has_finalizer(have.resource)) plan.actions.push_back(with_finalizer(have.resource, false));
+    if (has_finalizer(have.resource, kTopicFinalizer))
+      plan.actions.push_back(with_finalizer(have.resource, kTopicFinalizer, false));
     return plan;
   }
   Json status = object_at(have.resource, {"status"});

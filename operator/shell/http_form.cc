@@ -84,6 +84,9 @@ HttpForm form_of(const ApiCall& call) {
     case Verb::kList:
       form_list(call, form);
       break;
+    case Verb::kPeek:
+      form = {"PATCH", form.target + "?dryRun=All", "application/merge-patch+json", "{}"};
+      break;
     case Verb::kCreate:
       body("POST", "application/json");
       break;

@@ -19,8 +19,6 @@ using std::chrono::milliseconds;
 constexpr int kThrottledMax = 4;                // waits of one call
 constexpr std::size_t kEventsPostedMax = 4096;  // that the executor has not taken yet
 
-bool is_write(Verb verb) { return verb != Verb::kGet && verb != Verb::kList; }
-
 milliseconds wait_of(const std::string& retry_after, milliseconds most) {
   int seconds = 1;
   std::from_chars(retry_after.data(), retry_after.data() + retry_after.size(), seconds);

@@ -38,7 +38,9 @@ struct Flags {
   std::string context;
   std::vector<std::string> namespaces;
   std::string image = variable("MOLDAU_IMAGE");
-  std::string http_host = "0.0.0.0";
+  std::string http_host;
+  bool assigned_ids = false;
+  bool dies_after_action = false;
   std::uint16_t http_port = 9644;
   bool no_lease = false;
   std::string lease_namespace = variable("POD_NAMESPACE");
@@ -60,9 +62,14 @@ void add_flags(CLI::App& app, Flags& flags) {
       ->envname("MOLDAU_NAMESPACES");
   app.add_option("--image", flags.image,
                  "Image of brokers and controllers whose Cluster names none ($MOLDAU_IMAGE)");
-  app.add_option("--http-host", flags.http_host, "Where to serve HTTP (default 0.0.0.0)");
+  app.add_option("--http-host", flags.http_host, "Where to serve HTTP (default: every address)");
   app.add_option("--http-port", flags.http_port,
                  "Port of /livez, /readyz and /metrics (default 9644)");
+  app.add_flag("--assigned-ids", flags.assigned_ids,
+               "Leave the user and group of Pods to the platform, as OpenShift wants");
+  app.add_flag("--die-after-action", flags.dies_after_action,
+               "For tests: be killed after the first change")
+      ->group("");
   app.add_flag("--no-lease", flags.no_lease, "Act without asking whether another operator does");
   app.add_option("--lease-namespace", flags.lease_namespace,
                  "Of the Lease moldau-operator (default: $POD_NAMESPACE, else the context's)");
@@ -113,6 +120,9 @@ int run(const Flags& flags) {
     if (!each.empty()) options.namespaces.push_back(each);
   }
   options.image = flags.image;
+  options.own_namespace = variable("POD_NAMESPACE");
+  options.assigned_ids = flags.assigned_ids;
+  options.dies_after_action = flags.dies_after_action;
   options.http = {flags.http_host, flags.http_port};
   options.elect = !flags.no_lease;
   options.identity = flags.identity.empty() ? own_name() : flags.identity;
@@ -139,7 +149,7 @@ int print_crds() {
 }  // namespace
 
 int main(int argc, char** argv) {
-  CLI::App app("Brings Moldau clusters and topics on Kubernetes to what is wanted",
+  CLI::App app("Brings Moldau clusters, topics and users on Kubernetes to what is wanted",
                "moldau-operator");
   Flags flags;
   add_flags(app, flags);

@@ -4,6 +4,9 @@
 #include <utility>
 #include <vector>
 
+#include "common/host/system_clock.h"
+#include "operator/plan/status.h"
+
 namespace kube {
 namespace {
 
@@ -22,10 +25,32 @@ struct Shown {
   double value;
 };
 
+void add_count(const Store& store, const char* kind, std::vector<Shown>& out) {
+  out.push_back({{{"kind", kind}}, double(store.size())});
+}
+
+void add_days_left(const Store& store, const char* kind, std::vector<Shown>& out) {
+  if (kind == kTopics.name) return;
+  store.each([&](const Json& each) {
+    const Json& told =
+        kind == kUsers.name ? object_at(each, {"status"}) : object_at(each, {"status", "security"});
+    for (const auto& [field, which] :
+         {std::pair("authorityExpires", "authority"), {"certificatesExpire", "leaf"}}) {
+      const auto end = parse_timestamp(text_at(told, {field}));
+      if (!end) continue;
+      out.push_back({{{"kind", kind},
+                      {"namespace", meta_namespace(each)},
+                      {"name", meta_name(each)},
+                      {"certificate", which}},
+                     double(*end - host::SystemClock().wall_ms()) / 86'400'000});
+    }
+  });
+}
+
 // The conditions of resources of one kind; of Topics only whether they are ready, as there may be
 // thousands.
-void add_conditions(const Store& store, const char* kind, bool only_ready,
-                    std::vector<Shown>& out) {
+void add_conditions(const Store& store, const char* kind, std::vector<Shown>& out) {
+  const bool only_ready = kind != kClusters.name;
   store.each([&](const Json& each) {
     for (const Json& condition : list_at(each, {"status", "conditions"})) {
       const std::string type = text_at(condition, {"type"});
@@ -55,7 +80,7 @@ void OperatorPages::add_health() {
     return ask<bool>([] { return true; }, false) ? "" : "it does not turn";
   });
   health_.ready("api server", [this]() -> std::string {
-    const std::int64_t last = parts_.api.last_answer();
+    const std::int64_t last = parts_.steady_api.last_answer();
     if (last == 0) return "it has not answered yet";
     const std::int64_t silent = steady_seconds() - last;
     return !parts_.elected || silent < kSilenceSeconds
@@ -74,14 +99,9 @@ void OperatorPages::add_health() {
 }
 
 void OperatorPages::add_work_metrics() {
-  struct Sort {
-    const char* kind;
-    Key::Sort sort;
-  };
-  for (const Sort& each :
-       {Sort{"Cluster", Key::Sort::kCluster}, Sort{"Topic", Key::Sort::kTopic}}) {
-    const SortStats& stats = parts_.loop.stats(each.sort);
-    const host::Metrics::Labels labels = {{"kind", each.kind}};
+  for (const Key::Sort sort : Key::kSorts) {
+    const SortStats& stats = parts_.loop.stats(sort);
+    const host::Metrics::Labels labels = {{"kind", Key::kind_of(sort)}};
     metrics_.counter("moldau_operator_reconciles_total", "Looks at a resource.", labels,
                      stats.reconciles);
     metrics_.counter("moldau_operator_reconcile_errors_total", "Looks that ended in an error.",
@@ -91,7 +111,7 @@ void OperatorPages::add_work_metrics() {
     metrics_.histogram("moldau_operator_reconcile_seconds", "Time of one look, with its actions.",
                        labels, stats.seconds);
     metrics_.gauge("moldau_operator_queue_depth", "Resources that wait to be looked at.", labels,
-                   [this, sort = each.sort] {
+                   [this, sort] {
                      return ask<double>(
                          [this, sort] { return double(parts_.loop.queue().waiting(sort)); }, 0);
                    });
@@ -128,32 +148,29 @@ void OperatorPages::add_api_metrics() {
 }
 
 void OperatorPages::add_resource_metrics() {
-  metrics_.gauges("moldau_operator_resources", "Custom resources that are followed.",
-                  [this](const host::Metrics::Emit& emit) {
-                    using Sizes = std::pair<std::size_t, std::size_t>;
-                    const auto sizes = ask<Sizes>(
-                        [this] {
-                          const Caches& caches = parts_.loop.caches();
-                          return Sizes{caches.clusters.size(), caches.topics.size()};
-                        },
-                        {});
-                    emit({{"kind", "Cluster"}}, double(sizes.first));
-                    emit({{"kind", "Topic"}}, double(sizes.second));
-                  });
-  metrics_.gauges("moldau_operator_resource_condition",
-                  "1 when the condition of the resource is True. Of Topics only Ready.",
-                  [this](const host::Metrics::Emit& emit) {
-                    auto all = ask<std::vector<Shown>>(
-                        [this] {
-                          std::vector<Shown> out;
-                          const Caches& caches = parts_.loop.caches();
-                          add_conditions(caches.clusters, "Cluster", false, out);
-                          add_conditions(caches.topics, "Topic", true, out);
-                          return out;
-                        },
-                        {});
-                    for (Shown& each : all) emit(std::move(each.labels), each.value);
-                  });
+  using Add = void (*)(const Store&, const char* kind, std::vector<Shown>&);
+  const auto gauges = [this](const char* name, const char* help, Add add) {
+    metrics_.gauges(name, help, [this, add](const host::Metrics::Emit& emit) {
+      const auto gather = [this, add] {
+        std::vector<Shown> out;
+        const Caches& caches = parts_.loop.caches();
+        add(caches.clusters, "Cluster", out);
+        add(caches.topics, "Topic", out);
+        add(caches.users, "User", out);
+        return out;
+      };
+      for (Shown& each : ask<std::vector<Shown>>(gather, {}))
+        emit(std::move(each.labels), each.value);
+    });
+  };
+  gauges("moldau_operator_resources", "Custom resources that are followed.", add_count);
+  gauges("moldau_operator_resource_condition",
+         "1 when the condition of the resource is True. Of Topics and Users only Ready.",
+         add_conditions);
+  gauges("moldau_operator_certificate_days_left",
+         "Until the authority of a Cluster ends, the first certificate of its nodes, or that of a "
+         "User.",
+         add_days_left);
 }
 
 io::IoResult<io::Address> OperatorPages::start(const io::Address& address) {

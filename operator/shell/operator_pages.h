@@ -23,6 +23,7 @@ class OperatorPages {
     host::ReactorPool& pool;
     const Operator& loop;
     const KubeHttp& api;
+    const KubeHttp& steady_api;  // that renews the Lease
     // On the reactor: do we act, do we only wait?
     std::function<bool()> leading;
     std::function<bool()> waiting;

@@ -10,23 +10,21 @@
 #include <utility>
 
 #include "common/base/mutex.h"
-#include "common/control/quorum_client.h"
 #include "common/host/entropy.h"
-#include "common/host/grpc_rpc.h"
 #include "common/host/reactor_pool.h"
 #include "common/host/signals.h"
 #include "operator/node/lease.h"
 #include "operator/node/loop.h"
 #include "operator/shell/kube_http.h"
+#include "operator/shell/node_clients.h"
 #include "operator/shell/operator_pages.h"
+#include "operator/shell/real_notary.h"
 
 namespace kube {
 namespace {
 
 // How long the end may take: finish what is under way, give the Lease up.
 constexpr base::Duration kEndTimeout = std::chrono::seconds(15);
-// Answers of controllers are small, but for a description of very many topics.
-constexpr std::size_t kControlBytesMax = 16 << 20;
 
 class Process {
  public:
@@ -35,12 +33,14 @@ class Process {
         diag_(diag),
         clock_(clock),
         random_(host::system_seed()),
-        pool_({.reactors = 1, .reactor = {.diag = &diag}, .blocking = {.threads_max = 1}}),
+        pool_({.reactors = 1, .reactor = {.diag = &diag}, .blocking = {.threads_max = 4}}),
         api_(options_.access, http_options(), pool_[0], random_.next()),
+        lease_api_(options_.access, lease_options(), pool_[0], random_.next()),
         loop_(seams(), config()),
         pages_({.pool = pool_,
                 .loop = loop_,
                 .api = api_,
+                .steady_api = options_.elect ? lease_api_ : api_,
                 .leading = [this] { return leading(); },
                 .waiting = [this] { return !acting_; },
                 .elected = options_.elect},
@@ -76,49 +76,67 @@ class Process {
     out.user_agent = options_.user_agent;
     return out;
   }
+  // A renewal waits behind no other call, and one that hangs leaves time for the next.
+  KubeHttpOptions lease_options() const {
+    KubeHttpOptions out = http_options();
+    out.threads = 1;
+    out.call_timeout = out.connect_timeout = std::chrono::seconds(4);
+    out.throttle_wait_max = std::chrono::seconds(1);
+    return out;
+  }
+
   Operator::Config config() const {
     Operator::Config out;
     out.namespaces = options_.namespaces;
     if (!options_.image.empty()) out.settings.image = options_.image;
+    out.settings.name_space = options_.own_namespace;
+    out.settings.assigned_ids = options_.assigned_ids;
+    out.settings.notary = &real_notary();
     out.instance = options_.identity;
     return out;
   }
   Operator::Seams seams() {
-    return {.executor = pool_[0],
-            .api = api_,
-            .clock = clock_,
-            .diag = diag_,
-            .random = random_.split("operator"),
-            .connect =
-                [this](const std::string& ns, const std::string& cluster,
-                       const std::vector<ControllerAddress>& addresses) {
-                  return connect(ns + "/" + cluster, addresses);
-                },
-            .may_write = [this] { return leading(); }};
+    return {
+        .executor = pool_[0],
+        .api = api_,
+        .clock = clock_,
+        .diag = diag_,
+        .random = random_.split("operator"),
+        .connect =
+            [this](const std::string& ns, const std::string& cluster,
+                   const std::vector<ControllerAddress>& addresses, const SecretData& identity) {
+              return connect(ns + "/" + cluster, addresses, identity);
+            },
+        .may_write = [this] { return may_write(); },
+        .ask_node = std::bind_front(&Process::ask_node, this)};
   }
 
-  // By the Pod's number where it has one: names come later than Pods, and go later.
   std::shared_ptr<io::RpcClient> connect(const std::string& cluster,
-                                         const std::vector<ControllerAddress>& addresses) {
-    control::QuorumClient::Members members;
-    const auto add = [&](std::int32_t id, const io::Address& address) {
-      members[id] = host::grpc_client(pool_[0], address, {.message_bytes_max = kControlBytesMax});
-    };
+                                         std::vector<ControllerAddress> addresses,
+                                         const SecretData& identity) {
     if (const auto at = options_.controllers.find(cluster); at != options_.controllers.end()) {
-      for (const io::Address& each : at->second) {
-        add(static_cast<std::int32_t>(members.size()) + 1, each);
-      }
-    } else {
-      for (const ControllerAddress& each : addresses) {
-        if (!each.pod_ip.empty()) add(each.id, {bracketed(each.pod_ip), each.port});
-      }
+      const bool has_tls = std::ranges::any_of(addresses, &ControllerAddress::has_tls);
+      addresses.clear();
+      for (const io::Address& each : at->second)
+        addresses.push_back(
+            {static_cast<std::int32_t>(addresses.size()) + 1, "", each.host, each.port, has_tls});
     }
-    if (members.empty()) return nullptr;
-    return std::make_shared<control::QuorumClient>(
-        pool_[0], random_.split(cluster + std::to_string(++clients_)), std::move(members));
+    return controllers_client(pool_[0], random_.split(cluster + std::to_string(++clients_)),
+                              addresses, identity);
   }
-  static std::string bracketed(const std::string& ip) {
-    return ip.find(':') == std::string::npos ? ip : "[" + ip + "]";
+
+  void ask_node(const std::string& pod_ip, std::function<void(std::string)> then) {
+    const auto page = std::make_shared<std::string>();
+    pool_[0].blocking([page, pod_ip] { *page = fetch_report(pod_ip); },
+                      [page, then = std::move(then)] { then(*page); });
+  }
+
+  bool may_write() const {
+    const ActStats& done = loop_.acted();
+    if (options_.dies_after_action &&
+        done.applied + done.deleted + done.orders + done.finalizers > 0)
+      std::raise(SIGKILL);
+    return leading();
   }
 
   // ---- the reactor
@@ -129,12 +147,9 @@ class Process {
     lease.name = "moldau-operator";
     lease.identity = options_.identity;
     lease_ = std::make_unique<Lease>(
-        pool_[0], api_, clock_, diag_, random_.split("lease"), std::move(lease), [this] { act(); },
-        [] {
-          // Somebody else may act from now on: nothing of this process may.
-          std::fflush(nullptr);
-          std::_Exit(1);
-        });
+        pool_[0], lease_api_, clock_, diag_, random_.split("lease"), std::move(lease),
+        [this] { act(); },
+        [this] { diag_.warn("operator", "waits until it has the Lease again"); });
   }
   bool leading() const { return acting_ && (!lease_ || lease_->leading()); }
   void begin() {
@@ -142,8 +157,7 @@ class Process {
     act();
   }
   void act() {
-    acting_ = true;
-    loop_.start();
+    if (!std::exchange(acting_, true)) loop_.start();
   }
 
   void on_signal(int number) {
@@ -174,6 +188,7 @@ class Process {
   base::Random random_;
   host::ReactorPool pool_;
   KubeHttp api_;
+  KubeHttp lease_api_;
   std::unique_ptr<Lease> lease_;
   Operator loop_;
   OperatorPages pages_;

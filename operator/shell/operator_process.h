@@ -17,7 +17,10 @@ struct ProcessOptions {
   Access access;
   std::vector<std::string> namespaces;  // empty: all
   std::string image;                    // of nodes; empty: the default
-  io::Address http{"0.0.0.0", 9644};
+  io::Address http{"", 9644};
+  std::string own_namespace;
+  bool assigned_ids = false;
+  bool dies_after_action = false;
   bool elect = true;
   std::string lease_namespace;
   std::string identity;  // of this process, in the Lease and in events
@@ -27,7 +30,7 @@ struct ProcessOptions {
   std::string user_agent;
 };
 
-// Runs until SIGTERM or SIGINT (0), or until the Lease is lost (1).
+// Runs until SIGTERM or SIGINT.
 int run_operator(ProcessOptions options, base::Diag& diag, host::SystemClock& clock);
 
 }  // namespace kube

@@ -19,6 +19,8 @@ NodePool pool_of(const Json& from, std::string name) {
   out.storage_size = text_at(from, {"storage", "size"});
   if (const Json* named = find(from, {"storage", "class"})) out.storage_class = *named;
   out.pod = object_at(from, {"template"});
+  for (const char* part : {"labels", "annotations"})
+    out.claim[part] = object_at(from, {"storage", part});
   return out;
 }
 
@@ -29,6 +31,11 @@ ListenerSpec listener_of(const Json& from) {
   const std::string type = text_at(from, {"type"});
   if (type == "nodePort") out.type = ListenerSpec::Type::kNodePort;
   if (type == "loadBalancer") out.type = ListenerSpec::Type::kLoadBalancer;
+  if (type == "route") out.type = ListenerSpec::Type::kRoute;
+  if (type == "tlsRoute") out.type = ListenerSpec::Type::kTlsRoute;
+  out.authentication = text_at(from, {"authentication"}, out.authentication);
+  out.tls = flag_at(from, {"tls"}, true);
+  out.fields = from;
   out.advertised_host = text_at(from, {"advertisedHost"});
   out.advertised_port = static_cast<std::int32_t>(number_at(from, {"advertisedPort"}));
   out.annotations = object_at(from, {"annotations"});
@@ -69,6 +76,26 @@ void add_metrics(const Json& metrics, ClusterSpec& out) {
   annotate(out.controllers);
 }
 
+// A cluster that is being opened still needs the lifetimes.
+SecuritySpec security_of(const Json* given) {
+  const Json& fields =
+      object_at(cluster_schema(), {"properties", "spec", "properties", "security"});
+  const Json from = given != nullptr ? *given : with_defaults(fields, {{"enabled", false}});
+  SecuritySpec out;
+  out.enabled = flag_at(from, {"enabled"});
+  const std::string plain = text_at(from, {"plainClients"});
+  if (plain == "Allow") out.plain_clients = SecuritySpec::PlainClients::kAllow;
+  if (plain == "Refuse") out.plain_clients = SecuritySpec::PlainClients::kRefuse;
+  out.quiet_ms = schema::span_ms(text_at(from, {"plainClientsQuiet"}));
+  out.certificate_ms = schema::span_ms(text_at(from, {"certificateLifetime"}));
+  out.authority_ms = schema::span_ms(text_at(from, {"authority", "lifetime"}));
+  out.overlap_ms = schema::span_ms(text_at(from, {"authority", "overlap"}));
+  out.authority_secret = text_at(from, {"authority", "secretName"});
+  for (const Json& each : list_at(from, {"userNamespaces"}))
+    out.user_namespaces[text_at(each, {"name"})] = text_at(each, {"prefix"});
+  return out;
+}
+
 ClusterSpec spec_of(const Json& from) {
   ClusterSpec out;
   out.version = text_at(from, {"version"});
@@ -82,6 +109,10 @@ ClusterSpec spec_of(const Json& from) {
   for (const Json& each : list_at(from, {"listeners"})) out.listeners.push_back(listener_of(each));
   out.config = config_texts(object_at(from, {"config"}));
   add_metrics(object_at(from, {"metrics"}), out);
+  out.security = security_of(find(from, {"security"}));
+  out.network_policy = object_at(from, {"networkPolicy"});
+  out.ip_family_policy = text_at(from, {"ipFamilyPolicy"});
+  out.follows_operator = flag_at(from, {"updatePolicy", "followOperator"}, true);
   out.paused = flag_at(from, {"updatePolicy", "paused"});
   out.max_unavailable = static_cast<int>(number_at(from, {"updatePolicy", "maxUnavailable"}, 1));
   out.finalizes = text_at(from, {"updatePolicy", "finalize"}) != "Manual";
@@ -113,7 +144,10 @@ void look_at_config(const ClusterSpec& spec, std::vector<Problem>& out) {
   for (const auto& [key, value] : spec.config) {
     const std::string field = "spec.config." + key;
     const config::Def* def = config::find(config::Resource::kBroker, key);
-    if (std::ranges::find(kOwnConfigs, key) != std::end(kOwnConfigs)) {
+    const bool locks = key.starts_with("moldau.node.tls.") || key.starts_with("ssl.keystore.") ||
+                       key.starts_with("ssl.truststore.") ||
+                       key.ends_with("moldau.former.protocol") || key == "authorizer.class.name";
+    if (std::ranges::count(kOwnConfigs, key) > 0 || (locks && spec.security.enabled)) {
       out.push_back({field, "follows from the rest of the spec, and cannot be set here"});
     } else if (def == nullptr) {
       const auto meant = config::did_you_mean(config::Resource::kBroker, key);
@@ -142,6 +176,44 @@ void look_at_listener(const ListenerSpec& listener, const std::string& at,
   }
 }
 
+// No field is passed over: one that does nothing here would promise what is not so.
+void look_at_fields(const ListenerSpec& listener, bool locked, const std::string& at,
+                    std::vector<Problem>& out) {
+  using enum ListenerSpec::Type;
+  const auto only = [&](bool fits, schema::Names fields, const char* what) {
+    for (const std::string_view each : fields) {
+      if (!fits && listener.fields.contains(each))
+        out.push_back({at + "." + std::string(each), std::string("needs ") + what});
+    }
+  };
+  const auto needs = [&](bool applies, schema::Names fields) {
+    for (const std::string_view each : fields) {
+      if (applies && !listener.fields.contains(each))
+        out.push_back({at + "." + std::string(each), "must be given"});
+    }
+  };
+  only(locked, {"authentication", "tls", "certificate", "alternativeNames"}, "spec.security");
+  only(listener.tls, {"certificate"}, "TLS");
+  only(listener.tls || listener.authentication != "tls", {"authentication"}, "TLS");
+  only(!listener.is_routed() || (locked && listener.tls), {"type"}, "spec.security and TLS");
+  only(listener.authentication == "oauth", {"oauth"}, "authentication: oauth");
+  only(listener.authentication == "tls", {"clientAuthority"}, "authentication: tls");
+  only(listener.type != kInternal,
+       {"bootstrapHost", "brokerAnnotations", "bootstrapAnnotations", "labels"},
+       "another type than internal");
+  only(listener.type == kNodePort || listener.type == kLoadBalancer,
+       {"nodePort", "externalTrafficPolicy"}, "type nodePort or loadBalancer");
+  only(listener.type == kLoadBalancer, {"loadBalancerSourceRanges", "loadBalancerClass"},
+       "type loadBalancer");
+  only(listener.type == kNodePort, {"nodeAddress"}, "type nodePort");
+  only(listener.type == kTlsRoute, {"gateway"}, "type tlsRoute");
+  only(!listener.is_routed() || listener.advertised_host.contains("{nodeId}"), {"advertisedHost"},
+       "{nodeId}: routes go by the name");
+  needs(listener.is_routed(), {"advertisedHost", "bootstrapHost"});
+  needs(listener.type == kTlsRoute, {"gateway"});
+  needs(listener.authentication == "oauth", {"oauth"});
+}
+
 // What a schema cannot say, or says only in CEL.
 std::vector<Problem> contradictions(const ClusterSpec& spec, const std::string& name) {
   std::vector<Problem> out;
@@ -153,6 +225,7 @@ std::vector<Problem> contradictions(const ClusterSpec& spec, const std::string& 
     const ListenerSpec& each = spec.listeners[i];
     const std::string at = "spec.listeners[" + std::to_string(i) + "]";
     look_at_listener(each, at, out);
+    look_at_fields(each, spec.security.enabled, at, out);
     if (!ports.insert(each.port).second) out.push_back({at + ".port", "another listener has it"});
     if (i == 0 && each.type != ListenerSpec::Type::kInternal) {
       out.push_back({at + ".type", "the first listener must be internal"});
@@ -163,6 +236,8 @@ std::vector<Problem> contradictions(const ClusterSpec& spec, const std::string& 
     out.push_back({"spec.brokerPools[" + std::to_string(i - 1) + "].name",
                    "broker and controller are taken"});
   }
+  if (std::min(spec.security.certificate_ms, spec.security.authority_ms) < 60'000)
+    out.push_back({"spec.security", "a lifetime must be at least 1m"});
   look_at_config(spec, out);
   return out;
 }

@@ -21,11 +21,12 @@ struct NodePool {
   Json resources = Json::object();  // requests, limits
   std::string storage_size;         // "10Gi"
   std::optional<std::string> storage_class;
-  Json pod = Json::object();  // spec....template: labels, annotations, affinity, ...
+  Json claim = Json::object();  // labels, annotations
+  Json pod = Json::object();    // spec....template: labels, annotations, affinity, ...
 };
 
 struct ListenerSpec {
-  enum class Type : std::uint8_t { kInternal, kNodePort, kLoadBalancer };
+  enum class Type : std::uint8_t { kInternal, kNodePort, kLoadBalancer, kRoute, kTlsRoute };
   std::string name;  // "client"
   std::uint16_t port = 0;
   Type type = Type::kInternal;
@@ -33,6 +34,27 @@ struct ListenerSpec {
   std::string advertised_host;
   std::int32_t advertised_port = 0;  // of broker 0, plus the broker's number; 0: what it says
   Json annotations = Json::object();
+  std::string authentication = "scram";  // of a locked cluster, as is `tls`
+  bool tls = true;
+  Json fields = Json::object();  // all, as in the spec
+
+  bool is_routed() const { return type == Type::kRoute || type == Type::kTlsRoute; }
+  std::string protocol() const {
+    return authentication == "tls" ? "SSL" : tls ? "SASL_SSL" : "SASL_PLAINTEXT";
+  }
+};
+
+struct SecuritySpec {
+  enum class PlainClients : std::uint8_t { kUntilMoved, kAllow, kRefuse };
+  bool enabled = false;
+  PlainClients plain_clients = PlainClients::kUntilMoved;
+  std::int64_t quiet_ms = 0;
+  std::int64_t certificate_ms = 0;
+  std::int64_t authority_ms = 0;
+  std::int64_t overlap_ms = 0;
+  std::string authority_secret;  // empty: the operator makes one
+  std::map<std::string, std::string>
+      user_namespaces;  // or "*", with the prefix of what they may name
 };
 
 struct MaintenanceWindow {
@@ -54,6 +76,10 @@ struct ClusterSpec {
   std::optional<MaintenanceWindow> window;
   bool finalizes = true;                    // a new level, once all nodes know it
   std::int64_t finalize_after_seconds = 0;  // and have been ready for so long
+  bool follows_operator = true;
+  SecuritySpec security;
+  Json network_policy = Json::object();
+  std::string ip_family_policy;  // empty: not given
   DeletionPolicy deletion_policy = DeletionPolicy::kRetain;
 };
 

@@ -1,5 +1,6 @@
 // The schema of Cluster.
 #include "operator/types/cluster.h"
+#include "operator/types/cluster_parts.h"
 #include "operator/types/status_schema.h"
 
 namespace kube {
@@ -9,22 +10,17 @@ using namespace schema;
 
 constexpr std::string_view kSize = R"(^[1-9][0-9]*([KMGTPE]i?|k)?$)";
 
-// Rules name the field by its full path: what an API server says is all that a person sees.
-Json storage(const std::string& path) {
-  Json out = object("The persistent volume of each node.",
-                    {{"size", text("How large, as \"10Gi\". May grow where the class allows it.",
-                                   {{"pattern", kSize}, {"maxLength", 20}, {"default", "10Gi"}})},
-                     {"class", text("The StorageClass; the default one when not given.",
-                                    {{"maxLength", 253}, {"minLength", 1}})}},
-                    {}, {{"default", Json::object()}});
-  out = with_rule(out,
-                  "!has(self.size) || !has(oldSelf.size) || "
-                  "quantity(self.size).compareTo(quantity(oldSelf.size)) >= 0",
-                  path + ".storage.size: a volume cannot shrink");
-  return with_rule(out,
-                   "has(self.class) == has(oldSelf.class) && "
-                   "(!has(self.class) || self.class == oldSelf.class)",
-                   path + ".storage.class: cannot be changed; add a broker pool instead");
+Json storage() {
+  return object(
+      "The persistent volume of each node.",
+      {{"size",
+        text("How large, as \"10Gi\". Volumes grow where the class allows it, and never shrink.",
+             {{"pattern", kSize}, {"maxLength", 20}, {"default", "10Gi"}})},
+       {"class", text("The StorageClass of new volumes; the default one when not given.",
+                      {{"maxLength", 253}, {"minLength", 1}})},
+       {"labels", map("More labels of the claims.", text("", {{"maxLength", 63}}))},
+       {"annotations", map("More annotations of the claims.", text("", {{"maxLength", 4096}}))}},
+      {}, {{"default", Json::object()}});
 }
 
 Json resources() {
@@ -47,29 +43,33 @@ Json pod_template() {
         keyed_list("Secrets to pull the image with.", "name",
                    object("", {{"name", text("", {{"maxLength", 253}})}}, {"name"}))},
        {"priorityClassName", text("As in a Pod.", {{"maxLength", 253}})},
+       {"pod", foreign_object("Laid over the Pod's spec: securityContext, volumes, more "
+                              "containers. Lists of named items are merged by name.")},
+       {"container",
+        foreign_object("Laid over the node's container in the same way: env, volumeMounts.")},
        {"terminationGracePeriodSeconds",
         integer("How long a node may take to hand over its leaderships and end.",
                 {{"minimum", 5}, {"maximum", 3600}, {"default", 60}})}},
       {}, {{"default", Json::object()}});
 }
 
-Json broker_fields(const std::string& path) {
+Json broker_fields() {
   return object("", {{"replicas", integer("How many brokers.",
                                           {{"minimum", 1}, {"maximum", 200}, {"default", 3}})},
                      {"resources", resources()},
-                     {"storage", storage(path)},
+                     {"storage", storage()},
                      {"template", pod_template()}});
 }
 
 Json brokers() {
-  Json out = broker_fields("spec.brokers");
+  Json out = broker_fields();
   out["description"] = "The brokers, as a pool named broker.";
   out["default"] = Json::object();
   return out;
 }
 
 Json broker_pools() {
-  Json pool = broker_fields("spec.brokerPools[]");
+  Json pool = broker_fields();
   pool["properties"]["name"] =
       text("The pool's name, part of its Pods' names.",
            {{"pattern", "^[a-z]([a-z0-9-]*[a-z0-9])?$"}, {"maxLength", 16}});
@@ -85,58 +85,18 @@ Json controllers() {
       "The controllers: the quorum that holds the metadata.",
       {{"replicas", integer("How many: 1, 3 or 5.", {{"enum", {1, 3, 5}}, {"default", 3}})},
        {"resources", resources()},
-       {"storage", storage("spec.controllers")},
+       {"storage", storage()},
        {"template", pod_template()}},
       {}, {{"default", Json::object()}});
-}
-
-Json listener() {
-  Json out = object(
-      "",
-      {{"name", text("Its name.", {{"pattern", "^[a-z][a-z0-9]*$"}, {"maxLength", 12}})},
-       {"port", integer("Where the brokers listen.", {{"minimum", 1024}, {"maximum", 32767}})},
-       {"type", choice("internal: from within the Kubernetes cluster. nodePort, loadBalancer: from "
-                       "outside, with a Service for each broker.",
-                       {"internal", "nodePort", "loadBalancer"}, "internal")},
-       {"advertisedHost",
-        text("What clients are told, with {nodeId} for the broker's number, instead of the address "
-             "that Kubernetes gives. Not of internal listeners.",
-             {{"maxLength", 253}, {"pattern", R"(^[A-Za-z0-9.{}-]+$)"}})},
-       {"advertisedPort",
-        integer("What clients are told for broker 0; each broker adds its number. Not of internal "
-                "listeners.",
-                {{"minimum", 1}, {"maximum", 65000}})},
-       {"annotations", map("Of the Services, for load balancers.", text("", {{"maxLength", 4096}}),
-                           {{"maxProperties", 32}})}},
-      {"name", "port"});
-  out = with_rule(out, "!(self.port in [9091, 9094, 9644])",
-                  "spec.listeners[].port: 9091, 9094 and 9644 are used by the cluster itself");
-  out = with_rule(out, "!(self.name in ['internal', 'controller', 'http'])",
-                  "spec.listeners[].name: internal, controller and http are taken");
-  return with_rule(out,
-                   "self.type != 'internal' || (!has(self.advertisedHost) && "
-                   "!has(self.advertisedPort))",
-                   "spec.listeners[].advertisedHost, advertisedPort: not of internal listeners");
-}
-
-Json listeners() {
-  Json out = keyed_list(
-      "Where clients connect. The first one is that of the Service "
-      "<name>-bootstrap.",
-      "name", listener(),
-      {{"minItems", 1},
-       {"maxItems", 6},
-       {"default", Json::array({{{"name", "client"}, {"port", 9092}, {"type", "internal"}}})}});
-  out = with_rule(out, "self.all(a, self.exists_one(b, b.port == a.port))",
-                  "spec.listeners[].port: two listeners have the same");
-  return with_rule(out, "self[0].type == 'internal'",
-                   "spec.listeners[0].type: the first listener must be internal");
 }
 
 Json update_policy() {
   return object(
       "When Pods may be restarted for a change. Lost Pods come back in any case.",
       {{"paused", boolean("No restarts while true.", {{"default", false}})},
+       {"followOperator", boolean("false: without version and image, nodes keep the image that "
+                                  "they have when the operator is updated.",
+                                  {{"default", true}})},
        {"maxUnavailable",
         integer("How many brokers may be away at once for a restart: never two of one rack, and "
                 "each only when the controllers say that no partition suffers. Controllers go one "
@@ -195,7 +155,11 @@ Json spec() {
                        {{"topologyKey", text("The label of Nodes that is a broker's rack.",
                                              {{"minLength", 1}, {"maxLength", 317}})}},
                        {"topologyKey"})},
-       {"listeners", listeners()},
+       {"listeners", listeners_schema()},
+       {"security", security_schema()},
+       {"networkPolicy", network_policy_schema()},
+       {"ipFamilyPolicy", text("Of all Services.",
+                               {{"enum", {"SingleStack", "PreferDualStack", "RequireDualStack"}}})},
        {"config", map("Configs of all brokers, by Kafka's names. What can change while brokers run "
                       "does; the rest restarts them, one by one.",
                       scalar(""), {{"maxProperties", 200}})},
@@ -224,6 +188,12 @@ Json status() {
        {"imageLevels",
         keyed_list("The images that were tried here last, with the newest level that each knows.",
                    "image", object("", {{"image", text("")}, {"level", integer("")}}, {"image"}))},
+       {"security",
+        object("Of a locked cluster.",
+               {{"authorityExpires", text("When the authority that signs ends.")},
+                {"certificatesExpire", text("When the first certificate of a node ends.")},
+                {"authorities", integer("How many are trusted: more than one around a change.")},
+                {"revision", text("Changes when the Secrets of Users must.")}})},
        {"bootstrapServers", text("For clients within the Kubernetes cluster.")},
        {"listeners",
         keyed_list("Where clients connect.", "name",

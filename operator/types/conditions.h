@@ -15,10 +15,14 @@ inline constexpr std::string_view kProgressing = "Progressing";
 inline constexpr std::string_view kDegraded = "Degraded";
 inline constexpr std::string_view kUpgradeBlocked = "UpgradeBlocked";
 inline constexpr std::string_view kStable = "Stable";
+inline constexpr std::string_view kLocked = "Locked";  // of a Cluster
+// They follow from the others, for Flux and whoever else goes by kstatus.
+inline constexpr std::string_view kReconciling = "Reconciling";
+inline constexpr std::string_view kStalled = "Stalled";
 }  // namespace condition
 
 namespace reason {
-// Of both kinds.
+// Of all kinds.
 inline constexpr std::string_view kReady = "Ready";
 inline constexpr std::string_view kAsWanted = "AsWanted";
 inline constexpr std::string_view kNotReconciled = "NotReconciled";
@@ -47,6 +51,14 @@ inline constexpr std::string_view kQuorumNotCaughtUp = "QuorumNotCaughtUp";
 inline constexpr std::string_view kFinalizing = "Finalizing";
 inline constexpr std::string_view kDowngradeRefused = "DowngradeRefused";
 inline constexpr std::string_view kConfigNeedsLevel = "ConfigNeedsLevel";
+inline constexpr std::string_view kOpen = "Open";
+inline constexpr std::string_view kLocking = "Locking";
+inline constexpr std::string_view kPlainClients = "PlainClients";
+inline constexpr std::string_view kSecurityNeedsLevel = "SecurityNeedsLevel";
+inline constexpr std::string_view kAuthorityChanging = "AuthorityChanging";
+inline constexpr std::string_view kAuthorityEnding = "AuthorityEnding";
+inline constexpr std::string_view kSecretRefused = "SecretRefused";
+inline constexpr std::string_view kVolumeDeleted = "VolumeDeleted";
 // Of a Topic.
 inline constexpr std::string_view kClusterNotFound = "ClusterNotFound";
 inline constexpr std::string_view kClusterUnreachable = "ClusterUnreachable";
@@ -58,11 +70,14 @@ inline constexpr std::string_view kTooFewBrokers = "TooFewBrokers";
 inline constexpr std::string_view kReassigning = "Reassigning";
 inline constexpr std::string_view kCreating = "Creating";
 inline constexpr std::string_view kDeleting = "Deleting";
+// Of a User.
+inline constexpr std::string_view kNotAllowed = "NotAllowed";
+inline constexpr std::string_view kNoListener = "NoListener";
 }  // namespace reason
 
 struct ReasonMeaning {
   std::string_view reason;
-  std::string_view kinds;  // "Cluster", "Topic" or "Cluster, Topic"
+  std::string_view kinds;  // "Cluster", "Topic, User", "all"
   std::string_view meaning;
   std::string_view what_to_do;
 };

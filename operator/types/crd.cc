@@ -2,6 +2,7 @@
 
 #include "operator/types/cluster.h"
 #include "operator/types/topic.h"
+#include "operator/types/user.h"
 #include "operator/types/yaml.h"
 
 namespace kube {
@@ -47,7 +48,9 @@ Json crd(const Kind& kind, const Json& schema, Json printed, Json subresources) 
   return {{"apiVersion", "apiextensions.k8s.io/v1"},
           {"kind", "CustomResourceDefinition"},
           {"metadata",
-           {{"name", plural + ".moldau.dev"}, {"labels", {{"app.kubernetes.io/name", "moldau"}}}}},
+           {{"name", plural + ".moldau.dev"},
+            {"annotations", never_pruned()},
+            {"labels", {{"app.kubernetes.io/name", "moldau"}}}}},
           {"spec",
            {{"group", "moldau.dev"},
             {"scope", "Namespaced"},
@@ -74,11 +77,18 @@ CrdFile file_of(const Json& crd) {
 
 }  // namespace
 
+Json never_pruned() {
+  return {{"argocd.argoproj.io/sync-options", "Prune=false,Delete=false"},
+          {"kustomize.toolkit.fluxcd.io/prune", "disabled"}};
+}
+
 Json cluster_crd() {
   return crd({"Cluster", "cluster", "clusters", "mc"}, cluster_schema(),
              columns({{"Ready", kReadyPath, "Whether it serves."},
                       {"Version", ".status.version", "What all nodes run."},
                       {"Brokers", ".status.brokersReady", "Ready of wanted."},
+                      {"Locked", R"(.status.conditions[?(@.type=="Locked")].status)",
+                       "Whether only its users get in."},
                       {"Controllers", ".status.controllersReady", "Ready of wanted.", 1},
                       {"Cluster-Id", ".status.clusterId", "The cluster's identity.", 1},
                       {"Status", ".status.message", "What matters most."},
@@ -102,6 +112,19 @@ Json topic_crd() {
              {{"status", Json::object()}});
 }
 
-std::vector<CrdFile> crd_files() { return {file_of(cluster_crd()), file_of(topic_crd())}; }
+Json user_crd() {
+  return crd({"User", "user", "users", "mu"}, user_schema(),
+             columns({{"Ready", kReadyPath, "Whether it is as wanted."},
+                      {"Cluster", ".spec.clusterRef.name", "Its Cluster."},
+                      {"Type", ".spec.authentication.type", "How it says who it is."},
+                      {"Username", ".status.username", "As brokers know it."},
+                      {"Status", ".status.message", "What matters most."},
+                      {"Age", kAgePath, "Since it was created.", 0, "date"}}),
+             {{"status", Json::object()}});
+}
+
+std::vector<CrdFile> crd_files() {
+  return {file_of(cluster_crd()), file_of(topic_crd()), file_of(user_crd())};
+}
 
 }  // namespace kube

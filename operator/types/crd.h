@@ -13,8 +13,12 @@ struct CrdFile {
   std::string text;  // YAML, with a first line that says where it comes from
 };
 
+// Annotations of what Argo CD and Flux must never delete.
+Json never_pruned();
+
 Json cluster_crd();
 Json topic_crd();
+Json user_crd();
 // As they stand in manifests/crds.
 std::vector<CrdFile> crd_files();
 

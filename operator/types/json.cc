@@ -70,4 +70,33 @@ bool is_within(const Json& want, const Json& have) {
   return want == have;
 }
 
+void overlay(Json& into, const Json& more) {
+  const auto name_of = [](const Json& item) {
+    return text_at(item, {"mountPath"}, text_at(item, {"name"}));
+  };
+  if (into.is_object() && more.is_object()) {
+    for (const auto& [name, value] : more.items()) overlay(into[name], value);
+  } else if (into.is_array() && more.is_array() && !into.empty() && !name_of(into[0]).empty()) {
+    for (const Json& item : more) {
+      const auto same = std::find_if(into.begin(), into.end(), [&](const Json& each) {
+        return name_of(each) == name_of(item);
+      });
+      overlay(same == into.end() ? into.emplace_back() : *same, item);
+    }
+  } else {
+    into = more;
+  }
+}
+
+// 64-bit FNV-1a.
+std::string hash_of(const Json& value) {
+  std::uint64_t hash = 0xcbf29ce484222325ULL;
+  for (const char c : value.dump(-1, ' ', false, Json::error_handler_t::replace)) {
+    hash = (hash ^ static_cast<unsigned char>(c)) * 0x100000001b3ULL;
+  }
+  std::string out;
+  for (int shift = 60; shift >= 0; shift -= 4) out += "0123456789abcdef"[(hash >> shift) & 15];
+  return out;
+}
+
 }  // namespace kube

@@ -32,4 +32,9 @@ void put(Json& into, Path path, Json value);
 // its own does not matter. Lists must be as long, and fit item by item.
 bool is_within(const Json& want, const Json& have);
 
+// Lays `more` over `into`: objects member by member, lists whose items have names item by item.
+void overlay(Json& into, const Json& more);
+// 16 hex digits that change when the value does. They stand on Pods: never compute them otherwise.
+std::string hash_of(const Json& value);
+
 }  // namespace kube

@@ -72,6 +72,19 @@ Json map(std::string_view about, Json value, const Json& more) {
   return out;
 }
 
+Json span(std::string_view about, std::string_view otherwise) {
+  return text(about, {{"pattern", "^[0-9]{1,5}[smhd]$"}, {"maxLength", 6}, {"default", otherwise}});
+}
+
+std::int64_t span_ms(const std::string& text) {
+  constexpr std::int64_t kSeconds[] = {1, 60, 3600, 86400};
+  return std::stoll(text) * kSeconds[std::string_view("smhd").find(text.back())] * 1000;
+}
+
+Json object_name(std::string_view about) {
+  return text(about, {{"pattern", "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"}, {"maxLength", 253}});
+}
+
 Json quantity(std::string_view about) {
   Json out = {{"x-kubernetes-int-or-string", true},
               {"anyOf", Json::array({{{"type", "integer"}}, {{"type", "string"}}})},

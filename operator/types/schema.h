@@ -38,6 +38,11 @@ Json list(std::string_view about, Json item, const Json& more = Json::object());
 Json keyed_list(std::string_view about, std::string_view key, Json item,
                 const Json& more = Json::object());
 Json map(std::string_view about, Json value, const Json& more = Json::object());
+// A length of time: "90s", "15m", "12h", "30d". span_ms() reads one that was checked.
+Json span(std::string_view about, std::string_view otherwise);
+std::int64_t span_ms(const std::string& text);
+// The name of another object.
+Json object_name(std::string_view about);
 // An amount as Kubernetes writes it: "500m", "2Gi", 4.
 Json quantity(std::string_view about);
 // Another's schema, which is not repeated here: anything of that type is let through.

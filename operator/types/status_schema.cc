@@ -8,7 +8,8 @@ Json status_schema(schema::Fields more) {
   using namespace schema;
   Json condition = object(
       "",
-      {{"type", text("Ready, Progressing, Degraded, UpgradeBlocked or Stable.")},
+      {{"type", text("Ready, Progressing, Degraded, UpgradeBlocked, Stable, Reconciling, Stalled; "
+                     "of a Cluster also Locked.")},
        {"status", text("", {{"enum", {"True", "False", "Unknown"}}})},
        {"reason", text("One word of a documented list.")},
        {"message", text("For people.", {{"maxLength", 32768}})},

@@ -160,22 +160,25 @@ def definitions_are_copies():
 def definitions_are_kept(chart):
     text = chart.case("default")
     found = {name: doc for name, doc in documents(text).items() if name.startswith("CustomResourceDefinition/")}
-    equal(sorted(found), ["CustomResourceDefinition/clusters.moldau.dev", "CustomResourceDefinition/topics.moldau.dev"],
+    equal(sorted(found), [f"CustomResourceDefinition/{each}.moldau.dev" for each in ("clusters", "topics", "users")],
           "definitions rendered")
     for name, document in found.items():
         check("helm.sh/resource-policy: keep" in document, f"{name} would go with the release")
+        check("Prune=false,Delete=false" in document and "fluxcd.io/prune: disabled" in document, f"{name} would be pruned")
         check(len(document) < 150_000, f"{name} has {len(document)} bytes")
     check("CustomResourceDefinition" not in chart.case("bare"), "crds.enabled=false renders them")
 
 
 def rights_are_least(chart):
-    """No secrets, no wildcards, nothing executed in Pods; and in the namespaced mode nothing beyond the namespaces."""
+    """No Secrets but past the guard, no wildcards, nothing executed in Pods; and in the namespaced mode nothing beyond the namespaces."""
     for case in CASES:
         for name, document in documents(chart.case(case)).items():
             if "Role/" not in name:
                 continue
-            for word in ('"*"', "'*'", "[*]", "secrets", "pods/exec", "pods/attach", "escalate", "impersonate", "bind,"):
+            for word in ('"*"', "'*'", "[*]", "pods/exec", "pods/attach", "escalate", "impersonate", "bind,"):
                 check(word not in document, f"{case}: {name} has {word}")
+            for verbs in re.findall(r"resources: .*secrets.*\n +verbs: (.*)", document):
+                equal((name.split("/")[1], verbs), ("moldau", "[create, patch, delete]"), f"{case}: rights to Secrets")
     namespaced = documents(chart.case("namespaced"))
     check(not any(name.startswith("ClusterRole") for name in namespaced), "a ClusterRole in the namespaced mode")
 
@@ -187,6 +190,22 @@ def pods_are_restricted(chart):
         check(line in deployment, f"the operator's Pod lacks {line}")
     for probe in ("startupProbe", "livenessProbe", "readinessProbe"):
         check(probe in deployment, f"no {probe}")
+
+
+def platforms(chart):
+    """OpenShift's users, Flux's versions, an umbrella's values."""
+    text = documents(chart.render("--api-versions", "security.openshift.io/v1"))["Deployment/moldau"]
+    check("10001" not in text and "--assigned-ids" in text, text)
+    digest = "sha256:" + "a" * 64
+    with tempfile.TemporaryDirectory() as folder:
+        chart.helm("package", CHART, "--version", "0.1.0+0123456789ab", "-d", folder + "/charts")
+        with open(folder + "/Chart.yaml", "w") as file:
+            json.dump({"apiVersion": "v2", "name": "all", "version": "1.0.0",
+                       "dependencies": [{"name": "moldau", "version": "*", "condition": "moldau.enabled"}]}, file)
+        result = chart.helm("template", "all", folder, "--set", f"moldau.enabled=true,moldau.image.digest={digest},"
+                            "global.imageRegistry=mirror.example,global.imagePullSecrets={key},global.other=1")
+    for words in "helm.sh/chart: moldau-0.1.0_0123456789ab", f"--image=mirror.example/moldau:dev@{digest}", "- name: key":
+        check(words in result.stdout, f"{words} is missing: {result.stderr}")
 
 
 def boards_and_rules_arrive(chart):
@@ -203,8 +222,8 @@ def boards_and_rules_arrive(chart):
 
 def install_is_current(chart):
     chart.helm("version")
-    check(read(install_manifest.PATH) == install_manifest.text(chart.program),
-          "manifests/install.yaml is not what the chart says: run charts/install_manifest.py")
+    for path in install_manifest.PATH, install_manifest.GUARD:
+        check(read(path) == install_manifest.text(chart.program, path), f"{path} is not what the chart says: run charts/install_manifest.py")
 
 
 def reference_is_current():
@@ -236,6 +255,7 @@ def main():
     tests += [("wrong values are refused", lambda: refuse(chart)), ("definitions are kept", lambda: definitions_are_kept(chart)),
               ("rights are least", lambda: rights_are_least(chart)), ("pods are restricted", lambda: pods_are_restricted(chart)),
               ("dashboards and alerts arrive", lambda: boards_and_rules_arrive(chart)),
+              ("platforms", lambda: platforms(chart)),
               ("install.yaml is current", lambda: install_is_current(chart))]
     for name, test in tests:
         suite.run(f"chart: {name}", test)

@@ -9,7 +9,7 @@ import threading
 import time
 
 PLURALS = {"Ingress": "ingresses", "NetworkPolicy": "networkpolicies", "StorageClass": "storageclasses",
-           "PriorityClass": "priorityclasses"}
+           "PriorityClass": "priorityclasses", "ValidatingAdmissionPolicy": "validatingadmissionpolicies"}
 EVERYWHERE = {"Namespace", "Node", "PersistentVolume", "StorageClass", "CustomResourceDefinition", "ClusterRole",
               "ClusterRoleBinding", "PriorityClass"}
 KINDS = {"Pod": "v1", "PersistentVolumeClaim": "v1", "PersistentVolume": "v1", "Service": "v1", "ConfigMap": "v1",
@@ -17,6 +17,7 @@ KINDS = {"Pod": "v1", "PersistentVolumeClaim": "v1", "PersistentVolume": "v1", "
          "PodDisruptionBudget": "policy/v1", "Lease": "coordination.k8s.io/v1", "Event": "events.k8s.io/v1",
          "StorageClass": "storage.k8s.io/v1", "ClusterRole": "rbac.authorization.k8s.io/v1",
          "ClusterRoleBinding": "rbac.authorization.k8s.io/v1", "Cluster": "moldau.dev/v1", "Topic": "moldau.dev/v1",
+         "User": "moldau.dev/v1", "NetworkPolicy": "networking.k8s.io/v1",
          "CustomResourceDefinition": "apiextensions.k8s.io/v1"}
 
 

@@ -3,6 +3,7 @@ is hurt, and a checker. Prints one line of JSON at the end.
 
 usage: pod_client.py work BOOTSTRAP TOPIC PARTITIONS   until /tmp/stop exists; `began` when the group got a record
        pod_client.py read BOOTSTRAP TOPIC PARTITIONS   reads everything: {"records": N, "numbers": [per partition]}
+       pod_client.py try TOPIC [KEY=VALUE...]          writes one record: `written`, or the errors
        pod_client.py sleep                             waits for `kubectl exec`
 
 Per partition the records are numbered. Lost: acknowledged and not there. Doubled: there twice. A gap is the longest
@@ -19,6 +20,27 @@ import time
 from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
 
 EVERY = 0.02  # seconds between two records of a partition
+
+
+def login():
+    """Of the User whose Secret is mounted, if one is."""
+    if not os.path.exists("/etc/moldau/user"):
+        return {}
+    with open("/etc/moldau/user/librdkafka.properties") as file:
+        settings = dict(line.split("=", 1) for line in file.read().splitlines())
+    if settings.get("sasl.mechanism") == "OAUTHBEARER":
+        settings["oauth_cb"] = lambda _: (open("/var/run/secrets/moldau/token").read(), time.time() + 300)
+    return settings
+
+
+def attempt(topic, *more):
+    """One record, on new connections."""
+    said = []
+    producer = Producer({**login(), **dict(each.split("=", 1) for each in more), "message.timeout.ms": 3000, "log_level": 0,
+                         "error_cb": lambda error: said.append(error.name())})
+    producer.produce(topic, "x", on_delivery=lambda error, _: said.append(error.name() if error else "written"))
+    producer.flush(10)
+    print(*said)
 
 
 class Gaps:
@@ -46,7 +68,7 @@ class Group(threading.Thread):
         self.gaps = Gaps()
         self.seen = collections.defaultdict(set)
         self.errors = []
-        self.consumer = Consumer({"bootstrap.servers": bootstrap, "group.id": "kube.group", "log_level": 0,
+        self.consumer = Consumer({"bootstrap.servers": bootstrap, **login(), "group.id": "kube." + topic, "log_level": 0,
                                   "auto.offset.reset": "earliest", "session.timeout.ms": 10000,
                                   "reconnect.backoff.max.ms": 200, "socket.timeout.ms": 5000})
         self.consumer.subscribe([topic])
@@ -66,7 +88,7 @@ class Group(threading.Thread):
 
 def work(bootstrap, topic, partitions):
     acked, failed, gaps = [{} for _ in range(partitions)], [], Gaps()
-    producer = Producer({"bootstrap.servers": bootstrap, "enable.idempotence": True, "acks": "all", "linger.ms": 1,
+    producer = Producer({"bootstrap.servers": bootstrap, **login(), "enable.idempotence": True, "acks": "all", "linger.ms": 1,
                          "reconnect.backoff.ms": 20, "reconnect.backoff.max.ms": 200, "retry.backoff.ms": 20,
                          # A node whose plug is pulled answers nothing: by default a client waits a minute for that.
                          "socket.timeout.ms": 5000, "request.timeout.ms": 5000, "log_level": 0})
@@ -126,7 +148,7 @@ def judge(acked, records):
 
 def read_all(bootstrap, topic, partitions):
     """[(offset, number)] of each partition."""
-    consumer = Consumer({"bootstrap.servers": bootstrap, "group.id": "kube.reader", "enable.auto.commit": False,
+    consumer = Consumer({"bootstrap.servers": bootstrap, **login(), "group.id": "kube.reader", "enable.auto.commit": False,
                          "auto.offset.reset": "earliest", "log_level": 0})
     ends = {p: consumer.get_watermark_offsets(TopicPartition(topic, p), timeout=30)[1] for p in range(partitions)}
     consumer.assign([TopicPartition(topic, p, 0) for p in ends])
@@ -156,6 +178,8 @@ def main():
         signal.signal(signal.SIGTERM, lambda *_: sys.exit(0))
         while True:
             signal.pause()
+    if command == "try":
+        return attempt(*rest)
     bootstrap, topic, partitions = rest
     {"work": work, "read": read}[command](bootstrap, topic, int(partitions))
 

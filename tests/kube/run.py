@@ -48,13 +48,13 @@ def main():
     suite = WholeWords(arguments.only or None, True, os.path.abspath("build/test-logs/kube"))
     test_image.run_image(suite, arguments.image, arguments.binaries)
     lab = Lab(arguments.dir or f"/tmp/moldau-kube-test-{os.getpid()}", 3, free_port())
-    world = World(lab)
+    world = World(lab, arguments.binaries)
     with tempfile.TemporaryDirectory(prefix="moldau-kube-images-") as folder:
         following, client = os.path.join(folder, "next.tar"), os.path.join(folder, "client.tar")
         moldau_image.build(arguments.binaries, following, NEXT)
         client_image.build(client)
         try:
-            world.start([arguments.image, following, client, *(test_upgrade.images(folder) if arguments.all else [])])
+            world.start([arguments.image, following, client, *(test_upgrade.images(folder) if arguments.all and suite.wants("releases") else [])])
             world.install()
             test_short.run_short(suite, world)
             if arguments.all:

@@ -75,6 +75,11 @@ def cannot_grow(world, namespace):
     said = told(world, namespace, "Progressing")[2]
     check("data-demo-broker-1" in said and "resize" in said, said)
     equal(told(world, namespace, "Ready")[0], "True", "Ready")
+    before = uids(world, namespace)
+    world.api.delete("Pod", "demo-broker-1", namespace)
+    until("the broker is made anew", 60, lambda: any(ready(pod) and pod["metadata"]["uid"] not in before.values() for pod in world.pods(namespace, "demo")))
+    patch(world, namespace, {"brokers": {"storage": {"size": "1Gi"}}})
+    world.await_settled(namespace, "demo")
     return said
 
 
@@ -241,11 +246,11 @@ def chart_goes_and_comes(world, namespace):
 
 
 def wrong_in_turn(world, namespace):
-    """Every field of a Cluster and of a Topic wrong in turn: refused by the API server, with the field's name."""
+    """Every field of each resource wrong in turn: refused by the API server, with the field's name."""
     count = 0
     for kind, base in (("Cluster", cluster(namespace, "wrong")),
-                       ("Topic", {"apiVersion": "moldau.dev/v1", "kind": "Topic", "metadata": {"name": "wrong", "namespace": namespace},
-                                  "spec": {"clusterRef": {"name": "demo"}}})):
+                       *((kind, {"apiVersion": "moldau.dev/v1", "kind": kind, "metadata": {"name": "wrong", "namespace": namespace},
+                                 "spec": {"clusterRef": {"name": "demo"}}}) for kind in ("Topic", "User"))):
         plural = kind.lower() + "s"
         crd = world.api.request("GET", f"/apis/apiextensions.k8s.io/v1/customresourcedefinitions/{plural}.moldau.dev")
         schema = crd["spec"]["versions"][0]["schema"]["openAPIV3Schema"]["properties"]["spec"]

@@ -9,6 +9,8 @@ from world import IMAGE, NEXT, SYSTEM, Load, Watcher, ready, until, waits_for
 from api import condition, is_ready
 from harness.suite import check, equal
 from test_life import LIFE, made
+from test_locked import LOCKED
+from test_platforms import PLATFORMS
 from test_observe import OBSERVE
 from test_short import cluster
 from test_upgrade import upgrade
@@ -221,7 +223,7 @@ LONG = (("scaled", scaled), ("no-such-image", no_such_image), ("never-bound", ne
 
 
 def run_long(suite, world):
-    for name, test in (*LONG[:3], *LIFE, ("releases", upgrade), *OBSERVE, *LONG[3:]):
+    for name, test in (*LONG[:3], *LIFE, *LOCKED, *PLATFORMS, ("releases", upgrade), *OBSERVE, *LONG[3:]):
         full = f"kube long: {name}: {test.__doc__.splitlines()[0]}"
         if not suite.wants(full):
             continue

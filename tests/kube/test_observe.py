@@ -112,7 +112,7 @@ def make_ailing(world, namespace):
 
 def observed(world, namespace):
     """Every board and alert over a cluster in Kubernetes under load; each of the operator's alerts fires."""
-    world.api.apply(cluster(namespace, config={"moldau.metrics.kafka.names": True}))
+    world.api.apply(cluster(namespace, config={"moldau.metrics.kafka.names": True}, security={"plainClients": "Allow"}))
     world.await_cluster(namespace, "demo")
     start = ("import os, runpy, sys; os.dup2(os.pipe()[0], 0); "  # whose end never comes
              "sys.argv = ['load', 'demo-bootstrap:9092']; runpy.run_path('/opt/client/load.py', run_name='__main__')")

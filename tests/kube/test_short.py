@@ -29,6 +29,13 @@ def samples(world, namespace):
     world.lab.kubectl("apply", "-n", namespace, "-f", os.path.join(folder, "topic.yaml"))
     world.lab.kubectl("wait", "-n", namespace, "--for=condition=Ready", "topic", "--all", "--timeout=30s")
     ready_in = time.monotonic() - began
+    world.lab.kubectl("apply", "-n", namespace, "-f", os.path.join(folder, "user.yaml"), "-f", os.path.join(folder, "client.yaml"))
+    world.lab.kubectl("wait", "-n", namespace, "--for=condition=Ready", "user.moldau.dev/shop", "pod/client", "--timeout=60s")
+    world.lab.run("sh", "-c", f"echo it flows | kubectl exec -i -n {namespace} client -- moldau produce orders")
+    until("the client prints it", 20, lambda: "it flows" in world.api.log(namespace, "client"), explain=lambda: world.told(namespace))
+    world.api.delete("Pod", "client", namespace, grace=0)
+    equal(condition(world.api.get("Cluster", DEMO, namespace), "Locked")[0], "True", "Locked")
+    world.users[namespace] = world.user(namespace, "tests")
     return f"cluster Ready after {took:.1f} s, with its topic {ready_in:.1f} s"
 
 
@@ -60,6 +67,21 @@ def nothing_open(world, namespace):
     equal(len(world.api.list("PersistentVolumeClaim", namespace)), 6, "volumes")
     equal(sorted(each["metadata"]["name"] for each in world.api.list("PodDisruptionBudget", namespace)),
           ["demo-brokers", "demo-controllers"], "disruption budgets")
+
+
+def secrets(world, namespace):
+    """The API server lets the operator at no Secret of others, and a User of that name leaves it alone."""
+    world.lab.kubectl("create", "secret", "generic", "theirs", "-n", namespace, "--from-literal=password=private")
+    for words in ("get secrets", "get secret theirs", "delete secret theirs", "create secret generic more"):
+        try:
+            world.lab.kubectl(*words.split(), "-n", namespace, "--as=system:serviceaccount:moldau-system:moldau")
+            check(False, f"the operator may {words}")
+        except RuntimeError as error:
+            check("forbidden" in str(error), str(error))
+    world.user(namespace, "theirs", "SecretRefused")
+    said = world.api.get("User", "theirs", namespace)["status"]["message"]
+    check("ValidatingAdmissionPolicy" in said, said)
+    equal(world.secret(namespace, "theirs"), {"password": "private"}, "their Secret")
 
 
 def roll(world, namespace):
@@ -135,7 +157,7 @@ def deleted(world, namespace):
     world.api.delete("Cluster", DEMO, namespace)
     until("its pods are gone", 60, lambda: not world.pods(namespace, DEMO), explain=lambda: world.told(namespace))
     equal(len(volumes), 6, "volumes")
-    world.api.apply(cluster(namespace, DEMO))
+    world.api.apply(cluster(namespace, DEMO, security={}))
     world.await_cluster(namespace, DEMO)
     equal({each["metadata"]["name"]: each["metadata"]["uid"] for each in world.api.list("PersistentVolumeClaim", namespace)},
           volumes, "volumes")
@@ -144,8 +166,8 @@ def deleted(world, namespace):
     return f"{written} records"
 
 
-SHORT = (("samples", samples), ("clients", clients), ("restricted", nothing_open), ("refused", refused_at_apply), ("roll", roll),
-         ("node-dies", node_killed), ("deleted", deleted))
+SHORT = (("samples", samples), ("clients", clients), ("restricted", nothing_open), ("refused", refused_at_apply), ("secrets", secrets),
+         ("roll", roll), ("node-dies", node_killed), ("deleted", deleted))
 
 
 def run_short(suite, world):

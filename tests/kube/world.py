@@ -2,6 +2,7 @@
 Moldau from outside and from within a pod. Each test has a namespace of its own, where nothing but `restricted` pods may
 run."""
 
+import base64
 import contextlib
 import json
 import os
@@ -40,19 +41,20 @@ def namespace_object(name):
 
 
 class World:
-    def __init__(self, lab):
-        self.lab = lab
+    def __init__(self, lab, binaries):
+        self.lab, self.binaries = lab, os.path.abspath(binaries)
         self.api = None
+        self.users = {}  # by namespace: whom its clients are by default
 
     def start(self, images):
         self.lab.up(images)
         self.api = Api(self.lab.kubeconfig)
 
-    def install(self):
+    def install(self, *more):
         """The operator, by the chart with its defaults, in a namespace that takes only `restricted` pods. A lab that was
         there before (--dir) may have it."""
         self.api.apply(namespace_object(SYSTEM))
-        self.lab.run("helm", "upgrade", "--install", "moldau", os.path.join(ROOT, "charts/moldau"), "-n", SYSTEM, "--set", "image.tag=dev")
+        self.lab.run("helm", "upgrade", "--install", "moldau", os.path.join(ROOT, "charts/moldau"), "-n", SYSTEM, "--set", "image.tag=dev", *more)
         until("the operator is ready", 60, self.operator_ready, explain=lambda: self.told(SYSTEM))
 
     def operator_ready(self):
@@ -91,11 +93,11 @@ class World:
         """A namespace in a few lines, for a report of what went wrong."""
         lines = []
         with contextlib.suppress(ApiError, OSError):
-            for kind in ("Cluster", "Topic"):
+            for kind in ("Cluster", "Topic", "User"):
                 with contextlib.suppress(ApiError):
                     for each in self.api.list(kind, namespace)[:5]:
                         told = [f"{c['type']}={c['status']} {c.get('reason', '')}: {c.get('message', '')}"
-                                for c in each.get("status", {}).get("conditions", [])]
+                                for c in each.get("status", {}).get("conditions", []) if c["reason"] != "AsWanted"]
                         lines.append(f"{kind} {each['metadata']['name']}: " + "; ".join(told))
             for pod in self.api.list("Pod", namespace):
                 name = pod["metadata"]["name"]
@@ -136,7 +138,21 @@ class World:
         until(f"Topic {name} is Ready", 60, lambda: is_ready(self.api.get("Topic", name, namespace)),
               explain=lambda: self.told(namespace))
 
-    def client_pod(self, namespace, name, *arguments, node=None, image=client_image.NAME, command=None):
+    def user(self, namespace, name, reason="Ready", **spec):
+        """Applies a User of the cluster demo, and waits for that reason of Ready."""
+        self.api.apply({"apiVersion": "moldau.dev/v1", "kind": "User", "metadata": {"name": name, "namespace": namespace},
+                        "spec": {"clusterRef": {"name": "demo"}, "rights": {"admin": True}, **spec}})
+
+        def said():
+            user = self.api.get("User", name, namespace)
+            return condition(user, "Ready")[1] == reason and user["status"]["observedGeneration"] == user["metadata"]["generation"]
+        until(f"User {name} is {reason}", 60, said, explain=lambda: self.told(namespace))
+        return name
+
+    def secret(self, namespace, name):
+        return {key: base64.b64decode(value).decode("latin-1") for key, value in self.api.get("Secret", name, namespace)["data"].items()}
+
+    def client_pod(self, namespace, name, *arguments, node=None, image=client_image.NAME, command=None, user=None):
         """A restricted pod that runs a client once."""
         container = {"name": "client", "image": image, "args": list(arguments), "imagePullPolicy": "IfNotPresent",
                      "securityContext": {"allowPrivilegeEscalation": False, "readOnlyRootFilesystem": True,
@@ -144,11 +160,20 @@ class World:
                      "volumeMounts": [{"name": "tmp", "mountPath": "/tmp"}]}
         if command:
             container["command"] = command
+        volumes = [{"name": "tmp", "emptyDir": {}}]
+        if user := user or self.users.get(namespace):
+            volumes.append({"name": "user", "secret": {"secretName": user}})
+            container["volumeMounts"].append({"name": "user", "mountPath": "/etc/moldau/user"})
+            container["env"] = [{"name": "MOLDAU_PROFILE", "value": "/etc/moldau/user/client.properties"},
+                                {"name": "KCAT_CONFIG", "value": "/etc/moldau/user/librdkafka.properties"}]
+            if audience := self.secret(namespace, user).get("audience"):
+                volumes.append({"name": "token", "projected": {"sources": [{"serviceAccountToken": {"audience": audience, "path": "token"}}]}})
+                container["volumeMounts"].append({"name": "token", "mountPath": "/var/run/secrets/moldau"})
         self.api.apply({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name, "namespace": namespace}, "spec": {
             "restartPolicy": "Never", "terminationGracePeriodSeconds": 1, "automountServiceAccountToken": False,
             **({"nodeSelector": {"kubernetes.io/hostname": node}} if node else {}),
             "securityContext": {"runAsNonRoot": True, "runAsUser": 10002, "seccompProfile": {"type": "RuntimeDefault"}},
-            "containers": [container], "volumes": [{"name": "tmp", "emptyDir": {}}]}})
+            "containers": [container], "volumes": volumes}})
 
     def run_client(self, namespace, name, *arguments, within=60, **options):
         """Runs a client to its end. Returns what it printed."""
@@ -168,10 +193,10 @@ class World:
 class Load:
     """The producer and the group of pod_client.py in a pod, while something happens to the cluster."""
 
-    def __init__(self, world, namespace, cluster, topic, partitions, node=None):
+    def __init__(self, world, namespace, cluster, topic, partitions, node=None, user=None):
         self.world, self.namespace = world, namespace
         self.name = "load-" + topic
-        world.client_pod(namespace, self.name, "work", f"{cluster}-bootstrap.{namespace}:9092", topic, str(partitions), node=node)
+        world.client_pod(namespace, self.name, "work", f"{cluster}-bootstrap.{namespace}:9092", topic, str(partitions), node=node, user=user)
         until("the first record is acknowledged", 60, lambda: "began" in world.api.log(namespace, self.name),
               explain=lambda: world.told(namespace))
 

@@ -146,6 +146,16 @@ groups:
           summary: "{{ $labels.pod }} refuses {{ $value | humanize }} batches a second"
           description: "Clients write to who does not lead, what is too large, or without enough replicas in sync."
           runbook: docs/alerts.md#moldauproducerefused
+      - alert: MoldauCertificateEnding
+        expr: >-
+          min by (namespace, moldau_cluster, pod, certificate)
+          (moldau_tls_certificate_expiry_timestamp_seconds - time()) / 86400 < 14
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Certificate {{ $labels.certificate }} of {{ $labels.pod }} has {{ $value | humanize }} days left"
+          description: "After that nobody can connect."
+          runbook: docs/alerts.md#moldaucertificateending
       - alert: MoldauFileDescriptors
         expr: >-
           max by (namespace, moldau_cluster, pod)
@@ -228,6 +238,14 @@ groups:
           summary: "{{ $labels.kind }} {{ $labels.exported_namespace }}/{{ $labels.name }} is degraded"
           description: "Its condition Degraded says why: kubectl describe."
           runbook: docs/alerts.md#moldauresourcedegraded
+      - alert: MoldauRenewalOverdue
+        expr: min by (kind, exported_namespace, name, certificate) (moldau_operator_certificate_days_left) < 21
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "A certificate of {{ $labels.kind }} {{ $labels.exported_namespace }}/{{ $labels.name }} has {{ $value | humanize }} days left"
+          description: "The operator cannot renew it: kubectl describe."
+          runbook: docs/alerts.md#moldaurenewaloverdue
       - alert: MoldauUpgradeBlocked
         expr: max by (kind, exported_namespace, name) (moldau_operator_resource_condition{condition="UpgradeBlocked"}) == 1
         for: 30m

@@ -18,11 +18,30 @@ app.kubernetes.io/component: operator
 app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
 app.kubernetes.io/part-of: moldau
 app.kubernetes.io/managed-by: {{ .Release.Service }}
-helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version }}
+helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" | trunc 63 | trimAll "-_." }}
+{{- end -}}
+
+{{/* (list $ NAME): global.imageRegistry takes the place of the registry that the name begins with. */}}
+{{- define "moldau.inRegistry" -}}
+{{- with ((first .).Values.global).imageRegistry -}}
+{{ trimSuffix "/" . }}/{{ regexReplaceAll "^(localhost|[^/]*[.:][^/]*)/" (last $) "" }}
+{{- else -}}
+{{ last . }}
+{{- end -}}
 {{- end -}}
 
 {{- define "moldau.image" -}}
-{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}
+{{ include "moldau.inRegistry" (list . .Values.image.repository) }}:{{ .Values.image.tag | default .Chart.AppVersion }}
+{{- with .Values.image.digest }}@{{ . }}{{ end }}
+{{- end -}}
+
+{{/* Not empty where the platform gives Pods their user. */}}
+{{- define "moldau.assignedIds" -}}
+{{- if kindIs "bool" .Values.assignedIds -}}
+{{ ternary "yes" "" .Values.assignedIds }}
+{{- else if .Capabilities.APIVersions.Has "security.openshift.io/v1" -}}
+yes
+{{- end -}}
 {{- end -}}
 
 {{- define "moldau.serviceAccount" -}}
@@ -36,13 +55,13 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version }}
 {{/* What the operator may do where it cares for Clusters: what it does, and no more. */}}
 {{- define "moldau.rules" -}}
 - apiGroups: [moldau.dev]
-  resources: [clusters, topics]
+  resources: [clusters, topics, users]
   verbs: [get, list, watch, patch]
 - apiGroups: [moldau.dev]
-  resources: [clusters/status, topics/status]
+  resources: [clusters/status, topics/status, users/status]
   verbs: [patch]
 - apiGroups: [moldau.dev]
-  resources: [clusters/finalizers, topics/finalizers]
+  resources: [clusters/finalizers, topics/finalizers, users/finalizers]
   verbs: [update]
 - apiGroups: [""]
   resources: [pods, persistentvolumeclaims, services, configmaps]
@@ -50,6 +69,24 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version }}
 - apiGroups: [policy]
   resources: [poddisruptionbudgets]
   verbs: [get, list, watch, create, patch, delete]
+# Not get, list or watch: these three pass the admission policy, which limits them to Moldau's own.
+- apiGroups: [""]
+  resources: [secrets]
+  verbs: [create, patch, delete]
+- apiGroups: [networking.k8s.io]
+  resources: [networkpolicies]
+  verbs: [list, watch, create, patch, delete]
+{{- if or (not .Values.watchNamespaces) .Values.rbac.routes }}
+- apiGroups: [gateway.networking.k8s.io]
+  resources: [tlsroutes]
+  verbs: [list, watch, create, patch, delete]
+- apiGroups: [route.openshift.io]
+  resources: [routes]
+  verbs: [list, watch, create, patch, delete]
+- apiGroups: [route.openshift.io]
+  resources: [routes/custom-host]
+  verbs: [create, update]
+{{- end }}
 - apiGroups: [events.k8s.io]
   resources: [events]
   verbs: [create]

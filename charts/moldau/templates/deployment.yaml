@@ -18,14 +18,17 @@ spec:
         {{- with .Values.podLabels }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
-      {{- with .Values.podAnnotations }}
-      annotations: {{- toYaml . | nindent 8 }}
-      {{- end }}
+      {{- $evictable := dict "cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes" "tmp" }}
+      annotations: {{- merge dict (.Values.podAnnotations | default dict) $evictable | toYaml | nindent 8 }}
     spec:
       serviceAccountName: {{ include "moldau.serviceAccount" . }}
       automountServiceAccountToken: true
       terminationGracePeriodSeconds: 30
-      {{- with .Values.image.pullSecrets }}
+      {{- $secrets := .Values.image.pullSecrets | default list }}
+      {{- range (.Values.global).imagePullSecrets }}
+      {{- $secrets = append $secrets (ternary (dict "name" .) . (kindIs "string" .)) }}
+      {{- end }}
+      {{- with uniq $secrets }}
       imagePullSecrets: {{- toYaml . | nindent 8 }}
       {{- end }}
       {{- with .Values.priorityClassName }}
@@ -33,9 +36,11 @@ spec:
       {{- end }}
       securityContext:
         runAsNonRoot: true
+        {{- if not (include "moldau.assignedIds" .) }}
         runAsUser: 10001
         runAsGroup: 10001
         fsGroup: 10001
+        {{- end }}
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: operator
@@ -43,7 +48,10 @@ spec:
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           command: [/usr/bin/moldau-operator]
           args:
-            - --image={{ .Values.nodeImage | default (include "moldau.image" .) }}
+            - --image={{ with .Values.nodeImage }}{{ include "moldau.inRegistry" (list $ .) }}{{ else }}{{ include "moldau.image" . }}{{ end }}
+            {{- if include "moldau.assignedIds" . }}
+            - --assigned-ids
+            {{- end }}
             - --http-port=9644
             {{- with .Values.watchNamespaces }}
             - --namespace={{ join "," . }}

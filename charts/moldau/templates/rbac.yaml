@@ -68,7 +68,7 @@ metadata:
   labels: {{- $labels | nindent 4 }}
 rules:
   {{- include "moldau.rules" . | nindent 2 }}
-  # spec.rack: the label of a Node that is a broker's rack.
+  # A broker's rack, and the external address of its machine.
   - apiGroups: [""]
     resources: [nodes]
     verbs: [list]
@@ -97,7 +97,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
   - apiGroups: [moldau.dev]
-    resources: [clusters, topics]
+    resources: [clusters, topics, users]
     verbs: [get, list, watch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -110,7 +110,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
   - apiGroups: [moldau.dev]
-    resources: [clusters, topics]
+    resources: [clusters, topics, users]
     verbs: [create, update, patch, delete, deletecollection]
   - apiGroups: [moldau.dev]
     resources: [clusters/scale]

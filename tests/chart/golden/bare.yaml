@@ -55,6 +55,8 @@ spec:
         app.kubernetes.io/part-of: moldau
         app.kubernetes.io/managed-by: Helm
         helm.sh/chart: moldau-0.1.0
+      annotations:
+        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp
     spec:
       serviceAccountName: theirs
       automountServiceAccountToken: true

@@ -155,6 +155,8 @@ data:
 ---
 # CustomResourceDefinition/topics.moldau.dev: manifests/crds
 ---
+# CustomResourceDefinition/users.moldau.dev: manifests/crds
+---
 # Source: moldau/templates/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -170,13 +172,13 @@ metadata:
     helm.sh/chart: moldau-0.1.0
 rules:
   - apiGroups: [moldau.dev]
-    resources: [clusters, topics]
+    resources: [clusters, topics, users]
     verbs: [get, list, watch, patch]
   - apiGroups: [moldau.dev]
-    resources: [clusters/status, topics/status]
+    resources: [clusters/status, topics/status, users/status]
     verbs: [patch]
   - apiGroups: [moldau.dev]
-    resources: [clusters/finalizers, topics/finalizers]
+    resources: [clusters/finalizers, topics/finalizers, users/finalizers]
     verbs: [update]
   - apiGroups: [""]
     resources: [pods, persistentvolumeclaims, services, configmaps]
@@ -184,10 +186,26 @@ rules:
   - apiGroups: [policy]
     resources: [poddisruptionbudgets]
     verbs: [get, list, watch, create, patch, delete]
+  # Not get, list or watch: these three pass the admission policy, which limits them to Moldau's own.
+  - apiGroups: [""]
+    resources: [secrets]
+    verbs: [create, patch, delete]
+  - apiGroups: [networking.k8s.io]
+    resources: [networkpolicies]
+    verbs: [list, watch, create, patch, delete]
+  - apiGroups: [gateway.networking.k8s.io]
+    resources: [tlsroutes]
+    verbs: [list, watch, create, patch, delete]
+  - apiGroups: [route.openshift.io]
+    resources: [routes]
+    verbs: [list, watch, create, patch, delete]
+  - apiGroups: [route.openshift.io]
+    resources: [routes/custom-host]
+    verbs: [create, update]
   - apiGroups: [events.k8s.io]
     resources: [events]
     verbs: [create]
-  # spec.rack: the label of a Node that is a broker's rack.
+  # A broker's rack, and the external address of its machine.
   - apiGroups: [""]
     resources: [nodes]
     verbs: [list]
@@ -208,7 +226,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
   - apiGroups: [moldau.dev]
-    resources: [clusters, topics]
+    resources: [clusters, topics, users]
     verbs: [get, list, watch]
 ---
 # Source: moldau/templates/rbac.yaml
@@ -228,7 +246,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
   - apiGroups: [moldau.dev]
-    resources: [clusters, topics]
+    resources: [clusters, topics, users]
     verbs: [create, update, patch, delete, deletecollection]
   - apiGroups: [moldau.dev]
     resources: [clusters/scale]
@@ -339,6 +357,7 @@ spec:
         helm.sh/chart: moldau-0.1.0
         team: data
       annotations:
+        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp
         example.com/note: a note
     spec:
       serviceAccountName: streaming
@@ -496,3 +515,51 @@ metadata:
     helm.sh/chart: moldau-0.1.0
     release: prometheus
 spec:  # charts/moldau/alerts
+---
+# Source: moldau/templates/guard.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: moldau.moldau-system
+  labels:
+    app.kubernetes.io/name: moldau
+    app.kubernetes.io/instance: moldau
+    app.kubernetes.io/component: operator
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/part-of: moldau
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: moldau-0.1.0
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - {apiGroups: [""], apiVersions: [v1], resources: [secrets], operations: [CREATE, UPDATE, DELETE]}
+  matchConditions:
+    - name: by-the-operator
+      expression: request.userInfo.username == "system:serviceaccount:moldau-system:streaming"
+  variables:
+    - {name: secret, expression: "oldObject == null ? object : oldObject"}
+    - {name: labels, expression: "variables.secret.metadata.?labels.orValue({})"}
+  validations:
+    - expression: >-
+        ("moldau.dev/cluster" in variables.labels && variables.secret.type == "Opaque") ||
+        (request.dryRun && variables.labels[?"moldau.dev/shared"].orValue("") == "true")
+      reason: Forbidden
+      message: it is not Moldau's, and may be read only with the label moldau.dev/shared=true
+---
+# Source: moldau/templates/guard.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: moldau.moldau-system
+  labels:
+    app.kubernetes.io/name: moldau
+    app.kubernetes.io/instance: moldau
+    app.kubernetes.io/component: operator
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/part-of: moldau
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: moldau-0.1.0
+spec:
+  policyName: moldau.moldau-system
+  validationActions: [Deny]

@@ -101,13 +101,13 @@ metadata:
     helm.sh/chart: moldau-0.1.0
 rules:
   - apiGroups: [moldau.dev]
-    resources: [clusters, topics]
+    resources: [clusters, topics, users]
     verbs: [get, list, watch, patch]
   - apiGroups: [moldau.dev]
-    resources: [clusters/status, topics/status]
+    resources: [clusters/status, topics/status, users/status]
     verbs: [patch]
   - apiGroups: [moldau.dev]
-    resources: [clusters/finalizers, topics/finalizers]
+    resources: [clusters/finalizers, topics/finalizers, users/finalizers]
     verbs: [update]
   - apiGroups: [""]
     resources: [pods, persistentvolumeclaims, services, configmaps]
@@ -115,6 +115,13 @@ rules:
   - apiGroups: [policy]
     resources: [poddisruptionbudgets]
     verbs: [get, list, watch, create, patch, delete]
+  # Not get, list or watch: these three pass the admission policy, which limits them to Moldau's own.
+  - apiGroups: [""]
+    resources: [secrets]
+    verbs: [create, patch, delete]
+  - apiGroups: [networking.k8s.io]
+    resources: [networkpolicies]
+    verbs: [list, watch, create, patch, delete]
   - apiGroups: [events.k8s.io]
     resources: [events]
     verbs: [create]
@@ -199,6 +206,8 @@ spec:
         app.kubernetes.io/part-of: moldau
         app.kubernetes.io/managed-by: Helm
         helm.sh/chart: moldau-0.1.0
+      annotations:
+        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp
     spec:
       serviceAccountName: moldau
       automountServiceAccountToken: true

@@ -2,16 +2,17 @@
 # The control plane: process 1 of its own network, pid and mount namespaces.
 . "$(dirname "$0")/env.sh"
 cd "$KUBELAB_DIR/cp" || exit
+prepare_ipv6
 ip link set lo up
 ip link add br0 type bridge forward_delay 0
-ip addr add $CP_IP/24 dev br0
+ip addr add $CP_IP/$BITS dev br0
 ip link set br0 up
-ip route add default dev br0 # the services' addresses need some route
+ip route add $ANY dev br0 # the services' addresses need some route
 run etcd etcd --data-dir "$PWD/etcd" --unsafe-no-fsync --logger zap --log-level warn
 until (: </dev/tcp/127.0.0.1/2379) 2>/dev/null; do sleep 0.05; done
 run apiserver kube-apiserver --advertise-address $CP_IP --etcd-servers http://127.0.0.1:2379 \
   --cert-dir "$PWD" --token-auth-file tokens.csv --authorization-mode Node,RBAC --allow-privileged \
-  --service-cluster-ip-range 10.96.0.0/16 --enable-aggregator-routing \
+  --service-cluster-ip-range $SERVICES --enable-aggregator-routing \
   --service-account-issuer https://kubernetes.default.svc --service-account-key-file sa.key \
   --service-account-signing-key-file sa.key --enable-admission-plugins NodeRestriction \
   --kubelet-preferred-address-types InternalIP \

@@ -20,7 +20,7 @@ done
 cat >/etc/cni/net.d/10-bridge.conflist <<END
 {"cniVersion": "1.0.0", "name": "pods", "plugins": [
   {"type": "bridge", "bridge": "cni0", "isGateway": true, "hairpinMode": true,
-   "ipam": {"type": "host-local", "ranges": [[{"subnet": "10.244.$i.0/24"}]], "routes": [{"dst": "0.0.0.0/0"}]}}]}
+   "ipam": {"type": "host-local", "ranges": [[{"subnet": "$(pods_of "$i")"}]], "routes": [{"dst": "$ANY"}]}}]}
 END
 cat >containerd.toml <<END
 version = 2
@@ -37,10 +37,11 @@ disabled_plugins = ["io.containerd.internal.v1.opt", "io.containerd.snapshotter.
 END
 run containerd containerd --config containerd.toml
 until [ -e /sys/class/net/lo ] && ip link show eth0 >/dev/null 2>&1; do sleep 0.05; done
+prepare_ipv6
 ip link set lo up
-ip addr add "10.89.0.1$i/24" dev eth0
+ip addr add "$CP_IP$i/$BITS" dev eth0 ${KUBELAB_IPV6:+nodad}
 ip link set eth0 up
-for j in $(seq "$KUBELAB_NODES"); do [ "$j" = "$i" ] || ip route add "10.244.$j.0/24" via "10.89.0.1$j"; done
+for j in $(seq "$KUBELAB_NODES"); do [ "$j" = "$i" ] || ip route add "$(pods_of "$j")" via "$CP_IP$j"; done
 ip route add default via $CP_IP
 sysctl -qw net.ipv4.ip_forward=1 net.bridge.bridge-nf-call-iptables=1
 until ctr version >/dev/null 2>&1; do sleep 0.05; done
@@ -54,7 +55,7 @@ authentication: {anonymous: {enabled: true}, webhook: {enabled: false}}
 authorization: {mode: AlwaysAllow}
 cgroupDriver: cgroupfs
 cgroupRoot: /$CGROUP/n$i
-clusterDNS: [$CP_IP]
+clusterDNS: ["$CP_IP"]
 clusterDomain: cluster.local
 containerRuntimeEndpoint: unix:///run/containerd/containerd.sock
 evictionHard: {memory.available: 100Mi, nodefs.available: 1Gi}
@@ -69,12 +70,12 @@ apiVersion: kubeproxy.config.k8s.io/v1alpha1
 kind: KubeProxyConfiguration
 mode: nftables
 clientConnection: {kubeconfig: $N/proxy.conf}
-clusterCIDR: 10.244.0.0/16
+clusterCIDR: "$PODS"
 hostnameOverride: n$i
 conntrack: {maxPerCore: 0, min: 0, tcpEstablishedTimeout: 0s, tcpCloseWaitTimeout: 0s}
 END
 until kubectl --kubeconfig kubelet.conf get --raw /readyz >/dev/null 2>&1; do sleep 0.1; done
 run kubelet kubelet --config kubelet.yaml --kubeconfig kubelet.conf --hostname-override "n$i" \
-  --node-ip "10.89.0.1$i" --node-labels "topology.kubernetes.io/zone=z$i"
+  --node-ip "$CP_IP$i" --node-labels "topology.kubernetes.io/zone=z$i"
 run proxy kube-proxy --config proxy.yaml
 wait

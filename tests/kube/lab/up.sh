@@ -76,8 +76,8 @@ for i in $(seq "$KUBELAB_NODES"); do
   n=n$i
   alive "$n" && continue
   mkdir -p "$n"/{kubelet,containerd,cni,cni-conf,pods,containers}
-  kubeconfig "$n/kubelet.conf" "system:node:$n" "https://$CP_IP:6443"
-  kubeconfig "$n/proxy.conf" system:kube-proxy "https://$CP_IP:6443"
+  kubeconfig "$n/kubelet.conf" "system:node:$n" "https://$CP_HOST:6443"
+  kubeconfig "$n/proxy.conf" system:kube-proxy "https://$CP_HOST:6443"
   chmod 600 "$n"/*.conf
   node_cgroups "$n"
   isolated "$n" "$HERE/node.sh" "$i"
@@ -87,7 +87,7 @@ for i in $(seq "$KUBELAB_NODES"); do
   in_cp ip link del "$n" 2>/dev/null || true
   in_cp ip link add "$n" type veth peer name eth0 netns "$pid"
   in_cp ip link set "$n" master br0 up
-  in_cp ip route replace "10.244.$i.0/24" via "10.89.0.1$i"
+  in_cp ip route replace "$(pods_of "$i")" via "$CP_IP$i"
 done
 
 export KUBECONFIG=$D/kubeconfig

@@ -2,6 +2,9 @@
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
+  annotations:
+    argocd.argoproj.io/sync-options: "Prune=false,Delete=false"
+    kustomize.toolkit.fluxcd.io/prune: disabled
   labels:
     app.kubernetes.io/name: moldau
   name: clusters.moldau.dev
@@ -30,6 +33,10 @@ spec:
     - description: Ready of wanted.
       jsonPath: ".status.brokersReady"
       name: Brokers
+      type: string
+    - description: Whether only its users get in.
+      jsonPath: ".status.conditions[?(@.type==\"Locked\")].status"
+      name: Locked
       type: string
     - description: Ready of wanted.
       jsonPath: ".status.controllersReady"
@@ -106,23 +113,30 @@ spec:
                       default: {}
                       description: The persistent volume of each node.
                       properties:
+                        annotations:
+                          additionalProperties:
+                            maxLength: 4096
+                            type: string
+                          description: More annotations of the claims.
+                          type: object
                         class:
-                          description: "The StorageClass; the default one when not given."
+                          description: "The StorageClass of new volumes; the default one when not given."
                           maxLength: 253
                           minLength: 1
                           type: string
+                        labels:
+                          additionalProperties:
+                            maxLength: 63
+                            type: string
+                          description: More labels of the claims.
+                          type: object
                         size:
                           default: "10Gi"
-                          description: "How large, as \"10Gi\". May grow where the class allows it."
+                          description: "How large, as \"10Gi\". Volumes grow where the class allows it, and never shrink."
                           maxLength: 20
                           pattern: "^[1-9][0-9]*([KMGTPE]i?|k)?$"
                           type: string
                       type: object
-                      x-kubernetes-validations:
-                      - message: "spec.brokerPools[].storage.size: a volume cannot shrink"
-                        rule: "!has(self.size) || !has(oldSelf.size) || quantity(self.size).compareTo(quantity(oldSelf.size)) >= 0"
-                      - message: "spec.brokerPools[].storage.class: cannot be changed; add a broker pool instead"
-                        rule: "has(self.class) == has(oldSelf.class) && (!has(self.class) || self.class == oldSelf.class)"
                     template:
                       default: {}
                       description: "More of the Pods, under Kubernetes' names. A change restarts them, one by one."
@@ -137,6 +151,10 @@ spec:
                             type: string
                           description: More annotations.
                           type: object
+                        container:
+                          description: "Laid over the node's container in the same way: env, volumeMounts."
+                          type: object
+                          x-kubernetes-preserve-unknown-fields: true
                         imagePullSecrets:
                           description: Secrets to pull the image with.
                           items:
@@ -163,6 +181,10 @@ spec:
                             type: string
                           description: Labels that a Node must have.
                           type: object
+                        pod:
+                          description: "Laid over the Pod's spec: securityContext, volumes, more containers. Lists of named items are merged by name."
+                          type: object
+                          x-kubernetes-preserve-unknown-fields: true
                         priorityClassName:
                           description: As in a Pod.
                           maxLength: 253
@@ -237,23 +259,30 @@ spec:
                     default: {}
                     description: The persistent volume of each node.
                     properties:
+                      annotations:
+                        additionalProperties:
+                          maxLength: 4096
+                          type: string
+                        description: More annotations of the claims.
+                        type: object
                       class:
-                        description: "The StorageClass; the default one when not given."
+                        description: "The StorageClass of new volumes; the default one when not given."
                         maxLength: 253
                         minLength: 1
                         type: string
+                      labels:
+                        additionalProperties:
+                          maxLength: 63
+                          type: string
+                        description: More labels of the claims.
+                        type: object
                       size:
                         default: "10Gi"
-                        description: "How large, as \"10Gi\". May grow where the class allows it."
+                        description: "How large, as \"10Gi\". Volumes grow where the class allows it, and never shrink."
                         maxLength: 20
                         pattern: "^[1-9][0-9]*([KMGTPE]i?|k)?$"
                         type: string
                     type: object
-                    x-kubernetes-validations:
-                    - message: "spec.brokers.storage.size: a volume cannot shrink"
-                      rule: "!has(self.size) || !has(oldSelf.size) || quantity(self.size).compareTo(quantity(oldSelf.size)) >= 0"
-                    - message: "spec.brokers.storage.class: cannot be changed; add a broker pool instead"
-                      rule: "has(self.class) == has(oldSelf.class) && (!has(self.class) || self.class == oldSelf.class)"
                   template:
                     default: {}
                     description: "More of the Pods, under Kubernetes' names. A change restarts them, one by one."
@@ -268,6 +297,10 @@ spec:
                           type: string
                         description: More annotations.
                         type: object
+                      container:
+                        description: "Laid over the node's container in the same way: env, volumeMounts."
+                        type: object
+                        x-kubernetes-preserve-unknown-fields: true
                       imagePullSecrets:
                         description: Secrets to pull the image with.
                         items:
@@ -294,6 +327,10 @@ spec:
                           type: string
                         description: Labels that a Node must have.
                         type: object
+                      pod:
+                        description: "Laid over the Pod's spec: securityContext, volumes, more containers. Lists of named items are merged by name."
+                        type: object
+                        x-kubernetes-preserve-unknown-fields: true
                       priorityClassName:
                         description: As in a Pod.
                         maxLength: 253
@@ -366,23 +403,30 @@ spec:
                     default: {}
                     description: The persistent volume of each node.
                     properties:
+                      annotations:
+                        additionalProperties:
+                          maxLength: 4096
+                          type: string
+                        description: More annotations of the claims.
+                        type: object
                       class:
-                        description: "The StorageClass; the default one when not given."
+                        description: "The StorageClass of new volumes; the default one when not given."
                         maxLength: 253
                         minLength: 1
                         type: string
+                      labels:
+                        additionalProperties:
+                          maxLength: 63
+                          type: string
+                        description: More labels of the claims.
+                        type: object
                       size:
                         default: "10Gi"
-                        description: "How large, as \"10Gi\". May grow where the class allows it."
+                        description: "How large, as \"10Gi\". Volumes grow where the class allows it, and never shrink."
                         maxLength: 20
                         pattern: "^[1-9][0-9]*([KMGTPE]i?|k)?$"
                         type: string
                     type: object
-                    x-kubernetes-validations:
-                    - message: "spec.controllers.storage.size: a volume cannot shrink"
-                      rule: "!has(self.size) || !has(oldSelf.size) || quantity(self.size).compareTo(quantity(oldSelf.size)) >= 0"
-                    - message: "spec.controllers.storage.class: cannot be changed; add a broker pool instead"
-                      rule: "has(self.class) == has(oldSelf.class) && (!has(self.class) || self.class == oldSelf.class)"
                   template:
                     default: {}
                     description: "More of the Pods, under Kubernetes' names. A change restarts them, one by one."
@@ -397,6 +441,10 @@ spec:
                           type: string
                         description: More annotations.
                         type: object
+                      container:
+                        description: "Laid over the node's container in the same way: env, volumeMounts."
+                        type: object
+                        x-kubernetes-preserve-unknown-fields: true
                       imagePullSecrets:
                         description: Secrets to pull the image with.
                         items:
@@ -423,6 +471,10 @@ spec:
                           type: string
                         description: Labels that a Node must have.
                         type: object
+                      pod:
+                        description: "Laid over the Pod's spec: securityContext, volumes, more containers. Lists of named items are merged by name."
+                        type: object
+                        x-kubernetes-preserve-unknown-fields: true
                       priorityClassName:
                         description: As in a Pod.
                         maxLength: 253
@@ -462,6 +514,13 @@ spec:
                 maxLength: 512
                 minLength: 1
                 type: string
+              ipFamilyPolicy:
+                description: Of all Services.
+                enum:
+                - SingleStack
+                - PreferDualStack
+                - RequireDualStack
+                type: string
               listeners:
                 default:
                 - name: client
@@ -476,11 +535,19 @@ spec:
                       pattern: "^[A-Za-z0-9.{}-]+$"
                       type: string
                     advertisedPort:
-                      description: "What clients are told for broker 0; each broker adds its number. Not of internal listeners."
+                      description: "What clients are told for broker 0; each broker adds its number, except behind routes (443 by default). Not of internal listeners."
                       format: int32
                       maximum: 65000
                       minimum: 1
                       type: integer
+                    alternativeNames:
+                      description: More names and addresses for the brokers' certificates.
+                      items:
+                        maxLength: 253
+                        pattern: "^[A-Za-z0-9.:*-]+$"
+                        type: string
+                      maxItems: 32
+                      type: array
                     annotations:
                       additionalProperties:
                         maxLength: 4096
@@ -488,24 +555,176 @@ spec:
                       description: "Of the Services, for load balancers."
                       maxProperties: 32
                       type: object
+                    authentication:
+                      description: "How clients of a locked cluster say who they are; scram when not given."
+                      enum:
+                      - scram
+                      - tls
+                      - serviceAccount
+                      - oauth
+                      type: string
+                    bootstrapAnnotations:
+                      additionalProperties:
+                        maxLength: 4096
+                        type: string
+                      description: Of the Service and route at which clients begin.
+                      maxProperties: 32
+                      type: object
+                    bootstrapHost:
+                      description: The name at which clients begin.
+                      maxLength: 253
+                      pattern: "^[A-Za-z0-9.:*-]+$"
+                      type: string
+                    brokerAnnotations:
+                      additionalProperties:
+                        maxLength: 4096
+                        type: string
+                      description: "Of each broker's Service and route, with {nodeId} for its number."
+                      maxProperties: 32
+                      type: object
+                    certificate:
+                      description: "A certificate of one's own, as cert-manager keeps it."
+                      properties:
+                        authority:
+                          description: "Who signs it, as PEM, for the Secrets of Users. Not given: a public authority."
+                          maxLength: 32768
+                          type: string
+                        secretName:
+                          description: A Secret with tls.crt and tls.key. Only brokers read it.
+                          maxLength: 253
+                          pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
+                          type: string
+                      required:
+                      - secretName
+                      type: object
+                    clientAuthority:
+                      description: "Who signs the certificates of clients, instead of the cluster's authority."
+                      properties:
+                        secretName:
+                          description: A Secret with ca.crt.
+                          maxLength: 253
+                          pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
+                          type: string
+                      required:
+                      - secretName
+                      type: object
+                    externalTrafficPolicy:
+                      description: As in a Service. Local keeps the addresses of clients.
+                      enum:
+                      - Cluster
+                      - Local
+                      type: string
+                    gateway:
+                      description: The Gateway of a tlsRoute. It must pass TLS through.
+                      properties:
+                        name:
+                          description: Its name.
+                          maxLength: 253
+                          pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
+                          type: string
+                        namespace:
+                          description: "Its namespace, if another."
+                          maxLength: 253
+                          pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
+                          type: string
+                        routeVersion:
+                          default: v1
+                          description: The version of TLSRoute that is installed.
+                          enum:
+                          - v1
+                          - v1alpha2
+                          type: string
+                        sectionName:
+                          description: One of its listeners.
+                          maxLength: 253
+                          pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
+                          type: string
+                      required:
+                      - name
+                      type: object
+                    labels:
+                      additionalProperties:
+                        maxLength: 4096
+                        type: string
+                      description: Of the Services and routes.
+                      maxProperties: 32
+                      type: object
+                    loadBalancerClass:
+                      description: As in a Service.
+                      maxLength: 253
+                      type: string
+                    loadBalancerSourceRanges:
+                      description: As in a Service.
+                      items:
+                        maxLength: 64
+                        type: string
+                      maxItems: 256
+                      type: array
                     name:
                       description: Its name.
                       maxLength: 12
                       pattern: "^[a-z][a-z0-9]*$"
                       type: string
+                    networkPolicyPeers:
+                      description: "Who may connect, as `from` of a NetworkPolicy. Not given: everybody."
+                      items:
+                        type: object
+                        x-kubernetes-preserve-unknown-fields: true
+                      type: array
+                      x-kubernetes-list-type: atomic
+                    nodeAddress:
+                      description: "Which address of its machine a broker tells; InternalIP when not given."
+                      enum:
+                      - InternalIP
+                      - ExternalIP
+                      type: string
+                    nodePort:
+                      description: "The machines' port at which clients begin; each broker adds its number."
+                      format: int32
+                      maximum: 65000
+                      minimum: 1
+                      type: integer
+                    oauth:
+                      description: Whose tokens are taken.
+                      properties:
+                        audience:
+                          description: The claim aud.
+                          maxLength: 1024
+                          minLength: 1
+                          type: string
+                        issuer:
+                          description: The claim iss.
+                          maxLength: 1024
+                          minLength: 1
+                          type: string
+                        jwksUrl:
+                          description: Where its keys are.
+                          maxLength: 1024
+                          pattern: "^https?://.+$"
+                          type: string
+                      required:
+                      - jwksUrl
+                      - issuer
+                      - audience
+                      type: object
                     port:
                       description: Where the brokers listen.
                       format: int32
                       maximum: 32767
                       minimum: 1024
                       type: integer
+                    tls:
+                      description: "false: logins without TLS, as under a mesh that encrypts."
+                      type: boolean
                     type:
                       default: internal
-                      description: "internal: from within the Kubernetes cluster. nodePort, loadBalancer: from outside, with a Service for each broker."
+                      description: "internal: from within the Kubernetes cluster. nodePort, loadBalancer: from outside, with a Service for each broker. route: by OpenShift's router. tlsRoute: by a Gateway."
                       enum:
                       - internal
                       - nodePort
                       - loadBalancer
+                      - route
+                      - tlsRoute
                       type: string
                   required:
                   - name
@@ -542,6 +761,20 @@ spec:
                     description: "Pods bear prometheus.io/scrape, port and path, for a Prometheus that looks for these instead of PodMonitors."
                     type: boolean
                 type: object
+              networkPolicy:
+                description: "A NetworkPolicy that leaves 9091 and 9094 to the nodes and the operator. It allows the listeners' ports, also where another policy does not."
+                properties:
+                  enabled:
+                    description: "Not given: once the cluster is locked, or when peers are named."
+                    type: boolean
+                  metricsPeers:
+                    description: "Who may read 9644, as `from` of a NetworkPolicy. Not given: everybody."
+                    items:
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
+                    type: array
+                    x-kubernetes-list-type: atomic
+                type: object
               rack:
                 description: Spreads replicas over racks.
                 properties:
@@ -552,6 +785,77 @@ spec:
                     type: string
                 required:
                 - topologyKey
+                type: object
+              security:
+                description: "Locks the cluster: TLS between all parts and to clients, logins, and rights by User. Without it everybody may do everything."
+                properties:
+                  authority:
+                    default: {}
+                    description: Who signs the certificates.
+                    properties:
+                      lifetime:
+                        default: "3650d"
+                        description: Of the next that the operator makes. It is replaced after two thirds.
+                        maxLength: 6
+                        pattern: "^[0-9]{1,5}[smhd]$"
+                        type: string
+                      overlap:
+                        default: "365d"
+                        description: "How long one that was replaced stays trusted: the time that clients have to restart."
+                        maxLength: 6
+                        pattern: "^[0-9]{1,5}[smhd]$"
+                        type: string
+                      secretName:
+                        description: "One's own: a Secret with tls.crt, tls.key, its root in ca.crt, and the label moldau.dev/shared. Not given: the operator makes one."
+                        maxLength: 253
+                        pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
+                        type: string
+                    type: object
+                  certificateLifetime:
+                    default: "365d"
+                    description: Of nodes and users. They are renewed after two thirds.
+                    maxLength: 6
+                    pattern: "^[0-9]{1,5}[smhd]$"
+                    type: string
+                  enabled:
+                    default: true
+                    description: Whether it is locked. A cluster that runs changes in three rolls.
+                    type: boolean
+                  plainClients:
+                    default: UntilMoved
+                    description: "Clients without a login, who may do everything. UntilMoved: a cluster that was open takes them until none has come for plainClientsQuiet; a new one never does."
+                    enum:
+                    - UntilMoved
+                    - Allow
+                    - Refuse
+                    type: string
+                  plainClientsQuiet:
+                    default: "1h"
+                    description: How long no broker must have seen one.
+                    maxLength: 6
+                    pattern: "^[0-9]{1,5}[smhd]$"
+                    type: string
+                  userNamespaces:
+                    description: Other namespaces whose Users are let in.
+                    items:
+                      properties:
+                        name:
+                          description: "Its name, or * for all."
+                          maxLength: 63
+                          minLength: 1
+                          type: string
+                        prefix:
+                          description: "Its Users get rights only to names that begin so; {namespace} is its name. Not given: they may give themselves every right."
+                          maxLength: 200
+                          type: string
+                      required:
+                      - name
+                      type: object
+                    maxItems: 500
+                    type: array
+                    x-kubernetes-list-map-keys:
+                    - name
+                    x-kubernetes-list-type: map
                 type: object
               updatePolicy:
                 default: {}
@@ -571,6 +875,10 @@ spec:
                     maximum: 2592000
                     minimum: 0
                     type: integer
+                  followOperator:
+                    default: true
+                    description: "false: without version and image, nodes keep the image that they have when the operator is updated."
+                    type: boolean
                   maintenanceWindow:
                     description: Restarts begin only then.
                     properties:
@@ -707,7 +1015,7 @@ spec:
                       - Unknown
                       type: string
                     type:
-                      description: "Ready, Progressing, Degraded, UpgradeBlocked or Stable."
+                      description: "Ready, Progressing, Degraded, UpgradeBlocked, Stable, Reconciling, Stalled; of a Cluster also Locked."
                       type: string
                   required:
                   - type
@@ -793,6 +1101,23 @@ spec:
                 description: "Brokers of spec.brokers, for the scale subresource."
                 format: int32
                 type: integer
+              security:
+                description: Of a locked cluster.
+                properties:
+                  authorities:
+                    description: "How many are trusted: more than one around a change."
+                    format: int32
+                    type: integer
+                  authorityExpires:
+                    description: When the authority that signs ends.
+                    type: string
+                  certificatesExpire:
+                    description: When the first certificate of a node ends.
+                    type: string
+                  revision:
+                    description: Changes when the Secrets of Users must.
+                    type: string
+                type: object
               version:
                 description: "What all nodes run; empty while they differ."
                 type: string

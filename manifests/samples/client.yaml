@@ -1,0 +1,20 @@
+# Prints the records of orders as the user shop: kubectl logs -f client. To write some:
+#   kubectl exec -i client -- moldau produce orders
+apiVersion: v1
+kind: Pod
+metadata:
+  name: client
+spec:
+  enableServiceLinks: false
+  containers:
+    - name: client
+      image: localhost/moldau:dev  # the operator's
+      command: [moldau, consume, orders, --from, beginning]
+      env: [{name: MOLDAU_PROFILE, value: /etc/moldau/user/client.properties}]
+      volumeMounts: [{name: user, mountPath: /etc/moldau/user}]
+      securityContext:
+        runAsNonRoot: true
+        allowPrivilegeEscalation: false
+        capabilities: {drop: [ALL]}
+        seccompProfile: {type: RuntimeDefault}
+  volumes: [{name: user, secret: {secretName: shop}}]

@@ -1,0 +1,101 @@
+// What locks a Pod. The settings are arguments, not lines of its file: the file changes before the
+// Pod does, and a container that starts again meanwhile must find what fits its mounts.
+#include "operator/plan/labels.h"
+#include "operator/plan/render.h"
+
+namespace kube {
+namespace {
+
+class PodLock {
+ public:
+  explicit PodLock(Json& pod) : spec_(pod["spec"]) {}
+
+  void set(const std::string& key, const std::string& value) {
+    spec_["containers"][0]["args"].push_back("--set=" + key + "=" + value);
+  }
+
+  // Returns the folder.
+  std::string mount(const std::string& name, Json source) {
+    std::string folder = "/run/moldau/" + name;
+    source["name"] = name;
+    overlay(spec_["volumes"], Json::array({source}));
+    overlay(spec_["containers"][0]["volumeMounts"],
+            Json::array({{{"name", name}, {"mountPath", folder}, {"readOnly", true}}}));
+    return folder;
+  }
+
+  void add(const Names& names, const ListenerSpec& listener) {
+    const std::string own = "listener.name." + listener.name + ".";
+    // Optional: a broker says what it lacks, a kubelet would only wait.
+    if (const Json* name = find(listener.fields, {"certificate", "secretName"}))
+      set(own + "ssl.keystore.location",
+          mount("tls-" + listener.name, {{"secret", {{"secretName", *name}, {"optional", true}}}}));
+    if (const Json* name = find(listener.fields, {"clientAuthority", "secretName"})) {
+      set(own + "ssl.truststore.location",
+          mount("clients-" + listener.name,
+                {{"secret", {{"secretName", *name}, {"optional", true}, {"items", only_ca()}}}}));
+    }
+    if (listener.authentication == "tls") set(own + "ssl.client.auth", "required");
+    if (listener.authentication != "oauth" && listener.authentication != "serviceAccount") return;
+    const Json& oauth = object_at(listener.fields, {"oauth"});
+    set(own + "sasl.enabled.mechanisms", "OAUTHBEARER");
+    set(own + "sasl.oauthbearer.jwks.endpoint.url",
+        text_at(oauth, {"jwksUrl"}, "https://kubernetes.default.svc/openid/v1/jwks"));
+    set(own + "sasl.oauthbearer.expected.audience", text_at(oauth, {"audience"}, names.uri()));
+    if (!oauth.empty())
+      return set(own + "sasl.oauthbearer.expected.issuer", text_at(oauth, {"issuer"}));
+    // Every platform calls its issuer otherwise, and only that one has these keys.
+    set(own + "sasl.oauthbearer.allow.unverified.issuer", "true");
+    const Json sources =
+        Json::array({{{"serviceAccountToken", {{"path", "token"}}}},
+                     {{"configMap", {{"name", "kube-root-ca.crt"}, {"items", only_ca()}}}}});
+    const std::string folder = mount("kubernetes", {{"projected", {{"sources", sources}}}});
+    set(own + "moldau.jwks.ca.file", folder + "/ca.crt");
+    set(own + "moldau.jwks.token.file", folder + "/token");
+  }
+
+ private:
+  static Json only_ca() { return Json::array({{{"key", "ca.crt"}, {"path", "ca.crt"}}}); }
+
+  Json& spec_;
+};
+
+}  // namespace
+
+bool takes_plain_clients(const ListenerSpec& listener, const Record& record) {
+  return record.lock != Lock::kRequires && (listener.type == ListenerSpec::Type::kInternal ||
+                                            record.open_listeners.contains(listener.name));
+}
+
+void lock_pod(const Names& names, const ClusterSpec& spec, const Node& node, const Record& record,
+              Json& pod) {
+  pod["metadata"]["annotations"][annotation::kLock] =
+      std::to_string(std::to_underlying(record.lock));
+  PodLock to(pod);
+  const std::string folder =
+      to.mount("tls", {{"secret", {{"secretName", Names::tls(node.pod_name)}}}});
+  to.set("moldau.node.tls.location", folder);
+  to.set("moldau.node.tls.mode", record.lock == Lock::kAccepts ? "accept"
+                                 : record.lock == Lock::kUses  ? "use"
+                                                               : "require");
+  if (node.role == Role::kController) return;
+  to.set("authorizer.class.name", "moldau");
+  to.set("ssl.keystore.location", folder);
+  to.set("ssl.truststore.location", folder + "/clients.crt");
+  if (record.lock != Lock::kRequires) {
+    const auto others = spec.config.find("super.users");
+    to.set("super.users",
+           "User:ANONYMOUS" + (others == spec.config.end() ? "" : ";" + others->second));
+  }
+  std::string protocols = "INTERNAL:PLAINTEXT";
+  for (const ListenerSpec& each : spec.listeners) {
+    protocols += "," + config_name(each) + ":" + each.protocol();
+    if (takes_plain_clients(each, record))
+      to.set("listener.name." + each.name + ".moldau.former.protocol", "PLAINTEXT");
+    to.add(names, each);
+  }
+  to.set("listeners", render_listeners(spec));
+  to.set("listener.security.protocol.map", protocols);
+}
+
+}  // namespace kube

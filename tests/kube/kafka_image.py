@@ -1,0 +1,29 @@
+"""A stand-in for the image apache/kafka, which the lab cannot pull: this machine's Java, and Kafka's jars where that has them."""
+
+import glob
+import os
+import shutil
+import tempfile
+
+import client_image
+import oci
+import programs
+from harness import deps
+
+NAME = "docker.io/apache/kafka:4.3.1"
+
+
+def load(lab):
+    if os.path.exists(os.path.join(lab.directory, "images/kafka.tar")):
+        return
+    home = os.path.dirname(os.path.dirname(os.path.realpath(shutil.which("java"))))
+    tree = oci.Tree()
+    programs.add_system(tree, [home + "/lib/server/libjvm.so", home + "/lib/libjli.so"])
+    for part in "bin", "lib", "conf":
+        client_image.add_folder(tree, f"{home}/{part}", f"opt/java/{part}")
+    for jar in glob.glob(deps.ecosystem_lib(True) + "/*.jar"):
+        if "rocksdb" not in jar:
+            tree.file("opt/kafka/libs/" + os.path.basename(jar), jar)
+    with tempfile.TemporaryDirectory() as folder:
+        oci.write_archive(folder + "/kafka.tar", NAME, [tree], {"Env": ["PATH=/opt/java/bin"]})
+        lab.load(folder + "/kafka.tar")

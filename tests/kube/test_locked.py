@@ -1,0 +1,280 @@
+"""Locked clusters and their users over the years. Run by `./dev kube test --all`."""
+
+import contextlib
+import json
+import os
+import tempfile
+import time
+
+import kafka_image
+from harness.suite import check, equal
+from test_life import PARTITIONS, made, patch, told, uids
+from world import IMAGE, ROOT, SYSTEM, Load, ready, until
+
+LISTENERS = [
+    {"name": "client", "port": 9092},
+    {"name": "mutual", "port": 9093, "authentication": "tls"},
+    {"name": "tokens", "port": 9095, "authentication": "serviceAccount"},
+]
+
+
+def wait(world, namespace, what, question, within=240):
+    return until(what, within, question, explain=lambda: world.told(namespace))
+
+
+def tries(world, namespace, user, *words):
+    return world.run_client(namespace, f"try-{time.monotonic_ns()}", "try", *words, user=user)
+
+
+def expect(said, word):
+    check(word in said, f"not {word}: {said}")
+
+
+def under_load(world, namespace, topic, user=None):
+    world.topic(namespace, "demo", topic, PARTITIONS)
+    return Load(world, namespace, "demo", topic, PARTITIONS, user=user)
+
+
+def renew(world, namespace, kind, name):
+    world.api.patch(kind, name, namespace, {"metadata": {"annotations": {"moldau.dev/renew": str(time.time())}}})
+
+
+def authorities(world, namespace):
+    return world.api.get("Cluster", "demo", namespace)["status"]["security"]["authorities"]
+
+
+@contextlib.contextmanager
+def no_operator(world):
+    world.lab.kubectl("scale", "-n", SYSTEM, "deployment/moldau", "--replicas=0")
+    try:
+        until("the operator is gone", 60, lambda: not world.api.list("Pod", SYSTEM))
+        yield
+    finally:
+        world.lab.kubectl("scale", "-n", SYSTEM, "deployment/moldau", "--replicas=1")
+
+
+def openssl_secret(world, namespace, name, *extensions):
+    """As cert-manager would leave it. Returns the certificate."""
+    with tempfile.TemporaryDirectory() as at:
+        world.lab.run(
+            *f"openssl req -x509 -newkey rsa:2048 -nodes -days 90 -subj /CN={name} -keyout {at}/k -out {at}/c".split(),
+            *extensions,
+        )
+        world.lab.kubectl("create", "secret", "tls", name, "-n", namespace, f"--key={at}/k", f"--cert={at}/c")
+    return world.secret(namespace, name)["tls.crt"]
+
+
+def users(world, namespace):
+    """Each kind gets in by its Secret alone, may do what its resource says, and nothing once that is deleted."""
+    names = f"subjectAltName=DNS:demo-bootstrap.{namespace}.svc,DNS:*.demo-brokers.{namespace}.svc"
+    own = {"secretName": "issued", "authority": openssl_secret(world, namespace, "issued", "-addext", names)}
+    listeners = [
+        *LISTENERS,
+        {"name": "own", "port": 9096, "certificate": own},
+        {"name": "mesh", "port": 9097, "tls": False},
+    ]
+    made(
+        world,
+        namespace,
+        controllers=1,
+        listeners=listeners,
+        security={"userNamespaces": [{"name": "guests", "prefix": "a"}]},
+    )
+    for topic in "a", "b":
+        world.topic(namespace, "demo", topic)
+    rights = {"produce": ["a"]}
+    for name, spec in {
+        "scram": {"quotas": {"producerByteRate": 1234567}},
+        "mutual": {"authentication": {"type": "tls"}},
+        "default": {"authentication": {"type": "serviceAccount"}},
+        "own": {"listener": "own"},
+        "mesh": {"listener": "mesh"},
+    }.items():
+        world.user(namespace, name, rights=rights, **spec)
+        expect(tries(world, namespace, name, "a"), "written")
+        expect(tries(world, namespace, name, "b"), "TOPIC_AUTHORIZATION_FAILED")
+    expect(tries(world, namespace, None, "a", "bootstrap.servers=demo-bootstrap:9092"), "_MSG_TIMED_OUT")
+    world.user(namespace, "outsider", username="CN=a,O=b", authentication={"type": "external"}, rights=rights)
+    equal(world.api.get("Secret", "outsider", namespace), None, "the Secret of an external user")
+    admin = world.user(namespace, "admin", authentication={"type": "tls"})
+    for command, word in ("acl", "User:CN=a,O=b"), ("quota", "1234567"):
+        expect(
+            world.run_client(
+                namespace, command, command, "list", "--json", image=IMAGE, command=["moldau"], user=admin
+            ),
+            word,
+        )
+    with world.namespace("guests") as guests:
+        world.user(guests, "scram", clusterRef={"name": "demo", "namespace": namespace}, rights=rights)
+        expect(tries(world, guests, "scram", "a"), "written")
+    first = "sasl.password=" + world.secret(namespace, "scram")["password"]
+    world.lab.kubectl("create", "secret", "generic", "vault", "-n", namespace, "--from-literal=word=my own")
+    world.lab.kubectl("label", "secret", "vault", "-n", namespace, "moldau.dev/shared=true")
+    way = {"password": {"valueFrom": {"secretKeyRef": {"name": "vault", "key": "word"}}}}
+    world.user(namespace, "scram", authentication=way)
+    for password in first, "sasl.password=my own":
+        expect(tries(world, namespace, "scram", "a", password), "written")
+    world.user(namespace, "scram", authentication={**way, "passwordOverlap": "0s"})
+    expect(tries(world, namespace, "scram", "a", first), "_AUTHENTICATION")
+    world.lab.kubectl("delete", "user.moldau.dev/scram", "-n", namespace)
+    expect(tries(world, namespace, "own", "a", "sasl.username=scram", "sasl.password=my own"), "_AUTHENTICATION")
+    return world.lab.kubectl("get", "moldau", "-n", namespace)
+
+
+def new_key(world, namespace):
+    """The authority is replaced under load by operators that are killed after one action each."""
+    made(world, namespace, listeners=LISTENERS[:2], security={})
+    kinds = {"scram": {}, "mutual": {"type": "tls"}}
+    loads = [
+        under_load(world, namespace, name, world.user(namespace, name, authentication=way))
+        for name, way in kinds.items()
+    ]
+    first, pods, kills = world.secret(namespace, "demo-authority")["ca.crt"], uids(world, namespace), 0
+    with no_operator(world):
+        renew(world, namespace, "Cluster", "demo")
+        while kills < 200:
+            command = f"timeout 10 {world.binaries}/moldau-operator --no-lease --die-after-action --http-host 127.0.0.1 --http-port 0"
+            code = world.lab.enter(
+                "cp",
+                "sh",
+                "-c",
+                f"POD_NAMESPACE={SYSTEM} {command} --kubeconfig {world.lab.directory}/cp/admin.conf >&2; echo $?",
+            )
+            check(int(code) in (124, 137), f"the operator ended with {code}")
+            if int(code) == 124 and told(world, namespace, "Stable")[0] == "True":
+                break
+            kills += 1
+    check(world.secret(namespace, "demo-authority")["ca.crt"] != first and kills < 200, world.told(namespace))
+    equal(uids(world, namespace), pods, "the pods")
+    # Then one of one's own. A roll makes the clients, who know the first authority alone, shake hands anew.
+    own = openssl_secret(world, namespace, "company")
+    world.lab.kubectl("label", "secret", "company", "-n", namespace, "moldau.dev/shared=true")
+    patch(world, namespace, {"security": {"authority": {"secretName": "company"}}})
+    wait(world, namespace, "it signs", lambda: world.secret(namespace, "demo-authority")["ca.crt"] == own)
+    patch(world, namespace, {"config": {"moldau.reactors": "1"}})
+    world.await_settled(namespace, "demo")
+    results = [load.end() for load in loads]
+    patch(world, namespace, {"security": {"authority": {"overlap": "0s"}}})
+    wait(world, namespace, "the old ones are gone", lambda: world.secret(namespace, "mutual")["ca.crt"] == own)
+    expect(tries(world, namespace, "mutual", "mutual"), "written")
+    return f"{kills} kills; {results}"
+
+
+def expired(world, namespace):
+    """Authority and certificates end while no operator runs, and a broker is lost. The next operator mends it all."""
+    made(
+        world,
+        namespace,
+        listeners=LISTENERS[:2],
+        security={"certificateLifetime": "1m", "authority": {"lifetime": "1m"}},
+    )
+    world.topic(namespace, "demo", "a")
+    user = world.user(namespace, "mutual", authentication={"type": "tls"})
+    with no_operator(world):
+        wait(world, namespace, "all has ended", lambda: "_SSL" in tries(world, namespace, user, "a"))
+        for pod in "demo-broker-1", "demo-controller-1", "demo-controller-2":
+            world.api.delete("Pod", pod, namespace, grace=0)
+        patch(world, namespace, {"security": {"certificateLifetime": None, "authority": None}})
+    began = time.monotonic()
+    world.await_settled(namespace, "demo")
+    wait(world, namespace, "it serves", lambda: "written" in tries(world, namespace, user, "a"))
+    equal(authorities(world, namespace), 1, "authorities")
+    return f"whole after {time.monotonic() - began:.0f} s"
+
+
+def locking(world, namespace):
+    """An open cluster gets the line under load, waits for its plain client, and then keeps such ones out."""
+    made(world, namespace)
+    equal(told(world, namespace, "Locked")[:2], ("False", "Open"), "Locked")
+    plain = under_load(world, namespace, "plain")
+    patch(world, namespace, {"security": {"plainClientsQuiet": "1s"}})
+    wait(world, namespace, "it waits", lambda: told(world, namespace, "Locked")[1] == "PlainClients")
+    moved = under_load(world, namespace, "moved", world.user(namespace, "moved"))
+    time.sleep(12)  # two looks
+    equal(told(world, namespace, "Locked")[1], "PlainClients", "Locked")
+    results = [plain.end()]
+    wait(world, namespace, "it is locked", lambda: told(world, namespace, "Locked")[0] == "True")
+    world.await_settled(namespace, "demo")
+    expect(tries(world, namespace, None, "plain", "bootstrap.servers=demo-bootstrap:9092"), "_MSG_TIMED_OUT")
+    check(world.api.get("NetworkPolicy", "demo-moldau", namespace), "no policy")
+    return [*results, moved.end()]
+
+
+def drained(world, namespace):
+    """Every machine is emptied in turn, twice, with no pause between them."""
+    made(world, namespace, security={})
+    load = under_load(world, namespace, "kept", world.user(namespace, "tests"))
+    before = uids(world, namespace)
+    for machine in ("n1", "n2", "n3") * 2:
+        try:
+            world.lab.kubectl(
+                "drain", machine, "--delete-emptydir-data", "--pod-selector=app.kubernetes.io/name=moldau"
+            )
+        finally:
+            world.lab.kubectl("uncordon", machine)
+    wait(world, namespace, "all are back", lambda: sum(map(ready, world.pods(namespace, "demo"))) == 6)
+    equal(before.items() & uids(world, namespace).items(), set(), "pods that were not evicted")
+    return load.end()
+
+
+def connect(world, namespace):
+    """The manifests for Kafka's own worker and MirrorMaker 2 carry a file into one cluster and on to another."""
+
+    def apply(*names):
+        world.lab.kubectl(
+            "apply", "-n", namespace, *(f"--filename={ROOT}/manifests/samples/{name}.yaml" for name in names)
+        )
+
+    kafka_image.load(world.lab)
+    apply("cluster", "cluster-small", "topic")
+    world.await_cluster(namespace, "demo")
+    # So that Java's clients get a chain with a cross certificate.
+    renew(world, namespace, "Cluster", "demo")
+    apply("connect", "mirror-maker")
+    pod = wait(
+        world,
+        namespace,
+        "the worker runs",
+        lambda: next(filter(ready, world.api.list("Pod", namespace, "app=connect")), None),
+    )
+    source = {"connector.class": "FileStreamSource", "file": "/etc/connect/connect.properties", "topic": "orders"}
+    machine, container = pod["spec"]["nodeName"], pod["status"]["containerStatuses"][0]["containerID"].split("/")[-1]
+    pid = next(
+        line.split()[1]
+        for line in world.lab.enter(machine, *"ctr -n k8s.io tasks list".split()).splitlines()
+        if container in line
+    )
+    put = f"nsenter -t {pid} -n curl -fsS -m 20 --noproxy * -XPUT -HContent-Type:application/json 127.0.0.1:8083/connectors/file/config"
+    until(
+        "the connector is made",
+        180,
+        lambda: world.lab.enter(machine, *put.split(), "-d", json.dumps(source)),
+        every=2,
+        explain=lambda: world.api.log(namespace, pod["metadata"]["name"])[-3000:],
+    )
+    reader = world.user(namespace, "reader", clusterRef={"name": "small"})
+    world.client_pod(namespace, "reader", user=reader)
+    read = ("exec", "-n", namespace, "reader", "--", *"kcat -C -e -t orders".split())
+    until(
+        "the lines arrive",
+        180,
+        lambda: "group.id=connect" in world.lab.kubectl(*read),
+        every=2,
+        explain=lambda: world.lab.kubectl("logs", "-n", namespace, "deployment/mirror", "--tail=40"),
+    )
+    data = world.secret(namespace, "demo-cluster-ca-cert")
+    with tempfile.TemporaryDirectory() as folder:
+        with open(os.path.join(folder, "ca.p12"), "wb") as file:
+            file.write(data["ca.p12"].encode("latin-1"))
+        listed = world.lab.run("keytool", "-list", "-keystore", file.name, "-storepass", data["ca.password"])
+    equal(listed.count("trustedCertEntry"), 2, "authorities that Java finds in ca.p12")
+
+
+LOCKED = (
+    ("users", users),
+    ("new-key", new_key),
+    ("expired", expired),
+    ("locking", locking),
+    ("drained", drained),
+    ("connect", connect),
+)
