@@ -332,9 +332,8 @@ TEST(PlanCluster, MakesEvictedPodsAnew) {
 TEST(PlanCluster, SaysWhatIsWrongWithASpecAndTouchesNothing) {
   World world = installed();
   world.cluster["spec"]["controllers"]["replicas"] = 2;
-  const Plan plan = world.plan();
-  ASSERT_EQ(plan.actions.size(), 1U);
-  world.act(plan.actions[0]);
+  run(world);
+  EXPECT_THAT(world.done, IsEmpty());
   EXPECT_EQ(world.condition("Degraded"), "True InvalidSpec");
   EXPECT_EQ(world.condition("Ready"), "True InvalidSpec");
   EXPECT_THAT(text_at(world.cluster, {"status", "message"}),
