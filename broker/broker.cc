@@ -16,6 +16,7 @@
 #include "broker/replication/isr_changes.h"
 #include "broker/replication/leader_check.h"
 #include "broker/replication/replicator.h"
+#include "common/config/number.h"
 
 namespace broker {
 
@@ -226,6 +227,13 @@ void Broker::on_applied(const meta::Image& after, const meta::Delta& delta) {
     for (const auto& directory : directories_->all()) {
       directory->journal().allow(static_cast<std::uint64_t>(config_.journal_bytes));
     }
+  }
+  if (seams_.set_background_threads && !delta.broker_configs.empty()) {
+    const config::BrokerLayers layers{.broker = &after.broker_configs(node_.broker_id),
+                                      .cluster = &after.cluster_configs(),
+                                      .given = &config_.given};
+    seams_.set_background_threads(
+        config::number<std::int32_t>(layers.value("background.threads").value_or("0")));
   }
   replicator_->on_change(after, delta);
   isr_changes_->count(delta);

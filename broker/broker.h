@@ -49,8 +49,9 @@ struct Seams {
   std::size_t open_files_max = FileCache::kDefaultOpenMax;
   // The newest level that it admits to know. Lower only where a test plays an earlier release.
   std::int16_t level_max = base::kLevelMax;
-  std::string secret;                            // that nobody can guess
-  std::map<std::string, KeySource*> token_keys;  // by listener
+  std::string secret;                                        // that nobody can guess
+  std::map<std::string, KeySource*> token_keys;              // by listener
+  std::function<void(std::int32_t)> set_background_threads;  // may be empty
 };
 
 class Broker {

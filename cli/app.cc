@@ -11,6 +11,7 @@
 #include "cli/command/suggest.h"
 #include "cli/command/version.h"
 #include "cli/failure.h"
+#include "cli/text/habits.h"
 
 namespace cli {
 namespace {
@@ -20,6 +21,7 @@ void add_commands(CLI::App& root, Context& context) {
   add_topic_commands(root, context);
   add_produce_command(root, context);
   add_consume_command(root, context);
+  add_top_command(root, context);
   add_group_commands(root, context);
   add_txn_commands(root, context);
   add_config_commands(root, context);
@@ -86,7 +88,8 @@ std::string unknown_word(const CLI::App& at, const std::string& word) {
   return what;
 }
 
-int tell_misuse(const CLI::App& root, const Context& context, const CLI::ParseError& error) {
+int tell_misuse(const CLI::App& root, const Context& context, const CLI::ParseError& error,
+                const std::vector<std::string>& words) {
   const CLI::App& at = deepest(root);
   std::vector<std::string> left = root.remaining(true);
   std::string what = error.what();
@@ -95,13 +98,32 @@ int tell_misuse(const CLI::App& root, const Context& context, const CLI::ParseEr
       (which_command || error.get_exit_code() == static_cast<int>(CLI::ExitCodes::ExtrasError))) {
     auto option =
         std::ranges::find_if(left, [](const auto& word) { return word.starts_with('-'); });
-    what = unknown_word(at, option == left.end() ? left.front() : *option);
+    what = unknown_word(at, option == left.end() || which_command ? left.front() : *option);
   } else if (which_command) {
     what = "which command?";
   }
   std::string path = command_path(root);
-  tell_error(context, fmt::format("{}: {}", path, what), fmt::format("see `{} --help`", path));
+  auto ours = in_our_words(words);
+  const bool is_habit = joined(ours, "=") != joined(words, "=");
+  std::ranges::transform(ours, ours.begin(), shell_word);
+  tell_error(context, fmt::format("{}: {}", path, what),
+             is_habit ? "here that is: moldau " + joined(ours, " ")
+                      : fmt::format("see `{} --help`", path));
   return static_cast<int>(Exit::kUsage);
+}
+
+// `help topic`, `topic help`, `topic ls`.
+std::vector<std::string> with_short_forms(std::vector<std::string> words) {
+  if (!words.empty() && words[0] == "help") {
+    words.erase(words.begin());
+    words.emplace_back("--help");
+  }
+  if (words.size() < 2 || words[0] == "produce" || words[0] == "consume" ||
+      words[0].starts_with('-'))
+    return words;
+  if (words[1] == "ls") words[1] = "list";
+  if (words[1] == "help") words[1] = "--help";
+  return words;
 }
 
 int tell_failure(Context& context, const Failure& failure) {
@@ -120,14 +142,15 @@ int run(int argc, char** argv) {
   context.add_connection_options(root);
   context.add_json_option(root);
   add_commands(root, context);
+  const std::vector<std::string> words = with_short_forms({argv + 1, argv + argc});
   try {
-    root.parse(argc, argv);
+    root.parse(std::vector(words.rbegin(), words.rend()));
     context.flush();
     return context.exit_code();
   } catch (const CLI::Success& wanted) {  // --help, --version
     return root.exit(wanted);
   } catch (const CLI::ParseError& error) {
-    return tell_misuse(root, context, error);
+    return tell_misuse(root, context, error, words);
   } catch (const Failure& failure) {
     return tell_failure(context, failure);
   } catch (const Interrupted&) {

@@ -36,4 +36,7 @@ inline constexpr const char* kQuorumWatch = "Quorum/Watch";
 inline constexpr const char* kQuorumProbe = "Quorum/Probe";
 inline constexpr const char* kQuorumMembers = "Quorum/Members";
 
+// Answered by the broker itself (traffic.proto).
+inline constexpr const char* kTraffic = "Node/Traffic";
+
 }  // namespace proto::methods

@@ -31,6 +31,7 @@ void Caller::refresh(std::string_view client_id, base::Instant now) {
   client_id_ = user_.empty() ? client_id.substr(0, kAuditValueBytesMax) : client_id;
   version_ = version;
   if (user_.empty() || broker_id_) return;
+  traffic_ = gate_.traffic.of({user_, client_id_.substr(0, kAuditValueBytesMax), host_});
   rights_ = gate_.rights_of("User:" + user_, host_);
   const auto access = gate_.access();
   quotas_ = {};

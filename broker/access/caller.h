@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 
+#include "broker/access/client_traffic.h"
 #include "broker/access/quotas.h"
 #include "common/auth/rights.h"
 #include "common/base/diag.h"
@@ -29,6 +30,8 @@ class Caller {
   const std::string& user() const { return user_; }
   const auth::Rights& rights() const { return rights_; }
   const Quota& quota(auth::QuotaKind kind) const { return quotas_[static_cast<std::size_t>(kind)]; }
+  // Null of brokers, and before a login.
+  ClientTraffic::Counts* traffic() const { return traffic_.get(); }
   // May it do what only brokers do, as the one with this id?
   bool is_broker(std::optional<std::int32_t> id) const;
 
@@ -45,6 +48,7 @@ class Caller {
   std::optional<std::int32_t> broker_id_;  // by its certificate
   std::uint64_t version_ = 0;
   auth::Rights rights_;
+  std::shared_ptr<ClientTraffic::Counts> traffic_;
   std::array<Quota, 4> quotas_;
 };
 

@@ -7,6 +7,7 @@
 #include <map>
 #include <string>
 
+#include "broker/access/client_traffic.h"
 #include "broker/access/connection_limits.h"
 #include "broker/access/key_source.h"
 #include "broker/access/pending_logins.h"
@@ -53,6 +54,7 @@ class Gate {
   Quotas quotas;
   ConnectionLimits connections;
   PasswordChecks passwords;
+  ClientTraffic traffic;
   std::vector<PendingLogins> pending;  // by reactor, each for its own thread
 
  private:

@@ -6,6 +6,7 @@
 #include "broker/api/config_entries.h"
 #include "broker/api/handlers.h"
 #include "broker/api/proto_values.h"
+#include "broker/api/topic_defaults.h"
 #include "broker/hosting/hosting.h"
 #include "broker/membership/controller_client.h"
 #include "common/wire/msg/create_topics_request.h"
@@ -86,7 +87,7 @@ void create_topics(Context& context, const wire::CreateTopicsRequest& request,
   Node& node = context.node;
   io::Executor& home = context.reactor.executor;
   node.controller->create_topics(
-      to_proto(request), timeout_of(request.timeout_ms), home,
+      with_own_defaults(to_proto(request), node.config), timeout_of(request.timeout_ms), home,
       [&node, &home, request,
        reply = std::move(reply)](std::expected<proto::CreateTopicsReply, CallError> made) mutable {
         const CallError failed = whole_error(made);

@@ -6,8 +6,10 @@
 #include <memory>
 #include <vector>
 
+#include "broker/api/catch_up.h"
 #include "broker/api/handlers.h"
 #include "broker/api/lookup.h"
+#include "broker/api/patience.h"
 #include "broker/hosting/hosting.h"
 #include "broker/hosting/partition_table.h"
 #include "common/wire/msg/delete_records_request.h"
@@ -45,8 +47,7 @@ class Deletion final : public PartitionListener, public std::enable_shared_from_
       for (const auto& asked : request.topics[t].partitions) begin_one(t, asked, table);
     }
     timeout_.on_fire([this] { on_timeout(); });
-    executor_.timers().set(
-        timeout_, executor_.now() + std::chrono::milliseconds(std::max(0, request.timeout_ms)));
+    executor_.timers().set(timeout_, executor_.now() + patience_of(request.timeout_ms));
     end_one();
   }
 
@@ -86,10 +87,17 @@ class Deletion final : public PartitionListener, public std::enable_shared_from_
     ++missing_;
     const std::size_t tag = items_.size();
     items_.push_back({.topic = topic, .at = results.partitions.size() - 1, .partition = partition});
+    catch_up(partition, executor_,
+             [self = shared_from_this(), tag, offset = asked.offset](ErrorCode) {
+               self->delete_below(tag, offset);
+             });
+  }
+
+  void delete_below(std::size_t tag, std::int64_t offset) {
+    if (answered_) return;
     hosting_.delete_records(
-        std::move(partition),
-        asked.offset == -1 ? std::nullopt : std::optional(base::Offset(asked.offset)), executor_,
-        [self = shared_from_this(), tag](ErrorCode failed, base::Offset start) {
+        items_[tag].partition, offset == -1 ? std::nullopt : std::optional(base::Offset(offset)),
+        executor_, [self = shared_from_this(), tag](ErrorCode failed, base::Offset start) {
           self->on_deleted(tag, failed, start);
         });
   }

@@ -20,6 +20,19 @@ void refuse(Result& out, ErrorCode code, std::string message) {
   out.error_message = std::move(message);
 }
 
+// Tools read it and ask for just so many.
+std::vector<config::Entry> with_usable_default(std::vector<config::Entry> entries,
+                                               const meta::Image& image) {
+  int live = 0;
+  for (const auto& [id, broker] : image.brokers()) live += broker->fenced ? 0 : 1;
+  for (config::Entry& each : entries) {
+    if (each.name != "default.replication.factor" || !each.is_default()) continue;
+    each.value = std::to_string(std::clamp(live, 1, 3));
+    for (config::EntrySynonym& synonym : each.synonyms) synonym.value = each.value;
+  }
+  return entries;
+}
+
 std::vector<config::Entry> entries_of(const Node& node, const meta::Image& image,
                                       const Request::DescribeConfigsResource& asked, Result& out) {
   const auto layers = broker_layers(node, image);
@@ -40,7 +53,8 @@ std::vector<config::Entry> entries_of(const Node& node, const meta::Image& image
     }
     case kBrokerResource:
       if (name.empty()) return config::describe_cluster_default(image.cluster_configs());
-      if (name == std::to_string(node.broker_id.value())) return config::describe_broker(layers);
+      if (name == std::to_string(node.broker_id.value()))
+        return with_usable_default(config::describe_broker(layers), image);
       refuse(out, ErrorCode::kInvalidRequest,
              "this is broker " + std::to_string(node.broker_id.value()) + ", not " + name);
       return {};

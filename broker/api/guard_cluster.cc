@@ -54,8 +54,8 @@ constexpr Permission kLooking{.api = "MoldauAdmin", .cluster = auth::Operation::
 bool only_looks(const wire::MoldauAdminRequest& request) {
   namespace methods = proto::methods;
   constexpr std::string_view kLooks[] = {methods::kClusterHealth, methods::kDescribeQuorum,
-                                         methods::kListPartitionReassignments,
-                                         methods::kMayRestart};
+                                         methods::kListPartitionReassignments, methods::kMayRestart,
+                                         methods::kTraffic};
   return std::ranges::count(kLooks, request.method) > 0;
 }
 

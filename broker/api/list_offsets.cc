@@ -1,13 +1,12 @@
 // ListOffsets, versions 1-11: by timestamp, and the special ones -1 latest, -2 earliest, -3 largest
 // timestamp, -4 earliest local, -5 latest tiered, -6 earliest to be tiered. Nothing is tiered here.
 //
-// "Latest" waits until what was written when it was asked for is durable here where the topic says
-// so: who produced with acks=1 to the only replica and then asks for the end finds the records.
 // A leader that is new, and whose high watermark has not reached what its predecessor may have
 // shown, says OFFSET_NOT_AVAILABLE (KIP-207).
 #include <algorithm>
 #include <memory>
 
+#include "broker/api/catch_up.h"
 #include "broker/api/handlers.h"
 #include "broker/api/lookup.h"
 #include "broker/hosting/partition_table.h"
@@ -45,8 +44,7 @@ std::int16_t since(std::int64_t timestamp) {
   }
 }
 
-class ListOffsetsOperation final : public PartitionListener,
-                                   public std::enable_shared_from_this<ListOffsetsOperation> {
+class ListOffsetsOperation final : public std::enable_shared_from_this<ListOffsetsOperation> {
  public:
   ListOffsetsOperation(Context& context, const wire::ListOffsetsRequest& request,
                        Reply<wire::ListOffsetsResponse> reply)
@@ -68,14 +66,16 @@ class ListOffsetsOperation final : public PartitionListener,
     one_done();
   }
 
-  void on_partition_event(std::uint64_t tag, ErrorCode error) override {
+  void on_caught_up(std::size_t tag, ErrorCode error) {
     Item& item = items_[tag];
     if (answered_ || !item.waiting) return;
     item.waiting = false;
     if (error != ErrorCode::kNone) {
       item.out().error_code = error;
-    } else {
+    } else if (item.timestamp == kLatest) {
       answer_latest(item);
+    } else {
+      look_up(tag);
     }
     one_done();
   }
@@ -121,15 +121,6 @@ class ListOffsetsOperation final : public PartitionListener,
   void begin(std::size_t i) {
     Item& item = items_[i];
     switch (item.timestamp) {
-      case kLatest: {
-        const auto end = item.partition->bounds().end;
-        if (item.partition->await_flushed(end, reactor_.executor, shared_from_this(), i)) {
-          return answer_latest(item);
-        }
-        item.waiting = true;
-        ++missing_;
-        return;
-      }
       case kEarliest:
       case kEarliestLocal:
         return put(item, item.partition->bounds().start, -1);
@@ -137,7 +128,11 @@ class ListOffsetsOperation final : public PartitionListener,
       case kEarliestPendingUpload:
         return;  // -1, -1: there is none
       default:
-        return look_up(i);
+        item.waiting = true;
+        ++missing_;
+        return catch_up(
+            item.partition, reactor_.executor,
+            [self = shared_from_this(), i](ErrorCode error) { self->on_caught_up(i, error); });
     }
   }
 
@@ -219,7 +214,6 @@ class ListOffsetsOperation final : public PartitionListener,
     for (auto& item : items_) {
       if (!item.waiting) continue;
       item.waiting = false;
-      item.partition->stop_waiting(this);
       item.out().error_code = ErrorCode::kRequestTimedOut;
     }
     missing_ = 1;

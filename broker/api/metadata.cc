@@ -9,6 +9,7 @@
 #include "broker/api/handlers.h"
 #include "broker/api/lookup.h"
 #include "broker/api/permissions.h"
+#include "broker/api/topic_defaults.h"
 #include "broker/coordination/group_coordinators.h"
 #include "broker/coordination/txn_coordinators.h"
 #include "broker/hosting/hosting.h"
@@ -170,7 +171,7 @@ void create_then_reply(Context& context, Wanted wanted, proto::CreateTopicsReque
   Node& node = context.node;
   io::Executor& home = context.reactor.executor;
   node.controller->create_topics(
-      create, kAutoCreateTimeout, home,
+      with_own_defaults(create, node.config), kAutoCreateTimeout, home,
       [&node, &home, &asked = context.use.metadata_asked, wanted = std::move(wanted),
        reply = std::move(reply)](std::expected<proto::CreateTopicsReply, CallError> made) mutable {
         Refusals refusals;

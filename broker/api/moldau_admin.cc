@@ -4,11 +4,15 @@
 #include <algorithm>
 #include <iterator>
 
+#include "broker/access/gate.h"
 #include "broker/api/handlers.h"
 #include "broker/api/proto_values.h"
+#include "broker/hosting/partition_table.h"
+#include "broker/partition/partition.h"
 #include "common/wire/msg/moldau_admin_request.h"
 #include "common/wire/msg/moldau_admin_response.h"
 #include "proto/methods.h"
+#include "proto/traffic.pb.h"
 
 namespace broker::api {
 namespace {
@@ -31,11 +35,43 @@ constexpr std::string_view kMethods[] = {
     proto::methods::kUnregisterBroker,
 };
 
+base::Bytes traffic_of(Node& node) {
+  proto::TrafficReply out;
+  const auto table = node.partitions->snapshot();
+  for (const auto& [id, topic] : table->by_id) {
+    auto& sum = *out.add_topics();
+    sum.set_name(topic->name);
+    for (const auto& partition : topic->partitions) {
+      if (!partition) continue;
+      const auto now = partition->traffic();
+      sum.set_bytes_in(sum.bytes_in() + now.produced_bytes);
+      sum.set_bytes_out(sum.bytes_out() + now.fetched_bytes);
+      sum.set_records_in(sum.records_in() + now.produced_records);
+    }
+  }
+  for (const auto& [who, counts] : node.gate->traffic.all()) {
+    auto& client = *out.add_clients();
+    client.set_user(who.user);
+    client.set_client_id(who.client_id);
+    client.set_host(who.host);
+    client.set_bytes_in(counts->bytes_in);
+    client.set_bytes_out(counts->bytes_out);
+    client.set_requests(counts->requests);
+  }
+  base::Bytes bytes(out.ByteSizeLong());
+  out.SerializeToArray(bytes.data(), static_cast<int>(bytes.size()));
+  return bytes;
+}
+
 }  // namespace
 
 void moldau_admin(Context& context, const wire::MoldauAdminRequest& request,
                   Reply<wire::MoldauAdminResponse> reply) {
   wire::MoldauAdminResponse response;
+  if (request.method == proto::methods::kTraffic) {
+    response.payload = traffic_of(context.node);
+    return reply(response);
+  }
   if (std::ranges::find(kMethods, request.method) == std::end(kMethods)) {
     response.error_code = ErrorCode::kUnsupportedVersion;
     response.error_message = "no method " + request.method;

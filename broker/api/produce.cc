@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "broker/api/leader_hints.h"
+#include "broker/api/patience.h"
 #include "broker/hosting/partition_table.h"
 #include "broker/node/stats.h"
 #include "common/record/batch_view.h"
@@ -165,9 +166,8 @@ void ProduceOperation::await_or_answer() {
   }
   if (waiting_ == 0) return answer();
   timeout_.on_fire([this] { on_timeout(); });
-  reactor_.executor.timers().set(
-      timeout_,
-      reactor_.executor.now() + std::chrono::milliseconds(std::max(0, request_.timeout_ms)));
+  reactor_.executor.timers().set(timeout_,
+                                 reactor_.executor.now() + patience_of(request_.timeout_ms));
 }
 
 void ProduceOperation::on_partition_event(std::uint64_t tag, ErrorCode error) {

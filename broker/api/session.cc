@@ -215,6 +215,8 @@ void Session::send_frame(Slot& slot) {
   if (slot.frame.size() == 0) return;
   const std::vector<wire::Splice> splices(slot.frame.splices().begin(), slot.frame.splices().end());
   reactor_.stats->bytes_out.add(slot.frame.total_size());
+  if (caller_.traffic() != nullptr && !use_.replica)
+    caller_.traffic()->bytes_out += slot.frame.total_size();
   base::Bytes bytes = slot.frame.take();
   if (splices.empty()) return connection_->send(std::move(bytes));
   std::size_t sent = 0;

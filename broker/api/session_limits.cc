@@ -55,6 +55,10 @@ std::optional<wire::Frame> Session::next_frame(base::MutableBytes rest) {
 
 void Session::charge(std::uint64_t slot, const ApiEntry& entry, std::size_t bytes) {
   const auto key = static_cast<wire::ApiKey>(entry.key);
+  if (ClientTraffic::Counts* counts = caller_.traffic(); counts != nullptr && !use_.replica) {
+    ++counts->requests;
+    counts->bytes_in += bytes;
+  }
   if (const Quota& quota = caller_.quota(auth::QuotaKind::kProduce);
       quota && key == wire::ApiKey::kProduce) {
     throttle(slot,

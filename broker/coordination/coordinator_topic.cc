@@ -53,6 +53,8 @@ proto::CreateTopicsRequest CoordinatorTopic::creation() const {
   add_config(*topic, "cleanup.policy", "compact");
   add_config(*topic, "compression.type", "producer");
   add_config(*topic, "segment.bytes", std::to_string(shape_.segment_bytes));
+  if (shape_.message_bytes_max > 0)
+    add_config(*topic, "max.message.bytes", std::to_string(shape_.message_bytes_max));
   if (shape_.min_isr > 0) {
     add_config(*topic, "min.insync.replicas", std::to_string(std::min(shape_.min_isr, replicas)));
   }

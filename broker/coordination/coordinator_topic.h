@@ -34,6 +34,7 @@ class CoordinatorTopic {
     std::int16_t replication_factor = 0;  // at most: as many as there are brokers
     std::int32_t segment_bytes = 0;
     std::int32_t min_isr = 0;  // at most: as many as there are replicas. 0: the brokers' default
+    std::int32_t message_bytes_max = 0;  // 0: the brokers' default
   };
   CoordinatorTopic(Node& node, Shape shape);
   ~CoordinatorTopic();

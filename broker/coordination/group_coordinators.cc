@@ -12,6 +12,9 @@ namespace {
 
 using wire::ErrorCode;
 
+// A classic group is one record, with all that its members subscribe to and are given.
+constexpr std::int32_t kGroupBytesMax = 32 << 20;
+
 }  // namespace
 
 GroupCoordinators::GroupCoordinators(Node& node, base::Random random)
@@ -23,7 +26,8 @@ GroupCoordinators::GroupCoordinators(Node& node, base::Random random)
               .name = std::string(kOffsetsTopic),
               .partitions = node.config.offsets_topic_num_partitions,
               .replication_factor = node.config.offsets_topic_replication_factor,
-              .segment_bytes = node.config.offsets_topic_segment_bytes},
+              .segment_bytes = node.config.offsets_topic_segment_bytes,
+              .message_bytes_max = kGroupBytesMax},
           [this](std::uint32_t index, std::shared_ptr<Partition> partition,
                  base::LeaderEpoch leader_epoch) {
             return std::make_shared<GroupShard>(

@@ -19,6 +19,8 @@ using wire::ErrorCode;
 
 // How long a request may wait for the log. A producer's own patience is longer.
 constexpr milliseconds kCommitTimeout{15'000};
+// Of one partition. With fifty of them that is a few megabytes.
+constexpr std::size_t kIdleIdsKept = 200;
 
 }  // namespace
 
@@ -47,12 +49,14 @@ TxnShard::~TxnShard() = default;
 txn::Config TxnShard::core_config() const {
   const config::BrokerConfig& broker = node_.config;
   const auto topic = partition_->config();
-  return {.timeout_ms_max = broker.transaction_max_timeout_ms,
-          .expiration = milliseconds(broker.transactional_id_expiration_ms),
-          .timeout_check = milliseconds(broker.transaction_abort_check_interval_ms),
-          .expiration_check = milliseconds(broker.transaction_expiry_check_interval_ms),
-          .batch_bytes_max =
-              static_cast<std::size_t>(std::min(topic->max_message_bytes, topic->segment_bytes))};
+  return {
+      .timeout_ms_max = broker.transaction_max_timeout_ms,
+      .expiration = milliseconds(broker.transactional_id_expiration_ms),
+      .timeout_check = milliseconds(broker.transaction_abort_check_interval_ms),
+      .expiration_check = milliseconds(broker.transaction_expiry_check_interval_ms),
+      .idle_ids_kept = broker.given.contains("transactional.id.expiration.ms") ? 0 : kIdleIdsKept,
+      .batch_bytes_max =
+          static_cast<std::size_t>(std::min(topic->max_message_bytes, topic->segment_bytes))};
 }
 
 // ---- any thread

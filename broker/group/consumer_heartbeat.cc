@@ -289,7 +289,11 @@ void GroupCoordinator::reconcile(Group& group, Beat& beat) {
   const DeadlineKey revoke{DeadlineKind::kConsumerRevoke, group.id, member.id};
   // Classic members give back by joining again, which has a deadline of its own.
   if (next.state == ConsumerMemberState::kUnrevoked && !next.classic) {
-    deadlines_.set(revoke, beat.turn.now + std::chrono::milliseconds(next.rebalance_timeout_ms));
+    deadlines_.set(
+        revoke,
+        beat.turn.now + (next.rebalance_timeout_ms > 0
+                             ? base::Duration(std::chrono::milliseconds(next.rebalance_timeout_ms))
+                             : config_.consumer_session_timeout));
   } else {
     deadlines_.cancel(revoke);
   }

@@ -69,7 +69,7 @@ void GroupCoordinator::handle(const Call& call, const wire::JoinGroupRequest& re
                   .request = request,
                   .protocols = offered_protocols(request),
                   .session_timeout = session_timeout,
-                  .rebalance_timeout = request.rebalance_timeout_ms < 0
+                  .rebalance_timeout = request.rebalance_timeout_ms <= 0
                                            ? session_timeout
                                            : ms(request.rebalance_timeout_ms)};
   if (const auto error = check_protocols(joining.protocols); error != ErrorCode::kNone) {

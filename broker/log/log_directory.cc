@@ -14,6 +14,11 @@ namespace broker {
 namespace {
 
 constexpr std::string_view kCleanMarker = "/.kafka_cleanshutdown";
+std::string why_no_identity(const std::string& text) {
+  return std::string(text.empty() ? ": it is empty" : ": not a Kafka meta.properties, version 1") +
+         ". Put a copy back, or write into it the lines version=1, node.id=... and cluster.id=...";
+}
+
 constexpr std::string_view kIdentity = "/meta.properties";
 constexpr std::string_view kSpaceTry = "/.moldau-space";
 
@@ -114,8 +119,7 @@ io::IoResult<LogDirectory::Left> LogDirectory::look_at(io::Disk& disk, const std
   if (!text) return std::unexpected(text.error());
   const auto identity = parse_identity(*text);
   if (!identity) {
-    return io::io_failure(
-        EBADMSG, path + std::string(kIdentity) + ": not a Kafka meta.properties, version 1");
+    return io::io_failure(EBADMSG, path + std::string(kIdentity) + why_no_identity(*text));
   }
   left.cluster_id = identity->cluster_id;
   left.directory_id = identity->directory_id;
@@ -145,7 +149,7 @@ io::IoResult<void> LogDirectory::load_identity(const std::string& cluster_id,
     return disk_.replace_file(path, encode_identity(identity_));
   }
   auto identity = parse_identity(*text);
-  if (!identity) return io::io_failure(EBADMSG, path + ": not a Kafka meta.properties, version 1");
+  if (!identity) return io::io_failure(EBADMSG, path + why_no_identity(*text));
   if (identity->cluster_id != cluster_id) {
     return io::io_failure(EINVAL, path + ": the directory belongs to cluster " +
                                       identity->cluster_id + ", not " + cluster_id);

@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/host/socket_address.h"
+
 namespace broker::shell {
 
 Listening::~Listening() {
@@ -28,12 +30,20 @@ io::IoResult<void> Listening::bind() {
 }
 
 std::vector<meta::Listener> Listening::advertised() const {
+  const auto is_local = [](const config::Voter& each) {
+    return host::is_loopback(each.address.host);
+  };
+  const auto& voters = config_.controller_quorum_voters;
+  const auto own = [&] {
+    return !voters.empty() && std::ranges::all_of(voters, is_local) ? "127.0.0.1"
+                                                                    : host::name_for_others();
+  };
   std::vector<meta::Listener> out;
   for (const config::Listener& wanted : config_.advertised_listeners) {
     const auto at = std::ranges::find(config_.listeners, wanted.name, &config::Listener::name);
     const auto index = static_cast<std::size_t>(at - config_.listeners.begin());
     const bool anywhere = wanted.host.empty() || wanted.host == "0.0.0.0" || wanted.host == "::";
-    out.push_back({wanted.name, anywhere ? "127.0.0.1" : wanted.host,
+    out.push_back({wanted.name, anywhere ? own() : wanted.host,
                    wanted.port == 0 ? addresses_[index].port : wanted.port});
   }
   return out;

@@ -14,6 +14,10 @@ namespace {
 
 constexpr std::chrono::seconds kProgressEvery{2};
 
+std::size_t threads_for(std::int32_t background_threads) {
+  return static_cast<std::size_t>(std::max(4, background_threads));
+}
+
 host::ReactorPool::Options pool_options(const config::BrokerConfig& config, base::Diag& diag) {
   host::ReactorPool::Options options;
   options.reactors = config.reactors > 0 ? static_cast<std::size_t>(config.reactors)
@@ -24,7 +28,7 @@ host::ReactorPool::Options pool_options(const config::BrokerConfig& config, base
   // Each reactor gets its share; the newest go to the one that has the fewest.
   options.reactor.connections_max = host::share_descriptors().connections / options.reactors + 1;
   options.reactor.frame_bytes_max = static_cast<std::size_t>(config.socket_request_max_bytes) + 4;
-  options.blocking.threads_max = static_cast<std::size_t>(std::max(4, config.background_threads));
+  options.blocking.threads_max = threads_for(config.background_threads);
   return options;
 }
 
@@ -80,16 +84,19 @@ void RealBroker::start(const std::string& cluster_id, io::RpcClient& controller,
       net = &tls_nets_.emplace_back(pool_[i], *keyring_.to_brokers);
     reactors.push_back({pool_[i], *net});
   }
-  broker_ = std::make_unique<Broker>(Seams{.disk = *log_disk_,
-                                           .clock = clock_,
-                                           .diag = diag_,
-                                           .controller = controller,
-                                           .random = random,
-                                           .reactors = std::move(reactors),
-                                           .open_files_max = host::share_descriptors().files,
-                                           .secret = host::system_secret(),
-                                           .token_keys = keyring_.token_keys},
-                                     config_);
+  broker_ = std::make_unique<Broker>(
+      Seams{.disk = *log_disk_,
+            .clock = clock_,
+            .diag = diag_,
+            .controller = controller,
+            .random = random,
+            .reactors = std::move(reactors),
+            .open_files_max = host::share_descriptors().files,
+            .secret = host::system_secret(),
+            .token_keys = keyring_.token_keys,
+            .set_background_threads =
+                [this](std::int32_t count) { pool_.blocking().allow_threads(threads_for(count)); }},
+      config_);
   progress_timer_.on_fire([this] { say_progress(); });
   pool_[0].timers().set(progress_timer_, pool_[0].now() + kProgressEvery);
   broker_->start(

@@ -16,6 +16,8 @@ struct Config {
   base::Duration timeout_check = std::chrono::seconds(10);
   // transaction.remove.expired.transaction.cleanup.interval.ms
   base::Duration expiration_check = std::chrono::hours(1);
+  // So many outlast `expiration`, the youngest: a producer whose id is gone cannot go on.
+  std::size_t idle_ids_kept = 0;
   // max.message.bytes of __transaction_state: no batch of ours may be larger.
   std::size_t batch_bytes_max = 1'048'588;
 };

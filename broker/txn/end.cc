@@ -52,6 +52,7 @@ void TxnCoordinator::handle(const Call& call, const AddPartitions& request, Outp
   Transaction next = *current;
   if (!is_open) {
     next.started_ms = call.wall_ms;
+    next.started_at = call.now;
     next.partitions.clear();
   }
   next.state = State::kOngoing;
@@ -157,6 +158,7 @@ void TxnCoordinator::handle(const Call& call, const EndTransaction& request, Out
   if (!current->is(State::kOngoing)) {
     next.partitions.clear();
     next.started_ms = call.wall_ms;
+    next.started_at = call.now;
   }
   prepare(std::move(next), request.commit, call.wall_ms, out);
   answer_after(last_append_, call.token, ProducerAnswer{.producer = given}, out);

@@ -86,6 +86,17 @@ TEST(End, GivesAnotherIdAfterATimeoutInTheLastEpoch) {
   EXPECT_EQ(bench.add("x", producer(1001, 0), 0, 2), ErrorCode::kNone);
 }
 
+// Goal: a producer that rests for weeks goes on, and ids that are used once still do not pile up.
+TEST(End, KeepsTheYoungestIdleIds) {
+  Bench bench({.timeout_check = std::chrono::hours(1), .idle_ids_kept = 1});
+  bench.init("older");
+  bench.pass(std::chrono::seconds(1));
+  bench.init("a younger one");
+  bench.pass(std::chrono::hours(24 * 20));
+  EXPECT_EQ(bench.find("older"), nullptr);
+  EXPECT_EQ(bench.add("a younger one", producer(1001, 0), 0, 2), ErrorCode::kNone);
+}
+
 // Goal: when epochs run out the answer names another producer id, which takes over when the
 // markers are written, and a retry with the old one gets the same answer.
 TEST(End, GivesAnotherIdWhenEpochsRunOut) {

@@ -16,7 +16,7 @@ std::optional<base::Instant> TxnCoordinator::wake_at() const {
 void TxnCoordinator::step(base::Instant now, base::WallMs wall_ms, Output& out) {
   if (now >= next_timeout_check_) {
     next_timeout_check_ = now + config_.timeout_check;
-    abort_timed_out(wall_ms, out);
+    abort_timed_out(now, wall_ms, out);
   }
   if (now >= next_expiration_check_) {
     next_expiration_check_ = now + config_.expiration_check;
@@ -24,10 +24,18 @@ void TxnCoordinator::step(base::Instant now, base::WallMs wall_ms, Output& out) 
   }
 }
 
-void TxnCoordinator::abort_timed_out(base::WallMs wall_ms, Output& out) {
+void TxnCoordinator::abort_timed_out(base::Instant now, base::WallMs wall_ms, Output& out) {
   std::vector<std::string> late;
-  for (const auto& [id, each] : transactions_) {
-    if (each.is(State::kOngoing) && each.started_ms + each.timeout_ms < wall_ms) late.push_back(id);
+  using std::chrono::milliseconds;
+  for (auto& [id, each] : transactions_) {
+    if (!each.is(State::kOngoing)) continue;
+    // Of one that was read from the log the wall clock is asked once.
+    const base::Instant started = each.started_at.value_or(
+        now -
+        milliseconds(wall_ms - std::clamp(each.started_ms,
+                                          wall_ms - std::max(each.timeout_ms, 0) - 1, wall_ms)));
+    each.started_at = started;
+    if (started + milliseconds(each.timeout_ms) < now) late.push_back(id);
   }
   for (const std::string& id : late) {
     ++stats_.timed_out;
@@ -51,20 +59,25 @@ void TxnCoordinator::expire_ids(base::WallMs wall_ms, Output& out) {
         {.number = last_append_, .timestamp_ms = wall_ms, .records = std::exchange(records, {})});
     bytes = kOverheadBytes;
   };
-  for (auto it = transactions_.begin(); it != transactions_.end();) {
+  std::vector<Transactions::iterator> idle;
+  for (auto it = transactions_.begin(); it != transactions_.end(); ++it) {
     const Transaction& each = it->second;
-    const bool is_idle = each.is(State::kEmpty) || each.is_complete();
-    if (!is_idle || each.updated_ms + after.count() > wall_ms) {
-      ++it;
-      continue;
-    }
+    if ((each.is(State::kEmpty) || each.is_complete()) &&
+        each.updated_ms + after.count() <= wall_ms)
+      idle.push_back(it);
+  }
+  std::ranges::sort(idle, {},
+                    [](const auto& it) { return std::tie(it->second.updated_ms, it->first); });
+  idle.resize(idle.size() - std::min(idle.size(), config_.idle_ids_kept));
+  for (const auto it : idle) {
+    const Transaction& each = it->second;
     Record record = encode_tombstone(each.id);
     const std::size_t more = record.key.size() + kOverheadBytes;
     if (records.size() == kTombstonesPerAppend || bytes + more > config_.batch_bytes_max) leave();
     bytes += more;
     records.push_back(std::move(record));
     ++stats_.expired_ids;
-    it = transactions_.erase(it);
+    transactions_.erase(it);
   }
   leave();
 }

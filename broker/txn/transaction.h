@@ -57,6 +57,7 @@ struct Transaction {
   std::int16_t client_version = 0;  // transaction version by which it was last moved
 
   // Not in the log.
+  std::optional<base::Instant> started_at;    // by the clock that does not jump
   base::ProducerEpoch last_epoch = kNoEpoch;  // the one before, while its owner may retry
   AppendNumber last_append{};                 // the last one that speaks of this id
   OrderNumber order{};                        // of the markers being written; 0: none

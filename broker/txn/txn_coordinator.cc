@@ -40,7 +40,7 @@ void TxnCoordinator::finish_replay(base::Instant now, base::WallMs wall_ms, Outp
   }
   next_timeout_check_ = now + config_.timeout_check;
   next_expiration_check_ = now + config_.expiration_check;
-  abort_timed_out(wall_ms, out);
+  abort_timed_out(now, wall_ms, out);
 }
 
 // ---- what tools ask

@@ -217,7 +217,7 @@ class TxnCoordinator {
   void prepare(Transaction next, bool commit, base::WallMs wall_ms, Output& out);
   void order_markers(Transaction& transaction, Output& out);
   // timers.cc
-  void abort_timed_out(base::WallMs wall_ms, Output& out);
+  void abort_timed_out(base::Instant now, base::WallMs wall_ms, Output& out);
   void expire_ids(base::WallMs wall_ms, Output& out);
 
   Transaction* find(std::string_view id);

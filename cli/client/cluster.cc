@@ -49,6 +49,10 @@ void Cluster::Patience::after(const Trouble& trouble) {
     }
     throw Failure(std::move(what), trouble.hint);
   }
+  if (tell_at_ && tell_at_->passed()) {
+    tell_at_.reset();
+    fmt::print(stderr, "still trying: {}\n", trouble.what);
+  }
   // Half of it at random, so that many clients do not come back together.
   auto half = static_cast<std::uint64_t>(pause_.count() / 2);
   pause_for(milliseconds(half + cluster_.random_.below(half + 1)));
@@ -82,7 +86,11 @@ Try<Connection*> Cluster::any(Deadline deadline) {
   }
   Trouble last{"no broker address is known", {}, false};
   for (const Address& address : candidates) {
-    auto opened = Connection::open(address, options_.security, deadline.within(kConnectWait));
+    const bool has_next = &address != &candidates.back();
+    const Deadline until = deadline.within(has_next ? next_after_ : kConnectWait);
+    auto opened = Connection::open(address, options_.security, until);
+    if (!opened && has_next && until.passed())
+      fmt::print(stderr, "warning: {} does not answer; trying the next\n", address.to_string());
     if (opened) {
       ever_connected_ = true;
       bootstrap_ = std::move(*opened);
@@ -90,6 +98,7 @@ Try<Connection*> Cluster::any(Deadline deadline) {
     }
     last = opened.error();
   }
+  next_after_ = std::min(2 * next_after_, kConnectWait);  // all may only be far away
   if (!ever_connected_ && last.retriable && last.hint.empty()) {
     if (options_.bootstrap.size() > 1) {
       last.what = fmt::format("none of {} answers; {}", list_of(options_.bootstrap), last.what);

@@ -135,6 +135,7 @@ class Cluster {
    private:
     Cluster& cluster_;
     Deadline until_;
+    std::optional<Deadline> tell_at_ = Deadline::in(kSilenceMax);
     std::chrono::milliseconds pause_{50};
     int hung_up_ = 0;  // in a row, at the first request
   };
@@ -151,6 +152,7 @@ class Cluster {
   Options options_;
   base::Random random_;
   bool ever_connected_ = false;
+  std::chrono::milliseconds next_after_{1000};  // a silent broker is left for the next
   std::unique_ptr<Connection> bootstrap_;
   std::map<std::pair<int, std::int32_t>, std::unique_ptr<Connection>> connections_;
   std::map<std::int32_t, Address> brokers_;

@@ -226,7 +226,12 @@ Try<base::BytesView> Connection::receive_frame(std::int16_t api_key, base::Bytes
 }
 
 Try<void> Connection::wait_for(short events, Deadline deadline) {
-  std::string failure = wait_socket(socket_, events, deadline);
+  std::string failure = wait_socket(socket_, events, deadline.within(kSilenceMax));
+  if (failure == "timed out" && !deadline.passed()) {
+    fmt::print(stderr, "waiting for {} to answer; `moldau cluster health` may say why\n",
+               address_.to_string());
+    failure = wait_socket(socket_, events, deadline);
+  }
   if (failure.empty()) return {};
   return std::unexpected(broke(failure));
 }

@@ -6,6 +6,9 @@
 
 namespace cli {
 
+// After so long a person is told what is waited for.
+inline constexpr std::chrono::milliseconds kSilenceMax{4000};
+
 class Deadline {
  public:
   using Clock = std::chrono::steady_clock;

@@ -55,6 +55,8 @@ std::map<TopicPartition, std::int64_t> Fetcher::positions() const {
 bool Fetcher::poll(milliseconds wait, const Sink& sink) {
   Deadline until = Deadline::in(wait);
   bool got = false;
+  bool wants_more = true;
+  const Sink counting = [&](const Message& message) { return wants_more = sink(message); };
   do {
     if (interrupted()) throw Interrupted{};
     send_all(until);
@@ -69,7 +71,7 @@ bool Fetcher::poll(milliseconds wait, const Sink& sink) {
         ::poll(descriptors.data(), descriptors.size(), static_cast<int>(until.left().count()));
     if (ready < 0 && errno == EINTR) continue;
     for (std::size_t i = 0; i < leaders.size(); ++i) {
-      if (descriptors[i].revents != 0) take(leaders[i], sink, got);
+      if (descriptors[i].revents != 0 && wants_more) take(leaders[i], counting, got);
     }
   } while (!got && !until.passed() && !finished());
   return got;

@@ -29,7 +29,7 @@ std::optional<base::BytesView> view_of(const std::optional<std::string>& text) {
 
 Producer::Producer(Cluster& cluster, const std::string& topic, Options options, Delivered delivered)
     : cluster_(cluster),
-      options_(options),
+      options_(std::move(options)),
       delivered_(std::move(delivered)),
       topic_(cluster.topic(topic, /*create_missing=*/true)),
       random_(static_cast<std::uint64_t>(Deadline::Clock::now().time_since_epoch().count())) {
@@ -57,13 +57,16 @@ std::int32_t Producer::choose_partition(const Outgoing& record) {
   auto count = static_cast<std::int32_t>(topic_.partitions.size());
   if (record.partition) {
     if (*record.partition < count) return *record.partition;
-    throw Failure(fmt::format("topic {} has no partition {}", topic_.name, *record.partition),
-                  fmt::format("its partitions are 0 to {}", count - 1));
+    throw Failure(
+        fmt::format("topic {} has no partition {}", topic_.name, *record.partition),
+        fmt::format(
+            "its partitions are 0 to {}; `moldau topic copy` copies between topics of any shape",
+            count - 1));
   }
   return record.key ? partition_of_key(*record.key, count) : sticky_;
 }
 
-void Producer::add(Outgoing record, base::WallMs now) {
+void Producer::add(Outgoing record, base::WallMs now, std::uint64_t index) {
   std::int32_t partition = choose_partition(record);
   auto found = open_.find(partition);
   if (found == open_.end()) {
@@ -75,7 +78,8 @@ void Producer::add(Outgoing record, base::WallMs now) {
   base::WallMs timestamp = record.timestamp.value_or(now);
   std::size_t before = open.builder.uncompressed_size();
   open.builder.add(timestamp, view_of(record.key), view_of(record.value), headers);
-  open.indexes.push_back(added_++);
+  open.indexes.push_back(index);
+  ++added_;
   open.timestamps.push_back(timestamp);
   pending_bytes_ += open.builder.uncompressed_size() - before;
   if (open.builder.uncompressed_size() >= kBatchBytesMax) {
@@ -203,6 +207,12 @@ std::optional<Trouble> Producer::take_answer(Batch& batch, wire::ErrorCode code,
                                              std::int64_t base_offset,
                                              base::WallMs log_append_time) {
   if (code == wire::ErrorCode::kMessageTooLarge && split(batch)) return std::nullopt;
+  if (code == wire::ErrorCode::kMessageTooLarge && batch.indexes.size() == 1 &&
+      options_.too_large) {
+    options_.too_large(batch.indexes.front(), refusal("topic " + topic_.name, code, message));
+    batch.indexes.clear();
+    return std::nullopt;
+  }
   if (code != wire::ErrorCode::kNone) {
     return refusal(fmt::format("partition {}-{}", topic_.name, batch.partition), code, message);
   }

@@ -19,7 +19,7 @@ namespace cli {
 
 // What became of one record.
 struct Delivery {
-  std::uint64_t index = 0;  // in the order of add(), from 0
+  std::uint64_t index = 0;  // as add() was told
   std::int32_t partition = 0;
   std::optional<std::int64_t> offset;  // unknown with acks=0
   base::WallMs timestamp = 0;
@@ -30,6 +30,8 @@ class Producer {
   struct Options {
     std::int16_t acks = -1;
     record::Codec codec = record::Codec::kNone;
+    // Told of a record that is too large, which is then left out. Without it that is a Failure.
+    std::function<void(std::uint64_t index, const Trouble&)> too_large;
   };
   using Delivered = std::function<void(const Delivery&)>;
 
@@ -38,7 +40,7 @@ class Producer {
   Producer(Cluster& cluster, const std::string& topic, Options options, Delivered delivered);
 
   // `now` stamps a record without a time of its own. Sends when a batch is full.
-  void add(Outgoing record, base::WallMs now);
+  void add(Outgoing record, base::WallMs now, std::uint64_t index);
   // Sends all there is and waits for the answers.
   void flush();
   // After the last flush() with acks=0: waits until the brokers have read everything.

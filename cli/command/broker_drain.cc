@@ -4,7 +4,9 @@
 
 #include "cli/client/admin.h"
 #include "cli/client/interrupt.h"
+#include "cli/command/cluster_facts.h"
 #include "cli/command/copying.h"
+#include "cli/command/partition_move.h"
 #include "cli/command/progress.h"
 #include "cli/text/table.h"
 #include "cli/text/wrap.h"
@@ -26,7 +28,8 @@ proto::DrainBrokerReply ask(Context& context, std::int32_t id) {
 
 std::string note_of(const proto::DrainBrokerReply& reply) {
   std::string note = fmt::format("{} on the move", reply.moving());
-  for (const std::string& obstacle : reply.obstacles()) note += "; " + obstacle;
+  for (const std::string& obstacle : reply.obstacles())
+    note += "; " + obstacle.substr(0, obstacle.find(':'));
   return note;
 }
 
@@ -39,6 +42,25 @@ Json to_json(std::int32_t id, const proto::DrainBrokerReply& reply) {
       {"moving", reply.moving()},
       {"copying", copying_json_of(reply)},
       {"obstacles", std::vector<std::string>(reply.obstacles().begin(), reply.obstacles().end())}};
+}
+
+// It would wait for ever. Brokers that are away may come back, and count.
+void refuse_without_room(Context& context, std::int32_t id) {
+  if (!moves_under_way(context, "").topics().empty())
+    return;  // they have more replicas than they keep
+  const std::size_t brokers = gather_facts(context.cluster()).brokers.size();
+  for (const auto& topic : context.cluster().metadata(std::nullopt).topics) {
+    for (const auto& partition : topic.partitions) {
+      if (partition.replica_nodes.size() < brokers ||
+          std::ranges::count(partition.replica_nodes, id) == 0)
+        continue;
+      throw Failure(
+          fmt::format("{} cannot be drained: topic {} has a replica on every broker", title(id),
+                      topic.name.value_or("")),
+          fmt::format(
+              "add a broker first. A restart needs no drain: `moldau broker may-restart {}`", id));
+    }
+  }
 }
 
 // Ctrl-C only stops the watching.
@@ -57,6 +79,9 @@ proto::DrainBrokerReply watch(Context& context, std::int32_t id, proto::DrainBro
 }  // namespace
 
 void drain_broker(const DrainOptions& options, Context& context) {
+  Cluster& cluster = context.cluster();  // with --controllers no broker need answer
+  if (!options.no_wait && cluster.connect(Target::any(), cluster.deadline()))
+    refuse_without_room(context, options.id);
   auto reply = ask(context, options.id);
   const bool wait = !options.no_wait && reply.replicas_left() > 0;
   if (wait) {

@@ -26,6 +26,7 @@ struct Finding {
   std::int32_t count = 1;
   std::optional<std::int32_t> broker;
   std::vector<std::string> partitions;  // the first ones
+  std::string command;                  // to paste; empty: by its kind
 };
 
 struct Health {
@@ -75,6 +76,26 @@ bool is_bad(proto::FindingKind kind) {
          kind != proto::FINDING_KIND_LEADER_NOT_PREFERRED;
 }
 
+// None of them loses records.
+std::string command_for(const Finding& finding) {
+  const std::map<std::string_view, const char*> by_kind{
+      {"offline", "partition list --offline"},
+      {"under-min-isr", "partition list --under-replicated"},
+      {"under-replicated", "partition list --under-replicated"},
+      {"moving", "balance status"},
+      {"broker-draining", "balance status"},
+      {"leader-not-preferred", "partition elect"},
+      {"directory-full", "topic list --size"},
+      {"directory-failed", "partition list --under-replicated"},
+      {"coordinators-moving", "cluster upgrade status"},
+      {"controller-away", "quorum status"},
+      {"no-controller", "quorum status --watch"}};
+  const auto known = by_kind.find(finding.kind);
+  return "moldau " + (!finding.command.empty() ? finding.command
+                      : known == by_kind.end() ? "broker list"
+                                               : known->second);
+}
+
 void take(const proto::ClusterHealthReply& reply, Health& health) {
   health.brokers = reply.brokers();
   health.brokers_live = reply.brokers_live();
@@ -94,6 +115,15 @@ void take(const proto::ClusterHealthReply& reply, Health& health) {
 }
 
 void take(const proto::DescribeQuorumReply& quorum, Health& health) {
+  for (const auto& each : quorum.observers()) {
+    if (each.host().empty() || (each.last_contact_ms() >= 0 && each.last_contact_ms() <= kSilentMs))
+      continue;
+    health.add({.kind = "controller-not-joining",
+                .message = fmt::format("Controller {} is to join, but nobody answers at {}:{}. "
+                                       "Start it there, or give it up:",
+                                       each.id(), each.host(), each.port()),
+                .command = fmt::format("quorum remove {}", each.id())});
+  }
   health.controllers = quorum.voters_size();
   health.controllers_live = 0;
   for (const auto& voter : quorum.voters()) {
@@ -182,7 +212,7 @@ std::string named(const Finding& finding) {
   return text;
 }
 
-std::string to_text(const Health& health, bool color) {
+std::string to_text(const Health& health, bool color, const std::string& where) {
   std::string text =
       fmt::format("{}: {}, {}, {}\n", bold(health.healthy ? "healthy" : "NOT healthy", color),
                   of_total(health.brokers_live, health.brokers, "broker"),
@@ -193,6 +223,7 @@ std::string to_text(const Health& health, bool color) {
     text += fmt::format("\n{}\n", bold(finding.kind, color && finding.bad));
     text += wrap(escape_control(finding.message), kWidth, "  ");
     if (!finding.partitions.empty()) text += wrap(escape_control(named(finding)), kWidth, "  ");
+    text += "    " + command_for(finding) + where + "\n";
   }
   return text;
 }
@@ -206,6 +237,7 @@ Json to_json(const Health& health) {
                         {"count", finding.count},
                         {"broker", maybe(finding.broker)},
                         {"message", finding.message},
+                        {"command", command_for(finding)},
                         {"partitions", finding.partitions}});
   }
   return {{"healthy", health.healthy},
@@ -223,7 +255,8 @@ void show_health(const HealthOptions& options, Context& context) {
   show(context, options.watch, [&context] {
     const Health health = examine(context);
     context.end_with(static_cast<int>(health.healthy ? Exit::kOk : Exit::kFailure));
-    return View{.text = to_text(health, context.color()), .json = to_json(health)};
+    return View{.text = to_text(health, context.color(), context.connection_words()),
+                .json = to_json(health)};
   });
 }
 

@@ -145,6 +145,7 @@ void add_resource(CLI::App& command, ResourceOptions& resource) {
 void add_config_commands(CLI::App& root, Context& context) {
   CLI::App* config = root.add_subcommand("config", "Show and change configs of topics and brokers");
   config->require_subcommand(1);
+  add_import_command(*config, context);
 
   auto get = std::make_shared<GetOptions>();
   CLI::App* command = add_leaf(*config, context, "get", "Show configs with where each comes from",

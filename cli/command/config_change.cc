@@ -6,6 +6,7 @@
 #include <array>
 
 #include "cli/text/quantity.h"
+#include "common/config/units.h"
 #include "common/wire/msg/describe_configs_request.h"
 #include "common/wire/msg/incremental_alter_configs_request.h"
 #include "common/wire/msg/incremental_alter_configs_response.h"
@@ -52,7 +53,7 @@ std::vector<std::pair<std::string, std::string>> parse_config_pairs(
       throw usage_failure(fmt::format("'{}' is not NAME=VALUE", text),
                           "for example retention.ms=86400000");
     }
-    pairs.push_back(std::move(*pair));
+    pairs.emplace_back(pair->first, config::without_unit(pair->first, pair->second));
   }
   return pairs;
 }

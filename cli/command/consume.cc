@@ -10,6 +10,7 @@
 #include "cli/client/offsets.h"
 #include "cli/command/context.h"
 #include "cli/command/leaf.h"
+#include "cli/command/printer.h"
 #include "cli/text/message_format.h"
 #include "cli/text/offset_spec.h"
 #include "cli/text/when.h"
@@ -19,7 +20,7 @@ namespace {
 
 using std::chrono::milliseconds;
 
-struct ConsumeOptions {
+struct ConsumeOptions : PrintOptions {
   std::vector<std::string> topics;
   std::vector<std::string> offsets;
   std::string from;
@@ -27,11 +28,7 @@ struct ConsumeOptions {
   std::vector<std::int32_t> partitions;
   std::string group;
   bool no_commit = false;
-  std::int64_t count = -1;
   bool exit_at_end = false;
-  std::string format = "text";
-  bool keys = false;
-  bool headers = false;
   std::string isolation = "committed";
 };
 
@@ -88,49 +85,6 @@ Span span_of(const ConsumeOptions& options) {
   }
   return span;
 }
-
-MessageFormat text_format_of(const ConsumeOptions& options) {
-  std::string format = options.format;
-  if (format == "text") {
-    format = options.keys ? "%k\\t%v" : "%v";
-    if (options.headers) format = "%h\\t" + format;
-  }
-  auto parsed = MessageFormat::parse(format);
-  if (parsed) return std::move(*parsed);
-  throw usage_failure(fmt::format("--format: {}", parsed.error()),
-                      "json, or for example '%t %p %o %k %v'; the letters are in --help");
-}
-
-// Prints records and counts them.
-class Printer {
- public:
-  Printer(const ConsumeOptions& options, Context& context)
-      : context_(context),
-        json_(context.json() || options.format == "json"),
-        format_(json_ ? MessageFormat() : text_format_of(options)),
-        left_(options.count) {}
-
-  // False when it was the last one wanted.
-  bool show(const Message& message) {
-    line_.clear();
-    if (json_) {
-      append_json_line(message, line_);
-    } else {
-      format_.append(message, line_);
-    }
-    context_.print(line_);
-    if (left_ > 0) --left_;
-    return left_ != 0;
-  }
-  bool enough() const { return left_ == 0; }
-
- private:
-  Context& context_;
-  bool json_;
-  MessageFormat format_;
-  std::int64_t left_;  // negative: no limit
-  std::string line_;
-};
 
 // Finds each partition's place to start and to stop.
 class Planner {
@@ -359,8 +313,12 @@ void add_consume_command(CLI::App& root, Context& context) {
                     "End at what is the end of the topic now");
   command
       ->add_option("-f,--format", options->format,
-                   "text (default), json, or a format in the letters below")
+                   "text (default), json, csv, or a format in the letters below")
       ->type_name("FORMAT");
+  add_repeatable(
+      *command, "--columns", options->columns,
+      "Of csv: fields of the values, @key, @value, @topic, @partition, @offset, @timestamp", "A,B")
+      ->delimiter(',');
   command->add_flag("--keys", options->keys, "Print the key and a tab before the value");
   command->add_flag("--headers", options->headers, "Print the headers and a tab before the rest");
   command
@@ -372,7 +330,7 @@ void add_consume_command(CLI::App& root, Context& context) {
       "ms, %d timestamp as a date, %K %V sizes of key and value (-1: null), %e leader epoch, %%;\n"
       "\\n \\t \\r \\0 \\\\ \\xHH. A line ends after each record unless there is a \\n or a \\c at "
       "the end.\n"
-      "Times: 2026-01-31, 2026-01-31T12:00:00Z, 15m or 2h or 7d (ago), milliseconds since 1970.\n"
+      "Times: 2026-01-31, 2026-01-31T12:00:00Z, 15m or 2h or 7d (ago), seconds or ms since 1970.\n"
       "Examples:\n"
       "  moldau consume orders -o -10 -e -f '%p %o %k %v'\n"
       "  moldau consume orders --from 1h --format json | jq .value\n"

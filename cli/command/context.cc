@@ -1,6 +1,7 @@
 #include "cli/command/context.h"
 
 #include <fmt/format.h>
+#include <fnmatch.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -11,6 +12,7 @@
 
 #include "cli/client/admin.h"
 #include "cli/command/profile.h"
+#include "cli/text/habits.h"
 #include "cli/text/quantity.h"
 
 namespace cli {
@@ -66,6 +68,9 @@ void Context::add_json_option(CLI::App& command) {
 
 Cluster& Context::cluster() {
   if (cluster_) return *cluster_;
+  if (!brokers_.empty()) connection_words_ += " -b " + shell_word(brokers_);
+  if (!profile_.empty()) connection_words_ += " --profile " + shell_word(profile_);
+  for (const std::string& each : sets_) connection_words_ += " -X " + shell_word(each);
   Properties profile =
       load_profile(profile_.empty() ? environment("MOLDAU_PROFILE", "") : profile_, sets_);
   // The profile comes before the environment: its password is for its brokers.
@@ -157,6 +162,12 @@ std::string joined(const std::vector<std::string>& parts, std::string_view separ
 
 std::string joined(const std::vector<std::int32_t>& numbers, std::string_view separator) {
   return fmt::format("{}", fmt::join(numbers, separator));
+}
+
+bool matches_any(const std::vector<std::string>& patterns, const std::string& name) {
+  return patterns.empty() || std::ranges::any_of(patterns, [&](const std::string& each) {
+           return fnmatch(each.c_str(), name.c_str(), 0) == 0;
+         });
 }
 
 std::string counted(std::int64_t count, std::string_view noun) {

@@ -40,6 +40,9 @@ class Context {
   // The same for service Admin of the active controller.
   Admin& admin();
 
+  // The options that lead another command to the same cluster, each after a blank.
+  const std::string& connection_words() const { return connection_words_; }
+
   bool json() const { return json_; }
   // Whether tables may use colors.
   bool color() const { return color_; }
@@ -67,6 +70,7 @@ class Context {
   std::string brokers_;
   std::string controllers_;
   std::string profile_;
+  std::string connection_words_;
   std::vector<std::string> sets_;
   std::string timeout_ = "30s";
   bool json_ = false;
@@ -100,6 +104,13 @@ void add_profile_commands(CLI::App& root, Context& context);
 void add_log_commands(CLI::App& root, Context& context);
 void add_version_command(CLI::App& root, Context& context);
 void add_completion_command(CLI::App& root, Context& context);
+void add_top_command(CLI::App& root, Context& context);
+void add_topic_list_command(CLI::App& topic, Context& context);
+void add_topic_copy_command(CLI::App& topic, Context& context);
+void add_import_command(CLI::App& config, Context& context);
+
+// With * and ? as in a shell. No patterns: every name.
+bool matches_any(const std::vector<std::string>& patterns, const std::string& name);
 
 // Names of all topics but the cluster's own, and of all groups. Throw Failure.
 std::vector<std::string> topic_names(Context& context);

@@ -25,13 +25,6 @@ struct DevChoice {
   bool is_cluster() const { return shape.brokers || shape.controllers; }
 };
 
-bool data_dir_is_configured(const DevOptions& options) {
-  return !options.config_file.empty() || std::getenv("MOLDAU_MOLDAU__DATA__DIR") ||
-         std::ranges::any_of(options.sets, [](const std::string& set) {
-           return set.starts_with("moldau.data.dir=");
-         });
-}
-
 int run(DevChoice& choice) {
   DevOptions& options = choice.node;
   if (choice.is_cluster()) {
@@ -40,9 +33,6 @@ int run(DevChoice& choice) {
     choice.shape.port = options.port;
     choice.shape.http_port = options.http_port;
     return run_dev_cluster(options, choice.shape);
-  }
-  if (options.data_dir.empty() && !data_dir_is_configured(options)) {
-    options.data_dir = texts::default_data_dir();
   }
   if (!options.data_dir.empty() && std::filesystem::exists(options.data_dir + "/dev.json")) {
     throw Failure(fmt::format("{} holds the data of a cluster", options.data_dir),
@@ -80,7 +70,9 @@ void add_place_options(CLI::App& command, DevChoice& choice) {
 void add_config_options(CLI::App& command, DevOptions& options) {
   command.add_flag("--secure", options.secure,
                    "Lock it: TLS, a user admin, ACLs. Files for clients go to DIR/clients");
-  command.add_option("--config", options.config_file, "YAML file with the configuration")
+  command
+      .add_option("--config", options.config_file,
+                  "The configuration, as YAML or server.properties")
       ->type_name("FILE");
   command.add_option("--set", options.sets, "A configuration value; may be given again")
       ->type_name("NAME=VALUE")
@@ -105,7 +97,7 @@ void add_dev_command(CLI::App& root, Context& context) {
       "One node is a broker and a controller in one process. With --brokers or --controllers it "
       "is\n"
       "a cluster of real processes, which end with this one.\n"
-      "What is given here wins over the environment (MOLDAU_...), that over the file.\n"
+      "What is given here wins over the environment (MOLDAU_..., KAFKA_...), that over the file.\n"
       "Examples: moldau dev --data-dir /tmp/try --set num.partitions=6\n"
       "          moldau dev --brokers 3 --controllers 3");
   add_dev_control_commands(*command, context);

@@ -143,9 +143,16 @@ void wait_until_ready(const ControlOptions& options, const DevMember& before) {
 }
 
 void restart(const ControlOptions& options, Context& context) {
-  // One after the other: whoever restarts all of them wants the cluster to stay up.
-  for (const DevMember& member : chosen(options)) {
-    ask(options, "restart " + member.title());
+  // Who is down comes first and together: none of them may get ready without the others.
+  DevMembers members;
+  const DevMembers all = chosen(options);
+  std::ranges::copy_if(all, std::back_inserter(members), std::not_fn(is_up));
+  const std::size_t down = members.size();
+  for (const DevMember& member : members) ask(options, "restart " + member.title());
+  std::ranges::copy_if(all, std::back_inserter(members), is_up);
+  // The rest one after the other, so that the cluster stays up.
+  for (std::size_t i = 0; const DevMember& member : members) {
+    if (i++ >= down) ask(options, "restart " + member.title());
     if (!options.no_wait) wait_until_ready(options, member);
     const DevMember now = look_again(options, member);
     context.print(fmt::format(

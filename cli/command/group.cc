@@ -3,11 +3,14 @@
 
 #include <algorithm>
 
+#include "cli/client/group_offsets.h"
+#include "cli/client/offsets.h"
 #include "cli/command/context.h"
 #include "cli/command/group_describe.h"
 #include "cli/command/group_seek.h"
 #include "cli/command/leaf.h"
 #include "cli/command/refusals.h"
+#include "cli/text/quantity.h"
 #include "cli/text/table.h"
 #include "common/wire/msg/delete_groups_request.h"
 #include "common/wire/msg/delete_groups_response.h"
@@ -19,6 +22,8 @@ namespace {
 
 struct ListOptions {
   std::vector<std::string> states;
+  std::vector<std::string> patterns;
+  bool lag = false;
 };
 struct DeleteOptions {
   std::vector<std::string> names;
@@ -52,20 +57,59 @@ std::vector<ListedGroup> all_groups(Cluster& cluster, const ListOptions& options
   return groups;
 }
 
+// Asks for the ends of each topic once.
+class Lags {
+ public:
+  explicit Lags(Cluster& cluster) : cluster_(cluster) {}
+
+  // Over all that it has committed. Nothing when that is nothing, or an end is not known.
+  std::optional<std::int64_t> of(const std::string& group) {
+    std::optional<std::int64_t> sum;
+    for (const auto& [where, committed] : fetch_committed(cluster_, group, false)) {
+      const auto [known, is_new] = ends_.try_emplace(where.first);
+      if (is_new) {
+        if (const auto topic = cluster_.try_topic(where.first, false, cluster_.deadline()))
+          known->second = list_offsets_leniently(cluster_, *topic, kLatest);
+      }
+      const auto at = static_cast<std::size_t>(where.second);
+      const auto end = at < known->second.size() ? known->second[at] : std::nullopt;
+      if (!end) return std::nullopt;
+      sum = sum.value_or(0) + std::max<std::int64_t>(0, *end - committed.offset);
+    }
+    return sum;
+  }
+
+ private:
+  Cluster& cluster_;
+  std::map<std::string, std::vector<std::optional<std::int64_t>>> ends_;
+};
+
 void list_groups(const ListOptions& options, Context& context) {
   auto groups = all_groups(context.cluster(), options);
-  Table table({{"GROUP"}, {"TYPE"}, {"PROTOCOL"}, {"STATE"}, {"COORDINATOR", true}});
+  std::vector<Table::Column> columns{
+      {"GROUP"}, {"TYPE"}, {"PROTOCOL"}, {"STATE"}, {"COORDINATOR", true}};
+  if (options.lag) columns.push_back({"LAG", true});
+  Table table(columns);
+  Lags lags(context.cluster());
   Json json = Json::array();
   for (const ListedGroup& group : groups) {
     const auto& facts = group.facts;
     auto or_dash = [](const std::string& text) { return text.empty() ? "-" : text; };
-    table.add({facts.group_id, or_dash(facts.group_type), or_dash(facts.protocol_type),
-               or_dash(facts.group_state), std::to_string(group.coordinator)});
+    if (!matches_any(options.patterns, facts.group_id)) continue;
+    std::vector<std::string> row{facts.group_id, or_dash(facts.group_type),
+                                 or_dash(facts.protocol_type), or_dash(facts.group_state),
+                                 std::to_string(group.coordinator)};
     json.push_back({{"group", facts.group_id},
                     {"type", facts.group_type},
                     {"protocol", facts.protocol_type},
                     {"state", facts.group_state},
                     {"coordinator", group.coordinator}});
+    if (options.lag) {
+      const auto lag = lags.of(facts.group_id);
+      row.push_back(lag ? human_count(*lag) : "-");
+      json.back()["lag"] = lag ? Json(*lag) : Json();
+    }
+    table.add(row);
   }
   if (context.json()) return context.print_json(json);
   if (table.empty()) return context.remark("no groups");
@@ -128,6 +172,8 @@ void add_group_commands(CLI::App& root, Context& context) {
   auto list = std::make_shared<ListOptions>();
   CLI::App* command = add_leaf(*group, context, "list", "List consumer groups", list, list_groups);
   add_repeatable(*command, "--state", list->states, "Only groups in this state", "STATE");
+  command->add_option("PATTERN", list->patterns, "Only names like this, as 'billing-*'");
+  command->add_flag("-l,--lag", list->lag, "With the records that each has yet to read");
 
   auto describe = std::make_shared<DescribeGroupOptions>();
   command = add_leaf(*group, context, "describe", "Show offsets, lag and members", describe,

@@ -20,13 +20,14 @@ constexpr std::size_t kReadSize = 64 << 10;
 }  // namespace
 
 bool LineInput::take_line(std::string& line) {
-  std::size_t newline = buffer_.find('\n', scanned_);
+  std::size_t newline = form_ == Form::kWhole ? std::string::npos : buffer_.find('\n', scanned_);
   if (newline == std::string::npos) {
     scanned_ = buffer_.size();
     if (!end_ || start_ == buffer_.size()) return false;
     newline = buffer_.size();
   }
   line.assign(buffer_, start_, newline - start_);
+  if (form_ == Form::kText && line.ends_with('\r')) line.pop_back();
   start_ = scanned_ = std::min(newline + 1, buffer_.size());
   ++number_;
   return true;
@@ -55,6 +56,11 @@ LineInput::State LineInput::next(std::string& line, std::optional<std::chrono::m
     ssize_t count = ::read(descriptor_, buffer_.data() + before, kReadSize);
     buffer_.resize(before + static_cast<std::size_t>(std::max<ssize_t>(count, 0)));
     if (count == 0) end_ = true;
+    if (form_ == Form::kText && count >= 0) {
+      const std::string fresh = buffer_.substr(before);
+      buffer_.resize(before);
+      decoder_.add(fresh, end_, buffer_);
+    }
     if (count < 0 && errno != EINTR && errno != EAGAIN) {
       throw Failure(fmt::format("cannot read the standard input: {}", std::strerror(errno)));
     }

@@ -8,12 +8,20 @@
 #include <string>
 #include <string_view>
 
+#include "common/config/text_file.h"
+
 namespace cli {
 
 class LineInput {
  public:
+  enum class Form : unsigned char {
+    kBytes,
+    kText,   // without a byte order mark and the CR of CRLF; UTF-16 becomes UTF-8
+    kWhole,  // all of it is one line
+  };
   // `descriptor` is not owned.
-  explicit LineInput(int descriptor) : descriptor_(descriptor) {}
+  explicit LineInput(int descriptor, Form form = Form::kBytes)
+      : descriptor_(descriptor), form_(form) {}
 
   enum class State { kLine, kNothingYet, kEnd };
   // Takes the next line, without its newline; a last line without one counts. kNothingYet when none
@@ -27,6 +35,8 @@ class LineInput {
   bool take_line(std::string& line);
 
   int descriptor_;
+  Form form_;
+  config::TextDecoder decoder_;
   std::string buffer_;
   std::size_t start_ = 0;    // of what has not been given out
   std::size_t scanned_ = 0;  // no newline before it

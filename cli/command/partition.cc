@@ -150,6 +150,7 @@ void add_partition_commands(CLI::App& root, Context& context) {
       ->delimiter(',');
   command->add_flag("--cancel", move->cancel, "Go back to where the replicas were");
   command->add_flag("--no-wait", move->no_wait, "Only begin");
+  command->add_flag("-y,--yes", move->yes, "Do not ask when fewer replicas are left");
   add_admin_options(*command, context);
 
   auto elect = std::make_shared<ElectOptions>();

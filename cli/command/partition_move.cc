@@ -1,6 +1,7 @@
 #include "cli/command/partition_move.h"
 
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <algorithm>
 
@@ -56,6 +57,24 @@ std::vector<std::int32_t> rotated(std::vector<std::int32_t> brokers, std::int32_
   const auto first = static_cast<std::ptrdiff_t>(by) % static_cast<std::ptrdiff_t>(brokers.size());
   std::ranges::rotate(brokers, brokers.begin() + first);
   return brokers;
+}
+
+// Scripts have always been let through: they are only told.
+void ask_about_fewer(const MoveOptions& options, Context& context) {
+  Cluster& cluster = context.cluster();
+  if (options.yes || !cluster.connect(Target::any(), cluster.deadline())) return;
+  for (const auto& topic : cluster.metadata(std::vector{options.topic}).topics) {
+    for (const auto& each : topic.partitions) {
+      if (each.replica_nodes.size() <= options.to.size() ||
+          options.partition.value_or(each.partition_index) != each.partition_index)
+        continue;
+      context.remark(fmt::format("warning: {} has {} replicas, and --to leaves it {}",
+                                 name_of(options.topic, each.partition_index),
+                                 each.replica_nodes.size(), options.to.size()));
+      return context.confirm(isatty(STDIN_FILENO) == 0 || !context.stderr_is_terminal(), "Go on?",
+                             "");
+    }
+  }
 }
 
 int request_moves(const MoveOptions& options, Context& context) {
@@ -130,6 +149,7 @@ void move_partitions(const MoveOptions& options, Context& context) {
   if (options.cancel) {
     count = cancel_moves(context, options.topic, options.partition);
   } else {
+    ask_about_fewer(options, context);
     count = request_moves(options, context);
     if (!options.no_wait) {
       wait_for_moves(context, options.topic, fmt::format("moving {}", options.topic));

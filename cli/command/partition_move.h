@@ -17,6 +17,7 @@ struct MoveOptions {
   std::vector<std::int32_t> to;
   bool cancel = false;
   bool no_wait = false;
+  bool yes = false;
 };
 struct ElectOptions {
   std::string topic;  // empty: all

@@ -9,7 +9,10 @@
 #include "cli/command/context.h"
 #include "cli/command/leaf.h"
 #include "cli/command/line_input.h"
+#include "cli/command/suggest.h"
+#include "cli/text/csv.h"
 #include "cli/text/line_format.h"
+#include "cli/text/message_format.h"
 #include "cli/text/quantity.h"
 #include "cli/text/when.h"
 
@@ -21,6 +24,8 @@ struct ProduceOptions {
   std::string key;
   bool has_key = false;
   std::string key_delimiter;
+  std::string key_field;
+  bool no_create = false;
   std::vector<std::string> headers;
   std::string compression = "none";
   std::string acks = "all";
@@ -34,7 +39,13 @@ struct ProduceOptions {
 LineFormat line_format_of(const ProduceOptions& options) {
   LineFormat format;
   format.json = options.format == "json";
-  format.key_delimiter = options.key_delimiter;
+  format.key_delimiter = unescaped(options.key_delimiter);
+  format.key_field = options.key_field;
+  if (!options.key_delimiter.empty() && (options.format == "csv" || !options.key_field.empty()))
+    throw usage_failure("--key-delimiter is for lines of text", "--key-field names a column");
+  if (format.json && !options.key_field.empty())
+    throw usage_failure("--key-field and --format json both say what the key is",
+                        "leave --format out");
   format.empty_is_null = options.empty_is_null;
   if (options.has_key) format.defaults.key = options.key;
   if (options.partition >= 0) format.defaults.partition = options.partition;
@@ -110,7 +121,8 @@ class Report {
 constexpr std::chrono::milliseconds kLinger{5};
 
 // Reads on while lines are there; sends when it would have to wait for one.
-void pump(LineInput& input, const LineFormat& format, Producer& producer, Context& context) {
+void pump(LineInput& input, const LineFormat& format, CsvReader* csv, Producer& producer,
+          Context& context) {
   std::string line;
   Deadline linger = Deadline::in(kLinger);
   while (true) {
@@ -122,17 +134,37 @@ void pump(LineInput& input, const LineFormat& format, Producer& producer, Contex
       context.flush();
       continue;
     }
-    if (format.json && line.empty()) continue;
-    auto record = parse_line(line, format);
+    const auto row = csv != nullptr ? csv->add(line) : std::exchange(line, "");
+    if (row && row->empty() && (format.json || csv != nullptr || !format.key_field.empty()))
+      continue;
+    auto record = row ? parse_line(*row, format) : std::unexpected(row.error());
     if (!record) {
       producer.flush();
-      throw Failure(fmt::format("line {} of the input: {}", input.number(), record.error()));
+      throw Failure(fmt::format("line {} of the input: {}", input.number(), record.error()),
+                    record.error().starts_with("unknown field")
+                        ? "to send each line as it is, leave --format out; --key-field NAME takes "
+                          "the key from it"
+                        : "");
     }
     if (producer.empty()) linger = Deadline::in(kLinger);
-    producer.add(std::move(*record), Context::now());
+    producer.add(std::move(*record), Context::now(), input.number());
   }
   producer.flush();
   producer.drain();
+  if (csv != nullptr && csv->is_within_quotes()) throw Failure("the input ends within quotes");
+}
+
+// A typo must not become a topic unnoticed.
+void tell_of_new_topic(const ProduceOptions& options, Context& context) {
+  const auto known = context.cluster().metadata(std::vector{options.topic});
+  if (known.topics.empty() ||
+      known.topics.front().error_code != wire::ErrorCode::kUnknownTopicOrPartition)
+    return;
+  const auto near = nearest(options.topic, topic_names(context));
+  const std::string meant = near ? "; did you mean " + *near + "?" : "";
+  if (options.no_create) throw Failure("there is no topic " + options.topic + meant);
+  context.cluster().topic(options.topic, true);
+  context.remark("created topic " + options.topic + meant);
 }
 
 void produce(const ProduceOptions& options, Context& context) {
@@ -141,6 +173,11 @@ void produce(const ProduceOptions& options, Context& context) {
   if (!codec) throw usage_failure(fmt::format("--compression {}: unknown", options.compression));
   Producer::Options settings{.codec = *codec};
   settings.acks = options.acks == "all" ? std::int16_t{-1} : options.acks == "1" ? 1 : 0;
+  settings.too_large = [&context](std::uint64_t line, const Trouble& trouble) {
+    context.remark(fmt::format("error: line {} is left out: {}", line, trouble.what));
+    context.end_with(static_cast<int>(Exit::kFailure));
+  };
+  tell_of_new_topic(options, context);
   catch_interrupts();
   Report report(options, context);
   Producer producer(context.cluster(), options.topic, settings,
@@ -148,9 +185,13 @@ void produce(const ProduceOptions& options, Context& context) {
   if (isatty(STDIN_FILENO) && context.stderr_is_terminal()) {
     context.remark("one record a line; Ctrl-D ends");
   }
-  LineInput input(STDIN_FILENO);
+  using enum LineInput::Form;
+  LineInput input(STDIN_FILENO, options.format == "raw"     ? kBytes
+                                : options.format == "whole" ? kWhole
+                                                            : kText);
+  CsvReader csv;
   try {
-    pump(input, format, producer, context);
+    pump(input, format, options.format == "csv" ? &csv : nullptr, producer, context);
   } catch (const Interrupted&) {
     // Ctrl-C at the prompt: what was typed before is sent already.
     if (!producer.empty()) throw;
@@ -184,6 +225,11 @@ void add_produce_command(CLI::App& root, Context& context) {
       ->add_option("-K,--key-delimiter", options->key_delimiter,
                    "Each line is a key, this, and a value")
       ->type_name("TEXT");
+  command
+      ->add_option("--key-field", options->key_field,
+                   "The key is this field of each JSON object, or this column")
+      ->type_name("NAME");
+  command->add_flag("--no-create", options->no_create, "Fail if there is no such topic");
   add_repeatable(*command, "-H,--header", options->headers, "Header of every record", "NAME=VALUE");
   command->add_option("-z,--compression", options->compression, "Codec of the batches")
       ->check(CLI::IsMember({"none", "gzip", "snappy", "lz4", "zstd"}));
@@ -200,8 +246,9 @@ void add_produce_command(CLI::App& root, Context& context) {
       ->type_name("TIME");
   command
       ->add_option("-f,--format", options->format,
-                   "Lines are values, or JSON objects as `consume --format json` prints them")
-      ->check(CLI::IsMember({"text", "json"}));
+                   "text: a line is a value; raw: the same, byte for byte; json: as `consume -f "
+                   "json` prints; csv: a row is a JSON object; whole: all is one value")
+      ->check(CLI::IsMember({"text", "raw", "json", "csv", "whole"}));
   command->add_flag("-Z,--empty-as-null", options->empty_is_null,
                     "An empty value is null (deletes the key of a compacted topic)");
   command->add_flag("-v,--verbose", options->verbose,

@@ -98,6 +98,8 @@ void add_voter(const VoterOptions& options, Context& context) {
   request.set_id(options.id);
   request.set_host(addresses->front().host);
   request.set_port(addresses->front().port);
+  context.remark(
+      fmt::format("waiting for controller {} at {} to catch up", options.id, options.address));
   context.admin().call<proto::AddVoterReply>(proto::methods::kAddVoter, request,
                                              fmt::format("controller {}", options.id));
   if (context.json()) return context.print_json({{"controller", options.id}, {"voter", true}});

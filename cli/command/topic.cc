@@ -1,4 +1,4 @@
-// moldau topic create | list | alter | delete (describe: topic_describe.cc).
+// moldau topic create | alter | delete (describe: topic_describe.cc).
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -113,33 +113,6 @@ void create_topics(const CreateOptions& options, Context& context) {
     context.print(text);
   }
   refusals.throw_if_any();
-}
-
-// ---- list
-
-struct ListOptions {
-  bool internal = false;
-};
-
-void list_topics(const ListOptions& options, Context& context) {
-  auto metadata = context.cluster().metadata(std::nullopt);
-  std::ranges::sort(metadata.topics, {}, [](const auto& topic) { return topic.name.value_or(""); });
-  Table table({{"NAME"}, {"PARTITIONS", true}, {"REPLICAS", true}});
-  Json json = Json::array();
-  for (const auto& topic : metadata.topics) {
-    if (topic.is_internal && !options.internal) continue;
-    std::size_t replicas = topic.partitions.empty() ? 0 : topic.partitions[0].replica_nodes.size();
-    table.add({topic.name.value_or(""), std::to_string(topic.partitions.size()),
-               std::to_string(replicas)});
-    json.push_back({{"name", topic.name.value_or("")},
-                    {"topic_id", topic.topic_id.to_string()},
-                    {"internal", topic.is_internal},
-                    {"partitions", topic.partitions.size()},
-                    {"replication_factor", replicas}});
-  }
-  if (context.json()) return context.print_json(json);
-  if (table.empty()) return context.remark("no topics yet: make one with `moldau topic create`");
-  context.print(table.draw(context.color()));
 }
 
 // ---- alter
@@ -293,12 +266,6 @@ void add_create(CLI::App& topic, Context& context) {
       "cleanup.policy=compact");
 }
 
-void add_list(CLI::App& topic, Context& context) {
-  auto options = std::make_shared<ListOptions>();
-  CLI::App* list = add_leaf(topic, context, "list", "List topics", options, list_topics);
-  list->add_flag("-i,--internal", options->internal, "Also the cluster's own topics");
-}
-
 void add_describe(CLI::App& topic, Context& context) {
   auto options = std::make_shared<DescribeTopicOptions>();
   CLI::App* describe = add_leaf(topic, context, "describe",
@@ -348,12 +315,14 @@ std::vector<std::string> topic_names(Context& context) {
 }
 
 void add_topic_commands(CLI::App& root, Context& context) {
-  CLI::App* topic = root.add_subcommand("topic", "Create, list, describe, alter and delete topics");
+  CLI::App* topic =
+      root.add_subcommand("topic", "Create, list, describe, alter, copy and delete topics");
   topic->require_subcommand(1);
   add_create(*topic, context);
-  add_list(*topic, context);
+  add_topic_list_command(*topic, context);
   add_describe(*topic, context);
   add_alter(*topic, context);
+  add_topic_copy_command(*topic, context);
   add_delete(*topic, context);
 }
 

@@ -19,7 +19,6 @@
 #include "cli/dev/dev_files.h"
 #include "cli/dev/dev_texts.h"
 #include "cli/dev/local_ports.h"
-#include "common/host/load_config.h"
 #include "common/host/node_exit.h"
 #include "common/host/posix_disk.h"
 
@@ -74,7 +73,7 @@ class DevCluster {
   }
 
   int prepare() {
-    auto given = host::load_config(options_.config_file, options_.sets);
+    auto given = load_cluster_config(options_);
     if (!given) return fail(given.error(), host::kExitBadConfig);
     given_ = std::move(*given);
     if (int code = take_directory(); code != 0) return code;

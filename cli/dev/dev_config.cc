@@ -1,19 +1,25 @@
 #include "cli/dev/dev_config.h"
 
+#include <unistd.h>
+
 #include "cli/dev/dev_plan.h"
 #include "cli/dev/dev_security.h"
+#include "cli/dev/dev_texts.h"
 #include "common/config/number.h"
 #include "common/host/load_config.h"
 
 namespace cli {
 
 std::expected<config::BrokerConfig, std::string> load_dev_config(const DevOptions& options) {
-  auto given = host::load_config(options.config_file, options.sets);
+  auto given = host::load_config(options.config_file, options.sets, config::Program::kBoth);
   if (!given) return std::unexpected(given.error());
   const auto unless_given = [&](const std::string& key, const std::string& value) {
     given->try_emplace(key, config::GivenValue{value, "moldau dev"});
   };
   if (!options.data_dir.empty()) (*given)["moldau.data.dir"] = {options.data_dir, "--data-dir"};
+  // With --config an earlier release kept the data there.
+  const bool stays = !options.config_file.empty() && access("/var/lib/moldau/metadata", W_OK) == 0;
+  unless_given("moldau.data.dir", stays ? "/var/lib/moldau" : texts::default_data_dir());
   unless_given("node.id", "1");
   const config::BrokerLayers layers{.given = &*given};
   if (const DevSecurity security(layers.value("moldau.data.dir").value_or("."));
@@ -26,6 +32,15 @@ std::expected<config::BrokerConfig, std::string> load_dev_config(const DevOption
     (*given)["moldau.http.listen"] = {"127.0.0.1:" + std::to_string(*options.http_port),
                                       "--http-port"};
   }
+  // Who names only what to advertise, as images allow, is to be reached there from outside.
+  if (const auto told = given->find("advertised.listeners");
+      told != given->end() && told->second.origin.starts_with("KAFKA_")) {
+    std::string all;
+    for (const std::string& each : config::split_list(told->second.value))
+      all += (all.empty() ? "" : ",") + each.substr(0, each.find("://") + 3) +
+             each.substr(each.rfind(':'));
+    unless_given("listeners", all);
+  }
   unless_given("listeners", "PLAINTEXT://127.0.0.1:" + std::to_string(kDefaultPort));
   unless_given("moldau.http.listen", "127.0.0.1:" + std::to_string(kDefaultHttpPort));
   // One person waits for one consumer here: nobody else is about to join.
@@ -33,6 +48,19 @@ std::expected<config::BrokerConfig, std::string> load_dev_config(const DevOption
   auto made = config::BrokerConfig::from(std::move(*given));
   if (!made) return std::unexpected(made.error().message);
   return std::move(*made);
+}
+
+std::expected<config::GivenValues, std::string> load_cluster_config(const DevOptions& options) {
+  auto given = host::load_config(options.config_file, options.sets, config::Program::kBoth);
+  for (const char* key :
+       {"advertised.listeners", "controller.quorum.voters", "inter.broker.listener.name", "log.dir",
+        "log.dirs", "moldau.data.dir", "moldau.grpc.listen", "moldau.http.listen", "node.id"}) {
+    if (!given || !given->contains(key)) continue;
+    std::fprintf(stderr,
+                 "note: %s: %s is passed over: each node gets its own, by --data-dir and --port\n",
+                 given->at(key).origin.c_str(), key);
+  }
+  return given;
 }
 
 }  // namespace cli

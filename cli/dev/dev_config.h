@@ -16,5 +16,7 @@ inline constexpr std::uint16_t kDefaultHttpPort = 9644;
 
 // For a single node. All errors, one a line, for people.
 std::expected<config::BrokerConfig, std::string> load_dev_config(const DevOptions& options);
+// For the nodes of a cluster. Says what of it they will not get.
+std::expected<config::GivenValues, std::string> load_cluster_config(const DevOptions& options);
 
 }  // namespace cli

@@ -3,12 +3,14 @@
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
+#include <cstring>
 #include <latch>
 #include <memory>
 
 #include "broker/shell/real_broker.h"
 #include "cli/dev/dev_config.h"
 #include "cli/dev/dev_security.h"
+#include "cli/dev/local_ports.h"
 #include "cli/failure.h"
 #include "common/host/console_diag.h"
 #include "common/host/crash_report.h"
@@ -45,7 +47,8 @@ class DevNode {
     host::Signals signals(reactor(), [this](int number) { on_signal(number); });
     if (const std::string trouble = broker_.load_keys(); !trouble.empty())
       return fail(trouble, host::kExitBadConfig);
-    if (const std::string trouble = broker_.open(); !trouble.empty()) return fail(trouble);
+    if (const std::string trouble = broker_.open(); !trouble.empty())
+      return fail(trouble + about_taken_port(trouble));
     reactor().post([this] { start_controller(); });
     ended_.wait();
     broker_.close();
@@ -60,6 +63,19 @@ class DevNode {
     return code;
   }
   int fail(const io::IoError& error) { return fail(error.what, host::exit_code_for(error)); }
+
+  std::string about_taken_port(const std::string& trouble) const {
+    const auto hint = [&](std::uint16_t port, const char* flag) {
+      const bool is_it =
+          trouble.contains(":" + std::to_string(port) + ": " + std::strerror(EADDRINUSE));
+      return is_it ? "\nhint: " + holder_of(port) + " has it; end that, or choose another with " +
+                         flag
+                   : "";
+    };
+    std::string text = hint(config_.http_listen.port, "--http-port");
+    for (const config::Listener& each : config_.listeners) text += hint(each.port, "--port");
+    return text;
+  }
 
   int lock_directory() {
     if (auto made = broker_.disk().make_directories(config_.data_dir); !made) {
@@ -103,16 +119,15 @@ class DevNode {
 
   void say_hello() {
     const io::Address& address = broker_.kafka_address();
-    const std::string brokers = address.to_string();
+    const bool anywhere = address.host == "0.0.0.0" || address.host == "::";
+    const std::string brokers =
+        anywhere ? "127.0.0.1:" + std::to_string(address.port) : address.to_string();
     const std::string flag =
         address.port == kDefaultPort || security_ ? "" : " --brokers " + brokers;
     DevSecurity::Lines lines;
     try {
-      const bool anywhere = address.host == "0.0.0.0" || address.host == "::";
       if (security_)
-        lines = security_->invite(config_.given,
-                                  anywhere ? "127.0.0.1:" + std::to_string(address.port) : brokers,
-                                  broker_.http_address().to_string());
+        lines = security_->invite(config_.given, brokers, broker_.http_address().to_string());
     } catch (const Failure& failure) {
       return end(fail(failure.message()));
     }
@@ -124,8 +139,9 @@ class DevNode {
         "  moldau consume hello -o beginning -e%s\n"
         "\n"
         "%sCtrl-C ends it.\n",
-        brokers.c_str(), config_.data_dir.c_str(), broker_.http_address().to_string().c_str(),
-        lines.profile.c_str(), flag.c_str(), flag.c_str(), flag.c_str(), lines.others.c_str());
+        address.to_string().c_str(), config_.data_dir.c_str(),
+        broker_.http_address().to_string().c_str(), lines.profile.c_str(), flag.c_str(),
+        flag.c_str(), flag.c_str(), lines.others.c_str());
     std::fflush(stdout);
   }
 

@@ -1,12 +1,17 @@
 #include "cli/dev/local_ports.h"
 
 #include <arpa/inet.h>
+#include <fmt/format.h>
+#include <glob.h>
 #include <netinet/in.h>
 #include <poll.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include <cerrno>
+#include <filesystem>
+#include <fstream>
+#include <sstream>
 
 #include "cli/client/deadline.h"
 
@@ -102,6 +107,35 @@ Readiness ask_readiness(std::uint16_t http_port, std::chrono::milliseconds patie
   // "partitions: 3 of 10 open", a line for each check that fails.
   const auto body = head_end + 4;
   return {.ready = false, .why_not = answer.substr(body, answer.find('\n', body) - body)};
+}
+
+std::string holder_of(std::uint16_t port) {
+  std::set<std::string> sockets;
+  for (const char* table : {"/proc/net/tcp", "/proc/net/tcp6"}) {
+    std::ifstream in(table);
+    for (std::string line; std::getline(in, line);) {
+      std::istringstream words(line);
+      std::array<std::string, 10>
+          cells;  // the local address is the second, the state the fourth, the inode the last
+      for (std::string& each : cells) words >> each;
+      if (cells[1].ends_with(fmt::format(":{:04X}", port)) && cells[3] == "0A")
+        sockets.insert("socket:[" + cells[9] + "]");
+    }
+  }
+  glob_t found{};
+  glob("/proc/[0-9]*/fd/*", GLOB_NOSORT, nullptr, &found);
+  const std::vector<std::filesystem::path> descriptors(found.gl_pathv,
+                                                       found.gl_pathv + found.gl_pathc);
+  globfree(&found);
+  for (const auto& each : descriptors) {
+    std::error_code ignored;
+    if (!sockets.contains(std::filesystem::read_symlink(each, ignored))) continue;
+    const auto process = each.parent_path().parent_path();
+    std::string name;
+    std::getline(std::ifstream(process / "comm"), name);
+    return fmt::format("{} (pid {})", name, process.filename().string());
+  }
+  return "another program";
 }
 
 }  // namespace cli

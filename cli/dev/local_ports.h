@@ -12,6 +12,8 @@
 namespace cli {
 
 bool is_free(std::uint16_t port);
+// "java (pid 7)" listens there; "another program" when this user may not know.
+std::string holder_of(std::uint16_t port);
 
 // Gives each port once.
 class PortPicker {

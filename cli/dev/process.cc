@@ -54,7 +54,8 @@ std::string link_target(const std::string& link) {
 std::vector<char*> own_environment() {
   std::vector<char*> kept;
   for (char** each = environ; *each != nullptr; ++each) {
-    if (!std::string_view(*each).starts_with("MOLDAU_")) kept.push_back(*each);
+    const std::string_view variable(*each);
+    if (!variable.starts_with("MOLDAU_") && !variable.starts_with("KAFKA_")) kept.push_back(*each);
   }
   kept.push_back(nullptr);
   return kept;

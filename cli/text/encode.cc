@@ -9,41 +9,7 @@ namespace {
 constexpr std::string_view kAlphabet =
     "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 
-// The length of the sequence that `lead` opens, with the bounds of its second byte (Unicode 15,
-// table 3-7); 0 for a byte that opens none.
-struct Sequence {
-  std::size_t size;
-  unsigned char second_min;
-  unsigned char second_max;
-};
-Sequence sequence_of(unsigned char lead) {
-  if (lead < 0x80) return {1, 0, 0};
-  if (lead >= 0xC2 && lead <= 0xDF) return {2, 0x80, 0xBF};
-  if (lead == 0xE0) return {3, 0xA0, 0xBF};
-  if (lead == 0xED) return {3, 0x80, 0x9F};
-  if (lead >= 0xE1 && lead <= 0xEF) return {3, 0x80, 0xBF};
-  if (lead == 0xF0) return {4, 0x90, 0xBF};
-  if (lead >= 0xF1 && lead <= 0xF3) return {4, 0x80, 0xBF};
-  if (lead == 0xF4) return {4, 0x80, 0x8F};
-  return {0, 0, 0};
-}
-
 }  // namespace
-
-bool is_utf8(std::string_view bytes) {
-  for (std::size_t at = 0; at < bytes.size();) {
-    Sequence sequence = sequence_of(static_cast<unsigned char>(bytes[at]));
-    if (sequence.size == 0 || bytes.size() - at < sequence.size) return false;
-    for (std::size_t i = 1; i < sequence.size; ++i) {
-      auto byte = static_cast<unsigned char>(bytes[at + i]);
-      unsigned char low = i == 1 ? sequence.second_min : 0x80;
-      unsigned char high = i == 1 ? sequence.second_max : 0xBF;
-      if (byte < low || byte > high) return false;
-    }
-    at += sequence.size;
-  }
-  return true;
-}
 
 std::string to_base64(std::string_view bytes) {
   std::string out;

@@ -5,10 +5,11 @@
 #include <string>
 #include <string_view>
 
+#include "common/config/text_file.h"
+
 namespace cli {
 
-// Whether the bytes are well-formed UTF-8 (no surrogates, no overlong forms).
-bool is_utf8(std::string_view bytes);
+using config::is_utf8;
 
 // RFC 4648 base64 with padding.
 std::string to_base64(std::string_view bytes);

@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "cli/text/encode.h"
+#include "cli/text/json_members.h"
 
 namespace cli {
 namespace {
@@ -48,11 +49,12 @@ std::expected<void, std::string> add_header(const Json& json, Outgoing& record) 
   return {};
 }
 
-std::expected<void, std::string> add_headers(const Json& json, Outgoing& record) {
+std::expected<void, std::string> add_headers(const Json& json, const MaybeBytes& typed,
+                                             Outgoing& record) {
   if (json.is_null()) return {};
   if (json.is_object()) {
-    for (const auto& [name, value] : json.items())
-      record.headers.emplace_back(name, bytes_of(value));
+    for (auto& each : json_members(typed.value_or("")).value_or(JsonMembers()))
+      record.headers.push_back(std::move(each));
     return {};
   }
   if (!json.is_array()) return std::unexpected("\"headers\" is neither an array nor an object");
@@ -63,17 +65,17 @@ std::expected<void, std::string> add_headers(const Json& json, Outgoing& record)
 }
 
 std::expected<void, std::string> add_field(const std::string& name, const Json& json,
-                                           Outgoing& record) {
+                                           const MaybeBytes& typed, Outgoing& record) {
   if (name == "key") {
-    record.key = bytes_of(json);
+    record.key = typed;
   } else if (name == "value") {
-    record.value = bytes_of(json);
+    record.value = typed;
   } else if (name == "key_base64" || name == "value_base64") {
     auto bytes = decoded(name, json);
     if (!bytes) return std::unexpected(bytes.error());
     (name == "key_base64" ? record.key : record.value) = std::move(*bytes);
   } else if (name == "headers") {
-    return add_headers(json, record);
+    return add_headers(json, typed, record);
   } else if (name == "partition" || name == "timestamp") {
     if (!json.is_number_integer()) {
       return std::unexpected(fmt::format("\"{}\" is not an integer", name));
@@ -95,10 +97,12 @@ std::expected<void, std::string> add_field(const std::string& name, const Json& 
 std::expected<Outgoing, std::string> parse_json(std::string_view line, const LineFormat& format) {
   Json json = Json::parse(line, nullptr, /*allow_exceptions=*/false);
   if (json.is_discarded()) return std::unexpected("not JSON");
-  if (!json.is_object()) return std::unexpected("not a JSON object");
+  const auto members = json_members(line);
+  if (!members) return std::unexpected("not a JSON object");
   Outgoing record = format.defaults;
   for (const auto& [name, field] : json.items()) {
-    if (auto added = add_field(name, field, record); !added) return std::unexpected(added.error());
+    if (auto added = add_field(name, field, *member_called(*members, name), record); !added)
+      return std::unexpected(added.error());
   }
   return record;
 }
@@ -108,6 +112,13 @@ std::expected<Outgoing, std::string> parse_json(std::string_view line, const Lin
 std::expected<Outgoing, std::string> parse_line(std::string_view line, const LineFormat& format) {
   if (format.json) return parse_json(line, format);
   Outgoing record = format.defaults;
+  if (!format.key_field.empty()) {
+    const auto members = json_members(line);
+    if (!members) return std::unexpected("not a JSON object");
+    const auto* key = member_called(*members, format.key_field);
+    if (key == nullptr) return std::unexpected("it has no field " + format.key_field);
+    record.key = *key;
+  }
   std::size_t split =
       format.key_delimiter.empty() ? std::string_view::npos : line.find(format.key_delimiter);
   if (split != std::string_view::npos) {

@@ -18,6 +18,8 @@ struct LineFormat {
   bool empty_is_null = false;
   // What every record gets that does not bring its own (headers are put in front of its own).
   Outgoing defaults;
+  // The line is a JSON object and the value; this member of it is the key. Empty: no such thing.
+  std::string key_field;
 };
 
 // The record of one line (without its newline). The error says what is wrong with the line.

@@ -161,6 +161,17 @@ void MessageFormat::append(const Message& message, std::string& out) const {
   }
 }
 
+std::string unescaped(std::string_view text) {
+  std::string out;
+  for (std::size_t at = 0; at < text.size();) {
+    std::size_t next = at;
+    const auto escape = text[at] == '\\' ? parse_escape(text, next) : std::unexpected("");
+    out += escape.value_or(text[at]);
+    at = escape ? next : at + 1;
+  }
+  return out;
+}
+
 void append_json_line(const Message& message, std::string& out) {
   Json object;
   object["topic"] = message.topic;

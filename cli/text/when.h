@@ -12,6 +12,7 @@ namespace cli {
 
 // Milliseconds since 1970 for
 //   1767225600000            milliseconds since 1970
+//   1767225600               seconds: ten digits
 //   2026-01-01               midnight
 //   2026-01-01T12:30[:05[.250]][Z|+02:00]   also with a space for the T
 //   now, 15m, 2h, 7d         now, or that long before now (also with a leading '-')

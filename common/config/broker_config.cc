@@ -4,8 +4,10 @@
 #include <utility>
 
 #include "common/base/check.h"
+#include "common/base/uuid.h"
 #include "common/config/consumer_group_config.h"
 #include "common/config/listeners.h"
+#include "common/config/number.h"
 #include "common/config/security_config.h"
 #include "common/config/store.h"
 
@@ -127,6 +129,21 @@ std::expected<void, Error> check_relations(const BrokerConfig& config) {
   if (config.group_min_session_timeout_ms > config.group_max_session_timeout_ms)
     return std::unexpected(
         bad("group.min.session.timeout.ms", "it is larger than group.max.session.timeout.ms"));
+  const Values values(config.given);
+  for (const char* key : {"log.retention.ms", "log.retention.minutes", "log.retention.hours"}) {
+    if (!values.is_given(key)) continue;
+    if (number<std::int64_t>(values.required(key)) != 0) break;
+    return std::unexpected(
+        bad(key, "0 would delete the records of every topic at once; -1 keeps them for ever"));
+  }
+  if (number<std::int64_t>(values.required("log.cleaner.min.compaction.lag.ms")) >
+      number<std::int64_t>(values.required("log.cleaner.max.compaction.lag.ms")))
+    return std::unexpected(bad("log.cleaner.min.compaction.lag.ms",
+                               "it is larger than log.cleaner.max.compaction.lag.ms"));
+  if (config.cluster_id && !config.cluster_id->empty() && !base::Uuid::parse(*config.cluster_id))
+    return std::unexpected(
+        bad("moldau.cluster.id",
+            *config.cluster_id + " is not 22 characters of base64; without it, one is made"));
   if (config.group_consumer_assignors.empty())
     return std::unexpected(bad("group.consumer.assignors", "there must be one"));
   return check_consumer_groups({.given = &config.given});

@@ -129,9 +129,6 @@ std::optional<std::string> list_error(const Def& def, std::string_view text) {
     if (!def.allowed.one_of.empty() && !is_one_of(def.allowed, word))
       return "String must be one of: " + joined(def.allowed.one_of);
   }
-  std::ranges::sort(words);
-  if (!def.allowed.one_of.empty() && std::ranges::adjacent_find(words) != words.end())
-    return "A list may not name an element twice";
   return std::nullopt;
 }
 
@@ -183,6 +180,19 @@ std::string inert_text(const Def& def, std::string_view text) {
 
 bool was_always_taken(const Def& def, std::string_view key, std::string_view value) {
   return def.default_at_any_level && def.name == key && is_default(def, value);
+}
+
+// Each once and without blanks, as Kafka shows them: else tools see a drift.
+std::string plain_list(std::string_view text) {
+  std::string out;
+  for (const std::string& each : split_list(text)) {
+    if (std::ranges::count(split_list(out), each) == 0) out += (out.empty() ? "" : ",") + each;
+  }
+  return out;
+}
+
+bool is_choice_list(const Def& def) {
+  return def.type == Type::kList && !def.allowed.one_of.empty();
 }
 
 Error unknown_key(Resource resource, std::string_view key) {
@@ -256,7 +266,7 @@ std::expected<std::string, Error> parse_value(const Def& def, std::string_view t
     return std::unexpected(
         Error{ErrorKind::kNoEffect, std::string(def.name), inert_text(def, value)});
   if (def.type == Type::kBoolean) return same_ignoring_case(value, "true") ? "true" : "false";
-  return std::string(value);
+  return is_choice_list(def) ? plain_list(value) : std::string(value);
 }
 
 std::vector<std::string> split_list(std::string_view text) {
@@ -327,6 +337,10 @@ bool is_for_all(std::string_view broker_key) {
 
 std::int16_t level_of(Resource resource, std::string_view key, std::string_view value) {
   const Def* def = find(resource, key);
+  // Earlier releases refuse a word that is there twice, and would go by the default.
+  if (def != nullptr && is_choice_list(*def) && parse_value(*def, value) &&
+      split_list(plain_list(value)) != split_list(value))
+    return base::kUsersLevel;
   const bool was_taken = def == nullptr || was_always_taken(*def, key, value) ||
                          (def->effect == Effect::kHarmless && def->default_value == value);
   return was_taken ? base::kFirstLevel : def->level;

@@ -107,7 +107,7 @@ std::optional<std::string> advertised_error(std::span<const Listener> advertised
   for (const Listener& each : advertised) {
     if (std::ranges::find(listeners, each.name, &Listener::name) == listeners.end())
       return each.name + " is not one of the listeners";
-    if (each.host.empty() || each.host == "0.0.0.0" || each.host == "::")
+    if (each.host == "0.0.0.0" || each.host == "::")
       return "clients cannot connect to the address of " + each.name +
              ": name a host that they can reach";
   }

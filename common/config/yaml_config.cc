@@ -4,6 +4,13 @@
 
 #include <map>
 
+#include "common/auth/split.h"
+#include "common/config/from_kafka.h"
+#include "common/config/properties.h"
+#include "common/config/text_file.h"
+#include "common/config/units.h"
+#include "common/config/variables.h"
+
 namespace config {
 namespace {
 
@@ -18,17 +25,23 @@ struct Written {
   std::string origin;
 };
 
+using Environment = std::vector<std::pair<std::string, std::string>>;
+
 class Loader {
  public:
-  void add_file(const std::string& file_name, const std::string& text);
-  void add_environment(const std::vector<std::pair<std::string, std::string>>& environment);
+  void add_yaml(const std::string& file_name, const std::string& text);
+  void add_properties(const std::string& file_name, const std::string& text);
+  void add_kafka_variables(const Environment& environment);
+  void add_own_variables(const Environment& environment);
   void add_sets(const std::vector<std::string>& sets);
-  std::expected<GivenValues, std::string> finish() &&;
+  Loaded finish(Program program) &&;
 
  private:
   void fail(const std::string& origin, std::string_view why) {
-    if (!errors_.empty()) errors_ += '\n';
-    errors_ += origin + ": " + std::string(why);
+    out_.errors.push_back(origin + ": " + std::string(why));
+  }
+  void note(const std::string& origin, std::string_view what) {
+    out_.notes.push_back(origin + ": " + std::string(what));
   }
   std::string at(const YAML::Mark& mark) const {
     return file_name_ + ":" + std::to_string(mark.line + 1) + ":" + std::to_string(mark.column + 1);
@@ -41,26 +54,68 @@ class Loader {
 
   std::string file_name_;
   std::map<std::string, std::string> file_keys_;  // key -> where, to find repetitions
-  GivenValues values_;
-  std::string errors_;
+  std::string last_key_at_;
+  bool has_kafkas_directories_ = false;
+  Loaded out_;
 };
 
-void Loader::add_file(const std::string& file_name, const std::string& text) {
-  file_name_ = file_name;
+// yaml-cpp lets a quote run to the end of the text, but not over the end of a document.
+bool ends_within_quotes(const std::string& text) {
   try {
-    const YAML::Node root = YAML::Load(text);
-    if (!root.IsDefined() || root.IsNull()) return;
-    if (!root.IsMap()) return fail(at(root.Mark()), "a configuration is a map of keys to values");
-    walk(root, "", 0);
-  } catch (const YAML::Exception& error) {  // yaml-cpp has no other way to tell
-    fail(at(error.mark), error.msg);
+    YAML::LoadAll(text + "\n...\n");
+    return false;
+  } catch (const YAML::Exception& error) {
+    return error.msg == YAML::ErrorMsg::DOC_IN_SCALAR;
   }
+}
+
+void Loader::add_yaml(const std::string& file_name, const std::string& text) {
+  last_key_at_ = file_name_ = file_name;
+  const std::size_t errors = out_.errors.size();
+  try {
+    bool is_first = true;
+    for (const YAML::Node& root : YAML::LoadAll(text)) {
+      if (root.IsNull()) continue;
+      if (!std::exchange(is_first, false))
+        return fail(at(root.Mark()), "a second document begins here; a configuration is one");
+      if (!root.IsMap()) return fail(at(root.Mark()), "a configuration is a map of keys to values");
+      if (root["services"] || root["apiVersion"])
+        return fail(file_name,
+                    "this is a compose file or a manifest: `moldau config import` converts it");
+      walk(root, "", 0);
+    }
+    if (ends_within_quotes(text)) fail(last_key_at_, "a quote is not closed");
+  } catch (const YAML::Exception& error) {  // yaml-cpp has no other way to tell
+    fail(at(error.mark), error.msg + (ends_within_quotes(text) ? ": a quote is not closed" : ""));
+  }
+  if (const std::size_t tab = text.find("\n\t");
+      tab != std::string::npos && out_.errors.size() > errors)
+    fail(file_name + ":" + std::to_string(std::ranges::count(text.substr(0, tab), '\n') + 2),
+         "this line begins with a tab; YAML is indented with blanks");
+}
+
+void Loader::add_properties(const std::string& file_name, const std::string& text) {
+  const auto all = read_properties(text);
+  if (!all) return fail(file_name, all.error());
+  std::map<std::string, const Property*> last;
+  for (const Property& each : *all) last[each.key] = &each;
+  for (const Property& each : *all) {
+    const std::string origin = file_name + ":" + std::to_string(each.line);
+    if (each.key.empty()) return fail(origin, "a configuration has no [sections]");
+    if (last[each.key] == &each) {
+      take({each.key, each.value, origin});
+    } else {
+      note(origin, each.key + " is set again in line " + std::to_string(last[each.key]->line) +
+                       ", which counts");
+    }
+  }
+  has_kafkas_directories_ = true;
 }
 
 void Loader::walk(const YAML::Node& node, const std::string& prefix, int depth) {
   if (depth > kDepthMax) return fail(at(node.Mark()), "keys are nested too deeply");
   for (const auto& pair : node) {
-    const std::string origin = at(pair.first.Mark());
+    const std::string origin = last_key_at_ = at(pair.first.Mark());
     if (!pair.first.IsScalar()) {
       fail(origin, "a key must be a word");
       continue;
@@ -101,36 +156,48 @@ void Loader::take_sequence(const std::string& key, const YAML::Node& value,
   take({key, std::move(joined), origin});
 }
 
-// The key that a variable stands for; nothing when it is not one of ours.
-std::optional<std::string> key_of_variable(std::string_view variable) {
-  if (!variable.starts_with(kPrefix)) return std::nullopt;
-  // MOLDAU__HTTP__LISTEN is moldau.http.listen, MOLDAU_LOG__DIRS is log.dirs.
-  if (!variable.starts_with("MOLDAU__")) variable.remove_prefix(kPrefix.size());
-  std::string key;
-  for (std::size_t i = 0; i < variable.size(); ++i) {
-    const char c = variable[i];
-    if (variable.substr(i).starts_with("__")) {
-      key += '.';
-      ++i;
-    } else if (c >= 'A' && c <= 'Z') {
-      key += static_cast<char>(c - 'A' + 'a');
+// Clients and scripts have such variables too. So they give way to a file of YAML, and an unknown
+// one is no error.
+void Loader::add_kafka_variables(const Environment& environment) {
+  std::string taken;
+  for (const auto& [variable, value] : environment) {
+    const auto key = key_of_kafka_variable(variable);
+    if (!key) continue;
+    if (find(Resource::kBroker, *key) == nullptr &&
+        judge_foreign(*key, value) == Foreign::kUnknown) {
+      const auto near = did_you_mean(Resource::kBroker, *key);
+      note(variable, "passed over, it is no setting of a node" +
+                         (near ? "; did you mean " + std::string(*near) + "?" : ""));
+    } else if (file_keys_.contains(*key) || value.empty()) {
+      note(variable,
+           value.empty() ? "passed over, it is empty" : "passed over for " + file_keys_[*key]);
     } else {
-      key += c;
+      take({*key, value, variable});
+      if (out_.values.contains(*key)) taken += " " + variable;
+      has_kafkas_directories_ = has_kafkas_directories_ || *key == "log.dirs" || *key == "log.dir";
     }
   }
-  return key;
+  if (taken.empty()) return;
+  for (const auto& [variable, value] : environment) {
+    if (variable != "CLUSTER_ID" || out_.values.contains("moldau.cluster.id")) continue;
+    take({"moldau.cluster.id", value, variable});
+    taken += " " + variable;
+  }
+  note("from the environment", taken.substr(1));
 }
 
-void Loader::add_environment(const std::vector<std::pair<std::string, std::string>>& environment) {
+void Loader::add_own_variables(const Environment& environment) {
   for (const auto& [variable, value] : environment) {
-    const auto key = key_of_variable(variable);
+    const auto key = key_of_own_variable(variable);
     if (!key) continue;
-    // Kubernetes puts MOLDAU_PORT, MOLDAU_SERVICE_HOST and the like next to a service of that name:
-    // what neither has a dot nor looks like a key is not meant for us.
-    const bool ours =
-        find(Resource::kBroker, *key) != nullptr || key->find('.') != std::string::npos ||
-        (key->find('_') == std::string::npos && did_you_mean(Resource::kBroker, *key));
-    if (ours) take({*key, value, variable});
+    // With single underscores it may be somebody's own.
+    const bool is_doubtful =
+        !variable.contains("__") && key->contains('.') && find(Resource::kBroker, *key) == nullptr;
+    if (const auto near = is_doubtful ? did_you_mean(Resource::kBroker, *key) : std::nullopt) {
+      note(variable, "passed over; did you mean " + std::string(*near) + "?");
+    } else {
+      take({*key, value, variable});
+    }
   }
 }
 
@@ -146,31 +213,70 @@ void Loader::add_sets(const std::vector<std::string>& sets) {
 }
 
 void Loader::take(Written written) {
-  const Def* def = find(Resource::kBroker, written.key);
-  if (def == nullptr) {
-    std::string why = "unknown key " + written.key;
-    if (const auto near = did_you_mean(Resource::kBroker, written.key))
-      why += ", did you mean " + std::string(*near) + "?";
-    return fail(written.origin, why);
+  auto& [key, value, origin] = written;
+  const Def* def = find(Resource::kBroker, key);
+  // Paths and passwords are bytes; what is told to others is text.
+  if ((key == "broker.rack" || key.contains("listeners") || key == "super.users") &&
+      !is_utf8(value))
+    return fail(origin, key + " is not UTF-8; was it saved as Windows-1252?");
+  if (is_said_otherwise(key)) {
+    out_.values[key] = {value, origin};
+    return;
   }
-  auto parsed = parse_value(*def, written.value);
-  if (!parsed) return fail(written.origin, parsed.error().message);
-  values_[written.key] = {*std::move(parsed), std::move(written.origin)};
+  auto parsed = def == nullptr ? std::unexpected(Error{ErrorKind::kUnknownKey})
+                               : parse_value(*def, without_unit(key, value));
+  if (parsed) {
+    out_.values[key] = {*std::move(parsed), origin};
+    return;
+  }
+  const Foreign foreign = judge_foreign(key, value);
+  if (foreign == Foreign::kHarmless && parsed.error().kind != ErrorKind::kInvalidValue)
+    return note(origin, key + " is not needed here, and is passed over");
+  if (def != nullptr) return fail(origin, parsed.error().message);
+  if (foreign == Foreign::kChangesBehaviour)
+    return fail(origin, key + " asks for something that Moldau does not have");
+  const auto near = did_you_mean(Resource::kBroker, key);
+  fail(origin, "unknown key " + key + (near ? ", did you mean " + std::string(*near) + "?" : ""));
 }
 
-std::expected<GivenValues, std::string> Loader::finish() && {
-  if (!errors_.empty()) return std::unexpected(std::move(errors_));
-  return std::move(values_);
+Loaded Loader::finish(Program program) && {
+  translate(program, has_kafkas_directories_, out_);
+  return std::move(out_);
 }
 
 }  // namespace
 
-std::expected<GivenValues, std::string> load(const LoadInput& input) {
+bool is_properties(std::string_view file_name, std::string_view text) {
+  if (file_name.ends_with(".properties")) return true;
+  for (std::string_view line : auth::split(text, '\n')) {
+    line = auth::trimmed(line);
+    if (!line.empty() && !line.starts_with('#')) return line.find('=') < line.find_first_of(":#");
+  }
+  return false;
+}
+
+Loaded read_settings(const LoadInput& input) {
   Loader loader;
-  if (!input.file_name.empty()) loader.add_file(input.file_name, input.file_text);
-  loader.add_environment(input.environment);
+  const std::string text = decoded_text(input.file_text);
+  if (is_properties(input.file_name, text)) {
+    loader.add_properties(input.file_name, text);
+  } else if (!input.file_name.empty()) {
+    loader.add_yaml(input.file_name, text);
+  }
+  loader.add_kafka_variables(input.environment);
+  loader.add_own_variables(input.environment);
   loader.add_sets(input.sets);
-  return std::move(loader).finish();
+  return std::move(loader).finish(input.program);
+}
+
+std::expected<GivenValues, std::string> load(const LoadInput& input,
+                                             std::vector<std::string>* notes) {
+  Loaded all = read_settings(input);
+  if (notes != nullptr) *notes = all.notes;
+  if (all.errors.empty()) return std::move(all.values);
+  std::string lines;
+  for (const std::string& each : all.errors) lines += (lines.empty() ? "" : "\n") + each;
+  return std::unexpected(lines);
 }
 
 std::string environment_name(std::string_view key) {

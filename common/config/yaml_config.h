@@ -1,9 +1,9 @@
-// Reads a configuration: YAML file, --set, environment. Shells read the file and the environment;
-// this only takes their text. Malformed, unknown and repeated keys are refused with their place.
+// Reads a configuration: a file of YAML or properties, --set, environment. Shells read the file and
+// the environment; this only takes their text. Malformed, unknown and repeated keys are refused
+// with their place.
 //
 // Keys are Kafka's, dotted or nested: "log.retention.ms: 1" and "log: {retention: {ms: 1}}" are the
-// same. In the environment MOLDAU_LOG__RETENTION__MS is log.retention.ms and MOLDAU__HTTP__LISTEN
-// is moldau.http.listen: two underscores are a dot and letters are in upper case.
+// same. Of the environment: variables.h.
 #pragma once
 
 #include <expected>
@@ -17,17 +17,32 @@
 
 namespace config {
 
+enum class Program : std::uint8_t { kBroker, kController, kBoth };
+
 struct LoadInput {
   std::string file_name;  // for messages; empty: no file
   std::string file_text;
   std::vector<std::string> sets;  // "a.b=c" of --set, last one wins
   std::vector<std::pair<std::string, std::string>>
       environment;  // all of it; others are passed over
+  Program program = Program::kBroker;
 };
+
+// Each line begins with its place.
+struct Loaded {
+  GivenValues values;              // all that are good
+  std::vector<std::string> notes;  // what was passed over
+  std::vector<std::string> errors;
+};
+
+Loaded read_settings(const LoadInput& input);
+// By its name, or by its first line that says something.
+bool is_properties(std::string_view file_name, std::string_view text);
 
 // The values with precedence flag > environment > file. All errors found, one a line, each with its
 // place ("moldau.yaml:3:5: ..."), as text for people.
-std::expected<GivenValues, std::string> load(const LoadInput& input);
+std::expected<GivenValues, std::string> load(const LoadInput& input,
+                                             std::vector<std::string>* notes = nullptr);
 
 // The variable that stands for a key, for messages and documentation.
 std::string environment_name(std::string_view key);

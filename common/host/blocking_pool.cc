@@ -62,7 +62,7 @@ void BlockingPool::run(io::Executor::Work work) {
     return work();  // the caller waits instead
   }
   queue_.push_back({std::move(work), sched_getcpu()});
-  if (queue_.size() > idle_ && threads_.size() < options_.threads_max) {
+  if (queue_.size() > idle_ && threads_.size() < threads_max_) {
     if (add_thread()) return;
     if (threads_.empty()) {
       work = std::move(queue_.back().work);

@@ -3,6 +3,7 @@
 // slows down instead of memory growing. Costs of a hop: docs/decisions/0003-reactor.md.
 #pragma once
 
+#include <atomic>
 #include <deque>
 #include <functional>
 #include <thread>
@@ -34,6 +35,9 @@ class BlockingPool {
   void stop();
   std::size_t thread_count() const;
 
+  // Threads that there are already stay.
+  void allow_threads(std::size_t most) { threads_max_ = most; }
+
  private:
   struct Item {
     io::Executor::Work work;
@@ -44,6 +48,7 @@ class BlockingPool {
   bool add_thread() MOLDAU_REQUIRES(mutex_);
 
   const Options options_;
+  std::atomic<std::size_t> threads_max_{options_.threads_max};
   mutable base::Mutex mutex_;
   base::Condition wake_;
   std::deque<Item> queue_ MOLDAU_GUARDED_BY(mutex_);

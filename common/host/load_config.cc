@@ -1,5 +1,7 @@
 #include "common/host/load_config.h"
 
+#include <cstdio>
+#include <filesystem>
 #include <fstream>
 #include <iterator>
 #include <string_view>
@@ -11,11 +13,14 @@ extern char** environ;
 namespace host {
 
 std::expected<config::GivenValues, std::string> load_config(const std::string& file,
-                                                            const std::vector<std::string>& sets) {
+                                                            const std::vector<std::string>& sets,
+                                                            config::Program program) {
   config::LoadInput input;
   if (!file.empty()) {
     std::ifstream text(file);
-    if (!text) return std::unexpected("cannot read " + file);
+    std::error_code ignored;
+    if (!text || std::filesystem::is_directory(file, ignored))
+      return std::unexpected("cannot read " + file);
     input.file_name = file;
     input.file_text.assign(std::istreambuf_iterator<char>(text), {});
   }
@@ -26,7 +31,11 @@ std::expected<config::GivenValues, std::string> load_config(const std::string& f
     input.environment.emplace_back(variable.substr(0, equals), variable.substr(equals + 1));
   }
   input.sets = sets;
-  return config::load(input);
+  input.program = program;
+  std::vector<std::string> notes;
+  auto loaded = config::load(input, &notes);
+  for (const std::string& each : notes) std::fprintf(stderr, "note: %s\n", each.c_str());
+  return loaded;
 }
 
 }  // namespace host

@@ -6,11 +6,13 @@
 #include <vector>
 
 #include "common/config/broker_config.h"
+#include "common/config/yaml_config.h"
 
 namespace host {
 
-// `file` may be empty. All errors, one a line, for people.
+// `file` may be empty. All errors, one a line, for people. Notes go to stderr.
 std::expected<config::GivenValues, std::string> load_config(const std::string& file,
-                                                            const std::vector<std::string>& sets);
+                                                            const std::vector<std::string>& sets,
+                                                            config::Program program);
 
 }  // namespace host

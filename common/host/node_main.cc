@@ -26,7 +26,7 @@ int run(const NodeProgram& program, const Flags& flags) {
     std::fprintf(stderr, "%s: %s\n", program.name, why.c_str());
     return kExitBadConfig;
   };
-  auto given = load_config(flags.file, flags.sets);
+  auto given = load_config(flags.file, flags.sets, program.role);
   if (!given) return refuse(given.error());
   const auto config = config::BrokerConfig::from(std::move(*given));
   if (!config) return refuse(config.error().message);
@@ -48,7 +48,8 @@ int run(const NodeProgram& program, const Flags& flags) {
 int node_main(const NodeProgram& program, int argc, char** argv) {
   CLI::App app(program.about, program.name);
   Flags flags;
-  app.add_option("--config", flags.file, "YAML file with the configuration")->type_name("FILE");
+  app.add_option("--config", flags.file, "The configuration, as YAML or server.properties")
+      ->type_name("FILE");
   app.add_option("--set", flags.sets, "A configuration value; may be given again")
       ->type_name("NAME=VALUE")
       ->expected(1)

@@ -6,6 +6,7 @@
 
 #include "common/base/diag.h"
 #include "common/config/broker_config.h"
+#include "common/config/yaml_config.h"
 #include "common/host/system_clock.h"
 
 namespace host {
@@ -17,6 +18,7 @@ struct NodeProgram {
   std::string (*check)(const config::BrokerConfig& config);
   // Runs until SIGINT or SIGTERM; the exit code. Signals are blocked, and no thread exists yet.
   int (*run)(const config::BrokerConfig& config, base::Diag& diag, SystemClock& clock);
+  config::Program role = config::Program::kBroker;
 };
 
 int node_main(const NodeProgram& program, int argc, char** argv);

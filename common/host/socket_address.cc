@@ -2,6 +2,8 @@
 
 #include <arpa/inet.h>
 #include <fcntl.h>
+#include <ifaddrs.h>
+#include <net/if.h>
 #include <netdb.h>
 #include <netinet/tcp.h>
 #include <unistd.h>
@@ -100,6 +102,33 @@ void set_stream_options(int socket) {
   if ((flags & O_NONBLOCK) == 0) fcntl(socket, F_SETFL, flags | O_NONBLOCK);
   const int on = 1;
   setsockopt(socket, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
+}
+
+bool is_loopback(const std::string& host) {
+  return host.starts_with("127.") || host == "::1" || host == "localhost";
+}
+
+std::string name_for_others() {
+  char name[256] = {};
+  gethostname(name, sizeof name - 1);
+  const auto is_for_others = [](const std::string& host) {
+    return !is_loopback(host) && !host.starts_with("fe80:");
+  };
+  if (const auto known = resolve({name, 0}, Resolve::kNames);
+      known && is_for_others(to_address(known->storage).host))
+    return name;
+  ifaddrs* list = nullptr;
+  getifaddrs(&list);
+  const std::unique_ptr<ifaddrs, decltype(&freeifaddrs)> owner(list, &freeifaddrs);
+  for (const ifaddrs* each = list; each != nullptr; each = each->ifa_next) {
+    const int family = each->ifa_addr == nullptr ? AF_UNSPEC : each->ifa_addr->sa_family;
+    if ((family != AF_INET && family != AF_INET6) || (each->ifa_flags & IFF_RUNNING) == 0) continue;
+    sockaddr_storage storage{};
+    std::memcpy(&storage, each->ifa_addr,
+                family == AF_INET ? sizeof(sockaddr_in) : sizeof(sockaddr_in6));
+    if (std::string host = to_address(storage).host; is_for_others(host)) return host;
+  }
+  return "127.0.0.1";
 }
 
 }  // namespace host

@@ -32,4 +32,8 @@ void set_stream_options(int socket);
 // "operation address: reason" with errno's value.
 io::IoError socket_error(const char* operation, const io::Address& address, int code);
 
+bool is_loopback(const std::string& host);
+// This machine's name; or an address of it, where the name stands for loopback or for nothing.
+std::string name_for_others();
+
 }  // namespace host

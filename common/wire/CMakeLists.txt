@@ -32,7 +32,7 @@ moldau_library(wire SOURCES api_key.cc error_code.cc frame.cc reader.cc writer.c
   DEPS base)
 add_dependencies(wire wire_generated)
 # Many tiny sources: compiled in batches, else most of the time goes into the same headers.
-set_target_properties(wire PROPERTIES UNITY_BUILD ON UNITY_BUILD_MODE BATCH UNITY_BUILD_BATCH_SIZE 16)
+set_target_properties(wire PROPERTIES UNITY_BUILD ON UNITY_BUILD_MODE BATCH UNITY_BUILD_BATCH_SIZE 48)
 set_source_files_properties(api_key.cc error_code.cc frame.cc reader.cc writer.cc
   PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 

@@ -22,6 +22,7 @@ int main(int argc, char** argv) {
   return host::node_main({.name = "moldau-controller",
                           .about = "A controller of a Moldau cluster",
                           .check = lack_of,
-                          .run = controller::shell::run_controller},
+                          .run = controller::shell::run_controller,
+                          .role = config::Program::kController},
                          argc, argv);
 }

@@ -221,11 +221,14 @@ std::vector<Problem> contradictions(const ClusterSpec& spec, const std::string& 
     out.push_back({"metadata.name", "must have at most 30 characters, and no dots"});
   }
   std::set<std::uint16_t> ports;
+  std::set<std::pair<std::string, std::int32_t>> routes;
   for (std::size_t i = 0; i < spec.listeners.size(); ++i) {
     const ListenerSpec& each = spec.listeners[i];
     const std::string at = "spec.listeners[" + std::to_string(i) + "]";
     look_at_listener(each, at, out);
     look_at_fields(each, spec.security.enabled, at, out);
+    if (each.is_routed() && !routes.emplace(each.advertised_host, each.advertised_port).second)
+      out.push_back({at + ".advertisedHost", "another listener has it"});
     if (!ports.insert(each.port).second) out.push_back({at + ".port", "another listener has it"});
     if (i == 0 && each.type != ListenerSpec::Type::kInternal) {
       out.push_back({at + ".type", "the first listener must be internal"});

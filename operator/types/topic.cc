@@ -3,13 +3,15 @@
 #include <utility>
 
 #include "common/config/def.h"
+#include "common/config/units.h"
 
 namespace kube {
 
 std::map<std::string, std::string> config_texts(const Json& config) {
   std::map<std::string, std::string> out;
   for (const auto& [key, value] : config.items()) {
-    out[key] = value.is_string() ? value.get<std::string>() : value.dump();
+    out[key] =
+        value.is_string() ? config::without_unit(key, value.get<std::string>()) : value.dump();
   }
   return out;
 }

@@ -16,10 +16,13 @@ def doors(world, namespace):
     """TLS by fixed ports of the machines; routes of both kinds are told while unknown, then made, then removed."""
     # A Service's fixed port is taken from the low ones, which Kubernetes gives away last.
     ports = {"name": "ports", "port": 9095, "type": "nodePort", "nodePort": 30010, "externalTrafficPolicy": "Local"}
-    hosts = {"bootstrapHost": "kafka.example", "advertisedHost": "kafka-{nodeId}.example"}
+
+    def hosts(name):
+        return {"bootstrapHost": name + ".example", "advertisedHost": name + "-{nodeId}.example"}
+
     routes = [
-        {"name": "shift", "port": 9096, "type": "route", **hosts},
-        {"name": "gate", "port": 9097, "type": "tlsRoute", "gateway": {"name": "edge"}, **hosts},
+        {"name": "shift", "port": 9096, "type": "route", **hosts("a")},
+        {"name": "gate", "port": 9097, "type": "tlsRoute", "gateway": {"name": "edge"}, **hosts("b")},
     ]
     made(world, namespace, controllers=1, security={}, listeners=[LISTENERS[0], ports, *routes])
     world.topic(namespace, "demo", "a")

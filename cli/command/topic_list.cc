@@ -1,0 +1,70 @@
+// moldau topic list.
+#include <fmt/format.h>
+
+#include <nlohmann/json.hpp>
+
+#include "cli/command/leaf.h"
+#include "cli/command/topic_describe.h"
+#include "cli/text/quantity.h"
+#include "cli/text/table.h"
+
+namespace cli {
+namespace {
+
+struct TopicListOptions {
+  std::vector<std::string> patterns;
+  bool internal = false;
+  bool size = false;
+};
+
+void list_topics(const TopicListOptions& options, Context& context) {
+  auto metadata = context.cluster().metadata(std::nullopt);
+  std::map<std::string, std::int64_t> sizes;
+  std::vector<Table::Column> columns{{"NAME"}, {"PARTITIONS", true}, {"REPLICAS", true}};
+  if (options.size) {
+    columns.push_back({"ON ALL DISKS", true});
+    for (const auto& broker : metadata.brokers) {
+      for (const auto& [where, size] : replica_sizes(context.cluster(), broker.node_id))
+        sizes[where.first] += size;
+    }
+  }
+  std::ranges::sort(metadata.topics, {}, [&](const auto& topic) {
+    const auto known = sizes.find(topic.name.value_or(""));
+    return std::pair(known == sizes.end() ? 0 : -known->second, topic.name);
+  });
+  Table table(columns);
+  Json json = Json::array();
+  for (const auto& topic : metadata.topics) {
+    const std::string name = topic.name.value_or("");
+    if ((topic.is_internal && !options.internal) || !matches_any(options.patterns, name)) continue;
+    const std::size_t replicas =
+        topic.partitions.empty() ? 0 : topic.partitions[0].replica_nodes.size();
+    std::vector row{name, std::to_string(topic.partitions.size()), std::to_string(replicas)};
+    json.push_back({{"name", name},
+                    {"topic_id", topic.topic_id.to_string()},
+                    {"internal", topic.is_internal},
+                    {"partitions", topic.partitions.size()},
+                    {"replication_factor", replicas}});
+    if (options.size) {
+      row.push_back(sizes.contains(name) ? human_bytes(sizes[name]) : "-");
+      json.back()["bytes"] = sizes.contains(name) ? Json(sizes[name]) : Json();
+    }
+    table.add(row);
+  }
+  if (context.json()) return context.print_json(json);
+  if (!table.empty()) return context.print(table.draw(context.color()));
+  context.remark(options.patterns.empty() ? "no topics yet: make one with `moldau topic create`"
+                                          : "no topic is like " + joined(options.patterns));
+}
+
+}  // namespace
+
+void add_topic_list_command(CLI::App& topic, Context& context) {
+  auto options = std::make_shared<TopicListOptions>();
+  CLI::App* list = add_leaf(topic, context, "list", "List topics", options, list_topics);
+  list->add_option("PATTERN", options->patterns, "Only names like this, as 'orders-*'");
+  list->add_flag("-i,--internal", options->internal, "Also the cluster's own topics");
+  list->add_flag("-s,--size", options->size, "With the bytes of all replicas, the largest first");
+}
+
+}  // namespace cli
