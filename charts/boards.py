@@ -95,6 +95,10 @@ CLUSTER = [
         graph("Logs", "bytes", ("sum by (pod) (moldau_log_size_bytes{$S})", NODE), stack=True),
         graph("Free disk", "percentunit",
               ("min by (pod) (moldau_log_directory_free_bytes{$S} / moldau_log_directory_size_bytes{$S})", NODE), least=0),
+        graph("Free disk in a week", "percentunit",
+              ("min by (pod) (predict_linear(moldau_log_directory_free_bytes{$S}[6h], 604800)"
+               " / moldau_log_directory_size_bytes{$S})", NODE),
+              about="If it goes on as in the last six hours. Below zero, the disk is full before then."),
         graph("Group commit, 99 %", "s", (quantile(0.99, "moldau_flush_seconds", "pod"), NODE),
               about="What the syncs of one group commit took: acks=all waits for it."),
         graph("Group commits", "ops", (rate("moldau_flush_rounds_total"), NODE)),
@@ -103,9 +107,8 @@ CLUSTER = [
         graph("Compaction backlog", "percentunit", ("max by (pod) (moldau_compaction_dirty_ratio_max{$S})", NODE),
               about="Dirty share of the dirtiest compacted log.", least=0),
         graph("Partitions that cannot be compacted", "short",
-              ("sum by (pod) (moldau_compaction_uncleanable_partitions{$S})", NODE), width=12, least=0),
-        graph("Log directories out of service", "short", ("sum by (pod) (moldau_log_directory_failed{$S})", NODE), width=12,
-              least=0),
+              ("sum by (pod) (moldau_compaction_uncleanable_partitions{$S})", NODE), least=0),
+        graph("Log directories out of service", "short", ("sum by (pod) (moldau_log_directory_failed{$S})", NODE), least=0),
     ]),
     ("Controllers", [
         graph("Who leads", "none", ("max by (pod) (moldau_controller_leading{$S})", NODE), least=0),
@@ -130,7 +133,7 @@ CLUSTER = [
         graph("File descriptors", "percentunit",
               ("max by (pod) (process_open_fds{$S} / process_max_fds{$S})", NODE), least=0),
         graph("Up for", "s", ("max by (pod) (time() - process_start_time_seconds{$S})", NODE)),
-        table("Releases", "short", "moldau_build_info{$S}", ["pod", "component", "version"], width=8),
+        table("Releases", "short", "moldau_build_info{$S}", ["pod", "instance", "component", "version"], width=8),
     ]),
 ]
 

@@ -5,6 +5,7 @@ usage: dashboards.py [DIRECTORY]"""
 
 import json
 import os
+import re
 import sys
 
 HERE = os.path.dirname(os.path.abspath(__file__))
@@ -30,6 +31,9 @@ def variables(kind):
     chosen = [source, variable("namespace", "Namespace", "label_values(moldau_led_partitions, namespace)"),
               variable("cluster", "Cluster", 'label_values(moldau_led_partitions{namespace="$namespace"}, moldau_cluster)')]
     within = SELECTORS["$S"]
+    # The label that names a node: the last of the two that there is. A plain scrape has no pod.
+    labels = f"query_result(count by (instance, pod) (moldau_build_info{{{within}}}))"
+    chosen.append({**variable("node", "Nodes by", labels), "regex": r"/.*\b(instance|pod)=/", "hide": 2})
     if kind == "topic":
         chosen.append(variable("topic", "Topic", f"label_values(moldau_log_size_bytes{{{within}}}, topic)", True))
     if kind == "group":
@@ -102,6 +106,13 @@ def panels(rows):
     return out
 
 
+def by_node(made):
+    for each in (each for panel in made for each in panel.get("targets", [])):
+        for key in ("expr", "legendFormat"):
+            each[key] = re.sub(r"\bpod\b", "$node", each[key])
+    return made
+
+
 def board(name):
     title, kind, rows = BOARDS[name]
     return {"uid": f"moldau-{name}", "title": title, "tags": ["moldau"], "schemaVersion": 39, "version": 1, "editable": True,
@@ -109,7 +120,7 @@ def board(name):
             "templating": {"list": variables(kind)}, "annotations": {"list": []},
             "links": [{"type": "dashboards", "title": "Moldau", "tags": ["moldau"], "asDropdown": True, "includeVars": True,
                        "keepTime": True}],
-            "panels": panels(rows)}
+            "panels": panels(rows) if kind == "operator" else by_node(panels(rows))}
 
 
 def text(name):

@@ -7,5 +7,5 @@ moldau_library(config
 target_link_libraries(config PRIVATE yaml-cpp)
 moldau_test(config_test
   SOURCES broker_config_test.cc cleaner_config_test.cc consumer_group_config_test.cc def_test.cc describe_test.cc throttled_replicas_test.cc topic_config_test.cc
-    yaml_config_test.cc
+    forms_test.cc reference_test.cc yaml_config_test.cc
   DEPS config)

@@ -155,7 +155,8 @@ TEST(Defs, HoldsRanges) {
             "uncompressed, zstd, lz4, snappy, gzip, producer");
   EXPECT_EQ(refusal(Resource::kTopic, "cleanup.policy", " compact , delete "), "");
   EXPECT_EQ(refusal(Resource::kTopic, "cleanup.policy", ""), "");
-  EXPECT_NE(refusal(Resource::kTopic, "cleanup.policy", "compact,compact"), "");
+  EXPECT_EQ(refusal(Resource::kTopic, "cleanup.policy", "compact,compact"), "");
+  EXPECT_EQ(level_of(Resource::kTopic, "cleanup.policy", "compact,compact"), base::kUsersLevel);
   EXPECT_NE(refusal(Resource::kTopic, "cleanup.policy", "compact,"), "");
   EXPECT_NE(refusal(Resource::kTopic, "cleanup.policy", "Delete"), "");
   EXPECT_NE(refusal(Resource::kTopic, "moldau.durability", "none"), "");

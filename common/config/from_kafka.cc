@@ -4,6 +4,7 @@
 
 #include "common/auth/split.h"
 #include "common/config/def.h"
+#include "common/config/number.h"
 
 namespace config {
 namespace {
@@ -112,6 +113,7 @@ class Translation {
     const bool has_both = roles && roles->value.contains(',');
     if (const auto names = take("controller.listener.names")) take_controller_listeners(*names);
     find_quorum(roles.has_value());
+    if (roles) count_controllers_from_one();
     if (is_kafkas || roles) place_data(has_both);
     if (!has_both || program_ == Program::kBoth) return;
     all_.notes.push_back(roles->origin + ": process.roles: this is the " + own +
@@ -172,6 +174,26 @@ class Translation {
              "this is one node of a cluster: run moldau-broker and moldau-controller, not moldau "
              "dev");
     }
+  }
+
+  // Kafka's may begin at 0. Brokers have ids of their own, which stay.
+  void count_controllers_from_one() {
+    const auto voters = values_.find("controller.quorum.voters");
+    if (voters == values_.end()) return;
+    const auto all = split_list(voters->second.value);
+    if (std::ranges::none_of(all, [](const std::string& each) { return each.starts_with("0@"); }))
+      return;
+    const auto next = [](const std::string& id) {
+      return std::to_string(number<std::int64_t>(id) + 1);
+    };
+    std::string moved;
+    for (const std::string& each : all)
+      moved += "," + next(each.substr(0, each.find('@'))) + each.substr(each.find('@'));
+    voters->second.value = moved.substr(1);
+    if (program_ == Program::kController && values_.contains("node.id"))
+      values_["node.id"].value = next(values_["node.id"].value);
+    all_.notes.emplace_back(
+        "controller.quorum.voters: controllers count from 1, so their ids are one higher here");
   }
 
   // Else the metadata would miss the volume that was mounted for Kafka.

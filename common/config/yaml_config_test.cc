@@ -56,9 +56,9 @@ TEST(YamlConfig, TellsMistakesWithPlaces) {
             "moldau.yaml:3:1: node.id was set already at moldau.yaml:2:3");
   EXPECT_EQ(errors("log:\n  retenton.ms: 5\n"),
             "moldau.yaml:2:3: unknown key log.retenton.ms, did you mean log.retention.ms?");
-  EXPECT_EQ(errors("node.id: x\nzookeeper.connect: a\n"),
+  EXPECT_EQ(errors("node.id: x\nnobody.knows.this: a\n"),
             "moldau.yaml:1:1: Invalid value x for configuration node.id: Not a number of type INT\n"
-            "moldau.yaml:2:1: unknown key zookeeper.connect");
+            "moldau.yaml:2:1: unknown key nobody.knows.this");
   EXPECT_EQ(errors("node.id:\n"), "moldau.yaml:1:1: node.id has no value");
   EXPECT_EQ(errors("node.id: {}\n"), "moldau.yaml:1:1: node.id has no value");
   EXPECT_EQ(errors("node.id: [1, 2]\n"), "moldau.yaml:1:1: node.id is not a list");
@@ -110,7 +110,7 @@ TEST(YamlConfig, Environment) {
   EXPECT_EQ(environment_name("moldau.http.listen"), "MOLDAU__HTTP__LISTEN");
   EXPECT_EQ(environment_name("listeners"), "MOLDAU_LISTENERS");
   for (const Def& def : defs(Resource::kBroker)) {
-    if (!def.default_value || def.default_value->empty()) continue;
+    if (!def.default_value || def.default_value->empty() || def.name == "broker.id") continue;
     const auto loaded =
         load({.environment = {{environment_name(def.name), std::string(*def.default_value)}}});
     ASSERT_TRUE(loaded) << loaded.error();

@@ -80,8 +80,12 @@ def write_archive(path, name, trees, config, architecture="amd64"):
         "layers": layers}))
     index = {"schemaVersion": 2, "manifests": [{**manifest, "annotations": {
         "io.containerd.image.name": name, "org.opencontainers.image.ref.name": name.rsplit(":", 1)[1]}}]}
+    # `docker load` goes by this one.
+    config_path, *layer_paths = ["blobs/" + each["digest"].replace(":", "/") for each in (described, *layers)]
+    for_docker = [{"Config": config_path, "RepoTags": [name], "Layers": layer_paths}]
     with tarfile.open(path + ".new", "w", format=tarfile.USTAR_FORMAT) as archive:
         for member, data in [("oci-layout", b'{"imageLayoutVersion":"1.0.0"}'), ("index.json", encode(index)),
+                             ("manifest.json", encode(for_docker)),
                              *(("blobs/" + key.replace(":", "/"), data) for key, data in sorted(blobs.items()))]:
             entry = tarfile.TarInfo(member)
             entry.size = len(data)

@@ -177,6 +177,25 @@ class BadGroups:
                     equal(first.sync(), 0, "and syncs")
             equal(silent.beat(), UNKNOWN_MEMBER, "who never synced is out")
 
+    def no_rebalance_timeout(self):
+        """The group waits for its first member all the same."""
+        with Connection(self.node, 60) as a, Connection(self.node, 60) as b:
+            first, second = Joining(a, "no.timeout"), Joining(b, "no.timeout")
+            first.times = second.times = (30_000, 0)
+            equal((first.join(), first.sync()), (0, 0), "the first member joins")
+            second.send()
+            time.sleep(0.5)
+            equal((first.join(), second.receive(), len(first.members)), (0, 0, 2), "both join")
+
+    def much_metadata(self):
+        with Connection(self.node, 60) as c:
+            member = Joining(c, "much.metadata")
+            equal((member.join(), member.sync(bytes(3 * MIB))), (0, 0), "an assignment of 3 MiB")
+        self.node.restart()
+        with Connection(self.node, 60) as member.c:
+            equal(committed(member.c, "much.metadata"), -1, "the group is loaded")
+            equal(member.beat(), 0, "its member is still in it")
+
     def many(self):
         before = self.node.memory()
         failures = []
@@ -211,4 +230,6 @@ def run_bad_groups(suite, context):
              ("configs out of bounds", BadGroups.out_of_bounds),
              ("an expression that explodes", BadGroups.exploding_expression),
              ("a member that never syncs", BadGroups.never_syncs), ("10,000 groups", BadGroups.many)]
+    if context.against != "kafka":  # Kafka fails these
+        tests += [("no rebalance timeout", BadGroups.no_rebalance_timeout), ("much metadata", BadGroups.much_metadata)]
     run_on_a_node(suite, context, "bad groups", tests, BadGroups)

@@ -109,6 +109,7 @@ def assigned(world, namespace):
 
 def slow_api(world, namespace):
     """The API server stands still for longer than a Lease lasts. The same operator goes on afterwards."""
+    until("the operator leads", 60, lambda: world.operator_metric("moldau_operator_leader") == 1)
     world.lab.enter(
         "cp", "sh", "-c", f"p=$(cat {world.lab.directory}/cp/apiserver.pid); kill -STOP $p; sleep 16; kill -CONT $p"
     )

@@ -6,6 +6,7 @@ and otherwise over series of our own.
 usage: run.py --binaries DIRECTORY [--only WORD] [--scrape NAME=ADDRESS,LABEL=VALUE...]"""
 
 import argparse
+import copy
 import json
 import math
 import os
@@ -20,6 +21,7 @@ ROOT = os.path.dirname(os.path.dirname(HERE))
 sys.path[:0] = [HERE, os.path.join(ROOT, "tests/cluster"), os.path.join(ROOT, "tests/client"), os.path.join(ROOT, "charts")]
 import alerts  # noqa: E402
 import dashboards  # noqa: E402
+import metrics_reference  # noqa: E402
 import prometheus  # noqa: E402
 import test_dev  # noqa: E402
 from harness import deps, node as nodes  # noqa: E402
@@ -28,7 +30,8 @@ from harness.suite import Failed, Suite, check, equal  # noqa: E402
 CHART = os.path.join(ROOT, "charts/moldau")
 RULES = os.path.join(CHART, "alerts/moldau.yaml")
 NAMESPACE, CLUSTER = "ns", "demo"
-VARIABLES = {"$namespace": NAMESPACE, "$cluster": CLUSTER, "$topic": ".*", "$group": ".*", "$__rate_interval": "30s"}
+VARIABLES = {"$namespace": NAMESPACE, "$cluster": CLUSTER, "$topic": ".*", "$group": ".*", "$__rate_interval": "30s",
+             "$node": "pod"}
 # What the faults below make fire; the rest fires in promtool's test.
 FAULTS = {
     "broker": {"MoldauBrokerDown", "MoldauUnderReplicatedPartitions", "MoldauPartitionsUnderMinIsr", "MoldauOfflinePartitions",
@@ -142,7 +145,7 @@ class Watched:
     def __init__(self, folder, binaries, more):
         self.dev = test_dev.Dev(folder, binaries)
         self.folder, self.more = folder, more
-        self.load = self.prometheus = None
+        self.load = self.prometheus = self.plain = None
 
     def start(self):
         self.dev.start([*test_dev.SHAPE, "--set", "moldau.metrics.kafka.names=true"])
@@ -153,6 +156,8 @@ class Watched:
         targets = [(each["http"], labels_of(each)) for each in self.dev.members()] + self.more
         self.prometheus = prometheus.Prometheus(os.path.join(self.folder, "prometheus"), [impatient(self.folder)], targets)
         self.prometheus.start()
+        self.plain = prometheus.Prometheus(os.path.join(self.folder, "plain"), [], [(each, {}) for each, _ in targets])
+        self.plain.start()
 
     def has_data(self, expression):
         return any(math.isfinite(value) for _, value in self.prometheus.ask(expression))
@@ -179,23 +184,49 @@ class Watched:
         return ", ".join(sorted(names))
 
     def stop(self):
-        if self.prometheus:
-            self.prometheus.stop()
+        for each in filter(None, (self.prometheus, self.plain)):
+            each.stop()
         for process in (self.load, self.dev.process):
             if process and process.poll() is None:
                 process.kill()
                 process.wait()
 
 
-def panels_have_data(watched, name):
+def panels_have_data(watched, name, variables=VARIABLES):
     questions = {}
     for panel in board(name)["panels"]:
         for target in panel.get("targets", []):
             expression = target["expr"]
-            for variable, value in VARIABLES.items():
+            for variable, value in variables.items():
                 expression = expression.replace(variable, value)
             questions[f"{panel['title']} {target['refId']}"] = expression
     return watched.until_data(questions)
+
+
+def node_label(watched, namespace, cluster):
+    """The variable `node`, found as Grafana finds it."""
+    variable = next(each for each in board("cluster")["templating"]["list"] if each["name"] == "node")
+    query = variable["definition"].removeprefix("query_result").replace("$namespace", namespace).replace("$cluster", cluster)
+    watched.until_data({"nodes": query})
+    labels = watched.prometheus.ask(query)[0][0]
+    return re.search(variable["regex"].strip("/"), ", ".join(f'{key}="{value}"' for key, value in labels.items()))[1]
+
+
+def plain_scrape_is_enough(watched):
+    """A variable without values is the empty text, which matches a label that is missing."""
+    plain = copy.copy(watched)
+    plain.prometheus = watched.plain
+    equal([node_label(watched, NAMESPACE, CLUSTER), node_label(plain, "", "")], ["pod", "instance"], "names of nodes")
+    variables = {**VARIABLES, "$namespace": "", "$cluster": "", "$node": "instance"}
+    return ", ".join(panels_have_data(plain, name, variables) for name in dashboards.BOARDS if name != "operator")
+
+
+def reference_is_whole(watched):
+    page = read(metrics_reference.PAGE)
+    check(page == metrics_reference.text(), "run charts/metrics_reference.py")
+    names = [name for name in json.loads(watched.prometheus.get("/api/v1/metadata"))["data"] if not name.startswith("kafka_")]
+    equal([name for name in names if f"`{name}`" not in page], [], "metrics that the reference lacks")
+    return f"{len(names)} metrics"
 
 
 def alerts_have_data(watched, of_operator):
@@ -288,6 +319,8 @@ def run_cluster(suite, binaries, more):
             boards = [name for name in dashboards.BOARDS if name != "operator" or "operator" in scraped]
             for name in boards:
                 suite.run(f"observe: every panel of {name} has data", lambda name=name: panels_have_data(watched, name))
+            suite.run("observe: a plain scrape fills the boards", lambda: plain_scrape_is_enough(watched))
+            suite.run("observe: the reference has every metric", lambda: reference_is_whole(watched))
             suite.run("observe: every metric of an alert is there", lambda: alerts_have_data(watched, False))
             suite.run("observe: Kafka's names are there when asked for", lambda: kafka_names_are_there(watched))
             if "operator" in scraped:

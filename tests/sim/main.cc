@@ -45,6 +45,7 @@ const std::map<std::string, std::function<void(sim::World&)>> kWorkloads = {
     {"silent-leader", sim::run_silent_leader},
     {"rot", sim::run_rot},
     {"sick-controllers", sim::run_sick_controllers},
+    {"lookups", sim::run_lookups},
     {"access", sim::run_access},
     {"changing-minimum", sim::run_changing_minimum},
     {"balance", sim::run_balance},

@@ -47,8 +47,8 @@ class Member:
     def leads(self):
         return self.leader == self.id
 
-    def sync(self):
-        given = [string(member) + wire.octets(b"all") for member in self.members]
+    def sync(self, assignment=b"all"):
+        given = [string(member) + wire.octets(assignment) for member in self.members]
         body = string(self.group) + struct.pack(">i", self.generation) + string(self.id) + array(given)
         return struct.unpack_from(">h", self.c.ask(SYNC, 1, body), 4)[0]
 

@@ -65,5 +65,8 @@ TEST(ClusterSimulation, ChangesTheMinimumAtAnyTime) { run_seeds(run_changing_min
 // Goal: ACLs and passwords hold on every broker, whoever dies. Method: some seeds.
 TEST(ClusterSimulation, GoesByTheLatestRights) { run_seeds(run_access, 4); }
 
+// Goal: what was acknowledged is found at once, also with acks=1. Method: some seeds.
+TEST(ClusterSimulation, FindsWhatWasJustWritten) { run_seeds(run_lookups, 8); }
+
 }  // namespace
 }  // namespace sim

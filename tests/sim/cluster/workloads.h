@@ -45,6 +45,9 @@ void run_sick_controllers(World& world);
 // value stays.
 void run_changing_minimum(World& world);
 
+// Lookups and deletions see what was just acknowledged; a timeout outlasts a jump of the clocks.
+void run_lookups(World& world);
+
 // ACLs and a password change while controllers and brokers die.
 void run_access(World& world);
 

@@ -1,0 +1,36 @@
+#!/usr/bin/env python3
+"""Writes docs/reference/metrics.md from the names and help texts in the source. tests/observe checks it."""
+
+import re
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parent.parent
+PAGE = ROOT / "docs/reference/metrics.md"
+PARTS = {"common": "Every program", "broker": "Brokers", "controller": "Controllers", "operator": "The operator"}
+STRING = r'"((?:[^"\\]|\\.)*)"'
+METRIC = re.compile(rf'"((?:moldau|process)_\w+)",\s*((?:{STRING}\s*)+)')
+HEAD = """# Metrics
+
+<!-- Written by charts/metrics_reference.py. -->
+
+Each program has them at `/metrics` of `moldau.http.listen`. Names that end in `_total` are counters.
+`moldau.metrics.kafka.names: true` adds the names that Strimzi's dashboards ask for.
+"""
+
+
+def text() -> str:
+    page = HEAD
+    for folder, title in PARTS.items():
+        found = {}
+        for path in sorted((ROOT / folder).rglob("*")):
+            if path.suffix in (".h", ".cc") and not path.stem.endswith("_test"):
+                for name, strings, _ in METRIC.findall(path.read_text()):
+                    if " " in (told := "".join(re.findall(STRING, strings))):
+                        found[name] = told
+        page += f"\n## {title}\n\n| metric | what |\n|---|---|\n"
+        page += "".join(f"| `{name}` | {found[name]} |\n" for name in sorted(found))
+    return page
+
+
+if __name__ == "__main__":
+    PAGE.write_text(text())

@@ -1,0 +1,19 @@
+# One node, without a login. Clients on this machine use 127.0.0.1:9092, those in other services moldau:19092.
+services:
+  moldau:
+    image: ${MOLDAU_IMAGE:-localhost/moldau:dev}
+    command: moldau dev
+    restart: unless-stopped
+    ports: ["127.0.0.1:9092:9092"]
+    volumes: ["data:/var/lib/moldau"]
+    environment:
+      MOLDAU_DATA_DIR: /var/lib/moldau
+      MOLDAU_HTTP_LISTEN: 0.0.0.0:9644
+      MOLDAU_LISTENERS: HOST://:9092,INNER://:19092
+      MOLDAU_ADVERTISED_LISTENERS: HOST://127.0.0.1:9092,INNER://moldau:19092
+      MOLDAU_LISTENER_SECURITY_PROTOCOL_MAP: HOST:PLAINTEXT,INNER:PLAINTEXT
+    healthcheck:
+      test: [CMD, moldau, topic, list, -b, "moldau:19092"]
+      interval: 5s
+volumes:
+  data: {}

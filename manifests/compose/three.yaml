@@ -1,0 +1,73 @@
+# Three brokers and three controllers, without a login. Clients on this machine use 127.0.0.1:9092, those in other
+# services broker-1:19092.
+x-node: &node
+  image: ${MOLDAU_IMAGE:-localhost/moldau:dev}
+  restart: unless-stopped
+x-settings: &settings
+  MOLDAU_CONTROLLER_QUORUM_VOTERS: 1@controller-1:9094,2@controller-2:9094,3@controller-3:9094
+  MOLDAU_HTTP_LISTEN: 0.0.0.0:9644
+x-broker: &broker
+  <<: *node
+  command: moldau-broker
+  depends_on: [controller-1, controller-2, controller-3]
+  healthcheck:
+    test: [CMD, moldau, topic, list, -b, "127.0.0.1:19092"]
+    interval: 5s
+x-broker-settings: &broker-settings
+  <<: *settings
+  MOLDAU_LISTENERS: HOST://:9092,INNER://:19092
+  MOLDAU_LISTENER_SECURITY_PROTOCOL_MAP: HOST:PLAINTEXT,INNER:PLAINTEXT
+  MOLDAU_INTER_BROKER_LISTENER_NAME: INNER
+services:
+  controller-1:
+    <<: *node
+    command: moldau-controller
+    volumes: ["controller-1:/var/lib/moldau"]
+    environment:
+      <<: *settings
+      MOLDAU_NODE_ID: 1
+  controller-2:
+    <<: *node
+    command: moldau-controller
+    volumes: ["controller-2:/var/lib/moldau"]
+    environment:
+      <<: *settings
+      MOLDAU_NODE_ID: 2
+  controller-3:
+    <<: *node
+    command: moldau-controller
+    volumes: ["controller-3:/var/lib/moldau"]
+    environment:
+      <<: *settings
+      MOLDAU_NODE_ID: 3
+  broker-1:
+    <<: *broker
+    ports: ["127.0.0.1:9092:9092"]
+    volumes: ["broker-1:/var/lib/moldau"]
+    environment:
+      <<: *broker-settings
+      MOLDAU_NODE_ID: 1
+      MOLDAU_ADVERTISED_LISTENERS: HOST://127.0.0.1:9092,INNER://broker-1:19092
+  broker-2:
+    <<: *broker
+    ports: ["127.0.0.1:9192:9092"]
+    volumes: ["broker-2:/var/lib/moldau"]
+    environment:
+      <<: *broker-settings
+      MOLDAU_NODE_ID: 2
+      MOLDAU_ADVERTISED_LISTENERS: HOST://127.0.0.1:9192,INNER://broker-2:19092
+  broker-3:
+    <<: *broker
+    ports: ["127.0.0.1:9292:9092"]
+    volumes: ["broker-3:/var/lib/moldau"]
+    environment:
+      <<: *broker-settings
+      MOLDAU_NODE_ID: 3
+      MOLDAU_ADVERTISED_LISTENERS: HOST://127.0.0.1:9292,INNER://broker-3:19092
+volumes:
+  controller-1: {}
+  controller-2: {}
+  controller-3: {}
+  broker-1: {}
+  broker-2: {}
+  broker-3: {}

@@ -1,0 +1,48 @@
+"""Man pages and completion, made from what the programs say about themselves."""
+
+import gzip
+import re
+import subprocess
+from collections.abc import Iterator
+from pathlib import Path
+
+COMPLETION = {
+    "bash": "bash-completion/completions/moldau",
+    "zsh": "zsh/vendor-completions/_moldau",
+    "fish": "fish/vendor_completions.d/moldau.fish",
+}
+
+
+def said(program: Path, *words: str) -> str:
+    return subprocess.check_output([program, *words], text=True, env={"HOME": "~"})
+
+
+def helps(program: Path, *words: str) -> Iterator[tuple[str, str]]:
+    """Each command below `words`, with its --help."""
+    text = said(program, *words, "--help")
+    yield " ".join([program.name, *words]), text
+    below = text.partition("\nSubcommands:\n")[2].partition("\n\n")[0]
+    for name in re.findall(r"^  ([a-z-]+)", below, re.M):
+        yield from helps(program, *words, name)
+
+
+def page(program: Path, version: str) -> str:
+    lines = [f'.TH {program.name.upper()} 1 "" "Moldau {version}"']
+    for command, text in helps(program):
+        summary, _, rest = text.replace("\\", "\\e").replace("-", "\\-").replace("'", "\\(aq").partition("\n")
+        if command == program.name:
+            lines += [".SH NAME", f"{command} \\- {summary}", ".SH SYNOPSIS"]
+        else:
+            lines += [f'.SH "{command}"', summary, ".PP"]
+            rest = re.sub(r"\n+Common options:\n( .*\n)+", "\n", rest)
+        lines += [".nf", *("\\&" + line for line in rest.strip().splitlines()), ".fi"]
+    return "\n".join(lines) + "\n"
+
+
+def files(binaries: Path, version: str) -> Iterator[tuple[str, bytes]]:
+    """By their paths below share/."""
+    for name in ("moldau", "moldau-broker", "moldau-controller"):
+        yield f"man/man1/{name}.1.gz", gzip.compress(page(binaries / name, version).encode(), mtime=0)
+    for shell, path in COMPLETION.items():
+        script = said(binaries / "moldau", "completion", shell)
+        yield path, (("#compdef moldau\n" if shell == "zsh" else "") + script).encode()

@@ -1,0 +1,143 @@
+#!/usr/bin/env python3
+"""The archive, the .deb and the image, each in a bare root file system. After the install there is no network."""
+
+import argparse
+import os
+import platform
+import shutil
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+HERE = Path(__file__).resolve().parent
+ROOT = HERE.parent.parent
+sys.path.insert(0, str(ROOT / "tests/client"))
+from harness import deps  # noqa: E402
+from harness.suite import Suite, equal  # noqa: E402
+
+MOLDAU = ROOT / "build/release/bin/moldau"
+RELEASES = ("bullseye", "trixie")  # glibc 2.31 and 2.41
+# Whatever is started in there ends with its first process.
+ALONE = ["unshare", "--net", "--pid", "--fork", "--kill-child", "--mount-proc"]
+FLOWS = """
+for try in $(seq 40); do moldau topic create t --if-not-exists >&2 && break; sleep 0.3; done
+echo flows | moldau produce t; moldau consume t -e -b localhost:9092
+"""
+
+
+def run(*words, within=120):
+    done = subprocess.run(
+        ["timeout", "-s", "KILL", str(within), *words], stdin=subprocess.DEVNULL, capture_output=True, text=True
+    )
+    equal(done.returncode, 0, f"{words[0]}\n{done.stdout[-1000:]}{done.stderr[-4000:]}")
+    return done.stdout
+
+
+def bare_root(release, root):
+    kept = Path(deps.CACHE) / "roots" / f"{release}.tar"
+    if not kept.exists():
+        kept.parent.mkdir(parents=True, exist_ok=True)
+        source = [f"deb http://deb.debian.org/debian {release} main"] if release in RELEASES else []
+        source = source or [
+            "--components=main,universe" if platform.freedesktop_os_release()["ID"] == "ubuntu" else "--components=main"
+        ]
+        run("mmdebstrap", "--variant=apt", release, f"{kept}.new.tar", *source, within=600)
+        os.rename(f"{kept}.new.tar", kept)
+    run("tar", "-xf", kept, "-C", root)
+    (root / "etc/hosts").write_text("127.0.0.1 localhost\n")
+
+
+def inside(root, script, user="root"):
+    enter = f"ip link set lo up; mount -t proc proc {root}/proc; mount --bind /dev/null {root}/dev/null;"
+    enter += f'env -i HOME=/tmp PATH=/usr/local/bin:/usr/bin:/bin:/usr/sbin chroot --userspec={user} {root} sh -ec "$0"'
+    return run(*ALONE, "sh", "-ec", enter, script)
+
+
+def archive(folder, release):
+    bare_root(release, folder)
+    run("tar", "-xf", *ROOT.glob("build/package/*.tar.gz"), "--strip-components=1", "-C", folder / "usr/local")
+    equal(inside(folder, "moldau dev >&2 &" + FLOWS, "nobody"), "flows\n", "one node")
+    cluster = "moldau dev --brokers 1 --controllers 1 >&2 &" + FLOWS
+    cluster += "moldau dev kill broker 1 >&2; moldau dev restart broker 1 >&2; moldau consume t -e"
+    equal(inside(folder, cluster, "nobody"), "flows\nflows\n", "programs that find each other")
+    locked = """moldau dev --secure --data-dir /tmp/locked >&2 &
+        export MOLDAU_PROFILE=/tmp/locked/clients/java.properties"""
+    equal(inside(folder, locked + FLOWS, "nobody"), "flows\n", "with TLS")
+
+
+def as_its_unit_says(root, name):
+    unit = dict(
+        line.split("=", 1)
+        for line in (root / f"lib/systemd/system/{name}.service").read_text().splitlines()
+        if "=" in line
+    )
+    return f"""install -d -o {unit["User"]} /var/lib/{unit["StateDirectory"]}
+        chroot --userspec={unit["User"]} / {unit["ExecStart"]} >&2 &\n"""
+
+
+def deb(folder):
+    bare_root(platform.freedesktop_os_release()["VERSION_CODENAME"], folder)
+    shutil.copy(*ROOT.glob("build/package/*.deb"), folder / "moldau.deb")
+    for name in ("etc/hosts", "etc/resolv.conf"):
+        shutil.copy(f"/{name}", folder / name)
+    install = (
+        "apt-get update; apt-get -o Dpkg::Options::=--force-unsafe-io install -y --no-install-recommends /moldau.deb"
+    )
+    run("env", "-u", "TMPDIR", "DEBIAN_FRONTEND=noninteractive", "chroot", folder, "sh", "-ec", install, within=600)
+    for services in (["moldau"], ["moldau-controller", "moldau-broker"]):
+        equal(inside(folder, "".join(as_its_unit_says(folder, name) for name in services) + FLOWS), "flows\n", services)
+    inside(
+        folder, "zgrep -q 'moldau topic copy' /usr/share/man/man1/moldau.1.gz; test -s /usr/share/doc/moldau/copyright"
+    )
+    inside(folder, "bash -ec '. /usr/share/bash-completion/completions/moldau; complete -p moldau'")
+    inside(folder, "dpkg --purge moldau; test ! -e /usr/bin/moldau; test -d /var/lib/moldau/logs/t-0")
+
+
+def installed(folder):
+    """It is installed twice, moved, and called through a link, where the tree cannot be seen."""
+    for _ in range(2):
+        run(sys.executable, ROOT / "packaging/package.py", "--prefix", folder / "first")
+    (folder / "first").rename(folder / "my tools")
+    (folder / "moldau").symlink_to("my tools/bin/moldau")
+    script = f"ip link set lo up; mount -t tmpfs none {ROOT}; cd {folder}; PATH={folder}:$PATH; moldau dev --data-dir d >&2 &"
+    equal(run(*ALONE, "sh", "-ec", script + FLOWS), "flows\n", "records")
+
+
+def composed(folder, file):
+    said = run(
+        *ALONE, "/usr/bin/python3", HERE / "test_compose.py", ROOT / "build/image/moldau.tar", file, folder, MOLDAU
+    )
+    equal(said.split(), ["before", "before", "after"], "records, also after all containers were made anew")
+
+
+def converted(folder):
+    (folder / "compose.yaml").write_text(run(MOLDAU, "config", "import", HERE / "kafka-compose.yaml"))
+    composed(folder, folder / "compose.yaml")
+
+
+def in_a_folder(test, *more):
+    if os.geteuid() != 0:
+        raise deps.Missing("root file systems and namespaces need root")
+    with tempfile.TemporaryDirectory(prefix="moldau-package-") as folder:
+        return test(Path(folder), *more)
+
+
+def main():
+    parser = argparse.ArgumentParser()
+    parser.add_argument("--only")
+    suite = Suite(parser.parse_args().only, bool(os.environ.get("CI")), str(ROOT / "build/test-logs/package"))
+    tests = {
+        "the .deb and its services": [deb],
+        **{f"the archive on {release}": [archive, release] for release in RELEASES},
+        "what is installed needs no tree": [installed],
+        **{f"compose: {each.name}": [composed, each] for each in sorted(ROOT.glob("manifests/compose/*"))},
+        "compose: converted from Kafka's": [converted],
+    }
+    suite.run_all([(f"package: {name}", lambda test=test: in_a_folder(*test)) for name, test in tests.items()], 2)
+    print(suite.summary())
+    sys.exit(suite.failed != 0)
+
+
+if __name__ == "__main__":
+    main()
