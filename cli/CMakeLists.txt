@@ -19,8 +19,7 @@ moldau_library(cli SOURCES
   command/printer.cc command/produce.cc command/progress.cc command/quorum.cc command/suggest.cc command/topic.cc
   command/topic_describe.cc command/version.cc
   DEPS cli_text cli_client cli_dev cli_dev_node cli_dump cli_import CLI11::CLI11 fmt::fmt nlohmann_json::nlohmann_json)
-set_source_files_properties(command/version.cc
-  PROPERTIES COMPILE_DEFINITIONS MOLDAU_VERSION="${PROJECT_VERSION}")
+target_compile_definitions(cli PRIVATE MOLDAU_VERSION="${PROJECT_VERSION}")
 
 add_executable(moldau main.cc)
 target_link_libraries(moldau PRIVATE cli host_allocator)

@@ -8,6 +8,8 @@ import re
 import sys
 
 SIZE = 8
+# For what `./dev up` builds. The rest gains more from small batches, which an edit leaves in the cache.
+PROGRAM_SIZE = 24
 PRIVATE = re.compile(r"^namespace \{$(.*?)^\}  // namespace$", re.S | re.M)
 # What begins a line there defines: a type, an alias, a constant or a function.
 NAMES = (
@@ -35,12 +37,12 @@ def names_of_headers(folder: str) -> set[str]:
     return found
 
 
-def batches(names_of: dict[str, set[str]]) -> list[list[str]]:
+def batches(names_of: dict[str, set[str]], size: int) -> list[list[str]]:
     """Each source goes into the first batch that has room and none of its names."""
     made: list[tuple[list[str], set[str]]] = []
     for source, own in names_of.items():
         for members, taken in made:
-            if len(members) < SIZE and not own & taken:
+            if len(members) < size and not own & taken:
                 break
         else:
             members, taken = [], set()
@@ -60,7 +62,8 @@ def main() -> None:
         tests = {path: own for path, own in names_of.items() if path.endswith("_test.cc")}
         rest = {path: own for path, own in names_of.items() if path not in tests}
         for kind, chosen in ("part", rest), ("tests", tests):
-            for number, members in enumerate(batches(chosen)):
+            is_program = kind == "part" and not os.path.relpath(folder).startswith(("tests", "operator"))
+            for number, members in enumerate(batches(chosen, PROGRAM_SIZE if is_program else SIZE)):
                 for path in members:
                     print(f"set(moldau_batch_{path} {kind}_{number})")
 

@@ -17,7 +17,7 @@ namespace {
 
 using wire::ErrorCode;
 
-proto::CreateTopicsRequest to_proto(const wire::CreateTopicsRequest& request) {
+proto::CreateTopicsRequest topics_to_make(const wire::CreateTopicsRequest& request) {
   proto::CreateTopicsRequest out;
   out.set_validate_only(request.validate_only);
   for (const auto& topic : request.topics) {
@@ -87,7 +87,7 @@ void create_topics(Context& context, const wire::CreateTopicsRequest& request,
   Node& node = context.node;
   io::Executor& home = context.reactor.executor;
   node.controller->create_topics(
-      with_own_defaults(to_proto(request), node.config), timeout_of(request.timeout_ms), home,
+      with_own_defaults(topics_to_make(request), node.config), timeout_of(request.timeout_ms), home,
       [&node, &home, request,
        reply = std::move(reply)](std::expected<proto::CreateTopicsReply, CallError> made) mutable {
         const CallError failed = whole_error(made);

@@ -19,7 +19,7 @@ constexpr std::int16_t kBatchSince = 4;
 constexpr std::int16_t kShareSince = 6;
 enum Kind : std::int8_t { kGroup = 0, kTransaction = 1, kShare = 2 };
 
-void set_error(Coordinator& to, ErrorCode error, std::string_view message) {
+void refuse_key(Coordinator& to, ErrorCode error, std::string_view message) {
   to.node_id = -1;
   to.host = "";
   to.port = -1;
@@ -44,13 +44,13 @@ wire::Error check_kind(std::int8_t kind, std::int16_t version) {
 }
 
 void place(const Node& node, std::string_view listener, const auto& found, Coordinator& to) {
-  if (found.error != ErrorCode::kNone) return set_error(to, found.error, found.message);
+  if (found.error != ErrorCode::kNone) return refuse_key(to, found.error, found.message);
   const auto image = node.image();
   const meta::Broker* broker = image->broker(found.broker);
   const meta::Listener* address = broker == nullptr ? nullptr : broker->listener(listener);
   if (address == nullptr) {
-    return set_error(to, ErrorCode::kCoordinatorNotAvailable,
-                     "the coordinator's broker has no such listener");
+    return refuse_key(to, ErrorCode::kCoordinatorNotAvailable,
+                      "the coordinator's broker has no such listener");
   }
   to.node_id = found.broker.value();
   to.host = address->host;
@@ -92,7 +92,7 @@ void find_coordinator(Context& context, const wire::FindCoordinatorRequest& requ
     Coordinator& to = all->response.coordinators[i];
     to.key = keys[i];
     if (error.code != ErrorCode::kNone) {
-      set_error(to, error.code, error.message);
+      refuse_key(to, error.code, error.message);
       continue;
     }
     ++all->missing;

@@ -14,7 +14,7 @@ namespace {
 
 struct InfoOptions {};
 
-Json to_json(const ClusterFacts& facts) {
+Json cluster_json(const ClusterFacts& facts) {
   Json brokers = Json::array();
   for (const auto& [id, broker] : facts.brokers) {
     brokers.push_back({{"id", id},
@@ -36,7 +36,7 @@ Json to_json(const ClusterFacts& facts) {
           {"brokers", std::move(brokers)}};
 }
 
-std::string to_text(const ClusterFacts& facts, bool color) {
+std::string cluster_text(const ClusterFacts& facts, bool color) {
   Facts head;
   head.add("Cluster", facts.id);
   head.add("Controller", facts.controller < 0 ? "none" : std::to_string(facts.controller));
@@ -61,8 +61,8 @@ std::string to_text(const ClusterFacts& facts, bool color) {
 
 void show_info(const InfoOptions&, Context& context) {
   ClusterFacts facts = gather_facts(context.cluster());
-  if (context.json()) return context.print_json(to_json(facts));
-  context.print(to_text(facts, context.color()));
+  if (context.json()) return context.print_json(cluster_json(facts));
+  context.print(cluster_text(facts, context.color()));
 }
 
 }  // namespace

@@ -212,7 +212,7 @@ std::string named(const Finding& finding) {
   return text;
 }
 
-std::string to_text(const Health& health, bool color, const std::string& where) {
+std::string health_text(const Health& health, bool color, const std::string& where) {
   std::string text =
       fmt::format("{}: {}, {}, {}\n", bold(health.healthy ? "healthy" : "NOT healthy", color),
                   of_total(health.brokers_live, health.brokers, "broker"),
@@ -228,7 +228,7 @@ std::string to_text(const Health& health, bool color, const std::string& where) 
   return text;
 }
 
-Json to_json(const Health& health) {
+Json health_json(const Health& health) {
   const auto maybe = [](const auto& value) { return value ? Json(*value) : Json(nullptr); };
   Json findings = Json::array();
   for (const Finding& finding : health.findings) {
@@ -255,8 +255,8 @@ void show_health(const HealthOptions& options, Context& context) {
   show(context, options.watch, [&context] {
     const Health health = examine(context);
     context.end_with(static_cast<int>(health.healthy ? Exit::kOk : Exit::kFailure));
-    return View{.text = to_text(health, context.color(), context.connection_words()),
-                .json = to_json(health)};
+    return View{.text = health_text(health, context.color(), context.connection_words()),
+                .json = health_json(health)};
   });
 }
 

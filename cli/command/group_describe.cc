@@ -185,7 +185,7 @@ Json json_of(const std::optional<std::int64_t>& number) {
 }
 Json json_of(const std::optional<std::string>& text) { return text ? Json(*text) : Json(nullptr); }
 
-Json to_json(const GroupFacts& facts) {
+Json group_json(const GroupFacts& facts) {
   Json members = Json::array();
   for (const MemberFacts& member : facts.members) {
     members.push_back({{"member_id", member.id},
@@ -258,7 +258,7 @@ Table member_table(const GroupFacts& facts) {
   return table;
 }
 
-std::string to_text(const GroupFacts& facts, bool members, bool color) {
+std::string group_text(const GroupFacts& facts, bool members, bool color) {
   Facts head;
   head.add("Group", facts.name);
   head.add("Type", facts.type);
@@ -279,10 +279,10 @@ void describe_groups(const DescribeGroupOptions& options, Context& context) {
   for (const std::string& name : options.names) {
     GroupFacts facts = gather(context.cluster(), name);
     if (context.json()) {
-      json.push_back(to_json(facts));
+      json.push_back(group_json(facts));
     } else {
       if (!text.empty()) text += '\n';
-      text += to_text(facts, options.members, context.color());
+      text += group_text(facts, options.members, context.color());
     }
   }
   if (context.json()) return context.print_json(json);

@@ -33,8 +33,8 @@ std::string state_of(const Member& member, const proto::DescribeQuorumReply& quo
   return member.last_contact_ms() < 0 || member.last_contact_ms() > kSilentMs ? "away" : "follows";
 }
 
-Json to_json(const Member& member, std::string_view role, const std::string& state,
-             std::int64_t lag) {
+Json quorum_json(const Member& member, std::string_view role, const std::string& state,
+                 std::int64_t lag) {
   return {
       {"id", member.id()},
       {"role", role},
@@ -47,7 +47,7 @@ Json to_json(const Member& member, std::string_view role, const std::string& sta
       {"last_caught_up_ms", member.last_caught_up_ms()}};
 }
 
-View look(Context& context) {
+View look_at_quorum(Context& context) {
   const auto quorum = context.admin().call<proto::DescribeQuorumReply>(
       proto::methods::kDescribeQuorum, proto::DescribeQuorumRequest(), "quorum");
   std::int64_t end = quorum.high_watermark();
@@ -69,7 +69,7 @@ View look(Context& context) {
                member.host().empty() ? "-" : fmt::format("{}:{}", member.host(), member.port()),
                member.log_end_offset() < 0 ? "-" : std::to_string(member.log_end_offset()),
                lag < 0 ? "-" : std::to_string(lag), is_self ? "-" : ago(member.last_contact_ms())});
-    members.push_back(to_json(member, role, state, lag));
+    members.push_back(quorum_json(member, role, state, lag));
   };
   for (const auto& voter : quorum.voters()) add(voter, "controller", state_of(voter, quorum));
   for (const auto& observer : quorum.observers()) {
@@ -85,7 +85,7 @@ View look(Context& context) {
 }
 
 void show_status(const StatusOptions& options, Context& context) {
-  show(context, options.watch, [&context] { return look(context); });
+  show(context, options.watch, [&context] { return look_at_quorum(context); });
 }
 
 void add_voter(const VoterOptions& options, Context& context) {

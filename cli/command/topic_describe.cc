@@ -91,7 +91,7 @@ Json json_of(const std::optional<std::int64_t>& number) {
   return number ? Json(*number) : Json(nullptr);
 }
 
-Json to_json(const TopicFacts& facts) {
+Json topic_json(const TopicFacts& facts) {
   const MetadataTopic& topic = facts.metadata;
   Json configs = Json::object();
   for (const auto& config : facts.configs) {
@@ -125,7 +125,7 @@ std::string text_of(const std::optional<std::int64_t>& number) {
   return number ? std::to_string(*number) : "-";
 }
 
-std::string to_text(const TopicFacts& facts, bool color) {
+std::string topic_text(const TopicFacts& facts, bool color) {
   const MetadataTopic& topic = facts.metadata;
   Facts head;
   head.add("Topic", topic.name.value_or("") + (topic.is_internal ? " (internal)" : ""));
@@ -197,10 +197,10 @@ void describe_topics(const DescribeTopicOptions& options, Context& context) {
     if (topic == metadata.topics.end()) continue;
     TopicFacts facts = gather(options, context.cluster(), *topic);
     if (context.json()) {
-      json.push_back(to_json(facts));
+      json.push_back(topic_json(facts));
     } else {
       if (!text.empty()) text += '\n';
-      text += to_text(facts, context.color());
+      text += topic_text(facts, context.color());
     }
   }
   if (context.json()) return context.print_json(json);

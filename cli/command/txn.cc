@@ -21,7 +21,7 @@ namespace {
 using wire::ErrorCode;
 using Transaction = wire::DescribeTransactionsResponse::TransactionState;
 
-struct ListOptions {
+struct TxnListOptions {
   std::vector<std::string> states;
 };
 struct NamesOptions {
@@ -38,7 +38,7 @@ struct Listed {
 };
 
 // Each broker knows the transactional ids that it coordinates.
-std::vector<Listed> all_transactions(Cluster& cluster, const ListOptions& options) {
+std::vector<Listed> all_transactions(Cluster& cluster, const TxnListOptions& options) {
   auto metadata = cluster.metadata(std::vector<std::string>());
   std::vector<Listed> listed;
   wire::ListTransactionsRequest request;
@@ -64,7 +64,7 @@ std::vector<Listed> all_transactions(Cluster& cluster, const ListOptions& option
   return listed;
 }
 
-void list_transactions(const ListOptions& options, Context& context) {
+void list_transactions(const TxnListOptions& options, Context& context) {
   Table table({{"TRANSACTIONAL-ID"}, {"STATE"}, {"PRODUCER-ID", true}, {"COORDINATOR", true}});
   Json json = Json::array();
   for (const Listed& one : all_transactions(context.cluster(), options)) {
@@ -99,7 +99,7 @@ std::string started(const Transaction& transaction) {
   return format_when(base::WallMs(transaction.transaction_start_time_ms));
 }
 
-Json to_json(const Transaction& transaction) {
+Json txn_json(const Transaction& transaction) {
   Json partitions = Json::array();
   for (const auto& topic : transaction.topics) {
     for (std::int32_t partition : topic.partitions) {
@@ -116,7 +116,7 @@ Json to_json(const Transaction& transaction) {
           {"partitions", std::move(partitions)}};
 }
 
-std::string to_text(const Transaction& transaction, bool color) {
+std::string txn_text(const Transaction& transaction, bool color) {
   Facts facts;
   facts.add("Transactional id", transaction.transactional_id);
   facts.add("State", transaction.transaction_state);
@@ -134,8 +134,8 @@ void describe_transactions(const NamesOptions& options, Context& context) {
   std::string text;
   for (const std::string& id : options.ids) {
     const Transaction found = describe(context.cluster(), id);
-    json.push_back(to_json(found));
-    text += (text.empty() ? "" : "\n") + to_text(found, context.color());
+    json.push_back(txn_json(found));
+    text += (text.empty() ? "" : "\n") + txn_text(found, context.color());
   }
   if (context.json()) return context.print_json(json);
   context.print(text);
@@ -190,7 +190,7 @@ void add_txn_commands(CLI::App& root, Context& context) {
   CLI::App* txn = root.add_subcommand("txn", "List, describe and abort transactions");
   txn->require_subcommand(1);
 
-  auto list = std::make_shared<ListOptions>();
+  auto list = std::make_shared<TxnListOptions>();
   CLI::App* command =
       add_leaf(*txn, context, "list", "List transactional ids", list, list_transactions);
   add_repeatable(*command, "--state", list->states, "Only those in this state", "STATE");

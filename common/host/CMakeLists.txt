@@ -18,9 +18,20 @@ set_source_files_properties(process_metrics.cc
 target_link_libraries(host PRIVATE PkgConfig::cpp_httplib PkgConfig::prometheus_cpp)
 
 # Apart, so that programs of one process link no gRPC (docs/decisions/0009-grpc.md).
-pkg_check_modules(grpcpp REQUIRED IMPORTED_TARGET grpc++)
+# pkg-config needs up to a second for gRPC, and pkg_check_modules would call it twenty times.
+if(NOT grpc_flags)
+  execute_process(COMMAND ${PKG_CONFIG_EXECUTABLE} --cflags --libs grpc++ OUTPUT_VARIABLE flags COMMAND_ERROR_IS_FATAL ANY)
+  separate_arguments(flags UNIX_COMMAND "${flags}")
+  list(REMOVE_DUPLICATES flags)
+  set(grpc_flags "${flags}" CACHE INTERNAL "")
+endif()
 moldau_library(host_grpc SOURCES grpc_client.cc grpc_common.cc grpc_server.cc grpc_tls.cc DEPS host io base)
-target_link_libraries(host_grpc PRIVATE PkgConfig::grpcpp)
+set(grpc_options ${grpc_flags})
+list(FILTER grpc_options INCLUDE REGEX "^-[ID]")
+target_compile_options(host_grpc PRIVATE ${grpc_options})
+set(grpc_libraries ${grpc_flags})
+list(FILTER grpc_libraries INCLUDE REGEX "^-[lL]")
+target_link_libraries(host_grpc PRIVATE ${grpc_libraries})
 
 moldau_library(host_config SOURCES load_config.cc DEPS config)
 

@@ -1,9 +1,10 @@
-"""A stand-in for the image apache/kafka, which the lab cannot pull: this machine's Java, and Kafka's jars where that has them."""
+"""A stand-in for the image apache/kafka, which the lab cannot pull: this machine's Java and Kafka's jars."""
 
 import glob
 import os
 import shutil
 import tempfile
+from typing import Any
 
 import client_image
 import oci
@@ -13,10 +14,10 @@ from harness import deps
 NAME = "docker.io/apache/kafka:4.3.1"
 
 
-def load(lab):
+def load(lab: Any) -> None:
     if os.path.exists(os.path.join(lab.directory, "images/kafka.tar")):
         return
-    home = os.path.dirname(os.path.dirname(os.path.realpath(shutil.which("java"))))
+    home = os.path.dirname(os.path.dirname(os.path.realpath(shutil.which("java") or "java")))
     tree = oci.Tree()
     programs.add_system(tree, [home + "/lib/server/libjvm.so", home + "/lib/libjli.so"])
     for part in "bin", "lib", "conf":

@@ -133,7 +133,8 @@ def new_key(world, namespace):
     with no_operator(world):
         renew(world, namespace, "Cluster", "demo")
         while kills < 200:
-            command = f"timeout 10 {world.binaries}/moldau-operator --no-lease --die-after-action --http-host 127.0.0.1 --http-port 0"
+            command = f"timeout 10 {world.binaries}/moldau-operator --no-lease --die-after-action"
+            command += " --http-host 127.0.0.1 --http-port 0"
             code = world.lab.enter(
                 "cp",
                 "sh",
@@ -244,7 +245,8 @@ def connect(world, namespace):
         for line in world.lab.enter(machine, *"ctr -n k8s.io tasks list".split()).splitlines()
         if container in line
     )
-    put = f"nsenter -t {pid} -n curl -fsS -m 20 --noproxy * -XPUT -HContent-Type:application/json 127.0.0.1:8083/connectors/file/config"
+    put = f"nsenter -t {pid} -n curl -fsS -m 20 --noproxy * -XPUT -HContent-Type:application/json"
+    put += " 127.0.0.1:8083/connectors/file/config"
     until(
         "the connector is made",
         180,

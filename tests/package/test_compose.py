@@ -35,7 +35,8 @@ def connect(services):
     sh(f"echo 127.0.0.1 localhost > {ROOT}/etc/hosts")
     for number, (name, service) in enumerate(services.items(), 2):
         sh(f"""ip netns add {name}; ip link add v{number} up master hub type veth peer name eth0 netns {name}
-            ip -n {name} addr add 192.0.2.{number}/24 dev eth0; ip -n {name} link set eth0 up; ip -n {name} link set lo up
+            ip -n {name} addr add 192.0.2.{number}/24 dev eth0
+            ip -n {name} link set eth0 up; ip -n {name} link set lo up
             echo 192.0.2.{number} {name} >> {ROOT}/etc/hosts""")
         for port in service.get("ports", []):
             outer, inner = port.split(":")[-2:]

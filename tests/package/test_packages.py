@@ -38,11 +38,9 @@ def bare_root(release, root):
     kept = Path(deps.CACHE) / "roots" / f"{release}.tar"
     if not kept.exists():
         kept.parent.mkdir(parents=True, exist_ok=True)
-        source = [f"deb http://deb.debian.org/debian {release} main"] if release in RELEASES else []
-        source = source or [
-            "--components=main,universe" if platform.freedesktop_os_release()["ID"] == "ubuntu" else "--components=main"
-        ]
-        run("mmdebstrap", "--variant=apt", release, f"{kept}.new.tar", *source, within=600)
+        is_ubuntu = release not in RELEASES and platform.freedesktop_os_release()["ID"] == "ubuntu"
+        components = "--components=main" + ",universe" * is_ubuntu
+        run("mmdebstrap", "--variant=apt", components, release, f"{kept}.new.tar", within=600)
         os.rename(f"{kept}.new.tar", kept)
     run("tar", "-xf", kept, "-C", root)
     (root / "etc/hosts").write_text("127.0.0.1 localhost\n")
@@ -100,7 +98,8 @@ def installed(folder):
         run(sys.executable, ROOT / "packaging/package.py", "--prefix", folder / "first")
     (folder / "first").rename(folder / "my tools")
     (folder / "moldau").symlink_to("my tools/bin/moldau")
-    script = f"ip link set lo up; mount -t tmpfs none {ROOT}; cd {folder}; PATH={folder}:$PATH; moldau dev --data-dir d >&2 &"
+    script = f"ip link set lo up; mount -t tmpfs none {ROOT}; cd {folder}; PATH={folder}:$PATH;"
+    script += "moldau dev --data-dir d >&2 &"
     equal(run(*ALONE, "sh", "-ec", script + FLOWS), "flows\n", "records")
 
 
