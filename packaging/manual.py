@@ -44,5 +44,4 @@ def files(binaries: Path, version: str) -> Iterator[tuple[str, bytes]]:
     for name in ("moldau", "moldau-broker", "moldau-controller"):
         yield f"man/man1/{name}.1.gz", gzip.compress(page(binaries / name, version).encode(), mtime=0)
     for shell, path in COMPLETION.items():
-        script = said(binaries / "moldau", "completion", shell)
-        yield path, (("#compdef moldau\n" if shell == "zsh" else "") + script).encode()
+        yield path, said(binaries / "moldau", "completion", shell).encode()
