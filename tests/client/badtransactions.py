@@ -150,8 +150,9 @@ class BadTransactions:
         left = [Producer(self.node, f"left{i}", timeout_ms=2_000).init() for i in range(200)]
         for producer in left:
             equal(producer.add(range(FEW)), [0] * FEW, "adding the partitions")
-        last = left[-1]  # what ends it has ended those before
-        equal(last.send(0, b"left open"), 0, "a record")
+            # Each shard looks for timeouts at its own time. With a record of each, readers wait for all.
+            equal(producer.send(0, b"left open"), 0, "a record")
+        last = left[-1]
         with Connection(self.node) as c:
             stable, high, _, _ = read_committed(c, 0)
         check(stable < high, "the transaction is not open")
