@@ -28,11 +28,16 @@ SERVICES = {
 
 
 def write(path: Path, content: bytes | str, mode: int = 0o644) -> None:
-    """As a new file: a program that runs keeps its old one."""
+    """By a rename: a program that runs keeps its old file, and a full disk leaves no half one."""
     path.parent.mkdir(parents=True, exist_ok=True)
-    path.unlink(missing_ok=True)
-    path.write_bytes(content.encode() if isinstance(content, str) else content)
-    path.chmod(mode)
+    new = path.with_name(path.name + ".new")
+    try:
+        new.write_bytes(content.encode() if isinstance(content, str) else content)
+    except OSError as error:
+        new.unlink(missing_ok=True)
+        raise OSError(f"cannot write {path}: {error.strerror}") from error
+    new.chmod(mode)
+    new.replace(path)
 
 
 def filled(template: str, **values: str) -> str:

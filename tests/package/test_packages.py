@@ -103,6 +103,14 @@ def installed(folder):
     equal(run(*ALONE, "sh", "-ec", script + FLOWS), "flows\n", "records")
 
 
+def full_disk(folder):
+    install = f"{sys.executable} {ROOT}/packaging/package.py --prefix {folder}"
+    script = f"""mount -t tmpfs -o size=90m none {folder}; {install} >&2; ! cat /dev/zero > {folder}/filler
+        ! {install} 2>&1; {folder}/bin/moldau version >&2"""
+    wanted = f"package: cannot write {folder}/lib/moldau/programs/moldau: No space left on device\n"
+    equal(run(*ALONE, "sh", "-ec", script), wanted, "the error")
+
+
 def composed(folder, file):
     said = run(
         *ALONE, "/usr/bin/python3", HERE / "test_compose.py", ROOT / "build/image/moldau.tar", file, folder, MOLDAU
@@ -130,6 +138,7 @@ def main():
         "the .deb and its services": [deb],
         **{f"the archive on {release}": [archive, release] for release in RELEASES},
         "what is installed needs no tree": [installed],
+        "an install on a full disk leaves the old one": [full_disk],
         **{f"compose: {each.name}": [composed, each] for each in sorted(ROOT.glob("manifests/compose/*"))},
         "compose: converted from Kafka's": [converted],
     }
