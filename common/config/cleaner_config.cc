@@ -1,7 +1,7 @@
 #include "common/config/cleaner_config.h"
 
+#include "common/config/defs/store.h"
 #include "common/config/inherit.h"
-#include "common/config/store.h"
 
 namespace config {
 

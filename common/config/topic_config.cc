@@ -3,9 +3,9 @@
 #include <algorithm>
 
 #include "common/base/check.h"
+#include "common/config/defs/store.h"
 #include "common/config/inherit.h"
 #include "common/config/number.h"
-#include "common/config/store.h"
 
 namespace config {
 namespace {

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "common/config/broker_config.h"
-#include "common/config/yaml_config.h"
+#include "common/config/load/yaml_config.h"
 
 namespace host {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "common/meta/apply.h"
-#include "controller/cluster/partition_change.h"
+#include "controller/cluster/partitions/partition_change.h"
 
 namespace controller::cluster {
 namespace {

@@ -2,7 +2,7 @@
 // replaced or cannot be read now and then. Each replica is in one of them, whether the controller
 // knows or not.
 #include "common/meta/apply.h"
-#include "controller/cluster/partition_change.h"
+#include "controller/cluster/partitions/partition_change.h"
 #include "controller/cluster/random_cluster.h"
 
 namespace controller::cluster {

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "common/config/broker_config.h"
-#include "controller/cluster/config_rules.h"
+#include "controller/cluster/topics/config_rules.h"
 
 namespace controller::shell {
 

@@ -1,4 +1,4 @@
-#include "common/host/connector.h"
+#include "common/host/reactor/connector.h"
 
 #include <sys/epoll.h>
 #include <sys/socket.h>
@@ -6,7 +6,7 @@
 #include <cerrno>
 #include <chrono>
 
-#include "common/host/reactor_core.h"
+#include "common/host/reactor/reactor_core.h"
 
 namespace host {
 namespace {

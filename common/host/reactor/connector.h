@@ -3,8 +3,8 @@
 
 #include "common/base/timer_wheel.h"
 #include "common/host/descriptor.h"
-#include "common/host/socket_address.h"
-#include "common/host/tcp_connection.h"
+#include "common/host/reactor/socket_address.h"
+#include "common/host/reactor/tcp_connection.h"
 #include "common/io/net.h"
 
 namespace host {

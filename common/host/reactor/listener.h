@@ -4,8 +4,8 @@
 
 #include "common/base/timer_wheel.h"
 #include "common/host/descriptor.h"
-#include "common/host/reactor.h"
-#include "common/host/tcp_connection.h"
+#include "common/host/reactor/reactor.h"
+#include "common/host/reactor/tcp_connection.h"
 
 namespace host {
 

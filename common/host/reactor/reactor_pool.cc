@@ -1,4 +1,4 @@
-#include "common/host/reactor_pool.h"
+#include "common/host/reactor/reactor_pool.h"
 
 #include <sched.h>
 

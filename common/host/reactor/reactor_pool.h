@@ -7,8 +7,8 @@
 #include <thread>
 #include <vector>
 
-#include "common/host/blocking_pool.h"
-#include "common/host/reactor.h"
+#include "common/host/reactor/blocking_pool.h"
+#include "common/host/reactor/reactor.h"
 
 namespace host {
 

@@ -1,4 +1,4 @@
-#include "common/host/signals.h"
+#include "common/host/reactor/signals.h"
 
 #include <pthread.h>
 #include <signal.h>

@@ -3,7 +3,7 @@
 
 #include <functional>
 
-#include "common/host/reactor.h"
+#include "common/host/reactor/reactor.h"
 
 namespace host {
 

@@ -1,4 +1,4 @@
-#include "common/host/socket_address.h"
+#include "common/host/reactor/socket_address.h"
 
 #include <arpa/inet.h>
 #include <fcntl.h>

@@ -15,8 +15,8 @@
 
 #include "common/base/bytes.h"
 #include "common/host/descriptor.h"
-#include "common/host/reactor.h"
-#include "common/host/socket_address.h"
+#include "common/host/reactor/reactor.h"
+#include "common/host/reactor/socket_address.h"
 
 namespace host {
 

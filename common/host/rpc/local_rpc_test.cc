@@ -1,11 +1,11 @@
-#include "common/host/local_rpc.h"
+#include "common/host/rpc/local_rpc.h"
 
 #include <gtest/gtest.h>
 
 #include <future>
 #include <thread>
 
-#include "common/host/socket_client_test.h"
+#include "common/host/reactor/socket_client_test.h"
 
 namespace host {
 namespace {

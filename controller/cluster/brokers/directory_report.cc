@@ -1,10 +1,10 @@
-#include "controller/cluster/directory_report.h"
+#include "controller/cluster/brokers/directory_report.h"
 
 #include <algorithm>
 #include <set>
 
 #include "common/meta/apply.h"
-#include "controller/cluster/placements.h"
+#include "controller/cluster/brokers/placements.h"
 
 namespace controller::cluster {
 namespace {

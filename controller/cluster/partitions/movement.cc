@@ -1,4 +1,4 @@
-#include "controller/cluster/movement.h"
+#include "controller/cluster/partitions/movement.h"
 
 #include <map>
 

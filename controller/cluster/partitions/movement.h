@@ -3,7 +3,7 @@
 
 #include <vector>
 
-#include "controller/cluster/partition_change.h"
+#include "controller/cluster/partitions/partition_change.h"
 #include "controller/place/rebalance.h"
 
 namespace controller::cluster {

@@ -1,4 +1,4 @@
-#include "controller/cluster/replica_sizes.h"
+#include "controller/cluster/partitions/replica_sizes.h"
 
 #include <algorithm>
 

@@ -1,7 +1,7 @@
 // What the controller knows of the sizes of replicas, and what it makes of that.
-#include "controller/cluster/replica_sizes.h"
+#include "controller/cluster/partitions/replica_sizes.h"
 
-#include "controller/cluster/movement.h"
+#include "controller/cluster/partitions/movement.h"
 #include "controller/cluster/test_decide.h"
 
 namespace controller::cluster {

@@ -1,4 +1,4 @@
-#include "controller/cluster/callers.h"
+#include "controller/cluster/security/callers.h"
 
 #include <algorithm>
 

@@ -1,7 +1,7 @@
-#include "controller/cluster/config_effects.h"
+#include "controller/cluster/topics/config_effects.h"
 
 #include "common/base/mutant.h"
-#include "controller/cluster/partition_change.h"
+#include "controller/cluster/partitions/partition_change.h"
 
 namespace controller::cluster {
 namespace {

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "broker/partition/partition.h"
-#include "tests/sim/cluster/leader_client.h"
+#include "tests/sim/cluster/clients/leader_client.h"
 
 namespace sim {
 namespace {

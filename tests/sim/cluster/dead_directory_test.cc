@@ -6,10 +6,10 @@
 #include <vector>
 
 #include "broker/hosting/partition_table.h"
+#include "tests/sim/cluster/clients/fresh_readers.h"
+#include "tests/sim/cluster/clients/insistent_admin.h"
+#include "tests/sim/cluster/clients/writer.h"
 #include "tests/sim/cluster/cluster.h"
-#include "tests/sim/cluster/fresh_readers.h"
-#include "tests/sim/cluster/insistent_admin.h"
-#include "tests/sim/cluster/writer.h"
 
 namespace sim {
 namespace {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <set>
 
-#include "broker/log/batch_scanner.h"
+#include "broker/log/segments/batch_scanner.h"
 
 namespace sim {
 namespace {

@@ -11,8 +11,8 @@
 #include <string>
 #include <vector>
 
-#include "broker/log/cleaning.h"
-#include "broker/log/log_directory.h"
+#include "broker/log/compaction/cleaning.h"
+#include "broker/log/directories/log_directory.h"
 #include "common/base/random.h"
 #include "tests/sim/disk/sim_disk.h"
 

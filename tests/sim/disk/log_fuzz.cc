@@ -3,9 +3,9 @@
 // appends, and opens again as the same.
 #include <cstdlib>
 
-#include "broker/log/batch_scanner.h"
-#include "broker/log/journal_format.h"
+#include "broker/log/durability/journal_format.h"
 #include "broker/log/log.h"
+#include "broker/log/segments/batch_scanner.h"
 #include "common/base/check.h"
 #include "common/base/crc32c.h"
 #include "common/record/builder.h"

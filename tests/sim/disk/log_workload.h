@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "broker/log/log_directory.h"
+#include "broker/log/directories/log_directory.h"
 #include "common/base/random.h"
 #include "tests/sim/disk/sim_disk.h"
 

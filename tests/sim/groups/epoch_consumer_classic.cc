@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "broker/group/consumer_protocol.h"
+#include "broker/group/consumer/consumer_protocol.h"
 #include "common/wire/msg/consumer_protocol_subscription.h"
 #include "common/wire/writer.h"
 #include "tests/sim/groups/epoch_consumer.h"

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "broker/log/log_directories.h"
+#include "broker/log/directories/log_directories.h"
 
 namespace sim {
 namespace {

@@ -1,4 +1,4 @@
-#include "tests/sim/cluster/fresh_readers.h"
+#include "tests/sim/cluster/clients/fresh_readers.h"
 
 #include <chrono>
 

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "tests/sim/cluster/clients/tail_reader.h"
 #include "tests/sim/cluster/cluster.h"
-#include "tests/sim/cluster/tail_reader.h"
 
 namespace sim {
 

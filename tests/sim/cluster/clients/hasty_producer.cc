@@ -1,4 +1,4 @@
-#include "tests/sim/cluster/hasty_producer.h"
+#include "tests/sim/cluster/clients/hasty_producer.h"
 
 #include <algorithm>
 #include <utility>

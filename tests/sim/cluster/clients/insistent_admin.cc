@@ -1,4 +1,4 @@
-#include "tests/sim/cluster/insistent_admin.h"
+#include "tests/sim/cluster/clients/insistent_admin.h"
 
 #include <utility>
 

@@ -1,4 +1,4 @@
-#include "tests/sim/cluster/keepers.h"
+#include "tests/sim/cluster/clients/keepers.h"
 
 #include <algorithm>
 #include <utility>

@@ -1,4 +1,4 @@
-#include "tests/sim/cluster/leader_client.h"
+#include "tests/sim/cluster/clients/leader_client.h"
 
 #include <algorithm>
 #include <utility>

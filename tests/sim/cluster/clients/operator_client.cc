@@ -1,4 +1,4 @@
-#include "tests/sim/cluster/operator_client.h"
+#include "tests/sim/cluster/clients/operator_client.h"
 
 #include <utility>
 

@@ -1,4 +1,4 @@
-#include "tests/sim/cluster/tail_reader.h"
+#include "tests/sim/cluster/clients/tail_reader.h"
 
 #include "common/wire/msg/fetch_request.h"
 

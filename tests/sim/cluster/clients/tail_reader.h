@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "common/wire/msg/fetch_response.h"
-#include "tests/sim/cluster/leader_client.h"
+#include "tests/sim/cluster/clients/leader_client.h"
 #include "tests/sim/node/cluster_facts.h"
 
 namespace sim {

@@ -1,4 +1,4 @@
-#include "tests/sim/cluster/txn_keeper.h"
+#include "tests/sim/cluster/clients/txn_keeper.h"
 
 #include "common/wire/msg/add_offsets_to_txn_request.h"
 #include "common/wire/msg/add_offsets_to_txn_response.h"

@@ -11,13 +11,13 @@
 
 #include "proto/controller.pb.h"
 #include "proto/methods.h"
+#include "tests/sim/cluster/clients/fresh_readers.h"
+#include "tests/sim/cluster/clients/insistent_admin.h"
+#include "tests/sim/cluster/clients/operator_client.h"
+#include "tests/sim/cluster/clients/writer.h"
 #include "tests/sim/cluster/cluster.h"
-#include "tests/sim/cluster/fresh_readers.h"
-#include "tests/sim/cluster/insistent_admin.h"
 #include "tests/sim/cluster/move_watch.h"
-#include "tests/sim/cluster/operator_client.h"
 #include "tests/sim/cluster/workloads.h"
-#include "tests/sim/cluster/writer.h"
 
 namespace sim {
 namespace {

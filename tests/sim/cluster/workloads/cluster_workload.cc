@@ -3,13 +3,13 @@
 #include <string>
 #include <vector>
 
+#include "tests/sim/cluster/clients/fresh_readers.h"
+#include "tests/sim/cluster/clients/insistent_admin.h"
+#include "tests/sim/cluster/clients/tail_reader.h"
+#include "tests/sim/cluster/clients/writer.h"
 #include "tests/sim/cluster/cluster.h"
-#include "tests/sim/cluster/fresh_readers.h"
-#include "tests/sim/cluster/insistent_admin.h"
 #include "tests/sim/cluster/mischief.h"
-#include "tests/sim/cluster/tail_reader.h"
 #include "tests/sim/cluster/workloads.h"
-#include "tests/sim/cluster/writer.h"
 
 namespace sim {
 namespace {

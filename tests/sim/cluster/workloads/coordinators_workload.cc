@@ -3,9 +3,9 @@
 #include <string>
 #include <vector>
 
+#include "tests/sim/cluster/clients/insistent_admin.h"
+#include "tests/sim/cluster/clients/keepers.h"
 #include "tests/sim/cluster/cluster.h"
-#include "tests/sim/cluster/insistent_admin.h"
-#include "tests/sim/cluster/keepers.h"
 #include "tests/sim/cluster/workloads.h"
 
 namespace sim {

@@ -9,8 +9,8 @@
 #include "common/wire/msg/fetch_response.h"
 #include "common/wire/msg/metadata_request.h"
 #include "common/wire/msg/metadata_response.h"
+#include "tests/sim/cluster/clients/insistent_admin.h"
 #include "tests/sim/cluster/cluster.h"
-#include "tests/sim/cluster/insistent_admin.h"
 #include "tests/sim/cluster/workloads.h"
 #include "tests/sim/node/kafka_client.h"
 

@@ -18,10 +18,10 @@
 #include "common/wire/msg/metadata_response.h"
 #include "common/wire/msg/produce_request.h"
 #include "common/wire/msg/produce_response.h"
+#include "tests/sim/cluster/clients/fresh_readers.h"
+#include "tests/sim/cluster/clients/hasty_producer.h"
+#include "tests/sim/cluster/clients/insistent_admin.h"
 #include "tests/sim/cluster/cluster.h"
-#include "tests/sim/cluster/fresh_readers.h"
-#include "tests/sim/cluster/hasty_producer.h"
-#include "tests/sim/cluster/insistent_admin.h"
 #include "tests/sim/cluster/workloads.h"
 #include "tests/sim/node/kafka_client.h"
 
