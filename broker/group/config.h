@@ -6,7 +6,7 @@
 #include <optional>
 #include <vector>
 
-#include "broker/group/consumer_assignor.h"
+#include "broker/group/consumer/consumer_assignor.h"
 #include "common/base/time.h"
 
 namespace broker::group {

@@ -9,8 +9,8 @@
 #include <variant>
 #include <vector>
 
-#include "broker/group/consumer_topics.h"
 #include "broker/group/ids.h"
+#include "broker/group/topics.h"
 #include "common/base/bytes.h"
 #include "common/base/ids.h"
 #include "common/base/time.h"

@@ -15,7 +15,7 @@
 #include <utility>
 
 #include "broker/hosting/partition_table.h"
-#include "broker/log/log_directories.h"
+#include "broker/log/directories/log_directories.h"
 #include "broker/node/node.h"
 #include "common/base/timer_wheel.h"
 #include "common/base/uuid.h"

@@ -15,7 +15,7 @@
 #include <memory>
 #include <string>
 
-#include "broker/log/log_directories.h"
+#include "broker/log/directories/log_directories.h"
 #include "broker/partition/partition.h"
 #include "common/base/diag.h"
 #include "common/base/mutex.h"

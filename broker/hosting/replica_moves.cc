@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "broker/hosting/partition_table.h"
-#include "broker/log/partition_metadata.h"
+#include "broker/log/directories/partition_metadata.h"
 #include "broker/partition/replication_throttle.h"
 
 namespace broker {

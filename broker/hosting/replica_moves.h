@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "broker/hosting/replica_copy.h"
-#include "broker/log/log_directories.h"
+#include "broker/log/directories/log_directories.h"
 #include "broker/node/node.h"
 #include "common/base/histogram.h"
 #include "common/base/mutex.h"

@@ -7,7 +7,7 @@
 #include <optional>
 #include <vector>
 
-#include "broker/log/index_tail.h"
+#include "broker/log/segments/index_tail.h"
 #include "common/base/ids.h"
 #include "common/base/time.h"
 #include "common/io/error.h"

@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
-#include "broker/log/batch_scanner.h"
 #include "broker/log/log.h"
+#include "broker/log/segments/batch_scanner.h"
 #include "common/record/builder.h"
 #include "common/record/control.h"
 #include "tests/sim/disk/sim_disk.h"

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "broker/log/log_directories.h"
+#include "broker/log/directories/log_directories.h"
 #include "broker/partition/log_config.h"
 #include "broker/partition/partition.h"
 #include "common/record/builder.h"

@@ -8,10 +8,10 @@
 
 #include "broker/broker.h"
 #include "common/base/mutex.h"
-#include "common/host/http_admin.h"
-#include "common/host/metrics.h"
-#include "common/host/reactor_pool.h"
-#include "common/host/tls_watch.h"
+#include "common/host/http/http_admin.h"
+#include "common/host/metrics/metrics.h"
+#include "common/host/reactor/reactor_pool.h"
+#include "common/host/tls/tls_watch.h"
 
 namespace broker::shell {
 

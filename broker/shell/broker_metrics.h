@@ -2,7 +2,7 @@
 #pragma once
 
 #include "broker/broker.h"
-#include "common/host/metrics.h"
+#include "common/host/metrics/metrics.h"
 
 namespace broker::shell {
 

@@ -5,7 +5,7 @@
 
 #include "broker/broker.h"
 #include "broker/shell/topic_traffic.h"
-#include "common/host/metrics.h"
+#include "common/host/metrics/metrics.h"
 
 namespace broker::shell {
 

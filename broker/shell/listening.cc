@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/host/socket_address.h"
+#include "common/host/reactor/socket_address.h"
 
 namespace broker::shell {
 

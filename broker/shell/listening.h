@@ -10,8 +10,8 @@
 
 #include "broker/broker.h"
 #include "common/config/broker_config.h"
-#include "common/host/reactor_pool.h"
-#include "common/host/tls_net.h"
+#include "common/host/reactor/reactor_pool.h"
+#include "common/host/tls/tls_net.h"
 #include "common/meta/image.h"
 
 namespace broker::shell {

@@ -1,6 +1,6 @@
-#include "broker/api/config_bounds.h"
+#include "broker/api/admin/config_bounds.h"
 
-#include "broker/api/config_entries.h"
+#include "broker/api/admin/config_entries.h"
 #include "common/config/consumer_group_config.h"
 
 namespace broker::api {

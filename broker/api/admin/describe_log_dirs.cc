@@ -7,7 +7,7 @@
 #include "broker/api/handlers.h"
 #include "broker/hosting/hosting.h"
 #include "broker/hosting/partition_table.h"
-#include "broker/log/log_directories.h"
+#include "broker/log/directories/log_directories.h"
 #include "broker/partition/partition.h"
 #include "common/io/disk.h"
 #include "common/wire/msg/describe_log_dirs_request.h"

@@ -1,5 +1,5 @@
 // ListConfigResources, versions 0-1 (KIP-714, KIP-1142). Version 0 knows client metrics only.
-#include "broker/api/config_entries.h"
+#include "broker/api/admin/config_entries.h"
 #include "broker/api/handlers.h"
 #include "common/wire/msg/list_config_resources_request.h"
 #include "common/wire/msg/list_config_resources_response.h"

@@ -2,7 +2,7 @@
 // they are. The rules are in broker/group.
 #include <utility>
 
-#include "broker/api/group_ask.h"
+#include "broker/api/groups/group_ask.h"
 #include "broker/api/handlers.h"
 
 namespace broker::api {

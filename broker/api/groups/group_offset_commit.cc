@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "broker/api/group_ask.h"
+#include "broker/api/groups/group_ask.h"
 #include "broker/api/handlers.h"
 #include "common/wire/msg/offset_commit_request.h"
 #include "common/wire/msg/offset_commit_response.h"

@@ -1,7 +1,7 @@
 // OffsetDelete 0 (KIP-496). Partitions that do not exist are answered here.
 #include <utility>
 
-#include "broker/api/group_ask.h"
+#include "broker/api/groups/group_ask.h"
 #include "broker/api/handlers.h"
 #include "common/wire/msg/offset_delete_request.h"
 #include "common/wire/msg/offset_delete_response.h"

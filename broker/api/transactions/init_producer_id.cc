@@ -1,6 +1,6 @@
 // InitProducerId, versions 0-5: ids for idempotent producers, and the owner of a transactional id.
 #include "broker/api/handlers.h"
-#include "broker/api/txn_handlers.h"
+#include "broker/api/transactions/txn_handlers.h"
 #include "broker/coordination/producer_ids.h"
 #include "common/wire/msg/init_producer_id_request.h"
 #include "common/wire/msg/init_producer_id_response.h"

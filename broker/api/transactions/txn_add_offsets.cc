@@ -1,7 +1,7 @@
 // AddOffsetsToTxn 0-4: a transaction will commit offsets of a group.
 #include <utility>
 
-#include "broker/api/txn_handlers.h"
+#include "broker/api/transactions/txn_handlers.h"
 #include "broker/coordination/group_coordinators.h"
 #include "common/wire/msg/add_offsets_to_txn_request.h"
 #include "common/wire/msg/add_offsets_to_txn_response.h"

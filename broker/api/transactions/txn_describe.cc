@@ -2,7 +2,7 @@
 #include <memory>
 #include <utility>
 
-#include "broker/api/txn_handlers.h"
+#include "broker/api/transactions/txn_handlers.h"
 #include "common/wire/msg/describe_transactions_request.h"
 #include "common/wire/msg/describe_transactions_response.h"
 

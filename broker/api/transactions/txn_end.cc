@@ -1,7 +1,7 @@
 // EndTxn 0-5. Since version 5 every transaction has its own epoch: the answer brings the next one.
 #include <utility>
 
-#include "broker/api/txn_handlers.h"
+#include "broker/api/transactions/txn_handlers.h"
 #include "common/wire/msg/end_txn_request.h"
 #include "common/wire/msg/end_txn_response.h"
 

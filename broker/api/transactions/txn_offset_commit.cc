@@ -3,8 +3,8 @@
 // add it (5; KIP-890).
 #include <utility>
 
-#include "broker/api/group_ask.h"
-#include "broker/api/txn_handlers.h"
+#include "broker/api/groups/group_ask.h"
+#include "broker/api/transactions/txn_handlers.h"
 #include "broker/partition/partition.h"
 #include "common/wire/msg/txn_offset_commit_request.h"
 #include "common/wire/msg/txn_offset_commit_response.h"

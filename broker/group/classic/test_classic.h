@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "broker/group/consumer_protocol.h"
-#include "broker/group/test_consumers.h"
+#include "broker/group/consumer/consumer_protocol.h"
+#include "broker/group/consumer/test_consumers.h"
 #include "common/wire/msg/consumer_protocol_assignment.h"
 #include "common/wire/msg/consumer_protocol_subscription.h"
 #include "common/wire/writer.h"

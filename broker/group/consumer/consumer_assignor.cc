@@ -1,4 +1,4 @@
-#include "broker/group/consumer_assignor.h"
+#include "broker/group/consumer/consumer_assignor.h"
 
 #include <algorithm>
 #include <set>

@@ -17,7 +17,7 @@
 #include <string_view>
 #include <vector>
 
-#include "broker/group/consumer_group.h"
+#include "broker/group/consumer/consumer_group.h"
 
 namespace broker::group {
 

@@ -1,4 +1,4 @@
-#include "broker/group/consumer_codec.h"
+#include "broker/group/consumer/consumer_codec.h"
 
 #include <utility>
 

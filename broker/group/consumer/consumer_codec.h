@@ -5,7 +5,7 @@
 
 #include <optional>
 
-#include "broker/group/consumer_group.h"
+#include "broker/group/consumer/consumer_group.h"
 #include "broker/group/requests.h"
 #include "common/base/bytes.h"
 

@@ -1,4 +1,4 @@
-#include "broker/group/consumer_expression.h"
+#include "broker/group/consumer/consumer_expression.h"
 
 #include <re2/re2.h>
 

@@ -1,7 +1,7 @@
 // The pause between two target assignments of a group: group.consumer.assignment.interval.ms.
 #include <gtest/gtest.h>
 
-#include "broker/group/test_classic.h"
+#include "broker/group/classic/test_classic.h"
 
 namespace broker::group {
 namespace {

@@ -1,4 +1,4 @@
-#include "broker/group/consumer_protocol.h"
+#include "broker/group/consumer/consumer_protocol.h"
 
 #include <algorithm>
 #include <utility>

@@ -4,7 +4,7 @@
 
 #include <optional>
 
-#include "broker/group/consumer_group.h"
+#include "broker/group/consumer/consumer_group.h"
 
 namespace broker::group {
 

@@ -1,9 +1,9 @@
-#include "broker/log/cleaner.h"
+#include "broker/log/compaction/cleaner.h"
 
 #include <gtest/gtest.h>
 
-#include "broker/log/batch_scanner.h"
-#include "broker/log/test_directory.h"
+#include "broker/log/directories/test_directory.h"
+#include "broker/log/segments/batch_scanner.h"
 
 namespace broker {
 namespace {

@@ -1,4 +1,4 @@
-#include "broker/log/cleaning.h"
+#include "broker/log/compaction/cleaning.h"
 
 #include <algorithm>
 #include <cerrno>

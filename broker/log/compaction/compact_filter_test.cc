@@ -1,4 +1,4 @@
-#include "broker/log/compact_filter.h"
+#include "broker/log/compaction/compact_filter.h"
 
 #include <gtest/gtest.h>
 #include <rapidcheck.h>

@@ -1,4 +1,4 @@
-#include "broker/log/compact_plan.h"
+#include "broker/log/compaction/compact_plan.h"
 
 #include <gtest/gtest.h>
 

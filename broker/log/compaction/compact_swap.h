@@ -18,7 +18,7 @@
 #include <string>
 #include <vector>
 
-#include "broker/log/segment.h"
+#include "broker/log/segments/segment.h"
 #include "common/base/bytes.h"
 #include "common/base/mutex.h"
 #include "common/io/disk.h"

@@ -14,7 +14,7 @@
 #include <optional>
 #include <vector>
 
-#include "broker/log/offset_set.h"
+#include "broker/log/compaction/offset_set.h"
 #include "common/base/bytes.h"
 #include "common/base/ids.h"
 

@@ -1,4 +1,4 @@
-#include "broker/log/key_map.h"
+#include "broker/log/compaction/key_map.h"
 
 #include <gtest/gtest.h>
 

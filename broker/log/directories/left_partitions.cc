@@ -1,4 +1,4 @@
-#include "broker/log/left_partitions.h"
+#include "broker/log/directories/left_partitions.h"
 
 #include <algorithm>
 #include <cerrno>

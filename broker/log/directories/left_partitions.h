@@ -6,7 +6,7 @@
 #include <set>
 #include <string>
 
-#include "broker/log/partition_name.h"
+#include "broker/log/directories/partition_name.h"
 #include "common/base/mutex.h"
 #include "common/io/disk.h"
 

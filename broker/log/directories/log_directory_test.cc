@@ -1,4 +1,4 @@
-#include "broker/log/log_directory.h"
+#include "broker/log/directories/log_directory.h"
 
 #include <algorithm>
 

@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "broker/log/partition_name.h"
+#include "broker/log/directories/partition_name.h"
 #include "common/base/uuid.h"
 
 namespace broker {

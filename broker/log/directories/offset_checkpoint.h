@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-#include "broker/log/partition_name.h"
+#include "broker/log/directories/partition_name.h"
 #include "common/base/ids.h"
 #include "common/base/mutex.h"
 #include "common/io/disk.h"

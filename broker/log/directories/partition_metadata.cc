@@ -1,4 +1,4 @@
-#include "broker/log/partition_metadata.h"
+#include "broker/log/directories/partition_metadata.h"
 
 #include "broker/log/text_lines.h"
 

@@ -1,4 +1,4 @@
-#include "broker/log/partition_name.h"
+#include "broker/log/directories/partition_name.h"
 
 #include <charconv>
 

@@ -1,4 +1,4 @@
-#include "broker/log/flush_batch.h"
+#include "broker/log/durability/flush_batch.h"
 
 namespace broker {
 

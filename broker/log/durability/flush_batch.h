@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "broker/log/upkeep.h"
+#include "broker/log/durability/upkeep.h"
 #include "common/base/ids.h"
 #include "common/io/disk.h"
 

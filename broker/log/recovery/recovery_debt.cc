@@ -1,4 +1,4 @@
-#include "broker/log/recovery_debt.h"
+#include "broker/log/recovery/recovery_debt.h"
 
 namespace broker {
 

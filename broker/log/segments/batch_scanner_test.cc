@@ -1,4 +1,4 @@
-#include "broker/log/batch_scanner.h"
+#include "broker/log/segments/batch_scanner.h"
 
 #include <gtest/gtest.h>
 

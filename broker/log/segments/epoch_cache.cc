@@ -1,4 +1,4 @@
-#include "broker/log/epoch_cache.h"
+#include "broker/log/segments/epoch_cache.h"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "broker/log/file_cache.h"
+#include "broker/log/segments/file_cache.h"
 
 #include <algorithm>
 

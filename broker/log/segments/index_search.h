@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <optional>
 
-#include "broker/log/segment.h"
+#include "broker/log/segments/segment.h"
 #include "common/base/ids.h"
 #include "common/io/disk.h"
 #include "common/io/net.h"

@@ -1,9 +1,9 @@
 // Golden bytes of the files beside the data, as Apache Kafka writes them.
-#include "broker/log/epoch_cache.h"
-#include "broker/log/offset_checkpoint.h"
-#include "broker/log/partition_metadata.h"
-#include "broker/log/partition_name.h"
-#include "broker/log/recent_batches.h"
+#include "broker/log/directories/offset_checkpoint.h"
+#include "broker/log/directories/partition_metadata.h"
+#include "broker/log/directories/partition_name.h"
+#include "broker/log/segments/epoch_cache.h"
+#include "broker/log/segments/recent_batches.h"
 #include "broker/log/test_log.h"
 
 namespace broker {

@@ -1,4 +1,4 @@
-#include "broker/log/recent_batches.h"
+#include "broker/log/segments/recent_batches.h"
 
 namespace broker {
 

@@ -1,4 +1,4 @@
-#include "broker/log/segment.h"
+#include "broker/log/segments/segment.h"
 
 #include <cstdio>
 

@@ -9,9 +9,9 @@
 #include <optional>
 #include <string>
 
-#include "broker/log/file_cache.h"
-#include "broker/log/index_tail.h"
 #include "broker/log/log_config.h"
+#include "broker/log/segments/file_cache.h"
+#include "broker/log/segments/index_tail.h"
 #include "broker/producer/aborted.h"
 #include "common/base/ids.h"
 #include "common/base/time.h"
