@@ -16,6 +16,7 @@ TEST(Uuid, RoundTripsThroughText) {
     EXPECT_EQ(Uuid::parse(text), id);
   }
   EXPECT_EQ(Uuid{}.to_string(), "AAAAAAAAAAAAAAAAAAAAAA");
+  EXPECT_EQ((Uuid{0xfbff000000000000, 1}.to_string()), "-_8AAAAAAAAAAAAAAAAAAQ");
   EXPECT_FALSE(Uuid::parse("short"));
   EXPECT_FALSE(Uuid::parse("AAAAAAAAAAAAAAAAAAAAA*"));
 }

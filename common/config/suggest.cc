@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <numeric>
 
+#include "common/base/text.h"
 #include "common/config/def.h"
 
 namespace config {
@@ -33,14 +34,16 @@ constexpr std::size_t kNameSizeMax = 100;  // longer texts are no misspelt keys
 
 std::optional<std::string_view> did_you_mean(Resource resource, std::string_view name) {
   if (name.empty() || name.size() > kNameSizeMax) return std::nullopt;
-  std::string text(name);
+  std::string text = base::to_lower(std::string(name));
   for (char& c : text) {
     if (c == '_' || c == '-') c = '.';
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
   }
   const Def* best = nullptr;
   std::size_t best_distance = std::max<std::size_t>(1, text.size() / 5) + 1;
   for (const Def& def : defs(resource)) {
+    if (std::max(text.size(), def.name.size()) - std::min(text.size(), def.name.size()) >=
+        best_distance)
+      continue;
     const std::size_t edits = distance(text, def.name);
     if (edits >= best_distance) continue;
     best = &def;

@@ -1,10 +1,10 @@
-#include "common/config/units.h"
+#include "common/config/load/units.h"
 
 #include <charconv>
 #include <cmath>
 #include <map>
 
-#include "common/auth/split.h"
+#include "common/base/text.h"
 
 namespace config {
 
@@ -25,10 +25,10 @@ std::string without_unit(std::string_view key, std::string_view value) {
   double amount = 0;
   const auto [rest, error] =
       std::from_chars(value.begin(), value.end(), amount, std::chars_format::fixed);
-  const auto unit = units.find(auth::trimmed({rest, value.end()}));
+  const auto unit = units.find(base::trim({rest, value.end()}));
   if (error != std::errc() || unit == units.end()) return std::string(value);
   amount = amount * unit->second / (is_size ? 1 : own->second);
-  // 30m are no number of hours, and must not become 0.
+  // A value such as 30m is not a whole number of hours, and must not become 0.
   const bool is_whole =
       amount >= 0 && amount < 0x1p62 && std::abs(amount - std::round(amount)) <= amount * 1e-12;
   return is_whole ? std::to_string(std::llround(amount)) : std::string(value);

@@ -1,4 +1,4 @@
-// Numbers with units, as people type them. Only plain numbers are stored and sent. Pure.
+// Converts numbers with units, as people type them. Only plain numbers are stored and sent. Pure.
 #pragma once
 
 #include <string>
@@ -6,8 +6,8 @@
 
 namespace config {
 
-// "7d" of retention.ms is "604800000", "10MB" of segment.bytes "10000000": the key's name says what
-// it counts. All else comes back as it is.
+// The key's name decides the unit: "7d" for retention.ms becomes "604800000", and "10MB" for
+// segment.bytes becomes "10000000". Any other value is returned unchanged.
 std::string without_unit(std::string_view key, std::string_view value);
 
 }  // namespace config
