@@ -4,12 +4,13 @@
 #include <cstdio>
 #include <vector>
 
+#include "common/base/version.h"
 #include "common/host/console_diag.h"
 #include "common/host/crash_report.h"
 #include "common/host/descriptor_limit.h"
 #include "common/host/load_config.h"
 #include "common/host/node_exit.h"
-#include "common/host/signals.h"
+#include "common/host/reactor/signals.h"
 
 namespace host {
 namespace {
@@ -30,7 +31,7 @@ int run(const NodeProgram& program, const Flags& flags) {
   if (!given) return refuse(given.error());
   const auto config = config::BrokerConfig::from(std::move(*given));
   if (!config) return refuse(config.error().message);
-  if (const std::string lack = program.check(*config); !lack.empty()) return refuse(lack);
+  if (const auto checked = program.check(*config); !checked) return refuse(checked.error());
   report_crashes(program.name);
   raise_descriptor_limit();
   block_signals();
@@ -47,17 +48,19 @@ int run(const NodeProgram& program, const Flags& flags) {
 
 int node_main(const NodeProgram& program, int argc, char** argv) {
   CLI::App app(program.about, program.name);
+  app.set_version_flag("--version", base::version_line(program.name));
   Flags flags;
-  app.add_option("--config", flags.file, "The configuration, as YAML or server.properties")
+  app.add_option("--config", flags.file,
+                 "The configuration file, in YAML or server.properties format")
       ->type_name("FILE");
-  app.add_option("--set", flags.sets, "A configuration value; may be given again")
+  app.add_option("--set", flags.sets, "Set a config key; can be repeated")
       ->type_name("NAME=VALUE")
       ->expected(1)
       ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
-  app.add_option("--log-level", flags.level, "What is worth a line (default info)")
+  app.add_option("--log-level", flags.level, "The minimum log level (default: info)")
       ->check(CLI::IsMember({"debug", "info", "warn", "error"}));
   app.add_option("--log-format", flags.format,
-                 "How lines look (default: text on a terminal, else json)")
+                 "The log format (default: text on a terminal, otherwise json)")
       ->check(CLI::IsMember({"text", "json"}));
   CLI11_PARSE(app, argc, argv);
   return run(program, flags);

@@ -6,13 +6,10 @@
 #include <cstdio>
 #include <memory>
 
-#include "common/host/metrics.h"
-#include "common/host/reactor.h"
+#include "common/base/version.h"
+#include "common/host/metrics/metrics.h"
+#include "common/host/reactor/reactor.h"
 #include "common/host/system_clock.h"
-
-#ifndef MOLDAU_VERSION
-#error "common/host/CMakeLists.txt defines MOLDAU_VERSION"
-#endif
 
 namespace host {
 namespace {
@@ -52,15 +49,16 @@ double descriptors_max() {
 
 void add_process_metrics(Metrics& metrics) {
   const double started = static_cast<double>(SystemClock().wall_ms()) / 1'000;
-  metrics.gauge("process_resident_memory_bytes", "Memory of the process in RAM.", {},
+  metrics.gauge("process_resident_memory_bytes", "The resident memory of the process.", {},
                 resident_bytes);
   metrics.counter("process_cpu_seconds_total", "User and system CPU time.", {}, cpu_seconds);
   metrics.gauge("process_open_fds", "Open file descriptors.", {}, open_descriptors);
-  metrics.gauge("process_max_fds", "Limit of open file descriptors.", {}, descriptors_max);
-  metrics.gauge("process_start_time_seconds", "When the process started, since 1970.", {},
+  metrics.gauge("process_max_fds", "The limit on open file descriptors.", {}, descriptors_max);
+  metrics.gauge("process_start_time_seconds", "The Unix time at which the process started.", {},
                 [started] { return started; });
-  metrics.gauge("moldau_build_info", "1; its label says which release runs.",
-                {{"version", MOLDAU_VERSION}}, [] { return 1.0; });
+  metrics.gauge("moldau_build_info", "Always 1. The labels name the release and its commit.",
+                {{"version", base::release_version()}, {"commit", base::release_commit()}},
+                [] { return 1.0; });
 }
 
 void add_reactor_metrics(Metrics& metrics, const Reactor& reactor) {
@@ -69,26 +67,26 @@ void add_reactor_metrics(Metrics& metrics, const Reactor& reactor) {
   metrics.gauge("moldau_reactors", "Event loops, one thread each.", {}, [] { return 1.0; });
   metrics.gauge("moldau_connections", "Open client and peer connections.", {},
                 [&reactor] { return static_cast<double>(reactor.connection_count()); });
-  metrics.counter("moldau_connections_accepted_total", "Connections that were let in.", {},
+  metrics.counter("moldau_connections_accepted_total", "Connections that were accepted.", {},
                   stats.connections_accepted);
   metrics.counter("moldau_connections_refused_total",
-                  "Connections closed at once because the limit was reached.", {},
+                  "Connections that were rejected because the limit was reached.", {},
                   stats.connections_refused);
-  metrics.counter("moldau_connections_closed_total", "Connections that ended.", {},
+  metrics.counter("moldau_connections_closed_total", "Connections that were closed.", {},
                   stats.connections_closed);
   metrics.counter("moldau_tls_handshakes_failed_total", "TLS handshakes that failed.", {},
                   stats.handshakes_failed);
   metrics.counter("moldau_accept_pauses_total",
-                  "Times that accepting rested because no file descriptor was left.", {},
-                  stats.accept_pauses);
+                  "Times that accepting connections paused because no file descriptor was free.",
+                  {}, stats.accept_pauses);
   metrics.counter("moldau_network_received_bytes_total", "Bytes received.", {},
                   stats.bytes_received);
   metrics.counter("moldau_network_sent_bytes_total", "Bytes sent.", {}, stats.bytes_sent);
-  metrics.counter("moldau_reactor_turns_total", "Turns of the event loops.", {}, stats.turns);
-  metrics.counter("moldau_reactor_wakes_total", "Wakes of the event loops by other threads.", {},
+  metrics.counter("moldau_reactor_turns_total", "Iterations of the event loops.", {}, stats.turns);
+  metrics.counter("moldau_reactor_wakes_total", "Times that another thread woke an event loop.", {},
                   stats.posts_from_outside);
-  metrics.histogram("moldau_reactor_turn_seconds", "Time that one turn kept an event loop busy.",
-                    {}, stats.turn_ns);
+  metrics.histogram("moldau_reactor_turn_seconds",
+                    "The time that one iteration kept an event loop busy.", {}, stats.turn_ns);
 }
 
 }  // namespace host
