@@ -1,5 +1,6 @@
-// The levels of moldau.version: what a cluster stores and what its nodes say to each other. Nothing
-// that a level brings is written before that level is finalized. docs/upgrades.md.
+// Lists the feature versions (levels) of moldau.version, which decide what a cluster stores and
+// what its nodes send to each other. Nothing that a version adds is written before that version is
+// finalized. See docs/upgrades.md.
 #pragma once
 
 #include <cstdint>
@@ -9,25 +10,30 @@ namespace base {
 
 inline constexpr std::string_view kLevelFeature = "moldau.version";
 
-// The first release's. It is not stored, and a node that tells no level knows this one.
+// This is the version of the first release. It is not stored, and a node that reports no version
+// supports this one.
 inline constexpr std::int16_t kFirstLevel = 1;
-// Groups and transactional ids stand in the partitions in which Kafka has them.
+// Groups and transactional IDs are in the same partitions as in Kafka.
 inline constexpr std::int16_t kRelocationLevel = 2;
-// The id of a new topic shows which cluster gave it.
+// The ID of a new topic shows which cluster created it.
 inline constexpr std::int16_t kSignedIdsLevel = 2;
-// Where min.insync.replicas is not set it follows the number of replicas. Before, it is 2.
+// The default of min.insync.replicas follows the number of replicas. In earlier versions it is 2.
 inline constexpr std::int16_t kMinInSyncLevel = 2;
 inline constexpr std::int32_t kFirstMinInSync = 2;
-// ACLs, users and quotas in the metadata; TLS and logins.
+// The metadata has ACLs, users and quotas, and brokers support TLS and authentication.
 inline constexpr std::int16_t kSecurityLevel = 3;
-// What was acknowledged may be in a log directory's journal alone.
+// Acknowledged records may exist only in the journal of a log directory.
 inline constexpr std::int16_t kJournalLevel = 4;
-// A user may have two passwords for a while. Nodes tell what the operator needs to lock them.
+// A user may have two passwords for a while. Nodes report what the operator needs to secure them.
 inline constexpr std::int16_t kUsersLevel = 5;
-// The newest that this release knows.
-inline constexpr std::int16_t kLevelMax = 5;
+// The metadata records unclean elections, and whether a broker's process has served. Followers
+// refuse to truncate committed records without such an election.
+inline constexpr std::int16_t kTruncationGuardLevel = 6;
+// This is the newest version that this release supports.
+inline constexpr std::int16_t kLevelMax = 6;
 
-// In the refusal of a broker that is too old, before its level. The operator looks for them.
+// When a broker is refused for being too old, these words precede its version. The operator
+// searches for them.
 inline constexpr std::string_view kTooOldWords = "the broker's release knows levels up to ";
 
 }  // namespace base

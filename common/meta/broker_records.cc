@@ -1,4 +1,4 @@
-// Brokers: BrokerRecord, BrokerChangeRecord, RemoveBrokerRecord.
+// Applies BrokerRecord, BrokerChangeRecord and RemoveBrokerRecord, and writes brokers to snapshots.
 #include "common/base/mutant.h"
 #include "common/meta/records.h"
 
@@ -18,6 +18,7 @@ void put_broker(const Broker& broker, proto::Snapshot& out) {
   record->set_rack(broker.rack);
   record->set_fenced(broker.fenced);
   record->set_silent(broker.silent);
+  record->set_served(broker.has_served);
   record->set_shutting_down(broker.shutting_down);
   record->set_draining(broker.draining);
   record->set_heartbeats(broker.heartbeats);
@@ -42,6 +43,7 @@ ApplyResult<void> Builder::apply_broker(const proto::BrokerRecord& record) {
   broker->rack = record.rack();
   broker->fenced = record.fenced();
   broker->silent = record.silent();
+  broker->has_served = record.served();
   broker->shutting_down = record.shutting_down();
   broker->draining = record.draining();
   broker->heartbeats = record.heartbeats();
@@ -56,13 +58,14 @@ ApplyResult<void> Builder::apply_broker(const proto::BrokerRecord& record) {
 ApplyResult<void> Builder::apply_broker_change(const proto::BrokerChangeRecord& record) {
   const base::BrokerId id(record.broker_id());
   const BrokerPtr* before = next_->brokers_.find(id);
-  if (!before) return misfit("a change of unknown broker " + std::to_string(id.value()));
+  if (!before) return misfit("a record changes unknown broker " + std::to_string(id.value()));
   if ((*before)->epoch.value() != record.broker_epoch()) return {};
   auto broker = std::make_shared<Broker>(**before);
   if (record.has_fenced()) {
     broker->fenced = record.fenced();
     broker->silent = record.fenced() && record.silent();
   }
+  if (record.served()) broker->has_served = true;
   if (record.has_shutting_down()) broker->shutting_down = record.shutting_down();
   if (record.has_draining()) broker->draining = record.draining();
   if (record.has_failed_directories()) {
@@ -79,7 +82,7 @@ ApplyResult<void> Builder::apply_broker_change(const proto::BrokerChangeRecord& 
 ApplyResult<void> Builder::apply_remove_broker(const proto::RemoveBrokerRecord& record) {
   const base::BrokerId id(record.broker_id());
   if (!next_->brokers_.erase(id)) {
-    return misfit("removal of unknown broker " + std::to_string(id.value()));
+    return misfit("a record removes unknown broker " + std::to_string(id.value()));
   }
   delta_.brokers.insert(id);
   return {};

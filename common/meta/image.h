@@ -42,6 +42,7 @@ struct Broker {
   bool shutting_down = false;           // in controlled shutdown: leads nothing new, joins no ISR
   bool draining = false;                // its replicas move away; outlives a registration
   bool heartbeats = false;              // it sends them; without, it is never fenced
+  bool has_served = false;              // this process has been unfenced at some time
   std::vector<base::Uuid> directories;  // ids of its log directories; empty: not told
   // Of those, sorted: out of service until another process registers; without space.
   std::vector<base::Uuid> failed_directories;
@@ -89,6 +90,9 @@ struct Partition {
   std::vector<base::BrokerId> removing;
   // As far as brokers have told, by broker: those with one log directory need not.
   ReplicaDirectories directories;
+  // The leader epoch of the last unclean election, or 0. Committed records of earlier epochs may
+  // have been given up.
+  base::LeaderEpoch unclean_leader_epoch{0};
   friend bool operator==(const Partition&, const Partition&) = default;
 };
 

@@ -1,5 +1,5 @@
-// Topics and their partitions: TopicRecord, PartitionRecord, PartitionChangeRecord,
-// ReplicaDirectoriesRecord, RemoveTopicRecord.
+// Applies TopicRecord, PartitionRecord, PartitionChangeRecord, ReplicaDirectoriesRecord and
+// RemoveTopicRecord, and writes topics to snapshots.
 #include <algorithm>
 
 #include "common/base/mutant.h"
@@ -8,7 +8,7 @@
 namespace meta {
 namespace {
 
-// Where the replica is from now on (zero: not told); kept by broker.
+// Sets the directory of a broker's replica. A zero ID means that the directory is unknown.
 void place(ReplicaDirectories& directories, base::BrokerId broker, base::Uuid directory) {
   const auto at = std::ranges::lower_bound(directories, broker, {}, &ReplicaDirectory::broker);
   const bool known = at != directories.end() && at->broker == broker;
@@ -39,6 +39,7 @@ void put_topic(const Topic& topic, proto::Snapshot& out) {
     for (auto id : each.isr) partition->add_isr(id.value());
     for (auto id : each.elr) partition->add_elr(id.value());
     partition->set_isr_lost(each.isr_lost);
+    partition->set_unclean_leader_epoch(each.unclean_leader_epoch.value());
     for (auto id : each.adding) partition->add_adding(id.value());
     for (auto id : each.removing) partition->add_removing(id.value());
     for (const ReplicaDirectory& in : each.directories) {
@@ -52,8 +53,10 @@ void put_topic(const Topic& topic, proto::Snapshot& out) {
 
 ApplyResult<void> Builder::apply_topic(const proto::TopicRecord& record) {
   const base::Uuid id = from_proto(record.topic_id());
-  if (next_->topics_.find(record.name())) return misfit("topic " + record.name() + " exists");
-  if (next_->topics_by_id_.find(id)) return misfit("topic id " + id.to_string() + " exists");
+  if (next_->topics_.find(record.name()))
+    return misfit("topic " + record.name() + " already exists");
+  if (next_->topics_by_id_.find(id))
+    return misfit("topic id " + id.to_string() + " already exists");
   auto topic = std::make_shared<Topic>();
   topic->name = record.name();
   topic->id = id;
@@ -83,11 +86,12 @@ Topic* Builder::change_topic(base::Uuid id) {
 ApplyResult<void> Builder::apply_partition(const proto::PartitionRecord& record) {
   const base::Uuid id = from_proto(record.topic_id());
   Topic* topic = change_topic(id);
-  if (!topic) return misfit("a partition of unknown topic " + id.to_string());
+  if (!topic) return misfit("a record adds a partition to unknown topic " + id.to_string());
   if (record.partition() < 0 ||
       static_cast<std::size_t>(record.partition()) != topic->partitions.size()) {
     return misfit("partition " + std::to_string(record.partition()) + " of " + topic->name +
-                  " where " + std::to_string(topic->partitions.size()) + " comes next");
+                  " is out of order: partition " + std::to_string(topic->partitions.size()) +
+                  " was expected");
   }
   Partition partition;
   partition.leader = base::BrokerId(record.leader());
@@ -97,6 +101,7 @@ ApplyResult<void> Builder::apply_partition(const proto::PartitionRecord& record)
   partition.isr = broker_ids(record.isr());
   partition.elr = broker_ids(record.elr());
   partition.isr_lost = record.isr_lost();
+  partition.unclean_leader_epoch = base::LeaderEpoch(record.unclean_leader_epoch());
   partition.adding = broker_ids(record.adding());
   partition.removing = broker_ids(record.removing());
   for (const auto& each : record.directories()) {
@@ -113,7 +118,7 @@ ApplyResult<void> Builder::apply_partition_change(const proto::PartitionChangeRe
   Topic* topic = change_topic(id);
   if (!topic || record.partition() < 0 ||
       static_cast<std::size_t>(record.partition()) >= topic->partitions.size()) {
-    return misfit("a change of unknown partition " + std::to_string(record.partition()) +
+    return misfit("a record changes unknown partition " + std::to_string(record.partition()) +
                   " of topic " + (topic ? topic->name : id.to_string()));
   }
   Partition& partition = topic->partitions.change(static_cast<std::size_t>(record.partition()));
@@ -135,6 +140,9 @@ ApplyResult<void> Builder::apply_partition_change(const proto::PartitionChangeRe
   if (record.has_leader_epoch()) {
     partition.leader_epoch =
         std::max(partition.leader_epoch, base::LeaderEpoch(record.leader_epoch()));
+  }
+  if (record.has_unclean_leader_epoch()) {
+    partition.unclean_leader_epoch = base::LeaderEpoch(record.unclean_leader_epoch());
   }
   ++partition.partition_epoch;
   delta_.topics[id].partitions.insert(record.partition());
@@ -164,9 +172,9 @@ ApplyResult<void> Builder::apply_replica_directories(
 ApplyResult<void> Builder::apply_remove_topic(const proto::RemoveTopicRecord& record) {
   const base::Uuid id = from_proto(record.topic_id());
   const TopicPtr* found = next_->topics_by_id_.find(id);
-  if (!found) return misfit("removal of unknown topic " + id.to_string());
+  if (!found) return misfit("a record removes unknown topic " + id.to_string());
   const TopicPtr topic = *found;
-  // Created and removed in one batch: nobody ever saw it.
+  // A topic that is created and removed in one batch was never visible.
   auto [delta, untouched] = delta_.topics.try_emplace(id);
   if (untouched) delta->second.before = topic;
   if (!delta->second.before) {
