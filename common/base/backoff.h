@@ -1,5 +1,5 @@
-// How long to wait before the next try: after each failure in a row twice as long as after the one
-// before, up to a limit. A value; its owner says when a try went well.
+// Calculates exponential backoff: each consecutive failure doubles the delay before the next
+// attempt, up to a limit. The owner resets it after a success.
 #pragma once
 
 #include <algorithm>
@@ -10,14 +10,15 @@
 
 namespace base {
 
-// `first`, doubled so many times, at most `most`.
+// Doubles `first` that many times, but returns at most `most`.
 constexpr Duration doubled(Duration first, std::uint64_t times, Duration most) {
   Duration pause = first;
   for (std::uint64_t i = 0; i < times && pause < most; ++i) pause *= 2;
   return std::min(pause, most);
 }
 
-// Up to a quarter of `pause` more, so that those who failed together do not come back together.
+// Adds jitter of up to a quarter of `pause`, so that callers that failed together do not retry
+// together.
 inline Duration spread(Duration pause, Random& random) {
   return pause + Duration(random.between(0, pause.count() / 4 + 1));
 }
@@ -26,12 +27,12 @@ class Backoff {
  public:
   constexpr Backoff(Duration first, Duration most) : first_(first), most_(most) {}
 
-  // Another failure: the pause until the next try.
+  // Counts a failure, and returns the delay before the next attempt.
   Duration next() { return doubled(first_, failures_++, most_); }
   Duration next(Random& random) { return spread(next(), random); }
-  // The last try went well.
+  // The owner calls this after a success.
   void reset() { failures_ = 0; }
-  // In a row, so far.
+  // Returns the number of consecutive failures.
   std::uint32_t failures() const { return failures_; }
 
  private:

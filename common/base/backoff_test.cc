@@ -7,7 +7,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// Goal: pauses double, stop at the limit, and begin anew after a success. Method: a table.
+// Goal: pauses double, stop at the limit, and begin again after a success. Method: a table.
 TEST(Backoff, DoublesUpToItsLimit) {
   Backoff backoff(100ms, 1s);
   for (const Duration pause : {100ms, 200ms, 400ms, 800ms, 1000ms, 1000ms}) {

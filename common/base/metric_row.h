@@ -1,5 +1,5 @@
-// One counter of a struct and how /metrics shows it. The rows stand beside the struct: a new
-// counter needs a member and a row.
+// Describes how /metrics shows one counter of a struct. The rows are defined beside the struct, and
+// a new counter needs both a member and a row.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
-// How many replicas must have a record before it is acknowledged with acks=all. Leaders, who
-// acknowledge, and controllers, who elect, must come to the same number: both ask here.
+// Calculates how many replicas must have a record before it is acknowledged with acks=all. Leaders
+// and controllers must agree on this number, so both use this function.
 #pragma once
 
 #include <algorithm>
@@ -9,9 +9,9 @@
 
 namespace base {
 
-// `configured`: min.insync.replicas, if anybody has set it. Without it one replica may be away, if
-// there are three or more. Replicas that are being added do not count, so that a move stops no
-// writes; nobody waits for more replicas than there are.
+// `configured` is min.insync.replicas, if it is set. Otherwise one replica may be missing when
+// there are three or more. Replicas that are being added do not count, so that a reassignment stops
+// no writes. The result never exceeds the number of replicas.
 constexpr std::size_t min_in_sync(std::optional<std::int32_t> configured, std::size_t replicas,
                                   std::size_t adding) {
   const std::size_t settled = replicas > adding ? replicas - adding : 1;

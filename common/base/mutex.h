@@ -1,6 +1,6 @@
-// A mutex that the compiler watches (-Wthread-safety): members say by MOLDAU_GUARDED_BY what guards
-// them, functions by MOLDAU_REQUIRES what their caller holds, and what does not fit does not
-// compile. Of node objects and shells; a core has no lock.
+// Defines a mutex that the compiler checks (-Wthread-safety). Members name their mutex with
+// MOLDAU_GUARDED_BY, and functions name what their caller must hold with MOLDAU_REQUIRES. Only
+// nodes and shells have locks.
 #pragma once
 
 #include <chrono>
@@ -10,19 +10,20 @@
 #define MOLDAU_GUARDED_BY(mutex) __attribute__((guarded_by(mutex)))
 #define MOLDAU_REQUIRES(...) __attribute__((requires_capability(__VA_ARGS__)))
 #define MOLDAU_EXCLUDES(...) __attribute__((locks_excluded(__VA_ARGS__)))
-// For the few places that no annotation describes: a comment says why they are right.
+// This is for the few places that no annotation can describe. Each needs a comment that says why it
+// is correct.
 #define MOLDAU_UNCHECKED_LOCKS __attribute__((no_thread_safety_analysis))
 
 namespace base {
 
-// The simulator has one thread, and lets the work of others happen before a Lock is taken.
+// The simulator has one thread. It uses this hook to run other work just before a Lock is taken.
 class LockWatcher {
  public:
   virtual ~LockWatcher() = default;
   virtual void before_lock() = 0;
   virtual void after_lock() = 0;
 };
-inline LockWatcher* lock_watcher = nullptr;  // null in every program but the simulator
+inline LockWatcher* lock_watcher = nullptr;  // is null outside the simulator
 
 class __attribute__((capability("mutex"))) Mutex {
  public:
@@ -34,7 +35,7 @@ class __attribute__((capability("mutex"))) Mutex {
   std::mutex mutex_;
 };
 
-// Holds a mutex while it lives.
+// Holds a mutex until it is destroyed.
 class __attribute__((scoped_lockable)) Lock {
  public:
   explicit Lock(Mutex& mutex) __attribute__((acquire_capability(mutex)))
@@ -50,7 +51,7 @@ class __attribute__((scoped_lockable)) Lock {
   Lock(const Lock&) = delete;
   Lock& operator=(const Lock&) = delete;
 
-  // For a stretch without it.
+  // These release the mutex temporarily and take it again.
   void unlock() __attribute__((release_capability())) { lock_.unlock(); }
   void lock() __attribute__((acquire_capability())) { lock_.lock(); }
 
@@ -67,7 +68,7 @@ class Condition {
   void wait(Lock& lock, Done done) {
     condition_.wait(lock.lock_, done);
   }
-  // False when `patience` ended first.
+  // Returns false if the timeout passes first.
   template <class Done>
   bool wait_for(Lock& lock, std::chrono::nanoseconds patience, Done done) {
     return condition_.wait_for(lock.lock_, patience, done);

@@ -1,5 +1,5 @@
-// Who a node's certificate says that it is: the URI moldau://CLUSTER/broker/3,
-// moldau://CLUSTER/controller/1 or moldau://CLUSTER/operator among its alternative names.
+// A node's certificate identifies it by a URI among its alternative names:
+// moldau://CLUSTER/broker/3, moldau://CLUSTER/controller/1 or moldau://CLUSTER/operator.
 #pragma once
 
 #include <charconv>
@@ -13,9 +13,9 @@ namespace base {
 enum class NodeRole : std::uint8_t { kBroker, kController, kOperator };
 
 struct NodeIdentity {
-  std::string cluster;  // any name; nodes trust only those who have theirs
+  std::string cluster;  // Nodes trust only nodes with the same name here.
   NodeRole role = NodeRole::kOperator;
-  std::int32_t id = -1;  // an operator has none
+  std::int32_t id = -1;  // An operator has no ID.
 
   std::string path() const {
     if (role == NodeRole::kOperator) return "operator";

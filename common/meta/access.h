@@ -1,4 +1,4 @@
-// The ACLs, users and quotas of an image, and their records.
+// Holds the ACLs, users and quotas of an image, and converts them to and from records.
 #pragma once
 
 #include <string>
@@ -19,8 +19,8 @@ class QuotaRecord;
 namespace meta {
 
 inline constexpr std::string_view kAccessNeedsLevel =
-    "TLS, logins, ACLs and quotas need level 3 of moldau.version: see `moldau cluster upgrade "
-    "status`.";
+    "TLS, authentication, ACLs and quotas require feature version 3 (moldau.version): see `moldau "
+    "cluster upgrade status`.";
 
 struct Access {
   PersistentMap<auth::Acl, std::monostate> acls;

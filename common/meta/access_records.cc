@@ -1,4 +1,4 @@
-// Who may do what: AclRecord, CredentialRecord, QuotaRecord.
+// Applies AclRecord, CredentialRecord and QuotaRecord, and writes them to snapshots.
 #include "common/meta/access.h"
 #include "common/meta/apply.h"
 #include "common/meta/records.h"
@@ -124,7 +124,7 @@ ApplyResult<void> Builder::apply_access(const proto::Record& record) {
   } else {
     const auth::QuotaKey key = quota_of(record.quota());
     if (key.kind > auth::QuotaKind::kConnection)
-      return too_new("a kind of quota that this one does not know");
+      return too_new("a quota type that this release does not support");
     put(access_->quotas, !record.quota().has_value(), key, record.quota().value());
   }
   return {};

@@ -64,7 +64,7 @@ ApplyResult<void> Builder::apply_known(const proto::Record& record) {
     case proto::Record::KIND_NOT_SET:
       break;
   }
-  return too_new("a record of a kind that this one does not know");
+  return too_new("a record type that this release does not support");
 }
 
 Step Builder::finish() {

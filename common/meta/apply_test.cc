@@ -177,7 +177,8 @@ TEST(Apply, NamesALaterRelease) {
   level.mutable_feature()->set_level(kLevelMax);
   EXPECT_EQ(why(level), "");
   level.mutable_feature()->set_level(kLevelMax + 1);
-  EXPECT_NE(why(level).find("a later release: the cluster is at level"), std::string::npos);
+  EXPECT_NE(why(level).find("a later release: the cluster is at feature version"),
+            std::string::npos);
   EXPECT_NE(why({}).find("a later release"), std::string::npos);
 }
 

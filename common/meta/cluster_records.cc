@@ -1,5 +1,5 @@
-// The cluster as a whole: ClusterRecord, ConfigRecord, FeatureRecord, ProducerIdsRecord,
-// BalancingRecord, RelocationRecord.
+// Applies the records about the whole cluster, and writes them to snapshots: ClusterRecord,
+// ConfigRecord, FeatureRecord, ProducerIdsRecord, BalancingRecord and RelocationRecord.
 #include "common/base/mutant.h"
 #include "common/meta/features.h"
 #include "common/meta/records.h"
@@ -62,7 +62,7 @@ ApplyResult<void> Builder::apply_config(const proto::ConfigRecord& record) {
   switch (record.resource()) {
     case proto::CONFIG_RESOURCE_TOPIC: {
       const TopicPtr* found = next_->topics_.find(record.name());
-      if (!found) return misfit("a config of unknown topic " + record.name());
+      if (!found) return misfit("a record sets a config of unknown topic " + record.name());
       const base::Uuid id = (*found)->id;
       configs = &change_topic(id)->configs;
       delta_.topics[id].configs_changed = true;
@@ -77,7 +77,7 @@ ApplyResult<void> Builder::apply_config(const proto::ConfigRecord& record) {
       delta_.group_configs.insert(record.name());
       break;
     default:
-      return too_new("a config of a kind of resource that this one does not know");
+      return too_new("a config resource type that this release does not support");
   }
   if (record.has_value()) {
     (*configs)[record.key()] = record.value();
@@ -89,11 +89,13 @@ ApplyResult<void> Builder::apply_config(const proto::ConfigRecord& record) {
 
 ApplyResult<void> Builder::apply_feature(const proto::FeatureRecord& record) {
   if (record.level() < 0 || record.level() > INT16_MAX) {
-    return misfit("feature " + record.name() + " at level " + std::to_string(record.level()));
+    return misfit("feature " + record.name() + " has the invalid version " +
+                  std::to_string(record.level()));
   }
   if (record.name() == kLevelFeature && record.level() > kLevelMax) {
-    return too_new("the cluster is at level " + std::to_string(record.level()) + " of " +
-                   record.name() + ", this release knows up to " + std::to_string(kLevelMax));
+    return too_new("the cluster is at feature version " + std::to_string(record.level()) + " of " +
+                   record.name() + ", but this release supports up to " +
+                   std::to_string(kLevelMax));
   }
   if (!features_) features_ = *next_->features_;
   if (record.level() == 0) {
@@ -107,8 +109,9 @@ ApplyResult<void> Builder::apply_feature(const proto::FeatureRecord& record) {
 
 ApplyResult<void> Builder::apply_producer_ids(const proto::ProducerIdsRecord& record) {
   if (record.next_id() < next_->next_producer_id_) {
-    return misfit("the next producer id falls from " + std::to_string(next_->next_producer_id_) +
-                  " to " + std::to_string(record.next_id()));
+    return misfit("the next producer ID decreases from " +
+                  std::to_string(next_->next_producer_id_) + " to " +
+                  std::to_string(record.next_id()));
   }
   next_->next_producer_id_ = record.next_id();
   return {};

@@ -1,10 +1,10 @@
-// The slow, obvious comparison of two images.
+// Compares two images in the slow and obvious way.
 #include "common/meta/delta.h"
 
 namespace meta {
 namespace {
 
-// Names whose overrides differ.
+// Returns the names whose overrides differ.
 std::set<std::string> changed_names(const Image::ConfigMap& before, const Image::ConfigMap& after) {
   std::set<std::string> names;
   for (const auto& [name, configs] : before) {

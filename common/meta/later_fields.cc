@@ -1,5 +1,5 @@
-// Fields of records that this release does not know stay with what the record is about, and go into
-// snapshots again: a later release that reads such a snapshot has the image that the log gives.
+// Fields that this release does not know are kept with the record's subject, and written to
+// snapshots again. So a later release builds the same image from such a snapshot as from the log.
 #include <google/protobuf/io/coded_stream.h>
 #include <google/protobuf/wire_format_lite.h>
 
@@ -14,7 +14,7 @@ namespace {
 // From this number on, a field means the same in a record and in its change record.
 constexpr int kSharedFrom = 20;
 
-// The encoded fields of a message, by number.
+// Maps the field numbers of a message to the encoded fields.
 using EncodedFields = std::map<int, std::string>;
 
 EncodedFields fields_of(const std::string& bytes) {
@@ -31,10 +31,10 @@ EncodedFields fields_of(const std::string& bytes) {
   return fields;
 }
 
-// What a record does to the thing that it is about.
+// Tells what a record does to its subject.
 enum class Does : std::uint8_t { kState, kChange, kRemove };
 
-// Names have no '/': all that belongs to a topic begins with this.
+// Topic names have no slash, so exactly the subjects of one topic have this prefix.
 std::string topic_subject(const std::string& name) { return "topic " + name + "/"; }
 
 std::string topic_subject(const proto::Uuid& id, const Image& image) {
@@ -49,7 +49,7 @@ std::string config_subject(const proto::ConfigRecord& record) {
          std::to_string(record.name().size()) + " " + record.name() + "/";
 }
 
-// A record with nothing but its key names what it is about.
+// A record that has only its key fields identifies its subject.
 std::string key_subject(const char* kind, const google::protobuf::MessageLite& key) {
   return kind + std::to_string(key.ByteSizeLong()) + " " + key.SerializeAsString();
 }
@@ -118,7 +118,7 @@ void with_subject(const proto::Record& record, const Image& image, const auto& v
     case proto::Record::kCredential:
     case proto::Record::kQuota:
       return with_access_subject(record, visit);
-    case proto::Record::kReplicaDirectories:  // about many things, and in no snapshot
+    case proto::Record::kReplicaDirectories:  // It has many subjects, and is in no snapshot.
     case proto::Record::KIND_NOT_SET:
       return;
   }
@@ -148,7 +148,7 @@ void note_fields(const std::string& subject, Does does, const std::string& bytes
   }
 }
 
-// The lite runtime keeps what it does not know, but has no accessor for it.
+// Protobuf's lite runtime keeps unknown fields, but has no accessor for them.
 struct UnknownOf : google::protobuf::MessageLite {
   static const std::string& bytes(const google::protobuf::MessageLite& message) {
     return (message.*&UnknownOf::_internal_metadata_)

@@ -1,5 +1,5 @@
-// What the files of records share: each kind of record is applied and put into a snapshot in one
-// file (*_records.cc). Internal to this folder.
+// Declares what the *_records.cc files share. Each of them applies some kinds of records and writes
+// them to snapshots. Only this folder uses it.
 #pragma once
 
 #include <string>
@@ -34,7 +34,7 @@ inline std::vector<base::Uuid> uuids(const auto& ids) {
   return out;
 }
 
-// The records that make this part of the image again, from nothing.
+// These append the records that rebuild one part of the image from nothing.
 void put_cluster(const Image& image, proto::Snapshot& out);
 void put_access(const Access& access, proto::Snapshot& out);
 void put_broker(const Broker& broker, proto::Snapshot& out);
@@ -42,8 +42,8 @@ void put_topic(const Topic& topic, proto::Snapshot& out);
 void put_configs(proto::ConfigResource resource, const std::string& name, const Configs& configs,
                  proto::Snapshot& out);
 
-// Notes the fields of `record` that this release does not know, before it is applied to `image`;
-// and gives them back to the records of a snapshot.
+// The first function saves the fields of `record` that this release does not know, before it is
+// applied to `image`. The second adds them to the records of a snapshot.
 void keep_later_fields(const proto::Record& record, const Image& image, LaterFields& kept);
 void put_later_fields(const Image& image, proto::Snapshot& out);
 

@@ -1,4 +1,4 @@
-// What a topic may be called: Kafka's rules.
+// Validates topic names by Kafka's rules.
 #pragma once
 
 #include <optional>
@@ -7,7 +7,8 @@
 
 namespace meta {
 
-// Why `name` is none; nothing when it is good: 1 to 249 of [a-zA-Z0-9._-], neither "." nor "..".
+// Returns why `name` is invalid, or nothing if it is valid. A name has 1 to 249 of [a-zA-Z0-9._-],
+// and is neither "." nor "..".
 std::optional<std::string> why_bad_topic_name(std::string_view name);
 
 }  // namespace meta
