@@ -20,7 +20,7 @@ void store_crc(base::MutableBytes batch) {
 std::string_view to_string(ParseError error) {
   switch (error) {
     case ParseError::kIncomplete:
-      return "the bytes end inside a batch";
+      return "the batch is truncated";
     case ParseError::kBadLength:
       return "the batch length is too small for a header";
     case ParseError::kOldMagic:
@@ -28,7 +28,7 @@ std::string_view to_string(ParseError error) {
     case ParseError::kUnknownMagic:
       return "the batch has an unknown message format";
     case ParseError::kBadOffsets:
-      return "the batch has an offset that no log has";
+      return "the batch has an invalid offset";
   }
   return "";
 }

@@ -239,7 +239,7 @@ std::optional<Codec> codec_from_name(std::string_view name) {
 std::string_view to_string(DecompressError error) {
   switch (error) {
     case DecompressError::kCorrupt:
-      return "the compressed records are damaged";
+      return "the compressed records are corrupt";
     case DecompressError::kTooLarge:
       return "the records are too large when decompressed";
   }

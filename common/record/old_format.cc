@@ -13,8 +13,9 @@
 namespace record {
 namespace {
 
-// offset: int64, size: int32, crc: uint32, magic: int8, attributes: int8, timestamp: int64 (only
-// format 1), key and value, each behind its int32 length.
+// A message has an offset (int64), a size (int32), a CRC (uint32), a magic byte, an attributes
+// byte, a timestamp (int64, only in format 1), and a key and a value that each follow an int32
+// length.
 constexpr std::size_t kSizeAt = 8;
 constexpr std::size_t kCrcAt = 12;
 constexpr std::size_t kMagicAt = 16;
@@ -37,7 +38,7 @@ struct Message {
   }
 };
 
-// A length and as many bytes; a negative length is null.
+// Reads a length and that many bytes. A negative length means null.
 bool take_sized(base::BytesView& rest, std::optional<base::BytesView>& out) {
   if (rest.size() < sizeof(std::int32_t)) return false;
   const auto size = base::load_be<std::int32_t>(rest.data());
@@ -49,7 +50,7 @@ bool take_sized(base::BytesView& rest, std::optional<base::BytesView>& out) {
   return true;
 }
 
-// Takes a message from the front; nothing when none is there whole.
+// Removes a message from the front of `bytes`. Returns nothing if it is incomplete.
 std::optional<Message> take_message(base::BytesView& bytes) {
   const auto size = old_message_size(bytes);
   if (!size || *size > bytes.size()) return std::nullopt;
@@ -67,14 +68,14 @@ std::optional<Message> take_message(base::BytesView& bytes) {
   return out;
 }
 
-// XXH32 with seed 0 of fewer than 16 bytes: more are not in the head of an lz4 frame.
+// Calculates XXH32 with seed 0 for fewer than 16 bytes, which is enough for an LZ4 frame header.
 std::uint32_t xxh32_of_few(base::BytesView bytes) {
   constexpr std::array<std::uint32_t, 5> kPrimes = {2654435761u, 2246822519u, 3266489917u,
                                                     668265263u, 374761393u};
   std::uint32_t hash = kPrimes[4] + static_cast<std::uint32_t>(bytes.size());
   for (; bytes.size() >= 4; bytes = bytes.subspan(4)) {
     std::uint32_t word = 0;
-    std::memcpy(&word, bytes.data(), sizeof word);  // little-endian, as we are
+    std::memcpy(&word, bytes.data(), sizeof word);  // The hash and the host are both little-endian.
     hash = std::rotl(hash + (word * kPrimes[2]), 17) * kPrimes[3];
   }
   for (const std::byte byte : bytes) {
@@ -86,8 +87,9 @@ std::uint32_t xxh32_of_few(base::BytesView bytes) {
   return hash ^ (hash >> 16);
 }
 
-// Kafka's lz4 frames in format 0 have a checksum of their head that counts the magic number too.
-base::Bytes with_right_head(base::BytesView frame) {
+// In format 0, Kafka includes the magic number in the checksum of an LZ4 frame header. This
+// function corrects the checksum.
+base::Bytes with_correct_lz4_header(base::BytesView frame) {
   constexpr std::size_t kFlagsAt = 4;
   constexpr std::byte kHasContentSize{0x08};
   base::Bytes out(frame.begin(), frame.end());
@@ -99,8 +101,8 @@ base::Bytes with_right_head(base::BytesView frame) {
   return out;
 }
 
-// Offsets inside a compressed message of format 1 count from that of the first, and the message has
-// the last one's. Some librdkafka left 0 there.
+// Inside a compressed message of format 1, offsets are relative to the first, and the outer message
+// has the last offset. Some versions of librdkafka left 0 there.
 std::optional<std::int64_t> first_offset(const Message& outer, const Message& last) {
   if (outer.magic == 0 || outer.offset == 0) return 0;
   if (outer.offset < last.offset) return std::nullopt;
@@ -118,11 +120,11 @@ Renewed finish(BatchBuilder& builder) {
 Renewed renew_compressed(const Message& outer, std::size_t limit) {
   const auto codec = static_cast<Codec>(outer.codec());
   if (outer.codec() > static_cast<int>(Codec::kLz4)) {
-    return std::unexpected("it has a codec that its format does not know");
+    return std::unexpected("its compression codec is not valid for its message format");
   }
   if (!outer.value) return std::unexpected("it is compressed and has no value");
   const bool odd_head = outer.magic == 0 && codec == Codec::kLz4;
-  const auto section = odd_head ? decompress(codec, with_right_head(*outer.value), limit)
+  const auto section = odd_head ? decompress(codec, with_correct_lz4_header(*outer.value), limit)
                                 : decompress(codec, *outer.value, limit);
   if (!section) return std::unexpected(to_string(section.error()));
   std::vector<Message> messages;
@@ -140,7 +142,8 @@ Renewed renew_compressed(const Message& outer, std::size_t limit) {
   std::int64_t next = 0;
   for (const Message& message : messages) {
     const std::int64_t delta = message.offset - first;
-    if (delta < next || delta >= INT32_MAX) return std::unexpected("its offsets do not rise");
+    if (delta < next || delta >= INT32_MAX)
+      return std::unexpected("its offsets are not increasing");
     next = delta + 1;
     const bool appended = outer.timestamp_type() == TimestampType::kLogAppendTime;
     batch.add_at(static_cast<std::int32_t>(delta), appended ? outer.timestamp : message.timestamp,
@@ -170,11 +173,11 @@ bool is_old_message(base::BytesView bytes) {
   return crc == base::load_be<std::uint32_t>(bytes.data() + kCrcAt);
 }
 
-std::expected<base::Bytes, std::string_view> renew_old_message(base::BytesView bytes,
-                                                               std::size_t limit) {
-  if (!is_old_message(bytes)) return std::unexpected("it is damaged");
+std::expected<base::Bytes, std::string_view> upconvert_old_message(base::BytesView bytes,
+                                                                   std::size_t limit) {
+  if (!is_old_message(bytes)) return std::unexpected("it is corrupt");
   const auto message = take_message(bytes);
-  if (!message) return std::unexpected("its lengths do not add up");
+  if (!message) return std::unexpected("its length fields are inconsistent");
   if (message->codec() != 0) return renew_compressed(*message, limit);
   BatchBuilder batch(
       {.base_offset = base::Offset(message->offset), .timestamp_type = message->timestamp_type()});

@@ -1,5 +1,5 @@
-// Messages of the formats 0 and 1, which Apache Kafka wrote before 0.11. They are read only to be
-// written anew in format 2 (broker/log/old_segments.h); layout in docs/record_format.md.
+// Reads the message formats 0 and 1, which Apache Kafka wrote before 0.11. They are only converted
+// to format 2 (broker/log/segments/old_segments.h). docs/internals/record_format.md has the layout.
 #pragma once
 
 #include <cstddef>
@@ -11,18 +11,19 @@
 
 namespace record {
 
-// As much of a message as old_message_size() has to see.
+// old_message_size() needs this many bytes of a message.
 inline constexpr std::size_t kOldMessageHead = 17;
 
-// How long the message at the front of `bytes` says that it is; nothing when that cannot be one.
+// Returns the size that the message at the front of `bytes` declares, or nothing if it cannot be a
+// message.
 std::optional<std::size_t> old_message_size(base::BytesView bytes);
 
-// `bytes` begin with a whole message of format 0 or 1.
+// Returns true if `bytes` begins with a complete message of format 0 or 1.
 bool is_old_message(base::BytesView bytes);
 
-// The message at the front of `bytes` as a batch: the same records at the same offsets, in the same
-// codec, without a leader epoch. Or what is wrong with it. `limit` is for what is compressed.
-std::expected<base::Bytes, std::string_view> renew_old_message(base::BytesView bytes,
-                                                               std::size_t limit);
+// Converts the message at the front of `bytes` to a batch with the same records, offsets and codec,
+// and no leader epoch. `limit` bounds the decompressed size.
+std::expected<base::Bytes, std::string_view> upconvert_old_message(base::BytesView bytes,
+                                                                   std::size_t limit);
 
 }  // namespace record

@@ -33,14 +33,14 @@ TEST(OldFormat, TellsWhatIsWrong) {
     base::Bytes message = test::old_message(1);
     message[17] = static_cast<std::byte>(attributes);
     test::seal_old_message(message);
-    return renew_old_message(message, 1 << 20);
+    return upconvert_old_message(message, 1 << 20);
   };
   const auto batch = renewed(0);
   ASSERT_TRUE(batch);
   EXPECT_TRUE(BatchView::parse(*batch)->crc_ok());
   EXPECT_EQ(renewed(1).error(), to_string(DecompressError::kCorrupt));
-  EXPECT_EQ(renewed(4).error(), "it has a codec that its format does not know");
-  EXPECT_EQ(renew_old_message({}, 1 << 20).error(), "it is damaged");
+  EXPECT_EQ(renewed(4).error(), "its compression codec is not valid for its message format");
+  EXPECT_EQ(upconvert_old_message({}, 1 << 20).error(), "it is corrupt");
 }
 
 }  // namespace

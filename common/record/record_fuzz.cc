@@ -63,7 +63,7 @@ void renew(base::Bytes& bytes, int magic) {
   const auto* body = reinterpret_cast<const Bytef*>(&bytes[16]);
   const auto crc = crc32(0, body, static_cast<uInt>(bytes.size() - 16));
   base::store_be(&bytes[12], static_cast<std::uint32_t>(crc));
-  const auto batch = record::renew_old_message(bytes, kLimit);
+  const auto batch = record::upconvert_old_message(bytes, kLimit);
   if (batch && !record::BatchView::parse(*batch)) std::abort();
 }
 

@@ -24,7 +24,7 @@ class RecordSteps {
 
   bool next(Step& step) {
     if (index_ >= count_ || !error_.empty()) {
-      if (error_.empty() && (count_ < 0 || !rest_.empty())) error_ = "the count is wrong";
+      if (error_.empty() && (count_ < 0 || !rest_.empty())) error_ = "the record count is wrong";
       return false;
     }
     std::int32_t size = 0;

@@ -72,7 +72,7 @@ std::string_view read_body(Cursor& cursor, RecordView& record) {
   if (!cursor.take_nullable(record.key)) return "the key does not fit the record";
   if (!cursor.take_nullable(record.value)) return "the value does not fit the record";
   if (const auto why = read_headers(cursor, record.headers); !why.empty()) return why;
-  if (!cursor.rest().empty()) return "bytes are left behind the headers of the record";
+  if (!cursor.rest().empty()) return "there are extra bytes after the record's headers";
   return {};
 }
 
@@ -92,7 +92,7 @@ bool RecordReader::next(RecordView& record) {
   if (!error_.empty()) return false;
   if (index_ >= count_) {
     if (count_ < 0) return fail("the record count is negative");
-    return rest_.empty() ? false : fail("bytes are left behind the last record");
+    return rest_.empty() ? false : fail("there are extra bytes after the last record");
   }
   Cursor cursor(rest_);
   std::int32_t size = 0;

@@ -30,7 +30,7 @@ base::Bytes framed(std::string_view body_hex) {
 // Goal: each malformed field is refused by name. Method: one broken body for each.
 TEST(RecordReader, RefusesMalformedFields) {
   EXPECT_EQ(complaint(framed("00000001010000"), 1),
-            "bytes are left behind the headers of the record");
+            "there are extra bytes after the record's headers");
   EXPECT_EQ(complaint(framed("000000010100"), 1), "");
   EXPECT_EQ(complaint(framed(""), 1), "the record is empty");
   EXPECT_EQ(complaint(framed("00"), 1), "the timestamp delta is malformed");
@@ -59,7 +59,7 @@ TEST(RecordReader, RefusesWrongCounts) {
   const base::Bytes one = framed("000000010100");
   EXPECT_EQ(complaint(one, 2), "there are fewer records than the header declares");
   EXPECT_EQ(complaint(one, INT32_MAX), "there are fewer records than the header declares");
-  EXPECT_EQ(complaint(one, 0), "bytes are left behind the last record");
+  EXPECT_EQ(complaint(one, 0), "there are extra bytes after the last record");
   EXPECT_EQ(complaint(one, -1), "the record count is negative");
   EXPECT_EQ(complaint({}, 0), "");
   EXPECT_EQ(complaint(base::BytesView(one).first(one.size() - 1), 1),

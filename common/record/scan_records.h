@@ -1,6 +1,5 @@
-// Whether a reader gets through the records of one batch, and no more: the quick half of
-// validate_produce's look at uncompressed batches. What it finds unsound, RecordReader names. Pure;
-// allocates nothing.
+// Checks that the records of an uncompressed batch are well-formed. This is the fast path of
+// validate_produce, and RecordReader names the error if it fails. It is pure and allocates nothing.
 #pragma once
 
 #include <algorithm>
@@ -12,11 +11,11 @@
 
 namespace record {
 
-// Steps through numbers and the bytes that they count. After a step that does not fit it stands at
-// the end for good.
-class SoundSteps {
+// Steps through varints and the bytes that they count. After a step that does not fit, it stays at
+// the end.
+class RecordCursor {
  public:
-  SoundSteps(const std::byte* at, const std::byte* end) : at_(at), end_(end) {}
+  RecordCursor(const std::byte* at, const std::byte* end) : at_(at), end_(end) {}
 
   std::int64_t number() {
     // Most numbers have one byte or two.
@@ -72,14 +71,14 @@ class SoundSteps {
   bool fits_ = true;
 };
 
-// The largest timestamp delta of `count` records with the offset deltas 0, 1, 2 ...; nothing when
-// they are otherwise, malformed, or more or fewer.
-inline std::optional<std::int64_t> sound_records(base::BytesView section, std::int32_t count) {
-  SoundSteps steps(section.data(), section.data() + section.size());
+// Returns the largest timestamp delta. Returns nothing unless there are exactly `count` well-formed
+// records with the offset deltas 0, 1, 2 and so on.
+inline std::optional<std::int64_t> scan_records(base::BytesView section, std::int32_t count) {
+  RecordCursor steps(section.data(), section.data() + section.size());
   std::int64_t latest = INT64_MIN;
   for (std::int32_t index = 0; index < count && steps.fits(); ++index) {
     const std::byte* begin = steps.bytes(steps.number());
-    SoundSteps record(begin, steps.at());
+    RecordCursor record(begin, steps.at());
     record.bytes(1);  // attributes
     latest = std::max(latest, record.number());
     if (record.number() != index) return std::nullopt;

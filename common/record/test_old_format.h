@@ -1,4 +1,4 @@
-// A message as Kafka wrote them before 0.11.
+// Builds messages as Kafka wrote them before 0.11, for tests.
 #pragma once
 
 #include <zlib.h>
@@ -16,7 +16,7 @@ inline void seal_old_message(base::Bytes& message) {
   base::store_be(message.data() + 12, static_cast<std::uint32_t>(crc));
 }
 
-// Of format `magic` (0 or 1), with the value "old" and no key, at offset 0.
+// Returns a message of format `magic` (0 or 1) at offset 0, with the value "old" and no key.
 inline base::Bytes old_message(int magic) {
   constexpr std::string_view kValue = "old";
   const std::size_t stamp = magic == 1 ? 8 : 0;

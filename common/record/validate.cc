@@ -6,7 +6,7 @@
 
 #include "common/record/builder.h"
 #include "common/record/record_view.h"
-#include "common/record/sound_records.h"
+#include "common/record/scan_records.h"
 
 namespace record {
 namespace {
@@ -29,7 +29,7 @@ std::string text(auto number) { return std::to_string(number); }
 std::unexpected<ValidateError> refuse_unparsed(ParseError error, std::int16_t produce_version) {
   switch (error) {
     case ParseError::kIncomplete:
-      return refuse(ErrorCode::kInvalidRecord, "the records hold no whole record batch");
+      return refuse(ErrorCode::kInvalidRecord, "the request contains no complete record batch");
     case ParseError::kBadLength:
       return refuse(ErrorCode::kCorruptMessage, std::string(to_string(error)));
     case ParseError::kBadOffsets:
@@ -43,7 +43,7 @@ std::unexpected<ValidateError> refuse_unparsed(ParseError error, std::int16_t pr
       break;
   }
   return refuse(ErrorCode::kInvalidRecord, "produce requests of version " + text(produce_version) +
-                                               " may only hold batches of message format 2");
+                                               " may contain only batches of message format 2");
 }
 
 // What Kafka checks while it reads the request.
@@ -59,7 +59,7 @@ std::expected<BatchView, ValidateError> parse_only_batch(base::BytesView records
   if (codec == Codec::kZstd && options.produce_version < kFirstVersionOfZstd)
     return refuse(ErrorCode::kUnsupportedCompressionType,
                   "produce requests of version " + text(options.produce_version) +
-                      " may not hold zstd, which needs version 7");
+                      " cannot use zstd, which requires version 7");
   if (batch->total_size() != records.size())
     return refuse(ErrorCode::kInvalidRecord,
                   "there must be exactly one record batch for each partition");
@@ -69,16 +69,15 @@ std::expected<BatchView, ValidateError> parse_only_batch(base::BytesView records
 // Size and checksum: is this the batch that the client meant to send?
 Verdict check_envelope(const BatchView& batch, const ValidateOptions& options) {
   if (batch.base_offset().value() != 0)
-    return refuse(ErrorCode::kInvalidRecord,
-                  "the base offset of a produced batch must be 0 and is " +
-                      text(batch.base_offset().value()));
+    return refuse(ErrorCode::kInvalidRecord, "the base offset of a produced batch must be 0, not " +
+                                                 text(batch.base_offset().value()));
   if (std::cmp_greater(batch.total_size(), options.batch_bytes_max))
     return refuse(ErrorCode::kMessageTooLarge,
                   "the batch has " + text(batch.total_size()) +
                       " bytes, more than max.message.bytes=" + text(options.batch_bytes_max));
   const std::uint32_t computed = batch.computed_crc();
   if (batch.crc() != computed)
-    return refuse(ErrorCode::kCorruptMessage, "the batch is damaged: its checksum is " +
+    return refuse(ErrorCode::kCorruptMessage, "the batch is corrupt: its checksum is " +
                                                   text(batch.crc()) + " and should be " +
                                                   text(computed));
   return {};
@@ -155,7 +154,7 @@ class Walk {
     return std::unexpected(ValidateError{
         timestamps ? ErrorCode::kInvalidTimestamp : ErrorCode::kInvalidRecord,
         timestamps ? "one or more records have a timestamp that is out of range"
-                   : text(error_count_) + " records were refused: " + errors_.front().message,
+                   : text(error_count_) + " records were rejected: " + errors_.front().message,
         std::move(errors_)});
   }
 
@@ -167,7 +166,7 @@ class Walk {
     const base::WallMs timestamp = batch_.timestamp_at(record.timestamp_delta);
     max_timestamp_ = index == 0 ? timestamp : std::max(max_timestamp_, timestamp);
     if (options_.compacted && !record.key) {
-      note(index, "a compacted topic cannot take a record without a key");
+      note(index, "a compacted topic cannot accept a record without a key");
     } else if (options_.timestamp_type == TimestampType::kCreateTime &&
                !in_range(timestamp, options_)) {
       bad_timestamp_ = true;
@@ -201,7 +200,7 @@ std::unexpected<ValidateError> refuse_packed(DecompressError error,
 // Whether consumers get through the records of an uncompressed batch, and its header tells their
 // latest time.
 bool is_sound(const BatchView& batch) {
-  const auto latest = sound_records(batch.records(), batch.count());
+  const auto latest = scan_records(batch.records(), batch.count());
   return latest && batch.timestamp_at(*latest) == batch.max_timestamp();
 }
 
