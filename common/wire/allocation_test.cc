@@ -1,44 +1,9 @@
 // Peak memory of decoding, measured by counting operator new in this program.
 #include <gtest/gtest.h>
 
-#include <cstdlib>
-#include <new>
-
 #include "common/wire/codec_table.h"
 #include "common/wire/schema_oracle.h"
-
-namespace {
-
-constinit thread_local std::size_t live_bytes = 0;
-constinit thread_local std::size_t peak_bytes = 0;
-
-// The size stands before the block; 16 bytes keep its alignment.
-constexpr std::size_t kPrefix = 16;
-
-void* counted_new(std::size_t size) {
-  void* block = std::malloc(size + kPrefix);
-  if (block == nullptr) std::abort();
-  *static_cast<std::size_t*>(block) = size;
-  live_bytes += size;
-  peak_bytes = live_bytes > peak_bytes ? live_bytes : peak_bytes;
-  return static_cast<std::byte*>(block) + kPrefix;
-}
-
-void counted_delete(void* place) {
-  if (place == nullptr) return;
-  void* block = static_cast<std::byte*>(place) - kPrefix;
-  live_bytes -= *static_cast<std::size_t*>(block);
-  std::free(block);
-}
-
-}  // namespace
-
-void* operator new(std::size_t size) { return counted_new(size); }
-void* operator new[](std::size_t size) { return counted_new(size); }
-void operator delete(void* place) noexcept { counted_delete(place); }
-void operator delete[](void* place) noexcept { counted_delete(place); }
-void operator delete(void* place, std::size_t) noexcept { counted_delete(place); }
-void operator delete[](void* place, std::size_t) noexcept { counted_delete(place); }
+#include "common/wire/test_heap.h"
 
 namespace wire {
 namespace {
@@ -49,10 +14,7 @@ constexpr std::size_t kAmplificationMax = 100;
 constexpr std::size_t kConstant = 1024;
 
 std::size_t peak_of_decoding(const Codec& codec, base::BytesView bytes, std::int16_t version) {
-  std::size_t before = live_bytes;
-  peak_bytes = live_bytes;
-  codec.decode(bytes, version);
-  return peak_bytes - before;
+  return heap::peak_of([&] { codec.decode(bytes, version); });
 }
 
 // Writes `count` at `place` as a count of a flexible or plain version, over what is there.

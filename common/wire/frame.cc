@@ -36,6 +36,10 @@ Frame parse_frame(base::BytesView bytes, std::int32_t size_max) {
 
 HeaderResult decode_request_header(Reader& in, RequestHeader& header) {
   header.api_key = in.read_number<std::int16_t>("RequestHeader.RequestApiKey");
+  // Each partition of a reassignment comes with its replicas, which are entries too.
+  constexpr std::size_t kReassignmentEntriesMax = 4 * kRequestEntriesMax;
+  const bool reassigns = header.api_key == number(ApiKey::kAlterPartitionReassignments);
+  in.limit_entries(reassigns ? kReassignmentEntriesMax : kRequestEntriesMax);
   header.api_version = in.read_number<std::int16_t>("RequestHeader.RequestApiVersion");
   header.correlation_id = in.read_number<std::int32_t>("RequestHeader.CorrelationId");
   if (!in.ok()) return HeaderResult::kMalformed;

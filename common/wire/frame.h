@@ -16,6 +16,11 @@ namespace wire {
 
 inline constexpr std::size_t kFrameSizeBytes = 4;
 
+// Entries of all arrays of one request together. An entry of one byte may take a thousand to
+// answer, so a request's size alone does not bound its cost. A request with more is malformed.
+// AlterPartitionReassignments may have four times as many.
+inline constexpr std::size_t kRequestEntriesMax = 250'000;
+
 enum class FrameState {
   kIncomplete,  // read on until `frame_size` bytes are there
   kComplete,    // `payload` is the frame
@@ -57,7 +62,7 @@ enum class HeaderResult {
 
 // Decodes the header and leaves `in` at the body. Header version 1, or 2 (tagged fields) for
 // flexible versions; the client id has an int16 length in both. A broker that serves less than
-// the schema checks its own range after this.
+// the schema checks its own range after this. Limits `in` to kRequestEntriesMax.
 HeaderResult decode_request_header(Reader& in, RequestHeader& header);
 // As a client sends it.
 void encode_request_header(Writer& out, const RequestHeader& header);

@@ -138,6 +138,11 @@ std::optional<std::size_t> Reader::read_array_count(const char* field, bool flex
     fail(field, "more elements than the bytes left can hold");
     return 0;
   }
+  entry_count_ += size;
+  if (entry_count_ > entry_count_max_) {
+    fail(field, "more array entries than one request may have");
+    return 0;
+  }
   return size;
 }
 

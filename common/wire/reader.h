@@ -71,6 +71,9 @@ class Reader {
   // bytes; nothing for null. Counts that the bytes left cannot hold are a failure.
   std::optional<std::size_t> read_array_count(const char* field, bool flexible, bool nullable,
                                               std::size_t element_size_min);
+  // Elements of all arrays so far. An array that brings them above the limit is a failure.
+  std::size_t entry_count() const { return entry_count_; }
+  void limit_entries(std::size_t count) { entry_count_max_ = count; }
   // The marker byte before a nullable struct: whether the struct follows.
   bool read_presence(const char* field) { return read_number<std::int8_t>(field) >= 0; }
 
@@ -99,6 +102,8 @@ class Reader {
   base::BytesView bytes_;
   std::size_t offset_ = 0;
   std::size_t end_ = 0;
+  std::size_t entry_count_ = 0;
+  std::size_t entry_count_max_ = SIZE_MAX;
   const char* field_ = nullptr;
   const char* reason_ = nullptr;
 };
