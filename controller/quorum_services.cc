@@ -77,7 +77,7 @@ void Controller::Core::serve_quorum() {
       });
   serve(proto::methods::kQuorumProbe, [](Core& self, const std::string&, io::RpcReply reply) {
     if (!self.member_ || !self.member_->running()) {
-      return reply(io::io_failure(EAGAIN, "the log is not open"));
+      return reply(io::io_failure(EAGAIN, "the metadata log is not open"));
     }
     const auto probe = self.member_->probe();
     proto::QuorumProbeReply out;
@@ -99,11 +99,12 @@ std::optional<cluster::Refusal> Controller::Core::members_fixed() const {
   if (!ready()) return not_ready();
   if (solitary()) {
     return cluster::Refusal{wire::ErrorCode::kInvalidRequest,
-                            "this controller runs alone: it was given no gRPC address"};
+                            "this controller cannot change its quorum, because it runs standalone "
+                            "without a gRPC address"};
   }
   if (!member_->raft().can_change()) {
     return cluster::Refusal{wire::ErrorCode::kRequestTimedOut,
-                            "another change of the voters is under way: try again"};
+                            "another voter change is in progress; try again later"};
   }
   return std::nullopt;
 }
@@ -117,14 +118,14 @@ void Controller::Core::add_voter(const std::string& bytes, io::RpcReply reply) {
   if (!request.ParseFromString(bytes) || request.id() < 1 || request.host().empty() ||
       request.host().size() > kHostBytesMax || request.port() < 1 || request.port() > 65535) {
     return refuse_with(wire::ErrorCode::kInvalidRequest,
-                       "a controller has an id of at least 1, a host and a port");
+                       "a controller needs an ID of at least 1, a host and a port");
   }
   const raft::NodeId id(request.id());
   const raft::Membership& members = member_->raft().members();
   const raft::Member* known = members.find(id);
   if (known && known->voter) {
     return refuse_with(wire::ErrorCode::kDuplicateVoter,
-                       "controller " + std::to_string(request.id()) + " is a voter already");
+                       "controller " + std::to_string(request.id()) + " is already a voter");
   }
   const raft::Member member{id, known ? known->directory : base::Uuid{}, false, request.host(),
                             static_cast<std::uint16_t>(request.port())};
@@ -152,7 +153,7 @@ void Controller::Core::answer_joining(bool all) {
       each.reply(refused<proto::AddVoterReply>(
           {wire::ErrorCode::kRequestTimedOut,
            "controller " + std::to_string(each.id.value()) +
-               " has not caught up yet; it becomes a voter when it has"}));
+               " has not caught up yet; it will become a voter once it has"}));
     } else {
       waiting.push_back(std::move(each));
     }
@@ -170,7 +171,7 @@ void Controller::Core::remove_voter(const std::string& bytes, io::RpcReply reply
   if (const auto why = members_fixed()) return refuse_with(why->code, why->message);
   proto::RemoveVoterRequest request;
   if (!request.ParseFromString(bytes)) {
-    return refuse_with(wire::ErrorCode::kInvalidRequest, "the request cannot be read");
+    return refuse_with(wire::ErrorCode::kInvalidRequest, "the request cannot be parsed");
   }
   const raft::NodeId id(request.id());
   const raft::Membership& members = member_->raft().members();
@@ -181,7 +182,7 @@ void Controller::Core::remove_voter(const std::string& bytes, io::RpcReply reply
   }
   if (request.has_directory() && meta::from_proto(request.directory()) != member->directory) {
     return refuse_with(wire::ErrorCode::kVoterNotFound,
-                       "controller " + std::to_string(request.id()) + " has the directory " +
+                       "controller " + std::to_string(request.id()) + " has the directory ID " +
                            member->directory.to_string() + ", not " +
                            meta::from_proto(request.directory()).to_string());
   }
@@ -191,12 +192,14 @@ void Controller::Core::remove_voter(const std::string& bytes, io::RpcReply reply
   if (!member_->raft().can_reach_majority(members.without(id))) {
     return refuse_with(
         wire::ErrorCode::kInvalidRequest,
-        "of the voters that would remain no majority answers: bring them back first");
+        "a majority of the remaining voters is not reachable; bring those controllers back first");
   }
   if (id == raft::NodeId(config_.node_id)) {
     // Another one leads first and does it then: the caller asks again.
     member_->transfer();
-    return refuse_with(wire::ErrorCode::kNotController, "handing the leadership over first");
+    return refuse_with(
+        wire::ErrorCode::kNotController,
+        "this controller is handing over leadership before it can be removed; try again");
   }
   member_->change_members(members.without(id));
   const raft::Index index = member_->raft().log().last_index();

@@ -1,42 +1,94 @@
-// Names of the controllers' methods on io::Rpc; their messages are in controller.proto and
-// quorum.proto.
+// The methods that controllers serve on io::Rpc, each with its name and its two messages.
 #pragma once
 
-namespace proto::methods {
+#include <string>
+#include <string_view>
 
-inline constexpr const char* kCreateTopics = "Admin/CreateTopics";
-inline constexpr const char* kDeleteTopics = "Admin/DeleteTopics";
-inline constexpr const char* kCreatePartitions = "Admin/CreatePartitions";
-inline constexpr const char* kIncrementalAlterConfigs = "Admin/IncrementalAlterConfigs";
-inline constexpr const char* kAlterConfigs = "Admin/AlterConfigs";
-inline constexpr const char* kAlterAccess = "Admin/AlterAccess";
-inline constexpr const char* kUpdateFeatures = "Admin/UpdateFeatures";
-inline constexpr const char* kElectLeaders = "Admin/ElectLeaders";
-inline constexpr const char* kAlterPartitionReassignments = "Admin/AlterPartitionReassignments";
-inline constexpr const char* kListPartitionReassignments = "Admin/ListPartitionReassignments";
-inline constexpr const char* kUnregisterBroker = "Admin/UnregisterBroker";
-inline constexpr const char* kDrainBroker = "Admin/DrainBroker";
-inline constexpr const char* kResumeBroker = "Admin/ResumeBroker";
-inline constexpr const char* kMayRestart = "Admin/MayRestart";
-inline constexpr const char* kClusterHealth = "Admin/ClusterHealth";
-inline constexpr const char* kDescribeTopics = "Admin/DescribeTopics";
-inline constexpr const char* kDescribeUser = "Admin/DescribeUser";
-inline constexpr const char* kDescribeCluster = "Admin/DescribeCluster";
-inline constexpr const char* kDescribeQuorum = "Admin/DescribeQuorum";
-inline constexpr const char* kRebalance = "Admin/Rebalance";
-inline constexpr const char* kAllocateProducerIds = "Broker/AllocateProducerIds";
-inline constexpr const char* kRegisterBroker = "Broker/Register";
-inline constexpr const char* kHeartbeat = "Broker/Heartbeat";
-inline constexpr const char* kAlterPartition = "Broker/AlterPartition";
+#include "proto/controller.pb.h"
+
+namespace proto {
+
+// These are in quorum.pb.h, which only controllers and their client need.
+class QuorumMembersReply;
+class QuorumMembersRequest;
+class QuorumProbeReply;
+class QuorumProbeRequest;
+class QuorumStepReply;
+class QuorumStepRequest;
+
+// A function that takes a Method can deduce both messages, so that they cannot be mismatched. Code
+// that handles only bytes can use a Method as its name.
+template <class RequestMessage, class ReplyMessage>
+struct Method {
+  using Request = RequestMessage;
+  using Reply = ReplyMessage;
+
+  const char* name;
+
+  constexpr operator const char*() const { return name; }
+  constexpr operator std::string_view() const { return name; }
+  operator std::string() const { return name; }
+  friend constexpr bool operator==(std::string_view text, const Method& method) {
+    return text == method.name;
+  }
+};
+
+namespace methods {
+
+// The operator calls these, and brokers call them for their clients.
+inline constexpr Method<CreateTopicsRequest, CreateTopicsReply> kCreateTopics{"Admin/CreateTopics"};
+inline constexpr Method<DeleteTopicsRequest, DeleteTopicsReply> kDeleteTopics{"Admin/DeleteTopics"};
+inline constexpr Method<CreatePartitionsRequest, CreatePartitionsReply> kCreatePartitions{
+    "Admin/CreatePartitions"};
+inline constexpr Method<IncrementalAlterConfigsRequest, AlterConfigsReply> kIncrementalAlterConfigs{
+    "Admin/IncrementalAlterConfigs"};
+inline constexpr Method<AlterConfigsRequest, AlterConfigsReply> kAlterConfigs{"Admin/AlterConfigs"};
+inline constexpr Method<AlterAccessRequest, AlterAccessReply> kAlterAccess{"Admin/AlterAccess"};
+inline constexpr Method<UpdateFeaturesRequest, UpdateFeaturesReply> kUpdateFeatures{
+    "Admin/UpdateFeatures"};
+inline constexpr Method<ElectLeadersRequest, ElectLeadersReply> kElectLeaders{"Admin/ElectLeaders"};
+inline constexpr Method<AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsReply>
+    kAlterPartitionReassignments{"Admin/AlterPartitionReassignments"};
+inline constexpr Method<ListPartitionReassignmentsRequest, ListPartitionReassignmentsReply>
+    kListPartitionReassignments{"Admin/ListPartitionReassignments"};
+inline constexpr Method<UnregisterBrokerRequest, UnregisterBrokerReply> kUnregisterBroker{
+    "Admin/UnregisterBroker"};
+inline constexpr Method<DrainBrokerRequest, DrainBrokerReply> kDrainBroker{"Admin/DrainBroker"};
+inline constexpr Method<ResumeBrokerRequest, ResumeBrokerReply> kResumeBroker{"Admin/ResumeBroker"};
+inline constexpr Method<MayRestartRequest, MayRestartReply> kMayRestart{"Admin/MayRestart"};
+inline constexpr Method<ClusterHealthRequest, ClusterHealthReply> kClusterHealth{
+    "Admin/ClusterHealth"};
+inline constexpr Method<DescribeTopicsRequest, DescribeTopicsReply> kDescribeTopics{
+    "Admin/DescribeTopics"};
+inline constexpr Method<DescribeUserRequest, DescribeUserReply> kDescribeUser{"Admin/DescribeUser"};
+inline constexpr Method<DescribeClusterRequest, DescribeClusterReply> kDescribeCluster{
+    "Admin/DescribeCluster"};
+inline constexpr Method<DescribeQuorumRequest, DescribeQuorumReply> kDescribeQuorum{
+    "Admin/DescribeQuorum"};
+inline constexpr Method<RebalanceRequest, RebalanceReply> kRebalance{"Admin/Rebalance"};
+inline constexpr Method<AddVoterRequest, AddVoterReply> kAddVoter{"Admin/AddVoter"};
+inline constexpr Method<RemoveVoterRequest, RemoveVoterReply> kRemoveVoter{"Admin/RemoveVoter"};
+
+// Each broker calls these for itself.
+inline constexpr Method<AllocateProducerIdsRequest, AllocateProducerIdsReply> kAllocateProducerIds{
+    "Broker/AllocateProducerIds"};
+inline constexpr Method<RegisterBrokerRequest, RegisterBrokerReply> kRegisterBroker{
+    "Broker/Register"};
+inline constexpr Method<HeartbeatRequest, HeartbeatReply> kHeartbeat{"Broker/Heartbeat"};
+inline constexpr Method<AlterPartitionRequest, AlterPartitionReply> kAlterPartition{
+    "Broker/AlterPartition"};
+
+// These are about the Raft quorum.
+inline constexpr Method<QuorumStepRequest, QuorumStepReply> kQuorumStep{"Quorum/Step"};
+inline constexpr Method<QuorumProbeRequest, QuorumProbeReply> kQuorumProbe{"Quorum/Probe"};
+inline constexpr Method<QuorumMembersRequest, QuorumMembersReply> kQuorumMembers{"Quorum/Members"};
+
+// These two are streams.
 inline constexpr const char* kMetadata = "Broker/Metadata";
-inline constexpr const char* kAddVoter = "Admin/AddVoter";
-inline constexpr const char* kRemoveVoter = "Admin/RemoveVoter";
-inline constexpr const char* kQuorumStep = "Quorum/Step";
 inline constexpr const char* kQuorumWatch = "Quorum/Watch";
-inline constexpr const char* kQuorumProbe = "Quorum/Probe";
-inline constexpr const char* kQuorumMembers = "Quorum/Members";
 
-// Answered by the broker itself (traffic.proto).
+// A broker answers this one itself, with the TrafficReply of traffic.proto. It has no request.
 inline constexpr const char* kTraffic = "Node/Traffic";
 
-}  // namespace proto::methods
+}  // namespace methods
+}  // namespace proto

@@ -82,8 +82,8 @@ void CoordinatorTopic::enter(Waiter waiter) {
 
 void CoordinatorTopic::create() {
   creating_ = true;
-  node_.controller->create_topics(
-      creation(), kCreateTimeout, home(),
+  node_.controller->call(
+      proto::methods::kCreateTopics, creation(), kCreateTimeout, home(),
       [this, alive = alive_](std::expected<proto::CreateTopicsReply, CallError> made) {
         if (!*alive) return;
         if (!made) {
@@ -105,7 +105,7 @@ void CoordinatorTopic::create() {
 void CoordinatorTopic::finish(const wire::Error& error) {
   const bool was_creating = std::exchange(creating_, false);
   if (error.code != ErrorCode::kNone && was_creating && !stopped_) {
-    node_.diag.warn("coordinators", "the topic of coordinators could not be made",
+    node_.diag.warn("coordinators", "the coordinators' internal topic could not be created",
                     {{"topic", shape_.name}, {"error", error.message}});
   }
   for (Waiter& waiter : std::exchange(waiters_, {})) tell(std::move(waiter), error);
@@ -120,7 +120,7 @@ void CoordinatorTopic::stop() {
   stopped_ = true;
   *alive_ = false;
   const wire::Error error{.code = ErrorCode::kCoordinatorNotAvailable,
-                          .message = "the broker ends"};
+                          .message = "the broker is shutting down"};
   for (Waiter& waiter : std::exchange(waiters_, {})) tell(std::move(waiter), error);
 }
 

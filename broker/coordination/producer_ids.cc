@@ -39,22 +39,22 @@ void ProducerIds::ask() {
   proto::AllocateProducerIdsRequest request;
   request.set_broker_id(broker_id_.value());
   request.set_broker_epoch(registrar_.epoch().value());
-  controller_.allocate_producer_ids(
-      request, std::chrono::seconds(5), home_,
-      [this](std::expected<proto::AllocateProducerIdsReply, CallError> reply) {
-        asking_ = false;
-        const bool good = reply && reply->error().code() == 0 && reply->count() > 0;
-        if (good && reply->first() < void_below_) return serve();  // asks once more
-        if (good) {
-          next_ = reply->first();
-          end_ = reply->first() + reply->count();
-          return serve();
-        }
-        for (Waiter& waiter : waiters_) {
-          answer(std::move(waiter), std::unexpected(ErrorCode::kCoordinatorLoadInProgress));
-        }
-        waiters_.clear();
-      });
+  controller_.call(proto::methods::kAllocateProducerIds, request, std::chrono::seconds(5), home_,
+                   [this](std::expected<proto::AllocateProducerIdsReply, CallError> reply) {
+                     asking_ = false;
+                     const bool good = reply && reply->error().code() == 0 && reply->count() > 0;
+                     if (good && reply->first() < void_below_) return serve();  // asks once more
+                     if (good) {
+                       next_ = reply->first();
+                       end_ = reply->first() + reply->count();
+                       return serve();
+                     }
+                     for (Waiter& waiter : waiters_) {
+                       answer(std::move(waiter),
+                              std::unexpected(ErrorCode::kCoordinatorLoadInProgress));
+                     }
+                     waiters_.clear();
+                   });
 }
 
 }  // namespace broker

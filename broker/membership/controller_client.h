@@ -1,19 +1,22 @@
-// Typed calls to the controller. Any thread may call; `done` comes exactly once, on the executor
-// that the caller names in `back` (usually its own reactor's). Calls that reached no leading
-// controller answer with an error code that Kafka's clients retry; per-item errors stand in the
-// reply. To see one's own change in the image, wait for the reply's offset:
+// Makes typed calls to the active controller. Any thread may call. `done` runs exactly once, on the
+// executor `back`, and never before the call has returned. A call that reached no active controller
+// fails with an error code that Kafka's clients retry. Errors of single items are in the reply. To
+// see its own change in the image, a caller passes the reply's offset to
 // MetadataFollower::when_reached.
 #pragma once
 
 #include <expected>
 #include <functional>
 #include <string>
+#include <type_traits>
+#include <utility>
 
 #include "common/base/time.h"
 #include "common/io/executor.h"
 #include "common/io/rpc.h"
 #include "common/wire/error_code.h"
 #include "proto/controller.pb.h"
+#include "proto/methods.h"
 
 namespace broker {
 
@@ -30,54 +33,34 @@ class ControllerClient {
   // `home` is the executor that `rpc` was made with. Both must outlive the client and every call.
   ControllerClient(io::Executor& home, io::RpcClient& rpc) : home_(home), rpc_(rpc) {}
 
-  void create_topics(const proto::CreateTopicsRequest& request, base::Duration timeout,
-                     io::Executor& back, Done<proto::CreateTopicsReply> done);
-  void delete_topics(const proto::DeleteTopicsRequest& request, base::Duration timeout,
-                     io::Executor& back, Done<proto::DeleteTopicsReply> done);
-  void create_partitions(const proto::CreatePartitionsRequest& request, base::Duration timeout,
-                         io::Executor& back, Done<proto::CreatePartitionsReply> done);
-  void incremental_alter_configs(const proto::IncrementalAlterConfigsRequest& request,
-                                 base::Duration timeout, io::Executor& back,
-                                 Done<proto::AlterConfigsReply> done);
-  void alter_configs(const proto::AlterConfigsRequest& request, base::Duration timeout,
-                     io::Executor& back, Done<proto::AlterConfigsReply> done);
-  void alter_access(const proto::AlterAccessRequest& request, base::Duration timeout,
-                    io::Executor& back, Done<proto::AlterAccessReply> done);
-  void update_features(const proto::UpdateFeaturesRequest& request, base::Duration timeout,
-                       io::Executor& back, Done<proto::UpdateFeaturesReply> done);
-  void allocate_producer_ids(const proto::AllocateProducerIdsRequest& request,
-                             base::Duration timeout, io::Executor& back,
-                             Done<proto::AllocateProducerIdsReply> done);
-  void register_broker(const proto::RegisterBrokerRequest& request, base::Duration timeout,
-                       io::Executor& back, Done<proto::RegisterBrokerReply> done);
-  void heartbeat(const proto::HeartbeatRequest& request, base::Duration timeout, io::Executor& back,
-                 Done<proto::HeartbeatReply> done);
-  void alter_partition(const proto::AlterPartitionRequest& request, base::Duration timeout,
-                       io::Executor& back, Done<proto::AlterPartitionReply> done);
-  void elect_leaders(const proto::ElectLeadersRequest& request, base::Duration timeout,
-                     io::Executor& back, Done<proto::ElectLeadersReply> done);
-  void alter_partition_reassignments(const proto::AlterPartitionReassignmentsRequest& request,
-                                     base::Duration timeout, io::Executor& back,
-                                     Done<proto::AlterPartitionReassignmentsReply> done);
-  void list_partition_reassignments(const proto::ListPartitionReassignmentsRequest& request,
-                                    base::Duration timeout, io::Executor& back,
-                                    Done<proto::ListPartitionReassignmentsReply> done);
-  void unregister_broker(const proto::UnregisterBrokerRequest& request, base::Duration timeout,
-                         io::Executor& back, Done<proto::UnregisterBrokerReply> done);
-  void describe_quorum(const proto::DescribeQuorumRequest& request, base::Duration timeout,
-                       io::Executor& back, Done<proto::DescribeQuorumReply> done);
-  void add_voter(const proto::AddVoterRequest& request, base::Duration timeout, io::Executor& back,
-                 Done<proto::AddVoterReply> done);
-  void remove_voter(const proto::RemoveVoterRequest& request, base::Duration timeout,
-                    io::Executor& back, Done<proto::RemoveVoterReply> done);
-  // A call as it is; the reply's own error is the caller's to read.
+  // The error of the whole reply becomes a CallError.
+  template <class Request, class Reply>
+  void call(proto::Method<Request, Reply> method, const std::type_identity_t<Request>& request,
+            base::Duration timeout, io::Executor& back, std::type_identity_t<Done<Reply>> done) {
+    forward(method.name, request.SerializeAsString(), timeout, back,
+            [done = std::move(done)](const std::expected<std::string, CallError>& bytes) mutable {
+              if (!bytes) return done(std::unexpected(bytes.error()));
+              done(parse<Reply>(*bytes));
+            });
+  }
+  // Passes the bytes through, so the caller must read the reply's own error.
   void forward(const std::string& method, std::string request, base::Duration timeout,
                io::Executor& back, Done<std::string> done);
 
  private:
-  template <class Reply, class Request>
-  void call(const char* method, const Request& request, base::Duration timeout, io::Executor& back,
-            Done<Reply> done);
+  template <class Reply>
+  static std::expected<Reply, CallError> parse(const std::string& bytes) {
+    Reply reply;
+    if (!reply.ParseFromString(bytes)) {
+      return std::unexpected(CallError{.code = wire::ErrorCode::kUnknownServerError,
+                                       .message = "the controller's reply cannot be read"});
+    }
+    if (reply.error().code() != 0) {
+      return std::unexpected(CallError{.code = static_cast<wire::ErrorCode>(reply.error().code()),
+                                       .message = reply.error().message()});
+    }
+    return reply;
+  }
 
   io::Executor& home_;
   io::RpcClient& rpc_;

@@ -37,7 +37,7 @@ Registrar::Registrar(io::Executor& home, ControllerClient& controller, base::Dia
       random_(random),
       options_(options),
       timer_([this] { registered_ ? heartbeat() : register_broker(); }),
-      shutdown_limit_([this] { end_shutdown("it takes too long"); }),
+      shutdown_limit_([this] { end_shutdown("moving the leaderships timed out"); }),
       alive_(std::make_shared<bool>(false)) {}
 
 Registrar::~Registrar() { *alive_ = false; }
@@ -81,8 +81,8 @@ void Registrar::register_broker() {
     listener->set_host(each.host);
     listener->set_port(each.port);
   }
-  controller_.register_broker(
-      request, kRegisterTimeout, home_,
+  controller_.call(
+      proto::methods::kRegisterBroker, request, kRegisterTimeout, home_,
       [this, alive = alive_](std::expected<proto::RegisterBrokerReply, CallError> reply) {
         if (*alive) on_register_reply(reply);
       });
@@ -107,7 +107,8 @@ void Registrar::on_register_reply(
     if (MUTANT("registrar-asks-once")) return;
     // While a node starts together with its controllers, the first few are to be expected.
     diag_.write(backoff_.failures() > 8 ? base::Diag::Level::kWarn : base::Diag::Level::kDebug,
-                "registrar", "not registered yet; trying again", {{"error", error.message}});
+                "registrar", "the broker is not registered yet; trying again",
+                {{"error", error.message}});
     return again_in(delay);
   }
   backoff_.reset();
@@ -177,8 +178,8 @@ void Registrar::heartbeat() {
   request.set_want_shutdown(on_shut_down_ != nullptr);
   request.set_level(options_.level);
   if (describe_ && !MUTANT("registrar-tells-nothing-of-its-disks")) describe_(request);
-  controller_.heartbeat(
-      request,
+  controller_.call(
+      proto::methods::kHeartbeat, request,
       std::max<base::Duration>(options_.session_timeout / 3, std::chrono::milliseconds(50)), home_,
       [this, alive = alive_](std::expected<proto::HeartbeatReply, CallError> reply) {
         if (*alive) on_heartbeat_reply(reply);
@@ -236,7 +237,7 @@ void Registrar::end_shutdown(const char* how) {
   shutdown_limit_.cancel();
   timer_.cancel();
   if (*how != '\0') {
-    diag_.warn("registrar", "ending without the controller's leave", {{"why", how}});
+    diag_.warn("registrar", "controlled shutdown failed; stopping anyway", {{"why", how}});
   }
   std::exchange(on_shut_down_, nullptr)();
 }

@@ -127,21 +127,21 @@ void IsrChanges::send() {
   }
   if (asked.empty()) return;
   sending_ = true;
-  controller_.alter_partition(
-      request, kTimeout, home_,
-      [this, alive = alive_, asked = std::move(asked)](
-          std::expected<proto::AlterPartitionReply, CallError> reply) mutable {
-        if (!*alive) return;
-        sending_ = false;
-        on_reply(std::move(asked), reply);
-      });
+  controller_.call(proto::methods::kAlterPartition, request, kTimeout, home_,
+                   [this, alive = alive_, asked = std::move(asked)](
+                       std::expected<proto::AlterPartitionReply, CallError> reply) mutable {
+                     if (!*alive) return;
+                     sending_ = false;
+                     on_reply(std::move(asked), reply);
+                   });
 }
 
 void IsrChanges::on_reply(std::vector<Asked> asked,
                           const std::expected<proto::AlterPartitionReply, CallError>& reply) {
   if (!reply) return fail_all(asked, reply.error());
   if (static_cast<std::size_t>(reply->partitions_size()) != asked.size()) {
-    return fail_all(asked, {ErrorCode::kUnknownServerError, "an answer of another length"});
+    return fail_all(
+        asked, {ErrorCode::kUnknownServerError, "the reply has the wrong number of partitions"});
   }
   backoff_.reset();
   for (std::size_t i = 0; i < asked.size(); ++i) {

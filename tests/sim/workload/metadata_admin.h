@@ -122,8 +122,8 @@ class Admin {
     topic->set_partitions(static_cast<std::int32_t>(1 + random_.below(4)));
     topic->set_replication_factor(1);
     const int partitions = topic->partitions();
-    from_.client->create_topics(
-        request, kCallTimeout, *from_.executor,
+    from_.client->call(
+        proto::methods::kCreateTopics, request, kCallTimeout, *from_.executor,
         answer<proto::CreateTopicsReply>([this, name, partitions](const auto& reply) {
           if (reply.topics(0).error().code() != 0) return;
           expected_.topics[name].created = true;
@@ -150,12 +150,12 @@ class Admin {
     expected_.topics[name].delete_tried = true;
     proto::DeleteTopicsRequest request;
     request.add_topics()->set_name(name);
-    from_.client->delete_topics(request, kCallTimeout, *from_.executor,
-                                answer<proto::DeleteTopicsReply>([this, name](const auto& reply) {
-                                  if (reply.topics(0).error().code() != 0) return;
-                                  expected_.topics[name].deleted = true;
-                                  ++acknowledged;
-                                }));
+    from_.client->call(proto::methods::kDeleteTopics, request, kCallTimeout, *from_.executor,
+                       answer<proto::DeleteTopicsReply>([this, name](const auto& reply) {
+                         if (reply.topics(0).error().code() != 0) return;
+                         expected_.topics[name].deleted = true;
+                         ++acknowledged;
+                       }));
   }
 
   void set_config(const std::string& topic) {
@@ -172,13 +172,13 @@ class Admin {
     auto* config = resource->add_configs();
     config->set_key(key);
     config->set_value(std::to_string(value));
-    from_.client->incremental_alter_configs(
-        request, kCallTimeout, *from_.executor,
-        answer<proto::AlterConfigsReply>([this, &kept, value](const auto& reply) {
-          if (reply.resources(0).error().code() != 0) return;
-          kept = std::max(kept, value);
-          ++acknowledged;
-        }));
+    from_.client->call(proto::methods::kIncrementalAlterConfigs, request, kCallTimeout,
+                       *from_.executor,
+                       answer<proto::AlterConfigsReply>([this, &kept, value](const auto& reply) {
+                         if (reply.resources(0).error().code() != 0) return;
+                         kept = std::max(kept, value);
+                         ++acknowledged;
+                       }));
   }
 
   void grow() {
@@ -189,21 +189,20 @@ class Admin {
     asked->set_name(name);
     asked->set_count(topic ? static_cast<std::int32_t>(topic->partitions.size()) + 1 : 5);
     const int count = asked->count();
-    from_.client->create_partitions(
-        request, kCallTimeout, *from_.executor,
-        answer<proto::CreatePartitionsReply>([this, name, count](const auto& reply) {
-          if (reply.topics(0).error().code() != 0) return;
-          expected_.topics[name].partitions = count;
-          ++acknowledged;
-        }));
+    from_.client->call(proto::methods::kCreatePartitions, request, kCallTimeout, *from_.executor,
+                       answer<proto::CreatePartitionsReply>([this, name, count](const auto& reply) {
+                         if (reply.topics(0).error().code() != 0) return;
+                         expected_.topics[name].partitions = count;
+                         ++acknowledged;
+                       }));
   }
 
   void allocate() {
     proto::AllocateProducerIdsRequest request;
     request.set_broker_id(from_.id);
     request.set_broker_epoch(from_.registrar->epoch().value());
-    from_.client->allocate_producer_ids(
-        request, kCallTimeout, *from_.executor,
+    from_.client->call(
+        proto::methods::kAllocateProducerIds, request, kCallTimeout, *from_.executor,
         answer<proto::AllocateProducerIdsReply>([this](const auto& reply) {
           const std::int64_t first = reply.first();
           const std::int64_t end = first + reply.count();
