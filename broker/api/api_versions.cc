@@ -6,7 +6,7 @@
 
 #include "broker/api/handlers.h"
 #include "broker/api/table.h"
-#include "common/meta/features_told.h"
+#include "common/meta/api_features.h"
 #include "common/wire/msg/api_versions_request.h"
 #include "common/wire/msg/api_versions_response.h"
 
@@ -56,7 +56,7 @@ void api_versions(Context& context, const wire::ApiVersionsRequest& request,
     return reply(response);
   }
   list_apis(response);
-  meta::tell_features(*context.node.image(), context.version, response);
+  meta::add_features(*context.node.image(), context.version, response);
   reply(response);
 }
 

@@ -6,10 +6,10 @@
 #include <chrono>
 #include <set>
 
+#include "broker/api/admin/topic_defaults.h"
 #include "broker/api/handlers.h"
 #include "broker/api/lookup.h"
-#include "broker/api/permissions.h"
-#include "broker/api/topic_defaults.h"
+#include "broker/api/security/permissions.h"
 #include "broker/coordination/group_coordinators.h"
 #include "broker/coordination/txn_coordinators.h"
 #include "broker/hosting/hosting.h"
@@ -129,7 +129,8 @@ wire::MetadataResponse build(const Node& node, const Wanted& wanted, const Refus
 }
 
 // An unknown id is answered at once: it may turn out to be a denied topic's.
-void sift_wanted(const Context& context, const meta::Image& image, bool creates, Wanted& wanted) {
+void remove_denied_topics(const Context& context, const meta::Image& image, bool creates,
+                          Wanted& wanted) {
   const Permit may_create(context.caller, *permission_of("CreateTopics"));
   std::erase_if(wanted.topics, [&](const auto& topic) {
     const std::string name = topic.name.value_or("");
@@ -170,8 +171,9 @@ void create_then_reply(Context& context, Wanted wanted, proto::CreateTopicsReque
                        Reply<wire::MetadataResponse> reply) {
   Node& node = context.node;
   io::Executor& home = context.reactor.executor;
-  node.controller->create_topics(
-      with_own_defaults(create, node.config), kAutoCreateTimeout, home,
+  node.controller->call(
+      proto::methods::kCreateTopics, with_own_defaults(create, node.config), kAutoCreateTimeout,
+      home,
       [&node, &home, &asked = context.use.metadata_asked, wanted = std::move(wanted),
        reply = std::move(reply)](std::expected<proto::CreateTopicsReply, CallError> made) mutable {
         Refusals refusals;
@@ -275,7 +277,7 @@ void metadata(Context& context, const wire::MetadataRequest& request,
   const bool may_create = context.node.config.auto_create_topics_enable &&
                           (context.version < 4 || request.allow_auto_topic_creation);
   const auto image = context.node.image();
-  sift_wanted(context, *image, may_create, wanted);
+  remove_denied_topics(context, *image, may_create, wanted);
   if (!wanted.all && may_create) {
     auto create = to_create(context.node, image, wanted);
     if (create.topics_size() > 0) {

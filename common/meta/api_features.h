@@ -1,4 +1,4 @@
-// The features of this release and of a cluster, as ApiVersions tells them.
+// Adds the features of this release and of the cluster to an ApiVersions response.
 #pragma once
 
 #include "common/meta/features.h"
@@ -7,8 +7,8 @@
 
 namespace meta {
 
-inline void tell_features(const Image& image, std::int16_t version,
-                          wire::ApiVersionsResponse& response) {
+inline void add_features(const Image& image, std::int16_t version,
+                         wire::ApiVersionsResponse& response) {
   for (const SupportedFeature& feature : kSupportedFeatures) {
     // Before v4 clients reject a range that starts at 0 (KAFKA-17492).
     if (feature.min == 0 && version < 4) continue;

@@ -1,7 +1,7 @@
 // AlterConfigs, versions 0-2 (the whole set of overrides is replaced), and IncrementalAlterConfigs,
 // versions 0-1 (one by one): the same flow with two kinds of requests.
-#include "broker/api/config_bounds.h"
-#include "broker/api/config_entries.h"
+#include "broker/api/admin/config_bounds.h"
+#include "broker/api/admin/config_entries.h"
 #include "broker/api/handlers.h"
 #include "broker/api/proto_values.h"
 #include "broker/hosting/hosting.h"
@@ -133,8 +133,8 @@ void alter_configs(Context& context, const wire::AlterConfigsRequest& request,
       });
   if (pending.asked.empty()) return reply(pending.response);
   io::Executor& home = context.reactor.executor;
-  context.node.controller->alter_configs(
-      call, kTimeout, home, finish(context.node, home, std::move(pending), std::move(reply)));
+  context.node.controller->call(proto::methods::kAlterConfigs, call, kTimeout, home,
+                                finish(context.node, home, std::move(pending), std::move(reply)));
 }
 
 void incremental_alter_configs(Context& context,
@@ -157,8 +157,8 @@ void incremental_alter_configs(Context& context,
       });
   if (pending.asked.empty()) return reply(pending.response);
   io::Executor& home = context.reactor.executor;
-  context.node.controller->incremental_alter_configs(
-      call, kTimeout, home, finish(context.node, home, std::move(pending), std::move(reply)));
+  context.node.controller->call(proto::methods::kIncrementalAlterConfigs, call, kTimeout, home,
+                                finish(context.node, home, std::move(pending), std::move(reply)));
 }
 
 }  // namespace broker::api

@@ -26,8 +26,8 @@ void create_partitions(Context& context, const wire::CreatePartitionsRequest& re
   }
   Node& node = context.node;
   io::Executor& home = context.reactor.executor;
-  node.controller->create_partitions(
-      call, timeout_of(request.timeout_ms), home,
+  node.controller->call(
+      proto::methods::kCreatePartitions, call, timeout_of(request.timeout_ms), home,
       [&node, &home, request, reply = std::move(reply)](
           std::expected<proto::CreatePartitionsReply, CallError> made) mutable {
         wire::CreatePartitionsResponse response;

@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <chrono>
 
-#include "broker/api/config_entries.h"
+#include "broker/api/admin/config_entries.h"
+#include "broker/api/admin/topic_defaults.h"
 #include "broker/api/handlers.h"
 #include "broker/api/proto_values.h"
-#include "broker/api/topic_defaults.h"
 #include "broker/hosting/hosting.h"
 #include "broker/membership/controller_client.h"
 #include "common/wire/msg/create_topics_request.h"
@@ -17,7 +17,7 @@ namespace {
 
 using wire::ErrorCode;
 
-proto::CreateTopicsRequest topics_to_make(const wire::CreateTopicsRequest& request) {
+proto::CreateTopicsRequest topics_to_create(const wire::CreateTopicsRequest& request) {
   proto::CreateTopicsRequest out;
   out.set_validate_only(request.validate_only);
   for (const auto& topic : request.topics) {
@@ -86,8 +86,9 @@ void create_topics(Context& context, const wire::CreateTopicsRequest& request,
                    Reply<wire::CreateTopicsResponse> reply) {
   Node& node = context.node;
   io::Executor& home = context.reactor.executor;
-  node.controller->create_topics(
-      with_own_defaults(topics_to_make(request), node.config), timeout_of(request.timeout_ms), home,
+  node.controller->call(
+      proto::methods::kCreateTopics, with_own_defaults(topics_to_create(request), node.config),
+      timeout_of(request.timeout_ms), home,
       [&node, &home, request,
        reply = std::move(reply)](std::expected<proto::CreateTopicsReply, CallError> made) mutable {
         const CallError failed = whole_error(made);

@@ -52,8 +52,8 @@ void delete_topics(Context& context, const wire::DeleteTopicsRequest& request,
       to_proto(topic.topic_id, call.add_topics()->mutable_topic_id());
     }
   }
-  node.controller->delete_topics(
-      call, timeout_of(request.timeout_ms), home,
+  node.controller->call(
+      proto::methods::kDeleteTopics, call, timeout_of(request.timeout_ms), home,
       [&node, &home, topics = std::move(topics),
        reply = std::move(reply)](std::expected<proto::DeleteTopicsReply, CallError> made) mutable {
         const CallError failed = whole_error(made);

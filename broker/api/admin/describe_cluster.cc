@@ -15,7 +15,7 @@ void describe_cluster(Context& context, const wire::DescribeClusterRequest& requ
     // Controllers speak gRPC: a Kafka client cannot be sent to them (KIP-919).
     response.error_code = request.endpoint_type == 2 ? wire::ErrorCode::kMismatchedEndpointType
                                                      : wire::ErrorCode::kUnsupportedEndpointType;
-    response.error_message = "this listener belongs to a broker: ask for endpoint type 1";
+    response.error_message = "this is a broker listener, which supports only endpoint type 1";
     return reply(response);
   }
   const auto image = context.node.image();

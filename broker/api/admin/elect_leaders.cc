@@ -45,7 +45,7 @@ void elect_leaders(Context& context, const wire::ElectLeadersRequest& request,
                    Reply<wire::ElectLeadersResponse> reply) {
   wire::ElectLeadersResponse response;
   if (request.election_type < 0 || request.election_type > kUnclean) {
-    refuse_all(request, {ErrorCode::kInvalidRequest, "unknown type of election"}, response);
+    refuse_all(request, {ErrorCode::kInvalidRequest, "unknown election type"}, response);
     return reply(response);
   }
   proto::ElectLeadersRequest call;
@@ -60,8 +60,8 @@ void elect_leaders(Context& context, const wire::ElectLeadersRequest& request,
   }
   Node& node = context.node;
   io::Executor& home = context.reactor.executor;
-  node.controller->elect_leaders(
-      call, timeout_of(request.timeout_ms), home,
+  node.controller->call(
+      proto::methods::kElectLeaders, call, timeout_of(request.timeout_ms), home,
       [&node, &home, request,
        reply = std::move(reply)](std::expected<proto::ElectLeadersReply, CallError> made) mutable {
         wire::ElectLeadersResponse out;

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <iterator>
 
-#include "broker/access/gate.h"
+#include "broker/access/access_control.h"
 #include "broker/api/handlers.h"
 #include "broker/api/proto_values.h"
 #include "broker/hosting/partition_table.h"
@@ -49,7 +49,7 @@ base::Bytes traffic_of(Node& node) {
       sum.set_records_in(sum.records_in() + now.produced_records);
     }
   }
-  for (const auto& [who, counts] : node.gate->traffic.all()) {
+  for (const auto& [who, counts] : node.access_control->traffic.all()) {
     auto& client = *out.add_clients();
     client.set_user(who.user);
     client.set_client_id(who.client_id);
@@ -74,7 +74,7 @@ void moldau_admin(Context& context, const wire::MoldauAdminRequest& request,
   }
   if (std::ranges::find(kMethods, request.method) == std::end(kMethods)) {
     response.error_code = ErrorCode::kUnsupportedVersion;
-    response.error_message = "no method " + request.method;
+    response.error_message = "unknown method " + request.method;
     return reply(response);
   }
   context.node.controller->forward(

@@ -37,8 +37,9 @@ void alter_partition_reassignments(Context& context,
                                    Reply<wire::AlterPartitionReassignmentsResponse> reply) {
   Node& node = context.node;
   io::Executor& home = context.reactor.executor;
-  node.controller->alter_partition_reassignments(
-      to_call(request), timeout_of(request.timeout_ms), home,
+  node.controller->call(
+      proto::methods::kAlterPartitionReassignments, to_call(request),
+      timeout_of(request.timeout_ms), home,
       [&node, &home, allow = request.allow_replication_factor_change, reply = std::move(reply)](
           std::expected<proto::AlterPartitionReassignmentsReply, CallError> made) mutable {
         wire::AlterPartitionReassignmentsResponse response;
@@ -76,8 +77,9 @@ void list_partition_reassignments(Context& context,
       for (const std::int32_t partition : topic.partition_indexes) each->add_partitions(partition);
     }
   }
-  context.node.controller->list_partition_reassignments(
-      call, timeout_of(request.timeout_ms), context.reactor.executor,
+  context.node.controller->call(
+      proto::methods::kListPartitionReassignments, call, timeout_of(request.timeout_ms),
+      context.reactor.executor,
       [reply = std::move(reply)](
           std::expected<proto::ListPartitionReassignmentsReply, CallError> found) mutable {
         wire::ListPartitionReassignmentsResponse response;

@@ -62,8 +62,8 @@ void describe_quorum(Context& context, const wire::DescribeQuorumRequest& reques
     control::refuse_topics(request, response);
     return reply(response);
   }
-  context.node.controller->describe_quorum(
-      {}, kDescribeTimeout, context.reactor.executor,
+  context.node.controller->call(
+      proto::methods::kDescribeQuorum, {}, kDescribeTimeout, context.reactor.executor,
       [&clock = context.node.clock, reply = std::move(reply)](
           std::expected<proto::DescribeQuorumReply, CallError> found) mutable {
         wire::DescribeQuorumResponse response;
@@ -82,7 +82,7 @@ void add_raft_voter(Context& context, const wire::AddRaftVoterRequest& request,
                     Reply<wire::AddRaftVoterResponse> reply) {
   if (is_foreign(context, request.cluster_id)) {
     return refuse(std::move(reply), ErrorCode::kInconsistentClusterId,
-                  "this is cluster " + context.node.cluster_id);
+                  "the cluster ID does not match; this cluster's ID is " + context.node.cluster_id);
   }
   if (request.listeners.empty()) {
     return refuse(std::move(reply), ErrorCode::kInvalidRequest, "the voter has no listener");
@@ -91,9 +91,9 @@ void add_raft_voter(Context& context, const wire::AddRaftVoterRequest& request,
   call.set_id(request.voter_id);
   call.set_host(request.listeners.front().host);
   call.set_port(request.listeners.front().port);
-  context.node.controller->add_voter(
-      call, timeout_of(request.timeout_ms), context.reactor.executor,
-      answer_change<proto::AddVoterReply>(context, std::move(reply)));
+  context.node.controller->call(proto::methods::kAddVoter, call, timeout_of(request.timeout_ms),
+                                context.reactor.executor,
+                                answer_change<proto::AddVoterReply>(context, std::move(reply)));
 }
 
 void remove_raft_voter(Context& context, const wire::RemoveRaftVoterRequest& request,
@@ -101,16 +101,16 @@ void remove_raft_voter(Context& context, const wire::RemoveRaftVoterRequest& req
   constexpr std::int32_t kTimeoutMs = 30'000;
   if (is_foreign(context, request.cluster_id)) {
     return refuse(std::move(reply), ErrorCode::kInconsistentClusterId,
-                  "this is cluster " + context.node.cluster_id);
+                  "the cluster ID does not match; this cluster's ID is " + context.node.cluster_id);
   }
   proto::RemoveVoterRequest call;
   call.set_id(request.voter_id);
   if (!request.voter_directory_id.is_zero()) {
     meta::to_proto(request.voter_directory_id, call.mutable_directory());
   }
-  context.node.controller->remove_voter(
-      call, timeout_of(kTimeoutMs), context.reactor.executor,
-      answer_change<proto::RemoveVoterReply>(context, std::move(reply)));
+  context.node.controller->call(proto::methods::kRemoveVoter, call, timeout_of(kTimeoutMs),
+                                context.reactor.executor,
+                                answer_change<proto::RemoveVoterReply>(context, std::move(reply)));
 }
 
 }  // namespace broker::api

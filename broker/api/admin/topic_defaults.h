@@ -1,4 +1,4 @@
-// What a topic gets that is created without its numbers.
+// The defaults of a topic that is created without a partition count or a replication factor.
 #pragma once
 
 #include "common/config/broker_config.h"
@@ -6,7 +6,7 @@
 
 namespace broker::api {
 
-// Those that this broker was given, and shows. The controller fills in the rest.
+// Applies the defaults that are configured on this broker. The controller fills in the rest.
 inline proto::CreateTopicsRequest with_own_defaults(proto::CreateTopicsRequest request,
                                                     const config::BrokerConfig& config) {
   for (auto& topic : *request.mutable_topics()) {

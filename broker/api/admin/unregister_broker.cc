@@ -15,21 +15,22 @@ void unregister_broker(Context& context, const wire::UnregisterBrokerRequest& re
   call.set_keep_replicas(true);
   Node& node = context.node;
   io::Executor& home = context.reactor.executor;
-  node.controller->unregister_broker(
-      call, timeout_of(kTimeoutMs), home,
-      [&node, &home, reply = std::move(reply)](
-          std::expected<proto::UnregisterBrokerReply, CallError> made) mutable {
-        wire::UnregisterBrokerResponse response;
-        const CallError failed = whole_error(made);
-        if (failed.code != wire::ErrorCode::kNone) {
-          response.error_code = failed.code;
-          response.error_message = failed.message;
-          return reply(response);
-        }
-        node.hosting->when_applied(base::Offset(made->offset()), home,
-                                   [response = std::move(response),
-                                    reply = std::move(reply)]() mutable { reply(response); });
-      });
+  node.controller->call(proto::methods::kUnregisterBroker, call, timeout_of(kTimeoutMs), home,
+                        [&node, &home, reply = std::move(reply)](
+                            std::expected<proto::UnregisterBrokerReply, CallError> made) mutable {
+                          wire::UnregisterBrokerResponse response;
+                          const CallError failed = whole_error(made);
+                          if (failed.code != wire::ErrorCode::kNone) {
+                            response.error_code = failed.code;
+                            response.error_message = failed.message;
+                            return reply(response);
+                          }
+                          node.hosting->when_applied(
+                              base::Offset(made->offset()), home,
+                              [response = std::move(response), reply = std::move(reply)]() mutable {
+                                reply(response);
+                              });
+                        });
 }
 
 }  // namespace broker::api

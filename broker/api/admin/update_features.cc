@@ -25,8 +25,8 @@ void update_features(Context& context, const wire::UpdateFeaturesRequest& reques
   }
   Node& node = context.node;
   io::Executor& home = context.reactor.executor;
-  node.controller->update_features(
-      call, timeout_of(request.timeout_ms), home,
+  node.controller->call(
+      proto::methods::kUpdateFeatures, call, timeout_of(request.timeout_ms), home,
       [&node, &home, version = context.version, reply = std::move(reply)](
           std::expected<proto::UpdateFeaturesReply, CallError> made) mutable {
         wire::UpdateFeaturesResponse response;
