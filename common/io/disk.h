@@ -50,8 +50,8 @@ class File {
   // Sends what was written there on its way to the medium, and promises nothing. May block.
   virtual void start_write_back(std::uint64_t /*position*/, std::uint64_t /*length*/) {}
   virtual IoResult<void> truncate(std::uint64_t size) = 0;
-  // Reserves blocks up to `size` without changing the file's size. A refusal (EOPNOTSUPP) is fine.
-  virtual IoResult<void> reserve(std::uint64_t size) = 0;
+  // Allocates blocks without changing the file's size. EOPNOTSUPP: the file system cannot.
+  virtual IoResult<void> reserve(std::uint64_t position, std::uint64_t length) = 0;
   virtual IoResult<std::uint64_t> size() const = 0;
   // Descriptor for sendfile, or -1 where there is none (simulator).
   virtual int native_handle() const = 0;
@@ -66,12 +66,22 @@ enum class OpenMode {
 
 struct DirectoryEntry {
   std::string name;
-  bool is_directory = false;
+  bool is_directory = false;  // or a symbolic link to one
 };
 
 struct Space {
   std::uint64_t total_bytes = 0;
   std::uint64_t free_bytes = 0;  // for an unprivileged process
+};
+
+struct FileSystem {
+  std::uint64_t id = 0;  // the same for all paths on it
+  std::string type = "unknown";
+  // sync_filesystem() is known to make everything on it durable, or else to fail.
+  bool honours_syncfs = false;
+  // So much has to be held back for a node to start and delete on it when it is full
+  // (reserve_disk.h).
+  std::uint64_t headroom_bytes = 0;
 };
 
 // Held for as long as a process uses a directory.
@@ -97,9 +107,14 @@ class Disk {
   virtual IoResult<void> remove_all(const std::string& path) = 0;  // a tree; missing is fine
   // Makes the names in a directory durable.
   virtual IoResult<void> sync_directory(const std::string& directory) = 0;
-  // Makes everything on the file system that holds `path` durable (syncfs).
+  // Makes everything on the file system that holds `path` durable (syncfs), but only where
+  // FileSystem::honours_syncfs says so.
   virtual IoResult<void> sync_filesystem(const std::string& path) = 0;
   virtual IoResult<Space> space(const std::string& path) const = 0;
+  // The file system that holds `path`, or what it links to.
+  virtual IoResult<FileSystem> file_system(const std::string& /*path*/) const { return {}; }
+  // The owner of a directory has stopped using it after a failure.
+  virtual void note_offline(const std::string& /*directory*/) {}
   // Fails with EWOULDBLOCK when another process (or node of the simulation) holds it.
   virtual IoResult<std::unique_ptr<DirectoryLock>> lock(const std::string& directory) = 0;
 

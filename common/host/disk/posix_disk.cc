@@ -1,4 +1,4 @@
-#include "common/host/posix_disk.h"
+#include "common/host/disk/posix_disk.h"
 
 #include <dirent.h>
 #include <fcntl.h>
@@ -6,7 +6,6 @@
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <sys/uio.h>
-#include <sys/utsname.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -72,7 +71,7 @@ class PosixFile final : public io::File {
     return check("ftruncate", path_,
                  [&] { return ftruncate(file_.get(), static_cast<off_t>(size)); });
   }
-  io::IoResult<void> reserve(std::uint64_t size) override;
+  io::IoResult<void> reserve(std::uint64_t position, std::uint64_t length) override;
   io::IoResult<std::uint64_t> size() const override;
   int native_handle() const override { return file_.get(); }
 
@@ -165,10 +164,18 @@ io::IoResult<std::size_t> PosixFile::read(base::MutableBytes out, std::uint64_t 
   return done;
 }
 
-io::IoResult<void> PosixFile::reserve(std::uint64_t size) {
-  return check("fallocate", path_, [&] {
-    return fallocate(file_.get(), FALLOC_FL_KEEP_SIZE, 0, static_cast<off_t>(size));
+io::IoResult<void> PosixFile::reserve(std::uint64_t position, std::uint64_t length) {
+  auto reserved = check("fallocate", path_, [&] {
+    return fallocate(file_.get(), FALLOC_FL_KEEP_SIZE, static_cast<off_t>(position),
+                     static_cast<off_t>(length));
   });
+  // Some file systems report success and allocate nothing.
+  struct stat status{};
+  if (reserved && fstat(file_.get(), &status) == 0 &&
+      std::cmp_less(status.st_blocks * S_BLKSIZE, position + length)) {
+    return failure("fallocate", path_, EOPNOTSUPP);
+  }
+  return reserved;
 }
 
 io::IoResult<std::uint64_t> PosixFile::size() const {
@@ -198,6 +205,36 @@ io::IoResult<Descriptor> open_at(const char* operation, const std::string& path,
   } while (number < 0 && errno == EINTR);
   if (number < 0) return failure(operation, path, errno);
   return Descriptor(number);
+}
+
+struct flock whole_file_lock() {
+  struct flock range{};
+  range.l_type = F_WRLCK;
+  range.l_whence = SEEK_SET;
+  return range;
+}
+
+// Earlier releases take flock and Java takes an fcntl lock. Neither kind excludes the other, so
+// both are taken. Returns 0 or the errno.
+int take_locks(const Descriptor& file) {
+  if (flock(file.get(), LOCK_EX | LOCK_NB) != 0) return errno;
+  struct flock range = whole_file_lock();
+  if (fcntl(file.get(), F_OFD_SETLK, &range) == 0) return 0;
+  // A file system without such locks grants none to Java either.
+  return errno == EAGAIN || errno == EACCES ? EWOULDBLOCK : 0;
+}
+
+// The kernel knows the holder of Java's lock. Moldau writes its pid into the file.
+std::string holder_of(const Descriptor& file) {
+  struct flock range = whole_file_lock();
+  if (fcntl(file.get(), F_OFD_GETLK, &range) == 0 && range.l_type != F_UNLCK && range.l_pid >= 0) {
+    return range.l_pid > 0 ? std::to_string(range.l_pid) : "(unknown)";
+  }
+  std::array<char, 16> pid{};
+  const ssize_t count = pread(file.get(), pid.data(), pid.size(), 0);
+  std::string holder(pid.data(), count > 0 ? static_cast<std::size_t>(count) : 0);
+  while (!holder.empty() && holder.back() == '\n') holder.pop_back();
+  return holder.empty() ? "(unknown)" : holder;
 }
 
 class LockFile final : public io::DirectoryLock {
@@ -230,7 +267,7 @@ io::IoResult<std::vector<io::DirectoryEntry>> PosixDisk::list(const std::string&
     const std::string name = entry->d_name;
     if (name == "." || name == "..") continue;
     bool is_directory = entry->d_type == DT_DIR;
-    if (entry->d_type == DT_UNKNOWN) {
+    if (entry->d_type == DT_UNKNOWN || entry->d_type == DT_LNK) {
       struct stat status{};
       is_directory =
           stat((directory + "/" + name).c_str(), &status) == 0 && S_ISDIR(status.st_mode);
@@ -274,10 +311,8 @@ io::IoResult<void> PosixDisk::sync_directory(const std::string& directory) {
   return check("fsync", directory, [&] { return fsync(file->get()); });
 }
 
-// The kernel tells a failed write-back once to each descriptor that was open at the time: one that
-// is opened anew may come too late.
-// The kernel tells of a failure once for each descriptor. So callers take turns, and all who come
-// later are told too.
+// The kernel reports a failed write-back once to each descriptor that was open at the time. So the
+// descriptor stays open, callers take turns, and all who come later get the same failure.
 struct PosixDisk::Root {
   explicit Root(Descriptor opened) : file(std::move(opened)) {}
   const Descriptor file;
@@ -311,14 +346,11 @@ io::IoResult<std::unique_ptr<io::DirectoryLock>> PosixDisk::lock(const std::stri
   const std::string path = directory + "/.lock";
   auto file = open_at("lock", path, O_RDWR | O_CREAT);
   if (!file) return std::unexpected(file.error());
-  if (flock(file->get(), LOCK_EX | LOCK_NB) != 0) {
-    const int code = errno;
-    std::array<char, 16> pid{};
-    const ssize_t count = pread(file->get(), pid.data(), pid.size(), 0);
-    std::string holder(pid.data(), count > 0 ? static_cast<std::size_t>(count) : 0);
-    while (!holder.empty() && holder.back() == '\n') holder.pop_back();
-    return io::io_failure(code, "lock " + directory + ": in use by the process with pid " +
-                                    (holder.empty() ? "(unknown)" : holder));
+  if (const int code = take_locks(*file); code == EWOULDBLOCK) {
+    return io::io_failure(
+        code, "lock " + directory + ": in use by the process with pid " + holder_of(*file));
+  } else if (code != 0) {
+    return failure("lock", path, code);
   }
   const std::string pid = std::to_string(getpid()) + "\n";
   if (ftruncate(file->get(), 0) != 0 ||
@@ -331,11 +363,6 @@ io::IoResult<std::unique_ptr<io::DirectoryLock>> PosixDisk::lock(const std::stri
     roots_[directory] = std::make_shared<Root>(std::move(*root));
   }
   return std::make_unique<LockFile>(std::move(*file));
-}
-
-bool kernel_reports_failed_syncs() {
-  utsname system{};
-  return uname(&system) == 0 && strverscmp(system.release, "5.8") >= 0;
 }
 
 }  // namespace host

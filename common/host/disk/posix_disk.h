@@ -26,7 +26,9 @@ class PosixDisk final : public io::Disk {
   io::IoResult<void> sync_directory(const std::string& directory) override;
   io::IoResult<void> sync_filesystem(const std::string& path) override;
   io::IoResult<io::Space> space(const std::string& path) const override;
-  // Takes flock on `directory/.lock` and writes our pid into it; a refusal names the holder's pid.
+  io::IoResult<io::FileSystem> file_system(const std::string& path) const override;
+  // Locks `directory/.lock` against Moldau and Apache Kafka and writes our pid into it; a refusal
+  // names the holder's pid.
   io::IoResult<std::unique_ptr<io::DirectoryLock>> lock(const std::string& directory) override;
 
  private:

@@ -1,8 +1,9 @@
-#include "common/host/posix_disk.h"
+#include "common/host/disk/posix_disk.h"
 
 #include <fcntl.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <sys/file.h>
 #include <sys/mount.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -100,7 +101,7 @@ TEST_F(PosixDiskTest, FilesAndDirectories) {
   EXPECT_TRUE((*entries)[1].is_directory);
 
   const auto file = disk_.open(directory_ + "/x/a", io::OpenMode::kReadWrite);
-  (void)(*file)->reserve(1 << 20);  // may be refused
+  (void)(*file)->reserve(0, 1 << 20);  // may be refused
   EXPECT_EQ(*(*file)->size(), 7u);
   ASSERT_TRUE((*file)->truncate(3).has_value());
   EXPECT_EQ(*disk_.read_file(directory_ + "/x/a"), "con");
@@ -155,6 +156,38 @@ TEST_F(PosixDiskTest, LockNamesItsHolder) {
   EXPECT_EQ(child_gets_it(), 2);
   lock = io::io_failure(0, "");  // lets go
   EXPECT_EQ(child_gets_it(), 1);
+}
+
+// Goal: Moldau and Apache Kafka keep each other out, and so do this release and earlier ones.
+// Method: Java's lock is an fcntl lock of the whole file, that of earlier releases is flock.
+TEST_F(PosixDiskTest, LockExcludesJavaAndEarlierReleases) {
+  struct flock range{};
+  range.l_type = F_WRLCK;
+  auto lock = disk_.lock(directory_);
+  ASSERT_TRUE(lock.has_value());
+  const Descriptor other(open((directory_ + "/.lock").c_str(), O_RDWR));
+  EXPECT_NE(fcntl(other.get(), F_SETLK, &range), 0);
+  EXPECT_NE(flock(other.get(), LOCK_EX | LOCK_NB), 0);
+  lock->reset();
+  ASSERT_EQ(fcntl(other.get(), F_SETLK, &range), 0);
+  const auto refused = disk_.lock(directory_);
+  ASSERT_FALSE(refused.has_value());
+  EXPECT_EQ(refused.error().code, EWOULDBLOCK);
+  EXPECT_THAT(refused.error().what, HasSubstr("pid " + std::to_string(getpid())));
+}
+
+// Goal: a symbolic link counts as what it points to, and is on the file system of its target.
+TEST_F(PosixDiskTest, FollowsSymbolicLinks) {
+  ASSERT_EQ(symlink("/proc", (directory_ + "/linked-0").c_str()), 0);
+  ASSERT_EQ(symlink("missing", (directory_ + "/to-nothing").c_str()), 0);
+  const auto entries = disk_.list(directory_).value();
+  ASSERT_EQ(entries.size(), 2u);
+  EXPECT_TRUE(entries[0].is_directory);
+  EXPECT_FALSE(entries[1].is_directory);
+  const io::FileSystem linked = disk_.file_system(directory_ + "/linked-0").value();
+  EXPECT_NE(linked.id, disk_.file_system(directory_)->id);
+  EXPECT_FALSE(linked.honours_syncfs);  // as every type that is not known
+  EXPECT_EQ(disk_.file_system(directory_ + "/to-nothing").error().code, ENOENT);
 }
 
 // Goal: a full disk is ENOSPC with the path; freed space is usable again. Method: a tmpfs of 1 MiB.

@@ -59,6 +59,9 @@ class MutantDisk final : public io::Disk {
   io::IoResult<io::Space> space(const std::string& path) const override {
     return disk_.space(path);
   }
+  io::IoResult<io::FileSystem> file_system(const std::string& path) const override {
+    return disk_.file_system(path);
+  }
   io::IoResult<std::unique_ptr<io::DirectoryLock>> lock(const std::string& path) override {
     return disk_.lock(path);
   }
@@ -89,7 +92,9 @@ class MutantDisk final : public io::Disk {
     io::IoResult<void> truncate(std::uint64_t size) override {
       return uncut_ ? io::IoResult<void>() : file_->truncate(size);
     }
-    io::IoResult<void> reserve(std::uint64_t size) override { return file_->reserve(size); }
+    io::IoResult<void> reserve(std::uint64_t position, std::uint64_t length) override {
+      return file_->reserve(position, length);
+    }
     io::IoResult<std::uint64_t> size() const override { return file_->size(); }
     int native_handle() const override { return file_->native_handle(); }
 

@@ -41,7 +41,7 @@ class SimDisk::SimFile final : public io::File {
   IoResult<std::size_t> read_at(base::MutableBytes out, std::uint64_t position) const override {
     std::lock_guard lock(state_->mutex);
     if (auto dead = check(false); !dead) return std::unexpected(dead.error());
-    inode_->warm = true;
+    if (state_->faults->cold_reads) inode_->warm = true;
     return copy(out, position);
   }
 
@@ -87,7 +87,13 @@ class SimDisk::SimFile final : public io::File {
     return {};
   }
 
-  IoResult<void> reserve(std::uint64_t) override { return {}; }
+  // The blocks count as used once the file has grown over them.
+  IoResult<void> reserve(std::uint64_t position, std::uint64_t length) override {
+    std::lock_guard lock(state_->mutex);
+    if (auto dead = check(true); !dead) return dead;
+    if (state_->fitting(*inode_, position, length) == length) return {};
+    return io::io_failure(ENOSPC, "reserve " + path_);
+  }
 
   IoResult<std::uint64_t> size() const override {
     std::lock_guard lock(state_->mutex);
@@ -145,7 +151,9 @@ class SimDisk::SimLock final : public io::DirectoryLock {
 };
 
 SimDisk::SimDisk(std::uint64_t seed)
-    : state_(std::make_shared<State>(seed, &faults, &on_operation, &on_stopped)) {}
+    : state_(std::make_shared<State>(seed, &faults, &on_operation, &on_stopped)) {
+  state_->traits = &traits;
+}
 SimDisk::~SimDisk() = default;
 
 std::uint64_t SimDisk::operations() const {
@@ -328,6 +336,7 @@ IoResult<void> SimDisk::sync_filesystem(const std::string& path) {
   state_->announce("sync_filesystem", path);
   std::lock_guard lock(state_->mutex);
   if (state_->is_dead(path)) return io::io_failure(EIO, path + ": the disk is dead");
+  if (!traits.honours_syncfs) return {};
   if (const int failed = state_->begin_sync()) {
     if (failed != ECANCELED) state_->drop_all_unsynced(*state_->root);
     state_->filesystem_failed = state_->generation;
@@ -345,6 +354,14 @@ IoResult<io::Space> SimDisk::space(const std::string& path) const {
   const std::uint64_t total = faults.capacity_bytes.value_or(std::uint64_t{1} << 40);
   const std::uint64_t used = state_->used(*state_->root);
   return io::Space{total, total > used ? total - used : 0};
+}
+
+IoResult<io::FileSystem> SimDisk::file_system(const std::string& path) const {
+  const bool elsewhere = std::ranges::any_of(traits.elsewhere, [&](const std::string& each) {
+    return (path + "/").starts_with(each + "/");
+  });
+  return io::FileSystem{elsewhere ? 2U : 1U, "simulated", traits.honours_syncfs,
+                        traits.headroom_bytes};
 }
 
 IoResult<std::unique_ptr<io::DirectoryLock>> SimDisk::lock(const std::string& directory) {

@@ -41,12 +41,24 @@ struct DiskFaults {
   bool cold_reads = false;
 };
 
+// What kind of file system a SimDisk is. Unlike a fault it does not pass.
+struct DiskTraits {
+  // False: sync_filesystem() reports success and does nothing, as on FUSE.
+  bool honours_syncfs = true;
+  // Overwriting needs as much free space as it writes, as on btrfs.
+  bool copies_on_write = false;
+  std::uint64_t headroom_bytes = 0;
+  // Folders on another file system, which sync_filesystem() leaves out: symbolic links or mounts.
+  std::set<std::string> elsewhere;
+};
+
 class SimDisk final : public io::Disk {
  public:
   explicit SimDisk(std::uint64_t seed);
   ~SimDisk() override;
 
   DiskFaults faults;
+  DiskTraits traits;
 
   // Mutating operations so far (write, truncate, reserve, create, rename, remove, sync, ...): the
   // index at which a test can stop the machine.
@@ -91,6 +103,7 @@ class SimDisk final : public io::Disk {
   io::IoResult<void> sync_directory(const std::string& directory) override;
   io::IoResult<void> sync_filesystem(const std::string& path) override;
   io::IoResult<io::Space> space(const std::string& path) const override;
+  io::IoResult<io::FileSystem> file_system(const std::string& path) const override;
   io::IoResult<std::unique_ptr<io::DirectoryLock>> lock(const std::string& directory) override;
 
  private:

@@ -148,9 +148,10 @@ std::uint64_t SimState::fitting(const Inode& inode, std::uint64_t position,
                                 std::uint64_t count) const {
   if (!faults->capacity_bytes) return count;
   const std::uint64_t end = position + count;
-  if (end <= inode.data.size()) return count;
+  if (end <= inode.data.size() && !traits->copies_on_write) return count;
   const std::uint64_t taken = used(*root);
   const std::uint64_t free = *faults->capacity_bytes > taken ? *faults->capacity_bytes - taken : 0;
+  if (traits->copies_on_write) return std::min(count, free);
   const std::uint64_t reach = inode.data.size() + free;
   return reach >= end ? count : (reach > position ? reach - position : 0);
 }
@@ -177,6 +178,8 @@ void SimState::drop_all_unsynced(Inode& inode) {
 }
 
 void SimState::sync_tree(Inode& inode) {
+  const auto is_this = [&](const std::string& path) { return find(path).get() == &inode; };
+  if (inode.is_directory && std::ranges::any_of(traits->elsewhere, is_this)) return;
   if (inode.is_directory && !faults->lying_directory_sync) make_names_durable(inode);
   if (!inode.is_directory && !faults->lying_sync) make_durable(inode);
   for (const auto& [name, child] : inode.entries) sync_tree(*child);

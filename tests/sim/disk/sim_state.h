@@ -93,6 +93,7 @@ struct SimState {
   std::mutex mutex;
   base::Random random;
   const DiskFaults* faults;
+  const DiskTraits* traits = nullptr;
   const OnOperation* on_operation;
   const std::function<void()>* on_stopped;
   std::shared_ptr<Inode> root;
