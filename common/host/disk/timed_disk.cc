@@ -1,4 +1,4 @@
-#include "common/host/timed_disk.h"
+#include "common/host/disk/timed_disk.h"
 
 #include <sys/stat.h>
 
@@ -7,25 +7,54 @@
 #include <filesystem>
 #include <map>
 #include <optional>
+#include <set>
 
-#include "common/host/blocking_pool.h"
+#include "common/host/reactor/blocking_pool.h"
 
 namespace host {
 namespace {
 
-// The timeout is counted in so many waits: a process that was stopped has missed only one.
+// The timeout is divided into this many waits, so that a suspended process loses only one of them.
 constexpr int kWaits = 20;
 // Syncing a whole file system and removing a tree may take that many timeouts.
-constexpr int kLongWork = 4;
+constexpr int kSlowCallTimeouts = 4;
 
-// The threads of one file system.
-class Lane {
+std::string with_slash(const std::string& directory) {
+  return directory.ends_with('/') ? directory : directory + "/";
+}
+
+// Tracks the log directories that are neither offline nor on a file system that has timed out.
+class WorkingDirectories {
  public:
-  Lane(std::string name, std::chrono::milliseconds timeout,
-       std::shared_ptr<std::atomic<int>> working)
-      : name_(std::move(name)), timeout_(timeout), working_(std::move(working)) {}
-  ~Lane() {
-    if (given_up_) std::ignore = pool_.release();  // its threads may never end
+  explicit WorkingDirectories(std::set<std::string> all) : directories_(std::move(all)) {}
+
+  void remove(const std::string& directory) {
+    const base::Lock lock(mutex_);
+    directories_.erase(with_slash(directory));
+  }
+  // Removes these directories unless they are the last ones that work.
+  bool give_up(const std::vector<std::string>& directories) {
+    const base::Lock lock(mutex_);
+    std::set<std::string> others = directories_;
+    for (const std::string& each : directories) others.erase(with_slash(each));
+    if (others.empty() && !directories_.empty()) return false;
+    directories_ = std::move(others);
+    return true;
+  }
+
+ private:
+  base::Mutex mutex_;
+  std::set<std::string> directories_ MOLDAU_GUARDED_BY(mutex_);
+};
+
+// Runs the calls of one file system on threads of its own.
+class FileSystemThreads {
+ public:
+  FileSystemThreads(std::vector<std::string> directories, std::chrono::milliseconds timeout,
+                    std::shared_ptr<WorkingDirectories> working)
+      : directories_(std::move(directories)), timeout_(timeout), working_(std::move(working)) {}
+  ~FileSystemThreads() {
+    if (given_up_) std::ignore = pool_.release();  // Its threads may never return.
   }
 
   // `work` owns all that it touches.
@@ -50,37 +79,32 @@ class Lane {
     const auto wait = std::chrono::nanoseconds(timeout_) / kWaits;
     for (int waits = 1; !call->ended.wait_for(lock, wait, [&] { return call->result.has_value(); });
          ++waits) {
-      if (waits == kWaits * timeouts) give_up();
+      if (waits == kWaits * timeouts && working_->give_up(directories_)) given_up_ = true;
       if (given_up_) return failure();
     }
     return std::move(*call->result);
   }
 
  private:
-  void give_up() {
-    const base::Lock lock(mutex_);
-    if (!given_up_ && --*working_ > 0) given_up_ = true;
-  }
   std::unexpected<io::IoError> failure() const {
-    return io::io_failure(EIO, "the disk of " + name_ + " did not answer for " +
+    return io::io_failure(EIO, "the disk of " + directories_.front() + " did not answer for " +
                                    std::to_string(timeout_.count()) +
                                    " ms (moldau.disk.timeout.ms)");
   }
 
-  const std::string name_;
+  const std::vector<std::string> directories_;
   const std::chrono::milliseconds timeout_;
-  const std::shared_ptr<std::atomic<int>> working_;  // lanes that are not given up
-  base::Mutex mutex_;
+  const std::shared_ptr<WorkingDirectories> working_;
   std::atomic<bool> given_up_ = false;
-  // A thread for each caller that waits.
+  // The pool has a thread for each caller that waits.
   std::unique_ptr<BlockingPool> pool_ =
       std::make_unique<BlockingPool>(BlockingPool::Options{.threads_max = 256});
 };
 
 class TimedFile final : public io::File {
  public:
-  TimedFile(std::shared_ptr<io::File> inner, std::shared_ptr<Lane> lane)
-      : inner_(std::move(inner)), lane_(std::move(lane)) {}
+  TimedFile(std::shared_ptr<io::File> inner, std::shared_ptr<FileSystemThreads> threads)
+      : inner_(std::move(inner)), threads_(std::move(threads)) {}
 
   io::IoResult<void> write_at(std::span<const base::BytesView> parts,
                               std::uint64_t position) override {
@@ -89,7 +113,7 @@ class TimedFile final : public io::File {
     base::Bytes copy;
     copy.reserve(size);
     for (const base::BytesView part : parts) copy.insert(copy.end(), part.begin(), part.end());
-    return lane_->call([file = inner_, copy = std::move(copy), position] {
+    return threads_->call([file = inner_, copy = std::move(copy), position] {
       return file->write_at(base::BytesView(copy), position);
     });
   }
@@ -97,7 +121,7 @@ class TimedFile final : public io::File {
     if (auto cached = inner_->read_cached_at(out, position); cached == out.size()) return cached;
     const auto copy = std::make_shared<base::Bytes>(out.size());
     auto got =
-        lane_->call([file = inner_, copy, position] { return file->read_at(*copy, position); });
+        threads_->call([file = inner_, copy, position] { return file->read_at(*copy, position); });
     if (got) std::copy_n(copy->begin(), *got, out.begin());
     return got;
   }
@@ -106,52 +130,56 @@ class TimedFile final : public io::File {
     return inner_->read_cached_at(out, position);
   }
   void prefetch(std::uint64_t position, std::uint64_t length) const override {
-    std::ignore = lane_->call([file = inner_, position, length] {
+    std::ignore = threads_->call([file = inner_, position, length] {
       file->prefetch(position, length);
       return io::IoResult<void>();
     });
   }
   io::IoResult<void> sync_data() override {
-    return lane_->call([file = inner_] { return file->sync_data(); });
+    return threads_->call([file = inner_] { return file->sync_data(); });
   }
   io::IoResult<void> write_through(base::BytesView blocks, std::uint64_t position) override {
-    return lane_->call([file = inner_, copy = base::Bytes(blocks.begin(), blocks.end()), position] {
-      return file->write_through(copy, position);
-    });
+    return threads_->call([file = inner_, copy = base::Bytes(blocks.begin(), blocks.end()),
+                           position] { return file->write_through(copy, position); });
   }
   void start_write_back(std::uint64_t position, std::uint64_t length) override {
-    std::ignore = lane_->call([file = inner_, position, length] {
+    std::ignore = threads_->call([file = inner_, position, length] {
       file->start_write_back(position, length);
       return io::IoResult<void>();
     });
   }
   io::IoResult<void> truncate(std::uint64_t size) override {
-    return lane_->call([file = inner_, size] { return file->truncate(size); });
+    return threads_->call([file = inner_, size] { return file->truncate(size); });
   }
-  io::IoResult<void> reserve(std::uint64_t size) override {
-    return lane_->call([file = inner_, size] { return file->reserve(size); });
+  io::IoResult<void> reserve(std::uint64_t position, std::uint64_t length) override {
+    return threads_->call(
+        [file = inner_, position, length] { return file->reserve(position, length); });
   }
   io::IoResult<std::uint64_t> size() const override { return inner_->size(); }
   int native_handle() const override { return inner_->native_handle(); }
 
  private:
   const std::shared_ptr<io::File> inner_;
-  const std::shared_ptr<Lane> lane_;
+  const std::shared_ptr<FileSystemThreads> threads_;
 };
 
 class TimedDisk final : public io::Disk {
  public:
-  using Lanes =
-      std::map<std::string, std::shared_ptr<Lane>>;  // by directory, with a '/' at its end
-  TimedDisk(std::shared_ptr<io::Disk> inner, Lanes lanes)
-      : inner_(std::move(inner)), lanes_(std::move(lanes)) {}
+  using ThreadsByDirectory = std::map<std::string,
+                                      // Each key is a directory that ends with a slash.
+                                      std::shared_ptr<FileSystemThreads>>;
+  TimedDisk(std::shared_ptr<io::Disk> inner, ThreadsByDirectory by_directory,
+            std::shared_ptr<WorkingDirectories> working)
+      : inner_(std::move(inner)),
+        by_directory_(std::move(by_directory)),
+        working_(std::move(working)) {}
 
   io::IoResult<std::shared_ptr<io::File>> open(const std::string& path,
                                                io::OpenMode mode) override {
     auto file = on(path, [path, mode](Disk& disk) { return disk.open(path, mode); });
-    auto lane = lane_of(path);
-    if (!file || lane == nullptr) return file;
-    return std::make_shared<TimedFile>(std::move(*file), std::move(lane));
+    auto threads = threads_for(path);
+    if (!file || threads == nullptr) return file;
+    return std::make_shared<TimedFile>(std::move(*file), std::move(threads));
   }
   bool exists(const std::string& path) const override {
     return on(path, [path](Disk& disk) { return io::IoResult<bool>(disk.exists(path)); })
@@ -173,39 +201,44 @@ class TimedDisk final : public io::Disk {
     return on(path, [path](Disk& disk) { return disk.remove(path); });
   }
   io::IoResult<void> remove_all(const std::string& path) override {
-    return on(path, [path](Disk& disk) { return disk.remove_all(path); }, kLongWork);
+    return on(path, [path](Disk& disk) { return disk.remove_all(path); }, kSlowCallTimeouts);
   }
   io::IoResult<void> sync_directory(const std::string& path) override {
     return on(path, [path](Disk& disk) { return disk.sync_directory(path); });
   }
   io::IoResult<void> sync_filesystem(const std::string& path) override {
-    return on(path, [path](Disk& disk) { return disk.sync_filesystem(path); }, kLongWork);
+    return on(path, [path](Disk& disk) { return disk.sync_filesystem(path); }, kSlowCallTimeouts);
   }
   io::IoResult<io::Space> space(const std::string& path) const override {
     return on(path, [path](Disk& disk) { return disk.space(path); });
   }
+  io::IoResult<io::FileSystem> file_system(const std::string& path) const override {
+    return on(path, [path](Disk& disk) { return disk.file_system(path); });
+  }
+  void note_offline(const std::string& directory) override { working_->remove(directory); }
   io::IoResult<std::unique_ptr<io::DirectoryLock>> lock(const std::string& path) override {
     return on(path, [path](Disk& disk) { return disk.lock(path); });
   }
 
  private:
-  std::shared_ptr<Lane> lane_of(const std::string& path) const {
+  std::shared_ptr<FileSystemThreads> threads_for(const std::string& path) const {
     const std::string closed = path + "/";
-    std::shared_ptr<Lane> innermost;
-    for (const auto& [directory, lane] : lanes_) {
-      if (closed.starts_with(directory)) innermost = lane;
+    std::shared_ptr<FileSystemThreads> innermost;
+    for (const auto& [directory, threads] : by_directory_) {
+      if (closed.starts_with(directory)) innermost = threads;
     }
     return innermost;
   }
   template <class Work>
   std::invoke_result_t<Work, Disk&> on(const std::string& path, Work work, int timeouts = 1) const {
-    const auto lane = lane_of(path);
-    if (lane == nullptr) return work(*inner_);
-    return lane->call([disk = inner_, work = std::move(work)] { return work(*disk); }, timeouts);
+    const auto threads = threads_for(path);
+    if (threads == nullptr) return work(*inner_);
+    return threads->call([disk = inner_, work = std::move(work)] { return work(*disk); }, timeouts);
   }
 
   const std::shared_ptr<io::Disk> inner_;
-  const Lanes lanes_;
+  const ThreadsByDirectory by_directory_;
+  const std::shared_ptr<WorkingDirectories> working_;
 };
 
 }  // namespace
@@ -228,14 +261,17 @@ std::vector<std::vector<std::string>> by_file_system(const std::vector<std::stri
 std::shared_ptr<io::Disk> timed_disk(std::shared_ptr<io::Disk> inner,
                                      const std::vector<std::vector<std::string>>& file_systems,
                                      std::chrono::milliseconds timeout) {
-  const auto working = std::make_shared<std::atomic<int>>(static_cast<int>(file_systems.size()));
-  TimedDisk::Lanes lanes;
+  std::set<std::string> all;
   for (const auto& directories : file_systems) {
-    const auto lane = std::make_shared<Lane>(directories.front(), timeout, working);
-    for (const std::string& each : directories)
-      lanes[each.ends_with('/') ? each : each + "/"] = lane;
+    for (const std::string& each : directories) all.insert(with_slash(each));
   }
-  return std::make_shared<TimedDisk>(std::move(inner), std::move(lanes));
+  const auto working = std::make_shared<WorkingDirectories>(std::move(all));
+  TimedDisk::ThreadsByDirectory by_directory;
+  for (const auto& directories : file_systems) {
+    const auto threads = std::make_shared<FileSystemThreads>(directories, timeout, working);
+    for (const std::string& each : directories) by_directory[with_slash(each)] = threads;
+  }
+  return std::make_shared<TimedDisk>(std::move(inner), std::move(by_directory), working);
 }
 
 }  // namespace host

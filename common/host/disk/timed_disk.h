@@ -1,9 +1,10 @@
-// An io::Disk over several file systems, of which one may hang: a call that is not answered in time
-// fails with EIO, and so does every later one on that file system. To those above it is a dead
-// disk, and the others go on. The last file system that works is waited for.
+// Wraps an io::Disk that spans several file systems, one of which may hang. A call that times out
+// fails with EIO, and so does every later call on that file system. Callers see a failed disk, and
+// the other file systems keep working. The last working file system never times out. One whose
+// directories are all offline (Disk::note_offline) does not count as working.
 //
-// A call into the kernel cannot be taken back, so each is made by a thread that can be left behind,
-// on a copy of its bytes. Thread-safe. docs/decisions/0020-disks-that-hang.md.
+// A system call cannot be cancelled, so each runs on a thread that can be abandoned, with a copy of
+// its bytes. The disk is thread-safe. See docs/decisions/0020-disks-that-hang.md.
 #pragma once
 
 #include <chrono>
@@ -16,7 +17,7 @@
 
 namespace host {
 
-// The directories, grouped by the file system that they are on or will be made on.
+// Groups the directories by the file system that they are on, or will be created on.
 std::vector<std::vector<std::string>> by_file_system(const std::vector<std::string>& directories);
 
 // Paths under none of the directories go straight to `inner`.
