@@ -1,9 +1,7 @@
-#include "common/host/certificate.h"
+#include "common/host/tls/certificate.h"
 
 #include <openssl/err.h>
 #include <openssl/pem.h>
-#include <openssl/pkcs12.h>
-#include <openssl/provider.h>
 #include <openssl/x509v3.h>
 
 #include <algorithm>
@@ -11,6 +9,7 @@
 #include <ctime>
 
 #include "common/auth/owned.h"
+#include "common/base/text.h"
 
 namespace host {
 namespace {
@@ -22,7 +21,7 @@ auto reading(const std::string& bytes) {
   return owned(BIO_new_mem_buf(bytes.data(), static_cast<int>(bytes.size())), BIO_free);
 }
 
-// A value in a file of properties has blanks, or nothing, where the lines ended.
+// Restores the line ends of PEM. A value in a properties file has spaces or nothing in their place.
 std::string with_line_ends(std::string_view text) {
   std::string pem;
   for (std::size_t begin = 0; (begin = text.find("-----BEGIN ", begin)) != std::string::npos;) {
@@ -32,7 +31,7 @@ std::string with_line_ends(std::string_view text) {
     const std::string label(text.substr(begin + 11, head_end - begin - 11));
     std::string body(text.substr(head_end + 5, end - head_end - 5));
     pem += "-----BEGIN " + label + "-----";
-    if (body.contains(':')) {  // with the headers of an old encrypted key
+    if (body.contains(':')) {  // An encrypted key in the old format has headers.
       pem += body;
     } else {
       std::erase_if(body, [](char c) { return c <= ' '; });
@@ -46,42 +45,26 @@ std::string with_line_ends(std::string_view text) {
 }
 
 Parsed parse_pem(const std::string& pem, std::string password) {
-  if (pem.empty()) return std::unexpected("is PEM that is cut short");
+  if (pem.empty()) return std::unexpected("is a truncated PEM file");
   KeyStore store;
   const auto in = reading(pem);
   while (X509* each = PEM_read_bio_X509_AUX(in.get(), nullptr, nullptr, password.data()))
     store.certificates.emplace_back(each, X509_free);
   if (ERR_GET_REASON(ERR_peek_last_error()) != PEM_R_NO_START_LINE)
-    return std::unexpected("has a damaged certificate");
+    return std::unexpected("has a corrupt certificate");
   if (!pem.contains("PRIVATE KEY-----")) return store;
   store.key.reset(PEM_read_bio_PrivateKey(reading(pem).get(), nullptr, nullptr, password.data()),
                   EVP_PKEY_free);
   if (store.key != nullptr) return store;
-  return std::unexpected(pem.contains("ENCRYPTED") ? "has a key that ssl.key.password does not open"
-                                                   : "has a damaged key");
+  return std::unexpected(pem.contains("ENCRYPTED")
+                             ? "has a key that ssl.key.password does not decrypt"
+                             : "has a corrupt key");
 }
 
-Parsed parse_binary(const std::string& bytes, const std::string& password) {
-  if (X509* only = d2i_X509_bio(reading(bytes).get(), nullptr))
-    return KeyStore{nullptr, {Certificate(only, X509_free)}};
-  const auto bag = owned(d2i_PKCS12_bio(reading(bytes).get(), nullptr), PKCS12_free);
-  if (bag == nullptr) return std::unexpected("is neither PEM nor PKCS12");
-  EVP_PKEY* key = nullptr;
-  X509* own = nullptr;
-  STACK_OF(X509)* others = nullptr;
-  const auto open = [&] {
-    return PKCS12_parse(bag.get(), password.c_str(), &key, &own, &others) == 1;
-  };
-  if (!open()) {
-    // Old keytools encrypt with RC2.
-    static const bool kHasLegacy = OSSL_PROVIDER_try_load(nullptr, "legacy", 1) != nullptr;
-    if (!kHasLegacy || !open()) return std::unexpected("is PKCS12 that its password does not open");
-  }
-  KeyStore store{PrivateKey(key, EVP_PKEY_free)};
-  if (own != nullptr) store.certificates.emplace_back(own, X509_free);
-  while (X509* each = sk_X509_shift(others)) store.certificates.emplace_back(each, X509_free);
-  sk_X509_free(others);
-  return store;
+Parsed parse_der(const std::string& bytes) {
+  X509* only = d2i_X509_bio(reading(bytes).get(), nullptr);
+  if (only == nullptr) return std::unexpected("is neither PEM nor a certificate in DER");
+  return KeyStore{nullptr, {Certificate(only, X509_free)}};
 }
 
 std::string taken(unsigned char* bytes, int size) {
@@ -135,15 +118,16 @@ base::WallMs wall_ms_of(const ASN1_TIME* time) {
 
 }  // namespace
 
+bool is_pem_or_der(const std::string& bytes) {
+  const bool is_either = bytes.contains("-----BEGIN ") || parse_der(bytes);
+  ERR_clear_error();
+  return is_either;
+}
+
 std::expected<KeyStore, std::string> parse_store(const std::string& bytes,
                                                  const std::string& password) {
-  if (bytes.starts_with("\xFE\xED\xFE\xED")) {
-    return std::unexpected(
-        "is JKS. Convert it: keytool -importkeystore -srckeystore OLD -destkeystore NEW "
-        "-deststoretype PKCS12");
-  }
-  auto store = bytes.contains("-----BEGIN ") ? parse_pem(with_line_ends(bytes), password)
-                                             : parse_binary(bytes, password);
+  auto store =
+      bytes.contains("-----BEGIN ") ? parse_pem(with_line_ends(bytes), password) : parse_der(bytes);
   if (store && store->key != nullptr) {
     auto& all = store->certificates;
     const auto own = std::ranges::find_if(all, [&](const Certificate& each) {
@@ -152,7 +136,7 @@ std::expected<KeyStore, std::string> parse_store(const std::string& bytes,
     if (own != all.end()) {
       std::rotate(all.begin(), own, own + 1);
     } else if (!all.empty()) {
-      store = std::unexpected("has a key that does not belong to its certificate");
+      store = std::unexpected("has a key that does not match its certificate");
     }
   }
   ERR_clear_error();
@@ -169,7 +153,7 @@ std::string to_pem(const KeyStore& store) {
   return {text, text + size};
 }
 
-// The last part first; within a part, as they are stored.
+// Java writes the last RDN first, and the attributes within an RDN in their stored order.
 std::string subject_of(const X509& certificate) {
   const X509_NAME* subject = X509_get_subject_name(&certificate);
   std::vector<std::string> parts;
@@ -179,10 +163,8 @@ std::string subject_of(const X509& certificate) {
     set = X509_NAME_ENTRY_set(entry);
     parts.back() += (parts.back().empty() ? "" : "+") + attribute_as_java(entry);
   }
-  std::string text;
-  for (auto part = parts.rbegin(); part != parts.rend(); ++part)
-    text += (text.empty() ? "" : ",") + *part;
-  return text;
+  std::ranges::reverse(parts);
+  return base::join(parts, ",");
 }
 
 std::optional<base::NodeIdentity> node_of(const X509& certificate) {
@@ -209,7 +191,7 @@ base::WallMs valid_until(const X509& certificate) {
 std::string openssl_error() {
   const char* reason = ERR_reason_error_string(ERR_peek_error());
   ERR_clear_error();
-  return reason == nullptr ? "no reason is known" : reason;
+  return reason == nullptr ? "unknown error" : reason;
 }
 
 }  // namespace host

@@ -1,4 +1,5 @@
-// Certificates and private keys: read from PEM or PKCS12, looked at, written as PEM.
+// Reads, inspects and writes certificates and private keys in PEM. key_store.h reads the other
+// formats.
 #pragma once
 
 #include <openssl/types.h>
@@ -18,22 +19,26 @@ using Certificate = std::shared_ptr<X509>;
 using PrivateKey = std::shared_ptr<EVP_PKEY>;
 
 struct KeyStore {
-  PrivateKey key;                         // null: it has none
-  std::vector<Certificate> certificates;  // the key's own first
+  PrivateKey key;                         // is null if the store has no key
+  std::vector<Certificate> certificates;  // starts with the key's own certificate
 };
 
-// The bytes show what they are. The error goes on from the name of the file: "is ...", "has ...".
+// Returns true for PEM, or for a single certificate in DER.
+bool is_pem_or_der(const std::string& bytes);
+// Parses PEM or DER. The caller puts the file's name before the error text, which begins with "is"
+// or "has".
 std::expected<KeyStore, std::string> parse_store(const std::string& bytes,
                                                  const std::string& password);
 std::string to_pem(const KeyStore& store);
 
-// As Java's X500Principal.getName(), so that principals and ACLs of Kafka's fit.
+// Formats the subject as Java's X500Principal.getName() does, so that principals and ACLs from
+// Kafka match.
 std::string subject_of(const X509& certificate);
 std::optional<base::NodeIdentity> node_of(const X509& certificate);
 base::WallMs valid_from(const X509& certificate);
 base::WallMs valid_until(const X509& certificate);
 
-// What OpenSSL last complained of on this thread, which it then forgets.
+// Returns OpenSSL's first pending error on this thread, and clears them all.
 std::string openssl_error();
 
 }  // namespace host

@@ -1,4 +1,4 @@
-#include "common/host/tls_context.h"
+#include "common/host/tls/tls_context.h"
 
 #include <fcntl.h>
 #include <openssl/err.h>
@@ -11,23 +11,24 @@
 #include "common/auth/crypto.h"
 #include "common/auth/owned.h"
 #include "common/auth/scram.h"
-#include "common/host/certificate.h"
 #include "common/host/secret_file.h"
 #include "common/host/system_clock.h"
-#include "common/host/tls_stream.h"
+#include "common/host/tls/certificate.h"
+#include "common/host/tls/key_store.h"
+#include "common/host/tls/tls_stream.h"
 
 namespace host {
 namespace {
 
 using Side = TlsContext::Side;
-using Good = std::expected<void, std::string>;
+using Outcome = std::expected<void, std::string>;
 
 struct Source {
   std::string name;
   std::string bytes;
   bool is_given = !bytes.empty();
 
-  Good add(const std::string& path) {
+  Outcome add(const std::string& path) {
     const auto more = read_small_file(path);
     if (!more) return std::unexpected(more.error());
     name = is_given ? name + " with " + path : path;
@@ -36,11 +37,11 @@ struct Source {
     return {};
   }
 
-  std::expected<KeyStore, std::string> parse(const std::string& password) const {
+  std::expected<KeyStore, std::string> parse(auto parser, const StoreOptions& options) const {
     if (!is_given) return {};
-    auto store = parse_store(bytes, password);
-    if (store && !store->certificates.empty()) return store;
-    return std::unexpected(name + " " + (store ? "has no certificate" : store.error()));
+    auto store = parser(bytes, options);
+    if (store) return store;
+    return std::unexpected(name + " " + store.error());
   }
 };
 
@@ -49,35 +50,37 @@ bool is_folder(const std::string& path) {
   return std::filesystem::is_directory(path, ignored);
 }
 
-Good read_own(const config::TlsSettings& from, Source& to) {
+Outcome read_own(const config::TlsSettings& from, Source& to) {
   const bool in_folder = is_folder(from.keystore);
   for (const std::string& path : {in_folder ? from.keystore + "/tls.crt" : from.keystore,
                                   in_folder ? from.keystore + "/tls.key" : from.key_file}) {
-    if (auto read = path.empty() ? Good() : to.add(path); !read) return read;
+    if (auto read = path.empty() ? Outcome() : to.add(path); !read) return read;
   }
   return {};
 }
 
-// Only a client falls back to the system's authorities: they would sign anybody's user.
-Good read_trust(const config::TlsSettings& from, Side side, Source& to) {
+// Only a client falls back to the system's CAs, because they would sign a certificate for any user
+// name.
+Outcome read_trust(const config::TlsSettings& from, Side side, Source& to) {
   if (to.is_given || (side == Side::kServer && from.client_auth == "none")) return {};
   if (!from.truststore.empty())
     return to.add(from.truststore + (is_folder(from.truststore) ? "/ca.crt" : ""));
-  Good read = std::unexpected("ssl.client.auth needs ssl.truststore.location");
+  Outcome read = std::unexpected("ssl.client.auth requires ssl.truststore.location");
   if (is_folder(from.keystore)) read = to.add(from.keystore + "/ca.crt");
-  return side == Side::kClient ? Good() : read;
+  return side == Side::kClient ? Outcome() : read;
 }
 
-Good allow(SSL_CTX* context, const config::TlsSettings& settings) {
+Outcome set_protocols(SSL_CTX* context, const config::TlsSettings& settings) {
   std::string old_suites;
   std::string new_suites;
   for (const std::string& each : settings.cipher_suites) {
     const std::string known = OPENSSL_cipher_name(each.c_str());
-    if (known == "(NONE)") return std::unexpected("ssl.cipher.suites: " + each + " is not known");
+    if (known == "(NONE)")
+      return std::unexpected("ssl.cipher.suites: " + each + " is not a known cipher suite");
     std::string& list = each.contains("_WITH_") ? old_suites : new_suites;
     list += (list.empty() ? "" : ":") + known;
   }
-  if (settings.cipher_suites.empty()) {  // the cheapest first
+  if (settings.cipher_suites.empty()) {  // The fastest suites come first.
     old_suites = "ECDHE+AESGCM+AES128:ECDHE+AESGCM:ECDHE+CHACHA20";
     new_suites = "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256";
   }
@@ -89,10 +92,11 @@ Good allow(SSL_CTX* context, const config::TlsSettings& settings) {
   const bool has_new = is_wanted("TLSv1.3") && !new_suites.empty() &&
                        SSL_CTX_set_ciphersuites(context, new_suites.c_str()) == 1;
   if (!has_old && !has_new)
-    return std::unexpected("ssl.cipher.suites has none for ssl.enabled.protocols");
+    return std::unexpected(
+        "ssl.cipher.suites has no cipher suite for the versions in ssl.enabled.protocols");
   SSL_CTX_set_min_proto_version(context, has_old ? TLS1_2_VERSION : TLS1_3_VERSION);
   SSL_CTX_set_max_proto_version(context, has_new ? TLS1_3_VERSION : TLS1_2_VERSION);
-  // No session is resumed: it would outlive the trust that let it in.
+  // Sessions are never resumed, because a session would outlive the truststore that accepted it.
   SSL_CTX_set_options(context, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_TICKET |
                                    SSL_OP_CIPHER_SERVER_PREFERENCE | SSL_OP_PRIORITIZE_CHACHA);
   SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
@@ -102,19 +106,17 @@ Good allow(SSL_CTX* context, const config::TlsSettings& settings) {
   return {};
 }
 
-void trust(SSL_CTX* context, const KeyStore& authorities, Side side,
-           const std::string& client_auth) {
+void trust(SSL_CTX* context, const KeyStore& cas, Side side, const std::string& client_auth) {
   X509_STORE* store = SSL_CTX_get_cert_store(context);
-  // As in Java, whatever is listed is trusted, a root or not.
+  // As in Java, every listed certificate is trusted, whether it is a root or not.
   X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN);
-  for (const Certificate& each : authorities.certificates) {
+  for (const Certificate& each : cas.certificates) {
     X509_STORE_add_cert(store, each.get());
     // Java picks among its keys by these names, and refuses a long list.
-    if (side == Side::kServer && authorities.certificates.size() <= 32)
+    if (side == Side::kServer && cas.certificates.size() <= 32)
       SSL_CTX_add_client_CA(context, each.get());
   }
-  if (side == Side::kClient && authorities.certificates.empty())
-    SSL_CTX_set_default_verify_paths(context);
+  if (side == Side::kClient && cas.certificates.empty()) SSL_CTX_set_default_verify_paths(context);
   const bool must = side != Side::kServer || client_auth == "required";
   if (must || client_auth == "requested") {
     SSL_CTX_set_verify(context, SSL_VERIFY_PEER | (must ? SSL_VERIFY_FAIL_IF_NO_PEER_CERT : 0),
@@ -122,14 +124,14 @@ void trust(SSL_CTX* context, const KeyStore& authorities, Side side,
   }
 }
 
-Good show(SSL_CTX* context, const KeyStore& own, Side side) {
+Outcome use_certificate(SSL_CTX* context, const KeyStore& own, Side side) {
   bool taken = SSL_CTX_use_certificate(context, own.certificates.front().get()) == 1 &&
                SSL_CTX_use_PrivateKey(context, own.key.get()) == 1;
   for (std::size_t i = 1; taken && i < own.certificates.size(); ++i)
     taken = SSL_CTX_add1_chain_cert(context, own.certificates[i].get()) == 1;
   if (!taken) return std::unexpected("cannot be used: " + openssl_error());
   if (side != Side::kNode) return {};
-  // The other nodes will ask the same.
+  // Other nodes will verify the certificate for both purposes.
   STACK_OF(X509)* chain = nullptr;
   SSL_CTX_get0_chain_certs(context, &chain);
   for (const char* purpose : {"ssl_server", "ssl_client"}) {
@@ -139,8 +141,10 @@ Good show(SSL_CTX* context, const KeyStore& own, Side side) {
     X509_STORE_CTX_set_default(trial.get(), purpose);
     X509_STORE_CTX_set_flags(trial.get(), X509_V_FLAG_NO_CHECK_TIME);
     if (X509_verify_cert(trial.get()) == 1) continue;
-    return std::unexpected(std::string("is not good as server and client under its ca.crt: ") +
-                           X509_verify_cert_error_string(X509_STORE_CTX_get_error(trial.get())));
+    return std::unexpected(
+        std::string(
+            "does not verify against its ca.crt for both server and client authentication: ") +
+        X509_verify_cert_error_string(X509_STORE_CTX_get_error(trial.get())));
   }
   return {};
 }
@@ -164,47 +168,47 @@ TlsContext::Made TlsContext::make(config::TlsSettings settings, Side side) {
 
 TlsContext::Made TlsContext::of_node(const std::string& folder) {
   if (!is_folder(folder))
-    return std::unexpected(folder + " is no folder with tls.crt, tls.key and ca.crt");
+    return std::unexpected(folder + " is not a directory with tls.crt, tls.key and ca.crt");
   return make({.keystore = folder}, Side::kNode);
 }
 
 std::expected<bool, std::string> TlsContext::refresh() {
   Source own_files{"ssl.keystore.key", settings_.key_pem + settings_.chain_pem};
   Source trust_files{"ssl.truststore.certificates", settings_.trust_pem};
-  Good good = read_own(settings_, own_files);
-  if (good) good = read_trust(settings_, side_, trust_files);
-  if (!good) return std::unexpected(good.error());
+  Outcome outcome = read_own(settings_, own_files);
+  if (outcome) outcome = read_trust(settings_, side_, trust_files);
+  if (!outcome) return std::unexpected(outcome.error());
   const std::string files = auth::hmac(auth::Hash::kSha256, own_files.bytes, trust_files.bytes);
-  if (files == in_force_) return false;
+  if (files == files_digest_) return false;
 
-  const bool by_key_password =
-      own_files.bytes.contains("-----BEGIN ") && !settings_.key_password.empty();
-  const auto own =
-      own_files.parse(by_key_password ? settings_.key_password : settings_.keystore_password);
+  const auto own = own_files.parse(parse_keystore, {.password = settings_.keystore_password,
+                                                    .key_password = settings_.key_password});
   if (!own) return std::unexpected(own.error());
-  const auto authorities = trust_files.parse(settings_.truststore_password);
-  if (!authorities) return std::unexpected(authorities.error());
+  const auto cas = trust_files.parse(parse_truststore, {.password = settings_.truststore_password});
+  if (!cas) return std::unexpected(cas.error());
   const std::shared_ptr<SSL_CTX> next(SSL_CTX_new(TLS_method()), SSL_CTX_free);
-  if (good = allow(next.get(), settings_); !good) return std::unexpected(good.error());
-  trust(next.get(), *authorities, side_, settings_.client_auth);
+  if (outcome = set_protocols(next.get(), settings_); !outcome)
+    return std::unexpected(outcome.error());
+  trust(next.get(), *cas, side_, settings_.client_auth);
   if (side_ == Side::kServer) SSL_CTX_set_client_hello_cb(next.get(), TlsStream::on_hello, nullptr);
-  if (own_files.is_given || side_ != Side::kClient) {
-    good = check(*own);
-    if (good) good = show(next.get(), *own, side_);
-    if (!good) return std::unexpected(own_files.name + " " + good.error());
+  // As in Java, a client whose keystore has no key presents no certificate.
+  if (!own->certificates.empty() || side_ != Side::kClient) {
+    outcome = check(*own);
+    if (outcome) outcome = use_certificate(next.get(), *own, side_);
+    if (!outcome) return std::unexpected(own_files.name + " " + outcome.error());
     valid_until_ = host::valid_until(*own->certificates.front());
   }
   if (side_ == Side::kNode) {
     if (!node_) node_ = node_of(*own->certificates.front());
     if (!replace_in_memory(identity_file_, to_pem(*own)) ||
-        !replace_in_memory(trust_file_, to_pem(*authorities))) {
-      return std::unexpected("no memory or descriptor is left for " + own_files.name);
+        !replace_in_memory(trust_file_, to_pem(*cas))) {
+      return std::unexpected("out of memory or file descriptors while loading " + own_files.name);
     }
   }
   current_ = next;
-  in_force_ = files;
-  fingerprint_ = auth::word_from(to_pem({nullptr, own->certificates}) +
-                                 to_pem({nullptr, authorities->certificates}));
+  files_digest_ = files;
+  fingerprint_ = auth::base36_digest(to_pem({nullptr, own->certificates}) +
+                                     to_pem({nullptr, cas->certificates}));
   return true;
 }
 
@@ -214,12 +218,13 @@ std::expected<void, std::string> TlsContext::check(const KeyStore& own) const {
   if (side_ == Side::kNode) {
     const auto named = node_of(certificate);
     if (!named)
-      return std::unexpected("has no alternative name like URI:moldau://CLUSTER/broker/1");
+      return std::unexpected(
+          "has no subject alternative name of the form URI:moldau://CLUSTER/broker/1");
     if (node_ && node_->uri() != named->uri())
-      return std::unexpected("is of " + named->uri() + ", not " + node_->uri());
+      return std::unexpected("was issued for " + named->uri() + ", not " + node_->uri());
   }
-  // A node starts even with an expired one, so that it is there when the next comes.
-  if (in_force_.empty()) return {};
+  // A node starts even with an expired certificate, so that it can load the renewed one.
+  if (files_digest_.empty()) return {};
   const base::WallMs now = SystemClock().wall_ms();
   if (now < valid_from(certificate)) return std::unexpected("is not valid yet");
   if (now > host::valid_until(certificate)) return std::unexpected("has expired");

@@ -1,5 +1,6 @@
-// One side of TLS: its certificate, whom it trusts, what it allows. refresh() takes new files in;
-// connections keep what they began with. Any thread, but only one refreshes.
+// Holds the certificate, the trusted CAs and the allowed protocols of one side of TLS. refresh()
+// loads changed files, and existing connections keep what they started with. Any thread may use it,
+// but only one may refresh it.
 #pragma once
 
 #include <openssl/types.h>
@@ -16,8 +17,8 @@
 
 namespace host {
 
-// The server name by which a node asks another for its node certificate. So one port serves clients
-// and nodes, each with their own authority.
+// A node sends this server name to ask another node for its node certificate. So one port serves
+// both clients and nodes, each with their own CA.
 inline constexpr const char* kNodeServerName = "node.moldau.invalid";
 
 struct KeyStore;
@@ -25,26 +26,28 @@ struct KeyStore;
 class TlsContext {
  public:
   enum class Side : std::uint8_t { kServer, kClient, kNode };
-  // The error is for people, and names the file or the setting.
+  // An error is text for users, and names the file or the setting.
   using Made = std::expected<std::shared_ptr<TlsContext>, std::string>;
 
   static Made make(config::TlsSettings settings, Side side);
-  // Of a folder with tls.crt, tls.key and ca.crt.
+  // Loads a directory with tls.crt, tls.key and ca.crt.
   static Made of_node(const std::string& folder);
 
-  // True when the files have changed. After an error all stays as it was.
+  // Returns true if the files have changed. After an error, the context is unchanged.
   std::expected<bool, std::string> refresh();
 
   std::shared_ptr<SSL_CTX> current() const { return current_.load(); }
-  // Of the certificates in use, as PEM, its own before the trusted. For the thread that refreshes.
+  // Returns a digest of the PEM of its own certificates, followed by the trusted ones. Only the
+  // thread that refreshes may call this.
   const std::string& fingerprint() const { return fingerprint_; }
   base::WallMs valid_until() const { return valid_until_; }
   bool checks_host() const {
     return side_ == Side::kClient && !settings_.endpoint_identification.empty();
   }
-  // Of Side::kNode. It never changes.
+  // Only Side::kNode has an identity, and it never changes.
   const std::optional<base::NodeIdentity>& node() const { return node_; }
-  // Of Side::kNode, for gRPC, which reads files itself: these hold only what was found good.
+  // gRPC reads files itself. For Side::kNode, these files have only content that has passed
+  // validation.
   std::string checked_identity_file() const;
   std::string checked_trust_file() const;
 
@@ -55,7 +58,7 @@ class TlsContext {
 
   const config::TlsSettings settings_;
   const Side side_;
-  std::string in_force_;  // a digest of the files
+  std::string files_digest_;  // is a digest of the files
   std::string fingerprint_;
   std::atomic<std::shared_ptr<SSL_CTX>> current_;
   std::atomic<base::WallMs> valid_until_{0};
