@@ -1,4 +1,4 @@
-#include "common/host/authority.h"
+#include "common/host/tls/ca.h"
 
 #include <openssl/ec.h>
 #include <openssl/err.h>
@@ -39,7 +39,7 @@ void sign_with(X509* certificate, const PrivateKey& key) {
   CHECK(X509_sign(certificate, key.get(), hashes_itself ? nullptr : EVP_sha256()) > 0);
 }
 
-// All but the first. They stay the store's.
+// Returns all certificates but the first. The store keeps owning them.
 std::shared_ptr<STACK_OF(X509)> rest_of(const KeyStore& store) {
   std::shared_ptr<STACK_OF(X509)> rest(sk_X509_new_null(),
                                        [](STACK_OF(X509) * each) { sk_X509_free(each); });
@@ -48,7 +48,7 @@ std::shared_ptr<STACK_OF(X509)> rest_of(const KeyStore& store) {
   return rest;
 }
 
-// Java passes over certificates that lack its attribute "trusted key usage".
+// Java ignores certificates that lack its attribute "trusted key usage".
 PKCS12* trust_store_of(const KeyStore& store, const std::string& password) {
   STACK_OF(PKCS12_SAFEBAG)* bags = nullptr;
   for (std::size_t i = 0; i < store.certificates.size(); ++i) {
@@ -71,30 +71,30 @@ PKCS12* trust_store_of(const KeyStore& store, const std::string& password) {
 
 PrivateKey new_key() { return {EVP_PKEY_Q_keygen(nullptr, nullptr, "EC", "P-256"), EVP_PKEY_free}; }
 
-KeyStore issue(const CertificateOrder& order, const KeyStore* authority, const PrivateKey& key) {
+KeyStore issue(const CertificateRequest& request, const KeyStore* ca, const PrivateKey& key) {
   KeyStore made{key, {Certificate(X509_new(), X509_free)}};
-  if (authority == nullptr) authority = &made;
+  if (ca == nullptr) ca = &made;
   X509* own = made.certificates.front().get();
-  X509* issuer = authority->certificates.front().get();
+  X509* issuer = ca->certificates.front().get();
   X509_set_version(own, X509_VERSION_3);
   ASN1_INTEGER_set_uint64(X509_get_serialNumber(own), system_seed() | 1);
-  ASN1_TIME_set(X509_getm_notBefore(own), order.from / 1000);
-  ASN1_TIME_set(X509_getm_notAfter(own), order.until / 1000);
+  ASN1_TIME_set(X509_getm_notBefore(own), request.from / 1000);
+  ASN1_TIME_set(X509_getm_notAfter(own), request.until / 1000);
   X509_NAME_add_entry_by_NID(X509_get_subject_name(own), NID_commonName, V_ASN1_UTF8STRING,
-                             reinterpret_cast<const unsigned char*>(order.common_name.c_str()), -1,
-                             -1, 0);
+                             reinterpret_cast<const unsigned char*>(request.common_name.c_str()),
+                             -1, -1, 0);
   X509_set_issuer_name(own, X509_get_subject_name(issuer));
   X509_set_pubkey(own, key.get());
   const auto extend = [&](int kind, const char* value) { add_extension(own, issuer, kind, value); };
-  extend(NID_basic_constraints, order.is_authority ? "critical,CA:TRUE" : "critical,CA:FALSE");
+  extend(NID_basic_constraints, request.is_ca ? "critical,CA:TRUE" : "critical,CA:FALSE");
   extend(NID_key_usage,
-         order.is_authority ? "critical,keyCertSign,cRLSign" : "critical,digitalSignature");
-  if (!order.is_authority)
-    extend(NID_ext_key_usage, order.is_client ? "clientAuth" : "serverAuth,clientAuth");
+         request.is_ca ? "critical,keyCertSign,cRLSign" : "critical,digitalSignature");
+  if (!request.is_ca)
+    extend(NID_ext_key_usage, request.is_client ? "clientAuth" : "serverAuth,clientAuth");
   extend(NID_subject_key_identifier, "hash");
   if (issuer != own) extend(NID_authority_key_identifier, "keyid,issuer");
-  add_names(own, order.names);
-  sign_with(own, authority->key);
+  add_names(own, request.names);
+  sign_with(own, ca->key);
   return made;
 }
 
