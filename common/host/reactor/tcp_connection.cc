@@ -1,4 +1,4 @@
-#include "common/host/tcp_connection.h"
+#include "common/host/reactor/tcp_connection.h"
 
 #include <sys/epoll.h>
 #include <sys/socket.h>
@@ -8,8 +8,9 @@
 #include <system_error>
 
 #include "common/base/check.h"
-#include "common/host/reactor_core.h"
-#include "common/host/socket_address.h"
+#include "common/host/reactor/reactor_core.h"
+#include "common/host/reactor/socket_address.h"
+#include "common/io/handshake_failure.h"
 
 namespace host {
 namespace {
@@ -89,6 +90,13 @@ void TcpConnection::write_queue() {
   if (*outcome == SendQueue::Outcome::kBudget) reactor_.mark_dirty(*this);  // goes on next turn
 }
 
+// TLS may hold ciphertext that the socket has not taken, although the queue is empty. That counts
+// as one byte, so that zero means that everything has been sent.
+std::uint64_t TcpConnection::queued_bytes() const {
+  if (queue_.empty() && blocked_ && !ended()) return 1;
+  return queue_.queued_bytes();
+}
+
 void TcpConnection::end_of_turn() {
   if (ended()) return;
   if (!blocked_) write_queue();
@@ -105,11 +113,12 @@ void TcpConnection::end_of_turn() {
 
 void TcpConnection::end_when_flushed() {
   if (queue_.empty() && !blocked_) {
-    if (tls_) tls_->say_goodbye();
+    if (tls_) tls_->shutdown();
     discard_received();
     end({});
   } else if (flush_limit_ == nullptr) {
-    flush_limit_ = std::make_unique<base::Timer>([this] { end("send: the peer does not read"); });
+    flush_limit_ = std::make_unique<base::Timer>(
+        [this] { end("send: timed out, because the peer is not reading"); });
     reactor_.timers.set(*flush_limit_, reactor_.now + kFlushTime);
   }
 }
@@ -167,6 +176,8 @@ void TcpConnection::receive() {
   reactor_.stats.bytes_received.add(got.bytes);
   hand_over();
   if (!got.error.empty()) {
+    if (got.error_kind != io::TlsError::Kind::kClosed)
+      tls_error_ = std::make_unique<io::TlsError>(got.error_kind, got.error);
     end(got.error);
   } else if (got.ended) {
     close(!queue_.empty() || blocked_);
@@ -186,7 +197,8 @@ TlsStream::Read TcpConnection::read(base::MutableBytes to) {
 
 void TcpConnection::begin_tls(const TlsContext& context, const std::string& server) {
   tls_ = std::make_unique<TlsStream>(socket_.get(), context, server);
-  shake_hands();
+  is_tls_client_ = true;
+  handshake();
 }
 
 bool TcpConnection::is_past_handshake() {
@@ -202,21 +214,23 @@ bool TcpConnection::is_past_handshake() {
     if (!tls_) return true;
     --reactor_.handshakes_left;
   }
-  shake_hands();
+  handshake();
   if (tls_->is_secured()) handler_->on_secured(tls_->peer());
   return tls_->is_secured() && reading();
 }
 
-void TcpConnection::shake_hands() {
-  const auto shaken = tls_->shake_hands();
+void TcpConnection::handshake() {
+  const auto shaken = tls_->handshake();
   if (shaken) return reactor_.mark_dirty(*this);
-  if (shaken.error().empty()) return end({});
+  const io::TlsError& error = shaken.error();
+  if (error.kind == io::TlsError::Kind::kClosed) return end({});
+  tls_error_ = std::make_unique<io::TlsError>(error);
   reactor_.stats.handshakes_failed.add();
-  reactor_.log(base::Diag::Level::kWarn, "TLS handshake failed",
-               {{"peer", peer_.to_string()}, {"why", shaken.error()}});
-  tls_->say_goodbye();
+  reactor_.log(is_tls_client_ ? base::Diag::Level::kWarn : base::Diag::Level::kDebug,
+               "TLS handshake failed", {{"peer", peer_.to_string()}, {"why", error.what}});
+  tls_->shutdown();
   discard_received();
-  end("TLS: " + shaken.error());
+  end(io::HandshakeFailure{error.what, is_tls_client_ ? "" : tls_->refused_subject()}.to_error());
 }
 
 void TcpConnection::hand_over() {
@@ -237,7 +251,8 @@ void TcpConnection::hand_over() {
     return;
   }
   if (input_.keep(reactor_.receive_pool, consumed, wanted_) == ReceiveBuffer::Kept::kOverLimit) {
-    refuse("no receive memory left: " + std::to_string(reactor_.receive_pool.held_bytes()) +
+    refuse("the receive buffer memory is exhausted: " +
+           std::to_string(reactor_.receive_pool.held_bytes()) +
            " bytes are held by incomplete frames");
   }
   await_rest();
@@ -303,9 +318,20 @@ void TcpConnection::finish() {
   flush_limit_.reset();
   input_.drop(reactor_.receive_pool);
   queue_.clear();
-  if (const auto tls = std::move(tls_)) tls->say_goodbye();
+  if (is_tls_client_ && handler_ != nullptr) report_tls_failure(*handler_);
+  if (const auto tls = std::move(tls_)) tls->shutdown();
   socket_.reset();  // leaves epoll with it
   if (const auto handler = std::move(handler_)) handler->on_closed(error_);
+}
+
+void TcpConnection::report_tls_failure(io::ConnectionHandler& handler) const {
+  auto* client = dynamic_cast<io::TlsClientHandler*>(&handler);
+  if (client == nullptr) return;
+  if (tls_error_ != nullptr) {
+    client->on_tls_failed(*tls_error_);
+  } else if (!tls_->is_secured()) {
+    client->on_tls_failed({.kind = io::TlsError::Kind::kClosed, .what = ""});
+  }
 }
 
 }  // namespace host

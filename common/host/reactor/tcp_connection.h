@@ -12,10 +12,11 @@
 
 #include "common/base/timer_wheel.h"
 #include "common/host/descriptor.h"
-#include "common/host/receive_buffer.h"
-#include "common/host/send_queue.h"
-#include "common/host/tls_stream.h"
+#include "common/host/reactor/receive_buffer.h"
+#include "common/host/reactor/send_queue.h"
+#include "common/host/tls/tls_stream.h"
 #include "common/io/net.h"
+#include "common/io/tls_error.h"
 
 namespace host {
 
@@ -36,7 +37,7 @@ class TcpConnection final : public io::Connection, public EventSource {
   void send(base::Bytes bytes) override;
   void send(io::FileSlice slice) override;
   void flush() override;
-  std::uint64_t queued_bytes() const override { return queue_.queued_bytes(); }
+  std::uint64_t queued_bytes() const override;
   void pause_reading() override;
   void resume_reading() override;
   void close(bool after_flush) override;
@@ -65,7 +66,7 @@ class TcpConnection final : public io::Connection, public EventSource {
   }
   void receive();
   bool is_past_handshake();
-  void shake_hands();
+  void handshake();
   TlsStream::Read read(base::MutableBytes to);
   void hand_over();
   void await_rest();
@@ -77,6 +78,7 @@ class TcpConnection final : public io::Connection, public EventSource {
   void end(std::string error);
   void refuse(std::string why);
   void discard_received();
+  void report_tls_failure(io::ConnectionHandler& handler) const;
 
   ReactorCore& reactor_;
   Descriptor socket_;
@@ -89,12 +91,14 @@ class TcpConnection final : public io::Connection, public EventSource {
   int low_water_ = 1;        // so many bytes wake the reactor
   std::uint32_t armed_ = 0;  // the events that epoll watches
   State state_ = State::kOpen;
+  bool is_tls_client_ = false;  // otherwise its handler logs a failed handshake
   bool wants_input_ = true;
   bool congested_ = false;  // above the high mark, not yet below the low one
   bool blocked_ = false;    // the socket took less than it was given
   io::Address peer_;
   mutable std::optional<io::Address> local_;
   std::string error_;
+  std::unique_ptr<io::TlsError> tls_error_;  // It is on the heap because few connections have one.
   std::unique_ptr<base::Timer> flush_limit_;
 };
 

@@ -1,12 +1,13 @@
-// TLS on the connections of a reactor. Contexts outlive it.
+// Adds TLS to the connections of a reactor. The contexts must outlive the reactor.
 #pragma once
 
-#include "common/host/reactor.h"
-#include "common/host/tcp_connection.h"
+#include "common/host/reactor/reactor.h"
+#include "common/host/reactor/tcp_connection.h"
 
 namespace host {
 
-// For Reactor::adopt() or listen(). A handler that is not told on_secured() has a plain connection.
+// Wraps `accept` for Reactor::adopt() or listen(). If a handler gets no on_secured() call, its
+// connection is plaintext.
 inline io::Net::Accept offering(TlsOffer offer, io::Net::Accept accept) {
   if (offer.clients == nullptr && offer.nodes == nullptr) return accept;
   return [offer, accept = std::move(accept)](std::shared_ptr<io::Connection> connection) {
@@ -15,16 +16,20 @@ inline io::Net::Accept offering(TlsOffer offer, io::Net::Accept accept) {
   };
 }
 
-// Connects by TLS. What is sent leaves once the server has proved who it is.
+// Connects with TLS. Data is sent only after the server has been verified.
 class TlsNet final : public io::Net {
  public:
-  TlsNet(Reactor& reactor, const TlsContext& context) : reactor_(reactor), context_(context) {}
+  // Connections to addresses for which `is_plaintext` returns true do not use TLS.
+  using IsPlaintext = std::function<bool(const io::Address&)>;
+  TlsNet(Reactor& reactor, const TlsContext& context, IsPlaintext is_plaintext = {})
+      : reactor_(reactor), context_(context), is_plaintext_(std::move(is_plaintext)) {}
 
   io::IoResult<io::Address> listen(const io::Address& address, Accept accept) override {
     return reactor_.listen(address, std::move(accept));
   }
   void stop_listening() override { reactor_.stop_listening(); }
   void connect(const io::Address& address, Connected done) override {
+    if (is_plaintext_ && is_plaintext_(address)) return reactor_.connect(address, std::move(done));
     reactor_.connect(address, [&context = context_, server = address.host, done = std::move(done)](
                                   io::IoResult<std::shared_ptr<io::Connection>> made) mutable {
       if (made) static_cast<TcpConnection&>(**made).begin_tls(context, server);
@@ -35,6 +40,7 @@ class TlsNet final : public io::Net {
  private:
   Reactor& reactor_;
   const TlsContext& context_;
+  const IsPlaintext is_plaintext_;
 };
 
 }  // namespace host

@@ -1,4 +1,4 @@
-#include "common/host/tls_stream.h"
+#include "common/host/tls/tls_stream.h"
 
 #include <openssl/err.h>
 #include <openssl/ssl.h>
@@ -11,8 +11,8 @@
 
 #include "common/auth/acl.h"
 #include "common/base/check.h"
-#include "common/host/certificate.h"
-#include "common/host/tls_context.h"
+#include "common/host/tls/certificate.h"
+#include "common/host/tls/tls_context.h"
 
 namespace host {
 namespace {
@@ -23,9 +23,21 @@ constexpr std::size_t kHandshakeReceiveBytes = 16 << 10;
 // In one read(), so that records without content do not hold the thread.
 constexpr int kReceivesMax = 8;
 constexpr std::size_t kRecordBytes = 16 << 10;
+constexpr std::size_t kRefusedSubjectBytesMax = 1 << 10;
 
 thread_local std::string received;
 thread_local std::string spare_output;
+
+io::TlsError::Kind kind_of(unsigned long error, long verdict) {
+  using enum io::TlsError::Kind;
+  if (ERR_GET_LIB(error) == ERR_LIB_SSL && ERR_GET_REASON(error) >= SSL_AD_REASON_OFFSET)
+    return kAlert;
+  if (ERR_GET_REASON(error) != SSL_R_CERTIFICATE_VERIFY_FAILED && verdict == X509_V_OK)
+    return kProtocol;
+  const bool is_wrong_host =
+      verdict == X509_V_ERR_HOSTNAME_MISMATCH || verdict == X509_V_ERR_IP_ADDRESS_MISMATCH;
+  return is_wrong_host ? kWrongHost : kUntrusted;
+}
 
 }  // namespace
 
@@ -45,6 +57,7 @@ TlsStream::TlsStream(int socket, const TlsContext& context)
   BIO_set_init(bio, 1);
   SSL_set_bio(ssl_, bio, bio);
   SSL_set_mode(ssl_, SSL_MODE_RELEASE_BUFFERS);
+  SSL_set_verify(ssl_, SSL_get_verify_mode(ssl_), on_verified);
 }
 
 TlsStream::TlsStream(int socket, TlsOffer offer)
@@ -82,11 +95,25 @@ int TlsStream::on_hello(SSL* ssl, int*, void*) {
   return SSL_CLIENT_HELLO_SUCCESS;
 }
 
-std::expected<void, std::string> TlsStream::shake_hands() {
-  if (has_failed_) return std::unexpected("the server has no name that could be checked");
+// OpenSSL keeps no certificate that it has refused.
+int TlsStream::on_verified(int is_good, X509_STORE_CTX* check) {
+  if (is_good != 0) return is_good;
+  const auto* ssl =
+      static_cast<SSL*>(X509_STORE_CTX_get_ex_data(check, SSL_get_ex_data_X509_STORE_CTX_idx()));
+  static_cast<TlsStream*>(BIO_get_data(SSL_get_rbio(ssl)))->refused_subject_ =
+      subject_of(*X509_STORE_CTX_get0_cert(check)).substr(0, kRefusedSubjectBytesMax);
+  return is_good;
+}
+
+std::expected<void, io::TlsError> TlsStream::handshake() {
+  using enum io::TlsError::Kind;
+  if (has_failed_) {
+    return std::unexpected(io::TlsError{
+        kWrongHost, "the server's host name cannot be used to verify its certificate"});
+  }
   Read outcome;
   receive(kHandshakeReceiveBytes, outcome);
-  if (outcome.ended) return std::unexpected("");
+  if (outcome.ended) return std::unexpected(io::TlsError{kClosed, ""});
   ERR_clear_error();
   const int result = SSL_do_handshake(ssl_);
   keep_input();
@@ -98,7 +125,10 @@ std::expected<void, std::string> TlsStream::shake_hands() {
     const auto other = peer().node;
     if (!other || other->cluster != own->cluster ||
         (SSL_is_server(ssl_) == 0 && other->role != base::NodeRole::kBroker)) {
-      return std::unexpected("the certificate is not of a broker of moldau://" + own->cluster);
+      if (const X509* shown = SSL_get0_peer_certificate(ssl_))
+        refused_subject_ = subject_of(*shown).substr(0, kRefusedSubjectBytesMax);
+      return std::unexpected(io::TlsError{
+          kUntrusted, "the certificate does not belong to a broker of moldau://" + own->cluster});
     }
   }
   is_secured_ = true;
@@ -144,7 +174,11 @@ TlsStream::Read TlsStream::read(base::MutableBytes to) {
     if (SSL_read_ex(ssl_, to.data() + outcome.bytes, room, &count) == 1) {
       outcome.bytes += count;
     } else if (const int why = SSL_get_error(ssl_, 0); why != SSL_ERROR_WANT_READ) {
-      if (why != SSL_ERROR_ZERO_RETURN) outcome.error = failure();
+      if (why != SSL_ERROR_ZERO_RETURN) {
+        io::TlsError error = failure();
+        outcome.error = std::move(error.what);
+        outcome.error_kind = error.kind;
+      }
       outcome.ended = true;
       break;
     }
@@ -158,7 +192,7 @@ bool TlsStream::has_input() const { return !input_.empty() || SSL_pending(ssl_) 
 std::expected<void, std::string> TlsStream::write(base::BytesView bytes) {
   std::size_t count = 0;
   if (bytes.empty() || SSL_write_ex(ssl_, bytes.data(), bytes.size(), &count) == 1) return {};
-  return std::unexpected(failure());
+  return std::unexpected(failure().what);
 }
 
 std::expected<bool, std::string> TlsStream::flush() {
@@ -173,7 +207,7 @@ std::expected<bool, std::string> TlsStream::flush() {
   return output_.empty();
 }
 
-void TlsStream::say_goodbye() {
+void TlsStream::shutdown() {
   if (is_secured_ && !std::exchange(has_failed_, true)) SSL_shutdown(ssl_);
   ERR_clear_error();
   std::ignore = flush();
@@ -201,11 +235,13 @@ int TlsStream::take_output(BIO* bio, const char* from, int size) {
   return size;
 }
 
-std::string TlsStream::failure() {
+io::TlsError TlsStream::failure() {
   has_failed_ = true;
   const long verdict = SSL_get_verify_result(ssl_);
-  return openssl_error() +
-         (verdict == X509_V_OK ? "" : std::string(": ") + X509_verify_cert_error_string(verdict));
+  io::TlsError error{.kind = kind_of(ERR_peek_error(), verdict), .what = openssl_error()};
+  if (verdict != X509_V_OK)
+    error.what += std::string(": ") + X509_verify_cert_error_string(verdict);
+  return error;
 }
 
 }  // namespace host

@@ -9,6 +9,7 @@
 
 #include "common/base/bytes.h"
 #include "common/io/net.h"
+#include "common/io/tls_error.h"
 
 namespace host {
 
@@ -32,15 +33,19 @@ class TlsStream {
   TlsStream(const TlsStream&) = delete;
   TlsStream& operator=(const TlsStream&) = delete;
 
-  // Goes as far as it can; then flush(). The error is empty when the peer just left.
-  std::expected<void, std::string> shake_hands();
+  // Continues the handshake as far as the received bytes allow. The caller then calls flush().
+  std::expected<void, io::TlsError> handshake();
   bool is_secured() const { return is_secured_; }
   io::PeerIdentity peer() const;
+  // After a failed handshake: the subject of the peer's certificate, cut to 1 KiB. Empty when it
+  // presented none.
+  const std::string& refused_subject() const { return refused_subject_; }
 
   struct Read {
     std::size_t bytes = 0;
     bool ended = false;  // behind those bytes
     std::string error;
+    io::TlsError::Kind error_kind = io::TlsError::Kind::kClosed;
   };
   // What is there now.
   Read read(base::MutableBytes to);
@@ -51,17 +56,18 @@ class TlsStream {
   std::expected<void, std::string> write(base::BytesView bytes);
   // False when the socket has not taken all.
   std::expected<bool, std::string> flush();
-  void say_goodbye();
+  void shutdown();
 
   static int on_hello(SSL* ssl, int* alert, void* unused);
 
  private:
   TlsStream(int socket, const TlsContext& context);
+  static int on_verified(int is_good, X509_STORE_CTX* check);
   static int give_input(BIO* bio, char* to, int size);
   static int take_output(BIO* bio, const char* from, int size);
   bool receive(std::size_t bytes, Read& outcome);
   void keep_input();
-  std::string failure();
+  io::TlsError failure();
 
   SSL* ssl_;
   const TlsContext* context_;
@@ -69,6 +75,7 @@ class TlsStream {
   std::string_view input_;  // encrypted; between calls it is in kept_
   std::string kept_;
   std::string output_;
+  std::string refused_subject_;
   int socket_;
   bool is_secured_ = false;
   bool has_failed_ = false;
