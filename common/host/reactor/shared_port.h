@@ -1,5 +1,6 @@
-// One port for two protocols: accepts connections, and gives each away by the first byte that it
-// sends. Lives on its reactor, and ends after it has stopped.
+// Serves several protocols on one port. It accepts connections, and hands each over with the first
+// byte that it has sent. A TLS hello has arrived completely by then, for peek_hello(). The object
+// runs on its reactor, and is destroyed after the reactor has stopped.
 #pragma once
 
 #include <cstddef>
@@ -7,7 +8,7 @@
 #include <list>
 
 #include "common/host/descriptor.h"
-#include "common/host/reactor.h"
+#include "common/host/reactor/reactor.h"
 
 namespace host {
 
@@ -16,18 +17,19 @@ class SharedPort {
   using Take = std::function<void(Descriptor socket, std::byte first)>;
   SharedPort(Reactor& reactor, Take take) : reactor_(reactor), take_(std::move(take)) {}
 
-  // As gRPC listens: on every address of a name, and with a wildcard on IPv4 and IPv6.
+  // Listens as gRPC does: on every address of a name, and on both IPv4 and IPv6 for a wildcard.
   io::IoResult<io::Address> listen(const io::Address& address);
 
  private:
-  using Silent = std::list<Descriptor>;
+  using Pending = std::list<Descriptor>;
   void on_accepted(int socket);
-  void on_readable(Silent::iterator socket);
-  Descriptor release(Silent::iterator socket);
+  void on_readable(Pending::iterator socket);
+  Descriptor release(Pending::iterator socket);
 
   Reactor& reactor_;
   const Take take_;
-  Silent silent_;  // have sent nothing yet; the oldest first
+  // These connections have sent nothing yet, or part of a hello. The oldest is first.
+  Pending pending_;
 };
 
 }  // namespace host
