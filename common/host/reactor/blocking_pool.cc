@@ -1,4 +1,4 @@
-#include "common/host/blocking_pool.h"
+#include "common/host/reactor/blocking_pool.h"
 
 #include <sched.h>
 #include <time.h>
@@ -81,7 +81,7 @@ bool BlockingPool::add_thread() {
     return true;
   } catch (const std::system_error& error) {
     if (!std::exchange(told_lack_, true) && options_.diag != nullptr) {
-      options_.diag->warn("host", "no more threads can be started: work on disks takes longer",
+      options_.diag->warn("host", "cannot start more threads; disk operations will be slower",
                           {{"threads", std::to_string(threads_.size())}, {"error", error.what()}});
     }
     return false;

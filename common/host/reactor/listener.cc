@@ -1,4 +1,4 @@
-#include "common/host/listener.h"
+#include "common/host/reactor/listener.h"
 
 #include <sys/epoll.h>
 #include <sys/socket.h>
@@ -7,8 +7,8 @@
 #include <chrono>
 #include <system_error>
 
-#include "common/host/reactor_core.h"
-#include "common/host/socket_address.h"
+#include "common/host/reactor/reactor_core.h"
+#include "common/host/reactor/socket_address.h"
 
 namespace host {
 namespace {
@@ -39,7 +39,7 @@ void Listener::on_events(std::uint32_t) {
 
 void Listener::rest(int code) {
   reactor_.stats.accept_pauses.add();
-  reactor_.log(base::Diag::Level::kError, "cannot accept connections for now",
+  reactor_.log(base::Diag::Level::kError, "failed to accept connections; pausing before a retry",
                {{"reason", std::generic_category().message(code)},
                 {"open", std::to_string(reactor_.connection_count.load())}});
   reactor_.change(socket_.get(), 0, *this);

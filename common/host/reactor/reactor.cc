@@ -1,13 +1,13 @@
-#include "common/host/reactor.h"
+#include "common/host/reactor/reactor.h"
 
 #include <sys/epoll.h>
 
 #include <algorithm>
 
-#include "common/host/connector.h"
-#include "common/host/listener.h"
-#include "common/host/reactor_core.h"
-#include "common/host/socket_address.h"
+#include "common/host/reactor/connector.h"
+#include "common/host/reactor/listener.h"
+#include "common/host/reactor/reactor_core.h"
+#include "common/host/reactor/socket_address.h"
 
 namespace host {
 Reactor::Reactor(BlockingPool& pool, ReactorOptions options)
@@ -28,6 +28,7 @@ base::Instant Reactor::now() const { return core_->now; }
 base::TimerWheel& Reactor::timers() { return core_->timers; }
 bool Reactor::here() const { return core_->here(); }
 void Reactor::run() { core_->run(); }
+void Reactor::run_once() { core_->run_once(); }
 void Reactor::stop() { core_->stop(); }
 
 io::IoResult<io::Address> Reactor::listen(const io::Address& address, Accept accept) {

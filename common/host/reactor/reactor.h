@@ -21,7 +21,7 @@
 
 #include "common/base/diag.h"
 #include "common/base/histogram.h"
-#include "common/host/blocking_pool.h"
+#include "common/host/reactor/blocking_pool.h"
 #include "common/io/executor.h"
 #include "common/io/net.h"
 
@@ -83,6 +83,9 @@ class Reactor final : public io::Executor, public io::Net {
   // every connection.
   void run();
   void stop();
+  // Waits for something to do and runs one turn, for a thread that has other work between turns. A
+  // signal ends the wait. The thread counts as the reactor's until it has called stop() and run().
+  void run_once();
 
   // Who gets a fresh socket. Default: this reactor, with the listener's Accept.
   using Distribute = std::function<void(int socket)>;

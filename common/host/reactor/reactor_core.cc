@@ -1,4 +1,4 @@
-#include "common/host/reactor_core.h"
+#include "common/host/reactor/reactor_core.h"
 
 #include <sched.h>
 #include <sys/epoll.h>
@@ -121,7 +121,7 @@ void ReactorCore::adopt_here(Descriptor socket, const io::Net::Accept& accept) {
   if (connections_.size() >= options.connections_max) {
     connection_count.fetch_sub(1, std::memory_order_relaxed);
     stats.connections_refused.add();
-    log(base::Diag::Level::kWarn, "connection refused: the limit is reached",
+    log(base::Diag::Level::kWarn, "connection refused: the connection limit is reached",
         {{"connections_max", std::to_string(options.connections_max)}});
     return;
   }
@@ -167,6 +167,12 @@ void ReactorCore::run() {
   while (!stopping_.load(std::memory_order_relaxed)) turn();
   close_all();
   current = nullptr;
+}
+
+void ReactorCore::run_once() {
+  current = this;
+  turn_end_ = clock_now();  // The wait for the next timer counts from here.
+  turn();
 }
 
 void ReactorCore::turn() {

@@ -9,9 +9,9 @@
 
 #include "common/base/mutex.h"
 #include "common/host/descriptor.h"
-#include "common/host/reactor.h"
-#include "common/host/receive_buffer.h"
-#include "common/host/tcp_connection.h"
+#include "common/host/reactor/reactor.h"
+#include "common/host/reactor/receive_buffer.h"
+#include "common/host/reactor/tcp_connection.h"
 
 namespace host {
 
@@ -59,6 +59,7 @@ class ReactorCore {
   void log(base::Diag::Level level, std::string_view message, const base::Diag::Details& details);
 
   void run();
+  void run_once();
 
   Reactor& self;
   BlockingPool& blocking_pool;

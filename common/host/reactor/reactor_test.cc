@@ -1,4 +1,4 @@
-#include "common/host/reactor.h"
+#include "common/host/reactor/reactor.h"
 
 #include <gtest/gtest.h>
 #include <malloc.h>
@@ -15,11 +15,11 @@
 #include <vector>
 
 #include "common/base/random.h"
-#include "common/host/posix_disk.h"
-#include "common/host/reactor_pool.h"
-#include "common/host/receive_buffer.h"
-#include "common/host/signals.h"
-#include "common/host/socket_client_test.h"
+#include "common/host/disk/posix_disk.h"
+#include "common/host/reactor/reactor_pool.h"
+#include "common/host/reactor/receive_buffer.h"
+#include "common/host/reactor/signals.h"
+#include "common/host/reactor/socket_client_test.h"
 
 namespace host {
 namespace {
@@ -155,7 +155,7 @@ TEST(Reactor, EndsTheConnectionWhenASliceIsGone) {
   SocketClient client(address);
   client.send(frame("x"));
   EXPECT_EQ(client.receive(10), "abc");
-  EXPECT_THAT(closed.get_future().get(), testing::HasSubstr("ends before"));
+  EXPECT_THAT(closed.get_future().get(), testing::HasSubstr("unexpected end of file"));
   EXPECT_TRUE(disk.remove(path).has_value());
 }
 

@@ -15,13 +15,13 @@
 
 #include "common/base/mutex.h"
 #include "common/base/random.h"
-#include "common/host/blocking_pool.h"
-#include "common/host/posix_disk.h"
-#include "common/host/reactor.h"
-#include "common/host/reactor_pool.h"
-#include "common/host/receive_buffer.h"
-#include "common/host/signals.h"
-#include "common/host/socket_client_test.h"
+#include "common/host/disk/posix_disk.h"
+#include "common/host/reactor/blocking_pool.h"
+#include "common/host/reactor/reactor.h"
+#include "common/host/reactor/reactor_pool.h"
+#include "common/host/reactor/receive_buffer.h"
+#include "common/host/reactor/signals.h"
+#include "common/host/reactor/socket_client_test.h"
 
 namespace host {
 namespace {
@@ -74,7 +74,7 @@ TEST(Reactor, BoundsReceiveMemory) {
   EXPECT_TRUE(fifth.ended());
   server.on_reactor([] {});
   const base::Lock lock(mutex);
-  EXPECT_THAT(reasons.back(), testing::HasSubstr("no receive memory left"));
+  EXPECT_THAT(reasons.back(), testing::HasSubstr("receive buffer memory is exhausted"));
 }
 
 // Goal: timers fire in order and never early. Method: timers set on the reactor, the instants read

@@ -1,4 +1,4 @@
-#include "common/host/receive_buffer.h"
+#include "common/host/reactor/receive_buffer.h"
 
 #include <algorithm>
 #include <new>
@@ -7,6 +7,9 @@
 
 namespace host {
 namespace {
+
+// Once connections keep this much, a frame gets the memory that it needs instead of a whole chunk.
+constexpr std::uint64_t kWholeChunksBytesMax = 16 << 20;
 
 RawMemory allocate(std::size_t bytes) {
   auto* memory = static_cast<std::byte*>(std::malloc(bytes));
@@ -84,6 +87,9 @@ ReceiveBuffer::Kept ReceiveBuffer::stow(ReceivePool& pool, const std::byte* from
   }
   if (need <= capacity_ || (kind_ == Kind::kLong && left < capacity_)) {  // the memory it is in
     if (kind_ == Kind::kShared) {
+      if (pool.held_bytes() >= kWholeChunksBytesMax) {
+        return stow_allocated(pool, from, left, Kind::kLong, need);
+      }
       if (!pool.hold(capacity_)) return Kept::kOverLimit;
       own_ = pool.take_shared();
       kind_ = Kind::kChunk;

@@ -4,7 +4,8 @@
 // Between fill and keep the bytes are in one of: the pool's shared chunk (the usual case: all that
 // came is consumed within the turn), or memory of the connection's own. What is left over is kept
 //   - in an exact small allocation, when the rest of the frame is short: copied back next time;
-//   - in a whole chunk, when the frame is long but fits into one: the rest is received into place;
+//   - in a whole chunk, when the frame is long but fits into one: the rest is received into place
+//     (or in memory of the frame's size, once the pool holds many chunks);
 //   - in a buffer that doubles with what has really arrived, when the frame is longer than a chunk.
 #pragma once
 

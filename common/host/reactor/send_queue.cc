@@ -1,4 +1,4 @@
-#include "common/host/send_queue.h"
+#include "common/host/reactor/send_queue.h"
 
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -11,7 +11,7 @@
 #include <system_error>
 
 #include "common/base/check.h"
-#include "common/host/tls_stream.h"
+#include "common/host/tls/tls_stream.h"
 
 namespace host {
 namespace {
@@ -126,7 +126,7 @@ io::IoResult<std::size_t> SendQueue::take(base::MutableBytes to) {
     if (const auto* slice = std::get_if<io::FileSlice>(&piece.what)) {
       const auto read = slice->file->read_at(part, slice->position + piece.done);
       if (!read) return read;
-      if (*read < part.size()) return io::io_failure(EIO, "send: the file ends before the slice");
+      if (*read < part.size()) return io::io_failure(EIO, "send: unexpected end of file");
     } else {
       std::memcpy(part.data(), std::get<base::Bytes>(piece.what).data() + piece.done, part.size());
     }
@@ -163,7 +163,7 @@ io::IoResult<std::uint64_t> SendQueue::write_slice(int socket, std::uint64_t bud
   if (file < 0) return copy_slice(socket, slice, piece.done, length);
   auto position = static_cast<off_t>(slice.position + piece.done);
   const ssize_t count = sendfile(socket, file, &position, length);
-  if (count == 0) return io::io_failure(EIO, "sendfile: the file ends before the slice");
+  if (count == 0) return io::io_failure(EIO, "sendfile: unexpected end of file");
   return outcome(count, "sendfile");
 }
 
@@ -172,7 +172,7 @@ io::IoResult<std::uint64_t> SendQueue::copy_slice(int socket, const io::FileSlic
   base::Bytes copy(std::min(length, kCopyBytesMax));
   const auto read = slice.file->read_at(copy, slice.position + done);
   if (!read) return std::unexpected(read.error());
-  if (*read == 0) return io::io_failure(EIO, "send: the file ends before the slice");
+  if (*read == 0) return io::io_failure(EIO, "send: unexpected end of file");
   return outcome(send(socket, copy.data(), *read, MSG_NOSIGNAL | MSG_DONTWAIT), "send");
 }
 
