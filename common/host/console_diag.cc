@@ -6,6 +6,8 @@
 #include <array>
 #include <cstdio>
 
+#include "common/host/utf8.h"
+
 namespace host {
 namespace {
 
@@ -29,58 +31,33 @@ void append_escaped_control(std::string& out, unsigned char c) {
   out += text.data();
 }
 
-// The length of the valid UTF-8 sequence at the start of `text`, 0 when there is none.
-std::size_t sequence(std::string_view text) {
-  const auto byte = [&](std::size_t i) { return static_cast<unsigned char>(text[i]); };
-  const unsigned char lead = byte(0);
-  const std::size_t size = lead < 0x80   ? 1
-                           : lead < 0xc2 ? 0
-                           : lead < 0xe0 ? 2
-                           : lead < 0xf0 ? 3
-                           : lead < 0xf5 ? 4
-                                         : 0;
-  if (size == 0 || size > text.size()) return 0;
-  for (std::size_t i = 1; i < size; ++i) {
-    if ((byte(i) & 0xc0) != 0x80) return 0;
-  }
-  if (lead == 0xe0 && byte(1) < 0xa0) return 0;  // overlong
-  if (lead == 0xed && byte(1) > 0x9f) return 0;  // a surrogate
-  if (lead == 0xf0 && byte(1) < 0x90) return 0;  // overlong
-  if (lead == 0xf4 && byte(1) > 0x8f) return 0;  // above U+10FFFF
-  return size;
-}
-
-void append_json(std::string& out, std::string_view text) {
-  out += '"';
+// Details come from clients too. A line stays one line of UTF-8, without escape sequences.
+void append_text(std::string& out, std::string_view text, bool is_quoted = false) {
   while (!text.empty()) {
     const char c = text.front();
-    const std::size_t size = sequence(text);
-    if (c == '"' || c == '\\') {
+    const std::size_t size = utf8_sequence(text);
+    if (is_quoted && (c == '"' || c == '\\')) {
       out += '\\';
       out += c;
-    } else if (c == '\n') {
+    } else if (is_quoted && c == '\n') {
       out += "\\n";
-    } else if (static_cast<unsigned char>(c) < 0x20 || c == 0x7f) {
-      append_escaped_control(out, static_cast<unsigned char>(c));
+    } else if (const auto control = control_at(text)) {
+      append_escaped_control(out, *control);
+    } else if (text.starts_with("\u2028") || text.starts_with("\u2029")) {
+      out += text.starts_with("\u2028") ? "\\u2028" : "\\u2029";  // some readers end a line there
     } else if (size == 0) {
-      out += "\\ufffd";  // not UTF-8: a replacement, so that the line stays JSON
+      out += "\\ufffd";
     } else {
       out += text.substr(0, size);
     }
     text.remove_prefix(size == 0 ? 1 : size);
   }
-  out += '"';
 }
 
-// Details come from clients too: no line breaks and no escape sequences reach a terminal.
-void append_text(std::string& out, std::string_view text) {
-  for (const char c : text) {
-    if (static_cast<unsigned char>(c) < 0x20 || c == 0x7f) {
-      append_escaped_control(out, static_cast<unsigned char>(c));
-    } else {
-      out += c;
-    }
-  }
+void append_json(std::string& out, std::string_view text) {
+  out += '"';
+  append_text(out, text, true);
+  out += '"';
 }
 
 std::string text_line(base::WallMs wall_ms, base::Diag::Level level, std::string_view component,

@@ -61,6 +61,15 @@ TEST_F(ConsoleDiagTest, WritesText) {
             "id=\\u001b[2J\n");
 }
 
+// Goal: controls beyond ASCII neither end a line nor reach a terminal. Method: C1, a line separator
+// and a stray byte, in a value without quotes and in one with them.
+TEST_F(ConsoleDiagTest, EscapesControlsBeyondAscii) {
+  auto diag = make(ConsoleDiag::Format::kText);
+  diag.info("a", "b", {{"x", "\u009b\u2028\x9b\u011b"}, {"y", " \u0085"}});
+  EXPECT_EQ(written(), R"(2026-01-31T12:00:00.123Z INFO  a: b x=\u009b\u2028\ufffdě y=" \u0085")"
+                       "\n");
+}
+
 // Goal: the level can change while it runs. Method: one line below, one at the level.
 TEST_F(ConsoleDiagTest, HonoursTheLevel) {
   auto diag = make(ConsoleDiag::Format::kText);

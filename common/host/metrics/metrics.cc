@@ -1,4 +1,4 @@
-#include "common/host/metrics.h"
+#include "common/host/metrics/metrics.h"
 
 #include <prometheus/check_names.h>
 #include <prometheus/collectable.h>
@@ -11,6 +11,7 @@
 
 #include "common/base/check.h"
 #include "common/base/mutex.h"
+#include "common/host/utf8.h"
 
 namespace host {
 namespace {
@@ -30,7 +31,30 @@ struct Family {
   prometheus::MetricType type = prometheus::MetricType::Untyped;
   std::vector<Source> sources;
   std::vector<std::function<void(const Metrics::Emit&)>> collectors;
+  std::vector<std::string> aliases;
 };
+
+// The text format can escape no control character but the line feed. The others would end a line
+// for some parsers, or reach a terminal, so they are shown as \u001b.
+std::string printable(const std::string& value) {
+  const std::string valid = as_valid_utf8(value);
+  std::string out;
+  for (std::string_view rest = valid; !rest.empty(); rest.remove_prefix(utf8_sequence(rest))) {
+    constexpr std::string_view kDigits = "0123456789abcdef";
+    if (const auto code = control_at(rest); code && *code != '\n') {
+      out += {'\\', 'u', '0', '0', kDigits[*code / 16U], kDigits[*code % 16U]};
+    } else {
+      out += rest.substr(0, utf8_sequence(rest));
+    }
+  }
+  return out;
+}
+
+// Before values are added up: two texts may become the same, and a series must not be there twice.
+Metrics::Labels with_valid_text(Metrics::Labels labels) {
+  for (auto& label : labels) label.second = printable(label.second);
+  return labels;
+}
 
 prometheus::ClientMetric labelled(const Metrics::Labels& labels) {
   prometheus::ClientMetric metric;
@@ -65,7 +89,9 @@ prometheus::MetricFamily collect(const std::string& name, const Family& family) 
     }
   }
   for (const auto& collector : family.collectors) {
-    collector([&](Metrics::Labels labels, double value) { values[std::move(labels)] += value; });
+    collector([&](Metrics::Labels labels, double value) {
+      values[with_valid_text(std::move(labels))] += value;
+    });
   }
   prometheus::MetricFamily out{name, family.help, family.type, {}};
   for (const auto& [labels, value] : values) {
@@ -89,6 +115,7 @@ class Metrics::Page final : public prometheus::Collectable {
  public:
   void add(const std::string& name, const std::string& help, prometheus::MetricType type,
            Source source) {
+    source.labels = with_valid_text(std::move(source.labels));
     const base::Lock lock(mutex_);
     family(name, help, type).sources.push_back(std::move(source));
   }
@@ -97,26 +124,51 @@ class Metrics::Page final : public prometheus::Collectable {
     const base::Lock lock(mutex_);
     family(name, help, type).collectors.push_back(std::move(collector));
   }
+  void alias(const std::string& name, const std::string& original) {
+    const base::Lock lock(mutex_);
+    CHECK(prometheus::CheckMetricName(name) && !families_.contains(name));
+    CHECK(families_.contains(original));
+    families_[original].aliases.push_back(name);
+  }
+  void before_scrape(std::function<void()> prepare) {
+    const base::Lock lock(mutex_);
+    preparations_.push_back(std::move(prepare));
+  }
 
   std::vector<prometheus::MetricFamily> Collect() const override {
-    const base::Lock lock(mutex_);
+    const base::Lock one_at_a_time(scraping_);
+    // Copies, because a callback may wait for a reactor that is adding a family.
+    std::map<std::string, Family> families;
+    std::vector<std::function<void()>> preparations;
+    {
+      const base::Lock lock(mutex_);
+      families = families_;
+      preparations = preparations_;
+    }
+    for (const auto& prepare : preparations) prepare();
     std::vector<prometheus::MetricFamily> out;
-    out.reserve(families_.size());
-    for (const auto& [name, family] : families_) out.push_back(collect(name, family));
+    for (const auto& [name, family] : families) {
+      prometheus::MetricFamily collected = collect(name, family);
+      for (const std::string& other : family.aliases)
+        out.push_back({other, "Another name for " + name + ".", family.type, collected.metric});
+      out.push_back(std::move(collected));
+    }
     return out;
   }
 
  private:
   Family& family(const std::string& name, const std::string& help, prometheus::MetricType type) {
     CHECK(prometheus::CheckMetricName(name));
-    const auto [at, is_new] = families_.try_emplace(name, Family{help, type, {}, {}});
+    const auto [at, is_new] = families_.try_emplace(name, Family{help, type, {}, {}, {}});
     CHECK(at->second.help == help);
     CHECK(at->second.type == type);
     return at->second;
   }
 
+  mutable base::Mutex scraping_;
   mutable base::Mutex mutex_;
   std::map<std::string, Family> families_;
+  std::vector<std::function<void()>> preparations_;
 };
 
 Metrics::Metrics() : page_(std::make_unique<Page>()) {}
@@ -147,6 +199,13 @@ void Metrics::gauges(const std::string& name, const std::string& help,
 void Metrics::counters(const std::string& name, const std::string& help,
                        std::function<void(const Emit&)> collector) {
   page_->add(name, help, prometheus::MetricType::Counter, std::move(collector));
+}
+
+void Metrics::alias(const std::string& name, const std::string& original) {
+  page_->alias(name, original);
+}
+void Metrics::before_scrape(std::function<void()> prepare) {
+  page_->before_scrape(std::move(prepare));
 }
 
 std::string Metrics::text() const {

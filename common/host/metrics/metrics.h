@@ -3,7 +3,10 @@
 // one relaxed store; nothing is collected until somebody asks. Text format by prometheus-cpp.
 //
 // Names: moldau_<what>_<unit>[_total], base units (seconds, bytes), one help text per name.
-// Thread-safe. Callbacks run on the scraping thread: they read atomics or ask() a reactor.
+// Bytes of label values that are not UTF-8 become U+FFFD, as Prometheus would drop the whole page.
+//
+// Thread-safe. Callbacks run on the scraping thread, one scrape at a time and in the order of the
+// families' names: they read atomics or ask() a reactor. Adding never waits for a scrape.
 #pragma once
 
 #include <functional>
@@ -39,6 +42,11 @@ class Metrics {
               std::function<void(const Emit&)> collect);
   void counters(const std::string& name, const std::string& help,
                 std::function<void(const Emit&)> collect);
+
+  // Shows the family `original`, which was added before, under a second name too.
+  void alias(const std::string& name, const std::string& original);
+  // `prepare` runs at the start of each scrape that shows a family which is added after this call.
+  void before_scrape(std::function<void()> prepare);
 
   // The whole page, text format 0.0.4.
   std::string text() const;
