@@ -1,4 +1,4 @@
-#include "common/host/http_admin.h"
+#include "common/host/http/http_admin.h"
 
 #include <httplib.h>
 #include <poll.h>
@@ -10,14 +10,16 @@
 
 #include "common/base/check.h"
 #include "common/host/descriptor.h"
-#include "common/host/http_stream.h"
-#include "common/host/socket_address.h"
+#include "common/host/http/http_stream.h"
+#include "common/host/reactor/socket_address.h"
 
 namespace host {
 namespace {
 
 // Between requests a thread looks this often whether somebody else waits for it.
 constexpr std::chrono::milliseconds kIdleLook{50};
+// Set on each request, as httplib sets REMOTE_ADDR. What a client sends under this name is removed.
+constexpr const char* kOverTls = "OVER_TLS";
 
 int hex_digit(char c) {
   if (c >= '0' && c <= '9') return c - '0';
@@ -57,6 +59,7 @@ struct Route {
   std::string method;
   std::vector<std::string> pattern;
   HttpAdmin::Handler handler;
+  HttpAdmin::Plaintext plaintext;
 
   bool matches(const std::vector<std::string>& path, std::vector<std::string>& captures) const {
     captures.clear();
@@ -166,7 +169,7 @@ bool HttpServer::others_wait() const {
 }
 
 void HttpServer::converse(Descriptor socket) {
-  HttpStream stream(std::move(socket), stop_.get(), limits_);
+  HttpStream stream(std::move(socket), stop_.get(), limits_, options_.tls);
   for (auto idle = std::chrono::milliseconds(0); idle < options_.idle_timeout;) {
     switch (stream.wait_for_request(kIdleLook)) {
       case HttpStream::Next::kEnd:
@@ -186,7 +189,15 @@ void HttpServer::converse(Descriptor socket) {
 bool HttpServer::answer(HttpStream& stream) {
   stream.begin_request();
   bool closed = false;
-  const bool good = process_request(stream, others_wait(), closed, nullptr);
+  const bool good = process_request(stream, others_wait(), closed, [&](httplib::Request& request) {
+    request.headers.erase(kOverTls);
+    if (stream.has_tls()) request.set_header(kOverTls, "true");
+  });
+  if (!stream.handshake_error().empty()) {
+    diag_.warn(
+        "http", "TLS handshake failed",
+        {{"peer", peer_address(stream.socket()).to_string()}, {"why", stream.handshake_error()}});
+  }
   if (stream.head_too_large()) {
     stream.forget_reply();
     stream.write(
@@ -214,14 +225,20 @@ httplib::Server::HandlerResponse HttpServer::refuse(const httplib::Request& in,
                                                     httplib::Response& out) const {
   std::vector<std::string> captures;
   std::string allowed;
-  if (find(in, captures, allowed) != nullptr) return HandlerResponse::Unhandled;
-  if (allowed.empty()) {
+  if (const Route* route = find(in, captures, allowed)) {
+    if (options_.tls == nullptr || in.has_header(kOverTls) ||
+        route->plaintext == HttpAdmin::Plaintext::kAllowed) {
+      return HandlerResponse::Unhandled;
+    }
+    out.status = 400;
+    out.set_content("this page requires TLS: use https://\n", "text/plain; charset=utf-8");
+  } else if (allowed.empty()) {
     out.status = 404;
-    out.set_content("nothing is here\n", "text/plain; charset=utf-8");
+    out.set_content("not found\n", "text/plain; charset=utf-8");
   } else {
     out.status = 405;
     out.set_header("Allow", allowed);
-    out.set_content("the method is not allowed here\n", "text/plain; charset=utf-8");
+    out.set_content("method not allowed\n", "text/plain; charset=utf-8");
   }
   // The body was not read: what follows on this connection cannot be told from a request.
   if (in.has_header("Content-Length") || in.has_header("Transfer-Encoding")) {
@@ -246,7 +263,7 @@ void HttpServer::serve(const httplib::Request& in, httplib::Response& out) const
     reply = route->handler(request);
   } catch (const std::exception& error) {
     diag_.error("http", "handler failed", {{"path", request.path}, {"error", error.what()}});
-    reply = {500, "the handler failed; see the log\n"};
+    reply = {500, "internal error; see the log\n"};
   }
   out.status = reply.status;
   if (reply.status == 401) out.set_header("WWW-Authenticate", "Bearer");
@@ -257,9 +274,10 @@ HttpAdmin::HttpAdmin(HttpAdminOptions options, base::Diag& diag)
     : server_(std::make_unique<HttpServer>(std::move(options), diag)) {}
 HttpAdmin::~HttpAdmin() = default;
 
-void HttpAdmin::route(const std::string& method, const std::string& path, Handler handler) {
+void HttpAdmin::route(const std::string& method, const std::string& path, Handler handler,
+                      Plaintext plaintext) {
   CHECK(path.starts_with('/'));
-  server_->add({method, segments(path), std::move(handler)});
+  server_->add({method, segments(path), std::move(handler), plaintext});
 }
 
 io::IoResult<io::Address> HttpAdmin::start() { return server_->start_all(); }
@@ -285,8 +303,12 @@ HttpReply Health::answer(const Checks& checks, const HttpRequest& request) {
 }
 
 void Health::serve_on(HttpAdmin& http) const {
-  http.route("GET", "/livez", [this](const HttpRequest& in) { return answer(live_, in); });
-  http.route("GET", "/readyz", [this](const HttpRequest& in) { return answer(ready_, in); });
+  http.route(
+      "GET", "/livez", [this](const HttpRequest& in) { return answer(live_, in); },
+      HttpAdmin::Plaintext::kAllowed);
+  http.route(
+      "GET", "/readyz", [this](const HttpRequest& in) { return answer(ready_, in); },
+      HttpAdmin::Plaintext::kAllowed);
 }
 
 }  // namespace host

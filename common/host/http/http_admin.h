@@ -7,9 +7,13 @@
 // Bad input: a request head above header_bytes_max is answered 431, a body above body_bytes_max
 // 413, an unknown path 404, a known path with another method 405 with Allow, a handler that throws
 // 500. A client that takes longer than request_timeout is dropped.
+//
+// With a certificate the port takes TLS and plaintext. A page needs TLS unless it is marked
+// Plaintext::kAllowed, and is answered 400 without.
 #pragma once
 
 #include <chrono>
+#include <cstdint>
 #include <functional>
 #include <future>
 #include <map>
@@ -24,6 +28,8 @@
 #include "common/io/net.h"
 
 namespace host {
+
+class TlsContext;
 
 struct HttpRequest {
   std::string method;
@@ -50,6 +56,7 @@ struct HttpAdminOptions {
   std::size_t body_bytes_max = 1 << 20;
   std::chrono::milliseconds request_timeout{5'000};  // to receive a request; to send a reply
   std::chrono::milliseconds idle_timeout{5'000};     // between requests of a connection
+  const TlsContext* tls = nullptr;                   // outlives the server
 };
 
 class HttpServer;
@@ -57,12 +64,15 @@ class HttpServer;
 class HttpAdmin {
  public:
   using Handler = std::function<HttpReply(const HttpRequest&)>;
+  // Whether a port with a certificate also serves a page without TLS.
+  enum class Plaintext : std::uint8_t { kRefused, kAllowed };
 
   HttpAdmin(HttpAdminOptions options, base::Diag& diag);
   ~HttpAdmin();  // stop()
 
   // `path` matches segment by segment; a segment `*` matches any one. Before start().
-  void route(const std::string& method, const std::string& path, Handler handler);
+  void route(const std::string& method, const std::string& path, Handler handler,
+             Plaintext plaintext = Plaintext::kRefused);
   // Binds and starts the threads; the bound address is returned.
   io::IoResult<io::Address> start();
   // Ends within the time of a running handler: waiting, idle and slow connections are cut off.
@@ -73,7 +83,7 @@ class HttpAdmin {
 };
 
 // GET /livez and /readyz over named checks. A check answers "" when it is well, else the reason;
-// it is called on HTTP threads. `?verbose` lists each check.
+// it is called on HTTP threads. `?verbose` lists each check. Probes need no TLS.
 class Health {
  public:
   using Check = std::function<std::string()>;

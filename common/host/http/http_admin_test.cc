@@ -1,14 +1,20 @@
-#include "common/host/http_admin.h"
+#include "common/host/http/http_admin.h"
 
 #include <gtest/gtest.h>
+#include <poll.h>
 
 #include <atomic>
 #include <chrono>
 #include <future>
+#include <span>
 #include <thread>
 
-#include "common/host/metrics.h"
-#include "common/host/socket_client_test.h"
+#include "common/host/metrics/metrics.h"
+#include "common/host/reactor/socket_client_test.h"
+#include "common/host/system_clock.h"
+#include "common/host/tls/ca.h"
+#include "common/host/tls/tls_context.h"
+#include "common/host/tls/tls_stream.h"
 
 namespace host {
 namespace {
@@ -48,7 +54,35 @@ class HttpAdminTest : public testing::Test {
     return "GET " + path + " HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n";
   }
 
+  // Gives the port a certificate for localhost, and returns a client that trusts it.
+  std::shared_ptr<TlsContext> make_with_tls(HttpAdminOptions options) {
+    const base::WallMs now = SystemClock().wall_ms();
+    const std::string pem =
+        to_pem(issue({"server", {"localhost"}, now - 3'600'000, now + 3'600'000}, nullptr));
+    tls_ = TlsContext::make({.key_pem = pem}, TlsContext::Side::kServer).value();
+    options.tls = tls_.get();
+    make(options);
+    return TlsContext::make({.trust_pem = pem}, TlsContext::Side::kClient).value();
+  }
+  std::string ask_over_tls(const TlsContext& context, const std::string& request) {
+    const SocketClient client(address_, /*receive_buffer=*/64 << 10);
+    TlsStream stream(client.get(), context, "localhost");
+    pollfd polled{client.get(), POLLIN, 0};
+    while (stream.handshake() && stream.flush() && !stream.is_secured())
+      if (poll(&polled, 1, 20'000) != 1) break;
+    if (!stream.write(std::as_bytes(std::span(request))) || !stream.flush()) return "";
+    std::string answer;
+    std::string part(64 << 10, '\0');
+    while (stream.has_input() || poll(&polled, 1, 20'000) == 1) {
+      const auto got = stream.read(std::as_writable_bytes(std::span(part)));
+      answer.append(part, 0, got.bytes);
+      if (got.ended) break;
+    }
+    return answer;
+  }
+
   base::SilentDiag diag_;
+  std::shared_ptr<TlsContext> tls_;
   std::unique_ptr<HttpAdmin> http_;
   io::Address address_;
 };
@@ -216,6 +250,63 @@ TEST(Metrics, ShowsSourcesAddedUp) {
   EXPECT_THAT(text, HasSubstr("moldau_request_seconds_bucket{le=\"3.2768e-05\"} 1\n"));
   EXPECT_THAT(text, HasSubstr("moldau_request_seconds_bucket{le=\"+Inf\"} 2\n"));
   EXPECT_THAT(text, HasSubstr("process_resident_memory_bytes"));
+}
+
+TEST(Metrics, ReplacesBytesOfLabelsThatAreNotUtf8) {
+  Metrics metrics;
+  metrics.gauge("moldau_fixed", "Fixed.", {{"directory", "/\xed\xa0\x80"}}, [] { return 1.0; });
+  metrics.gauges("moldau_lag", "Lag.", [](const Metrics::Emit& emit) {
+    emit({{"group", "m\xfcn"}}, 1);
+    emit({{"group", "m\xe4n"}}, 2);
+    emit({{"group", "m\u00fcn"}}, 4);
+  });
+  const std::string text = metrics.text();
+  EXPECT_THAT(text, HasSubstr("moldau_fixed{directory=\"/\ufffd\ufffd\ufffd\"} 1\n"));
+  EXPECT_THAT(text, HasSubstr("moldau_lag{group=\"m\ufffdn\"} 3\n"));
+  EXPECT_THAT(text, HasSubstr("moldau_lag{group=\"m\u00fcn\"} 4\n"));
+}
+
+TEST(Metrics, ShowsAnAliasWithTheValueOfTheSameScrape) {
+  Metrics metrics;
+  double scrapes = 0;
+  metrics.before_scrape([&] { ++scrapes; });
+  metrics.gauge("moldau_old", "Old.", {{"a", "b"}}, [&] { return scrapes; });
+  metrics.alias("moldau_new", "moldau_old");
+  EXPECT_THAT(metrics.text(), HasSubstr("moldau_old{a=\"b\"} 1\n"));
+  EXPECT_THAT(metrics.text(), HasSubstr("moldau_new{a=\"b\"} 2\n"));
+}
+
+TEST(Metrics, TakesAFamilyDuringAScrape) {
+  Metrics metrics;
+  metrics.before_scrape([&] { metrics.gauge("moldau_late", "Late.", {}, [] { return 1.0; }); });
+  EXPECT_EQ(metrics.text(), "");
+  EXPECT_THAT(metrics.text(), HasSubstr("moldau_late 1\n"));
+}
+
+// Goal: TLS carries requests that arrive together, and a reply beyond every buffer. Method: a
+// padded request and another in one write.
+TEST_F(HttpAdminTest, ServesPipelinedRequestsAndLargeRepliesOverTls) {
+  const auto client = make_with_tls({.request_timeout = 60s, .idle_timeout = 60s});
+  const std::string large(8 << 20, 'x');
+  http_->route("GET", "/large", [large](const HttpRequest&) { return HttpReply{200, large}; });
+  start();
+  const std::string answer =
+      ask_over_tls(*client, "GET /ping HTTP/1.1\r\nPadding: " + std::string(6000, 'p') +
+                                "\r\n\r\n" + get("/large"));
+  EXPECT_THAT(answer.substr(0, 300), HasSubstr("pong"));
+  EXPECT_TRUE(answer.ends_with("\r\n\r\n" + large)) << answer.size();
+}
+
+// Goal: with a certificate, only marked pages are served in plaintext. Method: ask for both kinds.
+TEST_F(HttpAdminTest, RefusesPlaintextUnlessThePageAllowsIt) {
+  make_with_tls({});
+  http_->route(
+      "GET", "/probe", [](const HttpRequest&) { return HttpReply{}; },
+      HttpAdmin::Plaintext::kAllowed);
+  start();
+  EXPECT_THAT(ask(get("/probe")), StartsWith("HTTP/1.1 200"));
+  EXPECT_THAT(ask(get("/ping")), HasSubstr("requires TLS"));
+  EXPECT_THAT(ask("GET /ping HTTP/1.1\r\nover_tls: true\r\n\r\n"), HasSubstr("requires TLS"));
 }
 
 }  // namespace

@@ -1,24 +1,29 @@
-#include "common/host/http_stream.h"
+#include "common/host/http/http_stream.h"
 
 #include <poll.h>
 #include <sys/socket.h>
 
 #include <algorithm>
 #include <cstring>
+#include <span>
+#include <utility>
 
-#include "common/host/socket_address.h"
+#include "common/host/reactor/socket_address.h"
 
 namespace host {
 namespace {
 // A reply that grows beyond this leaves in pieces.
 constexpr std::size_t kReplyBytesCollected = 256 << 10;
+// TlsStream holds only so much encrypted output.
+constexpr std::size_t kEncryptedPieceBytes = 64 << 10;
 }  // namespace
 
-HttpStream::HttpStream(Descriptor socket, int stop, Limits limits)
-    : socket_(std::move(socket)), stop_(stop), limits_(limits) {}
+HttpStream::HttpStream(Descriptor socket, int stop, Limits limits, const TlsContext* tls)
+    : socket_(std::move(socket)), stop_(stop), limits_(limits), offer_(tls) {}
 
 // Unread input would make close() a reset, which may overtake the last reply.
 HttpStream::~HttpStream() {
+  if (tls_) tls_->shutdown();
   shutdown(socket_.get(), SHUT_WR);
   for (int i = 0; i < 64 && recv(socket_.get(), buffer_.data(), buffer_.size(), MSG_DONTWAIT) > 0;
        ++i) {
@@ -38,12 +43,15 @@ bool HttpStream::wait(short events, Clock::time_point deadline, bool& ready) con
 }
 
 HttpStream::Next HttpStream::wait_for_request(std::chrono::milliseconds timeout) {
-  if (start_ < end_) return Next::kRequest;
+  if (start_ < end_ || (tls_ && tls_->has_input())) return Next::kRequest;
   bool ready = false;
   if (!wait(POLLIN, Clock::now() + timeout, ready)) return Next::kEnd;
   if (!ready) return Next::kTimeout;
-  char byte;
-  return recv(socket_.get(), &byte, 1, MSG_PEEK | MSG_DONTWAIT) > 0 ? Next::kRequest : Next::kEnd;
+  std::byte first{};
+  if (recv(socket_.get(), &first, 1, MSG_PEEK | MSG_DONTWAIT) <= 0) return Next::kEnd;
+  if (const TlsContext* context = std::exchange(offer_, nullptr); context && first == kTlsHello)
+    tls_.emplace(socket_.get(), TlsOffer{.clients = context});
+  return Next::kRequest;
 }
 
 void HttpStream::begin_request() {
@@ -57,17 +65,32 @@ void HttpStream::begin_request() {
 bool HttpStream::fill() {
   if (!reply_.empty() && !send_reply()) return false;  // "100 Continue"
   for (;;) {
-    const ssize_t count = recv(socket_.get(), buffer_.data(), buffer_.size(), MSG_DONTWAIT);
-    if (count > 0) {
+    const TlsStream::Read got = receive();
+    if (got.bytes > 0) {
       start_ = 0;
-      end_ = static_cast<std::size_t>(count);
+      end_ = got.bytes;
       return true;
     }
-    if (count == 0) return false;
-    if (errno == EINTR) continue;
     bool ready = false;
-    if (errno != EAGAIN || !wait(POLLIN, deadline_, ready) || !ready) return false;
+    if (got.ended || Clock::now() > deadline_ || !wait(POLLIN, deadline_, ready) || !ready)
+      return false;
   }
+}
+
+// What is there now, into buffer_.
+TlsStream::Read HttpStream::receive() {
+  if (!tls_) {
+    const ssize_t count = recv(socket_.get(), buffer_.data(), buffer_.size(), MSG_DONTWAIT);
+    if (count > 0) return {.bytes = static_cast<std::size_t>(count)};
+    return {.ended = count == 0 || (errno != EAGAIN && errno != EINTR)};
+  }
+  if (!tls_->is_secured()) {
+    const auto shaken = tls_->handshake();
+    if (!shaken) handshake_error_ = shaken.error().what;
+    if (!shaken || !flush_encrypted(deadline_)) return {.ended = true};
+    if (!tls_->is_secured()) return {};
+  }
+  return tls_->read(std::as_writable_bytes(std::span(buffer_)));
 }
 
 void HttpStream::count_head(char byte) {
@@ -103,20 +126,41 @@ ssize_t HttpStream::write(const char* from, size_t size) {
 
 bool HttpStream::send_reply() {
   const auto deadline = Clock::now() + limits_.request_timeout;
-  std::string_view left = reply_;
-  while (!left.empty()) {
+  if (!(tls_ ? send_encrypted(reply_, deadline) : send_plaintext(reply_, deadline))) return false;
+  reply_.clear();
+  return true;
+}
+
+bool HttpStream::send_plaintext(std::string_view bytes, Clock::time_point deadline) {
+  while (!bytes.empty()) {
     const ssize_t count =
-        send(socket_.get(), left.data(), left.size(), MSG_NOSIGNAL | MSG_DONTWAIT);
+        send(socket_.get(), bytes.data(), bytes.size(), MSG_NOSIGNAL | MSG_DONTWAIT);
     if (count > 0) {
-      left.remove_prefix(static_cast<std::size_t>(count));
+      bytes.remove_prefix(static_cast<std::size_t>(count));
       continue;
     }
     if (errno == EINTR) continue;
     bool ready = false;
     if (errno != EAGAIN || !wait(POLLOUT, deadline, ready) || !ready) return false;
   }
-  reply_.clear();
   return true;
+}
+
+bool HttpStream::send_encrypted(std::string_view bytes, Clock::time_point deadline) {
+  for (std::size_t at = 0; at < bytes.size(); at += kEncryptedPieceBytes) {
+    const std::string_view piece = bytes.substr(at, kEncryptedPieceBytes);
+    if (!tls_->write(std::as_bytes(std::span(piece))) || !flush_encrypted(deadline)) return false;
+  }
+  return true;
+}
+
+bool HttpStream::flush_encrypted(Clock::time_point deadline) {
+  for (;;) {
+    const auto flushed = tls_->flush();
+    if (!flushed || *flushed) return flushed.has_value();
+    bool ready = false;
+    if (!wait(POLLOUT, deadline, ready) || !ready) return false;
+  }
 }
 
 void HttpStream::get_remote_ip_and_port(std::string& ip, int& port) const {

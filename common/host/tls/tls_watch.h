@@ -1,13 +1,15 @@
-// The certificates of a process: reads their files every second, and tells what becomes of them.
+// Reloads the certificates of a process every second, and reports their state in the log and in
+// metrics.
 #pragma once
 
 #include <future>
 #include <list>
+#include <optional>
 #include <thread>
 
 #include "common/base/diag.h"
-#include "common/host/metrics.h"
-#include "common/host/tls_context.h"
+#include "common/host/metrics/metrics.h"
+#include "common/host/tls/tls_context.h"
 
 namespace host {
 
@@ -16,28 +18,35 @@ class TlsWatch {
   explicit TlsWatch(base::Diag& diag) : diag_(diag) {}
   ~TlsWatch();
 
-  // Before start(). The context lives as long as this.
+  // Certificates are added before start(). A context lives as long as this object.
   using Added = std::expected<const TlsContext*, std::string>;
   Added add(const std::string& name, const TlsContext::Made& made);
-  // Of moldau.node.tls.location, which must be this node's.
+  // Adds moldau.node.tls.location, which must have this node's certificate.
   Added add_node(const std::string& folder, base::NodeRole role, std::int32_t id);
-  // No page of `metrics` is asked for once this is gone.
+  // Adds moldau.http.tls.location. Without `settings`, nothing is added.
+  Added add_http(const std::optional<config::TlsSettings>& settings);
+  // Returns null if the HTTP port has no TLS.
+  const TlsContext* http() const { return http_; }
+  // `metrics` must not be scraped after this object is destroyed.
   void start(Metrics& metrics);
-  // For the page /security: the line "certificates FINGERPRINT" of the node's. Any thread.
+  // Reloads all certificates once. After start(), only the thread of this object calls it.
+  void poll();
+  // Returns the line "certificates FINGERPRINT" of the page /security. Any thread may call this.
   std::string report() const { return "certificates " + *fingerprint_.load() + "\n"; }
 
  private:
   struct Watched {
     std::string name;
     std::shared_ptr<TlsContext> context;
-    std::string trouble;
-    int rounds_in_use = 0;
-    std::atomic<int> troubled_rounds{0};
+    std::string problem;
+    int polls_in_use = 0;
+    std::atomic<int> failed_polls{0};
   };
-  void look(Watched& watched);
+  void reload(Watched& watched);
 
   base::Diag& diag_;
   std::list<Watched> all_;
+  const TlsContext* http_ = nullptr;
   std::atomic<std::shared_ptr<const std::string>> fingerprint_{
       std::make_shared<const std::string>("none")};
   std::promise<void> end_;
