@@ -3,17 +3,18 @@ pkg_check_modules(cpp_httplib REQUIRED IMPORTED_TARGET cpp-httplib)
 
 # Also for clients, which have no reactor.
 moldau_library(host_tls
-  SOURCES authority.cc certificate.cc entropy.cc secret_file.cc system_clock.cc tls_context.cc tls_stream.cc
-  DEPS auth io base OpenSSL::SSL)
+  SOURCES entropy.cc secret_file.cc system_clock.cc tls/ca.cc tls/certificate.cc tls/jks.cc tls/key_store.cc
+    tls/pkcs12.cc tls/tls_context.cc tls/tls_hello.cc tls/tls_stream.cc
+  DEPS auth io base base_version OpenSSL::SSL)
 
-moldau_library(host SOURCES
-    blocking_pool.cc connector.cc console_diag.cc crash_report.cc descriptor_limit.cc http_admin.cc http_stream.cc listener.cc
-    local_rpc.cc metrics.cc node_exit.cc posix_disk.cc process_metrics.cc reactor.cc reactor_core.cc
-    reactor_pool.cc receive_buffer.cc send_queue.cc shared_port.cc signals.cc socket_address.cc
-    tcp_connection.cc timed_disk.cc tls_watch.cc metrics_page.cc
+moldau_library(host
+  SOURCES console_diag.cc crash_report.cc descriptor_limit.cc node_exit.cc disk/posix_disk.cc
+    disk/posix_disk_file_system.cc disk/timed_disk.cc http/http_admin.cc http/http_client.cc http/http_client_tls.cc
+    http/http_connection.cc http/http_stream.cc metrics/metrics.cc metrics/metrics_page.cc metrics/process_metrics.cc
+    reactor/blocking_pool.cc reactor/connector.cc reactor/listener.cc reactor/reactor.cc reactor/reactor_core.cc
+    reactor/reactor_pool.cc reactor/receive_buffer.cc reactor/send_queue.cc reactor/shared_port.cc reactor/signals.cc
+    reactor/socket_address.cc reactor/tcp_connection.cc rpc/local_rpc.cc tls/tls_watch.cc
   DEPS host_tls io base Threads::Threads)
-set_source_files_properties(process_metrics.cc
-  PROPERTIES COMPILE_DEFINITIONS MOLDAU_VERSION="${PROJECT_VERSION}")
 # httplib's macros change the layout of its classes: only the package's own flags fit its library.
 target_link_libraries(host PRIVATE PkgConfig::cpp_httplib PkgConfig::prometheus_cpp)
 
@@ -25,7 +26,9 @@ if(NOT grpc_flags)
   list(REMOVE_DUPLICATES flags)
   set(grpc_flags "${flags}" CACHE INTERNAL "")
 endif()
-moldau_library(host_grpc SOURCES grpc_client.cc grpc_common.cc grpc_server.cc grpc_tls.cc DEPS host io base)
+moldau_library(host_grpc
+  SOURCES rpc/grpc_client.cc rpc/grpc_common.cc rpc/grpc_server.cc rpc/grpc_tls.cc
+  DEPS host io base)
 set(grpc_options ${grpc_flags})
 list(FILTER grpc_options INCLUDE REGEX "^-[ID]")
 target_compile_options(host_grpc PRIVATE ${grpc_options})
@@ -34,6 +37,7 @@ list(FILTER grpc_libraries INCLUDE REGEX "^-[lL]")
 target_link_libraries(host_grpc PRIVATE ${grpc_libraries})
 
 moldau_library(host_config SOURCES load_config.cc DEPS config)
+target_link_libraries(host_config PRIVATE host_tls)
 
 # main() of the node programs.
 find_package(CLI11 REQUIRED)
@@ -50,7 +54,16 @@ if(MOLDAU_JEMALLOC AND NOT CMAKE_CXX_FLAGS MATCHES "-fsanitize")
                                                  -Wl,--as-needed)
 endif()
 
-moldau_test(host_test PARSES SOURCES
-    console_diag_test.cc crash_report_test.cc descriptor_limit_test.cc http_admin_test.cc local_rpc_test.cc posix_disk_test.cc reactor_test.cc reactor_work_test.cc
+moldau_test(host_test PARSES
+  SOURCES console_diag_test.cc crash_report_test.cc descriptor_limit_test.cc utf8_test.cc disk/posix_disk_test.cc
+    disk/timed_disk_test.cc http/http_admin_test.cc reactor/reactor_test.cc reactor/reactor_work_test.cc
+    reactor/shared_port_test.cc rpc/local_rpc_test.cc tls/tls_watch_test.cc
   DEPS host)
-moldau_test(host_grpc_test SOURCES grpc_rpc_test.cc DEPS host_grpc)
+moldau_test(host_tls_test PARSES
+  SOURCES secret_file_test.cc tls/ca_test.cc tls/certificate_test.cc tls/key_store_test.cc tls/tls_context_test.cc
+    tls/tls_stream_test.cc
+  DEPS host_tls)
+moldau_test(host_http_client_test PARSES SOURCES http/http_client_test.cc http/http_client_tls_test.cc
+  DEPS host PkgConfig::cpp_httplib)
+moldau_test(host_receive_buffer_test PARSES SOURCES reactor/receive_buffer_test.cc DEPS host)
+moldau_test(host_grpc_test SOURCES rpc/grpc_rpc_test.cc DEPS host_grpc)

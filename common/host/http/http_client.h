@@ -1,0 +1,38 @@
+// The real io::HttpClient. cpp-httplib writes requests and parses responses, on a connection that
+// enforces deadlines, limits and cancellation (http_connection.h). It starts no thread. Only the
+// lookup of a host name cannot be interrupted.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "common/base/time.h"
+#include "common/io/http.h"
+
+namespace host {
+
+// These options contain a private key, so they are never printed.
+struct HttpTlsOptions {
+  // Every certificate in these is trusted, whether it is a root or not. Without either, the
+  // system's CAs are trusted. The file is read for each connection.
+  std::string ca_pem;
+  std::string ca_file;
+  bool verifies_server = true;
+  std::string certificate_pem;  // the client's own certificate and its chain, if it has one
+  std::string key_pem;
+};
+
+struct HttpClientOptions {
+  HttpTlsOptions tls;
+  // If set, connections go to this host. The URL's host is still the one that is verified.
+  std::string connect_to;
+  // The last connection is used again unless it was idle for this long. Zero disables that.
+  base::Duration keep_alive{};
+  // Whether spaces, non-ASCII bytes and +',; in a URL are percent-encoded. A client that follows
+  // redirects needs this, because cpp-httplib decodes the Location header.
+  bool escapes_urls = false;
+};
+
+std::unique_ptr<io::HttpClient> make_http_client(HttpClientOptions options = {});
+
+}  // namespace host
