@@ -6,8 +6,8 @@
 
 #include <map>
 
-#include "common/host/grpc_common.h"
-#include "common/host/grpc_tls.h"
+#include "common/host/rpc/grpc_common.h"
+#include "common/host/rpc/grpc_tls.h"
 
 namespace host {
 namespace {
@@ -60,6 +60,21 @@ struct Call {
   grpc::ByteBuffer request;
   grpc::ByteBuffer reply;
 };
+
+// All channels of a process share one queue of callbacks. gRPC 1.51 frees it with the last channel
+// that made a call. When a callback drops that channel, as the callback of a cancelled call does,
+// its thread goes on to use the freed queue. This keeps one channel that made a call for ever. It
+// has no credentials, so the call fails without connecting anywhere.
+void keep_callback_queue() {
+  [[maybe_unused]] static const Call* const kCall = [] {
+    auto* const call = new Call;
+    call->request = grpc_detail::to_buffer("");
+    grpc::GenericStub(grpc::CreateChannel("", nullptr))
+        .UnaryCall(&call->context, path_of(""), {}, &call->request, &call->reply,
+                   [](const grpc::Status&) {});
+    return call;  // Its context owns the channel.
+  }();
+}
 
 // The open calls of a client. Executor.
 struct Calls {
@@ -180,7 +195,7 @@ class Client final : public io::RpcClient {
   void call(const std::string& method, std::string request, base::Duration timeout,
             io::RpcReply reply) override {
     if (calls_->open.size() >= limits_.calls_open_max) {
-      return refuse(std::move(reply), EAGAIN, "rpc: too many open calls");
+      return refuse(std::move(reply), EAGAIN, "rpc: too many calls are in flight");
     }
     if (request.size() > limits_.message_bytes_max) {
       return refuse(std::move(reply), EMSGSIZE, "rpc: the request of " + method + " is too large");
@@ -220,7 +235,7 @@ class Client final : public io::RpcClient {
       return std::unexpected(grpc_detail::to_error(status, has_left(call.context), what));
     }
     auto bytes = grpc_detail::to_string(call.reply);
-    if (!bytes) return io::io_failure(EBADMSG, what + ": unreadable reply");
+    if (!bytes) return io::io_failure(EBADMSG, what + ": the response cannot be read");
     return std::move(*bytes);
   }
   void refuse(io::RpcReply reply, int code, std::string what) {
@@ -242,6 +257,7 @@ class Client final : public io::RpcClient {
 std::unique_ptr<io::RpcClient> grpc_client(io::Executor& executor, const io::Address& address,
                                            GrpcLimits limits, const TlsContext* node) {
   grpc_detail::silence_grpc_log();
+  keep_callback_queue();
   return std::make_unique<Client>(executor, address, limits, node);
 }
 

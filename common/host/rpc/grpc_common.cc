@@ -1,8 +1,12 @@
-#include "common/host/grpc_common.h"
+#include "common/host/rpc/grpc_common.h"
 
 #include <grpc/support/log.h>
 
+#include <algorithm>
+#include <atomic>
 #include <charconv>
+#include <memory>
+#include <utility>
 #include <vector>
 
 namespace host::grpc_detail {
@@ -10,7 +14,42 @@ namespace {
 
 thread_local LogCapture* capture = nullptr;
 
+using TellFailure = std::function<void(const std::string&)>;
+
+// Never destroyed, because gRPC's threads may log while the process exits.
+std::atomic<std::shared_ptr<const TellFailure>>& handshake_watcher() {
+  static auto* const kWatcher = new std::atomic<std::shared_ptr<const TellFailure>>();
+  return *kWatcher;
+}
+
+// What follows `start`, without the attributes that gRPC appends. Empty if there is no `start`.
+std::string_view text_after(std::string_view text, std::string_view start) {
+  const std::size_t at = text.find(start);
+  if (at == std::string_view::npos) return {};
+  text.remove_prefix(at + start.size());
+  return text.substr(0, text.find(" {"));
+}
+
+// OpenSSL's reason is in one line. A later one, which only servers write, gives up the connection.
+void find_failed_handshake(std::string_view message) {
+  thread_local std::string of_openssl;
+  if (message.starts_with("Handshake failed with fatal error")) {
+    message.remove_suffix(message.ends_with('.') ? 1 : 0);
+    of_openssl = message.substr(message.rfind(':') + 1);
+  }
+  const auto tell = handshake_watcher().load();
+  if (tell == nullptr || !message.starts_with("Handshaking failed: ")) return;
+  const std::string reason = std::exchange(of_openssl, {});
+  const std::string_view own = text_after(message, "Custom verification check failed with error: ");
+  if (!own.empty()) {
+    (*tell)(std::string(own.starts_with("UNAUTHENTICATED: ") ? own.substr(17) : own));
+  } else if (message.contains("tsi_error")) {  // otherwise the peer just left
+    (*tell)(reason.empty() ? "the TLS library refused it" : reason);
+  }
+}
+
 void log_line(gpr_log_func_args* line) {
+  find_failed_handshake(line->message);
   if (capture != nullptr && line->severity == GPR_LOG_SEVERITY_ERROR) capture->add(line->message);
 }
 
@@ -74,5 +113,20 @@ void LogCapture::add(const char* message) {
 }
 
 void silence_grpc_log() { gpr_set_log_function(log_line); }
+
+void watch_handshakes(TellFailure tell) {
+  handshake_watcher() = std::make_shared<const TellFailure>(std::move(tell));
+  gpr_set_log_verbosity(GPR_LOG_SEVERITY_DEBUG);
+}
+
+std::string host_of(std::string peer) {
+  peer.erase(0, peer.find(':') + 1);
+  peer.erase(std::min(peer.rfind(':'), peer.size()));
+  for (const std::string_view bracket : {"%5B", "%5D", "[", "]"}) {
+    if (const std::size_t at = peer.find(bracket); at != std::string::npos)
+      peer.erase(at, bracket.size());
+  }
+  return peer;
+}
 
 }  // namespace host::grpc_detail

@@ -5,11 +5,12 @@
 #include <grpcpp/support/channel_arguments.h>
 #include <grpcpp/support/status.h>
 
+#include <functional>
 #include <optional>
 #include <string>
 
 #include "common/base/mutex.h"
-#include "common/host/grpc_rpc.h"
+#include "common/host/rpc/grpc_rpc.h"
 
 namespace host::grpc_detail {
 
@@ -36,6 +37,11 @@ class LogCapture {
   std::string text_;
 };
 void silence_grpc_log();
+// gRPC reports a server's failed TLS handshakes only in its log. `tell` runs on gRPC's threads, and
+// replaces the one before.
+void watch_handshakes(std::function<void(const std::string& why)> tell);
+// The IP address in gRPC's name of a peer, such as "ipv6:%5B::1%5D:4711".
+std::string host_of(std::string peer);
 
 // The way to an executor that may end before gRPC's threads do.
 class Gate {

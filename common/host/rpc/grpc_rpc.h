@@ -13,7 +13,11 @@
 #pragma once
 
 #include <chrono>
+#include <expected>
+#include <functional>
 #include <memory>
+#include <optional>
+#include <string>
 
 #include "common/base/node_identity.h"
 #include "common/io/error.h"
@@ -53,12 +57,20 @@ class GrpcServer {
   // With `nodes`, which outlives this, also by mutual TLS, to nodes of its cluster.
   void start_without_port(const TlsContext* nodes = nullptr);
   void adopt(int socket, bool is_tls = false);
-  // Asked on the executor before every handler: why not, which is answered as EACCES. A plain
-  // connection has no `caller`.
-  using Guard = std::function<std::optional<std::string>(
-      const std::optional<base::NodeIdentity>& caller, const std::string& method,
-      const std::string& request)>;
+  struct Call {
+    const std::optional<base::NodeIdentity>& caller;  // nothing on a plain connection
+    const std::string& host;
+    const std::string& method;
+    const std::string& request;
+  };
+  using OnReply = std::function<void(const std::string& reply)>;
+  // Asked on the executor before every handler. The error says why not, and is answered as EACCES.
+  // The value, unless it is empty, is shown the handler's reply.
+  using Guard = std::function<std::expected<OnReply, std::string>(const Call& call)>;
   void guard(Guard guard);
+  // Told on the executor why a peer's TLS handshake failed; gRPC does not say which peer. Before
+  // start_without_port(), and for one server of a process.
+  void on_failed_handshake(std::function<void(const std::string& why)> tell);
   // Breaks every call and stream and waits until gRPC has let go of them. Any thread; no handler is
   // begun afterwards. Replies and sinks that a service still holds do nothing.
   void stop();

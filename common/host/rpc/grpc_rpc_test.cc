@@ -1,12 +1,15 @@
 // Over real loopback sockets, each end on a reactor of its own.
-#include "common/host/grpc_rpc.h"
+#include "common/host/rpc/grpc_rpc.h"
 
 #include <gtest/gtest.h>
 
+#include <filesystem>
+#include <fstream>
 #include <future>
+#include <set>
 #include <thread>
 
-#include "common/host/socket_client_test.h"
+#include "common/host/reactor/socket_client_test.h"
 
 namespace host {
 namespace {
@@ -241,6 +244,37 @@ TEST_F(GrpcRpcTest, ClientEndsWithOpenCalls) {
   });
   gone_.get_future().get();
   server_.on_reactor([&] { kept.front()("late"); });
+}
+
+// The IDs of the threads on which gRPC runs callbacks.
+std::set<std::string> callback_threads() {
+  std::set<std::string> ids;
+  for (const auto& task : std::filesystem::directory_iterator("/proc/self/task")) {
+    std::string name;
+    std::ifstream(task.path() / "comm") >> name;
+    if (name == "nexting_thread") ids.insert(task.path().filename());
+  }
+  return ids;
+}
+
+// Goal: a process without a server, such as the operator, may destroy its only client while a call
+// is open. Method: gRPC frees its queue of callbacks together with the queue's threads, so the
+// threads must outlive every client.
+TEST_F(GrpcRpcTest, CallbackQueueOutlivesTheLastClient) {
+  listen();
+  rpc_.reset();
+  EXPECT_FALSE(call("A/Echo", ""));
+  const std::set<std::string> threads = callback_threads();
+  if (threads.empty()) GTEST_SKIP() << "this version of gRPC has no queue of callbacks";
+  for (int round = 0; round < 20; ++round) {
+    client_thread_.on_reactor([&] {
+      client_->call("A/Echo", "", 10s, [](const Result&) { ADD_FAILURE(); });
+      client_.reset();
+    });
+    connect();
+    EXPECT_FALSE(call("A/Echo", ""));
+  }
+  EXPECT_THAT(callback_threads(), testing::IsSupersetOf(threads));
 }
 
 }  // namespace

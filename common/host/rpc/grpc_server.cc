@@ -11,8 +11,8 @@
 
 #include "common/base/check.h"
 #include "common/base/mutex.h"
-#include "common/host/grpc_common.h"
-#include "common/host/grpc_tls.h"
+#include "common/host/rpc/grpc_common.h"
+#include "common/host/rpc/grpc_tls.h"
 
 namespace host {
 namespace {
@@ -42,26 +42,26 @@ class Exchange final : public grpc::ServerGenericBidiReactor,
   }
 
   void OnReadDone(bool ok) override {
-    if (!ok) return finish({grpc::StatusCode::INVALID_ARGUMENT, "no request"});
+    if (!ok) return finish({grpc::StatusCode::INVALID_ARGUMENT, "the call has no request"});
     auto bytes = grpc_detail::to_string(request_);
     request_.Clear();
-    if (!bytes) return finish({grpc::StatusCode::INVALID_ARGUMENT, "unreadable request"});
+    if (!bytes) return finish({grpc::StatusCode::INVALID_ARGUMENT, "the request cannot be read"});
     const bool posted =
         gate_->post([self = shared_from_this(), bytes = std::move(*bytes)]() mutable {
           self->dispatch_(self->method_, std::move(bytes), self);
         });
-    if (!posted) finish({grpc::StatusCode::UNAVAILABLE, "the server is ending"});
+    if (!posted) finish({grpc::StatusCode::UNAVAILABLE, "the server is shutting down"});
   }
   void OnWriteDone(bool ok) override {
     const base::Lock lock(mutex_);
     writing_ = false;
     if (finished_) return;
-    if (!ok) return finish_locked({grpc::StatusCode::CANCELLED, "not written"});
+    if (!ok) return finish_locked({grpc::StatusCode::CANCELLED, "the response could not be sent"});
     queue_bytes_ -= queue_.front().Length();
     queue_.pop_front();
     write_next();
   }
-  void OnCancel() override { finish({grpc::StatusCode::CANCELLED, "the peer is gone"}); }
+  void OnCancel() override { finish({grpc::StatusCode::CANCELLED, "the peer disconnected"}); }
   void OnDone() override {
     gate_->post([self = shared_from_this()] { self->tell_gone(); });
     self_.reset();
@@ -91,7 +91,7 @@ class Exchange final : public grpc::ServerGenericBidiReactor,
     }
     if (queue_.size() >= limits_.stream_messages_max ||
         (!queue_.empty() && queue_bytes_ + message.size() > limits_.stream_bytes_max)) {
-      finish_locked(grpc_detail::to_status({EOVERFLOW, "stream: the subscriber does not keep up"}));
+      finish_locked(grpc_detail::to_status({EOVERFLOW, "stream: the subscriber is too slow"}));
       return false;
     }
     queue_.push_back(grpc_detail::to_buffer(message));
@@ -108,6 +108,7 @@ class Exchange final : public grpc::ServerGenericBidiReactor,
   }
 
   std::optional<base::NodeIdentity> caller;
+  std::string host;
   std::weak_ptr<io::RpcSink> sink;  // executor
 
  private:
@@ -120,7 +121,7 @@ class Exchange final : public grpc::ServerGenericBidiReactor,
       writing_ = true;
       StartWrite(&queue_.front());
     } else if (ending_) {
-      finish_locked(grpc_detail::to_status({ECONNRESET, "stream: ended by the service"}));
+      finish_locked(grpc_detail::to_status({ECONNRESET, "stream: closed by the service"}));
     }
   }
   void finish(const grpc::Status& status) {
@@ -187,11 +188,14 @@ class GrpcServer::Hub final : public io::RpcServer,
           if (const auto hub = weak.lock()) {
             hub->dispatch(name, std::move(request), self);
           } else {
-            self->reply(io::io_failure(ECONNRESET, "the server has ended"));
+            self->reply(io::io_failure(ECONNRESET, "the server has shut down"));
           }
         },
         limits);
-    if (guard) exchange->caller = caller_of(context->auth_context().get());
+    if (guard) {
+      exchange->caller = caller_of(context->auth_context().get());
+      exchange->host = grpc_detail::host_of(context->peer());
+    }
     exchange->begin();
     return exchange.get();
   }
@@ -260,6 +264,12 @@ class GrpcServer::Hub final : public io::RpcServer,
     return io::Address{address.host, static_cast<std::uint16_t>(port)};
   }
 
+  void on_failed_handshake(std::function<void(const std::string&)> tell) {
+    grpc_detail::watch_handshakes([gate = gate_, tell = std::move(tell)](const std::string& why) {
+      gate->post([tell, why] { tell(why); });
+    });
+  }
+
   void stop() {
     gate_->close();
     if (server_ == nullptr) return;
@@ -275,19 +285,22 @@ class GrpcServer::Hub final : public io::RpcServer,
  private:
   void dispatch(const std::string& method, std::string request,
                 const std::shared_ptr<Exchange>& exchange) {
-    if (const auto why = guard ? guard(exchange->caller, method, request) : std::nullopt) {
-      return exchange->reply(io::io_failure(EACCES, *why));
-    }
+    std::expected<OnReply, std::string> allowed;
+    if (guard) allowed = guard({exchange->caller, exchange->host, method, request});
+    if (!allowed) return exchange->reply(io::io_failure(EACCES, allowed.error()));
     if (const auto at = unary_.find(method); at != unary_.end()) {
-      return at->second(std::move(request),
-                        [exchange](io::IoResult<std::string> result) { exchange->reply(result); });
+      return at->second(std::move(request), [exchange, on_reply = *std::move(allowed)](
+                                                io::IoResult<std::string> result) {
+        if (result && on_reply) on_reply(*result);
+        exchange->reply(result);
+      });
     }
     if (const auto at = streaming_.find(method); at != streaming_.end()) {
       auto sink = std::make_shared<Sink>(exchange);
       exchange->sink = sink;
       return at->second(std::move(request), std::move(sink));
     }
-    exchange->reply(io::io_failure(ENOSYS, "rpc: nobody serves " + method));
+    exchange->reply(io::io_failure(ENOSYS, "rpc: unknown method " + method));
   }
 
   const GatePtr gate_;
@@ -308,6 +321,9 @@ io::IoResult<io::Address> GrpcServer::listen(const io::Address& address) {
 void GrpcServer::start_without_port(const TlsContext* nodes) { hub_->start_without_port(nodes); }
 void GrpcServer::adopt(int socket, bool is_tls) { hub_->adopt(socket, is_tls); }
 void GrpcServer::guard(Guard guard) { hub_->guard = std::move(guard); }
+void GrpcServer::on_failed_handshake(std::function<void(const std::string&)> tell) {
+  hub_->on_failed_handshake(std::move(tell));
+}
 void GrpcServer::stop() { hub_->stop(); }
 
 }  // namespace host

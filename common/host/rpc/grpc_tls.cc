@@ -1,4 +1,4 @@
-#include "common/host/grpc_tls.h"
+#include "common/host/rpc/grpc_tls.h"
 
 #include <grpcpp/security/tls_credentials_options.h>
 
@@ -14,7 +14,7 @@ std::optional<base::NodeIdentity> node_among(const std::vector<grpc::string_ref>
   return std::nullopt;
 }
 
-// Asked after the chain was found good, in place of a check of host names.
+// gRPC calls this verifier after it has verified the chain. It replaces the check of the host name.
 class NodeVerifier final : public tls::ExternalCertificateVerifier {
  public:
   NodeVerifier(std::string cluster, bool of_controllers)
@@ -25,10 +25,13 @@ class NodeVerifier final : public tls::ExternalCertificateVerifier {
     const auto node = node_among(request->uri_names());
     const bool fits = node && node->cluster == cluster_ &&
                       (!of_controllers_ || node->role == base::NodeRole::kController);
+    const grpc::string_ref name = request->common_name();
+    const std::string owner = node ? node->uri() : "CN=" + std::string(name.begin(), name.end());
     *status =
         fits ? grpc::Status::OK
              : grpc::Status(grpc::StatusCode::UNAUTHENTICATED,
-                            "the certificate is not of the right node of moldau://" + cluster_);
+                            "the certificate does not belong to a permitted node of moldau://" +
+                                cluster_ + ", but to " + owner);
     return true;
   }
   void Cancel(tls::TlsCustomVerificationCheckRequest*) override {}
@@ -39,7 +42,10 @@ class NodeVerifier final : public tls::ExternalCertificateVerifier {
 };
 
 std::shared_ptr<tls::CertificateProviderInterface> provider_of(const TlsContext& node) {
-  [[maybe_unused]] static const bool kStarted = (grpc_init(), true);
+  [[maybe_unused]] static const bool kStarted = [] {
+    grpc_init();
+    return true;
+  }();
   return std::make_shared<tls::FileWatcherCertificateProvider>(
       node.checked_identity_file(), node.checked_identity_file(), node.checked_trust_file(), 1);
 }
