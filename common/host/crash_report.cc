@@ -59,13 +59,14 @@ void on_crash(int signal, siginfo_t* info, void*) {
   ::signal(SIGALRM, SIG_DFL);
   alarm(kReportSeconds);
   say(program_name);
-  say(" died of ");
+  say(" crashed with ");
   say(name_of(signal));
   if (signal != SIGABRT) {
     say(" at address ");
     say_address(info->si_addr);
   }
-  say("; its stack, for addr2line -Cfpie with what stands in brackets behind the +:\n");
+  say("; stack trace follows (to resolve a frame, pass the offset after its + to addr2line "
+      "-Cfpie):\n");
   std::array<void*, kFramesMax> frames{};
   backtrace_symbols_fd(frames.data(), backtrace(frames.data(), kFramesMax), STDERR_FILENO);
   raise(signal);  // the handler is gone by now: the default ends the process once we return

@@ -14,7 +14,8 @@ TEST(CrashReport, SaysTheSignalAndTheStackAndDiesOfIt) {
         report_crashes("moldau-test");
         raise(SIGSEGV);
       },
-      testing::KilledBySignal(SIGSEGV), R"(moldau-test died of SIGSEGV at address 0x[0-9a-f]+; (.*
+      testing::KilledBySignal(SIGSEGV),
+      R"(moldau-test crashed with SIGSEGV at address 0x[0-9a-f]+; (.*
 )+.*\[0x[0-9a-f]+\])");
 }
 
@@ -26,7 +27,7 @@ TEST(CrashReport, FollowsAFailedCheck) {
         CHECK(holds);
       },
       testing::KilledBySignal(SIGABRT), R"(holds(.*
-)+moldau-test died of SIGABRT; its stack)");
+)+moldau-test crashed with SIGABRT; stack trace)");
 }
 
 }  // namespace

@@ -7,7 +7,7 @@
 namespace host {
 namespace {
 
-// More would not be used: an idle log keeps none.
+// More descriptors would go unused, because an idle log keeps no file open.
 constexpr std::size_t kFilesMax = 8192;
 constexpr std::size_t kRestMax = 1024;
 
@@ -17,7 +17,7 @@ void raise_descriptor_limit() {
   rlimit limit{};
   if (getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur >= limit.rlim_max) return;
   limit.rlim_cur = limit.rlim_max;
-  setrlimit(RLIMIT_NOFILE, &limit);  // a refusal leaves it as it was
+  setrlimit(RLIMIT_NOFILE, &limit);  // If this fails, the limit stays as it was.
 }
 
 DescriptorShares share_descriptors(std::size_t limit) {

@@ -1,23 +1,22 @@
-// How many files and connections this process may have open.
+// Manages how many files and connections this process may have open.
 #pragma once
 
 #include <cstddef>
 
 namespace host {
 
-// Raises the limit as far as the system lets a process do it by itself: shells and service managers
-// often leave 1,024, which a broker's partitions and clients soon exceed. Call first in main().
+// Raises the soft limit to the hard limit. Shells and service managers often set it to 1,024, which
+// a broker's partitions and clients soon exceed. Call this first in main().
 void raise_descriptor_limit();
 
-// Who may have how many descriptors at a time, so that a crowd of clients cannot keep logs from
-// being opened. What is left is for everything else: the metadata, other brokers, the files of a
-// moment.
+// Divides the descriptors, so that many clients cannot prevent logs from being opened. The
+// remainder is for the metadata, other brokers and temporary files.
 struct DescriptorShares {
-  std::size_t files = 0;  // that logs keep open
+  std::size_t files = 0;  // counts the files that logs keep open
   std::size_t connections = 0;
 };
 DescriptorShares share_descriptors(std::size_t limit);
-// Of the limit as it is now.
+// Divides the current limit.
 DescriptorShares share_descriptors();
 
 }  // namespace host

@@ -1,4 +1,4 @@
-// Where a program's randomness comes from: base::Random is seeded with it once.
+// Provides the system's randomness. A program seeds base::Random from it once.
 #pragma once
 
 #include <cstdint>
@@ -7,7 +7,7 @@
 namespace host {
 
 std::uint64_t system_seed();
-// 32 bytes that nobody can guess, for salts, nonces and passwords.
+// Returns 32 unpredictable bytes, for salts, nonces and passwords.
 std::string system_secret();
 
 }  // namespace host

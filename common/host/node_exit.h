@@ -1,4 +1,4 @@
-// How the programs of nodes end when they cannot run (docs/cli.md).
+// Lists the exit statuses of a node that cannot start. See docs/guide/cli.md.
 #pragma once
 
 #include "common/io/disk.h"
@@ -9,7 +9,7 @@ inline constexpr int kExitBadConfig = 3;
 inline constexpr int kExitDirectoryInUse = 4;
 inline constexpr int kExitDamagedData = 5;
 
-// For what kept a node from starting.
+// Returns the exit status for the error that prevented the start.
 int exit_code_for(const io::IoError& error);
 
 }  // namespace host

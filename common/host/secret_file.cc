@@ -50,7 +50,7 @@ std::expected<void, std::string> write_secret(const std::string& path, const std
   const Descriptor file(
       ::open(draft.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, is_public ? 0644 : 0600));
   if (!file.is_open()) return cannot("write", path, errno);
-  errno = ENOSPC;  // what a short write means
+  errno = ENOSPC;  // A short write sets no errno, and means that the disk is full.
   if (::write(file.get(), text.data(), text.size()) != std::ssize(text) ||
       ::fdatasync(file.get()) != 0 || std::rename(draft.c_str(), path.c_str()) != 0) {
     return cannot("write", path, errno);

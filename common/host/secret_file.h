@@ -1,5 +1,5 @@
-// Small files with keys, passwords and tokens. Errors name the file and tell nothing of what is in
-// it.
+// Reads and writes small files with keys, passwords and tokens. An error names the file, but never
+// quotes it.
 #pragma once
 
 #include <expected>
@@ -7,11 +7,11 @@
 
 namespace host {
 
-// Up to 4 MiB.
+// The file may have up to 4 MiB.
 std::expected<std::string, std::string> read_small_file(const std::string& path);
-// Without a byte order mark and the end of its line. Empty is an error.
+// Removes a byte order mark and the line end. An empty secret is an error.
 std::expected<std::string, std::string> read_secret(const std::string& path);
-// Replaces it whole. Only its owner may read it, unless `is_public`.
+// Replaces the file atomically. Only its owner may read it, unless `is_public` is true.
 std::expected<void, std::string> write_secret(const std::string& path, const std::string& text,
                                               bool is_public = false);
 

@@ -1,4 +1,4 @@
-#include "common/host/metrics_page.h"
+#include "common/host/metrics/metrics_page.h"
 
 #include "common/auth/crypto.h"
 #include "common/host/secret_file.h"
@@ -10,9 +10,9 @@ void serve_metrics(HttpAdmin& http, const Metrics& metrics, const std::string& t
     if (!token_file.empty()) {
       const auto token = read_secret(token_file);
       if (!token) return HttpReply{503, "moldau.metrics.token.file cannot be read\n"};
-      if (!auth::same_secret(request.authorization, "Bearer " + *token)) {
+      if (!auth::constant_time_equal(request.authorization, "Bearer " + *token)) {
         return HttpReply{
-            401, "send what is in moldau.metrics.token.file, as Authorization: Bearer TOKEN\n"};
+            401, "Send the token from moldau.metrics.token.file as Authorization: Bearer TOKEN.\n"};
       }
     }
     return HttpReply{200, metrics.text(), "text/plain; version=0.0.4; charset=utf-8"};

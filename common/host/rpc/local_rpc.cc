@@ -1,4 +1,4 @@
-#include "common/host/local_rpc.h"
+#include "common/host/rpc/local_rpc.h"
 
 #include <algorithm>
 #include <atomic>
@@ -38,14 +38,14 @@ void break_off(const LinkPtr& link, int code, std::string what) {
 class Sink final : public io::RpcSink {
  public:
   Sink(LinkPtr link, const LocalRpcLimits& limits) : link_(std::move(link)), limits_(limits) {}
-  ~Sink() override { break_off(link_, ECONNRESET, "stream: ended by the service"); }
+  ~Sink() override { break_off(link_, ECONNRESET, "stream: closed by the service"); }
 
   void send(std::string message) override {
     if (link_->gone) return;
     const std::size_t size = message.size();
     if (link_->messages.fetch_add(1) + 1 > limits_.stream_messages_max ||
         link_->bytes.fetch_add(size) + size > limits_.stream_bytes_max) {
-      break_off(link_, EOVERFLOW, "stream: the subscriber does not keep up");
+      break_off(link_, EOVERFLOW, "stream: the subscriber is too slow");
       if (on_gone) on_gone();
       return;
     }
@@ -86,7 +86,7 @@ class LocalRpc::Hub final : public io::RpcServer, public std::enable_shared_from
   void handle(const std::string& method, std::string request, io::RpcReply reply) {
     const auto at = unary_.find(method);
     if (at == unary_.end()) {
-      reply(io::io_failure(ENOSYS, "rpc: nobody serves " + method));
+      reply(io::io_failure(ENOSYS, "rpc: unknown method " + method));
     } else {
       at->second(std::move(request), std::move(reply));
     }
@@ -94,7 +94,7 @@ class LocalRpc::Hub final : public io::RpcServer, public std::enable_shared_from
   void open(const std::string& method, std::string request, const LinkPtr& link) {
     const auto at = streaming_.find(method);
     if (at == streaming_.end()) {
-      break_off(link, ENOSYS, "rpc: nobody serves " + method);
+      break_off(link, ENOSYS, "rpc: unknown method " + method);
       return;
     }
     std::erase_if(links_, [](const auto& weak) { return weak.expired(); });
@@ -109,7 +109,8 @@ class LocalRpc::Hub final : public io::RpcServer, public std::enable_shared_from
   }
   void close() {
     for (const auto& weak : links_) {
-      if (const auto link = weak.lock()) break_off(link, ECONNRESET, "stream: the server ended");
+      if (const auto link = weak.lock())
+        break_off(link, ECONNRESET, "stream: the server has shut down");
     }
     const base::Lock lock(mutex_);
     server_ = nullptr;
@@ -151,7 +152,8 @@ class Calls : public std::enable_shared_from_this<Calls> {
     const std::uint64_t id = ++last_;
     Call& call = open_[id];
     call.reply = std::move(reply);
-    call.limit.on_fire([this, id] { answer(id, io::io_failure(ETIMEDOUT, "rpc: no answer")); });
+    call.limit.on_fire(
+        [this, id] { answer(id, io::io_failure(ETIMEDOUT, "rpc: the call timed out")); });
     executor.timers().set(call.limit, executor.now() + timeout);
     return id;
   }
@@ -185,7 +187,7 @@ class Client final : public io::RpcClient {
             io::RpcReply reply) override {
     if (calls_->size() >= hub_->limits.calls_open_max) {
       calls_->executor.post([reply = std::move(reply)]() mutable {
-        reply(io::io_failure(EAGAIN, "rpc: too many open calls"));
+        reply(io::io_failure(EAGAIN, "rpc: too many calls are in flight"));
       });
       return;
     }
@@ -200,7 +202,7 @@ class Client final : public io::RpcClient {
         hub_->post([hub = hub_, method, request = std::move(request), answer]() mutable {
           hub->handle(method, std::move(request), std::move(answer));
         });
-    if (!posted) answer(io::io_failure(ECONNREFUSED, "rpc: the server ended"));
+    if (!posted) answer(io::io_failure(ECONNREFUSED, "rpc: the server has shut down"));
   }
 
   std::unique_ptr<io::RpcStream> subscribe(const std::string& method, std::string request,
@@ -210,7 +212,7 @@ class Client final : public io::RpcClient {
         hub_->post([hub = hub_, method, request = std::move(request), link]() mutable {
           if (!link->gone) hub->open(method, std::move(request), link);
         });
-    if (!posted) break_off(link, ECONNREFUSED, "rpc: the server ended");
+    if (!posted) break_off(link, ECONNREFUSED, "rpc: the server has shut down");
     return std::make_unique<Stream>(hub_, std::move(link));
   }
 
