@@ -8,7 +8,7 @@ namespace {
 
 class ImageTopics final : public group::Topics {
  public:
-  ImageTopics(meta::ImagePtr image, auth::Rights rights)
+  ImageTopics(meta::ImagePtr image, auth::Permissions rights)
       : image_(std::move(image)), rights_(std::move(rights)) {}
 
   // From 1, so that 0 is none.
@@ -50,12 +50,12 @@ class ImageTopics final : public group::Topics {
 
  private:
   const meta::ImagePtr image_;
-  const auth::Rights rights_;
+  const auth::Permissions rights_;
 };
 
 }  // namespace
 
-std::shared_ptr<const group::Topics> group_topics(meta::ImagePtr image, auth::Rights rights) {
+std::shared_ptr<const group::Topics> group_topics(meta::ImagePtr image, auth::Permissions rights) {
   return std::make_shared<ImageTopics>(std::move(image), std::move(rights));
 }
 

@@ -3,14 +3,14 @@
 
 #include <memory>
 
-#include "broker/group/consumer_topics.h"
-#include "common/auth/rights.h"
+#include "broker/group/topics.h"
+#include "common/auth/permissions.h"
 #include "common/meta/image.h"
 
 namespace broker {
 
 // Expressions find the topics that `rights` may describe.
-std::shared_ptr<const group::Topics> group_topics(meta::ImagePtr image,
-                                                  auth::Rights rights = auth::Rights::unlimited());
+std::shared_ptr<const group::Topics> group_topics(
+    meta::ImagePtr image, auth::Permissions rights = auth::Permissions::unlimited());
 
 }  // namespace broker

@@ -5,7 +5,7 @@
 #include <charconv>
 #include <vector>
 
-#include "common/auth/split.h"
+#include "common/base/text.h"
 
 namespace auth {
 namespace {
@@ -22,7 +22,7 @@ using Numbers = std::vector<unsigned>;
 std::optional<Numbers> numbers_in(std::string_view text, char between, int radix, unsigned most) {
   Numbers all;
   if (text.empty()) return all;
-  for (const std::string_view part : split(text, between)) {
+  for (const std::string_view part : base::split(text, between)) {
     const auto read = std::from_chars(part.begin(), part.end(), all.emplace_back(), radix);
     if (read.ec != std::errc() || read.ptr != part.end() || all.back() > most) return std::nullopt;
   }
@@ -87,19 +87,22 @@ Operations Acl::operations() const {
 
 std::optional<std::string> Acl::why_invalid() const {
   if (!within(resource, Resource::kTopic, Resource::kUser))
-    return "An ACL names one type of resource.";
+    return "An ACL must name one resource type.";
   if (!within(pattern, Pattern::kLiteral, Pattern::kPrefixed))
-    return "An ACL is literal or prefixed.";
+    return "The pattern type of an ACL must be literal or prefixed.";
   if (!within(operation, Operation::kAll, Operation::kTwoPhaseCommit))
-    return "An ACL names one operation, or All.";
-  if (!within(permission, Permission::kDeny, Permission::kAllow)) return "An ACL allows or denies.";
-  if (name.empty()) return "The resource has no name.";
+    return "An ACL must name one operation, or All.";
+  if (!within(permission, Permission::kDeny, Permission::kAllow))
+    return "The permission type of an ACL must be allow or deny.";
+  if (name.empty()) return "The resource name must not be empty.";
   if (resource == Resource::kCluster && name != kClusterName)
-    return "The name of the cluster is kafka-cluster.";
+    return "The name of the cluster resource must be kafka-cluster.";
   if (std::max({name.size(), principal.size(), host.size()}) > kTextBytesMax) {
-    return "A name, principal or host has at most " + std::to_string(kTextBytesMax) + " bytes.";
+    return "A resource name, principal or host must not be longer than " +
+           std::to_string(kTextBytesMax) + " bytes.";
   }
-  if (!principal.contains(':')) return "A principal has a type: write User:" + principal + ".";
+  if (!principal.contains(':'))
+    return "A principal must include its type, as in User:" + principal + ".";
   return std::nullopt;
 }
 

@@ -1,5 +1,5 @@
-// Kafka's ACLs: one rule, the filters that find rules, and what rules decide. The numbers are the
-// protocol's, and stand in the metadata log.
+// Defines Kafka's ACLs, the filters that select them, and what they decide. The numbers of the
+// enums are those of the protocol, and are stored in the metadata log.
 #pragma once
 
 #include <compare>
@@ -46,11 +46,11 @@ inline constexpr std::string_view kClusterName = "kafka-cluster";
 inline constexpr std::string_view kEveryUser = "User:*";
 inline constexpr std::string_view kAnonymous = "ANONYMOUS";
 
-// As Kafka's tools write them: "TransactionalId", "DescribeConfigs".
+// These return the names that Kafka's tools use, such as "TransactionalId" and "DescribeConfigs".
 std::string_view name(Resource resource);
 std::string_view name(Operation operation);
 
-// A set, as in the fields AuthorizedOperations.
+// A set of operations has one bit for each, as in the protocol's AuthorizedOperations fields.
 using Operations = std::uint16_t;
 constexpr Operations bit(Operation operation) {
   return static_cast<Operations>(1U << static_cast<unsigned>(operation));
@@ -68,14 +68,14 @@ struct Acl {
 
   bool is_wildcard() const { return pattern == Pattern::kLiteral && name == "*"; }
   bool covers(std::string_view resource_name) const;
-  // What it allows or denies, with what that implies.
+  // Returns the operations that the ACL allows or denies, including the implied ones.
   Operations operations() const;
   std::optional<std::string> why_invalid() const;
-  // "allow User:alice Read on Topic orders-*"
+  // Returns a text such as "allow User:alice Read on Topic orders-*".
   std::string to_string() const;
 };
 
-// Nothing and kAny match all.
+// A field that is absent or kAny matches every ACL.
 struct AclFilter {
   std::optional<std::string> principal;
   std::optional<std::string> host;
@@ -89,8 +89,8 @@ struct AclFilter {
   bool matches(const Acl& acl) const;
 };
 
-// One spelling for each address, Java's: IPv6 with all eight groups, IPv4 without "::ffff:".
-// Nothing when it is no address.
+// Returns Java's spelling of an IP address: IPv6 has all eight groups, and IPv4 has no "::ffff:".
+// Returns nothing if `text` is not an address.
 std::optional<std::string> canonical_address(std::string_view text);
 inline std::string canonical_host(const std::string& text) {
   return canonical_address(text).value_or(text);
@@ -105,11 +105,11 @@ struct Action {
 };
 
 struct Explanation {
-  const Acl* rule = nullptr;  // that decides; null: none applies
-  bool has_rules = false;     // the resource has some, for whomever
+  const Acl* rule = nullptr;  // is the ACL that decides, or null if none applies
+  bool has_rules = false;     // The resource has an ACL for some principal.
 };
 
-// The slow way, rule by rule. Brokers go by rights.h.
+// Evaluates the ACLs one by one, which is slow. Brokers use permissions.h.
 Explanation explain(std::span<const Acl> acls, const Action& action);
 
 }  // namespace auth

@@ -4,12 +4,12 @@
 
 #include <algorithm>
 
-#include "common/auth/split.h"
+#include "common/base/text.h"
 
 namespace auth {
 namespace {
 
-// Takes what stands before the next slash that is not escaped, and the slash.
+// Returns the text before the next unescaped slash, and removes both from `text`.
 std::optional<std::string> take_part(std::string_view& text) {
   for (std::size_t at = 0; at < text.size(); at += text[at] == '\\' ? 2U : 1U) {
     if (text[at] != '/') continue;
@@ -20,7 +20,7 @@ std::optional<std::string> take_part(std::string_view& text) {
   return std::nullopt;
 }
 
-// The other case of a letter of Latin-1, Latin Extended-A, Greek or Cyrillic.
+// Changes the case of a letter of Latin-1, Latin Extended-A, Greek or Cyrillic.
 unsigned in_case(unsigned point, bool upper) {
   struct Capitals {
     unsigned first, last, distance;
@@ -67,7 +67,7 @@ struct NameRules::Rule {
     }
   }
 
-  // As Java does: every match, also an empty one right behind another.
+  // Replaces every match as Java does, including an empty match right after another.
   std::string replace_all(const std::string& subject) const {
     std::vector<re2::StringPiece> groups(
         static_cast<std::size_t>(pattern.NumberOfCapturingGroups()) + 1);
@@ -98,9 +98,9 @@ std::expected<NameRules, std::string> NameRules::parse(std::string_view text) {
   const auto take_rest = [&] {
     const std::string_view rest = text.substr(0, text.find(','));
     text.remove_prefix(std::min(text.size(), rest.size() + 1));
-    return trimmed(rest);
+    return base::trim(rest);
   };
-  for (text = trimmed(text); !text.empty(); text = trimmed(text)) {
+  for (text = base::trim(text); !text.empty(); text = base::trim(text)) {
     if (!text.starts_with("RULE:")) {
       if (take_rest() != "DEFAULT")
         return wrong("is neither DEFAULT nor RULE:pattern/replacement/");
@@ -112,11 +112,12 @@ std::expected<NameRules, std::string> NameRules::parse(std::string_view text) {
     const auto replacement = take_part(text);
     if (!pattern || !replacement) return wrong("is not of the form RULE:pattern/replacement/");
     auto rule = std::make_shared<Rule>(*pattern);
-    if (!rule->pattern.ok()) return wrong("is no pattern of RE2: " + rule->pattern.error());
+    if (!rule->pattern.ok())
+      return wrong("is not a valid RE2 regular expression: " + rule->pattern.error());
     rule->replacement = *replacement;
     rule->letter_case = take_rest();
     if (!rule->letter_case.empty() && rule->letter_case != "L" && rule->letter_case != "U")
-      return wrong("may end with L or U only");
+      return wrong("may end only with L or U");
     all.rules_.push_back(std::move(rule));
   }
   if (all.rules_.empty()) all.rules_.emplace_back();

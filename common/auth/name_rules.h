@@ -1,4 +1,4 @@
-// ssl.principal.mapping.rules: from the subject of a certificate to the name of a user.
+// Implements ssl.principal.mapping.rules, which map the subject of a certificate to a user name.
 #pragma once
 
 #include <expected>
@@ -12,14 +12,15 @@ namespace auth {
 
 class NameRules {
  public:
-  // DEFAULT and RULE:pattern/replacement/[LU], with commas between. The error names the rule.
+  // `text` is a comma-separated list of DEFAULT and RULE:pattern/replacement/[LU]. An error names
+  // the rule.
   static std::expected<NameRules, std::string> parse(std::string_view text);
-  // By the first rule that matches the whole subject; nothing when none does.
+  // Applies the first rule that matches the whole subject. Returns nothing if no rule does.
   std::optional<std::string> user_of(const std::string& subject) const;
 
  private:
   struct Rule;
-  std::vector<std::shared_ptr<const Rule>> rules_;  // null: DEFAULT
+  std::vector<std::shared_ptr<const Rule>> rules_;  // A null entry stands for DEFAULT.
 };
 
 }  // namespace auth

@@ -1,4 +1,4 @@
-// Owners for what OpenSSL hands out.
+// Gives the objects that OpenSSL allocates an owner that frees them.
 #pragma once
 
 #include <memory>

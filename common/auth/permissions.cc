@@ -1,4 +1,4 @@
-#include "common/auth/rights.h"
+#include "common/auth/permissions.h"
 
 #include <algorithm>
 #include <map>
@@ -25,7 +25,8 @@ bool is_prefix(const Acl* acl) { return acl->is_wildcard() || acl->pattern == Pa
 
 }  // namespace
 
-// A radix tree for each type of resource, all in one array. The roots come first, by type.
+// Holds a radix tree for each resource type in one array, which starts with the roots in order of
+// type.
 class NameTree {
  public:
   struct Written {
@@ -52,11 +53,11 @@ class NameTree {
     for (std::size_t i = 0; i < branches.size(); ++i) nodes_.push_back(grow(branches[i], branches));
   }
 
-  // `as_prefix`: only what holds for every name that begins so.
+  // With `as_prefix`, the result has only what applies to every name that begins with `name`.
   Verdict find(Resource resource, std::string_view name, bool as_prefix = false) const {
     Verdict found;
     for (const Node* node = &nodes_[static_cast<std::size_t>(resource)];;) {
-      // Labels and rows of children are short: loops are quicker than calls.
+      // Labels and lists of children are short, so loops are faster than library calls.
       if (name.size() < node->label_size) return found;
       for (std::size_t i = 0; i < node->label_size; ++i) {
         if (name[i] != labels_[node->label + i]) return found;
@@ -80,14 +81,14 @@ class NameTree {
 
  private:
   struct Node {
-    std::uint32_t label = 0;  // what follows its first byte
+    std::uint32_t label = 0;  // is the position in labels_, and leaves out the first byte
     std::uint32_t first_child = 0;
     std::uint16_t label_size = 0;
     std::uint16_t children = 0;
     Verdict prefixed;
     Verdict literal;
   };
-  // The rules at and below a node. Their paths share `depth` bytes.
+  // A branch has the ACLs at and below a node. Their paths share `depth` bytes.
   struct Branch {
     std::span<const Acl*> acls;
     std::size_t depth;
@@ -119,7 +120,11 @@ class NameTree {
   void add(const Acl* acl, Node& node) {
     const bool allows = acl->permission == Permission::kAllow;
     Verdict& verdict = is_prefix(acl) ? node.prefixed : node.literal;
-    (allows ? verdict.allowed : verdict.denied) |= acl->operations();
+    if (allows) {
+      verdict.allowed |= acl->operations();
+    } else {
+      verdict.denied |= acl->operations();
+    }
     if (allows && acl->resource == Resource::kTopic &&
         (acl->operations() & bit(Operation::kWrite)) != 0) {
       written_topics_.push_back({std::string(path_of(acl)), is_prefix(acl)});
@@ -127,7 +132,7 @@ class NameTree {
   }
 
   std::vector<Node> nodes_;
-  std::string first_bytes_;  // by node
+  std::string first_bytes_;  // has one byte for each node
   std::string labels_;
   std::vector<Written> written_topics_;
 };
@@ -136,34 +141,35 @@ class CompiledAcls {
  public:
   using Who = std::pair<std::string, std::string>;  // principal and host
   std::map<Who, NameTree> trees;
-  std::optional<NameTree> ruled;  // all rules, where what has none is open
+  // This tree has all ACLs. It exists only if resources without an ACL are allowed to everyone.
+  std::optional<NameTree> all_acls;
 
-  bool is_open(Resource resource, std::string_view name) const {
-    if (!ruled) return false;
-    const Verdict any = ruled->find(resource, name);
+  bool is_allowed_for_lack_of_acls(Resource resource, std::string_view name) const {
+    if (!all_acls) return false;
+    const Verdict any = all_acls->find(resource, name);
     return any.allowed == 0 && any.denied == 0;
   }
 };
 
 std::shared_ptr<const CompiledAcls> compile(std::span<const Acl* const> acls,
                                             bool open_without_rules) {
-  std::map<CompiledAcls::Who, std::vector<const Acl*>> by_whom;
+  std::map<CompiledAcls::Who, std::vector<const Acl*>> by_principal_and_host;
   std::vector<const Acl*>* same = nullptr;
   for (const Acl* acl : acls) {
     if (same == nullptr || same->back()->principal != acl->principal ||
         same->back()->host != acl->host) {
-      same = &by_whom[{acl->principal, canonical_host(acl->host)}];
+      same = &by_principal_and_host[{acl->principal, canonical_host(acl->host)}];
     }
     same->push_back(acl);
   }
   auto compiled = std::make_shared<CompiledAcls>();
-  for (auto& [who, own] : by_whom) compiled->trees.emplace(who, std::move(own));
-  if (open_without_rules) compiled->ruled.emplace(std::vector(acls.begin(), acls.end()));
+  for (auto& [who, own] : by_principal_and_host) compiled->trees.emplace(who, std::move(own));
+  if (open_without_rules) compiled->all_acls.emplace(std::vector(acls.begin(), acls.end()));
   return compiled;
 }
 
-Rights::Rights(std::shared_ptr<const CompiledAcls> acls, const std::string& principal,
-               const std::string& host)
+Permissions::Permissions(std::shared_ptr<const CompiledAcls> acls, const std::string& principal,
+                         const std::string& host)
     : acls_(std::move(acls)) {
   for (const std::string& who : {principal, std::string(kEveryUser)}) {
     for (const std::string& from : {canonical_host(host), std::string("*")}) {
@@ -173,21 +179,29 @@ Rights::Rights(std::shared_ptr<const CompiledAcls> acls, const std::string& prin
   }
 }
 
-Rights Rights::unlimited() {
-  Rights all;
+Permissions Permissions::unlimited() {
+  Permissions all;
   all.is_unlimited_ = true;
   return all;
 }
 
-Operations Rights::look_up(Resource resource, std::string_view name) const {
+Operations Permissions::look_up(Resource resource, std::string_view name) const {
   Verdict verdict;
   for (const NameTree* tree : std::span(trees_).first(tree_count_))
     verdict.add(tree->find(resource, name));
-  if (verdict.allowed == 0 && acls_ != nullptr && acls_->is_open(resource, name)) return UINT16_MAX;
+  if (verdict.allowed == 0 && acls_ != nullptr &&
+      acls_->is_allowed_for_lack_of_acls(resource, name))
+    return UINT16_MAX;
   return static_cast<Operations>(verdict.allowed & ~verdict.denied);
 }
 
-bool Rights::writes_some_topic() const {
+bool Permissions::is_denied(Operation operation, Resource resource, std::string_view name) const {
+  return std::ranges::any_of(std::span(trees_).first(tree_count_), [&](const NameTree* tree) {
+    return (tree->find(resource, name).denied & bit(operation)) != 0;
+  });
+}
+
+bool Permissions::writes_some_topic() const {
   if (allows(Operation::kWrite, Resource::kTopic, "")) return true;
   const auto trees = std::span(trees_).first(tree_count_);
   const auto is_left = [&](const NameTree::Written& topic) {

@@ -1,5 +1,5 @@
 // What ACLs decide.
-#include "common/auth/rights.h"
+#include "common/auth/permissions.h"
 
 #include <gtest/gtest.h>
 
@@ -8,7 +8,7 @@
 namespace auth {
 namespace {
 
-Rights rights_of_a(const std::vector<Acl>& acls, bool open) {
+Permissions rights_of_a(const std::vector<Acl>& acls, bool open) {
   std::vector<const Acl*> all;
   all.reserve(acls.size());
   for (const Acl& each : acls) all.push_back(&each);
@@ -16,7 +16,7 @@ Rights rights_of_a(const std::vector<Acl>& acls, bool open) {
 }
 
 // Goal: the trees decide as the rules do one by one. Method: random rules over few letters.
-TEST(Rights, DecideAsTheRulesOneByOne) {
+TEST(Permissions, DecideAsTheRulesOneByOne) {
   base::Random random(1);
   const auto pick = [&]<class Value>(std::initializer_list<Value> from) {
     return from.begin()[random.below(from.size())];
@@ -38,7 +38,7 @@ TEST(Rights, DecideAsTheRulesOneByOne) {
              pick({Permission::kAllow, Permission::kAllow, Permission::kDeny})};
     }
     const bool open = random.chance(1, 2);
-    const Rights rights = rights_of_a(acls, open);
+    const Permissions rights = rights_of_a(acls, open);
     for (int i = 0; i < 100; ++i) {
       const Action action{"User:a", "::1", pick({Resource::kTopic, Resource::kGroup}), any_name(),
                           static_cast<Operation>(3 + random.below(9))};
@@ -48,11 +48,11 @@ TEST(Rights, DecideAsTheRulesOneByOne) {
           << round;
     }
   }
-  EXPECT_EQ(Rights().on(Resource::kTopic, "a"), 0);
+  EXPECT_EQ(Permissions().on(Resource::kTopic, "a"), 0);
 }
 
 // Goal: "some topic" is one that no denial covers. Method: a prefix under denials of each kind.
-TEST(Rights, WriteSomeTopicUnlessADenialCoversIt) {
+TEST(Permissions, WriteSomeTopicUnlessADenialCoversIt) {
   const auto writes_despite = [](const char* name, Pattern pattern) {
     return rights_of_a(
                {{"User:a", "*", Resource::kTopic, "ab", Pattern::kPrefixed, Operation::kWrite},
@@ -70,7 +70,7 @@ TEST(Rights, WriteSomeTopicUnlessADenialCoversIt) {
 }
 
 // Goal: an address has one spelling. Method: a table.
-TEST(Rights, KnowAnAddressInEverySpelling) {
+TEST(Permissions, KnowAnAddressInEverySpelling) {
   EXPECT_EQ(canonical_address("::ffff:192.0.2.1"), "192.0.2.1");
   EXPECT_EQ(canonical_address("2001:DB8::0a"), "2001:db8:0:0:0:0:0:a");
   for (const char* wrong : {"", "*", "host.example", "192.0.2.0/24", "1.2.3.256", "1::2::3"})

@@ -13,7 +13,7 @@ constexpr std::size_t kNameBytesMax = 4096;
 
 double seconds_in(base::Duration time) { return std::chrono::duration<double>(time).count(); }
 
-// The protocol has 32 bits for it.
+// The protocol has 32 bits for a throttle time.
 base::Duration in_whole_ms(double seconds) {
   return std::chrono::milliseconds(
       std::llround(std::clamp(seconds * 1000, 0.0, double{INT32_MAX})));
@@ -33,17 +33,17 @@ std::string QuotaEntity::to_string() const {
 }
 
 std::optional<std::string> QuotaKey::why_invalid(std::optional<double> value) const {
-  if (kind > QuotaKind::kConnection) return "There is no such quota.";
+  if (kind > QuotaKind::kConnection) return "The quota type is unknown.";
   const std::string key(kQuotaKeys[std::to_underlying(kind)]);
   if (entity.ip.has_value() == (entity.user || entity.client_id))
-    return "A quota is for a user, a client id or both, or else for an ip.";
-  if (entity.to_string().size() > kNameBytesMax) return "The name is too long.";
+    return "A quota must apply either to a user, a client ID or both, or to an IP address.";
+  if (entity.to_string().size() > kNameBytesMax) return "The entity name is too long.";
   if (entity.ip && !entity.ip->empty() && !canonical_address(*entity.ip))
-    return *entity.ip + " is no IP address.";
+    return *entity.ip + " is not an IP address.";
   if (!value) return std::nullopt;
   if (entity.ip.has_value() != (kind == QuotaKind::kConnection))
-    return key + " is not for " + entity.to_string() + ".";
-  if (!std::isfinite(*value) || *value <= 0) return key + " must be above 0.";
+    return key + " cannot be set for " + entity.to_string() + ".";
+  if (!std::isfinite(*value) || *value <= 0) return key + " must be greater than 0.";
   if (kind == QuotaKind::kRequest || kind == QuotaKind::kMutation) return std::nullopt;
   if (*value > (entity.ip ? INT32_MAX : 0x1p63)) return key + " is too large.";
   if (*value != std::floor(*value)) return key + " must be a whole number.";
@@ -51,20 +51,20 @@ std::optional<std::string> QuotaKey::why_invalid(std::optional<double> value) co
 }
 
 std::array<QuotaEntity, 8> entities_of(const std::string& user, const std::string& client_id) {
-  return {{{user, client_id},
-           {user, ""},
-           {user},
-           {"", client_id},
-           {"", ""},
-           {""},
-           {std::nullopt, client_id},
-           {std::nullopt, ""}}};
+  return {{{.user = user, .client_id = client_id},
+           {.user = user, .client_id = ""},
+           {.user = user},
+           {.user = "", .client_id = client_id},
+           {.user = "", .client_id = ""},
+           {.user = ""},
+           {.client_id = client_id},
+           {.client_id = ""}}};
 }
 
 void SampledRate::add(double amount, base::Instant now) {
   if (samples_.empty() || now - samples_.back().first >= std::chrono::seconds(window_.seconds)) {
     if (std::ssize(samples_) > window_.samples) samples_.erase(samples_.begin());
-    samples_.push_back({now, now});
+    samples_.push_back({.first = now, .last = now});
   }
   samples_.back().last = now;
   samples_.back().amount += amount;
@@ -81,7 +81,7 @@ double SampledRate::total(base::Instant now) {
 base::Duration SampledRate::wait(double limit, base::Instant now) {
   const double sum = total(now);
   if (samples_.empty()) return {};
-  // A young rate counts as if quiet samples had gone before.
+  // A rate with few samples is calculated as if empty samples had come before them.
   const std::chrono::seconds each(window_.seconds);
   base::Duration span = now - samples_.front().first;
   span += each * std::max<std::int64_t>(0, window_.samples - 1 - span / each);
@@ -89,7 +89,7 @@ base::Duration SampledRate::wait(double limit, base::Instant now) {
 }
 
 base::Duration TokenBucket::take(double tokens, double rate, base::Instant now) {
-  now = std::max(now, at_);  // reactors differ a little
+  now = std::max(now, at_);  // The clocks of reactors differ a little.
   taken_ = std::max(0.0, taken_ - rate * seconds_in(now - std::exchange(at_, now))) + tokens;
   return in_whole_ms(taken_ / rate - window_.samples * window_.seconds);
 }

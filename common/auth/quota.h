@@ -1,4 +1,5 @@
-// Kafka's quotas: whom one is set for, which one applies, and how long who exceeds it must wait.
+// Defines Kafka's quotas: the entities that they are set for, their precedence, and the throttle
+// times.
 #pragma once
 
 #include <array>
@@ -13,7 +14,7 @@
 
 namespace auth {
 
-// The numbers stand in the metadata log.
+// The numbers are stored in the metadata log.
 enum class QuotaKind : std::uint8_t { kProduce, kFetch, kRequest, kMutation, kConnection };
 inline constexpr std::array<std::string_view, 5> kQuotaKeys = {
     "producer_byte_rate", "consumer_byte_rate", "request_percentage", "controller_mutation_rate",
@@ -26,12 +27,12 @@ struct QuotaEntity {
   std::optional<std::string> ip;
   friend auto operator<=>(const QuotaEntity&, const QuotaEntity&) = default;
 
-  // "user alice, client-id <default>"
+  // Returns a text such as "user alice, client-id <default>".
   std::string to_string() const;
 };
 
 struct EntityPart {
-  std::string_view type;  // as the protocol calls it
+  std::string_view type;  // is the protocol's name
   std::optional<std::string> QuotaEntity::* name;
 };
 inline constexpr EntityPart kEntityParts[] = {
@@ -42,11 +43,11 @@ struct QuotaKey {
   QuotaKind kind = QuotaKind::kProduce;
   friend auto operator<=>(const QuotaKey&, const QuotaKey&) = default;
 
-  // `value`: nothing when it is removed.
+  // `value` is absent if the quota is being removed.
   std::optional<std::string> why_invalid(std::optional<double> value) const;
 };
 
-// Whose quota a client has, the strongest first.
+// Returns the entities whose quota can apply to a client, in order of precedence.
 std::array<QuotaEntity, 8> entities_of(const std::string& user, const std::string& client_id);
 
 struct QuotaWindow {
@@ -54,14 +55,14 @@ struct QuotaWindow {
   std::int32_t seconds = 1;
 };
 
-// A rate over the last samples.
+// Measures a rate over a sliding window of samples.
 class SampledRate {
  public:
   explicit SampledRate(QuotaWindow window) : window_(window) {}
-  // A negative amount takes one back.
+  // A negative amount reverses an earlier one.
   void add(double amount, base::Instant now);
   double total(base::Instant now);
-  // Until the rate is down to `limit` a second.
+  // Returns the time until the rate has fallen to `limit` per second.
   base::Duration wait(double limit, base::Instant now);
 
  private:
@@ -71,7 +72,7 @@ class SampledRate {
     double amount = 0;
   };
   QuotaWindow window_;
-  std::vector<Sample> samples_;  // the oldest first
+  std::vector<Sample> samples_;  // starts with the oldest
 };
 
 // Holds a window's worth of tokens, and may go into debt (KIP-599).
