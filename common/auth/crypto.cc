@@ -41,7 +41,7 @@ std::shared_ptr<EVP_PKEY> key_from(const char* type, OSSL_PARAM_BLD* builder) {
   return {key, EVP_PKEY_free};
 }
 
-// Tokens have the two numbers side by side.
+// A token has the two numbers of an ECDSA signature side by side, but OpenSSL expects DER.
 std::string ecdsa_as_der(std::string_view signature) {
   const std::size_t half = signature.size() / 2;
   const auto pair = owned(ECDSA_SIG_new(), ECDSA_SIG_free);
@@ -75,7 +75,7 @@ std::string pbkdf2(Hash hash, std::string_view password, std::string_view salt, 
   return key;
 }
 
-bool same_secret(std::string_view a, std::string_view b) {
+bool constant_time_equal(std::string_view a, std::string_view b) {
   const std::string first = digest(Hash::kSha256, a);
   return CRYPTO_memcmp(first.data(), digest(Hash::kSha256, b).data(), first.size()) == 0;
 }

@@ -3,16 +3,16 @@
 #include <charconv>
 #include <tuple>
 
-#include "common/auth/base64.h"
 #include "common/auth/crypto.h"
-#include "common/auth/split.h"
+#include "common/base/base64.h"
+#include "common/base/text.h"
 
 namespace auth {
 namespace {
 
 constexpr std::string_view kMechanismNames[] = {"UNKNOWN", "SCRAM-SHA-256", "SCRAM-SHA-512",
                                                 "PLAIN", "OAUTHBEARER"};
-// It is kept until the login ends.
+// The server keeps the first message until the exchange ends.
 constexpr std::size_t kMessageBytesMax = 4096;
 // A server that asks for more would keep a client busy.
 constexpr std::int32_t kClientIterationsMax = 1'000'000;
@@ -64,11 +64,11 @@ void Credential::set_keys(std::string_view salted_password) {
 bool Credential::accepts(std::string_view password) const {
   Credential tried = *this;
   tried.set_keys(salted(password));
-  return same_secret(tried.stored_key, stored_key) ||
-         same_secret(tried.stored_key, former.stored_key);
+  return constant_time_equal(tried.stored_key, stored_key) ||
+         constant_time_equal(tried.stored_key, former.stored_key);
 }
 
-std::string word_from(std::string_view seed) {
+std::string base36_digest(std::string_view seed) {
   constexpr std::string_view kSigns = "0123456789abcdefghijklmnopqrstuvwxyz";
   std::string word = digest(Hash::kSha256, seed).substr(0, 26);
   for (char& each : word) each = kSigns[static_cast<unsigned char>(each) % kSigns.size()];
@@ -77,7 +77,7 @@ std::string word_from(std::string_view seed) {
 
 std::optional<std::string> ScramServer::read_first(std::string_view message) {
   if (message.size() > kMessageBytesMax) return std::nullopt;
-  const auto parts = split(message, ',');
+  const auto parts = base::split(message, ',');
   if (parts.size() < 4 || parts[0] != "n" || !parts[2].starts_with("n=") ||
       !parts[3].starts_with("r="))
     return std::nullopt;
@@ -92,7 +92,7 @@ std::optional<std::string> ScramServer::read_first(std::string_view message) {
 
 std::string ScramServer::challenge(const Credential& credential, std::string_view nonce) {
   nonce_ = client_nonce_ + std::string(nonce);
-  std::string text = "r=" + nonce_ + ",s=" + to_base64(credential.salt) +
+  std::string text = "r=" + nonce_ + ",s=" + base::to_base64(credential.salt) +
                      ",i=" + std::to_string(credential.iterations);
   transcript_ += "," + text + ",";
   return text;
@@ -101,21 +101,21 @@ std::string ScramServer::challenge(const Credential& credential, std::string_vie
 std::optional<std::string> ScramServer::read_final(const Credential& credential,
                                                    std::string_view message) const {
   if (message.size() > 3 * kMessageBytesMax) return std::nullopt;
-  const auto parts = split(message, ',');
+  const auto parts = base::split(message, ',');
   if (parts.size() < 3 || !parts.back().starts_with("p=")) return std::nullopt;
-  if (parts[0] != "c=biws" && parts[0] != "c=" + to_base64(header_)) return std::nullopt;
+  if (parts[0] != "c=biws" && parts[0] != "c=" + base::to_base64(header_)) return std::nullopt;
   // librdkafka before 2.6.1 puts its own nonce in front once more.
   if (parts[1] != "r=" + nonce_ && parts[1] != "r=" + client_nonce_ + nonce_) return std::nullopt;
-  const auto proof = from_base64(parts.back().substr(2));
+  const auto proof = base::from_any_base64(parts.back().substr(2));
   if (!proof) return std::nullopt;
   const Hash hash = hash_of(credential.mechanism);
-  const std::string said = transcript_ + std::string(message.substr(0, message.rfind(',')));
+  const std::string auth_message = transcript_ + std::string(message.substr(0, message.rfind(',')));
   for (const auto& [stored, server] :
        {std::tie(credential.stored_key, credential.server_key),
         std::tie(credential.former.stored_key, credential.former.server_key)}) {
-    const std::string client_key = exclusive_or(*proof, hmac(hash, stored, said));
-    if (same_secret(digest(hash, client_key), stored))
-      return "v=" + to_base64(hmac(hash, server, said));
+    const std::string client_key = exclusive_or(*proof, hmac(hash, stored, auth_message));
+    if (constant_time_equal(digest(hash, client_key), stored))
+      return "v=" + base::to_base64(hmac(hash, server, auth_message));
   }
   return std::nullopt;
 }
@@ -129,11 +129,11 @@ ScramClient::ScramClient(Mechanism mechanism, std::string_view user, std::string
 
 std::optional<std::string> ScramClient::answer(std::string_view challenge,
                                                std::string_view password) {
-  const auto parts = split(challenge, ',');
+  const auto parts = base::split(challenge, ',');
   if (parts.size() < 3 || !parts[0].starts_with("r=" + nonce_) || !parts[1].starts_with("s=") ||
       !parts[2].starts_with("i="))
     return std::nullopt;
-  const auto salt = from_base64(parts[1].substr(2));
+  const auto salt = base::from_any_base64(parts[1].substr(2));
   std::int32_t iterations = 0;
   std::from_chars(parts[2].begin() + 2, parts[2].end(), iterations);
   if (!salt || iterations < kIterationsMin || iterations > kClientIterationsMax)
@@ -143,15 +143,15 @@ std::optional<std::string> ScramClient::answer(std::string_view challenge,
   credential.set_keys(salted);
   const Hash hash = hash_of(mechanism_);
   const std::string last = "c=biws," + std::string(parts[0]);
-  const std::string said = first_ + "," + std::string(challenge) + "," + last;
-  signature_ = "v=" + to_base64(hmac(hash, credential.server_key, said));
+  const std::string auth_message = first_ + "," + std::string(challenge) + "," + last;
+  signature_ = "v=" + base::to_base64(hmac(hash, credential.server_key, auth_message));
   return last + ",p=" +
-         to_base64(exclusive_or(hmac(hash, salted, "Client Key"),
-                                hmac(hash, credential.stored_key, said)));
+         base::to_base64(exclusive_or(hmac(hash, salted, "Client Key"),
+                                      hmac(hash, credential.stored_key, auth_message)));
 }
 
 bool ScramClient::trusts(std::string_view last) const {
-  return !signature_.empty() && same_secret(split(last, ',').front(), signature_);
+  return !signature_.empty() && constant_time_equal(base::split(last, ',').front(), signature_);
 }
 
 }  // namespace auth

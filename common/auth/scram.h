@@ -1,5 +1,5 @@
-// SCRAM (RFC 5802, RFC 7677) as Kafka speaks it: no channel binding, names and passwords as their
-// UTF-8. What is stored of a password, and both sides of a login.
+// Implements SCRAM (RFC 5802, RFC 7677) as Kafka does: there is no channel binding, and names and
+// passwords are plain UTF-8. This file has the stored credential and both sides of the exchange.
 #pragma once
 
 #include <cstdint>
@@ -9,7 +9,8 @@
 
 namespace auth {
 
-// The numbers of SCRAM's are the protocol's, and stand in the metadata log.
+// The numbers of the SCRAM mechanisms are those of the protocol, and are stored in the metadata
+// log.
 enum class Mechanism : std::int8_t { kScramSha256 = 1, kScramSha512 = 2, kPlain, kOauthBearer };
 
 std::string_view name(Mechanism mechanism);
@@ -27,7 +28,7 @@ struct Credential {
   std::string salt;
   std::string stored_key;
   std::string server_key;
-  // The password before, under the same salt.
+  // These are the keys of the previous password, which has the same salt.
   struct Former {
     std::string stored_key;
     std::string server_key;
@@ -36,21 +37,22 @@ struct Credential {
   } former;
   friend bool operator==(const Credential&, const Credential&) = default;
 
-  // As good as the password itself. Takes milliseconds, as does accepts().
+  // Returns the salted password, which is as secret as the password itself. This takes
+  // milliseconds, as does accepts().
   std::string salted(std::string_view password) const;
   void set_keys(std::string_view salted_password);
   bool accepts(std::string_view password) const;
 };
 
-// 26 letters and digits that follow from `seed`: the shape of the salts of Kafka's tools.
-std::string word_from(std::string_view seed);
+// Derives 26 lowercase letters and digits from `seed`. The salts of Kafka's tools have this form.
+std::string base36_digest(std::string_view seed);
 
 class ScramServer {
  public:
-  // The user's name; nothing when the message is malformed.
+  // Returns the user name, or nothing if the message is malformed.
   std::optional<std::string> read_first(std::string_view message);
   std::string challenge(const Credential& credential, std::string_view nonce);
-  // Our signature; nothing when the proof is wrong.
+  // Returns the server's signature, or nothing if the proof is wrong.
   std::optional<std::string> read_final(const Credential& credential,
                                         std::string_view message) const;
 
@@ -65,9 +67,9 @@ class ScramClient {
  public:
   ScramClient(Mechanism mechanism, std::string_view user, std::string nonce);
   std::string first() const { return "n,," + first_; }
-  // Nothing when the challenge is malformed or too weak.
+  // Returns nothing if the challenge is malformed or too weak.
   std::optional<std::string> answer(std::string_view challenge, std::string_view password);
-  // The server knows the password too.
+  // Returns true if the final message proves that the server knows the credential.
   bool trusts(std::string_view last) const;
 
  private:

@@ -1,5 +1,5 @@
-// What the APIs that change ACLs, users and quotas share: the call to the controller, and the
-// audit.
+// The call to the controller and the audit logging that all APIs share which change ACLs, users or
+// quotas.
 #pragma once
 
 #include <functional>
@@ -10,8 +10,8 @@
 
 namespace broker::api {
 
-// `done` gets one result for each change, once this broker goes by them. It holds the request's
-// reply.
+// `done` gets one result for each change, once this broker has applied the changes. It must own the
+// request's reply, which keeps the caller alive.
 void alter_access(Context& context, const proto::AlterAccessRequest& call,
                   std::move_only_function<void(const proto::AlterAccessReply&)> done);
 

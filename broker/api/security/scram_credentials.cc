@@ -2,11 +2,12 @@
 #include <algorithm>
 #include <map>
 
-#include "broker/access/gate.h"
-#include "broker/api/alter_access.h"
+#include "broker/access/access_control.h"
 #include "broker/api/handlers.h"
 #include "broker/api/proto_values.h"
+#include "broker/api/security/alter_access.h"
 #include "broker/node/node.h"
+#include "common/auth/shared_password.h"
 #include "common/wire/msg/alter_user_scram_credentials_request.h"
 #include "common/wire/msg/alter_user_scram_credentials_response.h"
 #include "common/wire/msg/describe_user_scram_credentials_request.h"
@@ -22,12 +23,14 @@ using wire::ErrorCode;
 void describe_user_scram_credentials(Context& context,
                                      const wire::DescribeUserScramCredentialsRequest& request,
                                      Reply<wire::DescribeUserScramCredentialsResponse> reply) {
-  const auto access = context.node.gate->access();
+  const auto access = context.node.access_control->access();
   std::map<std::string, int> times;
   if (request.users && !request.users->empty()) {
     for (const auto& each : *request.users) ++times[each.name];
   } else {
-    for (const auto& each : access->credentials) times[each.key.first] = 1;
+    for (const auto& each : access->credentials) {
+      if (!auth::is_revoked(each.value)) times[each.key.first] = 1;
+    }
   }
   wire::DescribeUserScramCredentialsResponse response;
   for (const auto& [user, count] : times) {
@@ -35,12 +38,13 @@ void describe_user_scram_credentials(Context& context,
     out.user = user;
     for (const auto mechanism : {auth::Mechanism::kScramSha256, auth::Mechanism::kScramSha512}) {
       const auth::Credential* found = access->credentials.find(std::pair(user, mechanism));
-      if (found != nullptr && count == 1)
+      if (found != nullptr && !auth::is_revoked(*found) && count == 1)
         out.credential_infos.push_back({std::to_underlying(mechanism), found->iterations});
     }
     if (!out.credential_infos.empty()) continue;
     out.error_code = count > 1 ? ErrorCode::kDuplicateResource : ErrorCode::kResourceNotFound;
-    out.error_message = count > 1 ? "The user is named twice." : "There is no such user.";
+    out.error_message =
+        count > 1 ? "The user appears more than once in the request." : "There is no such user.";
   }
   reply(response);
 }
@@ -55,18 +59,19 @@ void alter_user_scram_credentials(Context& context,
     const auto [place, is_new] = places.try_emplace(user, call.changes_size());
     if (!is_new)
       return refuse_change(*call.mutable_changes(place->second), ErrorCode::kDuplicateResource,
-                           "One request changes one credential of a user.");
+                           "A request may change only one credential of each user.");
     response.results.emplace_back().user = user;
-    proto::CredentialRecord& record = *call.add_changes()->add_credentials() =
-        meta::record_of(user, credential);
+    proto::CredentialRecord& record = *call.add_changes()->add_credentials();
+    record = meta::record_of(user, credential);
     record.set_removed(removes);
   };
   for (const auto& each : request.deletions)
-    add(each.name, {static_cast<auth::Mechanism>(each.mechanism)}, true);
+    add(each.name, {.mechanism = static_cast<auth::Mechanism>(each.mechanism)}, true);
   for (const auto& each : request.upsertions) {
-    // The salted password goes no further than here.
-    auth::Credential credential{static_cast<auth::Mechanism>(each.mechanism), each.iterations,
-                                std::string(base::as_text(each.salt))};
+    // Only keys that are derived from the salted password leave this broker.
+    auth::Credential credential{.mechanism = static_cast<auth::Mechanism>(each.mechanism),
+                                .iterations = each.iterations,
+                                .salt = std::string(base::as_text(each.salt))};
     credential.set_keys(base::as_text(each.salted_password));
     add(each.name, credential, false);
   }

@@ -1,7 +1,10 @@
-// Changes of ACLs, users and quotas.
+// Decides on changes of ACLs, users and quotas.
+#include "common/auth/shared_password.h"
 #include "common/meta/access.h"
+#include "common/meta/access_changes.h"
 #include "controller/cluster/decide.h"
-#include "controller/cluster/levels.h"
+#include "controller/cluster/feature_versions.h"
+#include "controller/cluster/security/access_secret.h"
 #include "controller/cluster/verdict.h"
 
 namespace controller::cluster {
@@ -10,13 +13,16 @@ namespace {
 using wire::ErrorCode;
 using AccessChange = proto::AlterAccessRequest::Change;
 
-// Kafka's bound on one request.
+// Kafka has the same limit for one request.
 constexpr std::size_t kAccessRecordsMax = 10'000;
-// Of ACLs, of credentials, of quotas: every node has them in memory.
+// This limit applies to ACLs, credentials and quotas separately, because every node keeps them in
+// memory.
 constexpr std::size_t kAccessEntriesMax = 200'000;
 constexpr std::size_t kCredentialBytesMax = 2048;
-// ACLs that the filters of one request may look at. Heartbeats wait meanwhile.
-constexpr std::size_t kLookedAtMax = 20'000'000;
+// The filters of one request may scan this many ACLs. Heartbeats wait meanwhile.
+constexpr std::size_t kScannedAclsMax = 20'000'000;
+// Earlier releases would list the secret as a user.
+constexpr std::int16_t kClusterSecretLevel = 6;
 
 class AccessChanges {
  public:
@@ -36,6 +42,7 @@ class AccessChanges {
     };
     add_all(change.acls());
     add_all(change.credentials());
+    if (good) add_all(meta::revoked_by(change, before_));
     add_all(change.quotas());
     return good;
   }
@@ -43,29 +50,33 @@ class AccessChanges {
  private:
   Verdict<void> remove(const auth::AclFilter& filter, proto::AlterAccessReply::Result& result) {
     if (!filter.is_valid())
-      return refuse(ErrorCode::kInvalidRequest, "The filter has an unknown code.");
+      return refuse(ErrorCode::kInvalidRequest,
+                    "The ACL filter has an unknown resource type, pattern type, operation or "
+                    "permission type.");
     auto at =
         before_.acls.lower_bound(auth::Acl{.principal = filter.principal.value_or(""), .host = ""});
     for (;
          at != before_.acls.end() && (!filter.principal || at->key.principal == *filter.principal);
          ++at) {
-      if (++looked_at_ > kLookedAtMax)
+      if (++scanned_acls_ > kScannedAclsMax)
         return refuse(ErrorCode::kInvalidRequest, "There are too many filters in one request.");
       if (!filter.matches(at->key)) continue;
       if (records_.size() >= kAccessRecordsMax) {
-        looked_at_ = kLookedAtMax;
-        return refuse(ErrorCode::kInvalidRequest, "One request removes at most 10,000 ACLs.");
+        scanned_acls_ = kScannedAclsMax;
+        return refuse(ErrorCode::kInvalidRequest, "One request may remove at most 10,000 ACLs.");
       }
-      proto::AclRecord& record = *result.add_removed() = meta::record_of(at->key);
+      proto::AclRecord& record = *result.add_removed();
+      record = meta::record_of(at->key);
       record.set_removed(true);
       *records_.emplace_back().mutable_acl() = record;
     }
     return {};
   }
 
-  Verdict<void> room_in(const auto& map, const auto& key) const {
+  Verdict<void> check_capacity(const auto& map, const auto& key) const {
     if (map.size() + records_.size() <= kAccessEntriesMax || map.find(key) != nullptr) return {};
-    return refuse(ErrorCode::kPolicyViolation, "A cluster holds at most 200,000 of these.");
+    return refuse(ErrorCode::kPolicyViolation,
+                  "A cluster holds at most 200,000 each of ACLs, credentials and quotas.");
   }
 
   Verdict<void> add(const proto::AclRecord& record) {
@@ -73,28 +84,29 @@ class AccessChanges {
     if (const auto why = acl.why_invalid()) return refuse(ErrorCode::kInvalidRequest, *why);
     if ((before_.acls.find(acl) == nullptr) == record.removed()) return {};
     *records_.emplace_back().mutable_acl() = record;
-    return room_in(before_.acls, acl);
+    return check_capacity(before_.acls, acl);
   }
 
   Verdict<void> add(const proto::CredentialRecord& record) {
     const std::pair key(record.user(), meta::credential_of(record).mechanism);
     if (record.user().empty())
-      return refuse(ErrorCode::kUnacceptableCredential, "The user has no name.");
+      return refuse(ErrorCode::kUnacceptableCredential, "The user name must not be empty.");
     if (!auth::is_scram(key.second))
       return refuse(ErrorCode::kUnsupportedSaslMechanism,
-                    "The mechanism is SCRAM-SHA-256 or SCRAM-SHA-512.");
+                    "The mechanism must be SCRAM-SHA-256 or SCRAM-SHA-512.");
     if (record.removed()) {
       if (before_.credentials.find(key) == nullptr)
         return refuse(ErrorCode::kResourceNotFound, "The user has no password for this mechanism.");
     } else if (record.iterations() < auth::kIterationsMin ||
                record.iterations() > auth::kIterationsMax) {
-      return refuse(ErrorCode::kUnacceptableCredential, "Iterations are between 4096 and 16384.");
+      return refuse(ErrorCode::kUnacceptableCredential,
+                    "The iteration count must be between 4096 and 16384.");
     } else if (record.salt().empty() || record.ByteSizeLong() > kCredentialBytesMax) {
       return refuse(ErrorCode::kUnacceptableCredential,
-                    "The salt is empty, or name and salt are too long.");
+                    "The salt is empty, or the user name and salt are too long.");
     }
     *records_.emplace_back().mutable_credential() = record;
-    return room_in(before_.credentials, key);
+    return check_capacity(before_.credentials, key);
   }
 
   Verdict<void> add(const proto::QuotaRecord& record) {
@@ -105,12 +117,12 @@ class AccessChanges {
     const double* now = before_.quotas.find(key);
     if (now == nullptr ? !value : value == *now) return {};
     *records_.emplace_back().mutable_quota() = meta::record_of(key, value);
-    return room_in(before_.quotas, key);
+    return check_capacity(before_.quotas, key);
   }
 
   const meta::Access& before_;
   std::vector<proto::Record>& records_;
-  std::size_t looked_at_ = 0;
+  std::size_t scanned_acls_ = 0;
 };
 
 }  // namespace
@@ -135,14 +147,15 @@ Decision<proto::AlterAccessReply> alter_access(const proto::AlterAccessRequest& 
     if (out.records.size() > kAccessRecordsMax) {
       out = {};
       set_error(out.reply.mutable_error(),
-                {ErrorCode::kPolicyViolation, "One request makes at most 10,000 changes."});
+                {ErrorCode::kPolicyViolation, "One request may make at most 10,000 changes."});
       break;
     }
   }
-  if (!fit_level(out.records, image)) {
+  if (!fit_feature_version(out.records, image)) {
     out = {};
-    set_error(out.reply.mutable_error(), {ErrorCode::kUnsupportedVersion,
-                                          "A second password needs level 5 of moldau.version."});
+    set_error(out.reply.mutable_error(),
+              {ErrorCode::kUnsupportedVersion,
+               "Keeping the previous password valid requires feature version 5 (moldau.version)."});
   }
   if (request.validate_only()) out.records.clear();
   return out;
@@ -158,7 +171,8 @@ Decision<proto::DescribeUserReply> describe_user(const proto::DescribeUserReques
     *out.reply.add_acls() = meta::record_of(at->key);
   }
   for (const auto mechanism : {auth::Mechanism::kScramSha256, auth::Mechanism::kScramSha512}) {
-    if (const auto* found = access.credentials.find(std::pair(request.user(), mechanism)))
+    const auto* found = access.credentials.find(std::pair(request.user(), mechanism));
+    if (found != nullptr && !auth::is_revoked(*found))
       *out.reply.add_credentials() = meta::record_of(request.user(), *found);
   }
   for (std::size_t kind = 0; kind < auth::kQuotaKeys.size(); ++kind) {
@@ -173,12 +187,29 @@ std::vector<proto::Record> add_first_user(const std::vector<proto::CredentialRec
                                           const meta::Image& image) {
   proto::AlterAccessRequest request;
   for (const auto& each : credentials) {
-    if (image.access()->credentials.find(
-            std::pair(each.user(), meta::credential_of(each).mechanism)) != nullptr)
-      return {};
+    const auth::Credential* found = image.access()->credentials.find(
+        std::pair(each.user(), meta::credential_of(each).mechanism));
+    // A revoked credential counts too, or the initial password would come back.
+    if (found != nullptr) return {};
     *request.add_changes()->add_credentials() = each;
   }
   return alter_access(request, image).records;
+}
+
+std::vector<proto::Record> add_initial_users(
+    const std::vector<proto::CredentialRecord>& credentials, const meta::Image& image) {
+  if (!image.access()->credentials.empty()) return {};
+  return add_first_user(credentials, image);
+}
+
+std::vector<proto::Record> add_cluster_secret(const std::string& secret, const meta::Image& image) {
+  if (secret.empty() || image.level() < kClusterSecretLevel ||
+      image.access()->credentials.find(std::pair(std::string(), auth::kSecretMechanism)) != nullptr)
+    return {};
+  std::vector<proto::Record> records(1);
+  *records[0].mutable_credential() =
+      meta::record_of("", auth::revoked({.mechanism = auth::kSecretMechanism, .salt = secret}));
+  return records;
 }
 
 }  // namespace controller::cluster

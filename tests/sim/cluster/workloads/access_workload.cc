@@ -1,5 +1,5 @@
-// ACLs and a password change while controllers and brokers die. Every broker must go by what was
-// acknowledged, also on connections that are older.
+// ACLs and a password change while controllers and brokers crash. Every broker must enforce what
+// was acknowledged, also on older connections.
 #include <set>
 
 #include "common/auth/acl.h"
@@ -17,8 +17,8 @@
 #include "common/wire/msg/sasl_authenticate_response.h"
 #include "common/wire/msg/sasl_handshake_request.h"
 #include "common/wire/msg/sasl_handshake_response.h"
-#include "tests/sim/cluster/insistent_admin.h"
-#include "tests/sim/cluster/operator_client.h"
+#include "tests/sim/cluster/clients/insistent_admin.h"
+#include "tests/sim/cluster/clients/operator_client.h"
 #include "tests/sim/cluster/workloads.h"
 
 namespace sim {
@@ -48,12 +48,13 @@ class AccessRun {
     for (const char* name : kNames) {
       if (!admin_.create({.name = name})) return;
     }
+    if (!share_first_password()) return cluster_.facts.no_progress("a user cannot be created");
     for (int round = 0; round < 6 && !world_.failed(); ++round) {
       world_.after(std::chrono::milliseconds(random_.between(0, 20)), [this] {
         cluster_.controllers[random_.below(3)]->crash(random_.chance(1, 2));
         cluster_.brokers[random_.below(3)]->crash(random_.chance(1, 2));
       });
-      // A request that was given up may still come. So one round only adds, or only removes.
+      // A request that timed out may still arrive, so each round only adds or only removes.
       bool changed = set_password(std::to_string(round));
       for (int i = 0; i < 3 && changed; ++i) changed = round % 3 == 2 ? remove() : add();
       world_.run_for(std::chrono::seconds(5));
@@ -74,6 +75,25 @@ class AccessRun {
 
   static base::Bytes bytes(const std::string& text) {
     return {base::as_bytes(text).begin(), base::as_bytes(text).end()};
+  }
+
+  // Round 0 changes the password for SCRAM-SHA-256 alone, which must revoke it for SCRAM-SHA-512
+  // too.
+  bool share_first_password() {
+    for (const auto mechanism : {auth::Mechanism::kScramSha512, auth::Mechanism::kScramSha256}) {
+      auth::Credential credential{mechanism, auth::kIterationsMin, auth::base36_digest("salt")};
+      credential.set_keys(credential.salted("-1"));
+      if (!set_as_operator(credential)) return false;
+    }
+    return true;
+  }
+
+  bool set_as_operator(const auth::Credential& credential) {
+    for (int tries = 0; tries < 30; ++tries) {
+      const auto done = operator_.set_password("alice", credential);
+      if (world_.run_until([&] { return *done; }, OperatorClient::kPatience)) return true;
+    }
+    return false;
   }
 
   bool set_password(const std::string& password) {
@@ -135,17 +155,15 @@ class AccessRun {
                .error_code == kGood;
   }
 
-  // Both count on every broker, also after a crash. A broker's own clock ends the former one.
+  // Both passwords are valid on every broker, also after a crash. The former one expires by each
+  // broker's own clock.
   void overlap_passwords() {
     constexpr base::WallMs kHour = 3'600'000;
     auth::Credential both{auth::Mechanism::kScramSha256, auth::kIterationsMin, "salt"};
     both.set_keys(both.salted("10"));
     both.former = {both.stored_key, both.server_key, SimClock(world_).wall_ms() + kHour};
     both.set_keys(both.salted("11"));
-    for (int tries = 0; tries < 30; ++tries) {
-      const auto done = operator_.set_password("alice", both);
-      if (world_.run_until([&] { return *done; }, OperatorClient::kPatience)) break;
-    }
+    set_as_operator(both);
     for (const auto& each : cluster_.controllers) each->crash(true);
     cluster_.brokers[0]->crash(true);
     cluster_.heal();
@@ -187,7 +205,7 @@ class AccessRun {
   Cluster cluster_;
   InsistentAdmin admin_;
   OperatorClient operator_{cluster_};
-  std::vector<std::unique_ptr<KafkaClient>> alices_;  // by broker
+  std::vector<std::unique_ptr<KafkaClient>> alices_;  // Each broker has one.
   std::vector<auth::Acl> model_;
 };
 
