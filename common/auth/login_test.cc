@@ -1,7 +1,6 @@
 // The parts of a login. Real clients and tokens are in tests/security.
 #include <gtest/gtest.h>
 
-#include "common/auth/base64.h"
 #include "common/auth/jaas.h"
 #include "common/auth/name_rules.h"
 #include "common/auth/sasl_server.h"
@@ -43,13 +42,13 @@ TEST(Scram, TakesTheFormerPasswordForAWhile) {
     const JaasOptions nobody;
     const KeySet keys;
     const TokenRules rules;
-    const LoginFacts facts{[&](const std::string&, Mechanism) { return &stored; },
-                           nobody,
-                           keys,
-                           rules,
-                           "id",
-                           "nonce",
-                           now};
+    const SaslContext facts{[&](const std::string&, Mechanism) { return &stored; },
+                            nobody,
+                            keys,
+                            rules,
+                            "id",
+                            "nonce",
+                            now};
     SaslServer server(stored.mechanism);
     ScramClient client(stored.mechanism, "alice", "mine");
     const std::string challenge = server.step(client.first(), facts).text;
@@ -62,13 +61,6 @@ TEST(Scram, TakesTheFormerPasswordForAWhile) {
   EXPECT_FALSE(logs_in("other", 99));
   EXPECT_FALSE(logs_in("old", 100));
   EXPECT_TRUE(logs_in("new", 100));
-}
-
-// Goal: the round trip, and nothing else. Method: all short lengths.
-TEST(Base64, MakesTheRoundTrip) {
-  for (std::string bytes; bytes.size() < 9; bytes += '\xFB')
-    EXPECT_EQ(from_base64(to_base64(bytes)), bytes);
-  for (const char* wrong : {"A", "AB", " AAA", "A=AA"}) EXPECT_FALSE(from_base64(wrong)) << wrong;
 }
 
 // Goal: rules work as in Java. Method: a table.

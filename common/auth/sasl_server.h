@@ -1,5 +1,5 @@
-// The broker's side of one SASL exchange: a message in, the next step out. Nothing that it answers
-// tells whether a user exists.
+// Implements the broker's side of one SASL exchange. It takes a message and returns the next step.
+// No response reveals whether a user exists.
 #pragma once
 
 #include <functional>
@@ -13,25 +13,28 @@
 
 namespace auth {
 
-// What a login is judged by, at one moment.
-struct LoginFacts {
-  std::function<const Credential*(const std::string& user, Mechanism)> credential;  // null: none
-  const JaasOptions& plain_users;  // user_NAME, and the password
+// Holds the credentials and rules that apply at one step of an exchange.
+struct SaslContext {
+  // This function returns null if the user has no such credential.
+  std::function<const Credential*(const std::string& user, Mechanism)> credential;
+  const JaasOptions& plain_users;  // maps user_NAME to the password
   const KeySet& keys;
   const TokenRules& token_rules;
-  std::string_view cluster_id;  // the same on all brokers, and not told before a login
-  std::string nonce;            // cannot be guessed
+  std::string_view cluster_id;  // replaces the cluster's secret until that exists
+  std::string nonce;            // must be unpredictable
   base::WallMs now = 0;
   bool may_wait_for_keys = false;
+  // PLAIN checks this credential if the user has both.
+  Mechanism plain_prefers = Mechanism::kScramSha512;
 };
 
 struct SaslStep {
   enum class Kind : std::uint8_t {
-    kChallenge,      // `text` goes to the client, who goes on
-    kAccepted,       // `text` goes to the client
-    kRefused,        // `text` is for the log alone
-    kCheckPassword,  // accepted if credential() accepts `text`
-    kLacksKey,       // the same message again, once the keys were fetched
+    kChallenge,      // `text` is sent to the client, which continues.
+    kAccepted,       // `text` is sent to the client.
+    kRefused,        // `text` is only for the log.
+    kCheckPassword,  // The client is accepted if credential() accepts `text`.
+    kUnknownKey,     // The caller fetches the keys and repeats the message.
   };
   Kind kind = Kind::kRefused;
   std::string text;
@@ -40,20 +43,24 @@ struct SaslStep {
 class SaslServer {
  public:
   explicit SaslServer(Mechanism mechanism) : mechanism_(mechanism) {}
-  SaslStep step(std::string_view message, const LoginFacts& facts);
+  SaslStep step(std::string_view message, const SaslContext& context);
 
-  // A claim, until it is accepted.
+  // The user name is unverified until the exchange is accepted.
   const std::string& user() const { return user_; }
   std::optional<base::WallMs> expires() const { return expires_; }
   const Credential& credential() const { return credential_; }
-  // The user's credential is another by now: a new try may succeed.
-  bool is_outdated(const LoginFacts& facts) const;
+  // Returns why the token was refused, if it was. The client might never send the message that ends
+  // the exchange.
+  const std::string& token_refusal() const { return token_refusal_; }
+  // Returns true if the user's credential has changed during the exchange, so a new attempt may
+  // succeed.
+  bool is_outdated(const SaslContext& context) const;
 
  private:
-  Credential look_up(const LoginFacts& facts) const;
-  SaslStep scram(std::string_view message, const LoginFacts& facts);
-  SaslStep plain(std::string_view message, const LoginFacts& facts);
-  SaslStep bearer(std::string_view message, const LoginFacts& facts);
+  Credential look_up(const SaslContext& context) const;
+  SaslStep scram(std::string_view message, const SaslContext& context);
+  SaslStep plain(std::string_view message, const SaslContext& context);
+  SaslStep bearer(std::string_view message, const SaslContext& context);
 
   Mechanism mechanism_;
   std::string user_;
@@ -63,6 +70,6 @@ class SaslServer {
   std::string token_refusal_;
 };
 
-inline constexpr std::string_view kWrongPassword = "no such user, or a wrong password";
+inline constexpr std::string_view kWrongPassword = "unknown user or wrong password";
 
 }  // namespace auth
