@@ -1,4 +1,5 @@
-// Seam: the keys that sign tokens. Any thread. Real: broker/shell/fetched_keys.h.
+// The I/O interface to the keys that sign tokens. Any thread may use it. The real implementation is
+// broker/shell/fetched_keys.h.
 #pragma once
 
 #include <memory>
@@ -10,9 +11,9 @@ namespace broker {
 class KeySource {
  public:
   virtual ~KeySource() = default;
-  // Null until they were fetched once.
+  // Returns null until a fetch has succeeded.
   virtual std::shared_ptr<const auth::KeySet> keys() const = 0;
-  // Asks for a fetch. It is over, well or badly, when fetches() has reached what this returns.
+  // Requests a fetch. It has succeeded or failed once fetches() has reached the returned value.
   virtual std::uint64_t fetch_soon() = 0;
   virtual std::uint64_t fetches() const = 0;
 };

@@ -1,56 +1,37 @@
 #include "broker/shell/fetched_keys.h"
 
-#include <httplib.h>
+#include <algorithm>
+#include <chrono>
+#include <utility>
 
+#include "broker/shell/key_set_download.h"
+#include "common/host/http/http_client.h"
 #include "common/host/secret_file.h"
+#include "common/host/system_clock.h"
 
 namespace broker::shell {
 namespace {
 
-using namespace std::chrono_literals;
+// Anybody can cause a fetch by naming an unknown key, so fetches are at least this far apart.
+constexpr std::chrono::seconds kFetchesApart{1};
+constexpr std::chrono::seconds kFetchAgainAfter{10};
 
-// Anybody can name an unknown key: the server hears of it no more often.
-constexpr auto kFetchesApart = 1s;
-constexpr auto kFetchAgainAfter = 10s;
-constexpr auto kFetchPatience = 4s;
-constexpr std::size_t kKeySetBytesMax = 1 << 20;
-
-std::expected<std::string, std::string> download(const config::KeySetSettings& from) {
-  const std::size_t path = std::min(from.url.find('/', from.url.find("://") + 3), from.url.size());
-  httplib::Client client(from.url.substr(0, path));
-  if (!client.is_valid()) return std::unexpected("it is no URL");
-  client.set_connection_timeout(kFetchPatience);
-  client.set_read_timeout(kFetchPatience);
-  if (!from.ca_file.empty()) client.set_ca_cert_path(from.ca_file);
-  if (!from.token_file.empty()) {
-    const auto token = host::read_secret(from.token_file);
-    if (!token) return token;
-    client.set_bearer_token_auth(*token);
-  }
-  std::string body;
-  const auto until = std::chrono::steady_clock::now() + 2 * kFetchPatience;
-  const auto answer = client.Get(path == from.url.size() ? "/" : from.url.substr(path),
-                                 [&](const char* bytes, std::size_t size) {
-                                   return body.append(bytes, size).size() <= kKeySetBytesMax &&
-                                          std::chrono::steady_clock::now() < until;
-                                 });
-  if (!answer) return std::unexpected("the request failed: " + httplib::to_string(answer.error()));
-  if (answer->status != 200)
-    return std::unexpected("the answer is HTTP " + std::to_string(answer->status));
-  return body;
-}
-
-std::expected<std::string, std::string> key_set_text(const config::KeySetSettings& from) {
+std::expected<std::string, std::string> key_set_text(io::HttpClient& client,
+                                                     const config::KeySetSettings& from) {
   if (from.url.starts_with("file:"))
     return host::read_small_file(from.url.substr(from.url.starts_with("file://") ? 7 : 5));
-  try {
-    return download(from);
-  } catch (const std::exception& error) {  // httplib has no other way to tell
-    return std::unexpected(error.what());
-  }
+  auto token = from.token_file.empty() ? "" : host::read_secret(from.token_file);
+  if (!token) return token;
+  return download_key_set(client, host::SystemClock(), from.url, *token);
 }
 
 }  // namespace
+
+FetchedKeys::FetchedKeys(config::KeySetSettings settings, base::Diag& diag)
+    : settings_(std::move(settings)),
+      diag_(diag),
+      client_(
+          host::make_http_client({.tls = {.ca_file = settings_.ca_file}, .escapes_urls = true})) {}
 
 FetchedKeys::~FetchedKeys() {
   {
@@ -58,6 +39,7 @@ FetchedKeys::~FetchedKeys() {
     is_ending_ = true;
   }
   wake_.notify_all();
+  client_->cancel();
   if (thread_.joinable()) thread_.join();
 }
 
@@ -92,8 +74,10 @@ void FetchedKeys::run() {
     }
     const auto fetched = fetch();
     ++fetches_;
+    if (const base::Lock lock(mutex_); is_ending_) return;  // A cancelled fetch is no error.
     if (!fetched)
-      diag_.error("access", "the key set cannot be fetched", {{"why", fetched.error()}});
+      diag_.error("access", "the JWKS key set cannot be fetched or used",
+                  {{"why", fetched.error()}});
     rest = std::chrono::milliseconds(settings_.refresh_ms) - kFetchesApart;
     if (!fetched || settings_.url.starts_with("file:"))
       rest = std::min<base::Duration>(rest, kFetchAgainAfter);
@@ -101,11 +85,14 @@ void FetchedKeys::run() {
 }
 
 std::expected<void, std::string> FetchedKeys::fetch() {
-  const auto text = key_set_text(settings_);
+  const auto text = key_set_text(*client_, settings_);
   auto keys = text ? auth::parse_key_set(*text) : std::unexpected(text.error());
   if (!keys) return std::unexpected(settings_.url + ": " + keys.error());
   keys_ = std::make_shared<const auth::KeySet>(*std::move(keys));
-  return {};
+  if (!keys_.load()->empty()) return {};
+  return std::unexpected(settings_.url +
+                         ": the JWKS has no usable signing key (RSA with at least 2048 bits, or "
+                         "EC), so every token is refused");
 }
 
 }  // namespace broker::shell

@@ -1,24 +1,25 @@
-// A key set from a URL or a file, kept fresh by a thread of its own. Keys stay in use while their
-// server is away.
+// A JWKS key set from a URL or a file, which a thread of its own refreshes. The keys stay in use
+// while their server is unreachable, but any well-formed key set replaces them.
 #pragma once
 
 #include <atomic>
 #include <expected>
+#include <memory>
 #include <thread>
 
 #include "broker/access/key_source.h"
 #include "common/base/diag.h"
 #include "common/base/mutex.h"
 #include "common/config/security_config.h"
+#include "common/io/http.h"
 
 namespace broker::shell {
 
 class FetchedKeys final : public KeySource {
  public:
-  FetchedKeys(config::KeySetSettings settings, base::Diag& diag)
-      : settings_(std::move(settings)), diag_(diag) {}
+  FetchedKeys(config::KeySetSettings settings, base::Diag& diag);
   ~FetchedKeys() override;
-  // Files must be there now. A server may come later.
+  // Fails if a configured file cannot be read. The server does not have to be reachable yet.
   std::expected<void, std::string> start();
 
   std::shared_ptr<const auth::KeySet> keys() const override { return keys_.load(); }
@@ -31,6 +32,7 @@ class FetchedKeys final : public KeySource {
 
   const config::KeySetSettings settings_;
   base::Diag& diag_;
+  const std::unique_ptr<io::HttpClient> client_;
   std::atomic<std::shared_ptr<const auth::KeySet>> keys_;
   std::atomic<std::uint64_t> fetches_{0};
   base::Mutex mutex_;  // guards what follows

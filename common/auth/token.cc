@@ -2,9 +2,10 @@
 
 #include <algorithm>
 #include <nlohmann/json.hpp>
+#include <ranges>
 
-#include "common/auth/base64.h"
-#include "common/auth/split.h"
+#include "common/base/base64.h"
+#include "common/base/text.h"
 
 namespace auth {
 namespace {
@@ -12,9 +13,12 @@ namespace {
 using Json = nlohmann::json;
 
 constexpr std::size_t kTokenBytesMax = 64 << 10;
-// It is read before any signature is checked.
+// The header is parsed before any signature is checked.
 constexpr std::size_t kHeaderBytesMax = 8 << 10;
 constexpr std::size_t kKeysMax = 256;
+// This limits the keys that are tried for a token without `kid`. Anybody can send one, and each
+// attempt takes up to a millisecond.
+constexpr std::size_t kKeysTriedMax = 32;
 constexpr double kSecondsMax = 1e11;
 
 const Json& member(const Json& object, const std::string& key) {
@@ -46,12 +50,12 @@ std::expected<Token, TokenRefusal> check_claims(const Json& claims, const TokenR
                                                 base::WallMs now) {
   const base::WallMs skew = base::WallMs{rules.skew_seconds} * 1000;
   const auto expires = time_of(claims, "exp");
-  if (!expires || !time_of(claims, "iat")) return bad_token("lacks exp or iat");
+  if (!expires || !time_of(claims, "iat")) return bad_token("lacks the exp or iat claim");
   if (*expires + skew <= now) return bad_token("has expired");
   if (claims.contains("nbf") && time_of(claims, "nbf").value_or(INT64_MAX) > now + skew)
     return bad_token("is not valid yet");
   if (!rules.issuer.empty() && text_of(claims, "iss") != rules.issuer)
-    return bad_token("is not from " + rules.issuer);
+    return bad_token("was not issued by " + rules.issuer);
   const auto is_ours = [&](const Json& each) {
     return each.is_string() && std::ranges::count(rules.audiences, each.get<std::string>()) > 0;
   };
@@ -61,8 +65,8 @@ std::expected<Token, TokenRefusal> check_claims(const Json& claims, const TokenR
                              : is_ours(audience);
   if (!rules.audiences.empty() && !is_for_us) return bad_token("is for another audience");
   std::string user = text_of(claims, rules.user_claim);
-  if (trimmed(user).empty()) return bad_token("lacks " + rules.user_claim);
-  return Token{std::move(user), *expires};
+  if (base::trim(user).empty()) return bad_token("lacks the claim " + rules.user_claim);
+  return Token{.user = std::move(user), .expires = *expires};
 }
 
 }  // namespace
@@ -70,48 +74,53 @@ std::expected<Token, TokenRefusal> check_claims(const Json& claims, const TokenR
 std::expected<KeySet, std::string> parse_key_set(std::string_view json) {
   const Json all = parsed(std::string(json));
   const Json& listed = member(all, "keys");
-  if (!listed.is_array()) return std::unexpected("it is no JSON with a list \"keys\"");
+  if (!listed.is_array())
+    return std::unexpected("the JWKS is not a JSON object with a \"keys\" array");
   if (listed.size() > kKeysMax)
-    return std::unexpected("it has more than " + std::to_string(kKeysMax) + " keys");
+    return std::unexpected("the JWKS has more than " + std::to_string(kKeysMax) + " keys");
   KeySet keys;
   for (const Json& each : listed) {
     if (each.contains("use") && text_of(each, "use") != "sig") continue;
     const auto bytes = [&](const char* key) {
-      return from_base64(text_of(each, key)).value_or("");
+      return base::from_any_base64(text_of(each, key)).value_or("");
     };
     const auto key = text_of(each, "kty") == "RSA"
                          ? PublicKey::rsa(bytes("n"), bytes("e"))
                          : PublicKey::elliptic(text_of(each, "crv"), bytes("x"), bytes("y"));
-    if (key) keys.push_back({text_of(each, "kid"), text_of(each, "alg"), *key});
+    if (key)
+      keys.push_back({.id = text_of(each, "kid"), .algorithm = text_of(each, "alg"), .key = *key});
   }
-  if (keys.empty())
-    return std::unexpected("it has no key for signatures: RSA from 2,048 bits, or EC");
   return keys;
 }
 
 std::expected<Token, TokenRefusal> check_token(std::string_view text, const KeySet& keys,
                                                const TokenRules& rules, base::WallMs now) {
   if (text.size() > kTokenBytesMax) return bad_token("is too long");
-  const auto parts = split(text, '.');
-  if (parts.size() != 3 || parts[0].size() > kHeaderBytesMax) return bad_token("is no JWT");
-  const Json header = parsed(from_base64(parts[0]).value_or(""));
-  const auto signature = from_base64(parts[2]);
-  if (!header.is_object() || !signature) return bad_token("is no JWT");
+  const auto parts = base::split(text, '.');
+  if (parts.size() != 3 || parts[0].size() > kHeaderBytesMax) return bad_token("is not a JWT");
+  const Json header = parsed(base::from_any_base64(parts[0]).value_or(""));
+  const auto signature = base::from_any_base64(parts[2]);
+  if (!header.is_object() || !signature) return bad_token("is not a JWT");
   if (signature->empty()) return bad_token("is not signed");
-  if (header.contains("crit")) return bad_token("needs an extension");
+  if (header.contains("crit")) return bad_token("requires an unsupported extension (crit)");
   const std::string id = text_of(header, "kid");
   const std::string algorithm = text_of(header, "alg");
   bool has_key = false;
-  for (const SigningKey& each : keys) {
-    if (id.empty() ? keys.size() > 1 : each.id != id) continue;
+  for (const SigningKey& each : keys | std::views::take(id.empty() ? kKeysTriedMax : kKeysMax)) {
+    if (!id.empty() && each.id != id) continue;
     has_key = true;
     if (!each.algorithm.empty() && each.algorithm != algorithm) continue;
     if (each.key.verifies(algorithm, text.substr(0, text.rfind('.')), *signature)) {
-      return check_claims(parsed(from_base64(parts[1]).value_or("")), rules, now);
+      return check_claims(parsed(base::from_any_base64(parts[1]).value_or("")), rules, now);
     }
   }
-  if (has_key) return bad_token("has a wrong signature");
-  return std::unexpected(TokenRefusal{"the token names no key of the key set", true});
+  if (id.empty())
+    return std::unexpected(
+        TokenRefusal{.why = "the token has no kid, and no key in the JWKS verifies its signature",
+                     .has_unknown_key = true});
+  if (has_key) return bad_token("has an invalid signature");
+  return std::unexpected(
+      TokenRefusal{.why = "the token's signing key is not in the JWKS", .has_unknown_key = true});
 }
 
 }  // namespace auth

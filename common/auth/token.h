@@ -1,5 +1,5 @@
-// Signed tokens (JWT, RFC 7519) and the key sets that they are checked with (JWKS, RFC 7517).
-// Nothing in a token says where keys come from, and no unsigned one is ever taken.
+// Verifies signed tokens (JWT, RFC 7519) with key sets (JWKS, RFC 7517). A token never decides
+// where keys come from, and an unsigned token is never accepted.
 #pragma once
 
 #include <expected>
@@ -14,17 +14,18 @@ namespace auth {
 
 struct SigningKey {
   std::string id;
-  std::string algorithm;  // empty: any that fits the key
+  std::string algorithm;  // If it is empty, any algorithm that fits the key is allowed.
   PublicKey key;
 };
 using KeySet = std::vector<SigningKey>;
 
-// Keys of other kinds or uses are left out. It is an error when none is left.
+// Keys of other kinds or uses are left out. The result may be empty: that is how a provider
+// withdraws its last key.
 std::expected<KeySet, std::string> parse_key_set(std::string_view json);
 
 struct TokenRules {
-  std::string issuer;                  // empty: any
-  std::vector<std::string> audiences;  // one of them; empty: any
+  std::string issuer;                  // If it is empty, any issuer is allowed.
+  std::vector<std::string> audiences;  // A token needs one of these, unless the list is empty.
   std::string user_claim = "sub";
   std::int32_t skew_seconds = 0;
 };
@@ -35,10 +36,11 @@ struct Token {
 };
 
 struct TokenRefusal {
-  std::string why;  // has nothing of the token
-  bool lacks_key = false;
+  std::string why;               // never quotes the token
+  bool has_unknown_key = false;  // A newer key set might verify the token.
 };
 
+// A token without `kid` is tried with the first 32 keys.
 std::expected<Token, TokenRefusal> check_token(std::string_view text, const KeySet& keys,
                                                const TokenRules& rules, base::WallMs now);
 
