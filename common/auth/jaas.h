@@ -1,4 +1,4 @@
-// The options of a value of sasl.jaas.config: `Module required name="value" ...;`.
+// Parses the options of a sasl.jaas.config value: `Module required name="value" ...;`.
 #pragma once
 
 #include <map>
@@ -10,7 +10,7 @@ namespace auth {
 
 using JaasOptions = std::map<std::string, std::string, std::less<>>;
 
-// Nothing when it has another form.
+// Returns nothing if the text has another form.
 std::optional<JaasOptions> parse_jaas(std::string_view text);
 
 }  // namespace auth
