@@ -68,7 +68,7 @@ std::expected<void, Error> check_bounds(std::string_view key, std::int32_t value
   const std::int32_t min = broker_value(which.min_key, layers);
   const std::int32_t max = broker_value(which.max_key, layers);
   if (value < min) return refused(key, value, "it is less" + than(which.min_key, min));
-  if (value > max) return refused(key, value, "it is more" + than(which.max_key, max));
+  if (value > max) return refused(key, value, "it is greater" + than(which.max_key, max));
   return {};
 }
 
@@ -96,14 +96,14 @@ std::expected<void, Error> check_consumer_group(const Overrides& group,
       own_heartbeat.value_or(broker_value(kHeartbeat.broker_key, layers));
   if (session > heartbeat) return {};
   return refused(kSession.group_key, session,
-                 "it is not more" + than(kHeartbeat.group_key, heartbeat));
+                 "it must be greater" + than(kHeartbeat.group_key, heartbeat));
 }
 
 std::expected<void, Error> check_consumer_groups(const BrokerLayers& layers) {
   for (const Bounded* each : {&kSession, &kHeartbeat, &kAssignment}) {
     const std::int32_t min = broker_value(each->min_key, layers);
     const std::int32_t max = broker_value(each->max_key, layers);
-    if (min > max) return refused(each->min_key, min, "it is more" + than(each->max_key, max));
+    if (min > max) return refused(each->min_key, min, "it is greater" + than(each->max_key, max));
     const std::int32_t value = broker_value(each->broker_key, layers);
     if (auto good = check_bounds(each->broker_key, value, *each, layers); !good) return good;
   }
@@ -111,7 +111,7 @@ std::expected<void, Error> check_consumer_groups(const BrokerLayers& layers) {
   const std::int32_t heartbeat = broker_value(kHeartbeat.broker_key, layers);
   if (heartbeat < session) return {};
   return refused(kHeartbeat.broker_key, heartbeat,
-                 "it is not less" + than(kSession.broker_key, session));
+                 "it must be less" + than(kSession.broker_key, session));
 }
 
 }  // namespace config

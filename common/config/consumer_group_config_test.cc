@@ -26,8 +26,7 @@ TEST(ConsumerGroupConfig, KeysAreKafkas) {
     Change change;
   } kKeys[] = {
       {"group.consumer.assignment.interval.ms", "1000", Effect::kEffective, Change::kClusterWide},
-      {"group.consumer.assignor.offload.enable", "true", Effect::kDefaultOnly,
-       Change::kClusterWide},
+      {"group.consumer.assignor.offload.enable", "true", Effect::kHarmless, Change::kClusterWide},
       {"group.consumer.max.assignment.interval.ms", "15000", Effect::kEffective, Change::kReadOnly},
       {"group.consumer.max.heartbeat.interval.ms", "15000", Effect::kEffective, Change::kReadOnly},
       {"group.consumer.max.session.timeout.ms", "60000", Effect::kEffective, Change::kReadOnly},
@@ -100,7 +99,7 @@ TEST(ConsumerGroupConfig, RefusesWhatIsOutOfBounds) {
             "Invalid value 44999 for configuration consumer.session.timeout.ms: it is less than "
             "group.consumer.min.session.timeout.ms, which is 45000");
   EXPECT_EQ(error({{"consumer.session.timeout.ms", "60001"}}),
-            "Invalid value 60001 for configuration consumer.session.timeout.ms: it is more than "
+            "Invalid value 60001 for configuration consumer.session.timeout.ms: it is greater than "
             "group.consumer.max.session.timeout.ms, which is 60000");
   EXPECT_NE(error({{"consumer.heartbeat.interval.ms", "4999"}}), "");
   EXPECT_NE(error({{"consumer.heartbeat.interval.ms", "15001"}}), "");
@@ -123,8 +122,8 @@ TEST(ConsumerGroupConfig, KeepsTheSessionLongerThanAHeartbeat) {
     return good ? "" : good.error().message;
   };
   EXPECT_EQ(error({{"consumer.session.timeout.ms", "5000"}}),
-            "Invalid value 5000 for configuration consumer.session.timeout.ms: it is not more than "
-            "consumer.heartbeat.interval.ms, which is 5000");
+            "Invalid value 5000 for configuration consumer.session.timeout.ms: it must be greater "
+            "than consumer.heartbeat.interval.ms, which is 5000");
   EXPECT_NE(error({{"consumer.heartbeat.interval.ms", "45000"}}), "");
   EXPECT_EQ(error({{"consumer.session.timeout.ms", "5001"}}), "");
 }
@@ -137,7 +136,7 @@ TEST(ConsumerGroupConfig, BrokersRefuseContradictions) {
             "than group.consumer.min.session.timeout.ms, which is 45000");
   EXPECT_EQ(refusal({{"group.consumer.min.heartbeat.interval.ms", "20000"}}),
             "Invalid value 20000 for configuration group.consumer.min.heartbeat.interval.ms: it is "
-            "more than group.consumer.max.heartbeat.interval.ms, which is 15000");
+            "greater than group.consumer.max.heartbeat.interval.ms, which is 15000");
   EXPECT_NE(refusal({{"group.consumer.max.assignment.interval.ms", "500"}}), "");
   EXPECT_NE(refusal({{"group.consumer.min.session.timeout.ms", "5000"},
                      {"group.consumer.session.timeout.ms", "5000"}}),

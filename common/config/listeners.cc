@@ -5,7 +5,7 @@
 #include <charconv>
 #include <map>
 
-#include "common/config/tables.h"
+#include "common/config/defs/tables.h"
 
 namespace config {
 namespace {
@@ -48,10 +48,11 @@ std::expected<Listener, std::string> parse_listener(std::string_view text,
     return std::unexpected(std::string(text) + " is not of the form NAME://host:port");
   Listener listener{.name = std::string(text.substr(0, mark))};
   if (!is_name(listener.name))
-    return std::unexpected(std::string(text) + " has no proper listener name");
+    return std::unexpected(std::string(text) + " does not have a valid listener name");
   const auto address = parse_host_port(text.substr(mark + 3));
   if (!address)
-    return std::unexpected(std::string(text) + " has no proper address: host:port is wanted");
+    return std::unexpected(std::string(text) +
+                           " does not have a valid address: expected host:port");
   listener.host = address->host;
   listener.port = address->port;
   const auto protocol = protocols.find(listener.name);
@@ -92,9 +93,9 @@ std::expected<std::vector<Listener>, std::string> parse_listeners(std::string_vi
     if (!listener) return std::unexpected(std::move(listener.error()));
     for (const Listener& other : listeners) {
       if (other.name == listener->name)
-        return std::unexpected("the name " + other.name + " is there twice");
+        return std::unexpected("the name " + other.name + " is used twice");
       if (other.port == listener->port && other.port != 0 && other.host == listener->host)
-        return std::unexpected("the port " + std::to_string(other.port) + " is there twice");
+        return std::unexpected("the port " + std::to_string(other.port) + " is used twice");
     }
     listeners.push_back(*std::move(listener));
   }
@@ -103,13 +104,13 @@ std::expected<std::vector<Listener>, std::string> parse_listeners(std::string_vi
 
 std::optional<std::string> advertised_error(std::span<const Listener> advertised,
                                             std::span<const Listener> listeners) {
-  if (advertised.empty()) return "there must be one";
+  if (advertised.empty()) return "at least one listener must be advertised";
   for (const Listener& each : advertised) {
     if (std::ranges::find(listeners, each.name, &Listener::name) == listeners.end())
       return each.name + " is not one of the listeners";
     if (each.host == "0.0.0.0" || each.host == "::")
       return "clients cannot connect to the address of " + each.name +
-             ": name a host that they can reach";
+             ": advertise a host name that they can reach";
   }
   return std::nullopt;
 }
@@ -128,7 +129,7 @@ std::expected<std::vector<Voter>, std::string> parse_voters(std::string_view tex
         id.ptr != end || voter.id < 0)
       return std::unexpected(each + " is not of the form id@host:port");
     if (std::ranges::find(voters, voter.id, &Voter::id) != voters.end())
-      return std::unexpected("the id " + std::to_string(voter.id) + " is there twice");
+      return std::unexpected("the id " + std::to_string(voter.id) + " is used twice");
     voter.address = *address;
     voters.push_back(std::move(voter));
   }

@@ -5,7 +5,7 @@
 #include <optional>
 
 #include "common/config/def.h"
-#include "common/config/tables.h"
+#include "common/config/defs/tables.h"
 
 namespace config {
 namespace {
@@ -36,7 +36,7 @@ std::expected<ThrottledReplicas, std::string> ThrottledReplicas::parse(std::stri
     const auto partition = natural(std::string_view(item).substr(0, colon));
     const auto broker = natural(std::string_view(item).substr(std::min(colon + 1, item.size())));
     if (!partition || !broker) {
-      return std::unexpected(item + " is neither * alone nor of the form PARTITION:BROKER");
+      return std::unexpected(item + " is invalid: expected a single * or PARTITION:BROKER");
     }
     out.some.emplace_back(*partition, base::BrokerId(*broker));
   }

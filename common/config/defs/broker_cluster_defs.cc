@@ -1,7 +1,7 @@
 // The configs that make a broker one of a cluster: controllers, liveness, replication.
 #include "common/config/broker_config.h"
-#include "common/config/store.h"
-#include "common/config/tables.h"
+#include "common/config/defs/store.h"
+#include "common/config/defs/tables.h"
 
 namespace config {
 namespace {
@@ -16,27 +16,26 @@ constexpr Def kDefs[] = {
      .default_value = "true",
      .importance = Importance::kHigh,
      .store = to<&BrokerConfig::auto_leader_rebalance_enable>,
-     .documentation =
-         "Whether leaderships go back to preferred replicas by themselves, once they are "
-         "in sync. The controllers' value counts."},
+     .documentation = "Whether leadership moves back to the preferred replica once it is in sync. "
+                      "Set this on the controllers."},
     {.name = "broker.heartbeat.interval.ms",
      .type = Type::kInt,
      .default_value = "500",
      .allowed = {.min = 10},
      .store = to<&BrokerConfig::broker_heartbeat_interval_ms>,
-     .documentation = "Time between two heartbeats of a broker to the controller."},
+     .documentation = "The interval between a broker's heartbeats to the controller."},
     {.name = "broker.session.timeout.ms",
      .type = Type::kInt,
      .default_value = "3000",
      .allowed = {.min = 100},
      .store = to<&BrokerConfig::broker_session_timeout_ms>,
-     .documentation = "Time without a heartbeat after which a broker counts as lost. The "
-                      "controllers' value counts."},
+     .documentation = "The time without a heartbeat after which a broker is fenced. Set this on "
+                      "the controllers."},
     {.name = "controlled.shutdown.enable",
      .type = Type::kBoolean,
      .default_value = "true",
      .store = to<&BrokerConfig::controlled_shutdown_enable>,
-     .documentation = "Whether a broker hands its leaderships over before it ends."},
+     .documentation = "Whether a broker hands over partition leadership before it shuts down."},
     {.name = "controller.quorum.voters",
      .type = Type::kList,
      .default_value = "",
@@ -48,52 +47,50 @@ constexpr Def kDefs[] = {
      .default_value = "9223372036854775807",
      .allowed = {.min = 0},
      .change = Change::kClusterWide,
-     .documentation = "Bytes a second that the broker may copy of replicas that the topics' "
-                      "follower.replication.throttled.replicas name and that are not in sync."},
+     .documentation = "The bytes per second at which the broker fetches out-of-sync replicas that "
+                      "follower.replication.throttled.replicas lists."},
     {.name = "inter.broker.listener.name",
      .type = Type::kString,
      .default_value = std::nullopt,
-     .documentation = "Listener that brokers use among themselves; INTERNAL where there is one of "
-                      "that name, else the first."},
+     .documentation = "The listener for traffic between brokers. The default is INTERNAL if it "
+                      "exists, otherwise the first listener."},
     {.name = "leader.imbalance.check.interval.seconds",
      .type = Type::kLong,
      .default_value = "10",
      .allowed = {.min = 1, .max = 86400},
      .importance = Importance::kHigh,
      .store = to<&BrokerConfig::leader_imbalance_check_interval_seconds>,
-     .documentation = "Time between two looks at whether preferred replicas may lead again. The "
-                      "controllers' value counts."},
+     .documentation = "How often the controller checks whether preferred replicas can lead again. "
+                      "A broker that has just started must be up for this long first. "
+                      "Set this on the controllers."},
     {.name = "leader.replication.throttled.rate",
      .type = Type::kLong,
      .default_value = "9223372036854775807",
      .allowed = {.min = 0},
      .change = Change::kClusterWide,
-     .documentation = "Bytes a second that the broker may send of partitions that the topics' "
-                      "leader.replication.throttled.replicas name, to replicas that are not in "
-                      "sync."},
+     .documentation = "The bytes per second that a leader sends to out-of-sync followers, for "
+                      "replicas that leader.replication.throttled.replicas lists."},
     {.name = "moldau.balance.new.brokers",
      .type = Type::kBoolean,
      .default_value = "true",
      .store = to<&BrokerConfig::balance_new_brokers>,
-     .documentation = "Whether replicas move to a broker that is new to the cluster until it has "
-                      "its share, a few at a time. The controllers' value counts."},
+     .documentation = "Whether replicas move to a newly added broker, a few at a time, until it "
+                      "has its share. Set this on the controllers."},
     {.name = "moldau.recall.clients.enable",
      .type = Type::kBoolean,
      .default_value = "true",
      .store = to<&BrokerConfig::recall_clients>,
-     .documentation =
-         "Whether the broker ends its clients' connections once, as soon as nothing is "
-         "under way on them, when another broker has fallen silent, so that they ask "
-         "who leads now instead of waiting for it."},
+     .documentation = "When another broker stops responding, this broker closes each client "
+                      "connection once, between requests, so that clients refresh their metadata "
+                      "instead of waiting for a timeout."},
     {.name = "moldau.disk.timeout.ms",
      .type = Type::kInt,
      .default_value = "30000",
      .allowed = {.min = 0},
      .level = 2,
      .store = to<&BrokerConfig::disk_timeout_ms>,
-     .documentation =
-         "Where log.dirs are on several file systems, one that does not answer for so long is out "
-         "of service until a restart, and the others go on. 0: it is waited for."},
+     .documentation = "If log.dirs span several file systems, a directory that does not respond "
+                      "for this long goes offline until a restart. 0 disables the timeout."},
     {.name = "moldau.journal.bytes",
      .type = Type::kInt,
      .default_value = "33554432",
@@ -101,8 +98,16 @@ constexpr Def kDefs[] = {
      .level = 4,
      .store = to<&BrokerConfig::journal_bytes>,
      .documentation =
-         "The size of each log directory's journal, by which one write makes small appends to many "
-         "partitions durable. 0: none, each partition's file is synced."},
+         "The size of each log directory's journal, which makes small appends to many partitions "
+         "durable with one write. With 0, each partition's file is synced instead."},
+    {.name = "moldau.stray.retention.ms",
+     .type = Type::kLong,
+     .default_value = "604800000",
+     .allowed = {.min = -1, .max = 31'536'000'000},
+     .level = 6,
+     .store = to<&BrokerConfig::stray_retention_ms>,
+     .documentation = "How long a broker keeps a replica that was moved or deleted while the "
+                      "broker was down. With -1 it is kept until you remove it."},
     {.name = "moldau.scrub.interval.ms",
      .type = Type::kLong,
      .default_value = "2592000000",
@@ -110,61 +115,62 @@ constexpr Def kDefs[] = {
      .level = 2,
      .store = to<&BrokerConfig::scrub_interval_ms>,
      .documentation =
-         "Time in which a broker reads all of its old records once, slowly, to see whether "
-         "they still are whole; a damaged replica is copied anew from the others. 0: never."},
+         "The period in which a broker verifies the checksums of all its old records in the "
+         "background. A damaged batch is repaired from another replica. 0 disables this."},
     {.name = "num.replica.fetchers",
      .type = Type::kInt,
      .default_value = "1",
      .allowed = {.min = 1, .max = 64},
      .importance = Importance::kHigh,
      .store = to<&BrokerConfig::num_replica_fetchers>,
-     .documentation = "Connections over which a follower copies from each leader."},
+     .documentation = "The number of connections that a follower uses to fetch from each leader."},
     {.name = "replica.alter.log.dirs.io.max.bytes.per.second",
      .type = Type::kLong,
      .default_value = "9223372036854775807",
      .allowed = {.min = 0},
      .change = Change::kClusterWide,
-     .documentation = "Bytes a second that the broker may copy between its log directories."},
+     .documentation = "The bytes per second at which replicas are copied between log directories."},
     {.name = "replica.fetch.max.bytes",
      .type = Type::kInt,
      .default_value = "1048576",
      .allowed = {.min = 0},
      .store = to<&BrokerConfig::replica_fetch_max_bytes>,
-     .documentation = "Bytes that a follower asks of one partition at once; a larger batch comes "
-                      "all the same."},
+     .documentation = "The maximum bytes that a follower fetches per partition. A larger batch is "
+                      "still returned."},
     {.name = "replica.fetch.min.bytes",
      .type = Type::kInt,
      .default_value = "1",
      .allowed = {.min = 1},
      .importance = Importance::kHigh,
      .store = to<&BrokerConfig::replica_fetch_min_bytes>,
-     .documentation = "Bytes that a follower waits for."},
+     .documentation = "The minimum bytes that a follower's fetch waits for."},
     {.name = "replica.fetch.response.max.bytes",
      .type = Type::kInt,
      .default_value = "10485760",
      .allowed = {.min = 0},
      .store = to<&BrokerConfig::replica_fetch_response_max_bytes>,
-     .documentation = "Bytes that a follower asks for at once."},
+     .documentation = "The maximum bytes that a follower fetches per request."},
     {.name = "replica.fetch.wait.max.ms",
      .type = Type::kInt,
      .default_value = "500",
      .allowed = {.min = 1},
      .importance = Importance::kHigh,
      .store = to<&BrokerConfig::replica_fetch_wait_max_ms>,
-     .documentation = "Time that a follower's fetch may wait."},
+     .documentation = "The maximum time that a follower's fetch waits for data."},
     {.name = "replica.selector.class",
      .type = Type::kString,
      .default_value = std::nullopt,
      .allowed = {.one_of = kSelectors},
-     .documentation = "Where consumers read: from the leader (the default), or, with "
-                      "org.apache.kafka.common.replica.RackAwareReplicaSelector, from a replica "
-                      "in sync whose broker.rack is their client.rack."},
+     .documentation =
+         "Consumers read from the leader by default. With RackAwareReplicaSelector they read from "
+         "an in-sync replica whose broker.rack equals their client.rack."},
     {.name = "unclean.leader.election.enable",
      .type = Type::kBoolean,
      .default_value = "false",
      .importance = Importance::kHigh,
      .change = Change::kClusterOnly,
-     .documentation = "Default of the topic config of the same name."},
+     .documentation =
+         "Default of the topic config of the same name. Only the controllers' value counts."},
 };
 
 }  // namespace

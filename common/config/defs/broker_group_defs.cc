@@ -1,8 +1,8 @@
 // The configs of brokers about groups that have an effect here. Those without are in
 // broker_inert_group_defs.cc.
 #include "common/config/broker_config.h"
-#include "common/config/store.h"
-#include "common/config/tables.h"
+#include "common/config/defs/store.h"
+#include "common/config/defs/tables.h"
 
 namespace config {
 namespace {
@@ -18,110 +18,107 @@ constexpr Def kDefs[] = {
      .default_value = "1000",
      .allowed = {.min = 0},
      .change = Change::kClusterWide,
-     .documentation = "Shortest time between two assignments of a consumer group; where "
-                      "it is not set moldau.group.assignment.interval.ms holds."},
+     .documentation = "The minimum time between two assignments of a consumer group. If unset, "
+                      "moldau.group.assignment.interval.ms applies."},
     {.name = "group.consumer.assignors",
      .type = Type::kList,
      .default_value = "uniform,range",
      .allowed = {.one_of = kAssignors},
      .store = to<&BrokerConfig::group_consumer_assignors>,
-     .documentation = "Assignors that the broker offers to consumer groups."},
+     .documentation = "The server-side assignors for consumer groups."},
     {.name = "group.consumer.heartbeat.interval.ms",
      .type = Type::kInt,
      .default_value = "5000",
      .allowed = {.min = 1},
      .store = to<&BrokerConfig::group_consumer_heartbeat_interval_ms>,
-     .documentation = "Time between two heartbeats of a member of a consumer group."},
+     .documentation = "The heartbeat interval of consumer group members."},
     {.name = "group.consumer.max.assignment.interval.ms",
      .type = Type::kInt,
      .default_value = "15000",
      .allowed = {.min = 0},
-     .documentation = "Longest assignment interval that consumer groups can be given."},
+     .documentation = "The maximum assignment interval of a consumer group."},
     {.name = "group.consumer.max.heartbeat.interval.ms",
      .type = Type::kInt,
      .default_value = "15000",
      .allowed = {.min = 1},
-     .documentation = "Longest heartbeat interval that consumer groups can be given."},
+     .documentation = "The maximum heartbeat interval of a consumer group."},
     {.name = "group.consumer.max.session.timeout.ms",
      .type = Type::kInt,
      .default_value = "60000",
      .allowed = {.min = 1},
-     .documentation = "Longest session timeout that consumer groups can be given."},
+     .documentation = "The maximum session timeout of a consumer group."},
     {.name = "group.consumer.max.size",
      .type = Type::kInt,
      .default_value = "2147483647",
      .allowed = {.min = 1},
      .store = to<&BrokerConfig::group_consumer_max_size>,
-     .documentation = "Most members of a consumer group."},
+     .documentation = "The maximum number of members of a consumer group."},
     {.name = "group.consumer.migration.policy",
      .type = Type::kString,
      .default_value = "bidirectional",
      .allowed = {.one_of = kMigrationPolicies, .ignore_case = true},
      .store = to<&BrokerConfig::group_consumer_migration_policy>,
-     .documentation =
-         "Whether groups with members become consumer groups and classic groups again, "
-         "as members of the other protocol come and go."},
+     .documentation = "In which directions a group with members may migrate between the classic "
+                      "and the consumer protocol."},
     {.name = "group.consumer.min.assignment.interval.ms",
      .type = Type::kInt,
      .default_value = "0",
      .allowed = {.min = 0},
-     .documentation = "Shortest assignment interval that consumer groups can be given."},
+     .documentation = "The minimum assignment interval of a consumer group."},
     {.name = "group.consumer.min.heartbeat.interval.ms",
      .type = Type::kInt,
      .default_value = "5000",
      .allowed = {.min = 1},
-     .documentation = "Shortest heartbeat interval that consumer groups can be given."},
+     .documentation = "The minimum heartbeat interval of a consumer group."},
     {.name = "group.consumer.min.session.timeout.ms",
      .type = Type::kInt,
      .default_value = "45000",
      .allowed = {.min = 1},
-     .documentation = "Shortest session timeout that consumer groups can be given."},
+     .documentation = "The minimum session timeout of a consumer group."},
     {.name = "group.consumer.session.timeout.ms",
      .type = Type::kInt,
      .default_value = "45000",
      .allowed = {.min = 1},
      .store = to<&BrokerConfig::group_consumer_session_timeout_ms>,
-     .documentation = "Time without a heartbeat after which a member of a consumer group is "
-                      "dropped."},
+     .documentation =
+         "The time without a heartbeat after which a consumer group member is removed."},
     {.name = "group.initial.rebalance.delay.ms",
      .type = Type::kInt,
      .default_value = "3000",
      .allowed = {.min = 0},
      .store = to<&BrokerConfig::group_initial_rebalance_delay_ms>,
-     .documentation = "Time that a new group waits for more members before its first rebalance."},
+     .documentation = "How long a new group waits for more members before its first rebalance."},
     {.name = "group.max.session.timeout.ms",
      .type = Type::kInt,
      .default_value = "1800000",
      .store = to<&BrokerConfig::group_max_session_timeout_ms>,
-     .documentation = "Longest session timeout that a member may ask for."},
+     .documentation = "The maximum session timeout that a member may request."},
     {.name = "group.max.size",
      .type = Type::kInt,
      .default_value = "2147483647",
      .allowed = {.min = 1},
      .store = to<&BrokerConfig::group_max_size>,
-     .documentation = "Most members of a group."},
+     .documentation = "The maximum number of members of a classic group."},
     {.name = "group.min.session.timeout.ms",
      .type = Type::kInt,
      .default_value = "6000",
      .store = to<&BrokerConfig::group_min_session_timeout_ms>,
-     .documentation = "Shortest session timeout that a member may ask for."},
+     .documentation = "The minimum session timeout that a member may request."},
     {.name = "moldau.group.assignment.interval.ms",
      .type = Type::kInt,
      .default_value = "0",
      .allowed = {.min = 0},
      .change = Change::kClusterWide,
-     .documentation = "Shortest time between two assignments of a consumer group, 0 for "
-                      "each change at once; without effect where "
-                      "group.consumer.assignment.interval.ms is set, or the group has its "
-                      "own."},
+     .documentation = "The minimum time between two assignments of a consumer group, unless "
+                      "group.consumer.assignment.interval.ms or the group's own config is set."},
     {.name = "moldau.group.initial.quiet.ms",
      .type = Type::kInt,
      .default_value = "500",
      .allowed = {.min = 0},
      .store = to<&BrokerConfig::group_initial_quiet_ms>,
-     .documentation = "A new classic group begins as soon as no member has come for this long, and "
-                      "does not wait out group.initial.rebalance.delay.ms; without effect where "
-                      "that is set and this is not."},
+     .documentation =
+         "A new classic group rebalances once no member has joined for this long, even before "
+         "group.initial.rebalance.delay.ms has passed. Setting only that key turns this off."},
 };
 
 }  // namespace

@@ -1,8 +1,8 @@
 // The log.* configs of brokers that have an effect here: mostly defaults of topics.
 #include "common/config/broker_config.h"
 #include "common/config/cleaner_config.h"
-#include "common/config/store.h"
-#include "common/config/tables.h"
+#include "common/config/defs/store.h"
+#include "common/config/defs/tables.h"
 
 namespace config {
 namespace {
@@ -25,14 +25,14 @@ constexpr Def kDefs[] = {
      .allowed = {.min = 0},
      .change = Change::kClusterWide,
      .store = to<&CleanerConfig::backoff_ms>,
-     .documentation = "Time that compaction sleeps when there is nothing to do."},
+     .documentation = "How long the log cleaner sleeps when there is nothing to compact."},
     {.name = "log.cleaner.dedupe.buffer.size",
      .type = Type::kLong,
      .default_value = "134217728",
      .allowed = {.min = 1024},
      .change = Change::kClusterWide,
      .store = to<&CleanerConfig::dedupe_buffer_bytes>,
-     .documentation = "Memory for the keys of all compactions together."},
+     .documentation = "The total memory for key deduplication across all cleaner threads."},
     {.name = "log.cleaner.delete.retention.ms",
      .type = Type::kLong,
      .default_value = "86400000",
@@ -43,21 +43,23 @@ constexpr Def kDefs[] = {
      .type = Type::kBoolean,
      .default_value = "true",
      .store = to<&CleanerConfig::enable>,
-     .documentation = "Whether compacted topics are compacted."},
+     .documentation = "Whether the log cleaner runs."},
     {.name = "log.cleaner.io.buffer.load.factor",
      .type = Type::kDouble,
      .default_value = "0.9",
      .allowed = {.min = 0},
      .change = Change::kClusterWide,
      .store = to<&CleanerConfig::buffer_load_factor>,
-     .documentation = "How full the memory for keys may get; more makes it slower."},
+     .documentation =
+         "How full the deduplication buffer may get. Higher values slow compaction down."},
     {.name = "log.cleaner.io.max.bytes.per.second",
      .type = Type::kDouble,
      .default_value = "1.7976931348623157E308",
      .allowed = {.min = 1},
      .change = Change::kClusterWide,
      .store = to<&CleanerConfig::io_bytes_per_second_max>,
-     .documentation = "Bytes that compaction reads and writes a second, all threads together."},
+     .documentation =
+         "The combined read and write limit of all cleaner threads, in bytes per second."},
     {.name = "log.cleaner.max.compaction.lag.ms",
      .type = Type::kLong,
      .default_value = "9223372036854775807",
@@ -82,7 +84,7 @@ constexpr Def kDefs[] = {
      .allowed = {.min = 0, .check_dynamic = check_threads},
      .change = Change::kClusterWide,
      .store = to<&CleanerConfig::threads>,
-     .documentation = "Threads that compact."},
+     .documentation = "The number of log cleaner threads."},
     {.name = "log.cleanup.policy",
      .type = Type::kList,
      .default_value = "delete",
@@ -93,17 +95,17 @@ constexpr Def kDefs[] = {
      .type = Type::kString,
      .default_value = std::nullopt,
      .importance = Importance::kHigh,
-     .documentation = "Directory of the partition logs when log.dirs is not set; below "
-                      "moldau.data.dir when neither is."},
+     .documentation = "The log directory, if log.dirs is unset. If both are unset, logs go below "
+                      "moldau.data.dir."},
     {.name = "log.dirs",
      .type = Type::kList,
      .default_value = std::nullopt,
      .importance = Importance::kHigh,
      .synonyms = kLogDirs,
      .store = to<&BrokerConfig::log_dirs>,
-     .documentation = "Directories of the partition logs, separated by commas; best one for each "
-                      "disk. A new partition goes to the one with the fewest. One that fails takes "
-                      "only its own partitions out of service."},
+     .documentation =
+         "The log directories, separated by commas, ideally one per disk. A new partition goes to "
+         "the one with the fewest partitions. If one fails, only its replicas go offline."},
     {.name = "log.index.interval.bytes",
      .type = Type::kInt,
      .default_value = "4096",
@@ -145,7 +147,7 @@ constexpr Def kDefs[] = {
      .default_value = "300000",
      .allowed = {.min = 1},
      .store = to<&BrokerConfig::log_retention_check_interval_ms>,
-     .documentation = "Time between two looks for segments to delete."},
+     .documentation = "How often retention checks for segments to delete."},
     {.name = "log.retention.hours",
      .type = Type::kInt,
      .default_value = "168",
@@ -166,7 +168,7 @@ constexpr Def kDefs[] = {
      .importance = Importance::kHigh,
      .change = Change::kClusterWide,
      .synonyms = kRetention,
-     .documentation = "Default of retention.ms; -1 is never."},
+     .documentation = "Default of retention.ms. -1 means no limit."},
     {.name = "log.roll.hours",
      .type = Type::kInt,
      .default_value = "168",

@@ -1,8 +1,10 @@
-// Configs of security and quotas that hold for a whole node.
-#include "common/auth/split.h"
+// These are the configs of security and quotas that apply to a whole node.
+#include <set>
+
+#include "common/base/text.h"
+#include "common/config/defs/store.h"
+#include "common/config/defs/tables.h"
 #include "common/config/security_config.h"
-#include "common/config/store.h"
-#include "common/config/tables.h"
 
 namespace config {
 namespace {
@@ -18,9 +20,20 @@ std::optional<std::string> check_ip_limits(std::string_view text) {
 }
 
 std::optional<std::string> check_principals(std::string_view text) {
-  for (const std::string_view each : auth::split(text, ';')) {
-    const bool is_bare = !auth::trimmed(each).empty() && !each.contains(':');
+  for (const std::string_view each : base::split(text, ';')) {
+    const bool is_bare = !base::trim(each).empty() && !each.contains(':');
     if (is_bare || each.contains(",User:")) return "Value must be of the form User:alice;User:bob";
+  }
+  return std::nullopt;
+}
+
+std::optional<std::string> check_initial_users(std::string_view text) {
+  std::set<std::string> names;
+  for (const std::string& each : split_list(text)) {
+    const std::size_t colon = each.find(':');
+    if (colon == 0 || colon == std::string::npos || colon + 1 == each.size())
+      return "Value must be of the form NAME:PASSWORD,...";
+    if (!names.insert(each.substr(0, colon)).second) return "A user is listed twice";
   }
   return std::nullopt;
 }
@@ -31,35 +44,36 @@ constexpr Def kDefs[] = {
      .default_value = "false",
      .level = 3,
      .store = to<&SecurityConfig::open_without_rules>,
-     .documentation = "Whether a resource that no ACL names is open to all."},
+     .documentation = "Whether everyone may access a resource that has no ACLs."},
     {.name = "authorizer.class.name",
      .type = Type::kString,
      .default_value = "",
      .allowed = {.one_of = kAuthorizers},
      .level = 3,
      .default_at_any_level = true,
-     .documentation = "Switches ACLs on: moldau, or the name of Kafka's class."},
+     .documentation =
+         "Set this to moldau, or to the name of Kafka's authorizer class, to enforce ACLs."},
     {.name = "connection.failed.authentication.delay.ms",
      .type = Type::kInt,
      .default_value = "100",
      .allowed = {.min = 0},
      .level = 3,
      .store = to<&SecurityConfig::failed_login_delay_ms>,
-     .documentation = "Time that the answer to a failed login waits."},
+     .documentation = "The delay of the response to a failed authentication."},
     {.name = "controller.quota.window.num",
      .type = Type::kInt,
      .default_value = "11",
      .allowed = {.min = 1, .max = 1000},
      .level = 3,
      .store = to<&SecurityConfig::mutation_samples>,
-     .documentation = "Samples in the burst of controller_mutation_rate."},
+     .documentation = "The number of samples that controller_mutation_rate is measured over."},
     {.name = "controller.quota.window.size.seconds",
      .type = Type::kInt,
      .default_value = "1",
      .allowed = {.min = 1, .max = 3600},
      .level = 3,
      .store = to<&SecurityConfig::mutation_sample_seconds>,
-     .documentation = "Length of one of those samples."},
+     .documentation = "The length of each sample for controller_mutation_rate."},
     {.name = "max.connection.creation.rate",
      .type = Type::kInt,
      .default_value = "2147483647",
@@ -67,7 +81,8 @@ constexpr Def kDefs[] = {
      .change = Change::kClusterWide,
      .level = 3,
      .default_at_any_level = true,
-     .documentation = "Most new connections in a second; further ones wait."},
+     .documentation =
+         "The maximum number of new connections per second. Further connections wait."},
     {.name = "max.connections.per.ip",
      .type = Type::kInt,
      .default_value = "2147483647",
@@ -75,7 +90,7 @@ constexpr Def kDefs[] = {
      .change = Change::kClusterWide,
      .level = 3,
      .default_at_any_level = true,
-     .documentation = "Most connections from one address."},
+     .documentation = "The maximum number of connections from one IP address."},
     {.name = "max.connections.per.ip.overrides",
      .type = Type::kString,
      .default_value = "",
@@ -83,90 +98,106 @@ constexpr Def kDefs[] = {
      .change = Change::kClusterWide,
      .level = 3,
      .default_at_any_level = true,
-     .documentation = "Addresses with their own max.connections.per.ip."},
+     .documentation = "Overrides of max.connections.per.ip, as ADDRESS:COUNT."},
     {.name = "moldau.first.user.name",
      .type = Type::kString,
      .default_value = "admin",
      .allowed = {.non_empty = true},
      .level = 3,
      .store = to<&SecurityConfig::first_user>,
-     .documentation = "The user that moldau.first.user.password.file is for."},
+     .documentation = "The name of the initial user that moldau.first.user.password.file creates."},
     {.name = "moldau.first.user.password.file",
      .type = Type::kString,
      .level = 3,
      .store = to<&SecurityConfig::first_password_file>,
-     .documentation =
-         "File with a password. A controller that begins to lead makes the user if it is missing."},
+     .documentation = "A file with the initial user's password. A controller that becomes active "
+                      "creates the user if it is missing."},
+    {.name = "moldau.http.tls.location",
+     .type = Type::kString,
+     .level = 6,
+     .documentation = "A directory with tls.crt and tls.key, or a keystore, that enables TLS on "
+                      "moldau.http.listen. /metrics then requires TLS."},
+    {.name = "moldau.initial.users",
+     .type = Type::kPassword,
+     .allowed = {.check = check_initial_users},
+     .level = 6,
+     .documentation = "SCRAM users, as NAME:PASSWORD separated by commas. A controller that "
+                      "becomes active creates them if the cluster has never had a user."},
     {.name = "moldau.login.pending.max",
      .type = Type::kInt,
      .default_value = "10240",
      .allowed = {.min = 1},
      .level = 3,
      .store = to<&SecurityConfig::logins_pending_max>,
-     .documentation = "Most unfinished handshakes and logins; one more ends the oldest."},
+     .documentation = "The maximum number of connections that have not finished their TLS "
+                      "handshake and authentication; beyond it the oldest is closed. Also named "
+                      "moldau.authentication.pending.max."},
     {.name = "moldau.login.timeout.ms",
      .type = Type::kInt,
      .default_value = "10000",
      .allowed = {.min = 1},
      .level = 3,
      .store = to<&SecurityConfig::login_timeout_ms>,
-     .documentation = "Time for a TLS handshake and a login together."},
+     .documentation = "The time limit for the TLS handshake and authentication together. Also "
+                      "named moldau.authentication.timeout.ms."},
     {.name = "moldau.metrics.token.file",
      .type = Type::kString,
      .level = 3,
      .store = to<&SecurityConfig::metrics_token_file>,
-     .documentation = "File with the bearer token that /metrics asks for."},
+     .documentation = "A file with the bearer token that /metrics requires."},
     {.name = "moldau.node.tls.location",
      .type = Type::kString,
      .level = 3,
      .store = to<&SecurityConfig::node_tls_folder>,
-     .documentation = "Folder with tls.crt, tls.key and ca.crt, for mutual TLS between nodes."},
+     .documentation =
+         "A directory with tls.crt, tls.key and ca.crt, for mutual TLS between nodes."},
     {.name = "moldau.node.tls.mode",
      .type = Type::kString,
      .default_value = "require",
      .allowed = {.one_of = kNodeModes},
      .level = 3,
-     .documentation =
-         "Whether this node only accepts TLS from others, also uses it, or requires it."},
+     .documentation = "Whether this node only accepts TLS from other nodes, also connects with "
+                      "TLS, or refuses plaintext."},
     {.name = "quota.window.num",
      .type = Type::kInt,
      .default_value = "11",
      .allowed = {.min = 1, .max = 1000},
      .level = 3,
      .store = to<&SecurityConfig::quota_samples>,
-     .documentation = "Samples over which the rates of quotas are measured."},
+     .documentation = "The number of samples that client quotas are measured over."},
     {.name = "quota.window.size.seconds",
      .type = Type::kInt,
      .default_value = "1",
      .allowed = {.min = 1, .max = 3600},
      .level = 3,
      .store = to<&SecurityConfig::quota_sample_seconds>,
-     .documentation = "Length of one of those samples."},
+     .documentation = "The length of each sample for client quotas."},
     {.name = "sasl.mechanism.inter.broker.protocol",
      .type = Type::kString,
      .default_value = "GSSAPI",
      .level = 3,
-     .documentation = "Not used: brokers know each other by certificates."},
+     .documentation = "This key is ignored. Brokers authenticate each other with certificates."},
     {.name = "sasl.server.max.receive.size",
      .type = Type::kInt,
      .default_value = "524288",
      .allowed = {.min = 1024, .max = 4194304},
      .level = 3,
      .store = to<&SecurityConfig::login_bytes_max>,
-     .documentation = "Largest request before a login."},
+     .documentation = "The maximum size of a request before authentication."},
     {.name = "security.inter.broker.protocol",
      .type = Type::kString,
      .default_value = "PLAINTEXT",
      .level = 3,
      .default_at_any_level = true,
-     .documentation =
-         "Names the listener between brokers, where inter.broker.listener.name does not."},
+     .documentation = "Selects the inter-broker listener if inter.broker.listener.name is unset. "
+                      "PLAINTEXT counts only if it is set explicitly and the default inter-broker "
+                      "listener is not plaintext itself."},
     {.name = "super.users",
      .type = Type::kString,
      .default_value = "",
      .allowed = {.check = check_principals},
      .level = 3,
-     .documentation = "Principals that may do everything, with semicolons between them."},
+     .documentation = "The principals that bypass ACLs, separated by semicolons."},
 };
 
 }  // namespace

@@ -1,6 +1,6 @@
 // The configs of groups of the newer protocols (KIP-848, 932, 1071), as Apache Kafka 4.4 has them.
 // Of what is not served every value but the default is refused.
-#include "common/config/tables.h"
+#include "common/config/defs/tables.h"
 
 namespace config {
 namespace {
@@ -33,7 +33,7 @@ constexpr Def kDefs[] = {
      .default_value = "1000",
      .allowed = {.min = 0},
      .synonyms = kConsumerAssignmentIntervalMs,
-     .documentation = "Shortest time between two assignments of the group."},
+     .documentation = "The minimum time between two assignments of the group."},
     {.name = "consumer.assignor.offload.enable",
      .type = Type::kBoolean,
      .default_value = "true",
@@ -44,23 +44,24 @@ constexpr Def kDefs[] = {
      .default_value = "5000",
      .allowed = {.min = 1},
      .synonyms = kConsumerHeartbeatIntervalMs,
-     .documentation = "Time between two heartbeats of a member."},
+     .documentation = "The heartbeat interval of the members."},
     {.name = "consumer.session.timeout.ms",
      .type = Type::kInt,
      .default_value = "45000",
      .allowed = {.min = 1},
      .synonyms = kConsumerSessionTimeoutMs,
-     .documentation = "Time without a heartbeat after which a member is dropped."},
+     .documentation = "The time without a heartbeat after which a member is removed."},
     {.name = "errors.deadletterqueue.copy.record.enable",
      .type = Type::kBoolean,
      .default_value = "false",
      .effect = kDefaultOnly,
-     .documentation = "Whether the dead letter queue gets the record or only its place."},
+     .documentation =
+         "Whether the dead letter queue receives a copy of the record or only its position."},
     {.name = "errors.deadletterqueue.topic.name",
      .type = Type::kString,
      .default_value = "",
      .effect = kDefaultOnly,
-     .documentation = "Topic that takes the records that the group gave up."},
+     .documentation = "The topic that receives records that the group could not process."},
     {.name = "share.assignment.interval.ms",
      .type = Type::kInt,
      .default_value = "1000",
@@ -85,7 +86,7 @@ constexpr Def kDefs[] = {
      .allowed = {.min = 2},
      .effect = kDefaultOnly,
      .synonyms = kShareDeliveryCountLimit,
-     .documentation = "Deliveries after which a record is given up."},
+     .documentation = "The maximum number of delivery attempts for a record."},
     {.name = "share.heartbeat.interval.ms",
      .type = Type::kInt,
      .default_value = "5000",
@@ -117,7 +118,7 @@ constexpr Def kDefs[] = {
      .type = Type::kBoolean,
      .default_value = "true",
      .effect = kDefaultOnly,
-     .documentation = "Whether members may prolong their hold of a record."},
+     .documentation = "Whether members may renew their lock on a record."},
     {.name = "share.session.timeout.ms",
      .type = Type::kInt,
      .default_value = "45000",

@@ -1,5 +1,5 @@
-// How a row of a *_defs.cc names the member of a typed struct that has its value: .store =
-// to<&BrokerConfig::connections_max>. Internal to this folder.
+// Lets a row of a *_defs.cc file name the struct member that receives its value, as in `.store =
+// to<&BrokerConfig::connections_max>`. Only this folder uses it.
 #pragma once
 
 #include <optional>
@@ -13,7 +13,7 @@
 
 namespace config {
 
-// One address for each struct.
+// The address of this variable identifies a struct.
 template <class Struct>
 inline constexpr char kStructTag = 0;
 
@@ -47,8 +47,8 @@ template <auto member>
 inline constexpr Store to = {&kStructTag<typename StructOf<decltype(member)>::Type>,
                              &store_member<member>};
 
-// Fills every member that a row of `resource` names. `value_of(def)`: the value in force, parsed;
-// nothing when it is null.
+// Fills every member that a row of `resource` names. `value_of(def)` returns the effective value
+// after parsing, or nothing if it is null.
 template <class Struct, class ValueOf>
 void fill(Struct& into, Resource resource, ValueOf value_of) {
   for (const Def& def : defs(resource)) {

@@ -1,6 +1,6 @@
 // The configs of topics: every one of Apache Kafka 4.4, and moldau.durability.
-#include "common/config/store.h"
-#include "common/config/tables.h"
+#include "common/config/defs/store.h"
+#include "common/config/defs/tables.h"
 #include "common/config/topic_config.h"
 
 namespace config {
@@ -55,8 +55,9 @@ constexpr Def kDefs[] = {
      .default_value = "delete",
      .allowed = {.one_of = kPolicies},
      .synonyms = kCleanupPolicy,
-     .documentation = "What happens to old records: delete drops segments by age and size, compact "
-                      "keeps the last record of each key, both do both; empty keeps everything."},
+     .documentation =
+         "How old records are removed: delete removes segments by age and size, and compact keeps "
+         "the latest record of each key. List both to do both; an empty list keeps everything."},
     {.name = "compression.gzip.level",
      .type = Type::kInt,
      .default_value = "-1",
@@ -74,9 +75,8 @@ constexpr Def kDefs[] = {
      .default_value = "producer",
      .allowed = {.one_of = kCodecs},
      .synonyms = kCompressionType,
-     .documentation =
-         "Codec that batches are stored in. producer keeps them as they were sent; any "
-         "other value makes the broker compress batches of other codecs anew."},
+     .documentation = "The codec that batches are stored with. With producer they are stored as "
+                      "sent; otherwise the broker recompresses batches that use another codec."},
     {.name = "compression.zstd.level",
      .type = Type::kInt,
      .default_value = "3",
@@ -102,7 +102,7 @@ constexpr Def kDefs[] = {
      .allowed = {.min = 0},
      .synonyms = kFileDeleteDelay,
      .store = to<&TopicConfig::file_delete_delay_ms>,
-     .documentation = "Time between the removal of a segment from the log and of its files."},
+     .documentation = "The delay before the files of a deleted segment are removed from disk."},
     {.name = "flush.messages",
      .type = Type::kLong,
      .default_value = "9223372036854775807",
@@ -110,7 +110,8 @@ constexpr Def kDefs[] = {
      .effect = Effect::kHarmless,
      .level = 2,
      .synonyms = kFlushMessages,
-     .documentation = "Number of records after which Kafka flushes; use moldau.durability here."},
+     .documentation =
+         "The number of records after which Kafka flushes. Use moldau.durability instead."},
     {.name = "flush.ms",
      .type = Type::kLong,
      .default_value = "9223372036854775807",
@@ -118,33 +119,31 @@ constexpr Def kDefs[] = {
      .effect = Effect::kHarmless,
      .level = 2,
      .synonyms = kFlushMs,
-     .documentation = "Time after which Kafka flushes; use moldau.durability here."},
+     .documentation = "The time after which Kafka flushes. Use moldau.durability instead."},
     {.name = "follower.replication.throttled.replicas",
      .type = Type::kList,
      .default_value = "",
      .allowed = {.check = check_throttled_replicas},
-     .documentation =
-         "Replicas whose copying is throttled on the side of the followers: * or a list of "
-         "PARTITION:BROKER."},
+     .documentation = "The replicas whose replication is throttled on the follower side: * or a "
+                      "list of PARTITION:BROKER."},
     {.name = "index.interval.bytes",
      .type = Type::kInt,
      .default_value = "4096",
      .allowed = {.min = 0},
      .synonyms = kIndexInterval,
      .store = to<&TopicConfig::index_interval_bytes>,
-     .documentation = "Bytes of log between two entries of the offset index."},
+     .documentation = "The bytes of log between two entries of the offset index."},
     {.name = "internal.segment.bytes",
      .type = Type::kInt,
      .default_value = std::nullopt,
      .allowed = {.min = 1},
-     .documentation = "Overrides segment.bytes without its lower bound; for tests."},
+     .documentation = "Overrides segment.bytes without its minimum. It is meant for tests."},
     {.name = "leader.replication.throttled.replicas",
      .type = Type::kList,
      .default_value = "",
      .allowed = {.check = check_throttled_replicas},
-     .documentation =
-         "Replicas whose copying is throttled on the side of the leader: * or a list of "
-         "PARTITION:BROKER."},
+     .documentation = "The replicas whose replication is throttled on the leader side: * or a list "
+                      "of PARTITION:BROKER."},
     {.name = "local.retention.bytes",
      .type = Type::kLong,
      .default_value = "-2",
@@ -165,36 +164,36 @@ constexpr Def kDefs[] = {
      .allowed = {.min = 1},
      .synonyms = kMaxCompactionLag,
      .store = to<&TopicConfig::max_compaction_lag_ms>,
-     .documentation = "Longest time that a record of a compacted topic may stay out of reach of "
-                      "compaction; the active segment is rolled in time for it."},
+     .documentation = "The maximum time that a record stays ineligible for compaction. The active "
+                      "segment is rolled to meet it."},
     {.name = "max.decompressed.message.bytes",
      .type = Type::kInt,
      .default_value = "33554432",
      .allowed = {.min = 1, .max = 2147483639},
      .synonyms = kMaxDecompressed,
      .store = to<&TopicConfig::max_decompressed_message_bytes>,
-     .documentation = "Largest size of a batch's records when the broker has to decompress them."},
+     .documentation = "The maximum size of a batch after decompression."},
     {.name = "max.message.bytes",
      .type = Type::kInt,
      .default_value = "1048588",
      .allowed = {.min = 0},
      .synonyms = kMaxMessage,
      .store = to<&TopicConfig::max_message_bytes>,
-     .documentation = "Largest record batch that is accepted, in bytes as sent."},
+     .documentation = "The maximum size of a record batch, as sent by the producer."},
     {.name = "message.timestamp.after.max.ms",
      .type = Type::kLong,
      .default_value = "3600000",
      .allowed = {.min = 0},
      .synonyms = kAfterMax,
      .store = to<&TopicConfig::timestamp_after_max_ms>,
-     .documentation = "How far a record's timestamp may lie ahead of the broker's clock."},
+     .documentation = "How far a record's timestamp may be ahead of the broker's clock."},
     {.name = "message.timestamp.before.max.ms",
      .type = Type::kLong,
      .default_value = "9223372036854775807",
      .allowed = {.min = 0},
      .synonyms = kBeforeMax,
      .store = to<&TopicConfig::timestamp_before_max_ms>,
-     .documentation = "How far a record's timestamp may lie behind the broker's clock."},
+     .documentation = "How far a record's timestamp may be behind the broker's clock."},
     {.name = "message.timestamp.type",
      .type = Type::kString,
      .default_value = "CreateTime",
@@ -208,33 +207,32 @@ constexpr Def kDefs[] = {
      .allowed = {.min = 0, .max = 1},
      .synonyms = kDirtyRatio,
      .store = to<&TopicConfig::min_cleanable_dirty_ratio>,
-     .documentation = "Share of a compacted log that must be new before it is compacted again."},
+     .documentation =
+         "The fraction of a log that must be uncompacted before it is compacted again."},
     {.name = "min.compaction.lag.ms",
      .type = Type::kLong,
      .default_value = "0",
      .allowed = {.min = 0},
      .synonyms = kMinCompactionLag,
      .store = to<&TopicConfig::min_compaction_lag_ms>,
-     .documentation = "Shortest time that a record stays uncompacted."},
+     .documentation = "The minimum time that a record stays uncompacted."},
     {.name = "min.insync.replicas",
      .type = Type::kInt,
      .default_value = std::nullopt,
      .allowed = {.min = 1},
      .synonyms = kMinInsync,
      .store = to<&TopicConfig::min_insync_replicas>,
-     .documentation =
-         "Replicas (or all of them, if there are fewer) that must have a record before "
-         "it is acknowledged with acks=all. Where nobody sets it, one replica of three or more may "
-         "be "
-         "away."},
+     .documentation = "The number of in-sync replicas that a write with acks=all needs, capped at "
+                      "the replication factor. If unset, a topic with three or more replicas "
+                      "tolerates the loss of one."},
     {.name = "moldau.durability",
      .type = Type::kString,
      .default_value = "fsync",
      .allowed = {.one_of = kDurabilities},
      .synonyms = kDurability,
-     .documentation = "When a record counts as written: fsync after it was flushed to disk, "
-                      "interval at once and flushed within 100 ms or 256 KiB, replicated at once "
-                      "and left to the page cache of its replicas."},
+     .documentation = "When a replica counts a record as written. With fsync, after it is flushed "
+                      "to disk. With interval, immediately; it is flushed within 100 ms or 256 "
+                      "KiB. With replicated, immediately; the operating system flushes it."},
     {.name = "preallocate",
      .type = Type::kBoolean,
      .default_value = "false",
@@ -276,43 +274,46 @@ constexpr Def kDefs[] = {
      .default_value = "-1",
      .synonyms = kRetentionBytes,
      .store = to<&TopicConfig::retention_bytes>,
-     .documentation = "Size beyond which a partition's oldest segments are deleted; -1 is none."},
+     .documentation =
+         "The size of a partition above which its oldest segments are deleted. -1 means no limit."},
     {.name = "retention.ms",
      .type = Type::kLong,
      .default_value = "604800000",
      .allowed = {.min = -1},
      .synonyms = kRetentionMs,
      .store = to<&TopicConfig::retention_ms>,
-     .documentation = "Age of a segment's latest record after which it is deleted; -1 is never."},
+     .documentation =
+         "A segment is deleted when its newest record is older than this. -1 means no limit."},
     {.name = "segment.bytes",
      .type = Type::kInt,
      .default_value = "1073741824",
      .allowed = {.min = 1048576},
      .synonyms = kSegmentBytes,
      .store = to<&TopicConfig::segment_bytes>,
-     .documentation = "Size at which a new segment is begun. Retention drops whole segments."},
+     .documentation =
+         "The size at which a new segment is rolled. Retention deletes whole segments."},
     {.name = "segment.index.bytes",
      .type = Type::kInt,
      .default_value = "10485760",
      .allowed = {.min = 4},
      .synonyms = kSegmentIndex,
      .store = to<&TopicConfig::segment_index_bytes>,
-     .documentation = "Size of a segment's offset index at which a new segment is begun."},
+     .documentation = "The size of a segment's offset index at which a new segment is rolled."},
     {.name = "segment.jitter.ms",
      .type = Type::kLong,
      .default_value = "0",
      .allowed = {.min = 0},
      .synonyms = kSegmentJitter,
      .store = to<&TopicConfig::segment_jitter_ms>,
-     .documentation =
-         "Random time by which segments are begun early, so that not all roll at once."},
+     .documentation = "The maximum random time subtracted from segment.ms, so that segments do not "
+                      "all roll at once."},
     {.name = "segment.ms",
      .type = Type::kLong,
      .default_value = "604800000",
      .allowed = {.min = 1},
      .synonyms = kSegmentMs,
      .store = to<&TopicConfig::segment_ms>,
-     .documentation = "Span of time in one segment after which a new one is begun."},
+     .documentation = "The time after which a new segment is rolled."},
     {.name = "unclean.leader.election.enable",
      .type = Type::kBoolean,
      .default_value = "false",
