@@ -8,7 +8,9 @@
 #include <utility>
 
 #include "common/base/check.h"
-#include "common/config/tables.h"
+#include "common/base/text.h"
+#include "common/config/defs/tables.h"
+#include "common/config/load/from_kafka.h"
 
 namespace config {
 namespace {
@@ -20,7 +22,7 @@ const std::vector<Def>& all_broker_defs() {
     for (const auto& table :
          {effective_broker_defs(), effective_broker_log_defs(), effective_broker_cluster_defs(),
           effective_broker_group_defs(), effective_broker_txn_defs(), security_defs(),
-          listener_defs(), inert_broker_defs(), inert_broker_group_defs()})
+          listener_defs(), inert_broker_defs(), inert_broker_group_defs(), harmless_broker_defs()})
       defs.insert(defs.end(), table.begin(), table.end());
     std::ranges::sort(defs, {}, &Def::name);
     return defs;
@@ -28,29 +30,10 @@ const std::vector<Def>& all_broker_defs() {
   return all;
 }
 
-std::string_view trim(std::string_view text) {
-  constexpr std::string_view kBlank = " \t\r\n";
-  const std::size_t start = text.find_first_not_of(kBlank);
-  if (start == std::string_view::npos) return {};
-  return text.substr(start, text.find_last_not_of(kBlank) - start + 1);
-}
-
-char lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; }
-
-bool same_ignoring_case(std::string_view a, std::string_view b) {
-  return std::ranges::equal(a, b, {}, lower, lower);
-}
-
 Error bad_value(const Def& def, std::string_view text, std::string_view why) {
   return {ErrorKind::kInvalidValue, std::string(def.name),
           "Invalid value " + std::string(def.is_sensitive() ? "[hidden]" : text) +
               " for configuration " + std::string(def.name) + ": " + std::string(why)};
-}
-
-std::string joined(std::span<const std::string_view> words) {
-  std::string text;
-  for (std::string_view word : words) text += (text.empty() ? "" : ", ") + std::string(word);
-  return text;
 }
 
 std::string number_text(double number) {
@@ -118,7 +101,7 @@ std::optional<std::string> number_error(const Def& def, std::string_view text) {
 
 bool is_one_of(const Allowed& allowed, std::string_view word) {
   return std::ranges::any_of(allowed.one_of, [&](std::string_view each) {
-    return allowed.ignore_case ? same_ignoring_case(each, word) : each == word;
+    return allowed.ignore_case ? base::equals_ignoring_case(each, word) : each == word;
   });
 }
 
@@ -127,7 +110,7 @@ std::optional<std::string> list_error(const Def& def, std::string_view text) {
   for (const std::string& word : words) {
     if (word.empty()) return "A list may not have empty elements";
     if (!def.allowed.one_of.empty() && !is_one_of(def.allowed, word))
-      return "String must be one of: " + joined(def.allowed.one_of);
+      return "String must be one of: " + base::join(def.allowed.one_of, ", ");
   }
   return std::nullopt;
 }
@@ -137,7 +120,7 @@ std::optional<std::string> value_error(const Def& def, std::string_view text) {
   if (def.allowed.non_empty && text.empty()) return "The value may not be empty";
   switch (def.type) {
     case Type::kBoolean:
-      if (!same_ignoring_case(text, "true") && !same_ignoring_case(text, "false"))
+      if (!base::equals_ignoring_case(text, "true") && !base::equals_ignoring_case(text, "false"))
         return "Expected value to be either true or false";
       break;
     case Type::kShort:
@@ -151,7 +134,7 @@ std::optional<std::string> value_error(const Def& def, std::string_view text) {
       break;
     case Type::kString:
       if (!def.allowed.one_of.empty() && !is_one_of(def.allowed, text))
-        return "String must be one of: " + joined(def.allowed.one_of);
+        return "String must be one of: " + base::join(def.allowed.one_of, ", ");
       break;
     case Type::kClass:
     case Type::kPassword:
@@ -162,7 +145,7 @@ std::optional<std::string> value_error(const Def& def, std::string_view text) {
 
 bool is_default(const Def& def, std::string_view text) {
   if (!def.default_value) return false;
-  if (def.type == Type::kBoolean) return same_ignoring_case(text, *def.default_value);
+  if (def.type == Type::kBoolean) return base::equals_ignoring_case(text, *def.default_value);
   if (is_number(def.type))
     return parse_number(def.type, text) == parse_number(def.type, *def.default_value);
   if (def.type == Type::kList) return split_list(text) == split_list(*def.default_value);
@@ -175,7 +158,7 @@ std::string inert_text(const Def& def, std::string_view text) {
          " has no effect in Moldau and can only have its default" +
          (def.default_value ? " " + (def.default_value->empty() ? std::string("(empty)")
                                                                 : std::string(*def.default_value))
-                            : ", which is to be unset");
+                            : ", which is unset");
 }
 
 bool was_always_taken(const Def& def, std::string_view key, std::string_view value) {
@@ -195,7 +178,9 @@ bool is_choice_list(const Def& def) {
   return def.type == Type::kList && !def.allowed.one_of.empty();
 }
 
-Error unknown_key(Resource resource, std::string_view key) {
+Error unknown_key(Resource resource, std::string_view key, std::string_view value) {
+  if (resource == Resource::kBroker && classify_foreign_key(key, value) != Foreign::kUnknown)
+    return {ErrorKind::kNoEffect, std::string(key), foreign_error(key, value)};
   std::string message = "Unknown configuration " + std::string(key);
   if (const auto near = did_you_mean(resource, key))
     message += ": did you mean " + std::string(*near) + "?";
@@ -260,24 +245,21 @@ const Def* find(Resource resource, std::string_view name) {
 }
 
 std::expected<std::string, Error> parse_value(const Def& def, std::string_view text) {
-  const std::string_view value = trim(text);
+  const std::string_view value = base::trim(text);
   if (auto why = value_error(def, value)) return std::unexpected(bad_value(def, value, *why));
   if (def.effect == Effect::kDefaultOnly && !is_default(def, value))
     return std::unexpected(
         Error{ErrorKind::kNoEffect, std::string(def.name), inert_text(def, value)});
-  if (def.type == Type::kBoolean) return same_ignoring_case(value, "true") ? "true" : "false";
+  if (def.type == Type::kBoolean)
+    return base::equals_ignoring_case(value, "true") ? "true" : "false";
   return is_choice_list(def) ? plain_list(value) : std::string(value);
 }
 
 std::vector<std::string> split_list(std::string_view text) {
   std::vector<std::string> words;
-  if (trim(text).empty()) return words;
-  while (true) {
-    const std::size_t comma = text.find(',');
-    words.emplace_back(trim(text.substr(0, comma)));
-    if (comma == std::string_view::npos) return words;
-    text.remove_prefix(comma + 1);
-  }
+  if (base::trim(text).empty()) return words;
+  for (const std::string_view word : base::split(text, ',')) words.emplace_back(base::trim(word));
+  return words;
 }
 
 // What may not be compacted yet cannot be overdue.
@@ -285,8 +267,8 @@ std::expected<void, Error> compaction_lags_fit(const Overrides& overrides) {
   const auto least = overrides.find("min.compaction.lag.ms");
   const auto most = overrides.find("max.compaction.lag.ms");
   if (least == overrides.end() || most == overrides.end()) return {};
-  if (*parse_number<std::int64_t>(trim(least->second)) <=
-      *parse_number<std::int64_t>(trim(most->second))) {
+  if (*parse_number<std::int64_t>(base::trim(least->second)) <=
+      *parse_number<std::int64_t>(base::trim(most->second))) {
     return {};
   }
   return std::unexpected(Error{ErrorKind::kInvalidValue, most->first,
@@ -297,7 +279,7 @@ std::expected<void, Error> compaction_lags_fit(const Overrides& overrides) {
 std::expected<void, Error> validate(Resource resource, const Overrides& overrides) {
   for (const auto& [key, value] : overrides) {
     const Def* def = find(resource, key);
-    if (def == nullptr) return std::unexpected(unknown_key(resource, key));
+    if (def == nullptr) return std::unexpected(unknown_key(resource, key, value));
     if (auto parsed = parse_value(*def, value); !parsed)
       return std::unexpected(std::move(parsed.error()));
   }
@@ -310,22 +292,21 @@ std::expected<void, Error> validate_dynamic_broker(const Overrides& overrides, b
   for (const auto& [key, value] : overrides) {
     const Def* def = find(Resource::kBroker, key);
     if (def->change == Change::kReadOnly && !was_always_taken(*def, key, value))
-      return std::unexpected(Error{ErrorKind::kReadOnly, key,
-                                   "Cannot update " + key +
-                                       " while brokers run: set it in the "
-                                       "configuration of each and restart it"});
+      return std::unexpected(
+          Error{ErrorKind::kReadOnly, key,
+                "Cannot update " + key +
+                    " dynamically: set it in each broker's configuration and restart the broker"});
     if (def->allowed.check_dynamic != nullptr) {
       if (const auto why = def->allowed.check_dynamic(*parse_value(*def, value))) {
         return std::unexpected(
             Error{ErrorKind::kInvalidValue, key,
-                  "Cannot set " + key + " to " + value + " while brokers run: " + *why});
+                  "Cannot set " + key + " to " + value + " dynamically: " + *why});
       }
     }
     if (cluster_wide && def->change == Change::kPerBroker)
-      return std::unexpected(Error{ErrorKind::kReadOnly, key,
-                                   "Cannot update " + key +
-                                       " for all brokers at once: set it for "
-                                       "each of them"});
+      return std::unexpected(
+          Error{ErrorKind::kReadOnly, key,
+                "Cannot update " + key + " cluster-wide: set it for each broker"});
   }
   return {};
 }
@@ -342,7 +323,8 @@ std::int16_t level_of(Resource resource, std::string_view key, std::string_view 
       split_list(plain_list(value)) != split_list(value))
     return base::kUsersLevel;
   const bool was_taken = def == nullptr || was_always_taken(*def, key, value) ||
-                         (def->effect == Effect::kHarmless && def->default_value == value);
+                         (resource == Resource::kTopic && def->effect == Effect::kHarmless &&
+                          def->default_value == value);
   return was_taken ? base::kFirstLevel : def->level;
 }
 
@@ -354,13 +336,13 @@ bool is_list(Resource resource, std::string_view key) {
 std::optional<std::string> check_not_zero(std::string_view text) {
   const auto number = parse_number<std::int64_t>(text);
   if (!number || *number != 0) return std::nullopt;
-  return "0 would delete everything: -1 is no limit, else it is at least 1";
+  return "0 would delete all records; use -1 for no limit, or a value of at least 1";
 }
 
 std::optional<std::string> check_threads(std::string_view text) {
   const auto number = parse_number<std::int64_t>(text);
   if (!number || (*number >= 1 && *number <= 100)) return std::nullopt;
-  return "it is between 1 and 100";
+  return "the value must be between 1 and 100";
 }
 
 std::optional<std::string> check_gzip_level(std::string_view text) {

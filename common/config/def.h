@@ -41,8 +41,8 @@ enum class Change : std::uint8_t {
   kReadOnly,
   kPerBroker,
   kClusterWide,
-  // One value for the whole cluster, as controllers judge by it too. Brokers take what controllers
-  // were started with instead of their own file.
+  // One value for the whole cluster, because controllers judge by it too. A broker uses the
+  // controllers' value, unless its own is stricter (broker_config.cc).
   kClusterOnly,
 };
 

@@ -258,8 +258,9 @@ TEST(Defs, SomeValuesAreRefusedOnlyAtRunTime) {
     EXPECT_FALSE(validate_dynamic_broker({{key, " 0"}}, true)) << key;
     EXPECT_TRUE(validate_dynamic_broker({{key, "2"}}, true)) << key;
   }
-  EXPECT_EQ(validate_dynamic_broker({{"log.cleaner.threads", "5000"}}, true).error().message,
-            "Cannot set log.cleaner.threads to 5000 while brokers run: it is between 1 and 100");
+  EXPECT_EQ(
+      validate_dynamic_broker({{"log.cleaner.threads", "5000"}}, true).error().message,
+      "Cannot set log.cleaner.threads to 5000 dynamically: the value must be between 1 and 100");
 }
 
 // Goal: what the first release refuses needs a later level, and nothing else does.

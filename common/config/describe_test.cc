@@ -71,7 +71,8 @@ TEST(Describe, Broker) {
   EXPECT_EQ(entry(entries, "connections.max.reauth.ms").value, "0");
   EXPECT_FALSE(entry(entries, "background.threads").is_read_only);
   EXPECT_FALSE(entry(entries, "log.cleanup.policy").is_read_only);
-  EXPECT_TRUE(entry(entries, "num.io.threads").is_read_only);
+  EXPECT_TRUE(entry(entries, "queued.max.requests").is_read_only);
+  EXPECT_FALSE(entry(entries, "num.io.threads").is_read_only);
   EXPECT_TRUE(entry(entries, "ssl.keystore.password").is_sensitive);
   EXPECT_FALSE(entry(entries, "ssl.keystore.password").value);
   EXPECT_EQ(std::ranges::find(entries, "inter.broker.protocol.version", &Entry::name),

@@ -1,6 +1,6 @@
 // Configs of groups of Kafka's brokers that do nothing here; see
 // broker_inert_defs.cc.
-#include "common/config/tables.h"
+#include "common/config/defs/tables.h"
 
 namespace config {
 namespace {
@@ -8,37 +8,24 @@ namespace {
 constexpr Effect kInert = Effect::kDefaultOnly;
 
 constexpr Def kDefs[] = {
-    {.name = "group.consumer.assignor.offload.enable",
-     .type = Type::kBoolean,
-     .default_value = "true",
-     .change = Change::kClusterWide,
-     .effect = kInert,
-     .documentation = "Whether assignments of consumer groups are computed on another thread."},
     {.name = "group.consumer.regex.refresh.interval.ms",
      .type = Type::kInt,
      .default_value = "600000",
      .allowed = {.min = 10000},
      .effect = kInert,
-     .documentation = "Time after which an expression is matched again although no topic has "
-                      "changed; every change of topics is looked at in 10 s anyway."},
+     .documentation = "How often Kafka re-evaluates regular expression subscriptions. Moldau does "
+                      "so within 10 s of every topic change."},
     {.name = "group.coordinator.rebalance.protocols",
      .type = Type::kList,
      .default_value = "classic,consumer",
      .effect = kInert,
      .documentation = "Group protocols that this broker serves."},
-    {.name = "group.share.assignment.interval.ms",
-     .type = Type::kInt,
-     .default_value = "1000",
-     .allowed = {.min = 0},
-     .change = Change::kClusterWide,
-     .effect = kInert,
-     .documentation = "Time between two assignments of a share group."},
     {.name = "group.share.delivery.count.limit",
      .type = Type::kInt,
      .default_value = "5",
      .allowed = {.min = 2, .max = 10},
      .effect = kInert,
-     .documentation = "Deliveries after which a share group gives a record up."},
+     .documentation = "The maximum number of delivery attempts for a record in a share group."},
     {.name = "group.share.heartbeat.interval.ms",
      .type = Type::kInt,
      .default_value = "5000",
@@ -64,13 +51,6 @@ constexpr Def kDefs[] = {
      .effect = kInert,
      .documentation = "Time without a heartbeat after which a member of a share group is "
                       "dropped."},
-    {.name = "group.streams.assignment.interval.ms",
-     .type = Type::kInt,
-     .default_value = "1000",
-     .allowed = {.min = 0},
-     .change = Change::kClusterWide,
-     .effect = kInert,
-     .documentation = "Time between two assignments of a streams group."},
     {.name = "group.streams.assignors",
      .type = Type::kList,
      .default_value = "sticky",

@@ -23,6 +23,7 @@ std::span<const Def> security_defs();
 std::span<const Def> listener_defs();  // those that a listener may have for itself
 std::span<const Def> inert_broker_defs();
 std::span<const Def> inert_broker_group_defs();
+std::span<const Def> harmless_broker_defs();
 std::span<const Def> group_defs();
 
 // Checks that no range expresses (Allowed::check).

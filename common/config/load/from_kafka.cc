@@ -1,101 +1,13 @@
-#include "common/config/from_kafka.h"
+#include "common/config/load/from_kafka.h"
 
 #include <algorithm>
 
-#include "common/auth/split.h"
+#include "common/base/text.h"
 #include "common/config/def.h"
 #include "common/config/number.h"
 
 namespace config {
 namespace {
-
-// Beginnings of keys.
-constexpr std::string_view kTuning[] = {"add.partitions.to.txn.",
-                                        "broker.id.generation.",
-                                        "confluent.support.",
-                                        "controller.performance.",
-                                        "controller.quorum.append.",
-                                        "controller.quorum.election.",
-                                        "controller.quorum.fetch.",
-                                        "controller.quorum.request.",
-                                        "controller.quorum.retry.",
-                                        "controller.socket.",
-                                        "delete.records.purgatory.",
-                                        "early.start.listeners",
-                                        "fetch.purgatory.",
-                                        "group.consumer.assignor.offload.",
-                                        "group.consumer.regex.",
-                                        "group.coordinator.append.",
-                                        "group.coordinator.background.",
-                                        "group.coordinator.cached.",
-                                        "group.coordinator.threads",
-                                        "group.share.",
-                                        "group.streams.",
-                                        "initial.broker.registration.",
-                                        "inter.broker.protocol.version",
-                                        "kafka.metrics.",
-                                        "leader.imbalance.per.broker.",
-                                        "log.cleaner.io.buffer.size",
-                                        "log.dir.failure.",
-                                        "log.flush.",
-                                        "log.initial.task.",
-                                        "log.message.format.version",
-                                        "log.preallocate",
-                                        "metadata.log.max.",
-                                        "metadata.log.segment.",
-                                        "metadata.max.",
-                                        "metric.reporters",
-                                        "metrics.",
-                                        "num.io.threads",
-                                        "num.network.threads",
-                                        "num.replica.alter.",
-                                        "offsets.load.",
-                                        "offsets.topic.compression.",
-                                        "producer.id.expiration.check.",
-                                        "producer.purgatory.",
-                                        "queued.max.",
-                                        "replica.fetch.backoff.",
-                                        "replica.high.watermark.",
-                                        "replica.socket.",
-                                        "request.timeout.ms",
-                                        "reserved.broker.max.id",
-                                        "server.max.startup.",
-                                        "share.",
-                                        "socket.connection.setup.",
-                                        "socket.receive.buffer.",
-                                        "socket.send.buffer.",
-                                        "ssl.secure.random.",
-                                        "telemetry.",
-                                        "transaction.state.log.load.",
-                                        "unclean.leader.election.interval.",
-                                        "zookeeper."};
-
-constexpr std::string_view kBehaviour[] = {"alter.config.policy.",
-                                           "client.quota.callback.",
-                                           "config.providers",
-                                           "create.topic.policy.",
-                                           "delegation.token.",
-                                           "principal.builder.",
-                                           "remote.",
-                                           "sasl.kerberos.",
-                                           "security.providers",
-                                           "ssl.engine.",
-                                           "ssl.provider",
-                                           "ssl.keystore.filename",
-                                           "ssl.truststore.filename",
-                                           "transaction.partition.verification.",
-                                           "transaction.two.phase.",
-                                           "unstable.",
-                                           "advertised.host.name",
-                                           "advertised.port",
-                                           "create.topics",
-                                           "client.users",
-                                           "client.passwords"};
-
-constexpr std::string_view kHoldsAnyway[] = {
-    "transaction.partition.verification.enable=true", "transaction.two.phase.commit.enable=false",
-    "unstable.api.versions.enable=false", "unstable.feature.versions.enable=false",
-    "controller.quorum.auto.join.enable=false"};
 
 class Translation {
  public:
@@ -103,21 +15,27 @@ class Translation {
 
   void run(bool is_kafkas) {
     if (const auto id = take("broker.id"); id && id->value != "-1") {
-      if (values_.try_emplace("node.id", *id).first->second.value != id->value)
-        fail(*id, "broker.id is not node.id");
+      const auto good = parse_value(*find(Resource::kBroker, "node.id"), id->value);
+      if (!good) {
+        fail(*id, good.error().message);
+      } else if (values_.try_emplace("node.id", GivenValue{*good, id->origin})
+                     .first->second.value != *good) {
+        fail(*id, "broker.id differs from node.id");
+      }
     }
     const auto roles = take("process.roles");
     const std::string own = program_ == Program::kController ? "controller" : "broker";
     if (roles && !roles->value.contains(own))
-      fail(*roles, "process.roles lacks " + own + ", which this program is");
+      fail(*roles, "process.roles must include " + own + " to run this program");
     const bool has_both = roles && roles->value.contains(',');
     if (const auto names = take("controller.listener.names")) take_controller_listeners(*names);
     find_quorum(roles.has_value());
     if (roles) count_controllers_from_one();
     if (is_kafkas || roles) place_data(has_both);
     if (!has_both || program_ == Program::kBoth) return;
-    all_.notes.push_back(roles->origin + ": process.roles: this is the " + own +
-                         "; run moldau-broker and moldau-controller, both with these settings");
+    all_.notes.push_back(roles->origin +
+                         ": process.roles lists both roles, but this process runs only the " + own +
+                         "; run both moldau-broker and moldau-controller with these settings");
     if (program_ == Program::kController)
       values_.try_emplace("moldau.http.listen", GivenValue{"127.0.0.1:9645", roles->origin});
   }
@@ -131,7 +49,8 @@ class Translation {
     all_.errors.push_back(at.origin + ": " + why);
   }
 
-  // Controllers speak gRPC there, so controller.quorum.voters stays as it is.
+  // Controllers serve gRPC at the address of their listener, so controller.quorum.voters needs no
+  // change.
   void take_controller_listeners(const GivenValue& given) {
     const auto names = split_list(given.value);
     for (const std::string key :
@@ -147,36 +66,67 @@ class Translation {
           values_.try_emplace(
               "moldau.grpc.listen",
               GivenValue{(address.starts_with(':') ? "0.0.0.0" : "") + address, list->origin});
+        } else if (key == "advertised.listeners") {
+          advertised_controller_ = each.substr(each.find("://") + 3);
         } else if (key.ends_with("map") && !each.ends_with(":PLAINTEXT") &&
                    program_ != Program::kBoth && !values_.contains("moldau.node.tls.location")) {
-          fail(*list, each + ": controllers are locked by moldau.node.tls.location");
+          fail(*list, each + ": to secure the controllers, set moldau.node.tls.location");
         }
       }
       if (!rest.empty() && (program_ != Program::kController || !key.ends_with("map") ||
                             values_.contains("listeners")))
         values_[key] = {rest, list->origin};
     }
-    if (program_ == Program::kController && !values_.contains("listeners"))
+    if (program_ == Program::kController && !values_.contains("listeners")) {
       values_.erase("inter.broker.listener.name");
+      values_.erase("security.inter.broker.protocol");
+    }
+    for (const std::string& name : names) drop_settings_of(name);
+  }
+
+  void drop_settings_of(const std::string& name) {
+    const std::string listener = base::to_lower(name);
+    std::erase_if(values_, [&](const auto& each) {
+      if (!each.first.starts_with("listener.name." + listener + ".")) return false;
+      all_.ignore(each.second.origin,
+                  each.first + " is ignored, because moldau.node.tls.location secures controllers");
+      return true;
+    });
+  }
+
+  // If the only bootstrap server is this controller, it is the whole quorum.
+  bool is_own_address(const std::string& server) const {
+    const auto address = parse_host_port(server);
+    const auto own = values_.find("moldau.grpc.listen");
+    if (!address || own == values_.end() || !values_.contains("node.id")) return false;
+    const auto listen = parse_host_port(own->second.value);
+    return listen && listen->port == address->port &&
+           (address->host == listen->host || address->host == "localhost" ||
+            address->host == "127.0.0.1" || server == advertised_controller_);
   }
 
   void find_quorum(bool has_roles) {
     const auto servers = take("controller.quorum.bootstrap.servers");
     if (program_ != Program::kBoth) {
-      if (servers && !values_.contains("controller.quorum.voters"))
-        fail(*servers, "name the controllers in controller.quorum.voters, as id@host:port");
+      if (!servers || values_.contains("controller.quorum.voters")) return;
+      if (!is_own_address(servers->value)) {
+        return fail(*servers,
+                    "list the controllers in controller.quorum.voters instead, as id@host:port");
+      }
+      values_["controller.quorum.voters"] = {values_["node.id"].value + "@" + servers->value,
+                                             servers->origin};
       return;
     }
     for (const auto& each :
          {servers, has_roles ? take("controller.quorum.voters") : std::nullopt}) {
       if (each && each->value.contains(','))
         fail(*each,
-             "this is one node of a cluster: run moldau-broker and moldau-controller, not moldau "
-             "dev");
+             "these settings describe one node of a cluster: run moldau-broker and "
+             "moldau-controller instead of moldau dev");
     }
   }
 
-  // Kafka's may begin at 0. Brokers have ids of their own, which stay.
+  // Kafka's controller IDs may begin at 0. Broker IDs are separate, and do not change.
   void count_controllers_from_one() {
     const auto voters = values_.find("controller.quorum.voters");
     if (voters == values_.end()) return;
@@ -193,10 +143,11 @@ class Translation {
     if (program_ == Program::kController && values_.contains("node.id"))
       values_["node.id"].value = next(values_["node.id"].value);
     all_.notes.emplace_back(
-        "controller.quorum.voters: controllers count from 1, so their ids are one higher here");
+        "controller.quorum.voters: Moldau's controller IDs start at 1, so each ID was raised by "
+        "one");
   }
 
-  // Else the metadata would miss the volume that was mounted for Kafka.
+  // Puts the metadata inside Kafka's log directory, because that is where the volume is mounted.
   void place_data(bool has_both) {
     const auto logs = values_.find(values_.contains("log.dirs") ? "log.dirs" : "log.dir");
     GivenValue inside{BrokerLayers{.given = &values_}.value("moldau.data.dir").value_or(""),
@@ -212,23 +163,12 @@ class Translation {
   const Program program_;
   Loaded& all_;
   GivenValues& values_;
+  std::string advertised_controller_;  // host:port
 };
 
 }  // namespace
 
-Foreign judge_foreign(std::string_view key, std::string_view value) {
-  const auto begins = [&](std::string_view start) { return key.starts_with(start); };
-  if (std::ranges::any_of(kTuning, begins) ||
-      std::ranges::count(kHoldsAnyway, std::string(key) + "=" + std::string(value)) > 0)
-    return Foreign::kHarmless;
-  if (key == "group.coordinator.rebalance.protocols" && value.contains("classic") &&
-      value.contains("consumer"))
-    return Foreign::kHarmless;
-  if (!std::ranges::any_of(kBehaviour, begins)) return Foreign::kUnknown;
-  return value.empty() ? Foreign::kHarmless : Foreign::kChangesBehaviour;
-}
-
-bool is_said_otherwise(std::string_view key) {
+bool needs_translation(std::string_view key) {
   return key == "broker.id" || key == "process.roles" || key == "controller.listener.names" ||
          key == "controller.quorum.bootstrap.servers";
 }
