@@ -6,7 +6,9 @@
 #include <iterator>
 #include <string_view>
 
-#include "common/config/yaml_config.h"
+#include "common/config/broker_config_warnings.h"
+#include "common/config/load/yaml_config.h"
+#include "common/host/secret_file.h"
 
 extern char** environ;
 
@@ -32,9 +34,13 @@ std::expected<config::GivenValues, std::string> load_config(const std::string& f
   }
   input.sets = sets;
   input.program = program;
+  input.read_file = read_small_file;
   std::vector<std::string> notes;
   auto loaded = config::load(input, &notes);
   for (const std::string& each : notes) std::fprintf(stderr, "note: %s\n", each.c_str());
+  if (!loaded) return loaded;
+  for (const std::string& each : config::warnings_at_start(*loaded))
+    std::fprintf(stderr, "warning: %s\n", each.c_str());
   return loaded;
 }
 

@@ -2,7 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "common/config/yaml_config.h"
+#include "common/config/load/yaml_config.h"
 
 namespace config {
 namespace {
@@ -28,7 +28,7 @@ std::string of_variable(const std::string& name, const std::string& value) {
 // Goal: how a file was saved does not matter. Method: both syntaxes in each encoding and line end.
 TEST(Forms, FilesAsTheyAreSaved) {
   for (const char* sign : {"=", " = ", ": "}) {
-    for (const char* end : {"\n", "\r\n"}) {
+    for (const char* end : {"\n", "\r\n", "\r"}) {
       const std::string text = "# a remark"s + end + "node.id" + sign + "3" + end;
       std::string little = "\xFF\xFE", big = "\xFE\xFF";
       for (const char c : text) {
@@ -42,6 +42,29 @@ TEST(Forms, FilesAsTheyAreSaved) {
   EXPECT_EQ(of_text("broker.rack=Z\\u00fc\\\n  rich"), "broker.rack=Zürich\n");
 }
 
+// Goal: a comment ends at a CR, also among other line ends, and errors count those lines.
+TEST(Forms, CarriageReturnsEndLines) {
+  for (const char* text : {"# a comment\rnode.id: 3\n", "# a comment\rnode.id=3\n",
+                           "---\r# a\r\n# b\rnode.id: 3 # c\r"})
+    EXPECT_EQ(of_text(text), "node.id=3\n");
+  EXPECT_THAT(of_text("# a comment\rnode.id: x\r"), testing::StartsWith("error f:2:"));
+}
+
+// Goal: a key's second name works in every place where the first does. Method: each place.
+TEST(Forms, Aliases) {
+  const std::string timeout = "moldau.login.timeout.ms=5000\n";
+  for (const char* text :
+       {"moldau.authentication.timeout.ms=5s", "moldau: {authentication: {timeout.ms: 5000}}"})
+    EXPECT_EQ(of_text(text), timeout);
+  for (const char* name :
+       {"MOLDAU__AUTHENTICATION__TIMEOUT__MS", "MOLDAU_AUTHENTICATION_TIMEOUT_MS"})
+    EXPECT_EQ(of_variable(name, "5000"), timeout) << name;
+  EXPECT_EQ(all_of({.sets = {"moldau.authentication.pending.max=7"}}),
+            "moldau.login.pending.max=7\n");
+  EXPECT_THAT(of_text("moldau.login.timeout.ms: 1\nmoldau.authentication.timeout.ms: 2"),
+              HasSubstr("is already set at f:1"));
+}
+
 // Goal: no part of a file is dropped in silence. Method: each way to lose one.
 TEST(Forms, NothingIsSilent) {
   for (const auto& [text, said] : std::map<std::string, std::string>{
@@ -50,10 +73,12 @@ TEST(Forms, NothingIsSilent) {
            {"log:\n\tdirs: /a\n", "error f:2: this line begins with a tab"},
            {"broker.rack=Z\xFCrich", "error f:1: broker.rack is not UTF-8"},
            {"node.id=1\nnode.id=2", "note f:1: node.id is set again in line 2"},
-           {"node.id=1\nbroker.id=2", "error f:2: broker.id is not node.id"},
+           {"node.id=1\nbroker.id=2", "error f:2: broker.id differs from node.id"},
            {"num.io.threads=16", "note f:1: num.io.threads is not needed"},
-           {"create.topics=a:1:1", "error f:1: create.topics asks for something"},
-           {"process.roles=controller", "error f:1: process.roles lacks broker"},
+           {"create.topics=a:1:1", "error f:1: create.topics configures a feature"},
+           {"process.roles=controller", "error f:1: process.roles must include broker"},
+           {"# a table\n, a: b", "error f:2:1: unexpected character"},
+           {"broker.id=first", "error f:1: Invalid value first"},
            {"services: {}", "moldau config import"}})
     EXPECT_THAT(of_text(text), HasSubstr(said));
 }
@@ -89,7 +114,7 @@ TEST(Forms, WhoWins) {
       .file_name = "f", .file_text = "node.id=1", .environment = {{"KAFKA_NODE_ID", "2"}}};
   EXPECT_THAT(all_of(input), HasSubstr("node.id=2\n"));
   input.file_text = "node.id: 1";
-  EXPECT_THAT(all_of(input), HasSubstr("node.id=1\nnote KAFKA_NODE_ID: passed over"));
+  EXPECT_THAT(all_of(input), HasSubstr("node.id=1\nnote KAFKA_NODE_ID: ignored"));
 }
 
 // Goal: both programs agree on one file of Kafka's. Method: a node 0 with both roles.
@@ -103,7 +128,8 @@ TEST(Forms, BothRoles) {
   for (const char* line :
        {"voters=1@a:3,2@b:3\n", "node.id=1\n", "grpc.listen=0.0.0.0:3\n", "data.dir=/v/.moldau\n"})
     EXPECT_THAT(of_text(text, Program::kController), HasSubstr(line));
-  EXPECT_THAT(of_text(text, Program::kBoth), HasSubstr("error f:3: this is one node of a cluster"));
+  EXPECT_THAT(of_text(text, Program::kBoth),
+              HasSubstr("error f:3: these settings describe one node of a cluster"));
 }
 
 }  // namespace

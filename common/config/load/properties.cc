@@ -1,9 +1,9 @@
-#include "common/config/properties.h"
+#include "common/config/load/properties.h"
 
 #include <charconv>
 
-#include "common/auth/split.h"
-#include "common/config/text_file.h"
+#include "common/base/text.h"
+#include "common/config/load/text_file.h"
 
 namespace config {
 namespace {
@@ -25,34 +25,38 @@ std::string without_escapes(std::string_view text) {
   return value;
 }
 
-bool goes_on(std::string_view line) {
+bool is_continued(std::string_view line) {
   return (line.size() - (line.find_last_not_of('\\') + 1)) % 2 == 1;
 }
 
 }  // namespace
 
 std::expected<std::vector<Property>, std::string> read_properties(std::string_view text) {
-  if (text.contains('\0')) return std::unexpected("it is not UTF-8; is it UTF-16?");
+  if (text.contains('\0')) return std::unexpected("the file is not UTF-8; was it saved as UTF-16?");
   std::vector<Property> all;
   std::string section;
-  const auto lines = auth::split(text, text.contains('\n') ? '\n' : '\r');
+  const std::string normalized = with_line_feeds(std::string(text));
+  const auto lines = base::split(normalized, '\n');
   for (std::size_t i = 0; i < lines.size(); ++i) {
-    const std::string_view line = auth::trimmed(lines[i]);
+    const std::string_view line = base::trim(lines[i]);
     if (line.empty() || line.starts_with('#') || line.starts_with('!')) continue;
     if (line.starts_with('[') && line.ends_with(']')) {
-      section = auth::trimmed(line.substr(1, line.size() - 2));
-      all.push_back({section, "", "", i + 1});
+      section = base::trim(line.substr(1, line.size() - 2));
+      all.push_back({.section = section, .line = i + 1});
       continue;
     }
     const std::size_t mark = line.find_first_of("=:");
     if (mark == std::string_view::npos || mark == 0)
       return std::unexpected("line " + std::to_string(i + 1) + " is not key=value");
-    const std::string key(auth::trimmed(line.substr(0, mark)));
-    all.push_back({section, key, std::string(auth::trimmed(line.substr(mark + 1))), i + 1});
+    const std::string key(base::trim(line.substr(0, mark)));
+    all.push_back({.section = section,
+                   .key = key,
+                   .value = std::string(base::trim(line.substr(mark + 1))),
+                   .line = i + 1});
     if (key == "sasl.password" || key == "sasl.username") continue;  // librdkafka has no escapes
     std::string& value = all.back().value;
-    while (goes_on(value) && ++i < lines.size())
-      value.replace(value.size() - 1, 1, auth::trimmed(lines[i]));
+    while (is_continued(value) && ++i < lines.size())
+      value.replace(value.size() - 1, 1, base::trim(lines[i]));
     value = without_escapes(value);
   }
   return all;

@@ -1,4 +1,4 @@
-// Files of key=value, as Java and librdkafka have them, with [sections]. Pure.
+// Parses key=value files as Java and librdkafka write them, with optional [sections]. Pure.
 #pragma once
 
 #include <expected>
@@ -10,12 +10,12 @@ namespace config {
 
 struct Property {
   std::string section;
-  std::string key;  // empty: the section begins here
+  std::string key;  // is empty for the line that begins a section
   std::string value;
   std::size_t line = 0;
 };
 
-// The error names a line, never what is in it.
+// An error names the line, but never quotes it.
 std::expected<std::vector<Property>, std::string> read_properties(std::string_view text);
 
 }  // namespace config

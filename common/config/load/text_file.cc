@@ -1,4 +1,4 @@
-#include "common/config/text_file.h"
+#include "common/config/load/text_file.h"
 
 #include <bit>
 
@@ -45,7 +45,7 @@ void TextDecoder::add(std::string_view bytes, bool is_last, std::string& to) {
   std::size_t at = 0;
   for (; form_ != Form::kBytes && at + 2 <= held_.size(); at += 2) {
     char32_t point = unit(at);
-    if (point >> 10 == 0x36) {  // the first of a pair
+    if (point >> 10 == 0x36) {  // This is the first half of a surrogate pair.
       if (at + 4 > held_.size()) break;
       if (unit(at + 2) >> 10 == 0x37)
         point = 0x10000 + ((point & 0x3FF) << 10 | (unit(at += 2) & 0x3FF));
@@ -61,6 +61,13 @@ void TextDecoder::add(std::string_view bytes, bool is_last, std::string& to) {
 std::string decoded_text(std::string_view bytes) {
   std::string text;
   TextDecoder().add(bytes, true, text);
+  return text;
+}
+
+std::string with_line_feeds(std::string text) {
+  for (std::size_t at = 0; at < text.size(); ++at) {
+    if (text[at] == '\r' && (at + 1 == text.size() || text[at + 1] != '\n')) text[at] = '\n';
+  }
   return text;
 }
 

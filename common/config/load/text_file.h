@@ -1,4 +1,4 @@
-// Text as editors save it. Pure.
+// Decodes text files in the encodings that editors save. Pure.
 #pragma once
 
 #include <optional>
@@ -7,14 +7,14 @@
 
 namespace config {
 
-// Whether the bytes are well-formed UTF-8 (no surrogates, no overlong forms).
+// Returns true if the bytes are well-formed UTF-8, without surrogates or overlong forms.
 bool is_utf8(std::string_view bytes);
 void append_utf8(char32_t point, std::string& to);
 
-// Takes a byte order mark off, and turns UTF-16 that has one into UTF-8. All else passes as it is.
+// Removes a byte order mark, and converts UTF-16 that has one to UTF-8. Other input is unchanged.
 class TextDecoder {
  public:
-  // What is no whole letter yet is held back, until `is_last`.
+  // An incomplete character is held back until more bytes arrive or `is_last` is true.
   void add(std::string_view bytes, bool is_last, std::string& to);
 
  private:
@@ -23,5 +23,9 @@ class TextDecoder {
   std::string held_;
 };
 std::string decoded_text(std::string_view bytes);
+
+// Turns each CR that no LF follows into an LF. YAML and Java's properties count such a CR as a line
+// end, but yaml-cpp does not: a comment would swallow the lines behind it.
+std::string with_line_feeds(std::string text);
 
 }  // namespace config

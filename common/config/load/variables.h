@@ -1,4 +1,4 @@
-// Which setting a variable of the environment stands for. Pure.
+// Maps environment variables to config keys. Pure.
 #pragma once
 
 #include <optional>
@@ -7,11 +7,12 @@
 
 namespace config {
 
-// MOLDAU_LOG_DIRS and MOLDAU_LOG__DIRS are log.dirs; MOLDAU_DATA_DIR and MOLDAU__DATA__DIR are
-// moldau.data.dir. The key may be a mistyped one. Nothing: it is not meant for a node.
+// MOLDAU_LOG_DIRS and MOLDAU_LOG__DIRS are log.dirs, and MOLDAU_DATA_DIR and MOLDAU__DATA__DIR are
+// moldau.data.dir. The result may be a mistyped key. It is absent if the variable is not meant for
+// a node.
 std::optional<std::string> key_of_own_variable(std::string_view variable);
-// KAFKA_LOG_DIRS and KAFKA_CFG_LOG_DIRS, as images have them: one underscore is a dot, two an
-// underscore, three a dash.
+// Handles the variables of Kafka's images, such as KAFKA_LOG_DIRS and KAFKA_CFG_LOG_DIRS. One
+// underscore is a dot, two are an underscore, and three are a dash.
 std::optional<std::string> key_of_kafka_variable(std::string_view variable);
 
 }  // namespace config

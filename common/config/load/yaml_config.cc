@@ -1,15 +1,20 @@
-#include "common/config/yaml_config.h"
+#include "common/config/load/yaml_config.h"
 
+#include <yaml-cpp/eventhandler.h>
 #include <yaml-cpp/yaml.h>
 
 #include <map>
+#include <sstream>
 
-#include "common/auth/split.h"
-#include "common/config/from_kafka.h"
-#include "common/config/properties.h"
-#include "common/config/text_file.h"
-#include "common/config/units.h"
-#include "common/config/variables.h"
+#include "common/base/text.h"
+#include "common/config/load/aliases.h"
+#include "common/config/load/from_kafka.h"
+#include "common/config/load/image_variables.h"
+#include "common/config/load/properties.h"
+#include "common/config/load/text_file.h"
+#include "common/config/load/units.h"
+#include "common/config/load/variables.h"
+#include "common/config/load/yaml_check.h"
 
 namespace config {
 namespace {
@@ -18,7 +23,7 @@ constexpr int kDepthMax = 16;
 constexpr std::size_t kKeysMax = 10'000;
 constexpr std::string_view kPrefix = "MOLDAU_";
 
-// One value as it was written, before anybody judged it.
+// Holds one value as it was written, before validation.
 struct Written {
   std::string key;
   std::string value;
@@ -34,7 +39,7 @@ class Loader {
   void add_kafka_variables(const Environment& environment);
   void add_own_variables(const Environment& environment);
   void add_sets(const std::vector<std::string>& sets);
-  Loaded finish(Program program) &&;
+  Loaded finish(const LoadInput& input) &&;
 
  private:
   void fail(const std::string& origin, std::string_view why) {
@@ -49,20 +54,43 @@ class Loader {
   void walk(const YAML::Node& node, const std::string& prefix, int depth);
   void take_leaf(const std::string& key, const YAML::Node& value, const std::string& origin);
   void take_sequence(const std::string& key, const YAML::Node& value, const std::string& origin);
-  // Judges one value and lets it replace those of weaker layers.
+  // Validates one value, which then replaces the values of layers with lower precedence.
   void take(Written written);
 
   std::string file_name_;
-  std::map<std::string, std::string> file_keys_;  // key -> where, to find repetitions
+  std::map<std::string, std::string> file_keys_;  // maps keys to positions, to find duplicates
   std::string last_key_at_;
   bool has_kafkas_directories_ = false;
   Loaded out_;
 };
 
+// Throws when a document begins where the previous one did.
+class ProgressCheck : public YAML::EventHandler {
+ public:
+  void OnDocumentStart(const YAML::Mark& mark) override {
+    if (std::exchange(last_, mark.pos) == mark.pos)
+      throw YAML::ParserException(mark, "unexpected character");
+  }
+  void OnDocumentEnd() override {}
+  void OnNull(const YAML::Mark&, YAML::anchor_t) override {}
+  void OnAlias(const YAML::Mark&, YAML::anchor_t) override {}
+  void OnScalar(const YAML::Mark&, const std::string&, YAML::anchor_t,
+                const std::string&) override {}
+  void OnSequenceStart(const YAML::Mark&, const std::string&, YAML::anchor_t,
+                       YAML::EmitterStyle::value) override {}
+  void OnSequenceEnd() override {}
+  void OnMapStart(const YAML::Mark&, const std::string&, YAML::anchor_t,
+                  YAML::EmitterStyle::value) override {}
+  void OnMapEnd() override {}
+
+ private:
+  int last_ = -1;
+};
+
 // yaml-cpp lets a quote run to the end of the text, but not over the end of a document.
 bool ends_within_quotes(const std::string& text) {
   try {
-    YAML::LoadAll(text + "\n...\n");
+    require_finite_yaml(text + "\n...\n");
     return false;
   } catch (const YAML::Exception& error) {
     return error.msg == YAML::ErrorMsg::DOC_IN_SCALAR;
@@ -73,25 +101,29 @@ void Loader::add_yaml(const std::string& file_name, const std::string& text) {
   last_key_at_ = file_name_ = file_name;
   const std::size_t errors = out_.errors.size();
   try {
+    require_finite_yaml(text);
     bool is_first = true;
     for (const YAML::Node& root : YAML::LoadAll(text)) {
       if (root.IsNull()) continue;
       if (!std::exchange(is_first, false))
-        return fail(at(root.Mark()), "a second document begins here; a configuration is one");
-      if (!root.IsMap()) return fail(at(root.Mark()), "a configuration is a map of keys to values");
+        return fail(at(root.Mark()),
+                    "a second document begins here, but the file may contain only one");
+      if (!root.IsMap())
+        return fail(at(root.Mark()), "the file must be a mapping of keys to values");
       if (root["services"] || root["apiVersion"])
         return fail(file_name,
-                    "this is a compose file or a manifest: `moldau config import` converts it");
+                    "this is a Compose file or a Kubernetes manifest; convert it with `moldau "
+                    "config import`");
       walk(root, "", 0);
     }
     if (ends_within_quotes(text)) fail(last_key_at_, "a quote is not closed");
-  } catch (const YAML::Exception& error) {  // yaml-cpp has no other way to tell
+  } catch (const YAML::Exception& error) {  // yaml-cpp reports errors only by throwing.
     fail(at(error.mark), error.msg + (ends_within_quotes(text) ? ": a quote is not closed" : ""));
   }
   if (const std::size_t tab = text.find("\n\t");
       tab != std::string::npos && out_.errors.size() > errors)
     fail(file_name + ":" + std::to_string(std::ranges::count(text.substr(0, tab), '\n') + 2),
-         "this line begins with a tab; YAML is indented with blanks");
+         "this line begins with a tab, but YAML must be indented with spaces");
 }
 
 void Loader::add_properties(const std::string& file_name, const std::string& text) {
@@ -101,12 +133,12 @@ void Loader::add_properties(const std::string& file_name, const std::string& tex
   for (const Property& each : *all) last[each.key] = &each;
   for (const Property& each : *all) {
     const std::string origin = file_name + ":" + std::to_string(each.line);
-    if (each.key.empty()) return fail(origin, "a configuration has no [sections]");
+    if (each.key.empty()) return fail(origin, "[sections] are not supported");
     if (last[each.key] == &each) {
       take({each.key, each.value, origin});
     } else {
       note(origin, each.key + " is set again in line " + std::to_string(last[each.key]->line) +
-                       ", which counts");
+                       ", and that value is used");
     }
   }
   has_kafkas_directories_ = true;
@@ -117,10 +149,10 @@ void Loader::walk(const YAML::Node& node, const std::string& prefix, int depth) 
   for (const auto& pair : node) {
     const std::string origin = last_key_at_ = at(pair.first.Mark());
     if (!pair.first.IsScalar()) {
-      fail(origin, "a key must be a word");
+      fail(origin, "a key must be a string");
       continue;
     }
-    const std::string key = prefix + pair.first.Scalar();
+    const std::string key = registered_name(prefix + pair.first.Scalar());
     if (pair.second.IsMap() && pair.second.size() > 0) {
       walk(pair.second, key + ".", depth + 1);
       continue;
@@ -128,7 +160,7 @@ void Loader::walk(const YAML::Node& node, const std::string& prefix, int depth) 
     if (file_keys_.size() >= kKeysMax) return fail(origin, "there are too many keys");
     const auto [known, fresh] = file_keys_.emplace(key, origin);
     if (!fresh) {
-      fail(origin, key + " was set already at " + known->second);
+      fail(origin, key + " is already set at " + known->second);
       continue;
     }
     take_leaf(key, pair.second, origin);
@@ -146,9 +178,9 @@ void Loader::take_sequence(const std::string& key, const YAML::Node& value,
   std::string joined;
   for (const YAML::Node& element : value) {
     if (!element.IsScalar())
-      return fail(at(element.Mark()), "the elements of " + key + " must be words");
+      return fail(at(element.Mark()), "the elements of " + key + " must be scalar values");
     if (element.Scalar().find(',') != std::string::npos)
-      return fail(at(element.Mark()), "an element of " + key + " has a comma");
+      return fail(at(element.Mark()), "an element of " + key + " contains a comma");
     joined += (joined.empty() ? "" : ",") + element.Scalar();
   }
   const Def* def = find(Resource::kBroker, key);
@@ -156,21 +188,28 @@ void Loader::take_sequence(const std::string& key, const YAML::Node& value,
   take({key, std::move(joined), origin});
 }
 
-// Clients and scripts have such variables too. So they give way to a file of YAML, and an unknown
-// one is no error.
+// For other keys, an empty variable is mostly one that Compose or a script did not fill in. It must
+// not replace a default or the value of a file.
+bool has_meaning_when_empty(std::string_view key) {
+  return key.ends_with("ssl.endpoint.identification.algorithm");
+}
+
+// Clients and scripts use such variables too. So a YAML file overrides them, and an unknown one is
+// not an error.
 void Loader::add_kafka_variables(const Environment& environment) {
   std::string taken;
   for (const auto& [variable, value] : environment) {
-    const auto key = key_of_kafka_variable(variable);
-    if (!key) continue;
+    const auto key = key_of_kafka_variable(variable).transform(registered_name);
+    if (!key || is_image_variable(variable, value)) continue;
     if (find(Resource::kBroker, *key) == nullptr &&
-        judge_foreign(*key, value) == Foreign::kUnknown) {
+        classify_foreign_key(*key, value) == Foreign::kUnknown) {
       const auto near = did_you_mean(Resource::kBroker, *key);
-      note(variable, "passed over, it is no setting of a node" +
-                         (near ? "; did you mean " + std::string(*near) + "?" : ""));
-    } else if (file_keys_.contains(*key) || value.empty()) {
-      note(variable,
-           value.empty() ? "passed over, it is empty" : "passed over for " + file_keys_[*key]);
+      out_.ignore(variable, "ignored, because it is not a broker or controller setting" +
+                                (near ? "; did you mean " + std::string(*near) + "?" : ""));
+    } else if (value.empty() && !has_meaning_when_empty(*key)) {
+      out_.ignore(variable, "ignored, because it is empty");
+    } else if (file_keys_.contains(*key)) {
+      out_.ignore(variable, "ignored, because the key is set at " + file_keys_[*key]);
     } else {
       take({*key, value, variable});
       if (out_.values.contains(*key)) taken += " " + variable;
@@ -183,18 +222,18 @@ void Loader::add_kafka_variables(const Environment& environment) {
     take({"moldau.cluster.id", value, variable});
     taken += " " + variable;
   }
-  note("from the environment", taken.substr(1));
+  note("settings taken from the environment", taken.substr(1));
 }
 
 void Loader::add_own_variables(const Environment& environment) {
   for (const auto& [variable, value] : environment) {
-    const auto key = key_of_own_variable(variable);
+    const auto key = key_of_own_variable(variable).transform(registered_name);
     if (!key) continue;
-    // With single underscores it may be somebody's own.
+    // A name with single underscores may belong to another program.
     const bool is_doubtful =
         !variable.contains("__") && key->contains('.') && find(Resource::kBroker, *key) == nullptr;
     if (const auto near = is_doubtful ? did_you_mean(Resource::kBroker, *key) : std::nullopt) {
-      note(variable, "passed over; did you mean " + std::string(*near) + "?");
+      note(variable, "ignored; did you mean " + std::string(*near) + "?");
     } else {
       take({*key, value, variable});
     }
@@ -205,7 +244,7 @@ void Loader::add_sets(const std::vector<std::string>& sets) {
   for (const std::string& set : sets) {
     const std::size_t equals = set.find('=');
     if (equals == std::string::npos || equals == 0) {
-      fail("--set " + set, "it must have the form key=value");
+      fail("--set " + set, "expected key=value");
       continue;
     }
     take({set.substr(0, equals), set.substr(equals + 1), "--set " + set.substr(0, equals)});
@@ -214,42 +253,58 @@ void Loader::add_sets(const std::vector<std::string>& sets) {
 
 void Loader::take(Written written) {
   auto& [key, value, origin] = written;
+  key = registered_name(key);
   const Def* def = find(Resource::kBroker, key);
-  // Paths and passwords are bytes; what is told to others is text.
+  // Paths and passwords may be any bytes, but values that are sent to clients must be UTF-8.
   if ((key == "broker.rack" || key.contains("listeners") || key == "super.users") &&
       !is_utf8(value))
     return fail(origin, key + " is not UTF-8; was it saved as Windows-1252?");
-  if (is_said_otherwise(key)) {
+  if (needs_translation(key)) {
     out_.values[key] = {value, origin};
     return;
   }
+  if (const auto other = replacement_of(key, base::trim(value))) {
+    value = other->value;
+    note(origin, key + " is taken as " + value + ", because " + other->reason);
+  }
+  const std::string needless = key + " is not needed in Moldau and is ignored";
   auto parsed = def == nullptr ? std::unexpected(Error{ErrorKind::kUnknownKey})
                                : parse_value(*def, without_unit(key, value));
+  if (parsed && def->effect == Effect::kHarmless && def->default_value != *parsed)
+    return out_.ignore(origin, needless);
   if (parsed) {
     out_.values[key] = {*std::move(parsed), origin};
     return;
   }
-  const Foreign foreign = judge_foreign(key, value);
+  const Foreign foreign = classify_foreign_key(key, value);
   if (foreign == Foreign::kHarmless && parsed.error().kind != ErrorKind::kInvalidValue)
-    return note(origin, key + " is not needed here, and is passed over");
+    return out_.ignore(origin, needless);
   if (def != nullptr) return fail(origin, parsed.error().message);
-  if (foreign == Foreign::kChangesBehaviour)
-    return fail(origin, key + " asks for something that Moldau does not have");
+  if (foreign == Foreign::kChangesBehaviour) return fail(origin, foreign_error(key, value));
   const auto near = did_you_mean(Resource::kBroker, key);
   fail(origin, "unknown key " + key + (near ? ", did you mean " + std::string(*near) + "?" : ""));
 }
 
-Loaded Loader::finish(Program program) && {
-  translate(program, has_kafkas_directories_, out_);
+Loaded Loader::finish(const LoadInput& input) && {
+  translate(input.program, has_kafkas_directories_, out_);
+  apply_image_variables(input, out_);
   return std::move(out_);
 }
 
 }  // namespace
 
+void require_finite_yaml(const std::string& text) {
+  std::istringstream stream(text);
+  YAML::Parser parser(stream);
+  ProgressCheck check;
+  while (parser.HandleNextDocument(check)) {
+  }
+}
+
 bool is_properties(std::string_view file_name, std::string_view text) {
   if (file_name.ends_with(".properties")) return true;
-  for (std::string_view line : auth::split(text, '\n')) {
-    line = auth::trimmed(line);
+  for (std::string_view line : base::split(text, '\n')) {
+    line = base::trim(line);
     if (!line.empty() && !line.starts_with('#')) return line.find('=') < line.find_first_of(":#");
   }
   return false;
@@ -257,7 +312,7 @@ bool is_properties(std::string_view file_name, std::string_view text) {
 
 Loaded read_settings(const LoadInput& input) {
   Loader loader;
-  const std::string text = decoded_text(input.file_text);
+  const std::string text = with_line_feeds(decoded_text(input.file_text));
   if (is_properties(input.file_name, text)) {
     loader.add_properties(input.file_name, text);
   } else if (!input.file_name.empty()) {
@@ -266,7 +321,7 @@ Loaded read_settings(const LoadInput& input) {
   loader.add_kafka_variables(input.environment);
   loader.add_own_variables(input.environment);
   loader.add_sets(input.sets);
-  return std::move(loader).finish(input.program);
+  return std::move(loader).finish(input);
 }
 
 std::expected<GivenValues, std::string> load(const LoadInput& input,

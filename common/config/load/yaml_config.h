@@ -7,6 +7,8 @@
 #pragma once
 
 #include <expected>
+#include <functional>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -19,6 +21,9 @@ namespace config {
 
 enum class Program : std::uint8_t { kBroker, kController, kBoth };
 
+// The contents of a file, or an error that names it.
+using ReadFile = std::function<std::expected<std::string, std::string>(const std::string& path)>;
+
 struct LoadInput {
   std::string file_name;  // for messages; empty: no file
   std::string file_text;
@@ -26,6 +31,7 @@ struct LoadInput {
   std::vector<std::pair<std::string, std::string>>
       environment;  // all of it; others are passed over
   Program program = Program::kBroker;
+  ReadFile read_file;  // for the files that variables name (image_variables.h); may be empty
 };
 
 // Each line begins with its place.
@@ -33,6 +39,12 @@ struct Loaded {
   GivenValues values;              // all that are good
   std::vector<std::string> notes;  // what was passed over
   std::vector<std::string> errors;
+  std::set<std::string> ignored;  // the places of settings that can be removed without effect
+
+  void ignore(const std::string& origin, const std::string& why) {
+    notes.push_back(origin + ": " + why);
+    ignored.insert(origin);
+  }
 };
 
 Loaded read_settings(const LoadInput& input);

@@ -1,4 +1,4 @@
-#include "common/config/yaml_config.h"
+#include "common/config/load/yaml_config.h"
 
 #include <gtest/gtest.h>
 
@@ -51,9 +51,9 @@ TEST(YamlConfig, ReadsKeys) {
 // one mistake in each line.
 TEST(YamlConfig, TellsMistakesWithPlaces) {
   EXPECT_EQ(errors("node.id: 1\nnode.id: 2\n"),
-            "moldau.yaml:2:1: node.id was set already at moldau.yaml:1:1");
+            "moldau.yaml:2:1: node.id is already set at moldau.yaml:1:1");
   EXPECT_EQ(errors("node:\n  id: 1\nnode.id: 2\n"),
-            "moldau.yaml:3:1: node.id was set already at moldau.yaml:2:3");
+            "moldau.yaml:3:1: node.id is already set at moldau.yaml:2:3");
   EXPECT_EQ(errors("log:\n  retenton.ms: 5\n"),
             "moldau.yaml:2:3: unknown key log.retenton.ms, did you mean log.retention.ms?");
   EXPECT_EQ(errors("node.id: x\nnobody.knows.this: a\n"),
@@ -63,13 +63,14 @@ TEST(YamlConfig, TellsMistakesWithPlaces) {
   EXPECT_EQ(errors("node.id: {}\n"), "moldau.yaml:1:1: node.id has no value");
   EXPECT_EQ(errors("node.id: [1, 2]\n"), "moldau.yaml:1:1: node.id is not a list");
   EXPECT_EQ(errors("log.dirs: [{a: b}]\n"),
-            "moldau.yaml:1:12: the elements of log.dirs must be words");
-  EXPECT_EQ(errors("log.dirs: ['a,b']\n"), "moldau.yaml:1:12: an element of log.dirs has a comma");
+            "moldau.yaml:1:12: the elements of log.dirs must be scalar values");
+  EXPECT_EQ(errors("log.dirs: ['a,b']\n"),
+            "moldau.yaml:1:12: an element of log.dirs contains a comma");
   EXPECT_EQ(errors("delete.topic.enable: yes\n"),
             "moldau.yaml:1:1: Invalid value yes for configuration delete.topic.enable: Expected "
             "value to be either true or false");
-  EXPECT_EQ(errors("- a\n"), "moldau.yaml:1:1: a configuration is a map of keys to values");
-  EXPECT_TRUE(errors("? [a]\n: b\n").starts_with("moldau.yaml:1:3: a key must be a word"));
+  EXPECT_EQ(errors("- a\n"), "moldau.yaml:1:1: the file must be a mapping of keys to values");
+  EXPECT_TRUE(errors("? [a]\n: b\n").starts_with("moldau.yaml:1:3: a key must be a string"));
   EXPECT_TRUE(errors("node.id: 1\n  bad\n: :").starts_with("moldau.yaml:"));
   EXPECT_TRUE(errors("a: &x {b: *x}\n").starts_with("moldau.yaml:"));
 }
@@ -97,8 +98,8 @@ TEST(YamlConfig, Precedence) {
 // Goal: --set has a form and known keys; values may hold '='. Method: good and bad ones.
 TEST(YamlConfig, Sets) {
   EXPECT_EQ(load({.sets = {"broker.rack=a=b"}})->at("broker.rack").value, "a=b");
-  EXPECT_EQ(errors({.sets = {"node.id"}}), "--set node.id: it must have the form key=value");
-  EXPECT_EQ(errors({.sets = {"=1"}}), "--set =1: it must have the form key=value");
+  EXPECT_EQ(errors({.sets = {"node.id"}}), "--set node.id: expected key=value");
+  EXPECT_EQ(errors({.sets = {"=1"}}), "--set =1: expected key=value");
   EXPECT_EQ(errors({.sets = {"node.ids=1"}}),
             "--set node.ids: unknown key node.ids, did you mean node.id?");
 }
