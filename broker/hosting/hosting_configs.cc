@@ -6,18 +6,25 @@
 #include "broker/partition/compaction.h"
 #include "broker/partition/log_config.h"
 #include "broker/partition/replication_throttle.h"
+#include "common/config/broker_config_warnings.h"
 
 namespace broker {
+namespace {
+
+config::BrokerLayers layers_of(const Node& node, const meta::Image& image) {
+  return {.broker = &image.broker_configs(node.broker_id),
+          .cluster = &image.cluster_configs(),
+          .controllers = &image.controller_configs(),
+          .given = &node.config.given,
+          .level = image.level()};
+}
+
+}  // namespace
 
 std::shared_ptr<const config::TopicConfig> Hosting::resolve(const meta::Image& image,
                                                             const meta::Topic& topic) const {
-  const config::BrokerLayers layers{.broker = &image.broker_configs(node_.broker_id),
-                                    .cluster = &image.cluster_configs(),
-                                    .controllers = &image.controller_configs(),
-                                    .given = &node_.config.given,
-                                    .level = image.level()};
   return std::make_shared<const config::TopicConfig>(
-      config::TopicConfig::resolve(topic.configs, layers));
+      config::TopicConfig::resolve(topic.configs, layers_of(node_, image)));
 }
 
 Cleaner::Options Hosting::cleaner_options() const {
@@ -60,6 +67,11 @@ void Hosting::apply_configs(const Change& change) {
       if (partition != nullptr) partition->set_config(config, log_config(*config));
     }
   };
+  if (change.delta.broker_configs.contains(std::string(meta::kControllers))) {
+    for (const std::string& warning :
+         config::warnings_of_shared_keys(layers_of(node_, *change.image)))
+      node_.diag.warn("config", warning, {});
+  }
   if (!change.delta.broker_configs.empty() || change.delta.features_changed) {
     node_.throttles->set(
         config::ThrottleRates::resolve({.broker = &change.image->broker_configs(node_.broker_id),

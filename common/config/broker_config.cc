@@ -4,12 +4,14 @@
 #include <utility>
 
 #include "common/base/check.h"
+#include "common/base/text.h"
 #include "common/base/uuid.h"
+#include "common/config/broker_config_warnings.h"
 #include "common/config/consumer_group_config.h"
+#include "common/config/defs/store.h"
 #include "common/config/listeners.h"
 #include "common/config/number.h"
 #include "common/config/security_config.h"
-#include "common/config/store.h"
 
 namespace config {
 namespace {
@@ -34,8 +36,7 @@ class Values {
 std::expected<void, Error> parse_all(GivenValues& given) {
   for (auto& [key, value] : given) {
     const Def* def = find(Resource::kBroker, key);
-    if (def == nullptr)
-      return std::unexpected(Error{ErrorKind::kUnknownKey, key, "Unknown configuration " + key});
+    if (def == nullptr) return validate(Resource::kBroker, {{key, value.value}});
     auto parsed = parse_value(*def, value.value);
     if (!parsed) return std::unexpected(std::move(parsed.error()));
     value.value = std::move(*parsed);
@@ -48,13 +49,6 @@ Error bad(std::string_view key, std::string why) {
           "Invalid configuration " + std::string(key) + ": " + std::move(why)};
 }
 
-std::string in_lower_case(std::string text) {
-  std::ranges::transform(text, text.begin(), [](char c) {
-    return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  });
-  return text;
-}
-
 // What brokers use among themselves must be an address that the others are told.
 std::expected<void, Error> read_inter_broker_listener(const Values& values, BrokerConfig& config) {
   const auto named = [&](std::string_view name) {
@@ -63,14 +57,21 @@ std::expected<void, Error> read_inter_broker_listener(const Values& values, Brok
   };
   auto wanted = values.text("inter.broker.listener.name");
   const std::string protocol = values.required("security.inter.broker.protocol");
-  if (!wanted && protocol != "PLAINTEXT") wanted = protocol;
+  const auto is_plaintext = [&](std::string_view name) {
+    return named(name) && std::ranges::any_of(config.listeners, [&](const Listener& each) {
+             return each.name == name && each.protocol == "PLAINTEXT";
+           });
+  };
+  const std::string by_default =
+      named("INTERNAL") ? "INTERNAL" : config.advertised_listeners.front().name;
+  // A plaintext default satisfies the setting too, and clients may be using the other listener.
+  const bool names_plaintext = values.is_given("security.inter.broker.protocol") &&
+                               is_plaintext("PLAINTEXT") && !is_plaintext(by_default);
+  if (!wanted && (protocol != "PLAINTEXT" || names_plaintext)) wanted = protocol;
   if (wanted && !named(*wanted))
     return std::unexpected(
         bad("inter.broker.listener.name", *wanted + " is not one of the advertised listeners"));
-  config.inter_broker_listener_name = wanted ? *wanted
-                                      : named("INTERNAL")
-                                          ? "INTERNAL"
-                                          : config.advertised_listeners.front().name;
+  config.inter_broker_listener_name = wanted.value_or(by_default);
   return {};
 }
 
@@ -90,7 +91,8 @@ std::expected<void, Error> read_listeners(const Values& values, BrokerConfig& co
   const std::string map = values.required("listener.security.protocol.map");
   auto listeners = parse_listeners(values.required("listeners"), map);
   if (!listeners) return std::unexpected(bad("listeners", listeners.error()));
-  if (listeners->empty()) return std::unexpected(bad("listeners", "there must be one"));
+  if (listeners->empty())
+    return std::unexpected(bad("listeners", "at least one listener is required"));
   config.listeners = *std::move(listeners);
   config.advertised_listeners = config.listeners;
   if (const auto text = values.text("advertised.listeners")) {
@@ -104,6 +106,7 @@ std::expected<void, Error> read_listeners(const Values& values, BrokerConfig& co
 }
 
 std::expected<void, Error> read_identity(const Values& values, BrokerConfig& config) {
+  if (config.cluster_id && !base::Uuid::parse(*config.cluster_id)) config.cluster_id.reset();
   if (config.log_dirs.empty()) config.log_dirs = split_list(values.text("log.dir").value_or(""));
   if (config.log_dirs.empty()) config.log_dirs = {config.data_dir + "/logs"};
   config.metadata_dir = values.text("metadata.log.dir").value_or(config.data_dir + "/metadata");
@@ -122,59 +125,140 @@ void read_groups(const Values& values, BrokerConfig& config) {
       values.is_given("group.initial.rebalance.delay.ms")) {
     config.group_initial_quiet_ms.reset();
   }
-  config.group_consumer_migration_policy = in_lower_case(config.group_consumer_migration_policy);
+  config.group_consumer_migration_policy = base::to_lower(config.group_consumer_migration_policy);
 }
 
 std::expected<void, Error> check_relations(const BrokerConfig& config) {
   if (config.group_min_session_timeout_ms > config.group_max_session_timeout_ms)
     return std::unexpected(
         bad("group.min.session.timeout.ms", "it is larger than group.max.session.timeout.ms"));
-  const Values values(config.given);
-  for (const char* key : {"log.retention.ms", "log.retention.minutes", "log.retention.hours"}) {
-    if (!values.is_given(key)) continue;
-    if (number<std::int64_t>(values.required(key)) != 0) break;
-    return std::unexpected(
-        bad(key, "0 would delete the records of every topic at once; -1 keeps them for ever"));
-  }
-  if (number<std::int64_t>(values.required("log.cleaner.min.compaction.lag.ms")) >
-      number<std::int64_t>(values.required("log.cleaner.max.compaction.lag.ms")))
-    return std::unexpected(bad("log.cleaner.min.compaction.lag.ms",
-                               "it is larger than log.cleaner.max.compaction.lag.ms"));
-  if (config.cluster_id && !config.cluster_id->empty() && !base::Uuid::parse(*config.cluster_id))
-    return std::unexpected(
-        bad("moldau.cluster.id",
-            *config.cluster_id + " is not 22 characters of base64; without it, one is made"));
   if (config.group_consumer_assignors.empty())
-    return std::unexpected(bad("group.consumer.assignors", "there must be one"));
+    return std::unexpected(bad("group.consumer.assignors", "at least one assignor is required"));
   return check_consumer_groups({.given = &config.given});
+}
+
+constexpr std::string_view kMinInSync = "min.insync.replicas";
+constexpr std::string_view kDurability = "moldau.durability";
+
+using Text = std::optional<std::string>;
+
+Text value_in(const Overrides* layer, std::string_view name) {
+  if (layer == nullptr) return std::nullopt;
+  const auto at = layer->find(name);
+  return at == layer->end() ? std::nullopt : Text(at->second);
+}
+
+Text value_in(const GivenValues* given, std::string_view name) {
+  if (given == nullptr) return std::nullopt;
+  const auto at = given->find(name);
+  return at == given->end() ? std::nullopt : Text(at->second.value);
+}
+
+// The higher, the more a record needs before it is acknowledged. No value counts as the most that
+// the default asks of any topic. All values of other keys are equal, as are those that do not
+// parse.
+std::int32_t strictness(std::string_view name, const Text& value) {
+  const auto parsed = value ? parse_value(*find(Resource::kBroker, name), *value) : std::string();
+  if (!parsed) return 0;
+  if (name == kMinInSync) return value ? number<std::int32_t>(*parsed) : base::kFirstMinInSync;
+  if (name != kDurability) return 0;
+  return !value || *parsed == "fsync" ? 3 : *parsed == "interval" ? 2 : 1;
+}
+
+// Controllers choose eligible leader replicas, and trust a replica after a crash, by the `shared`
+// value. A leader that asks for more than that keeps their promises; one that asks for less does
+// not. So a broker's `own` value counts unless it asks for less.
+Text stricter(std::string_view name, const Text& own, const Text& shared) {
+  if (!own || (name != kMinInSync && name != kDurability)) return shared;
+  return strictness(name, own) >= strictness(name, shared) ? own : shared;
+}
+
+// Empty: the controllers were started without a value.
+Text unless_empty(const std::string& told) { return told.empty() ? std::nullopt : Text(told); }
+
+Text warning_of_shared_key(const BrokerLayers& layers, const std::string& name) {
+  const Text stored = value_in(layers.broker, name);
+  const Text cluster = value_in(layers.cluster, name);
+  const Text told = value_in(layers.controllers, name);
+  // A value that is set for the cluster overrides every file. Old controllers do not tell theirs.
+  if (cluster ? !stored : !told) return std::nullopt;
+  const Text shared = cluster ? cluster : unless_empty(*told);
+  const Text own = stored ? stored : value_in(layers.given, name);
+  const std::string theirs = name + " is " + shared.value_or("not set") +
+                             (cluster ? " for the cluster" : " on the controllers");
+  if (!own) {
+    // The first release went by the broker's default here.
+    if (layers.level > base::kFirstLevel || strictness(name, shared) >= strictness(name, own))
+      return std::nullopt;
+    return theirs + " and not set on this broker. The controllers' value applies to all brokers.";
+  }
+  const auto by_default = find(Resource::kBroker, name)->default_value;
+  if (own == shared || (!shared && by_default == *own)) return std::nullopt;
+  const std::string both = theirs + " and " + *own + " on this broker. ";
+  if (stricter(name, own, shared) != own) return both + "The broker's value is ignored.";
+  return both +
+         "The broker uses its stricter value, but health checks and elections do not know it. Set "
+         "the same value on the controllers.";
 }
 
 }  // namespace
 
 std::optional<std::string> BrokerLayers::set_value(std::string_view name) const {
-  for (const Overrides* layer : {is_for_all(name) ? nullptr : broker, cluster}) {
-    if (layer == nullptr) continue;
-    if (const auto at = layer->find(name); at != layer->end()) return at->second;
-  }
-  auto started_with = given_value(name);
+  const Text stored = value_in(broker, name);
+  Text value = value_in(cluster, name);
+  if (!value) value = given_value(name);
+  if (stored) value = is_for_all(name) ? stricter(name, stored, value) : stored;
   // Leaders and controllers of both releases must judge alike.
-  if (!started_with && level < base::kMinInSyncLevel && name == "min.insync.replicas") {
+  if (!value && level < base::kMinInSyncLevel && name == kMinInSync) {
     return std::to_string(base::kFirstMinInSync);
   }
-  return started_with;
+  return value;
 }
 
 std::optional<std::string> BrokerLayers::given_value(std::string_view name) const {
-  if (controllers != nullptr && is_for_all(name)) {
-    // Empty: they were given nothing. Controllers of an older release do not tell.
-    const auto at = controllers->find(name);
-    if (at != controllers->end()) {
-      return at->second.empty() ? std::nullopt : std::optional(at->second);
-    }
+  Text own = value_in(given, name);
+  // Controllers of the first release do not tell their values.
+  const Text told = value_in(controllers, name);
+  if (!told || !is_for_all(name)) return own;
+  return stricter(name, own, unless_empty(*told));
+}
+
+std::vector<std::string> warnings_of_shared_keys(const BrokerLayers& layers) {
+  std::vector<std::string> warnings;
+  for (const Def& def : defs(Resource::kBroker)) {
+    if (def.change != Change::kClusterOnly) continue;
+    if (Text warning = warning_of_shared_key(layers, std::string(def.name)))
+      warnings.push_back(*std::move(warning));
   }
-  if (given == nullptr) return std::nullopt;
-  const auto at = given->find(name);
-  return at == given->end() ? std::nullopt : std::optional(at->second.value);
+  return warnings;
+}
+
+std::vector<std::string> warnings_at_start(const GivenValues& given) {
+  std::vector<std::string> warnings;
+  const Values values(given);
+  const auto warn = [&](const std::string& key, const char* what) {
+    const GivenValue& set = given.at(key);
+    warnings.push_back(set.origin + ": " + key + " is " + set.value + ", " + what);
+  };
+  const auto number_of = [&](const char* key) {
+    return number<std::int64_t>(values.required(key));
+  };
+  for (const char* key : {"log.retention.ms", "log.retention.minutes", "log.retention.hours"}) {
+    if (!values.is_given(key)) continue;
+    if (number_of(key) == 0)
+      warn(key,
+           "so topics without their own retention.ms lose their records at once. Use -1 for no "
+           "limit.");
+    break;  // it overrides the keys that follow
+  }
+  if (number_of("log.cleaner.min.compaction.lag.ms") >
+      number_of("log.cleaner.max.compaction.lag.ms"))
+    warn("log.cleaner.min.compaction.lag.ms",
+         "which is more than log.cleaner.max.compaction.lag.ms.");
+  if (const std::string id = values.text("moldau.cluster.id").value_or("");
+      !id.empty() && !base::Uuid::parse(id))
+    warn("moldau.cluster.id", "which is not 22 characters of base64. The value is ignored.");
+  return warnings;
 }
 
 std::optional<std::string> BrokerLayers::value(std::string_view name) const {

@@ -2,6 +2,10 @@
 
 #include <gtest/gtest.h>
 
+#include "common/base/min_in_sync.h"
+#include "common/config/broker_config_warnings.h"
+#include "common/config/topic_config.h"
+
 namespace config {
 namespace {
 
@@ -73,7 +77,7 @@ TEST(BrokerConfig, ReadsGivenValues) {
 TEST(BrokerConfig, RefusesBadValues) {
   EXPECT_EQ(from({{"node.id", "-1"}}).error().key, "node.id");
   EXPECT_EQ(from({{"nod.id", "1"}}).error().kind, ErrorKind::kUnknownKey);
-  EXPECT_EQ(from({{"num.io.threads", "16"}}).error().kind, ErrorKind::kNoEffect);
+  EXPECT_EQ(from({{"queued.max.requests", "16"}}).error().kind, ErrorKind::kNoEffect);
   EXPECT_EQ(from({{"listeners", ""}}).error().key, "listeners");
   EXPECT_EQ(from({{"listeners", "OTHER://:9092"}}).error().key, "listeners");
   EXPECT_EQ(from({{"advertised.listeners", "PLAINTEXT://0.0.0.0:9092"}}).error().key,
@@ -119,6 +123,106 @@ TEST(BrokerLayers, Precedence) {
   layers.broker = &broker;
   EXPECT_EQ(layers.value("num.partitions"), "4");
   EXPECT_FALSE(layers.value("node.id"));
+}
+
+// One key in every place where it can be set. Empty: it is not set there.
+struct Places {
+  std::string key = "min.insync.replicas";
+  std::string file = {};
+  std::string controllers = {};
+  std::string cluster = {};
+  std::string stored = {};
+  std::int16_t level = base::kLevelMax;
+
+  template <class Use>
+  auto with_layers(Use use) const {
+    const auto layer = [&](const std::string& value) {
+      return value.empty() ? Overrides{} : Overrides{{key, value}};
+    };
+    const Overrides of_broker = layer(stored);
+    const Overrides of_cluster = layer(cluster);
+    const Overrides told = {{key, controllers}};
+    GivenValues given;
+    if (!file.empty()) given[key] = {file, "file"};
+    return use(BrokerLayers{&of_broker, &of_cluster, &told, &given, level});
+  }
+  std::string value() const {
+    return with_layers([&](const BrokerLayers& layers) { return layers.value(key).value_or(""); });
+  }
+  std::size_t warnings() const { return with_layers(warnings_of_shared_keys).size(); }
+};
+
+// Goal: a broker's own min.insync.replicas is kept where it is the higher one, with a warning.
+// Method: in its file and stored for it, against each source of the controllers' value.
+TEST(BrokerLayers, OwnMinInSyncIsNeverLowered) {
+  for (const Places& each : {Places{.file = "3"}, Places{.file = "3", .controllers = "2"},
+                             Places{.stored = "3"}, Places{.cluster = "1", .stored = "3"}}) {
+    EXPECT_EQ(each.value(), "3");
+    EXPECT_EQ(each.warnings(), 1);
+  }
+  const Places overridden{.file = "3", .cluster = "1"};
+  EXPECT_EQ(overridden.value(), "1");
+  EXPECT_EQ(overridden.warnings(), 0);
+  const Places lower{.file = "1", .controllers = "2"};
+  EXPECT_EQ(lower.value(), "2");
+  EXPECT_EQ(lower.warnings(), 1);
+  EXPECT_EQ((Places{.file = "3", .controllers = "3"}).warnings(), 0);
+  EXPECT_EQ((Places{.controllers = "1"}).warnings(), 0);
+  EXPECT_EQ((Places{.controllers = "1", .level = base::kFirstLevel}).warnings(), 1);
+}
+
+// Goal: a leader never asks for fewer replicas than the controllers assume, as eligible leader
+// replicas require. Method: every combination of values, for each number of replicas.
+TEST(BrokerLayers, LeaderAsksForNoLessThanTheControllers) {
+  const std::string values[] = {"", "1", "2", "3"};
+  for (std::size_t pick = 0; pick < 512; ++pick) {
+    const Places each{.file = values[pick % 4],
+                      .controllers = values[pick / 4 % 4],
+                      .cluster = values[pick / 16 % 4],
+                      .stored = values[pick / 64 % 4],
+                      .level = pick < 256 ? base::kFirstLevel : base::kLevelMax};
+    const auto leaders = each.with_layers([](const BrokerLayers& layers) {
+      return TopicConfig::resolve({}, layers).min_insync_replicas;
+    });
+    std::optional<std::int32_t> theirs;
+    if (each.level == base::kFirstLevel) theirs = base::kFirstMinInSync;
+    if (!each.controllers.empty()) theirs = std::stoi(each.controllers);
+    if (!each.cluster.empty()) theirs = std::stoi(each.cluster);
+    for (std::size_t replicas = 1; replicas <= 5; ++replicas)
+      EXPECT_GE(base::min_in_sync(leaders, replicas, 0), base::min_in_sync(theirs, replicas, 0))
+          << "combination " << pick << " with " << replicas << " replicas";
+  }
+}
+
+// Goal: a broker syncs as often as it or the controllers want, and has no say in elections.
+TEST(BrokerLayers, DurabilityIsTheStricterOneAndElectionsAreTheControllers) {
+  const std::string key = "moldau.durability";
+  EXPECT_EQ((Places{.key = key, .file = "fsync", .controllers = "replicated"}).value(), "fsync");
+  EXPECT_EQ((Places{.key = key, .file = "replicated", .controllers = "interval"}).value(),
+            "interval");
+  EXPECT_EQ((Places{.key = key, .file = "interval"}).value(), "fsync");
+  EXPECT_EQ((Places{.key = key, .file = "interval"}).warnings(), 1);
+  EXPECT_EQ((Places{.key = key, .file = "fsync"}).warnings(), 0);
+  const Places unclean{.key = "unclean.leader.election.enable", .file = "true"};
+  EXPECT_EQ(unclean.value(), "false");
+  EXPECT_EQ(unclean.warnings(), 1);
+}
+
+// Goal: what the first release started with still starts, with a warning that names the key.
+TEST(BrokerConfig, DoubtfulValuesStartWithAWarning) {
+  for (const auto& [key, value] : Overrides{{"log.retention.ms", "0"},
+                                            {"log.retention.hours", "0"},
+                                            {"log.cleaner.min.compaction.lag.ms", "2000"},
+                                            {"moldau.cluster.id", "prod"}}) {
+    const auto config = from({{key, value}, {"log.cleaner.max.compaction.lag.ms", "1000"}});
+    ASSERT_TRUE(config) << key;
+    EXPECT_FALSE(config->cluster_id);
+    const auto warnings = warnings_at_start(config->given);
+    ASSERT_EQ(warnings.size(), 1) << key;
+    EXPECT_TRUE(warnings.front().starts_with("test: " + key)) << warnings.front();
+  }
+  const auto overridden = from({{"log.retention.ms", "1000"}, {"log.retention.hours", "0"}});
+  EXPECT_TRUE(warnings_at_start(overridden->given).empty());
 }
 
 }  // namespace

@@ -11,11 +11,16 @@ namespace {
 template <class Visit>
 void for_each_setting(const BrokerLayers& layers, std::string_view name, Source layer,
                       Visit visit) {
-  const Overrides* overrides = layer == Source::kDynamicBroker && !is_for_all(name) ? layers.broker
-                               : layer == Source::kDynamicCluster                   ? layers.cluster
-                                                                                    : nullptr;
-  if (overrides != nullptr)
-    if (const auto at = overrides->find(name); at != overrides->end()) visit(at->second);
+  const Overrides* overrides = layer == Source::kDynamicBroker    ? layers.broker
+                               : layer == Source::kDynamicCluster ? layers.cluster
+                                                                  : nullptr;
+  if (overrides != nullptr) {
+    // One broker's value of a key that all nodes share is ignored unless it is the stricter one.
+    const auto at = overrides->find(name);
+    if (at != overrides->end() &&
+        (layer != Source::kDynamicBroker || layers.set_value(name) == at->second))
+      visit(at->second);
+  }
   if (layer == Source::kStaticBroker)
     if (const auto given = layers.given_value(name)) visit(*given);
 }
