@@ -1,10 +1,14 @@
 #include "broker/replication/broker_peers.h"
 
+#include <algorithm>
 #include <string>
+
+#include "common/meta/peer_listener.h"
 
 namespace broker {
 namespace {
 
+// A larger socket.request.max.bytes raises it: an answer may hold any batch that was accepted.
 constexpr std::int32_t kFrameBytesMax = 16 << 20;
 constexpr std::chrono::seconds kRequestTimeout{30};
 
@@ -19,7 +23,7 @@ PeerConnection* BrokerPeers::connection_to(Reactor& reactor, base::BrokerId peer
   const auto image = node_.image();
   const meta::Broker* broker = image->broker(peer);
   const meta::Listener* listener =
-      broker == nullptr ? nullptr : broker->listener(node_.config.inter_broker_listener_name);
+      broker == nullptr ? nullptr : broker->listener(meta::peer_listener(node_.config, *image));
   if (listener == nullptr) return nullptr;
   auto& connection = by_reactor_.at(reactor.index)[peer];
   if (connection == nullptr) {
@@ -28,10 +32,11 @@ PeerConnection* BrokerPeers::connection_to(Reactor& reactor, base::BrokerId peer
         reactor.executor, reactor.net, node_.diag,
         random_.split("peer " + std::to_string(peer.value()) + " of reactor " +
                       std::to_string(reactor.index)),
-        PeerConnection::Options{.client_id = name + "-txn",
-                                .frame_bytes_max = kFrameBytesMax,
-                                .request_timeout = kRequestTimeout,
-                                .level = [&node = node_] { return node.image()->level(); }});
+        PeerConnection::Options{
+            .client_id = name + "-txn",
+            .frame_bytes_max = std::max(kFrameBytesMax, node_.config.socket_request_max_bytes),
+            .request_timeout = kRequestTimeout,
+            .level = [&node = node_] { return node.image()->level(); }});
   }
   connection->set_address(io::Address{listener->host, listener->port});
   return connection.get();

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "broker/hosting/partition_table.h"
+#include "common/meta/peer_listener.h"
 
 namespace broker {
 
@@ -87,7 +88,7 @@ void Replicator::look_at(const meta::TopicDelta& topic, base::Uuid id,
       where_[key] = to;
       ++loop(to).partitions;
     }
-    orders[to].assign.push_back({key, make_follower(partition)});
+    orders[to].assign.push_back({key, options_.follower_of(partition)});
   }
 }
 
@@ -104,7 +105,7 @@ void Replicator::tell_leader(const LoopId& id, Loop& loop, const meta::Image& im
   std::optional<io::Address> address;
   bool is_new_process = false;
   if (broker != nullptr) {
-    if (const meta::Listener* listener = broker->listener(options_.listener)) {
+    if (const auto* listener = broker->listener(meta::peer_listener(node_.config, image))) {
       address = io::Address{listener->host, listener->port};
     }
     is_new_process = loop.leader_epoch != broker->epoch;

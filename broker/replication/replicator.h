@@ -22,9 +22,10 @@ namespace broker {
 class Replicator {
  public:
   struct Options {
-    std::string listener;      // of the brokers among themselves: inter.broker.listener.name
     std::size_t fetchers = 1;  // loops for each leader
     FetchLoop::Options fetch;  // `leader` is filled in
+    std::function<std::shared_ptr<Follower>(std::shared_ptr<Partition>)> follower_of =
+        make_follower;
   };
   // `node` outlives it.
   Replicator(Node& node, base::Random random, Options options);

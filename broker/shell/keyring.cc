@@ -1,5 +1,6 @@
 #include "broker/shell/keyring.h"
 
+#include "common/config/http_tls.h"
 #include "common/host/secret_file.h"
 
 namespace broker::shell {
@@ -16,20 +17,25 @@ std::expected<void, std::string> Keyring::load(const config::BrokerConfig& confi
     node = certificates_.add_node(security.node_tls_folder, base::NodeRole::kBroker,
                                   config.node_id.value_or(1));
   if (!node) return std::unexpected(node.error());
-  if (security.node_tls >= config::NodeTls::kUse) to_brokers = to_controllers = *node;
+  if (security.node_tls >= config::NodeTls::kUse) {
+    to_brokers = *node;
+    to_controllers = *node;
+  }
   for (const config::ListenerSecurity& each : security.listeners) {
     offers.push_back({.nodes = each.is_between_brokers ? *node : nullptr});
-    const bool dials = each.is_between_brokers && to_brokers == nullptr &&
-                       !config.controller_quorum_voters.empty();
-    if (const auto good = load(each, dials); !good)
+    const bool connects_to_peers = each.is_between_brokers && to_brokers == nullptr &&
+                                   !config.controller_quorum_voters.empty();
+    if (const auto good = load(each, connects_to_peers); !good)
       return std::unexpected("listener " + each.name + ": " + good.error());
   }
+  if (const auto http = certificates_.add_http(config::http_tls(config.given)); !http)
+    return std::unexpected(http.error());
   certificates_.start(metrics);
   return {};
 }
 
 std::expected<void, std::string> Keyring::load(const config::ListenerSecurity& listener,
-                                               bool dials) {
+                                               bool connects_to_peers) {
   using host::TlsContext;
   if (listener.has(&config::Protocol::tls)) {
     const auto server =
@@ -37,9 +43,9 @@ std::expected<void, std::string> Keyring::load(const config::ListenerSecurity& l
     if (!server) return std::unexpected(server.error());
     offers.back().clients = *server;
   }
-  // As in Kafka: without node certificates, brokers are clients of each other's listener.
-  if (const auto known_to_all = listener.former ? listener.former : listener.protocol;
-      dials && known_to_all && known_to_all->tls) {
+  // As in Kafka, brokers without node certificates are clients of each other's listener.
+  if (const auto common_protocol = listener.former ? listener.former : listener.protocol;
+      connects_to_peers && common_protocol && common_protocol->tls) {
     const auto client = certificates_.add(
         listener.name + " as client", TlsContext::make(listener.tls, TlsContext::Side::kClient));
     if (!client) return std::unexpected(client.error());

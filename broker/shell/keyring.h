@@ -1,4 +1,4 @@
-// The certificates and key sets of a broker process, as its configuration names them. Outlives the
+// Holds the certificates and key sets that a broker's configuration names. It must outlive the
 // reactors.
 #pragma once
 
@@ -7,27 +7,28 @@
 
 #include "broker/shell/fetched_keys.h"
 #include "common/config/broker_config.h"
-#include "common/host/tls_stream.h"
-#include "common/host/tls_watch.h"
+#include "common/host/tls/tls_stream.h"
+#include "common/host/tls/tls_watch.h"
 
 namespace broker::shell {
 
 class Keyring {
  public:
   explicit Keyring(base::Diag& diag) : diag_(diag), certificates_(diag) {}
-  // The error is for people.
+  // The error is a message for the user.
   std::expected<void, std::string> load(const config::BrokerConfig& config, host::Metrics& metrics);
 
   const host::TlsWatch& certificates() const { return certificates_; }
 
-  std::vector<host::TlsOffer> offers;  // by listener
+  std::vector<host::TlsOffer> offers;  // There is one for each listener.
   std::map<std::string, KeySource*> token_keys;
-  // Null: plain.
+  // These are null if the connections use plaintext.
   const host::TlsContext* to_brokers = nullptr;
   const host::TlsContext* to_controllers = nullptr;
 
  private:
-  std::expected<void, std::string> load(const config::ListenerSecurity& listener, bool dials);
+  std::expected<void, std::string> load(const config::ListenerSecurity& listener,
+                                        bool connects_to_peers);
 
   base::Diag& diag_;
   host::TlsWatch certificates_;

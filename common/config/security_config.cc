@@ -5,27 +5,21 @@
 #include <set>
 
 #include "common/auth/acl.h"
-#include "common/auth/split.h"
+#include "common/base/text.h"
 #include "common/config/broker_config.h"
-#include "common/config/store.h"
+#include "common/config/defs/store.h"
 
 namespace config {
 namespace {
 
 using auth::Mechanism;
 
-std::unexpected<Error> insecure(const std::string& key, const std::string& why) {
+std::unexpected<Error> invalid_setting(const std::string& key, const std::string& why) {
   return std::unexpected(
       Error{ErrorKind::kInvalidValue, key, "Invalid configuration " + key + ": " + why});
 }
 
-std::string in_small_letters(std::string_view text) {
-  std::string small(text);
-  for (char& c : small) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  return small;
-}
-
-// The values of one listener: its mechanism's, its own, the node's.
+// Looks up a listener's values: first for the mechanism, then for the listener, then for the node.
 struct Scope {
   BrokerLayers layers;
   std::string prefix;
@@ -37,7 +31,7 @@ struct Scope {
     return own(key) ? own(key) : layers.value(key);
   }
   std::optional<std::string> value(Mechanism mechanism, std::string_view key) const {
-    const auto given = own(in_small_letters(name(mechanism)) + "." + std::string(key));
+    const auto given = own(base::to_lower(std::string(name(mechanism))) + "." + std::string(key));
     return given ? given : value(key);
   }
 };
@@ -45,7 +39,7 @@ struct Scope {
 std::expected<void, Error> read_tls(const Scope& scope, ListenerSecurity& to) {
   TlsSettings& tls = to.tls;
   fill(tls, Resource::kBroker, [&](const Def& def) { return scope.value(def.name); });
-  // A listener's own store wins, whichever way the node has its one.
+  // A listener's own store overrides the node's, whether that is a file or inline PEM.
   if (scope.own("ssl.keystore.location") && !scope.own("ssl.keystore.key"))
     tls.key_pem = tls.chain_pem = "";
   if (!tls.key_pem.empty()) tls.keystore.clear();
@@ -60,8 +54,8 @@ std::expected<void, Error> read_tls(const Scope& scope, ListenerSecurity& to) {
   }
   to.name_rules = *auth::NameRules::parse(scope.value("ssl.principal.mapping.rules").value_or(""));
   if (tls.keystore.empty() && tls.key_pem.empty()) {
-    return insecure("ssl.keystore.location",
-                    "listener " + to.name + " has TLS and needs a certificate");
+    return invalid_setting("ssl.keystore.location",
+                           "listener " + to.name + " uses TLS and needs a certificate");
   }
   return {};
 }
@@ -72,20 +66,21 @@ std::expected<void, Error> read_tokens(const Scope& scope, ListenerSecurity& to)
   };
   fill(to.token_rules, Resource::kBroker, [&](const Def& def) { return value(def.name); });
   fill(to.key_set, Resource::kBroker, [&](const Def& def) { return value(def.name); });
-  const std::string needed = "listener " + to.name + " has OAUTHBEARER and needs it";
+  const std::string needed = "listener " + to.name + " uses OAUTHBEARER, which requires this key";
   if (to.key_set.url.empty())
-    return insecure("sasl.oauthbearer.jwks.endpoint.url",
-                    needed + ": unsigned tokens are never taken");
+    return invalid_setting("sasl.oauthbearer.jwks.endpoint.url",
+                           needed + ": unsigned tokens are never accepted");
   if (to.token_rules.issuer.empty() &&
       value("sasl.oauthbearer.allow.unverified.issuer") != "true") {
-    return insecure("sasl.oauthbearer.expected.issuer", needed);
+    return invalid_setting("sasl.oauthbearer.expected.issuer", needed);
   }
   if (to.token_rules.audiences.empty() &&
       value("sasl.oauthbearer.allow.unverified.audience") != "true") {
-    return insecure("sasl.oauthbearer.expected.audience", needed);
+    return invalid_setting("sasl.oauthbearer.expected.audience", needed);
   }
   if (!to.key_set.token_file.empty() && !to.key_set.url.starts_with("https:")) {
-    return insecure("moldau.jwks.token.file", "a token is sent over https only");
+    return invalid_setting("moldau.jwks.token.file",
+                           "the token is sent only to an https:// JWKS endpoint");
   }
   return {};
 }
@@ -100,10 +95,10 @@ std::expected<void, Error> read_sasl(const Scope& scope, ListenerSecurity& to) {
   }
   for (const std::string& each : names) {
     const Mechanism mechanism = auth::mechanism_named(each).value();
-    to.offers.push_back(
-        {mechanism,
-         number<std::int64_t>(scope.value(mechanism, "connections.max.reauth.ms").value_or("0")),
-         !is_chosen && !auth::is_scram(mechanism)});
+    to.offers.push_back({.mechanism = mechanism,
+                         .session_ms = number<std::int64_t>(
+                             scope.value(mechanism, "connections.max.reauth.ms").value_or("0")),
+                         .needs_tls = !is_chosen && !auth::is_scram(mechanism)});
   }
   const auto jaas = scope.value(Mechanism::kPlain, "sasl.jaas.config");
   to.plain_users = auth::parse_jaas(jaas.value_or("")).value_or(auth::JaasOptions());
@@ -111,16 +106,17 @@ std::expected<void, Error> read_sasl(const Scope& scope, ListenerSecurity& to) {
   return read_tokens(scope, to);
 }
 
-// Brokers never log in to each other: they have certificates, or nothing.
+// Brokers never use SASL with each other. They authenticate with certificates or not at all.
 std::expected<void, Error> fit_to_nodes(const BrokerConfig& config, NodeTls nodes,
                                         ListenerSecurity& to) {
   const Protocol own = to.protocol.value_or(Protocol());
-  const bool cannot_dial = nodes == NodeTls::kOff
-                               ? own.sasl || to.former
-                               : nodes == NodeTls::kAccept && to.former.value_or(own).sasl;
-  if (cannot_dial && !config.controller_quorum_voters.empty()) {
-    return insecure("moldau.node.tls.location", "brokers reach each other by listener " + to.name +
-                                                    ", and need to use node certificates for that");
+  const bool cannot_connect = nodes == NodeTls::kOff
+                                  ? own.sasl || to.former
+                                  : nodes == NodeTls::kAccept && to.former.value_or(own).sasl;
+  if (cannot_connect && !config.controller_quorum_voters.empty()) {
+    return invalid_setting("moldau.node.tls.location",
+                           "brokers connect to each other through listener " + to.name +
+                               ", which requires node certificates");
   }
   if (nodes != NodeTls::kOff && own.is_open()) {
     to.protocol.reset();
@@ -129,26 +125,42 @@ std::expected<void, Error> fit_to_nodes(const BrokerConfig& config, NodeTls node
   return {};
 }
 
+// Where security.inter.broker.protocol=PLAINTEXT selects the inter-broker listener, brokers of
+// earlier releases connect to the default one. See common/meta/peer_listener.h.
+bool is_default_of_earlier_releases(const BrokerConfig& config, const std::string& name) {
+  if (config.inter_broker_listener_name != "PLAINTEXT" || config.controller_quorum_voters.empty() ||
+      BrokerLayers{.given = &config.given}.value("inter.broker.listener.name"))
+    return false;
+  const auto& advertised = config.advertised_listeners;
+  const bool has_internal = std::ranges::count(advertised, "INTERNAL", &Listener::name) > 0;
+  return name == (has_internal ? "INTERNAL" : advertised.front().name);
+}
+
 std::expected<ListenerSecurity, Error> read_listener(const BrokerConfig& config,
                                                      const Listener& listener, NodeTls nodes) {
   const Scope scope{{.given = &config.given},
-                    "listener.name." + in_small_letters(listener.name) + "."};
+                    "listener.name." + base::to_lower(listener.name) + "."};
   ListenerSecurity to{.name = listener.name,
                       .is_between_brokers = listener.name == config.inter_broker_listener_name,
                       .protocol = Protocol::named(listener.protocol)};
   const auto former = scope.value("moldau.former.protocol");
   if (former && *former != listener.protocol) to.former = Protocol::named(*former);
   std::expected<void, Error> good;
-  if (to.is_between_brokers) good = fit_to_nodes(config, nodes, to);
+  if (to.is_between_brokers) {
+    good = fit_to_nodes(config, nodes, to);
+  } else if (is_default_of_earlier_releases(config, to.name)) {
+    to.is_between_brokers = fit_to_nodes(config, nodes, to).has_value();
+  }
   if (good && to.has(&Protocol::tls)) good = read_tls(scope, to);
   if (good && to.has(&Protocol::sasl)) good = read_sasl(scope, to);
   if (!good) return std::unexpected(good.error());
   return to;
 }
 
-// A mistyped name would leave a listener without what was meant for it.
+// A mistyped listener name would silently leave a listener without its settings.
 std::expected<void, Error> check_scopes(const BrokerConfig& config) {
-  if (!config.given.contains("listeners")) return {};  // a controller, with the brokers' settings
+  // A controller may share the brokers' settings.
+  if (!config.given.contains("listeners")) return {};
   for (const auto& [key, given] : config.given) {
     const auto prefixed = listener_key(key);
     if (!prefixed) continue;
@@ -159,12 +171,12 @@ std::expected<void, Error> check_scopes(const BrokerConfig& config) {
     for (const Listener& each : config.listeners) {
       for (const char* mechanism :
            {"", ".plain", ".scram-sha-256", ".scram-sha-512", ".oauthbearer"}) {
-        scopes.insert(in_small_letters(each.name) + (has_mechanism ? mechanism : ""));
+        scopes.insert(base::to_lower(each.name) + (has_mechanism ? mechanism : ""));
       }
     }
     if (!scopes.contains(prefixed->scope)) {
-      return insecure(
-          key, std::string(prefixed->scope) + " is not one of the listeners, in small letters");
+      return invalid_setting(
+          key, std::string(prefixed->scope) + " is not the lowercase name of a listener");
     }
   }
   return {};
@@ -186,15 +198,18 @@ std::expected<SecurityConfig, Error> SecurityConfig::from(const BrokerConfig& co
   fill(to, Resource::kBroker, [&](const Def& def) { return layers.value(def.name); });
   to.has_authorizer = layers.value("authorizer.class.name") != "";
   const std::string super_users = layers.value("super.users").value_or("");
-  for (const std::string_view each : auth::split(super_users, ';'))
-    to.super_users.emplace_back(auth::trimmed(each));
+  for (const std::string_view each : base::split(super_users, ';'))
+    to.super_users.emplace_back(base::trim(each));
+  if (!to.first_password_file.empty() && !layers.value("moldau.initial.users").value_or("").empty())
+    return invalid_setting("moldau.initial.users",
+                           "it cannot be set with moldau.first.user.password.file");
   if (!to.node_tls_folder.empty()) {
     const auto mode = layers.value("moldau.node.tls.mode");
     to.node_tls = mode == "accept" ? NodeTls::kAccept
                   : mode == "use"  ? NodeTls::kUse
                                    : NodeTls::kRequire;
   } else if (config.given.contains("moldau.node.tls.mode")) {
-    return insecure("moldau.node.tls.mode", "it needs moldau.node.tls.location");
+    return invalid_setting("moldau.node.tls.mode", "it requires moldau.node.tls.location");
   }
   for (const Listener& each : config.listeners) {
     auto listener = read_listener(config, each, to.node_tls);

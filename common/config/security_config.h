@@ -1,5 +1,6 @@
-// How a node is locked: its listeners, its authorizer, and TLS between nodes. All of it is read at
-// start, so nobody can open a cluster through its API. docs/security.md.
+// Holds a node's security settings: its listeners, its authorizer, and TLS between nodes. They are
+// read only at startup, so nobody can disable security through the API. See
+// docs/operations/security.md.
 #pragma once
 
 #include <expected>
@@ -37,13 +38,13 @@ struct KeySetSettings {
 struct ListenerSecurity {
   struct Offer {
     auth::Mechanism mechanism;
-    std::int64_t session_ms = 0;  // 0: a login lasts
+    std::int64_t session_ms = 0;  // With 0, a session never expires.
     bool needs_tls = false;
   };
   std::string name;
   bool is_between_brokers = false;
-  std::optional<Protocol> protocol;  // nothing: it is for nodes alone
-  std::optional<Protocol> former;    // taken too, and counted
+  std::optional<Protocol> protocol;  // is absent if only nodes may connect
+  std::optional<Protocol> former;    // is accepted too, and its use is counted
   TlsSettings tls;
   auth::NameRules name_rules;
   std::vector<Offer> offers;
@@ -56,11 +57,11 @@ struct ListenerSecurity {
   }
 };
 
-// In the order in which a cluster is locked.
+// The modes are in the order in which security is enabled.
 enum class NodeTls : std::uint8_t { kOff, kAccept, kUse, kRequire };
 
 struct SecurityConfig {
-  std::vector<ListenerSecurity> listeners;  // as BrokerConfig::listeners
+  std::vector<ListenerSecurity> listeners;  // is parallel to BrokerConfig::listeners
   bool has_authorizer = false;
   bool open_without_rules = false;
   std::vector<std::string> super_users;
@@ -78,12 +79,13 @@ struct SecurityConfig {
   std::int32_t mutation_samples = 0;
   std::int32_t mutation_sample_seconds = 0;
 
-  // Nothing on any Kafka listener is locked.
+  // Returns true if there is no authorizer, and neither nodes nor listeners use TLS or SASL.
   bool is_open() const;
   static std::expected<SecurityConfig, Error> from(const BrokerConfig& config);
 };
 
-// Of max.connections.per.ip.overrides, by canonical address. Nothing when it is malformed.
+// Parses max.connections.per.ip.overrides into limits by canonical address. Returns nothing if it
+// is malformed.
 std::optional<std::map<std::string, std::int32_t>> parse_ip_limits(std::string_view text);
 
 }  // namespace config
