@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <atomic>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -9,7 +10,7 @@
 #include "common/base/check.h"
 #include "common/base/mutant.h"
 #include "common/base/timer_wheel.h"
-#include "common/wire/error_code.h"
+#include "common/control/member_state.h"
 #include "proto/controller.pb.h"
 #include "proto/methods.h"
 #include "proto/quorum.pb.h"
@@ -26,20 +27,8 @@ constexpr base::Duration kRestOfTheDead = std::chrono::milliseconds(500);
 constexpr base::Duration kRefreshEvery = std::chrono::seconds(1);
 constexpr base::Duration kRefreshTimeout = std::chrono::seconds(1);
 constexpr int kVotersMax = 64;
-
-struct Verdict {
-  bool leads = true;
-  std::int32_t leader = 0;  // who does, as far as the member knows; 0: unknown
-  std::string message;
-};
-
-Verdict judge(const std::string& reply) {
-  proto::ReplyHead head;
-  // What cannot be read as a head is the caller's to refuse.
-  if (!head.ParseFromString(reply)) return {};
-  if (head.error().code() != static_cast<int>(wire::ErrorCode::kNotController)) return {};
-  return {false, head.error().leader_id(), head.error().message()};
-}
+// A member that leaves a call unanswered for so long is reported as down.
+constexpr base::Duration kSilence = std::chrono::milliseconds(500);
 
 }  // namespace
 
@@ -100,6 +89,7 @@ class QuorumClient::Core : public std::enable_shared_from_this<Core> {
     base::Instant asked{};
     base::Duration rest{};  // from then on
     int refusals = 0;       // in a row
+    MemberState state;
   };
   // One that is no member any more, with the last call that may have been sent to it.
   struct Retired {
@@ -155,11 +145,11 @@ class QuorumClient::Core : public std::enable_shared_from_this<Core> {
     Member& asked = members_.at(member);
     // Others that look for the leader meanwhile ask another one.
     if (leader_ != member) let_rest(asked, asked.refusals);
-    asked.client->call(call.method, call.request, left,
-                       [weak = weak_from_this(), id, member](io::IoResult<std::string> result) {
-                         if (const auto self = weak.lock())
-                           self->answered(id, member, std::move(result));
-                       });
+    asked.client->call(
+        call.method, call.request, left,
+        [weak = weak_from_this(), id, member, left](io::IoResult<std::string> result) {
+          if (const auto self = weak.lock()) self->answered(id, member, left, std::move(result));
+        });
   }
 
   // ---- who votes
@@ -211,25 +201,33 @@ class QuorumClient::Core : public std::enable_shared_from_this<Core> {
     if (!members_.contains(next_)) next_ = after(next_);
   }
 
-  void answered(std::uint64_t id, std::int32_t member, io::IoResult<std::string> result) {
+  void note_state(std::int32_t member, MemberState state) {
+    if (members_.contains(member)) members_.at(member).state = std::move(state);
+  }
+
+  void answered(std::uint64_t id, std::int32_t member, base::Duration timeout,
+                io::IoResult<std::string> result) {
     if (!result) {
       const int code = result.error().code;
+      const bool knew_no_leader = leader_ < 0;
       if (code == ECONNREFUSED || code == ECONNRESET || code == ETIMEDOUT) doubt(member);
       if (code == ECONNREFUSED) {
         refused(member);
-        heard_ = std::to_string(member) + ": " + result.error().what;
+        note_state(member, MemberState::unreachable(result.error().what));
         return find_one(id);
       }
+      if (code == ETIMEDOUT && timeout >= kSilence) note_state(member, MemberState::silent());
+      if (code == ETIMEDOUT && knew_no_leader) return give_up(id);
       return end_call(id, std::move(result));
     }
     if (const auto at = members_.find(member); at != members_.end()) at->second.refusals = 0;
     Verdict verdict = judge(*result);
+    note_state(member, MemberState::running(verdict));
     if (verdict.leads || MUTANT("client-takes-anybodys-answer")) {
       believe(member);
       return end_call(id, std::move(result));
     }
     doubt(member);
-    heard_ = std::to_string(member) + ": " + verdict.message;
     if (verdict.leader != member && members_.contains(verdict.leader)) {
       return follow(id, verdict.leader);
     }
@@ -257,9 +255,12 @@ class QuorumClient::Core : public std::enable_shared_from_this<Core> {
   }
 
   void give_up(std::uint64_t id) {
-    const Call& call = calls_.at(id);
-    end_call(id, io::io_failure(ETIMEDOUT,
-                                call.method + ": no controller leads (asked last " + heard_ + ")"));
+    std::vector<NamedMember> all;
+    for (const auto& [at, member] : members_) {
+      all.push_back(
+          {at, addresses_.contains(at) ? addresses_.at(at).to_string() : "", member.state});
+    }
+    end_call(id, io::io_failure(ETIMEDOUT, no_leader_error(all)));
   }
 
   void end_call(std::uint64_t id, io::IoResult<std::string> result) {
@@ -318,7 +319,6 @@ class QuorumClient::Core : public std::enable_shared_from_this<Core> {
   bool refreshing_ = false;
   std::int32_t leader_ = -1;  // believed
   std::int32_t next_ = -1;    // whom to ask when no leader is known
-  std::string heard_;         // what the last one said that does not lead
   std::uint64_t last_call_ = 0;
   std::map<std::uint64_t, Call> calls_;
   std::uint64_t last_subscription_ = 0;

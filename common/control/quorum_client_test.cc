@@ -133,13 +133,13 @@ TEST_F(QuorumClientTest, FollowsVoters) {
   ASSERT_TRUE(world.run_until([&] { return at.contains("two:7"); }, seconds(3)));
   EXPECT_EQ(connected, (std::vector<std::string>{"one:1", "two:7"}));
 
-  at["one:1"]->answer = [] { return io::io_failure(ECONNREFUSED, "refused"); };
+  at["one:1"]->answer = [] { return io::io_failure(ECONNREFUSED, "Connection refused"); };
   at["two:7"]->answer = [&] { return voters({{2, "two"}}); };
   EXPECT_TRUE(call().has_value());
   EXPECT_EQ(client->believed_leader(), 2);
   // The one that is gone is asked no more, even when nobody answers.
   world.run_until([] { return false; }, seconds(3));
-  at["two:7"]->answer = [] { return io::io_failure(ECONNREFUSED, "refused"); };
+  at["two:7"]->answer = [] { return io::io_failure(ECONNREFUSED, "Connection refused"); };
   EXPECT_FALSE(call(milliseconds(500)).has_value());
   EXPECT_EQ(connected.size(), 2u);
 }
@@ -147,7 +147,7 @@ TEST_F(QuorumClientTest, FollowsVoters) {
 // Goal: members that are down or know nothing are passed by.
 TEST_F(QuorumClientTest, PassesByWhoIsDown) {
   lead(3);
-  members[1]->answer = [] { return io::io_failure(ECONNREFUSED, "refused"); };
+  members[1]->answer = [] { return io::io_failure(ECONNREFUSED, "Connection refused"); };
   members[2]->answer = [] { return Member::not_controller(0); };
   EXPECT_EQ(call().value(), "led by 3");
 }
@@ -163,7 +163,7 @@ TEST_F(QuorumClientTest, WaitsForElection) {
 // Goal: who is down is asked ever more seldom, who is up as often as before; whoever leads then is
 // found at once. Method: nobody leads for nine seconds, then one that was there all the time.
 TEST_F(QuorumClientTest, LeavesTheDeadAlone) {
-  members[1]->answer = [] { return io::io_failure(ECONNREFUSED, "refused"); };
+  members[1]->answer = [] { return io::io_failure(ECONNREFUSED, "Connection refused"); };
   base::Instant led;
   world.after(seconds(9), [&] {
     members[3]->answer = [] { return Result("led by 3"); };
@@ -181,7 +181,7 @@ TEST_F(QuorumClientTest, LeavesTheDeadAlone) {
 TEST_F(QuorumClientTest, FindsWhoComesBack) {
   for (const bool named : {true, false}) {
     for (auto& [id, member] : members) {
-      member->answer = [] { return io::io_failure(ECONNREFUSED, "refused"); };
+      member->answer = [] { return io::io_failure(ECONNREFUSED, "Connection refused"); };
     }
     if (named) members[2]->answer = [] { return Member::not_controller(0); };
     base::Instant led;
@@ -197,7 +197,7 @@ TEST_F(QuorumClientTest, FindsWhoComesBack) {
 
 // Goal: a member that is named as leader but is gone is not asked without a pause.
 TEST_F(QuorumClientTest, BelievesNobodyBlindly) {
-  members[1]->answer = [] { return io::io_failure(ECONNREFUSED, "refused"); };
+  members[1]->answer = [] { return io::io_failure(ECONNREFUSED, "Connection refused"); };
   members[2]->answer = members[3]->answer = [] { return Member::not_controller(1); };
   EXPECT_FALSE(call(seconds(5)).has_value());
   EXPECT_GT(members[1]->requests.size(), 5 * 1000u / 90);
@@ -229,6 +229,19 @@ TEST_F(QuorumClientTest, GivesUpInTime) {
   EXPECT_EQ(result.error().code, ETIMEDOUT);
   EXPECT_NE(result.error().what.find("nobody there"), std::string::npos);
   EXPECT_LE(world.now() - began, milliseconds(501));
+}
+
+// Goal: without a leader, the error gives the state of every controller. Method: one refuses
+// connections, then a second one stops answering.
+TEST_F(QuorumClientTest, NamesTheControllersThatAreDown) {
+  members[1]->answer = [] { return io::io_failure(ECONNREFUSED, "Connection refused"); };
+  EXPECT_EQ(call().error().what,
+            "no controller leads: controller 1 is unreachable, controller 2 is running, controller "
+            "3 is running");
+  members[3]->answer = [] { return io::io_failure(ETIMEDOUT, "A/B: deadline exceeded"); };
+  EXPECT_EQ(call().error().what,
+            "no controller leads, and a majority is not running: controller 1 is unreachable, "
+            "controller 2 is running, controller 3 does not answer");
 }
 
 // Goal: what may have been executed is not repeated, but the next call goes elsewhere.

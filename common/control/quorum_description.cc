@@ -40,7 +40,7 @@ void refuse_topics(const wire::DescribeQuorumRequest& request,
       auto& each = out.partitions.emplace_back();
       each.partition_index = partition.partition_index;
       each.error_code = ErrorCode::kUnknownTopicOrPartition;
-      each.error_message = "only the cluster's metadata is kept by a quorum";
+      each.error_message = "the quorum replicates only the cluster metadata partition";
     }
   }
 }
@@ -55,8 +55,8 @@ void describe(const proto::DescribeQuorumReply& quorum, base::WallMs now,
   log.high_watermark = quorum.high_watermark();
   add_states(quorum.voters(), now, log.current_voters);
   add_states(quorum.observers(), now, log.observers);
-  // Node ids are unique in Kafka; here brokers and controllers each count for themselves. Tools
-  // would take a broker for the controller of the same id.
+  // Node IDs are unique in Kafka, but Moldau numbers brokers and controllers separately. Tools
+  // would confuse a broker with the controller that has the same ID.
   std::erase_if(log.observers, [&](const auto& observer) {
     return std::ranges::any_of(
         quorum.voters(), [&](const auto& voter) { return voter.id() == observer.replica_id; });

@@ -1,4 +1,4 @@
-// The quorum of our controllers in the words of Kafka's DescribeQuorum. Pure.
+// Describes the controller quorum in the terms of Kafka's DescribeQuorum API. Pure.
 #pragma once
 
 #include <string_view>
@@ -13,7 +13,7 @@ namespace control {
 inline constexpr std::string_view kListener = "CONTROLLER";
 
 bool is_metadata_log(const wire::DescribeQuorumRequest& request);
-// The answer to a request for anything else.
+// Answers a request for anything but the metadata log with errors.
 void refuse_topics(const wire::DescribeQuorumRequest& request,
                    wire::DescribeQuorumResponse& response);
 void describe(const proto::DescribeQuorumReply& quorum, base::WallMs now,
