@@ -1,19 +1,23 @@
-#include "cli/client/address.h"
+#include "common/client/address.h"
 
-#include <fmt/format.h>
-
+#include <algorithm>
 #include <charconv>
 
-namespace cli {
+namespace client {
 namespace {
 
-std::expected<Address, std::string> parse_address(std::string_view text) {
-  Address address;
+std::expected<io::Address, std::string> parse_address(std::string_view text) {
+  // Kafka's clients also accept and ignore a listener's name: PLAINTEXT://host:9092.
+  if (const std::size_t scheme = text.find("://"); scheme != std::string_view::npos) {
+    text.remove_prefix(scheme + 3);
+  }
+  io::Address address{.host = "", .port = 9092};
   std::string_view port;
   bool has_port = false;
   if (text.starts_with('[')) {
     std::size_t close = text.find(']');
-    if (close == std::string_view::npos) return std::unexpected("no ']' after the IPv6 address");
+    if (close == std::string_view::npos)
+      return std::unexpected("the IPv6 address has no closing ']'");
     address.host = text.substr(1, close - 1);
     std::string_view rest = text.substr(close + 1);
     has_port = rest.starts_with(':');
@@ -38,23 +42,19 @@ std::expected<Address, std::string> parse_address(std::string_view text) {
 
 }  // namespace
 
-std::string Address::to_string() const {
-  return host.contains(':') ? fmt::format("[{}]:{}", host, port) : fmt::format("{}:{}", host, port);
-}
-
-std::expected<std::vector<Address>, std::string> parse_addresses(std::string_view text) {
-  std::vector<Address> addresses;
+std::expected<std::vector<io::Address>, std::string> parse_addresses(std::string_view text) {
+  std::vector<io::Address> addresses;
   while (true) {
     std::size_t comma = text.find(',');
     std::string_view part = text.substr(0, comma);
     part.remove_prefix(std::min(part.find_first_not_of(' '), part.size()));
     part = part.substr(0, part.find_last_not_of(' ') + 1);
     auto address = parse_address(part);
-    if (!address) return std::unexpected(fmt::format("'{}': {}", part, address.error()));
+    if (!address) return std::unexpected("'" + std::string(part) + "': " + address.error());
     addresses.push_back(std::move(*address));
     if (comma == std::string_view::npos) return addresses;
     text.remove_prefix(comma + 1);
   }
 }
 
-}  // namespace cli
+}  // namespace client

@@ -1,18 +1,25 @@
-#include "cli/client/address.h"
+#include "common/client/address.h"
 
 #include <gtest/gtest.h>
 
-namespace cli {
+namespace client {
 namespace {
 
 // Goal: every documented form is read. Method: names, numbers, IPv6, spaces, a missing port.
 TEST(Address, ReadsLists) {
   auto list = parse_addresses("localhost:19092, 10.0.0.1 ,[::1]:9093,[fe80::1]");
   ASSERT_TRUE(list) << list.error();
-  std::vector<Address> expected{
+  std::vector<io::Address> expected{
       {"localhost", 19092}, {"10.0.0.1", 9092}, {"::1", 9093}, {"fe80::1", 9092}};
   EXPECT_EQ(*list, expected);
   EXPECT_EQ((*list)[2].to_string(), "[::1]:9093");
+}
+
+// Goal: a value of advertised.listeners can be pasted. Method: listener names before both kinds of
+// host.
+TEST(Address, IgnoresListenerNames) {
+  const std::vector<io::Address> expected{{"127.0.0.1", 9092}, {"::1", 9093}};
+  EXPECT_EQ(parse_addresses("PLAINTEXT://127.0.0.1:9092,SASL_SSL://[::1]:9093").value(), expected);
 }
 
 // Goal: a mistake names its part. Method: one of each kind.
@@ -28,4 +35,4 @@ TEST(Address, NamesTheBadPart) {
 }
 
 }  // namespace
-}  // namespace cli
+}  // namespace client
