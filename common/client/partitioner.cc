@@ -1,6 +1,6 @@
-#include "cli/client/partitioner.h"
+#include "common/client/partitioner.h"
 
-namespace cli {
+namespace client {
 
 std::uint32_t murmur2(std::string_view bytes) {
   constexpr std::uint32_t kSeed = 0x9747b28c;
@@ -37,4 +37,4 @@ std::int32_t partition_of_key(std::string_view key, std::int32_t partition_count
   return positive % partition_count;
 }
 
-}  // namespace cli
+}  // namespace client

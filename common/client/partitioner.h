@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string_view>
 
-namespace cli {
+namespace client {
 
 // MurmurHash2 (Austin Appleby) with Kafka's seed.
 std::uint32_t murmur2(std::string_view bytes);
@@ -12,4 +12,4 @@ std::uint32_t murmur2(std::string_view bytes);
 // partition_count > 0.
 std::int32_t partition_of_key(std::string_view key, std::int32_t partition_count);
 
-}  // namespace cli
+}  // namespace client

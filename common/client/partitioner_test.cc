@@ -1,8 +1,8 @@
-#include "cli/client/partitioner.h"
+#include "common/client/partitioner.h"
 
 #include <gtest/gtest.h>
 
-namespace cli {
+namespace client {
 namespace {
 
 // Goal: keys go where Kafka's own clients send them. Method: hashes that Kafka's clients are known
@@ -29,4 +29,4 @@ TEST(Partitioner, PartitionIsInRange) {
 }
 
 }  // namespace
-}  // namespace cli
+}  // namespace client

@@ -1,0 +1,11 @@
+# The connection is a library of its own, because brokers need nothing else.
+moldau_library(client_connection SOURCES connection.cc connection_setup.cc error.cc sasl_client.cc
+  DEPS auth base io wire)
+moldau_library(client
+  SOURCES address.cc batch_walk.cc client.cc exchange.cc fetcher.cc group_member.cc group_offsets.cc metadata.cc
+    offsets.cc partitioner.cc producer.cc range_assignor.cc record_accumulator.cc retry.cc
+  DEPS client_connection record)
+moldau_test(client_test
+  SOURCES address_test.cc batch_walk_test.cc client_test.cc connection_test.cc fetcher_test.cc group_member_test.cc
+    partitioner_test.cc producer_test.cc range_assignor_test.cc
+  DEPS client sim_world)

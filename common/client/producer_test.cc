@@ -1,0 +1,114 @@
+#include "common/client/producer.h"
+
+#include "common/client/test_cluster.h"
+#include "common/record/batch_view.h"
+#include "common/wire/msg/init_producer_id_request.h"
+#include "common/wire/msg/init_producer_id_response.h"
+#include "common/wire/msg/produce_request.h"
+#include "common/wire/msg/produce_response.h"
+
+namespace client {
+namespace {
+
+class ProducerTest : public TestCluster {
+ protected:
+  ProducerTest() {
+    one.serve<wire::InitProducerIdRequest>(
+        [](const auto&) { return wire::InitProducerIdResponse{.producer_id = 9}; });
+    one.serve<wire::ProduceRequest>([this](const auto& request) { return append(1, request); });
+    two.serve<wire::ProduceRequest>([this](const auto& request) { return append(2, request); });
+  }
+
+  wire::ProduceResponse append(std::int32_t broker, const wire::ProduceRequest& request) {
+    const auto bytes = request.topic_data.at(0).partition_data.at(0).records.bytes;
+    const auto batch = record::BatchView::parse(bytes).value();
+    EXPECT_TRUE(batch.crc_ok());
+    Code code = bytes.size() > 1000 ? Code::kMessageTooLarge : Code::kNone;
+    if (broker != leader) code = Code::kNotLeaderOrFollower;
+    if (code == Code::kNone) appended.emplace_back(batch.base_sequence(), batch.count());
+    if (request.acks == 0)
+      (broker == 1 ? one : two).fault = code == Code::kNone ? Fault::kSilence : Fault::kClose;
+    return {.responses = {{.partition_responses = {{.error_code = code}}}}};
+  }
+
+  Producer& producer(Producer::Options settings) {
+    return producer_.emplace(kafka(), topic().value(), std::move(settings),
+                             [this](const Delivery& each) { delivered.push_back(each.index); });
+  }
+  Try<void> send(const std::vector<std::size_t>& sizes) {
+    for (const std::size_t size : sizes)
+      EXPECT_TRUE(producer_->add({.value = std::string(size, 'x')}, 1, next_++));
+    return run(producer_->flush());
+  }
+
+  using Batches = std::vector<std::pair<int, int>>;  // The first sequence number and the count.
+  using Indexes = std::vector<std::uint64_t>;
+  Batches appended;
+  Indexes delivered;
+
+ private:
+  std::optional<Producer> producer_;
+  std::uint64_t next_ = 0;
+};
+
+// Goal: a broker can recognize a repeated batch. Method: one response is lost, and then the leader
+// changes.
+TEST_F(ProducerTest, RepeatsABatchWithItsSequenceNumber) {
+  producer({.idempotent = true});
+  EXPECT_TRUE(send({1, 1}));
+  one.fault = Fault::kClose;
+  EXPECT_TRUE(send({1, 1, 1}));
+  leader = 2;
+  EXPECT_TRUE(send({1}));
+  EXPECT_EQ(appended, (Batches{{0, 2}, {2, 3}, {2, 3}, {5, 1}}));
+  EXPECT_EQ(delivered, (Indexes{0, 1, 2, 3, 4, 5}));
+}
+
+// Goal: only a record that is too large by itself is left out, and the sequence has no gap. Method:
+// such a record in the middle of a batch.
+TEST_F(ProducerTest, SplitsABatchThatIsTooLarge) {
+  Indexes skipped;
+  producer({.idempotent = true,
+            .too_large = [&](std::uint64_t index, const Error&) { skipped.push_back(index); }});
+  EXPECT_TRUE(send({400, 400, 2000, 400}));
+  EXPECT_EQ(appended, (Batches{{0, 2}, {2, 1}}));
+  EXPECT_EQ(delivered, (Indexes{0, 1, 3}));
+  EXPECT_EQ(skipped, Indexes{2});
+}
+
+// Goal: a failed flush loses nothing, and says where it stands. Method: the leader is away longer
+// than the timeout.
+TEST_F(ProducerTest, KeepsRecordsAfterAFailure) {
+  Producer& sender = producer({});
+  EXPECT_TRUE(send({1}));
+  leader = -1;
+  EXPECT_FALSE(send({1, 1}));
+  EXPECT_EQ(sender.progress().first_pending, 1u);
+  EXPECT_EQ(sender.progress().last_settled.at(0), 0u);
+  leader = 1;
+  EXPECT_TRUE(send({1}));
+  EXPECT_EQ(delivered, (Indexes{0, 1, 2, 3}));
+  EXPECT_EQ(sender.add({.partition = 1}, 1, 4).error().kind, Error::Kind::kUnknownPartition);
+}
+
+// Goal: with acks=0, a closed connection leads to the new leader, and drain() reports one. Method:
+// the leader changes twice.
+TEST_F(ProducerTest, NoticesAClosedConnectionWithoutAcks) {
+  Producer& sender = producer({.acks = 0});
+  leader = 2;
+  EXPECT_TRUE(send({1}));
+  world.run_for(std::chrono::seconds(1));
+  EXPECT_TRUE(send({1, 1}));
+  EXPECT_FALSE(run(sender.drain())) << "the former leader dropped the first record";
+  world.run_for(std::chrono::seconds(1));
+  EXPECT_EQ(appended, (Batches{{-1, 2}}));
+  EXPECT_TRUE(send({1}));
+  EXPECT_TRUE(run(sender.drain()));
+  leader = 1;
+  EXPECT_TRUE(send({1}));
+  world.run_for(std::chrono::seconds(1));
+  EXPECT_FALSE(run(sender.drain()));
+}
+
+}  // namespace
+}  // namespace client
