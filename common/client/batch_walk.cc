@@ -1,20 +1,31 @@
-#include "cli/client/batch_walk.h"
-
-#include <fmt/format.h>
+#include "common/client/batch_walk.h"
 
 #include <algorithm>
+#include <set>
+#include <string>
 
+#include "common/client/limits.h"
 #include "common/record/batch_view.h"
 #include "common/record/compress.h"
 #include "common/record/control.h"
 #include "common/record/record_view.h"
 
-namespace cli {
+namespace client {
 namespace {
 
-// What one batch may hold when decompressed: far over any real limit, far under the memory there
-// is.
-constexpr std::size_t kRecordSectionMax = 256 << 20;
+std::unexpected<Error> corrupt(std::string_view why) {
+  return std::unexpected(
+      Error{.what = std::string(why), .retriable = false, .kind = Error::Kind::kCorruptBatch});
+}
+
+std::unexpected<Error> too_large(const record::BatchView& batch) {
+  return std::unexpected(
+      Error{.what = "its records, up to offset " + std::to_string(batch.last_offset().value()) +
+                    ", decompress to more than " + std::to_string(kDecompressedBytesMax >> 20) +
+                    " MiB, which is the limit of this client",
+            .retriable = false,
+            .kind = Error::Kind::kBatchTooLarge});
+}
 
 std::optional<std::string_view> text_of(const std::optional<base::BytesView>& bytes) {
   return bytes ? std::optional(base::as_text(*bytes)) : std::nullopt;
@@ -42,33 +53,34 @@ class AbortedProducers {
 
 class Walk {
  public:
-  Walk(std::int64_t from, std::vector<AbortedRange> aborted, Message message,
-       const std::function<bool(const Message&)>& sink)
+  Walk(std::int64_t from, std::vector<AbortedRange> aborted, FetchedRecord message,
+       const std::function<bool(const FetchedRecord&)>& sink)
       : aborted_(std::move(aborted)), message_(std::move(message)), sink_(sink) {
     result_.next = from;
   }
 
-  std::expected<WalkResult, std::string> run(base::BytesView bytes) {
+  Try<WalkResult> run(base::BytesView bytes) {
     record::BatchReader batches(bytes);
     while (auto batch = batches.next()) {
       // The broker sends whole batches: the first may begin before the offset asked for.
       if (batch->last_offset().value() < result_.next) continue;
       if (auto taken = take(*batch); !taken) {
-        return std::unexpected(
-            fmt::format("batch at offset {}: {}", batch->base_offset().value(), taken.error()));
+        taken.error().what.insert(
+            0, "batch at offset " + std::to_string(batch->base_offset().value()) + ": ");
+        return std::unexpected(std::move(taken.error()));
       }
       if (result_.stopped) return result_;
     }
     // A batch cut off at the end is normal: the answer was full.
     if (batches.error() && *batches.error() != record::ParseError::kIncomplete) {
-      return std::unexpected(std::string(record::to_string(*batches.error())));
+      return corrupt(record::to_string(*batches.error()));
     }
     return result_;
   }
 
  private:
-  std::expected<void, std::string> take(const record::BatchView& batch) {
-    if (!batch.crc_ok()) return std::unexpected("its checksum is wrong");
+  Try<void> take(const record::BatchView& batch) {
+    if (!batch.crc_ok()) return corrupt("its checksum is wrong");
     aborted_.reach(batch.last_offset().value());
     if (batch.is_control()) {
       auto marker = record::parse_end_txn_marker(batch);
@@ -80,14 +92,15 @@ class Walk {
     return {};
   }
 
-  std::expected<void, std::string> show(const record::BatchView& batch) {
+  Try<void> show(const record::BatchView& batch) {
     auto codec = batch.codec();
-    if (!codec) return std::unexpected("its codec is unknown");
+    if (!codec) return corrupt("its codec is unknown");
     base::BytesView section = batch.records();
     base::Bytes plain;
     if (*codec != record::Codec::kNone) {
-      auto out = record::decompress(*codec, section, kRecordSectionMax);
-      if (!out) return std::unexpected(std::string(record::to_string(out.error())));
+      auto out = record::decompress(*codec, section, kDecompressedBytesMax);
+      if (!out && out.error() == record::DecompressError::kTooLarge) return too_large(batch);
+      if (!out) return corrupt(record::to_string(out.error()));
       plain = std::move(*out);
       section = plain;
     }
@@ -107,7 +120,8 @@ class Walk {
       }
     }
     if (!reader.error().empty()) {
-      return std::unexpected(fmt::format("record {}: {}", reader.index(), reader.error()));
+      return corrupt("record " + std::to_string(reader.index()) + ": " +
+                     std::string(reader.error()));
     }
     return {};
   }
@@ -124,17 +138,17 @@ class Walk {
   }
 
   AbortedProducers aborted_;
-  Message message_;
-  const std::function<bool(const Message&)>& sink_;
+  FetchedRecord message_;
+  const std::function<bool(const FetchedRecord&)>& sink_;
   WalkResult result_;
 };
 
 }  // namespace
 
-std::expected<WalkResult, std::string> walk_batches(
-    base::BytesView bytes, std::int64_t from, std::vector<AbortedRange> aborted, Message message,
-    const std::function<bool(const Message&)>& sink) {
+Try<WalkResult> walk_batches(base::BytesView bytes, std::int64_t from,
+                             std::vector<AbortedRange> aborted, FetchedRecord message,
+                             const std::function<bool(const FetchedRecord&)>& sink) {
   return Walk(from, std::move(aborted), std::move(message), sink).run(bytes);
 }
 
-}  // namespace cli
+}  // namespace client

@@ -3,18 +3,14 @@
 #pragma once
 
 #include <cstdint>
-#include <expected>
 #include <functional>
-#include <map>
-#include <set>
-#include <string>
-#include <string_view>
 #include <vector>
 
-#include "cli/text/message.h"
 #include "common/base/bytes.h"
+#include "common/client/error.h"
+#include "common/client/record.h"
 
-namespace cli {
+namespace client {
 
 struct AbortedRange {
   std::int64_t producer_id = 0;
@@ -28,10 +24,10 @@ struct WalkResult {
 };
 
 // Shows records from offset `from` on. `message` carries what is the same for all (topic,
-// partition). The sink says whether to go on; its views live until it returns. The error says what
-// is wrong with which batch.
-std::expected<WalkResult, std::string> walk_batches(
-    base::BytesView bytes, std::int64_t from, std::vector<AbortedRange> aborted, Message message,
-    const std::function<bool(const Message&)>& sink);
+// partition). The sink says whether to go on; its views live until it returns. The error is
+// kCorruptBatch or kBatchTooLarge, and names the batch.
+Try<WalkResult> walk_batches(base::BytesView bytes, std::int64_t from,
+                             std::vector<AbortedRange> aborted, FetchedRecord message,
+                             const std::function<bool(const FetchedRecord&)>& sink);
 
-}  // namespace cli
+}  // namespace client

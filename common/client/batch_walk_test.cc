@@ -1,11 +1,11 @@
-#include "cli/client/batch_walk.h"
+#include "common/client/batch_walk.h"
 
 #include <gtest/gtest.h>
 
 #include "common/record/builder.h"
 #include "common/record/control.h"
 
-namespace cli {
+namespace client {
 namespace {
 
 struct BatchSpec {
@@ -50,16 +50,16 @@ struct Walked {
 Walked walk(const base::Bytes& bytes, std::int64_t from, std::vector<AbortedRange> aborted = {},
             std::size_t limit = 1000) {
   Walked walked;
-  auto result =
-      walk_batches(bytes, from, std::move(aborted), {.topic = "t"}, [&](const Message& message) {
-        walked.lines.push_back(std::to_string(message.offset) + ":" +
-                               std::string(message.value.value_or("null")));
-        return walked.lines.size() < limit;
-      });
+  auto result = walk_batches(bytes, from, std::move(aborted), {.topic = "t"},
+                             [&](const FetchedRecord& message) {
+                               walked.lines.push_back(std::to_string(message.offset) + ":" +
+                                                      std::string(message.value.value_or("null")));
+                               return walked.lines.size() < limit;
+                             });
   if (result) {
     walked.next = result->next;
   } else {
-    walked.error = result.error();
+    walked.error = result.error().what;
   }
   return walked;
 }
@@ -135,5 +135,13 @@ TEST(BatchWalk, DamageIsTold) {
   }
 }
 
+// Goal: an intact batch that is too large is not called damaged. Method: one record of 257 MiB.
+TEST(BatchWalk, NamesTheLimitOfDecompression) {
+  base::Bytes bytes;
+  append(bytes, {.values = {std::string(257 << 20, 'x')}, .codec = record::Codec::kLz4});
+  const auto walked = walk_batches(bytes, 0, {}, {}, [](const FetchedRecord&) { return true; });
+  EXPECT_EQ(walked.error().kind, Error::Kind::kBatchTooLarge) << walked.error().what;
+}
+
 }  // namespace
-}  // namespace cli
+}  // namespace client

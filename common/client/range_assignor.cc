@@ -1,9 +1,9 @@
-#include "cli/client/range_assignor.h"
+#include "common/client/range_assignor.h"
 
 #include <algorithm>
 #include <tuple>
 
-namespace cli {
+namespace client {
 
 std::map<std::string, Assignment> assign_ranges(
     const std::vector<Subscriber>& members,
@@ -34,4 +34,4 @@ std::map<std::string, Assignment> assign_ranges(
   return assigned;
 }
 
-}  // namespace cli
+}  // namespace client

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-namespace cli {
+namespace client {
 
 struct Subscriber {
   std::string member_id;
@@ -25,4 +25,4 @@ std::map<std::string, Assignment> assign_ranges(
     const std::vector<Subscriber>& members,
     const std::map<std::string, std::int32_t>& partition_counts);
 
-}  // namespace cli
+}  // namespace client

@@ -1,8 +1,8 @@
-#include "cli/client/range_assignor.h"
+#include "common/client/range_assignor.h"
 
 #include <gtest/gtest.h>
 
-namespace cli {
+namespace client {
 namespace {
 
 using Partitions = std::vector<std::int32_t>;
@@ -35,4 +35,4 @@ TEST(RangeAssignor, StaticMembersAreOrderedByInstance) {
 }
 
 }  // namespace
-}  // namespace cli
+}  // namespace client

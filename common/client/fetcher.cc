@@ -1,0 +1,270 @@
+#include "common/client/fetcher.h"
+
+#include <algorithm>
+#include <set>
+
+#include "common/client/batch_walk.h"
+#include "common/client/offsets.h"
+
+namespace client {
+namespace {
+
+// After an error, the cluster gets this much time to elect a leader before it is asked again.
+constexpr std::chrono::milliseconds kRefreshPause{100};
+
+}  // namespace
+
+void Fetcher::assign(const TopicInfo& topic, std::int32_t partition, Range range) {
+  Topic& entry = topics_[topic.name];
+  entry.info = topic;
+  entry.partitions.push_back(
+      {.index = partition, .range = range, .is_done = range.end && range.next >= *range.end});
+}
+
+void Fetcher::clear() {
+  topics_.clear();
+  ++assignment_;
+}
+
+bool Fetcher::finished() const {
+  return std::ranges::all_of(topics_, [](const auto& topic) {
+    return std::ranges::all_of(topic.second.partitions, &Partition::is_done);
+  });
+}
+
+Positions Fetcher::positions() const {
+  Positions positions;
+  for (const auto& [name, topic] : topics_) {
+    for (const Partition& partition : topic.partitions)
+      positions[{name, partition.index}] = partition.range.next;
+  }
+  return positions;
+}
+
+Try<void> Fetcher::tolerate(Error error) {
+  if (!client_.retries() || error.kind == Error::Kind::kCancelled)
+    return std::unexpected(cancelled());
+  if (!give_up_at_) give_up_at_ = client_.deadline();
+  is_stale_ = true;
+  if (error.retriable && client_.now() < *give_up_at_) return {};
+  return std::unexpected(std::move(error));
+}
+
+// --- asking
+
+io::Task<Try<void>> Fetcher::wait(base::Duration span) {
+  const base::Instant until = client_.now() + span;
+  const bool was_finished = finished();
+  Try<void> good = co_await reset_positions();
+  if (finished() && !was_finished) co_return good;
+  if (good && is_stale_) good = co_await refresh(until);
+  if (good) good = co_await send_all(until);
+  const bool has_response = std::ranges::any_of(
+      pending_, [](const auto& each) { return each.second.exchange->is_finished(); });
+  if (!good || has_response) co_return good;
+  co_return co_await client_.wait(signal_, until);
+}
+
+io::Task<Try<void>> Fetcher::reset_positions() {
+  for (auto& [name, topic] : topics_) {
+    for (Partition& partition : topic.partitions) {
+      if (!std::exchange(partition.is_out_of_range, false)) continue;
+      if (auto reset = co_await reset_position(&topic, &partition); !reset) co_return reset;
+    }
+  }
+  co_return Try<void>();
+}
+
+// If retention has deleted the next record, reading continues at the log start offset. An offset
+// beyond the end never existed, so it is an error.
+io::Task<Try<void>> Fetcher::reset_position(Topic* topic, Partition* partition) {
+  // A broker refuses two queries about one partition in one request.
+  std::vector<OffsetQuery> query(1, {.partition = partition->index, .timestamp = kEarliest});
+  const auto starts = co_await list_offsets(client_, topic->info, query, false);
+  if (!starts) co_return std::unexpected(starts.error());
+  query.front().timestamp = kLatest;
+  const auto ends = co_await list_offsets(client_, topic->info, query, false);
+  if (!ends) co_return std::unexpected(ends.error());
+  const std::int64_t start = starts->front().value_or(0);
+  const std::int64_t end = ends->front().value_or(0);
+  Range& range = partition->range;
+  const std::string subject =
+      partition_name(topic->info.name, partition->index) + ": offset " + std::to_string(range.next);
+  if (range.next > end) {
+    co_return std::unexpected(Error{.what = subject + " is beyond the end of the log",
+                                    .hint = "the log start offset is " + std::to_string(start) +
+                                            " and the high watermark is " + std::to_string(end),
+                                    .retriable = false});
+  }
+  if (range.next < start) {
+    warn_(subject + " has been deleted; continuing at offset " + std::to_string(start));
+    range.next = start;
+    partition->is_done = range.end && start >= *range.end;
+  }
+  co_return Try<void>();
+}
+
+io::Task<Try<void>> Fetcher::refresh(base::Instant until) {
+  const auto pause = std::min<base::Duration>(kRefreshPause, until - client_.now());
+  if (auto paused = co_await client_.pause(pause); !paused) co_return paused;
+  for (auto& [name, topic] : topics_) {
+    auto fresh = co_await client_.try_topic(name, false, client_.deadline());
+    if (!fresh) co_return tolerate(std::move(fresh.error()));
+    topic.info = std::move(*fresh);
+  }
+  is_stale_ = false;
+  co_return Try<void>();
+}
+
+io::Task<Try<void>> Fetcher::send_all(base::Instant until) {
+  std::set<std::int32_t> leaders;
+  Versions versions;
+  for (const auto& [name, topic] : topics_) {
+    if (topic.info.id.is_zero()) versions.max = 12;  // Later versions name topics only by ID.
+    for (const Partition& partition : topic.partitions) {
+      if (partition.is_done) continue;
+      const std::int32_t leader = topic.info.leader_of(partition.index);
+      if (leader >= 0) {
+        if (!pending_.contains(leader)) leaders.insert(leader);
+        continue;
+      }
+      auto tolerated = tolerate(
+          refusal(partition_name(name, partition.index), wire::ErrorCode::kLeaderNotAvailable));
+      if (!tolerated) co_return tolerated;
+    }
+  }
+  for (const std::int32_t leader : leaders) {
+    const auto connection =
+        co_await client_.connect(Target::broker_id(leader), client_.deadline(), Lane::kFetch);
+    if (!connection) {
+      if (auto tolerated = tolerate(connection.error()); !tolerated) co_return tolerated;
+      continue;
+    }
+    Exchange::Options how{.signal = signal_};
+    if (options_.response_timeout)
+      how.deadline = client_.now() + options_.long_poll + *options_.response_timeout;
+    pending_[leader] = {
+        .exchange = Exchange::start(*connection, request_for(leader, until), versions, how),
+        .assignment = assignment_};
+  }
+  ++turn_;
+  co_return Try<void>();
+}
+
+wire::FetchRequest Fetcher::request_for(std::int32_t leader, base::Instant until) const {
+  using std::chrono::milliseconds;
+  const auto left = std::chrono::ceil<milliseconds>(until - client_.now());
+  wire::FetchRequest request;
+  request.max_wait_ms =
+      static_cast<std::int32_t>(std::clamp(left, milliseconds(0), options_.long_poll).count());
+  request.min_bytes = 1;
+  request.max_bytes = kFetchBytesMax;
+  request.isolation_level = options_.read_committed ? 1 : 0;
+  for (const auto& [name, topic] : topics_) {
+    wire::FetchRequest::FetchTopic asked{.topic = name, .topic_id = topic.info.id};
+    for (const Partition& partition : topic.partitions) {
+      if (partition.is_done || topic.info.leader_of(partition.index) != leader) continue;
+      asked.partitions.push_back({.partition = partition.index,
+                                  .fetch_offset = partition.range.next,
+                                  .partition_max_bytes = kFetchPartitionBytesMax});
+    }
+    if (asked.partitions.empty()) continue;
+    // The broker fills the response from the front, so the partitions take turns there.
+    std::ranges::rotate(
+        asked.partitions,
+        asked.partitions.begin() + static_cast<std::ptrdiff_t>(turn_ % asked.partitions.size()));
+    request.topics.push_back(std::move(asked));
+  }
+  return request;
+}
+
+// --- reading
+
+Try<bool> Fetcher::read(const Sink& sink) {
+  Reading reading{.sink = sink};
+  for (auto at = pending_.begin(); at != pending_.end() && !reading.is_stopped;) {
+    if (!at->second.exchange->is_finished()) {
+      ++at;
+      continue;
+    }
+    const auto taken = pending_.extract(at++);
+    if (auto good = read_response(taken.key(), taken.mapped(), reading); !good)
+      return std::unexpected(std::move(good.error()));
+  }
+  return reading.has_advanced;
+}
+
+Try<void> Fetcher::read_response(std::int32_t leader, const Pending& pending, Reading& reading) {
+  const auto reply = pending.exchange->take<wire::FetchResponse>();
+  if (!reply) return tolerate(reply.error());
+  if (pending.assignment != assignment_) return {};
+  if (reply->body.error_code != wire::ErrorCode::kNone)
+    return tolerate(refusal("broker " + std::to_string(leader), reply->body.error_code));
+  bool is_healthy = true;
+  for (const auto& answered : reply->body.responses) {
+    Topic* topic = find_topic(answered);
+    if (topic == nullptr) continue;
+    for (const auto& data : answered.partitions) {
+      const auto partition =
+          std::ranges::find(topic->partitions, data.partition_index, &Partition::index);
+      if (partition == topic->partitions.end() || partition->is_done) continue;
+      is_healthy = is_healthy && data.error_code == wire::ErrorCode::kNone;
+      Try<void> good;
+      if (data.error_code == wire::ErrorCode::kNone) {
+        good = read_records(*topic, *partition, data, reading);
+      } else if (data.error_code == wire::ErrorCode::kOffsetOutOfRange) {
+        partition->is_out_of_range = true;
+      } else {
+        good =
+            tolerate(refusal(partition_name(topic->info.name, partition->index), data.error_code));
+      }
+      if (!good || reading.is_stopped) return good;
+    }
+  }
+  if (is_healthy) give_up_at_.reset();
+  return {};
+}
+
+Fetcher::Topic* Fetcher::find_topic(const wire::FetchResponse::FetchableTopicResponse& answered) {
+  for (auto& [name, topic] : topics_) {
+    const bool is_same =
+        answered.topic_id.is_zero() ? answered.topic == name : answered.topic_id == topic.info.id;
+    if (is_same) return &topic;
+  }
+  return nullptr;
+}
+
+Try<void> Fetcher::read_records(const Topic& topic, Partition& partition,
+                                const wire::FetchResponse::PartitionData& data,
+                                Reading& reading) const {
+  std::vector<AbortedRange> aborted;
+  if (options_.read_committed && data.aborted_transactions) {
+    for (const auto& each : *data.aborted_transactions)
+      aborted.push_back({.producer_id = each.producer_id, .first_offset = each.first_offset});
+  }
+  Range& range = partition.range;
+  const auto on_record = [&](const FetchedRecord& record) {
+    partition.is_done = (range.end && record.offset >= *range.end) ||
+                        (range.end_time && record.timestamp >= *range.end_time);
+    if (partition.is_done) return false;
+    reading.has_advanced = true;
+    reading.is_stopped = !reading.sink(record);
+    // The position follows record by record, because the sink may ask for it.
+    range.next = record.offset + 1;
+    return !reading.is_stopped;
+  };
+  auto walked = walk_batches(data.records.bytes, range.next, std::move(aborted),
+                             {.topic = topic.info.name, .partition = partition.index}, on_record);
+  if (!walked) {
+    walked.error().what.insert(0, partition_name(topic.info.name, partition.index) + ": ");
+    return std::unexpected(std::move(walked.error()));
+  }
+  if (!walked->stopped && walked->next > range.next) {
+    reading.has_advanced = true;
+    range.next = walked->next;
+  }
+  if (range.end && range.next >= *range.end) partition.is_done = true;
+  return {};
+}
+
+}  // namespace client

@@ -1,0 +1,108 @@
+// Reads a set of partitions from their leaders, with one long poll to each leader at a time. One
+// task uses it, and calls wait() and read() in turn.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "common/client/client.h"
+#include "common/client/group_offsets.h"
+#include "common/client/record.h"
+#include "common/wire/msg/fetch_request.h"
+#include "common/wire/msg/fetch_response.h"
+
+namespace client {
+
+class Fetcher {
+ public:
+  struct Options {
+    bool read_committed = true;
+    std::chrono::milliseconds long_poll{500};
+    // A leader that stays silent for so long after the long poll is looked up again. Without this
+    // timeout, the fetcher waits until the connection breaks.
+    std::optional<std::chrono::milliseconds> response_timeout;
+  };
+  // The part of one partition that is read.
+  struct Range {
+    std::int64_t next = 0;
+    std::optional<std::int64_t> end;       // Reading stops before this offset.
+    std::optional<base::WallMs> end_time;  // Reading stops at the first record that is not older.
+  };
+  // Gets a sentence when the fetcher skips records that were deleted before it could read them.
+  using Warn = std::function<void(const std::string&)>;
+
+  Fetcher(Client& client, Options options, Warn warn)
+      : client_(client), options_(options), warn_(std::move(warn)) {}
+
+  void assign(const TopicInfo& topic, std::int32_t partition, Range range);
+  // Drops all partitions. Responses that are still under way are ignored.
+  void clear();
+
+  // Asks each leader that has no open request, and waits until one has answered or `span` is over.
+  // Both this and read() fail once a partition has been unreadable for the client's timeout.
+  io::Task<Try<void>> wait(base::Duration span);
+  // Gives the records that have arrived to `sink`, and returns whether any position has advanced.
+  // A record's views are valid until the sink returns. If it returns false, reading stops after
+  // that record.
+  using Sink = std::function<bool(const FetchedRecord&)>;
+  Try<bool> read(const Sink& sink);
+
+  // Returns whether every partition has reached the end of its range.
+  bool finished() const;
+  // Returns where each partition continues, which is what a group commits.
+  Positions positions() const;
+
+ private:
+  struct Partition {
+    std::int32_t index = 0;
+    Range range;
+    bool is_done = false;
+    bool is_out_of_range = false;  // The next wait() finds out why.
+  };
+  struct Topic {
+    TopicInfo info;
+    std::vector<Partition> partitions;
+  };
+  struct Pending {
+    std::shared_ptr<Exchange> exchange;
+    std::uint64_t assignment = 0;  // It tells whether clear() was called since the request.
+  };
+  // The state of one call of read().
+  struct Reading {
+    const Sink& sink;
+    bool has_advanced = false;
+    bool is_stopped = false;
+  };
+
+  io::Task<Try<void>> reset_positions();
+  io::Task<Try<void>> reset_position(Topic* topic, Partition* partition);
+  io::Task<Try<void>> refresh(base::Instant until);
+  io::Task<Try<void>> send_all(base::Instant until);
+  wire::FetchRequest request_for(std::int32_t leader, base::Instant until) const;
+  Try<void> read_response(std::int32_t leader, const Pending& pending, Reading& reading);
+  Try<void> read_records(const Topic& topic, Partition& partition,
+                         const wire::FetchResponse::PartitionData& data, Reading& reading) const;
+  Topic* find_topic(const wire::FetchResponse::FetchableTopicResponse& answered);
+  // Returns the error if it ends the reading. Otherwise the next wait() refreshes the metadata.
+  Try<void> tolerate(Error error);
+
+  Client& client_;
+  const Options options_;
+  const Warn warn_;
+  const std::shared_ptr<Signal> signal_ = std::make_shared<Signal>();
+  std::map<std::string, Topic> topics_;
+  std::map<std::int32_t, Pending> pending_;  // The key is the leader.
+  std::uint64_t assignment_ = 0;
+  std::size_t turn_ = 0;
+  bool is_stale_ = false;
+  std::optional<base::Instant> give_up_at_;  // The first error since the last success sets it.
+};
+
+}  // namespace client

@@ -1,0 +1,97 @@
+#include "common/client/fetcher.h"
+
+#include "common/client/offsets.h"
+#include "common/client/test_cluster.h"
+#include "common/record/builder.h"
+#include "common/wire/msg/list_offsets_request.h"
+#include "common/wire/msg/list_offsets_response.h"
+
+namespace client {
+namespace {
+
+// The partition has the offsets 10 to 12, in one batch.
+class FetcherTest : public TestCluster {
+ protected:
+  FetcherTest() {
+    record::BatchBuilder builder({.base_offset = base::Offset(10)});
+    for (int i = 0; i < 3; ++i) builder.add(1, std::nullopt, std::nullopt);
+    batch = builder.build();
+    for (TestBroker* broker : {&one, &two}) {
+      broker->serve<wire::FetchRequest>([this](const wire::FetchRequest& request) {
+        const std::int64_t offset = request.topics.at(0).partitions.at(0).fetch_offset;
+        wire::FetchResponse::PartitionData data{.records = wire::Records::of(batch)};
+        if (offset < 10 || offset > 13) data = {.error_code = Code::kOffsetOutOfRange};
+        return wire::FetchResponse{.responses = {{.topic = "t", .partitions = {data}}}};
+      });
+    }
+    one.serve<wire::ListOffsetsRequest>([](const wire::ListOffsetsRequest& request) {
+      const bool is_start = request.topics.at(0).partitions.at(0).timestamp == kEarliest;
+      return wire::ListOffsetsResponse{
+          .topics = {{.partitions = {{.offset = is_start ? 10 : 13}}}}};
+    });
+  }
+
+  // Reads until `count` records have come, or the range ends.
+  Try<std::vector<std::int64_t>> read(std::size_t count) {
+    std::vector<std::int64_t> offsets;
+    const auto sink = [&](const FetchedRecord& record) {
+      offsets.push_back(record.offset);
+      return offsets.size() < count;
+    };
+    for (int i = 0; i < 20 && offsets.size() < count && !fetcher.finished(); ++i) {
+      if (auto waited = run(fetcher.wait(std::chrono::seconds(1))); !waited)
+        return std::unexpected(waited.error());
+      if (auto got = fetcher.read(sink); !got) return std::unexpected(got.error());
+    }
+    return offsets;
+  }
+
+  using Read = std::vector<std::int64_t>;
+  base::Bytes batch;
+  std::vector<std::string> warnings;
+  Fetcher fetcher{kafka(),
+                  {.response_timeout = std::chrono::seconds(2)},
+                  [this](const std::string& text) { warnings.push_back(text); }};
+};
+
+// Goal: the position is exact where a sink stops and where a range ends. Method: both in one batch.
+TEST_F(FetcherTest, StopsWithinABatch) {
+  fetcher.assign(topic().value(), 0, {.next = 10, .end = 12});
+  EXPECT_EQ(read(1).value(), Read{10});
+  EXPECT_EQ(fetcher.positions().at({"t", 0}), 11);
+  EXPECT_EQ(read(5).value(), Read{11});
+  EXPECT_TRUE(fetcher.finished());
+}
+
+// Goal: deleted records are skipped with a warning, but an offset beyond the end is an error.
+// Method: start on each side of the log.
+TEST_F(FetcherTest, HandlesOffsetsOutOfRange) {
+  fetcher.assign(topic().value(), 0, {.next = 4});
+  EXPECT_EQ(read(1).value(), Read{10});
+  EXPECT_EQ(warnings.at(0), "partition t-0: offset 4 has been deleted; continuing at offset 10");
+  fetcher.clear();
+  fetcher.assign(topic().value(), 0, {.next = 14});
+  EXPECT_EQ(read(1).error().what, "partition t-0: offset 14 is beyond the end of the log");
+}
+
+// Goal: a frozen leader does not stop the reading. Method: it is silent, and another one leads.
+TEST_F(FetcherTest, LeavesASilentLeader) {
+  fetcher.assign(topic().value(), 0, {.next = 10});
+  ASSERT_TRUE(read(1));
+  one.fault = Fault::kSilence;
+  leader = 2;
+  EXPECT_EQ(read(2).value(), (Read{11, 12}));
+  EXPECT_EQ(two.connection_count, 1);
+}
+
+// Goal: damaged records are never shown. Method: flip a bit.
+TEST_F(FetcherTest, RefusesACorruptBatch) {
+  batch.back() ^= std::byte{1};
+  fetcher.assign(topic().value(), 0, {.next = 10});
+  const Error error = read(1).error();
+  EXPECT_EQ(error.kind, Error::Kind::kCorruptBatch);
+  EXPECT_EQ(error.what, "partition t-0: batch at offset 10: its checksum is wrong");
+}
+
+}  // namespace
+}  // namespace client

@@ -1,0 +1,37 @@
+// Reads and writes the committed offsets of a group, from outside or as a member.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+
+#include "common/client/client.h"
+#include "common/client/record.h"
+
+namespace client {
+
+struct CommittedOffset {
+  std::int64_t offset = -1;
+  std::int32_t leader_epoch = -1;
+  std::string metadata;
+};
+using CommittedOffsets = std::map<TopicPartition, CommittedOffset>;
+// The offset of the next record to read, for each partition.
+using Positions = std::map<TopicPartition, std::int64_t>;
+
+// Returns everything that the group has committed. With `stable`, it waits for the offsets that
+// open transactions hold up.
+io::Task<Try<CommittedOffsets>> fetch_committed(Client& client, std::string group, bool stable);
+
+// Who commits. A group without members accepts commits from anybody.
+struct Committer {
+  std::string group;
+  std::int32_t generation = -1;
+  std::string member_id;
+};
+
+// Makes one attempt to commit. The error's code says whether a member has lost its membership.
+io::Task<Try<void>> try_commit(Client& client, Committer committer, Positions offsets,
+                               base::Instant until);
+
+}  // namespace client
