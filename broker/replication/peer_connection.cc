@@ -5,11 +5,19 @@
 
 #include "broker/replication/peer_versions.h"
 #include "common/base/backoff.h"
-#include "common/base/check.h"
 #include "common/base/level.h"
-#include "common/wire/msg/api_versions_request.h"
+#include "common/client/connection.h"
 
 namespace broker {
+namespace {
+
+io::IoError io_error_of(const client::Error& error) {
+  if (error.system_code != 0) return {.code = error.system_code, .what = error.what};
+  return {.code = error.kind == client::Error::Kind::kProtocol ? EBADMSG : ECONNRESET,
+          .what = error.what};
+}
+
+}  // namespace
 
 // What outlives the PeerConnection in late callbacks: those find `over` set and do nothing.
 class PeerConnection::Link final : public std::enable_shared_from_this<Link> {
@@ -20,6 +28,8 @@ class PeerConnection::Link final : public std::enable_shared_from_this<Link> {
         diag(tells),
         random(draws),
         options(std::move(given)),
+        connection_options(std::make_shared<client::ConnectionOptions>(client::ConnectionOptions{
+            .client_id = options.client_id, .response_bytes_max = options.frame_bytes_max})),
         retry([this] { connect(); }),
         overdue([this] { fail({ETIMEDOUT, "no answer from " + address.to_string()}); }) {}
 
@@ -33,11 +43,11 @@ class PeerConnection::Link final : public std::enable_shared_from_this<Link> {
   base::Diag& diag;
   base::Random random;
   const Options options;
+  const std::shared_ptr<const client::ConnectionOptions> connection_options;
   io::Address address;
-  std::int32_t correlation_id = 0;
   base::Backoff backoff{options.backoff_first, options.backoff_most};
 
-  bool is_open() const { return served.has_value(); }
+  bool is_open() const { return stream != nullptr && stream->is_open(); }
 
  private:
   struct Pending {
@@ -45,18 +55,12 @@ class PeerConnection::Link final : public std::enable_shared_from_this<Link> {
     Encode encode;
     Answer answer;
     base::Instant deadline;
-    std::int32_t correlation_id = 0;  // once it is sent
-    std::int16_t version = 0;
   };
-  class Stream;
   void connect_when_due();
   void connect();
-  void on_connected(const std::shared_ptr<Stream>& from,
-                    const io::IoResult<std::shared_ptr<io::Connection>>& made);
-  void on_versions(base::MutableBytes payload);
   void transmit(Pending& call);
   void give_up_soon(io::IoError error);
-  void on_frame(base::MutableBytes payload);
+  void on_response(base::BytesView body, std::int16_t version);
   void watch_front();
   // The stream is of no use any more; every call is answered.
   void fail(const io::IoError& error);
@@ -64,57 +68,13 @@ class PeerConnection::Link final : public std::enable_shared_from_this<Link> {
 
   bool over = false;
   std::deque<Pending> pending;
-  std::shared_ptr<Stream> stream;                   // connecting or open
-  std::optional<wire::ApiVersionsResponse> served;  // by the peer; set while the stream is open
+  // It is connecting or open. Once it is dropped, it calls nothing here.
+  std::shared_ptr<client::Connection> stream;
   bool connecting_soon = false;
   std::uint64_t aborts = 0;
   base::Instant rest_until{};
   base::Timer retry;
   base::Timer overdue;
-};
-
-// One connection of the many that a Link may have in its life. Without an owner it has been given
-// up, and takes what still comes for nothing.
-class PeerConnection::Link::Stream final : public io::ConnectionHandler {
- public:
-  explicit Stream(std::shared_ptr<Link> link) : owner(std::move(link)) {}
-
-  std::size_t on_data(base::MutableBytes in) override {
-    std::size_t used = 0;
-    wanted_ = 0;
-    while (owner != nullptr) {
-      const auto rest = in.subspan(used);
-      const auto frame = wire::parse_frame(rest, owner->options.frame_bytes_max);
-      if (frame.state == wire::FrameState::kIncomplete) {
-        wanted_ = rest.empty() ? 0 : frame.frame_size;
-        return used;
-      }
-      // The owner may end this connection, and itself, within each call.
-      const std::shared_ptr<Link> link = owner;
-      if (frame.state != wire::FrameState::kComplete) {
-        link->fail({EBADMSG, "a frame of " + std::to_string(frame.size) + " bytes from " +
-                                 link->address.to_string()});
-        break;
-      }
-      used += frame.frame_size;
-      link->on_frame(rest.subspan(wire::kFrameSizeBytes, frame.frame_size - wire::kFrameSizeBytes));
-    }
-    return in.size();
-  }
-  std::size_t bytes_wanted() const override { return wanted_; }
-  void on_closed(const std::string& error) override {
-    connection = nullptr;
-    if (const std::shared_ptr<Link> link = owner) {
-      link->fail({ECONNRESET, link->address.to_string() + ": " +
-                                  (error.empty() ? "the peer ended the connection" : error)});
-    }
-  }
-
-  std::shared_ptr<Link> owner;
-  std::shared_ptr<io::Connection> connection;
-
- private:
-  std::size_t wanted_ = 0;
 };
 
 void PeerConnection::Link::send(std::int16_t key, Encode encode, Answer answer) {
@@ -130,26 +90,22 @@ void PeerConnection::Link::send(std::int16_t key, Encode encode, Answer answer) 
 
 void PeerConnection::Link::transmit(Pending& call) {
   const std::int16_t level = options.level ? options.level() : base::kFirstLevel;
-  const auto version = agree(call.key, level, *served);
+  const auto version = agree(call.key, level, stream->capabilities());
   if (!version) {
-    return give_up_soon({EPROTONOSUPPORT, address.to_string() + " serves API " +
-                                              std::to_string(call.key) +
-                                              " in no version that this release speaks at level " +
-                                              std::to_string(level)});
+    return give_up_soon(
+        {EPROTONOSUPPORT, address.to_string() + " serves API " + std::to_string(call.key) +
+                              " in no version that this release supports at feature version " +
+                              std::to_string(level)});
   }
-  call.version = *version;
-  correlation_id = correlation_id % INT32_MAX + 1;
-  call.correlation_id = correlation_id;
-  wire::Writer out;
-  const auto frame = wire::begin_frame(out);
-  wire::encode_request_header(out, {.api_key = call.key,
-                                    .api_version = call.version,
-                                    .correlation_id = call.correlation_id,
-                                    .client_id = options.client_id});
-  std::exchange(call.encode, nullptr)(out, call.version);
-  if (!wire::end_frame(out, frame))
-    return give_up_soon({EINVAL, "a request that cannot be encoded: " + out.error()});
-  stream->connection->send(out.take());
+  const auto sent =
+      stream->send({.api_key = call.key,
+                    .version = *version,
+                    .answer =
+                        [this, in = *version](const client::Try<base::BytesView>& body) {
+                          if (body) on_response(*body, in);
+                        }},
+                   std::exchange(call.encode, nullptr));
+  if (!sent) give_up_soon({EINVAL, sent.error().what});
 }
 
 // Nobody is answered from within call().
@@ -172,54 +128,26 @@ void PeerConnection::Link::connect_when_due() {
 
 void PeerConnection::Link::connect() {
   if (over || stream != nullptr || pending.empty()) return;
-  auto fresh = std::make_shared<Stream>(shared_from_this());
+  const auto fresh =
+      std::make_shared<client::Connection>(executor, net, address, connection_options);
   stream = fresh;
-  net.connect(address,
-              [fresh](io::IoResult<std::shared_ptr<io::Connection>> made)
-                  -> std::shared_ptr<io::ConnectionHandler> {
-                if (fresh->owner == nullptr) return nullptr;
-                if (made) fresh->connection = *made;
-                const std::shared_ptr<Link> link = fresh->owner;
-                link->on_connected(fresh, made);
-                return made ? fresh : nullptr;
-              });
+  fresh->when_settled([this] {
+    if (!is_open()) return;
+    for (Pending& each : pending) transmit(each);
+  });
+  fresh->when_failed([this](const client::Error& error) { fail(io_error_of(error)); });
+  fresh->open(std::nullopt);  // The deadline of the first call limits this too.
 }
 
-void PeerConnection::Link::on_connected(const std::shared_ptr<Stream>& from,
-                                        const io::IoResult<std::shared_ptr<io::Connection>>& made) {
-  if (!made) return fail(made.error());
-  wire::Writer out;
-  const auto frame = wire::begin_frame(out);
-  wire::encode_request_header(out, {.api_key = wire::ApiVersionsRequest::kApiKey,
-                                    .api_version = 0,
-                                    .correlation_id = 0,
-                                    .client_id = options.client_id});
-  CHECK(wire::end_frame(out, frame));
-  from->connection->send(out.take());
-}
-
-void PeerConnection::Link::on_versions(base::MutableBytes payload) {
-  wire::Reader in(payload);
-  const bool is_ours = wire::decode_response_header(in, wire::ApiVersionsRequest::kApiKey, 0) == 0;
-  if (!is_ours || !served.emplace().decode(in, 0))
-    return fail({EBADMSG, address.to_string() + " does not say which versions it serves"});
-  for (Pending& each : pending) transmit(each);
-}
-
-void PeerConnection::Link::on_frame(base::MutableBytes payload) {
-  if (!served) return on_versions(payload);
-  if (pending.empty()) return fail({EBADMSG, "an answer to nothing"});
-  wire::Reader in(payload);
-  if (const Pending& due = pending.front();
-      wire::decode_response_header(in, due.key, due.version) != due.correlation_id) {
-    return fail({EBADMSG, address.to_string() + ": an answer to another request"});
-  }
+void PeerConnection::Link::on_response(base::BytesView body, std::int16_t version) {
+  const auto self = shared_from_this();  // The caller may destroy the PeerConnection.
   Pending first = std::move(pending.front());
   pending.pop_front();
   backoff.reset();
   rest_until = {};
   watch_front();
-  if (first.answer(&in, first.version, {})) return;
+  wire::Reader in(body);
+  if (first.answer(&in, version, {})) return;
   pending.push_front(std::move(first));
   fail({EBADMSG, address.to_string() + ": a malformed response: " + in.error()});
 }
@@ -250,12 +178,7 @@ void PeerConnection::Link::fail(const io::IoError& error) {
 }
 
 void PeerConnection::Link::drop_stream() {
-  served.reset();
-  const auto gone = std::exchange(stream, nullptr);
-  if (gone == nullptr) return;
-  gone->owner = nullptr;
-  // Connection and handler hold each other until it has ended.
-  if (const auto connection = std::exchange(gone->connection, nullptr)) connection->close();
+  if (const auto gone = std::exchange(stream, nullptr)) gone->close();
 }
 
 void PeerConnection::Link::abort() {

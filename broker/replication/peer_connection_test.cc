@@ -129,9 +129,8 @@ TEST_F(Peer, AsksWhatThePeerServes) {
   call();
   world.run_for(milliseconds(50));
   EXPECT_EQ(leader->requests, 0);
-  EXPECT_EQ(outcomes,
-            std::vector<std::string>{
-                "leader:9091 serves API 1 in no version that this release speaks at level 1"});
+  EXPECT_EQ(outcomes, std::vector<std::string>{"leader:9091 serves API 1 in no version that this "
+                                               "release supports at feature version 1"});
   leader->serves.api_keys = {{1, 4, 30}};
   call();
   world.run_for(milliseconds(50));

@@ -1,5 +1,6 @@
-// The versions in which a broker asks another one, each with the level of moldau.version from which
-// on it may. A new version is a new row; the old one stays for as long as its level can be run.
+// Lists the API versions that brokers use among themselves, each with the feature version
+// (moldau.version) that allows it. A new API version gets a new row. The old row stays for as long
+// as its feature version is supported.
 #pragma once
 
 #include <algorithm>
@@ -18,15 +19,16 @@ struct PeerVersion {
 };
 inline constexpr PeerVersion kPeerVersions[] = {
     {.key = 1, .version = 17, .level = 1},     // Fetch
+    {.key = 2, .version = 10, .level = 1},     // ListOffsets: every release serves it
     {.key = 18, .version = 0, .level = 1},     // ApiVersions
     {.key = 24, .version = 5, .level = 1},     // AddPartitionsToTxn
     {.key = 27, .version = 2, .level = 1},     // WriteTxnMarkers
     {.key = 20001, .version = 0, .level = 2},  // MoldauRelocate
 };
-// Our own APIs are not advertised: the level says that they are there.
+// Moldau's own APIs are not advertised. The feature version says whether peers have them.
 inline constexpr std::int16_t kFirstOwnKey = 20'000;
 
-// The newest version that `level` allows and the peer serves.
+// Returns the newest API version that the feature version `level` allows and the peer serves.
 inline std::optional<std::int16_t> agree(std::int16_t key, std::int16_t level,
                                          const wire::ApiVersionsResponse& peer,
                                          std::span<const PeerVersion> ours = kPeerVersions) {
