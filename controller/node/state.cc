@@ -1,5 +1,6 @@
 #include "controller/node/state.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "common/base/check.h"
@@ -27,12 +28,10 @@ std::expected<void, std::string> State::install(const raft::Snapshot& snapshot) 
   auto image = meta::from_snapshot(parsed);
   if (!image) return std::unexpected(std::move(image.error()));
   committed_ = head_ = std::move(*image);
-  ahead_.clear();
   return {};
 }
 
 std::expected<void, std::string> State::lead(const raft::RaftLog& log) {
-  ahead_.clear();
   head_ = committed_;
   const raft::Index first = std::max(committed_->offset() + 1, log.first_index());
   for (raft::Index index = first; index <= log.last_index(); index = index + 1) {
@@ -42,7 +41,6 @@ std::expected<void, std::string> State::lead(const raft::RaftLog& log) {
 }
 
 void State::follow() {
-  ahead_.clear();
   head_ = committed_;
   auto waiting = std::exchange(waiting_, {});
   for (Waiting& each : waiting) each.answer(false);
@@ -52,22 +50,23 @@ std::expected<void, std::string> State::appended(const raft::Entry& entry) {
   auto image = next(head_, entry);
   if (!image) return std::unexpected(std::move(image.error()));
   head_ = std::move(*image);
-  ahead_.push_back(head_);
   return {};
 }
 
 std::expected<void, std::string> State::commit(const std::vector<raft::Entry>& entries) {
-  for (const raft::Entry& entry : entries) {
-    if (!ahead_.empty()) {
-      CHECK(ahead_.front()->offset() == entry.index);
-      CHECK(ahead_.front()->epoch() == entry.term.value());
-      committed_ = std::move(ahead_.front());
-      ahead_.pop_front();
-      continue;
-    }
-    auto image = next(committed_, entry);
+  auto rest = entries.begin();
+  // The head is the result of the entries up to its own.
+  const auto of_head = std::ranges::find(entries, head_->offset(), &raft::Entry::index);
+  if (of_head != entries.end()) {
+    CHECK(head_->epoch() == of_head->term.value());
+    committed_ = head_;
+    rest = of_head + 1;
+  }
+  for (; rest != entries.end(); ++rest) {
+    auto image = next(committed_, *rest);
     if (!image) return std::unexpected(std::move(image.error()));
-    committed_ = head_ = std::move(*image);
+    committed_ = std::move(*image);
+    if (head_->offset() < committed_->offset()) head_ = committed_;
   }
   return {};
 }

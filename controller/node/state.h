@@ -45,9 +45,9 @@ class State {
     Answer answer;
   };
   meta::ImagePtr committed_ = std::make_shared<const meta::Image>();
+  // The images in between are not kept: after a start they are those of the whole log.
   meta::ImagePtr head_ = committed_;
-  std::deque<meta::ImagePtr> ahead_;  // images of the entries behind the committed one; last = head
-  std::deque<Waiting> waiting_;       // by index
+  std::deque<Waiting> waiting_;  // by index
 };
 
 }  // namespace controller
