@@ -333,6 +333,25 @@ TEST_F(ControllerLiveness, PreferredLeaderComesBack) {
   ASSERT_TRUE(wait([&] { return partition().leader == kOne; }, seconds(12)));
 }
 
+// Goal: a restarted broker leads again only after a whole interval, wherever in the interval it
+// returns. Method: it is in sync at once, at several moments between two checks.
+TEST_F(ControllerLiveness, PreferredLeaderWaitsForAWholeInterval) {
+  start();
+  boot_all(3);
+  create({{1, 2, 3}});
+  for (const int away : {1, 4, 8}) {
+    kill_broker(1);
+    ASSERT_TRUE(wait([&] { return partition().leader == kTwo; }));
+    world.run_for(seconds(away));
+    boot(1);
+    ASSERT_TRUE(wait([&] { return !is_fenced(1); }));
+    const auto back = world.now();
+    ASSERT_EQ(set_isr({2, 3, 1}), 0);
+    ASSERT_TRUE(wait([&] { return partition().leader == kOne; }, seconds(12)));
+    EXPECT_GE(world.now() - back, milliseconds(9'900)) << away;
+  }
+}
+
 // Goal: a drain goes on by itself until nothing is left. Method: one partition, whose leader takes
 // the new replica into its ISR.
 TEST_F(ControllerLiveness, DrainGoesOnByItself) {
