@@ -7,9 +7,9 @@
 #include "common/base/mutant.h"
 #include "common/meta/apply.h"
 #include "common/meta/features.h"
+#include "controller/cluster/brokers/placements.h"
 #include "controller/cluster/decide.h"
-#include "controller/cluster/partition_change.h"
-#include "controller/cluster/placements.h"
+#include "controller/cluster/partitions/partition_change.h"
 #include "controller/cluster/verdict.h"
 
 namespace controller::cluster {
@@ -28,15 +28,16 @@ Verdict<void> check_registration(const proto::RegisterBrokerRequest& request,
     return refuse(ErrorCode::kInvalidRegistration,
                   "Invalid broker ID " + std::to_string(request.broker_id()) + ".");
   }
-  if (auto good = check_level(meta::level_told(request.level()), image.level()); !good) return good;
+  if (auto good = check_feature_version(meta::level_told(request.level()), image.level()); !good)
+    return good;
   if (request.listeners_size() == 0 || request.listeners_size() > kListenersMax) {
     return refuse(ErrorCode::kInvalidRegistration,
-                  "A broker registers between 1 and " + std::to_string(kListenersMax) +
+                  "A broker must register between 1 and " + std::to_string(kListenersMax) +
                       " listeners, not " + std::to_string(request.listeners_size()) + ".");
   }
   if (request.directory_ids_size() > kDirectoriesMax) {
     return refuse(ErrorCode::kInvalidRegistration,
-                  "A broker registers at most " + std::to_string(kDirectoriesMax) +
+                  "A broker may register at most " + std::to_string(kDirectoriesMax) +
                       " log directories, not " + std::to_string(request.directory_ids_size()) +
                       ".");
   }
@@ -139,6 +140,16 @@ class Directories {
   const bool some_failed_;
 };
 
+// The last process removed the clean-shutdown marker before it served. A marker from an earlier
+// one shows that an old copy of the log directories was put back.
+bool is_old_copy(const proto::RegisterBrokerRequest& request, const meta::Broker& known) {
+  const bool has_served =
+      known.heartbeats && (known.has_served || known.shutting_down || !known.fenced);
+  return has_served && known.incarnation != meta::from_proto(request.incarnation()) &&
+         request.previous_broker_epoch() > 0 &&
+         request.previous_broker_epoch() < known.epoch.value() && !MUTANT("old-copy-counts");
+}
+
 // A new process holds what its disk kept. What the last one led gets another leader or at least
 // another epoch, so that readers and followers who saw an end that is lost notice. After an unclean
 // end it counts as one who holds all that was acknowledged only where that is on the medium; on
@@ -154,6 +165,7 @@ void replace_process(const proto::RegisterBrokerRequest& request, bool is_clean,
     roster.find(id);
     roster.replace(directories.after(*image.broker(id)));
   }
+  const bool is_old = is_old_copy(request, *image.broker(id));
   Placements placements;
   each_partition_of(id, image, [&](const meta::Topic& topic, std::int32_t index, const auto& now) {
     PartitionChange change(topic, index);
@@ -161,8 +173,8 @@ void replace_process(const proto::RegisterBrokerRequest& request, bool is_clean,
     const bool is_empty = directories.lost(id, now);
     const TopicRules rules = TopicRules::of(topic.configs, image, settings);
     const bool keeps_tail = rules.durable && !MUTANT("synced-tail-counts-as-lost");
-    if ((!is_clean && !keeps_tail) || is_empty) change.lost_tail = id;
-    change.lost_disk = is_empty;
+    if ((!is_clean && !keeps_tail) || is_empty || is_old) change.lost_tail = id;
+    change.lost_disk = is_empty || is_old;
     auto record = change.decide(roster, rules);
     if (record) out.push_back(std::move(*record));
     // What is out of service is known to be there from now on, whatever is registered next; what is
@@ -199,9 +211,9 @@ Decision<proto::RegisterBrokerReply> register_broker(const proto::RegisterBroker
   }
   const bool new_process = known && known->incarnation != meta::from_proto(request.incarnation());
   if (new_process && !known->fenced && sessions.alive && sessions.alive(id)) {
-    return refused(
-        {ErrorCode::kDuplicateBrokerRegistration,
-         "Another process is registered as broker " + std::to_string(id.value()) + " and alive."});
+    return refused({ErrorCode::kDuplicateBrokerRegistration,
+                    "Another process is registered as broker " + std::to_string(id.value()) +
+                        " and is still running."});
   }
   auto* record = out.records.emplace_back().mutable_broker();
   record->set_broker_id(request.broker_id());
@@ -246,7 +258,7 @@ Decision<proto::AllocateProducerIdsReply> allocate_producer_ids(
   }
   const std::int64_t first = image.next_producer_id();
   if (first > std::numeric_limits<std::int64_t>::max() - meta::kProducerIdBlock) {
-    return refused(ErrorCode::kUnknownServerError, "All producer ids have been handed out.");
+    return refused(ErrorCode::kUnknownServerError, "All producer IDs have been allocated.");
   }
   auto* record = out.records.emplace_back().mutable_producer_ids();
   record->set_next_id(first + meta::kProducerIdBlock);

@@ -269,6 +269,18 @@ TEST_F(DecideDirectories, FullDiskHandsOver) {
   EXPECT_EQ(partition("t", 0).leader, base::BrokerId(1));
 }
 
+// Goal: a broker that restarts on a full disk leads what nobody else can, so that records can be
+// read and deleted.
+TEST_F(DecideDirectories, FullBrokerLeadsAfterARestartWhenNobodyElseCan) {
+  create_on("t", {{1, 2}});
+  create_on("alone", {{1}});
+  fence(1);
+  enroll_with(1, {kA, kB});
+  tell({}, {kA, kB});
+  EXPECT_EQ(partition("alone", 0).leader, base::BrokerId(1));
+  EXPECT_EQ(partition("t", 0).leader, base::BrokerId(2));
+}
+
 // Goal: who leads on a full disk, alone, hands over to the first who joins.
 TEST_F(DecideDirectories, FullLeaderGoesWhenSomebodyJoins) {
   create_on("t", {{1, 2}});

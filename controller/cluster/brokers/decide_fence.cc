@@ -3,9 +3,10 @@
 #include <algorithm>
 
 #include "common/base/mutant.h"
-#include "controller/cluster/directory_report.h"
-#include "controller/cluster/partition_change.h"
-#include "controller/cluster/replica_report.h"
+#include "common/meta/apply.h"
+#include "controller/cluster/brokers/directory_report.h"
+#include "controller/cluster/brokers/replica_report.h"
+#include "controller/cluster/partitions/partition_change.h"
 #include "controller/cluster/verdict.h"
 
 namespace controller::cluster {
@@ -57,6 +58,7 @@ void take_report(const meta::Broker& broker, bool returns, const DirectoryReport
   if (returns || report.changes_broker()) {
     auto* change = change_broker(broker, out);
     if (returns) change->set_fenced(false);
+    if (returns && image.level() >= base::kTruncationGuardLevel) change->set_served(true);
     if (report.changes_broker()) report.put_lists(*change);
   }
   const bool concerns_all = returns || report.changes_storage();
@@ -69,7 +71,9 @@ void take_report(const meta::Broker& broker, bool returns, const DirectoryReport
   }
   report.put_placements(out);
   // Else with the next heartbeat: these records would not know of those.
-  if (out.empty()) replicas.raise(out);
+  if (out.empty()) replicas.raise_epochs(out);
+  if (out.empty()) replicas.replace_leaders(settings, out);
+  replicas.raise_producer_ids(out);
 }
 
 void begin_shutdown(const meta::Broker& broker, const meta::Image& image, const Settings& settings,
@@ -102,6 +106,18 @@ Led led_in_shutdown(base::BrokerId broker, const meta::Image& image) {
     if (movable) ++led.movable;
   });
   return led;
+}
+
+// A report about an older state of a partition is ignored, and the broker sends it again. Until
+// then the broker must stay fenced: it could be elected with the replica that it cannot serve, and
+// the other replicas would be set aside to copy that one.
+bool reports_outdated_damage(const proto::HeartbeatRequest& request, const meta::Image& image) {
+  return std::ranges::any_of(request.damaged(), [&](const auto& told) {
+    const meta::Topic* topic = image.topic(meta::from_proto(told.topic_id()));
+    const auto index = static_cast<std::size_t>(told.partition());
+    return topic != nullptr && index < topic->partitions.size() &&
+           told.partition_epoch() < topic->partitions[index].partition_epoch;
+  });
 }
 
 // Others still believe that it leads.
@@ -171,7 +187,8 @@ Decision<proto::HeartbeatReply> heartbeat(const proto::HeartbeatRequest& request
   const std::int64_t overdue = sessions.overdue ? sessions.overdue(id) : -1;
   const bool caught_up = request.metadata_offset() >= std::max(broker->epoch.value(), overdue) ||
                          MUTANT("unfence-before-caught-up");
-  const bool returns = broker->fenced && !broker->shutting_down && caught_up;
+  const bool returns = broker->fenced && !broker->shutting_down && caught_up &&
+                       !reports_outdated_damage(request, image);
   take_report(*broker, returns, DirectoryReport(request, *broker, image),
               ReplicaReport(request, image), image, settings, out.records);
   out.reply.set_fenced(broker->fenced && !returns);

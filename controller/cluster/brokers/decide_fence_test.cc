@@ -1,5 +1,5 @@
 // Brokers that go and come back: fencing, registrations, heartbeats, shutdown.
-#include "controller/cluster/partition_change.h"
+#include "controller/cluster/partitions/partition_change.h"
 #include "controller/cluster/test_decide.h"
 
 namespace controller::cluster {
@@ -270,6 +270,30 @@ TEST_F(Fence, SameProcessKeepsItsEpoch) {
   const auto decision = register_broker(request, *image, settings);
   EXPECT_TRUE(decision.records.empty());
   EXPECT_EQ(decision.reply.broker_epoch(), epoch);
+}
+
+// Goal: the last replica in sync is not elected with a damaged log. Method: another broker's report
+// changes the partition while this one's is on its way.
+TEST_F(Fence, OutdatedReportOfDamageDoesNotUnfence) {
+  for (int id : {1, 2, 3}) fence(id);
+  const auto report_of = [&](int id) {
+    proto::HeartbeatRequest request;
+    request.set_broker_id(id);
+    request.set_broker_epoch(epoch_of(id));
+    request.set_metadata_offset(offset);
+    auto* damaged = request.add_damaged();
+    meta::to_proto(image->topic("t")->id, damaged->mutable_topic_id());
+    damaged->set_partition_epoch(partition().partition_epoch);
+    return request;
+  };
+  const auto outdated = report_of(3);
+  apply(heartbeat(report_of(2), *image, settings).records);
+  const auto decision = heartbeat(outdated, *image, settings);
+  EXPECT_TRUE(decision.reply.fenced());
+  EXPECT_TRUE(decision.records.empty());
+  apply(heartbeat(report_of(3), *image, settings).records);
+  EXPECT_FALSE(is_fenced(3));
+  EXPECT_EQ(partition().leader, meta::kNoBroker);
 }
 
 }  // namespace

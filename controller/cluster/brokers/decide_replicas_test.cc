@@ -1,6 +1,7 @@
 // Replicas that their broker cannot serve: damaged logs, and logs that are ahead of the metadata.
 #include <gtest/gtest.h>
 
+#include "controller/cluster/health/replica_alerts.h"
 #include "controller/cluster/test_decide.h"
 
 namespace controller::cluster {
@@ -31,6 +32,14 @@ class DecideReplicas : public Decide {
     auto* damaged = request.add_damaged();
     meta::to_proto(image->topic(topic)->id, damaged->mutable_topic_id());
     damaged->set_partition_epoch(partition(topic).partition_epoch);
+    return request;
+  }
+  proto::HeartbeatRequest divergence_of(std::int32_t id, bool leader_is_behind) const {
+    auto request = heartbeat_of(id);
+    auto* diverged = request.add_diverged();
+    meta::to_proto(image->topic("t")->id, diverged->mutable_topic_id());
+    diverged->set_leader_epoch(partition().leader_epoch.value());
+    diverged->set_leader_is_behind(leader_is_behind);
     return request;
   }
   proto::HeartbeatRequest ahead_of(std::int32_t id, const std::string& topic,
@@ -132,14 +141,67 @@ TEST_F(LostMachine, IsUnregisteredWithItsReplicas) {
     return decision.reply.error().message();
   };
   EXPECT_EQ(unregister(4),
-            "Broker 4 is among the last that have all of alone-0: start it, or move that partition "
-            "first.");
+            "Broker 4 is one of the last brokers with all acknowledged records of alone-0: start "
+            "it, or move that partition first.");
   EXPECT_EQ(unregister(3), "");
   EXPECT_EQ(image->broker(base::BrokerId(3)), nullptr);
   EXPECT_TRUE(balance_step(*image, settings).empty());
   boot(3);
   EXPECT_EQ(partition().replicas, ids({3, 1, 2}));
   EXPECT_EQ(partition().isr, ids({1, 2}));
+}
+
+// Goal: a follower with more committed records replaces a leader that has none of its own, once.
+TEST_F(DecideReplicas, AFollowerReplacesALeaderThatIsBehind) {
+  EXPECT_EQ(take(divergence_of(2, false)), 0U);
+  const auto late = divergence_of(3, true);
+  take(divergence_of(2, true));
+  EXPECT_EQ(partition().leader.value(), 2);
+  EXPECT_EQ(partition().isr, ids({2}));
+  EXPECT_TRUE(partition().elr.empty());
+  EXPECT_EQ(partition().unclean_leader_epoch.value(), 0);
+  EXPECT_EQ(take(late), 0U);
+}
+
+// Goal: the cluster is unhealthy for as long as a broker reports a diverged replica.
+TEST_F(DecideReplicas, HealthNamesDivergedAndStrayReplicas) {
+  ReplicaAlerts alerts;
+  const auto health_after = [&](const proto::HeartbeatRequest& request) {
+    alerts.take(request);
+    auto health = cluster_health({}, *image, settings).reply;
+    alerts.add_to(health, *image);
+    return health;
+  };
+  const auto diverged = health_after(divergence_of(2, false));
+  EXPECT_FALSE(diverged.healthy());
+  EXPECT_EQ(diverged.findings(0).kind(), proto::FINDING_KIND_REPLICA_DIVERGED);
+  EXPECT_EQ(diverged.findings(0).partitions(0).topic(), "t");
+  auto strays = heartbeat_of(2);
+  strays.set_stray_replicas(3);
+  const auto stray = health_after(strays);
+  EXPECT_TRUE(stray.healthy());
+  EXPECT_EQ(stray.findings_size(), 0);
+  EXPECT_EQ(stray.notices(0).count(), 3);
+  EXPECT_EQ(health_after(heartbeat_of(2)).notices_size(), 0);
+}
+
+// Goal: a clean-shutdown marker from before the last process marks an old copy, unless that process
+// never served. The election that accepts the copy goes on record.
+TEST_F(DecideReplicas, AnOldCopyDoesNotLead) {
+  const std::int64_t first = epoch_of(1);
+  fence(1);
+  enroll(1, first);
+  boot(1, first);
+  EXPECT_EQ(partition("alone").leader.value(), 1) << "the start in between was interrupted";
+  fence(1);
+  boot(1, first);
+  EXPECT_EQ(partition("alone").leader, meta::kNoBroker);
+  proto::ElectLeadersRequest request;
+  request.set_election_type(1);
+  request.set_all(true);
+  apply(elect_leaders(request, *image, settings).records);
+  EXPECT_EQ(partition("alone").leader.value(), 1);
+  EXPECT_EQ(partition("alone").unclean_leader_epoch, partition("alone").leader_epoch);
 }
 
 }  // namespace

@@ -1,23 +1,25 @@
-#include "controller/cluster/replica_report.h"
+#include "controller/cluster/brokers/replica_report.h"
 
 #include <algorithm>
 #include <limits>
 
 #include "common/meta/apply.h"
+#include "controller/cluster/partitions/partition_change.h"
 
 namespace controller::cluster {
 namespace {
 
-// Reports of one heartbeat that are looked at; the rest is told again.
+// This many reports of one heartbeat are handled. The broker repeats the rest.
 constexpr int kReportsMax = 2000;
-// A record raises an epoch by one. What is missing after so many comes with the next heartbeat.
+// Each record raises an epoch by one. Beyond this many records, the next heartbeat continues.
 constexpr std::int64_t kRaisesMax = 10'000;
 
-// Null when there is none, or the broker has no replica of it.
-const meta::Partition* find(const auto& told, base::BrokerId broker, const meta::Image& image) {
-  const meta::Topic* topic = image.topic(meta::from_proto(told.topic_id()));
-  const auto index = static_cast<std::size_t>(told.partition());
-  if (topic == nullptr || told.partition() < 0 || index >= topic->partitions.size()) return nullptr;
+// Returns null if the partition does not exist or the broker has no replica of it.
+const meta::Partition* find(const auto& reported, base::BrokerId broker, const meta::Image& image) {
+  const meta::Topic* topic = image.topic(meta::from_proto(reported.topic_id()));
+  const auto index = static_cast<std::size_t>(reported.partition());
+  if (topic == nullptr || reported.partition() < 0 || index >= topic->partitions.size())
+    return nullptr;
   const meta::Partition& partition = topic->partitions[index];
   const auto& replicas = partition.replicas;
   return std::ranges::find(replicas, broker) != replicas.end() ? &partition : nullptr;
@@ -27,18 +29,38 @@ const meta::Partition* find(const auto& told, base::BrokerId broker, const meta:
 
 ReplicaReport::ReplicaReport(const proto::HeartbeatRequest& request, const meta::Image& image)
     : request_(request), image_(image) {
-  for (const auto& told : request.damaged()) {
+  for (const auto& reported : request.damaged()) {
     if (damaged_.size() >= kReportsMax) return;
-    const meta::Partition* partition = find(told, base::BrokerId(request.broker_id()), image);
-    // Told of another state: the broker looks again, and tells again.
-    if (partition == nullptr || partition->partition_epoch != told.partition_epoch()) continue;
-    damaged_.emplace(meta::from_proto(told.topic_id()), told.partition());
+    const meta::Partition* partition = find(reported, base::BrokerId(request.broker_id()), image);
+    // The report is about an older state, so the broker checks the replica and reports again.
+    if (partition == nullptr || partition->partition_epoch != reported.partition_epoch()) continue;
+    damaged_.emplace(meta::from_proto(reported.topic_id()), reported.partition());
   }
 }
 
-void ReplicaReport::raise(std::vector<proto::Record>& out) const {
-  raise_producer_ids(out);
-  raise_epochs(out);
+// Should the leader commit records before it hears of this, it refuses to truncate them in turn.
+void ReplicaReport::replace_leaders(const Settings& settings,
+                                    std::vector<proto::Record>& out) const {
+  const base::BrokerId broker(request_.broker_id());
+  const Roster roster(image_);
+  std::set<const meta::Partition*> seen;
+  for (const auto& reported : request_.diverged()) {
+    if (seen.size() >= kReportsMax) return;
+    const meta::Partition* partition = find(reported, broker, image_);
+    if (partition == nullptr || !reported.leader_is_behind() || !seen.insert(partition).second)
+      continue;
+    if (partition->leader_epoch.value() != reported.leader_epoch() ||
+        !roster.can_write(broker, partition->directories)) {
+      continue;
+    }
+    const meta::Topic& topic = *image_.topic(meta::from_proto(reported.topic_id()));
+    PartitionChange change(topic, reported.partition());
+    change.isr = {broker};
+    change.elr.clear();
+    change.others_lack_records = true;
+    auto record = change.decide(roster, TopicRules::of(topic.configs, image_, settings));
+    if (record) out.push_back(std::move(*record));
+  }
 }
 
 void ReplicaReport::raise_producer_ids(std::vector<proto::Record>& out) const {
@@ -47,7 +69,8 @@ void ReplicaReport::raise_producer_ids(std::vector<proto::Record>& out) const {
   if (!request_.has_producer_id() || request_.producer_id() < next) return;
   if (request_.producer_id() > most) return;
   auto* record = out.emplace_back().mutable_producer_ids();
-  // More than one block further: brokers see that theirs are void (ProducerIds::on_change).
+  // Skipping more than one block tells brokers that their blocks are invalid
+  // (ProducerIds::on_change).
   record->set_next_id((request_.producer_id() / meta::kProducerIdBlock + 2) *
                       meta::kProducerIdBlock);
   record->set_broker_id(request_.broker_id());
@@ -56,16 +79,18 @@ void ReplicaReport::raise_producer_ids(std::vector<proto::Record>& out) const {
 
 void ReplicaReport::raise_epochs(std::vector<proto::Record>& out) const {
   std::int64_t left = kRaisesMax;
-  for (const auto& told : request_.ahead()) {
-    const meta::Partition* partition = find(told, base::BrokerId(request_.broker_id()), image_);
-    if (partition == nullptr || told.leader_epoch() <= partition->leader_epoch.value()) continue;
-    // One more than asked for: the metadata may have given that one before, to another leader.
+  for (const auto& reported : request_.ahead()) {
+    const meta::Partition* partition = find(reported, base::BrokerId(request_.broker_id()), image_);
+    if (partition == nullptr || reported.leader_epoch() <= partition->leader_epoch.value())
+      continue;
+    // The epoch goes one above the reported one, which the metadata may have given to another
+    // leader before.
     const std::int64_t missing =
-        std::int64_t{told.leader_epoch()} + 1 - partition->leader_epoch.value();
+        std::int64_t{reported.leader_epoch()} + 1 - partition->leader_epoch.value();
     for (std::int64_t i = std::min(missing, left); i > 0; --i, --left) {
       auto* change = out.emplace_back().mutable_partition_change();
-      *change->mutable_topic_id() = told.topic_id();
-      change->set_partition(told.partition());
+      *change->mutable_topic_id() = reported.topic_id();
+      change->set_partition(reported.partition());
       change->set_leader(partition->leader.value());
     }
     if (left == 0) return;

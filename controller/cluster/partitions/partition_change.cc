@@ -1,4 +1,4 @@
-#include "controller/cluster/partition_change.h"
+#include "controller/cluster/partitions/partition_change.h"
 
 #include <algorithm>
 #include <charconv>
@@ -66,6 +66,7 @@ TopicRules TopicRules::of(const meta::Configs& topic, const meta::Configs& clust
   }
   rules.unclean = in_force("unclean.leader.election.enable", topic, cluster, settings) == "true";
   rules.durable = in_force("moldau.durability", topic, cluster, settings) == "fsync";
+  rules.records_unclean = level >= base::kTruncationGuardLevel;
   return rules;
 }
 
@@ -115,7 +116,7 @@ std::optional<proto::Record> PartitionChange::decide(const Roster& roster,
   keep_elr(rules);
   CHECK(!isr.empty());
   CHECK(leader_ == meta::kNoBroker || contains(isr, leader_));
-  return record();
+  return record(rules);
 }
 
 // Somebody else is known to hold all that was acknowledged: then the one who may not does not count
@@ -132,6 +133,8 @@ void PartitionChange::forget_tail(const Roster& roster) {
     isr = {heir == elr.end() ? elr.front() : *heir};
   } else if (lost_disk && !MUTANT("empty-disk-stays-in-isr")) {
     isr_lost_ = true;
+  } else {
+    keeps_lost_tail_ = true;
   }
 }
 
@@ -168,6 +171,15 @@ void PartitionChange::elect(const Roster& roster, const TopicRules& rules) {
   if (can_stay && (!chosen || chosen->ground != place::Ground::kInSync)) {
     chosen = place::Chosen{*leader};
   }
+  // A full disk still serves reads and DeleteRecords, and has all that an unclean leader lacks.
+  if (!isr_lost_ && (!chosen || chosen->ground == place::Ground::kUnclean)) {
+    const auto is_full = [&](base::BrokerId id) {
+      return roster.live(id) && roster.storage(id, directories) == meta::Storage::kFull;
+    };
+    const auto full = place::choose_leader(
+        {.replicas = replicas, .isr = isr, .elr = elr, .leader = std::nullopt, .live = is_full});
+    if (full) chosen = full;
+  }
   leader_ = chosen ? chosen->leader : meta::kNoBroker;
   if (chosen && chosen->ground != place::Ground::kInSync) {
     unclean_ = chosen->ground == place::Ground::kUnclean;
@@ -185,7 +197,7 @@ void PartitionChange::elect(const Roster& roster, const TopicRules& rules) {
 
 void PartitionChange::keep_elr(const TopicRules& rules) {
   const bool enough = isr.size() >= rules.min_isr_of(replicas, adding);
-  if (unclean_ || (enough && !MUTANT("elr-outlives-its-reason"))) {
+  if (unclean_ || others_lack_records || (enough && !MUTANT("elr-outlives-its-reason"))) {
     elr.clear();
     return;
   }
@@ -197,7 +209,7 @@ void PartitionChange::keep_elr(const TopicRules& rules) {
   if (lost_tail) elr = without(elr, *lost_tail);
 }
 
-std::optional<proto::Record> PartitionChange::record() {
+std::optional<proto::Record> PartitionChange::record(const TopicRules& rules) {
   const bool fewer = std::ranges::any_of(
       before_.replicas, [&](base::BrokerId id) { return !contains(replicas, id); });
   const bool elected = leader_ != before_.leader;
@@ -205,7 +217,8 @@ std::optional<proto::Record> PartitionChange::record() {
   const bool same = replicas == before_.replicas && isr == before_.isr && elr == before_.elr &&
                     adding == before_.adding && removing == before_.removing &&
                     isr_lost_ == before_.isr_lost;
-  if (same && !new_epoch) return std::nullopt;
+  const bool gives_up_records = rules.records_unclean && (unclean_ || keeps_lost_tail_);
+  if (same && !new_epoch && !gives_up_records) return std::nullopt;
   proto::Record out;
   auto* change = out.mutable_partition_change();
   meta::to_proto(topic_, change->mutable_topic_id());
@@ -216,6 +229,7 @@ std::optional<proto::Record> PartitionChange::record() {
   if (adding != before_.adding) put(adding, change->mutable_adding());
   if (removing != before_.removing) put(removing, change->mutable_removing());
   if (isr_lost_ != before_.isr_lost) change->set_isr_lost(isr_lost_);
+  if (gives_up_records) change->set_unclean_leader_epoch(before_.leader_epoch.value() + 1);
   if (new_epoch) {
     change->set_leader(leader_.value());
     leader_epoch_ = leader_epoch_ + 1;

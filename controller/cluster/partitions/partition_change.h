@@ -23,7 +23,7 @@
 #include "common/base/min_in_sync.h"
 #include "common/meta/image.h"
 #include "controller/cluster/decide.h"
-#include "controller/cluster/topic_rules.h"
+#include "controller/cluster/topics/topic_rules.h"
 #include "controller/place/choose_leader.h"
 
 namespace controller::cluster {
@@ -65,6 +65,7 @@ struct TopicRules {
   // What is acknowledged is on the medium (moldau.durability=fsync): a process that ended uncleanly
   // still has it.
   bool durable = false;
+  bool records_unclean = false;  // the feature version has unclean_leader_epoch
 
   static TopicRules of(const meta::Configs& topic, const meta::Image& image,
                        const Settings& settings);
@@ -95,7 +96,8 @@ class PartitionChange {
   bool renew_leader = false;  // another leader epoch even under the same leader
   // Its process ended uncleanly: what was acknowledged may be missing there.
   std::optional<base::BrokerId> lost_tail;
-  bool lost_disk = false;  // `lost_tail` holds nothing at all
+  bool lost_disk = false;            // `lost_tail` holds nothing at all
+  bool others_lack_records = false;  // only `isr` has all committed records, so the ELR is emptied
 
   // Completes the rest; nothing when nothing changes. Once.
   std::optional<proto::Record> decide(const Roster& roster, const TopicRules& rules);
@@ -111,7 +113,7 @@ class PartitionChange {
   void complete_reassignment();
   void elect(const Roster& roster, const TopicRules& rules);
   void keep_elr(const TopicRules& rules);
-  std::optional<proto::Record> record();
+  std::optional<proto::Record> record(const TopicRules& rules);
 
   const base::Uuid topic_;
   const std::int32_t index_;
@@ -120,6 +122,7 @@ class PartitionChange {
   base::LeaderEpoch leader_epoch_;
   bool isr_lost_;
   bool unclean_ = false;
+  bool keeps_lost_tail_ = false;  // nobody else is left, which amounts to an unclean election
 };
 
 // Calls `visit(topic, index, partition)` for every partition that has the broker as a replica.
