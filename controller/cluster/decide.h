@@ -15,9 +15,10 @@
 #include "common/base/uuid.h"
 #include "common/meta/image.h"
 #include "common/wire/error_code.h"
-#include "controller/cluster/config_rules.h"
-#include "controller/cluster/levels.h"
-#include "controller/cluster/replica_sizes.h"
+#include "controller/cluster/feature_versions.h"
+#include "controller/cluster/health/coordinator_loads.h"
+#include "controller/cluster/partitions/replica_sizes.h"
+#include "controller/cluster/topics/config_rules.h"
 #include "proto/controller.pb.h"
 #include "proto/records.pb.h"
 
@@ -63,8 +64,9 @@ Decision<proto::AlterConfigsReply> alter_configs(const proto::AlterConfigsReques
                                                  const Settings& settings);
 Decision<proto::UpdateFeaturesReply> update_features(const proto::UpdateFeaturesRequest& request,
                                                      const meta::Image& image,
-                                                     const MemberLevels& members = {},
-                                                     const Settings& settings = {});
+                                                     const MemberVersions& members = {},
+                                                     const Settings& settings = {},
+                                                     const CoordinatorLoads& loads = {});
 Decision<proto::AlterAccessReply> alter_access(const proto::AlterAccessRequest& request,
                                                const meta::Image& image);
 Decision<proto::DescribeUserReply> describe_user(const proto::DescribeUserRequest& request,
@@ -127,7 +129,8 @@ Decision<proto::MayRestartReply> may_restart(const proto::MayRestartRequest& req
                                              const meta::Image& image, const Settings& settings);
 Decision<proto::ClusterHealthReply> cluster_health(const proto::ClusterHealthRequest& request,
                                                    const meta::Image& image,
-                                                   const Settings& settings);
+                                                   const Settings& settings,
+                                                   const CoordinatorLoads& loads = {});
 Decision<proto::DescribeTopicsReply> describe_topics(const proto::DescribeTopicsRequest& request,
                                                      const meta::Image& image);
 Decision<proto::DescribeClusterReply> describe_cluster(const proto::DescribeClusterRequest& request,

@@ -1,9 +1,10 @@
 #include <set>
 
+#include "common/base/mutant.h"
 #include "common/meta/features.h"
-#include "controller/cluster/config_effects.h"
 #include "controller/cluster/decide.h"
 #include "controller/cluster/relocation.h"
+#include "controller/cluster/topics/config_effects.h"
 #include "controller/cluster/verdict.h"
 
 namespace controller::cluster {
@@ -24,7 +25,7 @@ std::int16_t finalized(const std::string& name, const meta::Image& image) {
 }
 
 Verdict<void> check(const proto::UpdateFeaturesRequest::Feature& feature, const meta::Image& image,
-                    const MemberLevels& members) {
+                    const MemberVersions& members, const CoordinatorLoads& loads) {
   const meta::SupportedFeature* supported = meta::supported_feature(feature.name());
   if (!supported) return invalid(feature, "This release does not support this feature.");
   if (feature.level() < supported->min || feature.level() > supported->max) {
@@ -33,28 +34,37 @@ Verdict<void> check(const proto::UpdateFeaturesRequest::Feature& feature, const 
   }
   const std::int16_t current = finalized(feature.name(), image);
   if (feature.name() == meta::kLevelFeature && feature.level() < current) {
-    return invalid(feature, "What a finalized level brought is written: it stays.");
+    return invalid(feature,
+                   "A finalized feature version cannot be lowered, because data in its formats may "
+                   "have been written.");
   }
   if (feature.name() == meta::kLevelFeature && feature.level() > current) {
-    const std::string why = kept_from(static_cast<std::int16_t>(feature.level()), image, members);
-    if (!why.empty()) return invalid(feature, "Not every member knows it: " + why + ".");
+    const auto why = finalize_obstacle(static_cast<std::int16_t>(feature.level()), image, members);
+    if (why) return invalid(feature, "Not every node supports it: " + *why + ".");
     const bool relocates = image.relocation() == meta::Relocation::kBefore;
-    if (const std::string obstacle = relocation_obstacle(image); relocates && !obstacle.empty()) {
-      return invalid(feature, "It moves groups and transactions, and " + obstacle + ".");
+    if (const auto obstacle = relocation_obstacle(image); relocates && obstacle) {
+      return invalid(feature,
+                     "Finalizing it moves groups and transactions, and " + *obstacle + ".");
+    }
+    // The relocation stops all coordinators until it has read every partition.
+    const auto unloaded = loads.unloaded(image);
+    if (!unloaded.empty() && !MUTANT("finalizing-ignores-unloaded")) {
+      return invalid(feature, "Every coordinator partition must be loaded first, and " +
+                                  unloaded.front().to_string() + ".");
     }
   }
   switch (feature.upgrade_type()) {
     case kUpgrade:
       if (feature.level() < current) {
         return invalid(feature,
-                       "A lower level needs an upgrade type that allows it (safe or unsafe "
+                       "A lower version needs an upgrade type that allows it (safe or unsafe "
                        "downgrade).");
       }
       return {};
     case kSafeDowngrade:
     case kUnsafeDowngrade:
       if (feature.level() > current) {
-        return invalid(feature, "A downgrade cannot end at a higher level.");
+        return invalid(feature, "A downgrade cannot end at a higher version.");
       }
       return {};
     default:
@@ -93,14 +103,15 @@ std::vector<proto::Record> bootstrap(base::Uuid cluster_id, std::int16_t level) 
 // All or nothing, as in Kafka: one level that cannot be had refuses the others.
 Decision<proto::UpdateFeaturesReply> update_features(const proto::UpdateFeaturesRequest& request,
                                                      const meta::Image& image,
-                                                     const MemberLevels& members,
-                                                     const Settings& settings) {
+                                                     const MemberVersions& members,
+                                                     const Settings& settings,
+                                                     const CoordinatorLoads& loads) {
   Decision<proto::UpdateFeaturesReply> out;
   std::set<std::string> seen;
   for (const auto& feature : request.features()) {
     auto* reply = out.reply.add_features();
     reply->set_name(feature.name());
-    Verdict<void> good = check(feature, image, members);
+    Verdict<void> good = check(feature, image, members, loads);
     if (!seen.insert(feature.name()).second) {
       good = refuse(wire::ErrorCode::kInvalidRequest, "The feature is named twice.");
     }

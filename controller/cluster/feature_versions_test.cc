@@ -1,4 +1,4 @@
-#include "controller/cluster/levels.h"
+#include "controller/cluster/feature_versions.h"
 
 #include <gtest/gtest.h>
 
@@ -17,28 +17,30 @@ class Levels : public Decide {};
 // Method: members that know it, that do not, and that are away.
 TEST_F(Levels, NameWhoKeepsThemBack) {
   for (const int id : {1, 2, 3}) add_broker(id);
-  MemberLevels members;
-  members.broker = [](base::BrokerId) -> MemberLevels::Level { return 2; };
+  MemberVersions members;
+  members.broker = [](base::BrokerId) -> MemberVersions::Level { return 2; };
   members.controllers = {{1, 2}, {2, 3}};
-  EXPECT_EQ(kept_from(2, *image, members), "");
+  EXPECT_EQ(finalize_obstacle(2, *image, members), std::nullopt);
   members.controllers = {{1, 2}, {2, 1}, {3, std::nullopt}};
-  members.broker = [](base::BrokerId id) -> MemberLevels::Level {
-    return id == base::BrokerId(3) ? MemberLevels::Level(1) : 2;
+  members.broker = [](base::BrokerId id) -> MemberVersions::Level {
+    return id == base::BrokerId(3) ? MemberVersions::Level(1) : 2;
   };
-  EXPECT_EQ(kept_from(2, *image, members),
-            "controller 2 knows levels up to 1; controller 3 is away, so its release is not known; "
-            "broker 3 knows levels up to 1");
+  EXPECT_EQ(finalize_obstacle(2, *image, members),
+            "controller 2 supports feature versions up to 1; controller 3 is offline, so its "
+            "release is not known; "
+            "broker 3 supports feature versions up to 1");
 }
 
 // Goal: an old program that is started by mistake is told so. Method: levels below and above.
 TEST_F(Levels, KeepOldBrokersOut) {
-  EXPECT_TRUE(check_level(1, 1));
-  EXPECT_TRUE(check_level(3, 2));
-  const auto refused = check_level(meta::level_told(0), 2);
+  EXPECT_TRUE(check_feature_version(1, 1));
+  EXPECT_TRUE(check_feature_version(3, 2));
+  const auto refused = check_feature_version(meta::level_told(0), 2);
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code, ErrorCode::kInvalidRegistration) << "which ends the process";
   EXPECT_EQ(refused.error().message,
-            "This cluster is at level 2 of moldau.version, and the broker's release knows levels "
+            "This cluster is at feature version 2 of moldau.version, and the broker's release "
+            "knows levels "
             "up to 1: start a later release.");
 }
 
@@ -58,11 +60,30 @@ class FirstLevel : public Decide {
     feature->set_level(level);
     feature->set_upgrade_type(1);
     const auto decision = update_features(
-        request, *image, {.broker = [](auto) { return base::kLevelMax; }}, settings);
-    EXPECT_TRUE(fit_level(decision.records, *image));
+        request, *image, {.broker = [](auto) { return base::kLevelMax; }}, settings, loads);
+    EXPECT_TRUE(fit_feature_version(decision.records, *image));
     apply(decision.records);
     return decision.reply.error().message();
   }
+  // What the leader of __consumer_offsets-0 tells of it; nothing while it is loading.
+  void report_load(const std::optional<std::string>& error, std::int32_t epochs_ago = 0) {
+    const meta::Topic& topic = *image->topic("__consumer_offsets");
+    proto::HeartbeatRequest request;
+    request.set_broker_id(topic.partitions[0].leader.value());
+    auto* coordinators = request.mutable_coordinators();
+    if (error) {
+      auto* told = coordinators->add_partitions();
+      meta::to_proto(topic.id, told->mutable_topic_id());
+      told->set_leader_epoch(topic.partitions[0].leader_epoch.value() - epochs_ago);
+      told->set_error(*error);
+    }
+    loads.take(request);
+  }
+  proto::ClusterHealthReply health_now() {
+    return cluster_health({}, *image, settings, loads).reply;
+  }
+
+  CoordinatorLoads loads;
 };
 
 // Goal: a level that no release knows is refused, the present one changes nothing, none is left.
@@ -79,16 +100,17 @@ TEST_F(FirstLevel, IsLeftForGood) {
 TEST_F(FirstLevel, TakesNothingOfALaterOne) {
   std::vector<proto::Record> records;
   begin_relocation(*image, records);
-  EXPECT_FALSE(fit_level(records, *image));
+  EXPECT_FALSE(fit_feature_version(records, *image));
   settings.config_rules.level_of = [](auto, auto, auto) { return 2; };
   auto request = create_request("t");
   auto* config = request.mutable_topics(0)->add_configs();
   config->set_key("flush.ms");
   config->set_value("1");
   EXPECT_EQ(create(request), ErrorCode::kInvalidConfig);
-  EXPECT_EQ(last_message,
-            "flush.ms needs level 2 of moldau.version, and this cluster is at 1: see `moldau "
-            "cluster upgrade status`.");
+  EXPECT_EQ(
+      last_message,
+      "flush.ms needs feature version 2 of moldau.version, and this cluster is at 1: see `moldau "
+      "cluster upgrade status`.");
   finalize(2);
   EXPECT_EQ(create(request), ErrorCode::kNone);
   EXPECT_TRUE(image->topic("t")->id.is_signed_by(image->cluster_id()));
@@ -134,7 +156,7 @@ TEST_F(FirstLevel, ASecondPasswordWaitsForItsLevel) {
   proto::AlterAccessRequest request;
   *request.add_changes()->add_credentials() = meta::record_of("alice", both);
   EXPECT_EQ(finalize(base::kJournalLevel), "");
-  EXPECT_TRUE(alter_access(request, *image).reply.error().message().contains("level 5"));
+  EXPECT_TRUE(alter_access(request, *image).reply.error().message().contains("feature version 5"));
   EXPECT_EQ(finalize(base::kUsersLevel), "");
   apply(alter_access(request, *image).records);
   proto::DescribeUserRequest question;
@@ -145,19 +167,44 @@ TEST_F(FirstLevel, ASecondPasswordWaitsForItsLevel) {
   EXPECT_EQ(meta::credential_of(told.credentials(0)), both);
 }
 
+// Goal: no version is finalized until the present leader of each coordinator partition has loaded
+// it, and health names one that fails to load, also once the relocation has begun.
+TEST_F(FirstLevel, StaysWhileACoordinatorPartitionIsNotLoaded) {
+  create_on("__consumer_offsets", {{1, 2}});
+  const std::string loading = "__consumer_offsets-0 is still loading on broker 1.";
+  report_load(std::nullopt);
+  EXPECT_TRUE(finalize(2).ends_with(loading));
+  EXPECT_TRUE(health_now().healthy());
+  report_load("", 1);
+  EXPECT_TRUE(finalize(2).ends_with(loading));
+
+  const std::string failed = "__consumer_offsets-0 cannot be loaded on broker 1 (a damaged batch)";
+  report_load("a damaged batch");
+  EXPECT_TRUE(finalize(2).contains(failed));
+  EXPECT_FALSE(health_now().healthy());
+  EXPECT_EQ(health_now().findings(0).kind(), proto::FINDING_KIND_COORDINATOR_FAILED);
+  EXPECT_TRUE(health_now().findings(0).message().contains(failed));
+
+  report_load("");
+  EXPECT_EQ(finalize(2), "");
+  report_load("a damaged batch");
+  EXPECT_EQ(health_now().findings(1).kind(), proto::FINDING_KIND_RELOCATING);
+  EXPECT_TRUE(health_now().findings(1).message().contains(failed));
+}
+
 // Goal: the relocation begins only where it can end, and a stage ends by its present leaders' word.
 TEST_F(FirstLevel, RelocationWaitsForThePresentLeaders) {
   const std::string topic = "__consumer_offsets";
   create_on(topic, {{1, 2}, {2, 3}});
   alter_isr(isr_request({1}, topic));
-  EXPECT_TRUE(
-      finalize(2).ends_with("It moves groups and transactions, and __consumer_offsets-0 has a "
-                            "replica that is not in sync."));
+  EXPECT_TRUE(finalize(2).ends_with(
+      "Finalizing it moves groups and transactions, and __consumer_offsets-0 has a "
+      "replica that is not in sync."));
   alter_isr(isr_request({1, 2}, topic));
   EXPECT_EQ(finalize(2), "");
   EXPECT_EQ(cluster_health({}, *image, settings).reply.findings(0).message(),
-            "Groups and transactions move to other partitions, and their clients wait. That ends "
-            "by itself.");
+            "Groups and transactions are moving to other partitions, and their clients wait. No "
+            "action is needed.");
   RelocationReports reports;
   const auto through = [&](std::int32_t index) {
     proto::HeartbeatRequest request;

@@ -1,5 +1,5 @@
-// Nodes that know only the first level and nodes that know all, in one cluster; then the newest
-// level is finalized, and groups and transactions move while machines die.
+// One cluster has nodes that support only the first feature version and nodes that support all.
+// Then the newest is finalized, and groups and transactions move while machines crash.
 #include "broker/coordination/group_shard.h"
 #include "broker/coordination/txn_shard.h"
 #include "broker/group/partition_of.h"
@@ -7,8 +7,9 @@
 #include "common/wire/msg/update_features_request.h"
 #include "common/wire/msg/update_features_response.h"
 #include "proto/levels.pb.h"
-#include "tests/sim/cluster/insistent_admin.h"
-#include "tests/sim/cluster/txn_keeper.h"
+#include "tests/sim/cluster/clients/insistent_admin.h"
+#include "tests/sim/cluster/clients/txn_keeper.h"
+#include "tests/sim/cluster/stored_batches.h"
 #include "tests/sim/cluster/workloads.h"
 
 namespace sim {
@@ -51,6 +52,8 @@ class UpgradeRun {
     roll(base::kLevelMax);
     if (!confirm_again(cluster_.facts, keepers_, 1, "after the roll")) return;
     check_records_are_old();
+    if (random_.chance(1, 3)) check_damage_blocks_upgrade();
+    if (world_.failed()) return;
     if (!finalize([](const auto& answer) { return answer.error_code == wire::ErrorCode::kNone; })) {
       return cluster_.facts.no_progress("the level is not finalized");
     }
@@ -62,11 +65,11 @@ class UpgradeRun {
   }
 
  private:
-  static constexpr std::size_t kMachines = 6;  // brokers, then controllers
+  static constexpr std::size_t kMachines = 6;  // The brokers come first, then the controllers.
 
   template <class Kind>
   void add(auto... more) {
-    // With long names what moves fills several pages.
+    // With long names, the records that move fill several pages.
     const std::string name =
         std::to_string(random_.next()) + std::string(random_.chance(1, 8) ? 5000 : 0, '.');
     keepers_.push_back(
@@ -101,7 +104,8 @@ class UpgradeRun {
     again(broker);
   }
 
-  // In an order of chance. The last one that is old keeps the level back, and is named.
+  // The nodes are upgraded in random order. The last old one blocks the feature version, and the
+  // error names it.
   void roll(std::int16_t level) {
     std::vector<std::size_t> left = {0, 1, 2, 3, 4, 5};
     while (!left.empty() && settles()) {
@@ -122,12 +126,44 @@ class UpgradeRun {
 
   void check_refused(std::size_t old) {
     const std::string why = (old < 3 ? "broker " : "controller ") + std::to_string(old % 3 + 1) +
-                            " knows levels up to 1";
+                            " supports feature versions up to 1";
     if (!finalize([why](const auto& answer) {
           return answer.error_message.value_or("").contains(why);
         })) {
       cluster_.facts.wrong("finalizing is not refused with: " + why);
     }
+  }
+
+  // A batch of a coordinator partition is damaged on every replica, and its next leader cannot load
+  // it. Then the followers get theirs back, and the leader repairs its own from them.
+  void check_damage_blocks_upgrade() {
+    const std::string topic(meta::kCoordinatorTopics[random_.below(2)]);
+    const auto index =
+        static_cast<std::int32_t>(random_.below(static_cast<std::uint64_t>(partitions_)));
+    const std::string partition = topic + "-" + std::to_string(index);
+    const auto leader = [&] {
+      return static_cast<std::size_t>(cluster_.image()->partition(topic, index)->leader.value() -
+                                      1);
+    };
+    const auto is_stored = [&](const auto& machine) {
+      const auto table = machine->broker()->node().partitions->snapshot();
+      return table->find(topic, index)->bounds().durable > base::Offset(0);
+    };
+    if (!settles() || !std::ranges::all_of(cluster_.brokers, is_stored)) return;
+    for (auto& each : cluster_.brokers) flip_in_batch(each->disk, partition, base::Offset(0));
+    restart(leader(), base::kLevelMax, /*in_order=*/true);
+    const std::string why = partition + " cannot be loaded";
+    if (!settles() || !finalize([why](const auto& answer) {
+          return answer.error_message.value_or("").contains(why);
+        })) {
+      return cluster_.facts.wrong("finalizing is not refused with: " + why);
+    }
+    SimDisk& damaged = cluster_.brokers[leader()]->disk;
+    for (auto& each : cluster_.brokers) {
+      if (&each->disk != &damaged) flip_in_batch(each->disk, partition, base::Offset(0));
+    }
+    for (int i = 0; i < 60 && !is_intact(damaged, partition); ++i) world_.run_for(seconds(1));
+    if (!is_intact(damaged, partition)) cluster_.facts.no_progress(partition + " is not repaired");
   }
 
   void check_records_are_old() {
@@ -136,7 +172,7 @@ class UpgradeRun {
     }
   }
 
-  // Every id is in Kafka's partition, and in no other.
+  // Every ID must be in the partition that Kafka would choose, and in no other.
   void check_places() {
     for (auto& machine : cluster_.brokers) {
       for (std::int32_t index = 0; index < partitions_; ++index) {
@@ -153,7 +189,7 @@ class UpgradeRun {
   template <class Kind>
   void load(broker::Partition& partition, typename Kind::Core& core) {
     if (!partition.bounds().is_leader) return;
-    const auto read = broker::read_batches(
+    const auto read = broker::load_batches(
         partition, [&](const auto& batch) { return Kind::replay(core, batch); });
     if (!read) cluster_.facts.wrong(read.error());
   }
