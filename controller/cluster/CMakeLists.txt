@@ -1,14 +1,22 @@
 moldau_library(cluster
-  SOURCES callers.cc config_effects.cc decide_access.cc decide_alter_configs.cc decide_alter_partition.cc decide_broker.cc
-          decide_create_partitions.cc decide_create_topics.cc decide_delete_topics.cc decide_describe.cc
-          decide_drain.cc decide_elect_leaders.cc decide_fence.cc decide_health.cc
-          decide_reassign.cc decide_rebalance.cc decide_update_features.cc directory_report.cc levels.cc movement.cc partition_change.cc
-          relocation.cc replica_report.cc replica_sizes.cc topic_rules.cc
+  SOURCES decide_describe.cc decide_update_features.cc feature_versions.cc relocation.cc brokers/decide_broker.cc
+    brokers/decide_fence.cc brokers/directory_report.cc brokers/replica_report.cc health/coordinator_loads.cc
+    health/decide_health.cc health/replica_alerts.cc partitions/decide_alter_partition.cc partitions/decide_drain.cc
+    partitions/decide_elect_leaders.cc partitions/decide_reassign.cc partitions/decide_rebalance.cc
+    partitions/movement.cc partitions/partition_change.cc partitions/replica_sizes.cc security/audit_calls.cc
+    security/callers.cc security/decide_access.cc topics/config_effects.cc topics/decide_alter_configs.cc
+    topics/decide_create_partitions.cc topics/decide_create_topics.cc topics/decide_delete_topics.cc
+    topics/topic_rules.cc
   DEPS base wire meta place proto)
 moldau_test(cluster_test
-  SOURCES decide_alter_partition_test.cc decide_configs_test.cc decide_describe_test.cc decide_fence_test.cc decide_directories_test.cc
-          decide_health_test.cc decide_movement_test.cc decide_replicas_test.cc decide_topics_test.cc levels_test.cc replica_sizes_test.cc random_cluster.cc
-          random_cluster_directories.cc random_cluster_test.cc
+  SOURCES decide_describe_test.cc feature_versions_test.cc random_cluster.cc random_cluster_directories.cc
+    random_cluster_test.cc brokers/decide_directories_test.cc brokers/decide_fence_test.cc
+    brokers/decide_replicas_test.cc health/decide_health_test.cc health/partition_health_test.cc
+    partitions/decide_alter_partition_test.cc partitions/decide_movement_test.cc partitions/replica_sizes_test.cc
+    topics/decide_configs_test.cc topics/decide_topics_test.cc
+  DEPS cluster)
+moldau_test(cluster_access_test
+  SOURCES security/audit_calls_test.cc security/callers_test.cc security/decide_access_test.cc
   DEPS cluster)
 find_package(rapidcheck REQUIRED)
 target_link_libraries(cluster_test PRIVATE rapidcheck)

@@ -3,7 +3,8 @@
 #include <algorithm>
 #include <set>
 
-#include "controller/cluster/movement.h"
+#include "controller/cluster/health/partition_health.h"
+#include "controller/cluster/partitions/movement.h"
 #include "controller/cluster/relocation.h"
 #include "controller/cluster/verdict.h"
 
@@ -39,10 +40,17 @@ struct Group {
   }
 };
 
+std::string partitions_are(const Group& group) {
+  const int count = group.finding.count();
+  return count_of(count, "partition") + (count == 1 ? " is" : " are");
+}
+
 class Examination {
  public:
-  Examination(const meta::Image& image, const Settings& settings)
-      : image_(image), settings_(settings) {}
+  Examination(const meta::Image& image, const Settings& settings, const CoordinatorLoads& loads)
+      : image_(image), settings_(settings), unloaded_(loads.unloaded(image)) {
+    std::erase_if(unloaded_, [](const auto& each) { return !each.error; });
+  }
 
   proto::ClusterHealthReply examine() {
     for (const auto& [name, topic] : image_.topics()) {
@@ -53,6 +61,7 @@ class Examination {
       }
     }
     tell_partitions();
+    report_coordinators();
     tell_brokers();
     tell_rest();
     reply_.set_partitions(image_.partition_count());
@@ -65,16 +74,17 @@ class Examination {
                const TopicRules& rules) {
     const Replicas wanted = without(partition.replicas, partition.adding);
     const Replicas missing = without(wanted, partition.isr);
-    if (partition.leader == meta::kNoBroker && partition.isr_lost) {
+    const PartitionHealth health = health_of(partition, rules);
+    if (health == PartitionHealth::kOffline && partition.isr_lost) {
       lost_.add(topic, index);
       lost_.brokers.insert(partition.isr.begin(), partition.isr.end());
-    } else if (partition.leader == meta::kNoBroker) {
+    } else if (health == PartitionHealth::kOffline) {
       offline_.add(topic, index);
       offline_.brokers.insert(partition.isr.begin(), partition.isr.end());
-    } else if (partition.isr.size() < rules.min_isr_of(partition.replicas, partition.adding)) {
+    } else if (health == PartitionHealth::kUnderMinIsr) {
       under_min_.add(topic, index);
       under_min_.brokers.insert(missing.begin(), missing.end());
-    } else if (!missing.empty()) {
+    } else if (health == PartitionHealth::kUnderReplicated) {
       under_.add(topic, index);
       under_.brokers.insert(missing.begin(), missing.end());
     }
@@ -95,29 +105,43 @@ class Examination {
     sick_ = lost_.finding.count() + offline_.finding.count() + under_min_.finding.count() +
                 under_.finding.count() >
             0;
-    tell(lost_, proto::FINDING_KIND_OFFLINE,
-         count_of(lost_.finding.count(), "partition") +
-             " can neither be written nor read: the last replica in sync came back with another "
-             "disk, or with a log that cannot be read, on broker " +
-             ids_of(lost_.brokers) +
-             ". `moldau partition recover` goes on without what is lost: another replica leads "
-             "with what it has; without another, what can be read of the last one is served.");
+    tell(
+        lost_, proto::FINDING_KIND_OFFLINE,
+        partitions_are(lost_) +
+            " offline, because the last in-sync replica came back with another disk or an "
+            "unreadable log on broker " +
+            ids_of(lost_.brokers) +
+            ". `moldau partition recover` accepts the loss: another replica leads with the records "
+            "that it has, or the readable part of the last replica is served.");
     tell(offline_, proto::FINDING_KIND_OFFLINE,
-         count_of(offline_.finding.count(), "partition") +
-             " can neither be written nor read: no replica that holds what was acknowledged is "
-             "there. Start these brokers again: " +
+         partitions_are(offline_) +
+             " offline, because no replica with all acknowledged records is online. Start these "
+             "brokers again: " +
              ids_of(offline_.brokers) +
-             ". Only if their disks are lost, an unclean election gives up what only they had.");
+             ". If their disks are lost, an unclean election gives up the records that only they "
+             "had.");
     tell(under_min_, proto::FINDING_KIND_UNDER_MIN_ISR,
-         count_of(under_min_.finding.count(), "partition") +
-             " cannot be written with acks=all: fewer replicas are in sync than "
-             "min.insync.replicas. Look at these brokers: " +
+         partitions_are(under_min_) +
+             " refusing writes with acks=all, because fewer replicas are in sync than "
+             "min.insync.replicas. Check these brokers: " +
              ids_of(under_min_.brokers) + ".");
     tell(under_, proto::FINDING_KIND_UNDER_REPLICATED,
-         count_of(under_.finding.count(), "partition") +
-             " have replicas that are not in sync. They catch up by themselves once these brokers "
-             "run: " +
+         partitions_are(under_) +
+             " under-replicated. The replicas catch up automatically once these brokers run: " +
              ids_of(under_.brokers) + ".");
+  }
+
+  void report_coordinators() {
+    if (unloaded_.empty()) return;
+    sick_ = true;
+    Group failed;
+    for (const auto& each : unloaded_) failed.add(each.topic, each.partition);
+    tell(failed, proto::FINDING_KIND_COORDINATOR_FAILED,
+         "The groups or transactions of " + count_of(failed.finding.count(), "partition") +
+             " have no coordinator: " + unloaded_.front().to_string() +
+             ". The broker repairs a damaged batch if another replica has it intact. Otherwise, "
+             "restore the segment from a backup, or truncate it at the position that the broker "
+             "logs.");
   }
 
   void tell_broker(base::BrokerId id, proto::FindingKind kind, std::string message) {
@@ -138,16 +162,16 @@ class Examination {
         sick_ = true;
         tell_broker(id, proto::FINDING_KIND_BROKER_FENCED,
                     name +
-                        " is not there: no heartbeat comes. Start it, or look at its disk and "
-                        "its network. If it is gone for good, drain it and unregister it.");
+                        " is fenced, because it sends no heartbeats. Start it, or check its disk "
+                        "and its network. If it is gone permanently, drain it and unregister it.");
       } else {
         reply_.set_brokers_live(reply_.brokers_live() + 1);
       }
       tell_directories(*broker, name);
       if (!broker->draining) continue;
       tell_broker(id, proto::FINDING_KIND_BROKER_DRAINING,
-                  held == 0 ? name + " is drained: it may be stopped and unregistered."
-                            : name + " is being drained: " + count_of(held, "replica") +
+                  held == 0 ? name + " is drained. You can stop and unregister it."
+                            : name + " is being drained, with " + count_of(held, "replica") +
                                   " left. Wait, or resume it.");
     }
   }
@@ -158,39 +182,43 @@ class Examination {
     };
     if (!broker.failed_directories.empty()) {
       sick_ = true;
-      tell_broker(broker.id, proto::FINDING_KIND_DIRECTORY_FAILED,
-                  name + " has " + count(broker.failed_directories) +
-                      " out of service: a write failed, or it cannot be read. What it held is "
-                      "served by others where they have it. Look at its disk, then restart it.");
+      tell_broker(
+          broker.id, proto::FINDING_KIND_DIRECTORY_FAILED,
+          name + " has " + count(broker.failed_directories) +
+              " offline, because a write or a read failed. Other brokers serve the partitions of "
+              "which they have replicas. Check the disk, then restart the broker.");
     }
     if (!broker.full_directories.empty()) {
       sick_ = true;
       tell_broker(broker.id, proto::FINDING_KIND_DIRECTORY_FULL,
                   name + " has " + count(broker.full_directories) +
-                      " without space: others lead in its place where they can. Make space, or let "
-                      "less be retained; it goes on by itself then.");
+                      " with a full disk. Other brokers lead its partitions where they can. Free "
+                      "some space or lower the retention, and the broker resumes automatically.");
     }
   }
 
   void tell_rest() {
     if (meta::is_under_way(image_.relocation())) {
       sick_ = true;
-      const std::string obstacle = relocation_obstacle(image_);
+      const std::optional<std::string> obstacle =
+          unloaded_.empty() ? relocation_obstacle(image_) : unloaded_.front().to_string();
       tell_broker(
           meta::kNoBroker, proto::FINDING_KIND_RELOCATING,
-          "Groups and transactions move to other partitions, and their clients wait. " +
-              (obstacle.empty() ? "That ends by itself." : "It may be held up: " + obstacle + "."));
+          "Groups and transactions are moving to other partitions, and their clients wait. " +
+              (obstacle ? "The move may be blocked: " + *obstacle + "." : "No action is needed."));
     }
     tell(moving_, proto::FINDING_KIND_REASSIGNING,
-         count_of(moving_.finding.count(), "partition") +
-             " are on the move to other brokers. Wait, or cancel the reassignment.");
+         partitions_are(moving_) +
+             " being reassigned to other brokers. Wait, or cancel the reassignment.");
     tell(strange_, proto::FINDING_KIND_LEADER_NOT_PREFERRED,
-         count_of(strange_.finding.count(), "partition") +
-             " are not led by their preferred replica. That mends itself once it is in sync.");
+         partitions_are(strange_) +
+             " not led by the preferred replica. That replica is elected automatically once it is "
+             "in sync.");
   }
 
   const meta::Image& image_;
   const Settings& settings_;
+  std::vector<CoordinatorLoads::Unloaded> unloaded_;  // that have failed
   proto::ClusterHealthReply reply_;
   Group lost_;  // with the disk of the only one in sync
   Group offline_;
@@ -237,23 +265,29 @@ Decision<proto::MayRestartReply> may_restart(const proto::MayRestartRequest& req
     return out;
   }
   out.reply.set_yes(true);
-  each_partition_of(id, image, [&](const meta::Topic& topic, std::int32_t index, const auto& now) {
-    const std::string why = suffering(id, now, TopicRules::of(topic.configs, image, settings));
-    if (why.empty()) return;
-    out.reply.set_yes(false);
-    if (out.reply.reasons_size() >= kNamedMax) return;
-    auto* reason = out.reply.add_reasons();
-    reason->set_topic(topic.name);
-    reason->set_partition(index);
-    reason->set_message(why);
-  });
+  // Partitions that would be offline come first: the list may be cut short.
+  for (const bool offline : {true, false}) {
+    each_partition_of(id, image,
+                      [&](const meta::Topic& topic, std::int32_t index, const auto& now) {
+                        const std::string why =
+                            suffering(id, now, TopicRules::of(topic.configs, image, settings));
+                        if (why.empty() || why.contains("offline") != offline) return;
+                        out.reply.set_yes(false);
+                        if (out.reply.reasons_size() >= kNamedMax) return;
+                        auto* reason = out.reply.add_reasons();
+                        reason->set_topic(topic.name);
+                        reason->set_partition(index);
+                        reason->set_message(why);
+                      });
+  }
   return out;
 }
 
 Decision<proto::ClusterHealthReply> cluster_health(const proto::ClusterHealthRequest&,
                                                    const meta::Image& image,
-                                                   const Settings& settings) {
-  return {{}, Examination(image, settings).examine()};
+                                                   const Settings& settings,
+                                                   const CoordinatorLoads& loads) {
+  return {{}, Examination(image, settings, loads).examine()};
 }
 
 }  // namespace controller::cluster

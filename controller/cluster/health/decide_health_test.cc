@@ -44,6 +44,21 @@ TEST_F(Health, MayRestartWhileEnoughStay) {
   EXPECT_NE(may_restart(request, *image, settings).reply.error().code(), 0);
 }
 
+// Goal: a partition that would be offline is named even among more reasons than fit.
+TEST_F(Health, MayRestartNamesOfflinePartitionsFirst) {
+  for (int i = 0; i <= 100; ++i) {
+    const std::string topic = "t" + std::to_string(1000 + i);
+    create_on(topic, {{1, 2, 3}});
+    ASSERT_EQ(alter_isr(i < 100 ? isr_request({1, 2}, topic) : isr_request({1}, topic)),
+              ErrorCode::kNone);
+  }
+  proto::MayRestartRequest request;
+  request.set_broker_id(1);
+  const auto reply = may_restart(request, *image, settings).reply;
+  ASSERT_EQ(reply.reasons_size(), 100);
+  EXPECT_EQ(reply.reasons(0).topic(), "t1100");
+}
+
 // Goal: where waiting gains nothing, it is not asked for.
 TEST_F(Health, MayRestartWhereUnavoidable) {
   create_on("one", {{1}});

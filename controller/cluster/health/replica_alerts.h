@@ -1,0 +1,36 @@
+// What brokers last reported about replicas that need an operator: followers that refuse to
+// truncate committed records, and stray replicas. The active controller keeps this in memory only,
+// because every heartbeat repeats it. Pure.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <utility>
+#include <vector>
+
+#include "common/meta/image.h"
+#include "proto/controller.pb.h"
+
+namespace controller::cluster {
+
+class ReplicaAlerts {
+ public:
+  // Replaces what the broker reported before.
+  void take(const proto::HeartbeatRequest& request);
+  // Adds a finding for each report of a broker's present process. A diverged replica makes the
+  // cluster unhealthy, and a stray replica does not.
+  void add_to(proto::ClusterHealthReply& health, const meta::Image& image) const;
+
+ private:
+  struct Report {
+    base::BrokerEpoch epoch;
+    std::vector<std::pair<base::Uuid, std::int32_t>> diverged;
+    std::int32_t strays = 0;
+  };
+  static void add_diverged(proto::ClusterHealthReply& health, base::BrokerId broker,
+                           const Report& report, const meta::Image& image);
+
+  std::map<base::BrokerId, Report> reports_;
+};
+
+}  // namespace controller::cluster
