@@ -4,8 +4,9 @@
 #include <optional>
 #include <set>
 
-#include "controller/cluster/config_effects.h"
+#include "common/base/text.h"
 #include "controller/cluster/decide.h"
+#include "controller/cluster/topics/config_effects.h"
 #include "controller/cluster/verdict.h"
 
 namespace controller::cluster {
@@ -55,28 +56,13 @@ Verdict<Resource> find_resource(int type, const std::string& name, const meta::I
   }
 }
 
-std::vector<std::string> split_list(std::string_view text) {
-  std::vector<std::string> parts;
-  while (!text.empty()) {
-    const auto comma = text.find(',');
-    std::string_view part = text.substr(0, comma);
-    const auto first = part.find_first_not_of(" \t");
-    if (first != std::string_view::npos) {
-      parts.emplace_back(part.substr(first, part.find_last_not_of(" \t") - first + 1));
-    }
-    if (comma == std::string_view::npos) break;
-    text.remove_prefix(comma + 1);
+// APPEND and SUBTRACT drop empty items, which config::split_list() keeps.
+std::vector<std::string> non_empty_items(std::string_view list) {
+  std::vector<std::string> items;
+  for (const std::string_view part : base::split(list, ',')) {
+    if (const auto item = base::trim(part, " \t"); !item.empty()) items.emplace_back(item);
   }
-  return parts;
-}
-
-std::string join_list(const std::vector<std::string>& parts) {
-  std::string text;
-  for (const auto& each : parts) {
-    if (!text.empty()) text += ',';
-    text += each;
-  }
-  return text;
+  return items;
 }
 
 // The list after APPEND or SUBTRACT.
@@ -94,15 +80,15 @@ Verdict<std::string> edit_list(const Resource& resource, const std::string& key,
   } else if (rules.default_value) {
     before = rules.default_value(resource.kind, key);
   }
-  std::vector<std::string> parts = split_list(before);
-  for (const std::string& each : split_list(operand)) {
+  std::vector<std::string> parts = non_empty_items(before);
+  for (const std::string& each : non_empty_items(operand)) {
     if (!append) {
       std::erase(parts, each);
     } else if (std::ranges::find(parts, each) == parts.end()) {
       parts.push_back(each);
     }
   }
-  return join_list(parts);
+  return base::join(parts, ",");
 }
 
 Verdict<meta::Configs> apply_ops(const proto::IncrementalAlterConfigsRequest::Resource& request,
@@ -171,8 +157,10 @@ void add_records(proto::ConfigResource kind, const std::string& name, const meta
 }
 
 // One broker is to have its own value of what leaders and controllers must judge alike.
-std::optional<std::string> own_of_shared(const Resource& resource, const std::string& name,
-                                         const meta::Configs& after, const ConfigRules& rules) {
+std::optional<std::string> overrides_cluster_config(const Resource& resource,
+                                                    const std::string& name,
+                                                    const meta::Configs& after,
+                                                    const ConfigRules& rules) {
   if (resource.kind != proto::CONFIG_RESOURCE_BROKER || name.empty()) return std::nullopt;
   for (const auto& [key, value] : after) {
     const auto before = resource.current->find(key);
@@ -184,6 +172,21 @@ std::optional<std::string> own_of_shared(const Resource& resource, const std::st
     }
   }
   return std::nullopt;
+}
+
+// An earlier release may have stored a value that this one refuses. It stays in force, and does not
+// keep the other keys from being changed.
+std::optional<std::string> why_invalid(const Resource& resource, meta::Configs after,
+                                       const ConfigRules& rules) {
+  const meta::Configs& before = *resource.current;
+  if (!rules.validate || after == before) return std::nullopt;
+  if (rules.validate(resource.kind, before)) {
+    std::erase_if(after, [&](const auto& each) {
+      const auto found = before.find(each.first);
+      return found != before.end() && found->second == each.second;
+    });
+  }
+  return rules.validate(resource.kind, after);
 }
 
 // `next` makes the new overrides of one resource of the request.
@@ -205,17 +208,16 @@ Decision<proto::AlterConfigsReply> alter(const Request& request, const meta::Ima
       if (!resource) return std::unexpected(resource.error());
       Verdict<meta::Configs> configs = next(each, *resource);
       if (!configs) return std::unexpected(configs.error());
-      if (auto why = own_of_shared(*resource, each.name(), *configs, settings.config_rules)) {
+      if (auto why =
+              overrides_cluster_config(*resource, each.name(), *configs, settings.config_rules)) {
         return refuse(ErrorCode::kInvalidConfig, std::move(*why));
       }
-      if (settings.config_rules.validate && *configs != *resource->current) {
-        if (auto why = settings.config_rules.validate(resource->kind, *configs)) {
-          const bool of_brokers = resource->kind == proto::CONFIG_RESOURCE_BROKER;  // as in Kafka
-          return refuse(of_brokers ? ErrorCode::kInvalidRequest : ErrorCode::kInvalidConfig,
-                        std::move(*why));
-        }
+      if (auto why = why_invalid(*resource, *configs, settings.config_rules)) {
+        const bool of_brokers = resource->kind == proto::CONFIG_RESOURCE_BROKER;  // as in Kafka
+        return refuse(of_brokers ? ErrorCode::kInvalidRequest : ErrorCode::kInvalidConfig,
+                      std::move(*why));
       }
-      auto known = check_config_levels(resource->kind, *configs, image, settings.config_rules);
+      auto known = check_config_versions(resource->kind, *configs, image, settings.config_rules);
       if (!known) return known;
       if (!request.validate_only()) {
         add_records(resource->kind, each.name(), *resource->current, *configs, out.records);

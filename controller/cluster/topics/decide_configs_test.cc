@@ -1,3 +1,5 @@
+#include <utility>
+
 #include "common/meta/features.h"
 #include "controller/cluster/test_decide.h"
 
@@ -50,6 +52,19 @@ TEST_F(Configs, SomeAreTheSameForAllBrokers) {
             ErrorCode::kInvalidConfig);
   EXPECT_EQ(change(proto::CONFIG_RESOURCE_BROKER, "1", "own", 0, "2"), ErrorCode::kNone);
   EXPECT_EQ(change(proto::CONFIG_RESOURCE_BROKER, "", "shared", 0, "2"), ErrorCode::kNone);
+}
+
+// Goal: a value that an earlier release stored, and this one refuses, blocks no other change.
+// Method: store it without a judge, then change other keys, the key itself, and delete it.
+TEST_F(Configs, ValueStoredByAnEarlierReleaseBlocksNothing) {
+  auto judge = std::exchange(settings.config_rules.validate, nullptr);
+  ASSERT_EQ(change(4, "", "bad", 0, "v"), ErrorCode::kNone);
+  settings.config_rules.validate = std::move(judge);
+  EXPECT_EQ(change(4, "", "k", 0, "v"), ErrorCode::kNone);
+  EXPECT_EQ(image->cluster_configs(), (meta::Configs{{"bad", "v"}, {"k", "v"}}));
+  EXPECT_EQ(change(4, "", "bad", 0, "other"), ErrorCode::kInvalidRequest);
+  EXPECT_EQ(change(4, "", "bad", 1, nullptr), ErrorCode::kNone);
+  EXPECT_EQ(change(4, "", "bad", 0, "v"), ErrorCode::kInvalidRequest);
 }
 
 // Goal: APPEND and SUBTRACT work on lists, from the default on, without doubles.
