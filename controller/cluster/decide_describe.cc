@@ -1,6 +1,6 @@
 // What is there, as values to compare with what is wanted: for the operator.
 #include "common/meta/apply.h"
-#include "controller/cluster/movement.h"
+#include "controller/cluster/partitions/movement.h"
 #include "controller/cluster/verdict.h"
 
 namespace controller::cluster {
@@ -48,8 +48,8 @@ Decision<proto::DescribeTopicsReply> describe_topics(const proto::DescribeTopics
   }
   if (request.names_size() > kDescribedTopicsMax) {
     set_error(out.reply.mutable_error(),
-              {ErrorCode::kPolicyViolation,
-               "More than " + std::to_string(kDescribedTopicsMax) + " topics in one request."});
+              {ErrorCode::kPolicyViolation, "One request may describe at most " +
+                                                std::to_string(kDescribedTopicsMax) + " topics."});
     return out;
   }
   for (const std::string& name : request.names()) {

@@ -53,7 +53,7 @@ void Publisher::subscribe(std::int64_t have, std::shared_ptr<io::RpcSink> sink,
   const raft::Index known(have);
   if (known > image.offset()) {
     diag_.error(
-        "publisher", "a broker has metadata that this controller lost: sending ours",
+        "publisher", "a broker has newer metadata than this controller, which sends it a snapshot",
         {{"theirs", std::to_string(have)}, {"ours", std::to_string(image.offset().value())}});
   }
   if (known < log.snapshot().index || known < raft::Index(0) || known > image.offset()) {

@@ -53,7 +53,7 @@ void QuorumFounder::answered(raft::NodeId id, const std::optional<QuorumTranspor
       missing += (missing.empty() ? "" : ", ") + std::to_string(each.value()) +
                  (address ? " at " + address->to_string() : " (no address)");
     }
-    diag_.warn("quorum", "a new cluster begins when all controllers are there",
+    diag_.warn("quorum", "a new cluster is waiting for all of its controllers to start",
                {{"missing", missing}});
   }
   executor_.timers().set(again_, executor_.now() + kAskEvery);

@@ -140,12 +140,12 @@ void QuorumTransport::done(raft::NodeId id, const io::IoResult<std::string>& res
     to.queue_bytes = 0;
     to.snapshot.reset();
     to.level.reset();
-    if (!std::exchange(to.away, true)) diag_.warn("quorum", "controller not reached", details);
+    if (!std::exchange(to.away, true)) diag_.warn("quorum", "a controller is unreachable", details);
     return;
   }
   to.level = meta::level_told(reply.level());
   if (std::exchange(to.away, false)) {
-    diag_.info("quorum", "controller reached again", {details[0], details[1]});
+    diag_.info("quorum", "a controller is reachable again", {details[0], details[1]});
   }
   pump(id);
 }

@@ -56,7 +56,7 @@ class QuorumTransport : public std::enable_shared_from_this<QuorumTransport> {
   std::optional<io::Address> address_of(raft::NodeId id) const;
 
   // The level of moldau.version that this one tells the others.
-  void tell_level(std::int16_t level) { level_ = level; }
+  void advertise_feature_version(std::int16_t level) { level_ = level; }
   // The level of moldau.version that a member knows; nothing while it does not answer.
   std::optional<std::int16_t> level_of(raft::NodeId id) const;
 

@@ -82,7 +82,7 @@ void RaftNode::begin() {
         [this](std::optional<raft::Membership> members) { found(std::move(members)); });
     return founder_->start();
   }
-  diag_.info("quorum", "the log is empty: waiting to be taken in",
+  diag_.info("quorum", "the metadata log is empty; this controller waits to be added to the quorum",
              {{"directory", config_.directory.to_string()}});
 }
 
@@ -90,13 +90,15 @@ void RaftNode::found(std::optional<raft::Membership> members) {
   if (!running() || raft_->log().members()) return;
   if (!members) {
     // Its own part of the cluster's log is gone: it votes again when the leader has let it.
-    diag_.warn("quorum", "the disk is empty, but the cluster exists: waiting to be taken in",
-               {{"directory", config_.directory.to_string()}});
+    diag_.warn(
+        "quorum",
+        "the disk is empty, but the cluster exists; this controller waits to rejoin the quorum",
+        {{"directory", config_.directory.to_string()}});
     return;
   }
   if (members->members.size() > 1) {
     if (raft_->log().last_index() > raft::Index(0)) return;
-    diag_.info("quorum", "founding a cluster",
+    diag_.info("quorum", "the controllers are creating a new cluster",
                {{"controllers", std::to_string(members->members.size())}});
   }
   step(raft::Found{std::move(*members)});

@@ -176,7 +176,8 @@ io::IoResult<void> RaftStore::read_back(std::uint64_t generation, Opened& out) {
     auto snapshot = wal::decode_snapshot(*snapshot_file);
     if (!snapshot || snapshot->index != scanned->header.snapshot_index ||
         snapshot->term != scanned->header.snapshot_term) {
-      return damaged(snapshot_path, "it is not the snapshot that it should be");
+      return damaged(snapshot_path,
+                     "the snapshot is damaged or is not the one that the log expects");
     }
     out.recovered.snapshot = std::move(*snapshot);
   }
@@ -203,7 +204,7 @@ io::IoResult<void> RaftStore::read_back(std::uint64_t generation, Opened& out) {
 
 io::IoResult<void> RaftStore::write(const std::optional<raft::HardState>& hard_state,
                                     std::span<const raft::Entry> entries) {
-  if (failed_) return io::io_failure(EIO, directory_ + ": failed before");
+  if (failed_) return io::io_failure(EIO, directory_ + " is offline after an earlier failure");
   base::Bytes frames;
   const auto add = [&](const wal::Frame& frame) {
     wal::append(frames, frame, generation_, end_ + frames.size(), durable_);
@@ -216,7 +217,7 @@ io::IoResult<void> RaftStore::write(const std::optional<raft::HardState>& hard_s
 }
 
 io::IoResult<void> RaftStore::sync() {
-  if (failed_) return io::io_failure(EIO, directory_ + ": failed before");
+  if (failed_) return io::io_failure(EIO, directory_ + " is offline after an earlier failure");
   if (MUTANT("store-skips-sync")) return {};
   if (auto synced = file_->sync_data(); !synced) return failure<void>(synced.error());
   durable_ = end_;
@@ -248,7 +249,7 @@ io::IoResult<void> RaftStore::start_segment(std::uint64_t generation,
 io::IoResult<void> RaftStore::checkpoint(const raft::Snapshot& snapshot,
                                          const raft::HardState& hard_state,
                                          std::span<const raft::Entry> entries) {
-  if (failed_) return io::io_failure(EIO, directory_ + ": failed before");
+  if (failed_) return io::io_failure(EIO, directory_ + " is offline after an earlier failure");
   CHECK(snapshot.index > raft::Index(0));
   CHECK(entries.empty() || entries.front().index == snapshot.index + 1);
   const std::string path =

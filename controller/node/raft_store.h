@@ -1,6 +1,6 @@
 // The metadata log on disk, behind the Raft core: one segment of frames and the snapshot that it
 // starts from. Blocking; one call at a time (the controller calls it through Executor::blocking).
-// Format: docs/metadata.md.
+// Format: docs/internals/metadata.md.
 //
 //   <20 digits>.snapshot   the image after entry N, named by N
 //   <20 digits>.wal        frames: header (with the disk's name), hard state, entries, members;

@@ -1,5 +1,5 @@
 // Frames of the metadata log's segments and the snapshot file, bytes <-> values. Pure. All numbers
-// are big-endian. docs/metadata.md draws them.
+// are big-endian. docs/internals/metadata.md draws them.
 #pragma once
 
 #include <cstdint>

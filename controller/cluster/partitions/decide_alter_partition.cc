@@ -3,7 +3,7 @@
 
 #include "common/base/mutant.h"
 #include "common/meta/apply.h"
-#include "controller/cluster/partition_change.h"
+#include "controller/cluster/partitions/partition_change.h"
 #include "controller/cluster/verdict.h"
 
 namespace controller::cluster {
@@ -23,7 +23,7 @@ Verdict<void> check_member(const proto::AlterPartitionRequest::Member& member,
   const base::BrokerId id(member.broker_id());
   const auto ineligible = [&](const std::string& why) {
     return refuse(ErrorCode::kIneligibleReplica,
-                  "Replica " + std::to_string(id.value()) + " cannot be in sync: " + why);
+                  "Replica " + std::to_string(id.value()) + " cannot join the ISR: " + why);
   };
   const meta::Broker* broker = image.broker(id);
   if (!broker) return ineligible("it is not registered.");
@@ -50,7 +50,8 @@ Verdict<void> check_epochs(const Asked& asked, base::BrokerId from, const meta::
   if (asked.leader_epoch() > partition.leader_epoch.value() ||
       asked.partition_epoch() > partition.partition_epoch) {
     // Who knows more than this controller has spoken with another one.
-    return refuse(ErrorCode::kNotController, name + " has not come that far here.");
+    return refuse(ErrorCode::kNotController,
+                  name + " has a newer epoch in the request than this controller knows.");
   }
   if (asked.leader_epoch() < partition.leader_epoch.value()) {
     return refuse(ErrorCode::kFencedLeaderEpoch,
@@ -79,13 +80,13 @@ Verdict<Replicas> check_isr(const Asked& asked, const meta::Topic& topic,
     const base::BrokerId id(member.broker_id());
     if (!contains(partition.replicas, id) || contains(isr, id)) {
       return refuse(ErrorCode::kInvalidRequest, "Broker " + std::to_string(id.value()) +
-                                                    " is no replica of " + name +
+                                                    " is not a replica of " + name +
                                                     ", or is named twice.");
     }
     isr.push_back(id);
   }
   if (!contains(isr, partition.leader)) {
-    return refuse(ErrorCode::kInvalidRequest, "The ISR of " + name + " lacks its leader.");
+    return refuse(ErrorCode::kInvalidRequest, "The ISR of " + name + " must include its leader.");
   }
   for (const auto& member : asked.isr()) {
     if (auto good = check_member(member, partition, image); !good) {
@@ -131,7 +132,8 @@ class Alteration {
     for (base::BrokerId each : change.isr) reply.add_isr(each.value());
     if (change.leader_epoch() != partition.leader_epoch) {
       return refuse(ErrorCode::kNewLeaderElected,
-                    name_of(*topic, asked.partition()) + " has another leader epoch by this.");
+                    name_of(*topic, asked.partition()) +
+                        " has a new leader epoch as a result of this change.");
     }
     return {};
   }

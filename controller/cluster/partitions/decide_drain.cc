@@ -2,7 +2,7 @@
 #include <algorithm>
 
 #include "common/meta/apply.h"
-#include "controller/cluster/movement.h"
+#include "controller/cluster/partitions/movement.h"
 #include "controller/cluster/verdict.h"
 
 namespace controller::cluster {
@@ -61,7 +61,7 @@ void tell_rest(base::BrokerId id, const meta::Image& image, const ReplicaSizes& 
   }
   if (!alone.empty()) {
     reply.add_obstacles(std::to_string(alone.size()) + " partition(s) have no leader: " +
-                        names_of(alone) + ". Start the brokers again that hold their data.");
+                        names_of(alone) + ". Restart the brokers that hold their data.");
   }
 }
 
@@ -117,9 +117,9 @@ Decision<proto::UnregisterBrokerReply> unregister_broker(
   });
   // The next broker of this id would be believed to have those records.
   if (request.keep_replicas() && !needed_by.empty()) {
-    return refused({ErrorCode::kInvalidRequest, name + " is among the last that have all of " +
-                                                    needed_by +
-                                                    ": start it, or move that partition first."});
+    return refused({ErrorCode::kInvalidRequest,
+                    name + " is one of the last brokers with all acknowledged records of " +
+                        needed_by + ": start it, or move that partition first."});
   }
   if (held > 0 && !request.keep_replicas()) {
     return refused({ErrorCode::kInvalidRequest,

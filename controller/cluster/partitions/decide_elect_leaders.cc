@@ -2,9 +2,10 @@
 // own accord so that preferred replicas lead again.
 #include <map>
 #include <set>
+#include <string_view>
 
-#include "controller/cluster/movement.h"
-#include "controller/cluster/partition_change.h"
+#include "controller/cluster/partitions/movement.h"
+#include "controller/cluster/partitions/partition_change.h"
 #include "controller/cluster/verdict.h"
 
 namespace controller::cluster {
@@ -25,7 +26,7 @@ Verdict<void> elect(Kind kind, const meta::Topic* topic, std::int32_t index,
   const bool done = kind == Kind::kPreferred ? partition.leader == partition.replicas.front()
                                              : partition.leader != meta::kNoBroker;
   if (done) {
-    return refuse(ErrorCode::kElectionNotNeeded, "The leader of " + name + " is as it should be.");
+    return refuse(ErrorCode::kElectionNotNeeded, "No election is needed for " + name + ".");
   }
   PartitionChange change(*topic, index);
   TopicRules rules = TopicRules::of(topic->configs, image, settings);
@@ -104,12 +105,13 @@ Decision<proto::ElectLeadersReply> elect_leaders(const proto::ElectLeadersReques
     }
     return out;
   }
-  std::set<std::pair<std::string, std::int32_t>> seen;
+  std::map<std::string_view, std::set<std::int32_t>> seen;
   for (const auto& each : request.topics()) {
     auto* topic = out.reply.add_topics();
     topic->set_name(each.name());
+    auto& seen_partitions = seen[each.name()];
     for (std::int32_t index : each.partitions()) {
-      if (!seen.insert({each.name(), index}).second) continue;
+      if (!seen_partitions.insert(index).second) continue;
       answer(topic, index,
              elect(kind, image.topic(each.name()), index, image, settings, out.records));
     }

@@ -1,6 +1,6 @@
 // Elections by request, reassignments, drains, preferred leaders.
-#include "controller/cluster/movement.h"
-#include "controller/cluster/partition_change.h"
+#include "controller/cluster/partitions/movement.h"
+#include "controller/cluster/partitions/partition_change.h"
 #include "controller/cluster/test_decide.h"
 
 namespace controller::cluster {
@@ -286,7 +286,7 @@ TEST_F(Movement, BalancesOntoANewBroker) {
   enroll(9);
   EXPECT_TRUE(image->balancing());
   EXPECT_TRUE(rebalance_step(*image, settings).empty()) << "it is not there yet";
-  EXPECT_EQ(rebalance({}, *image, settings).reply.waits_for(), "broker 9 is away");
+  EXPECT_EQ(rebalance({}, *image, settings).reply.waits_for(), "broker 9 is fenced");
   EXPECT_FALSE(beat(9).fenced());
   int rounds = 0;
   for (; image->balancing() && rounds < 50; ++rounds) {

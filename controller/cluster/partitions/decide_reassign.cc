@@ -1,9 +1,11 @@
 // Reassignments of replicas (KIP-455, KIP-860): begin, change, cancel, list. They are completed by
 // the leader's change of its ISR.
 #include <algorithm>
+#include <map>
 #include <set>
+#include <string_view>
 
-#include "controller/cluster/movement.h"
+#include "controller/cluster/partitions/movement.h"
 #include "controller/cluster/verdict.h"
 
 namespace controller::cluster {
@@ -11,6 +13,9 @@ namespace {
 
 using wire::ErrorCode;
 using Asked = proto::AlterPartitionReassignmentsRequest::Partition;
+
+// Each partition's error quotes the name, and no topic has a longer one.
+constexpr std::size_t kQuotedNameBytesMax = 249;
 
 std::unexpected<Refusal> bad_target(std::string why) {
   return refuse(ErrorCode::kInvalidReplicaAssignment,
@@ -50,7 +55,7 @@ Verdict<void> cancel(PartitionChange& change, const TopicRules& rules, const Ros
   if (isr.empty() && !rules.unclean) {
     return refuse(
         ErrorCode::kInvalidReplicaAssignment,
-        "The reassignment cannot be taken back: none of the replicas from before is in sync.");
+        "The reassignment cannot be cancelled, because none of the original replicas is in sync.");
   }
   change.isr = isr;
   if (isr.empty()) {
@@ -68,8 +73,9 @@ Verdict<void> alter(const std::string& name, const Asked& asked, bool same_facto
                     std::vector<proto::Record>& out) {
   const meta::Partition* partition = image.partition(name, asked.partition());
   if (!partition) {
-    return refuse(ErrorCode::kUnknownTopicOrPartition, "Unable to find partition " + name + ":" +
-                                                           std::to_string(asked.partition()) + ".");
+    return refuse(ErrorCode::kUnknownTopicOrPartition,
+                  "Unable to find partition " + name.substr(0, kQuotedNameBytesMax) + ":" +
+                      std::to_string(asked.partition()) + ".");
   }
   const meta::Topic& topic = *image.topic(name);
   const TopicRules rules = TopicRules::of(topic.configs, image, settings);
@@ -92,16 +98,18 @@ Decision<proto::AlterPartitionReassignmentsReply> alter_partition_reassignments(
     const proto::AlterPartitionReassignmentsRequest& request, const meta::Image& image,
     const Settings& settings) {
   Decision<proto::AlterPartitionReassignmentsReply> out;
-  std::set<std::pair<std::string, std::int32_t>> seen;
+  std::map<std::string_view, std::set<std::int32_t>> seen;
   for (const auto& topic : request.topics()) {
     auto* answered = out.reply.add_topics();
     answered->set_name(topic.name());
+    auto& seen_partitions = seen[topic.name()];
     for (const auto& asked : topic.partitions()) {
       auto* partition = answered->add_partitions();
       partition->set_partition(asked.partition());
       Verdict<void> verdict;
-      if (!seen.insert({topic.name(), asked.partition()}).second) {
-        verdict = refuse(ErrorCode::kInvalidRequest, "The partition is named twice.");
+      if (!seen_partitions.insert(asked.partition()).second) {
+        verdict = refuse(ErrorCode::kInvalidRequest,
+                         "The partition appears more than once in the request.");
       } else {
         verdict = alter(topic.name(), asked, request.refuse_replication_factor_change(), image,
                         settings, out.records);

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "common/base/mutant.h"
-#include "controller/cluster/movement.h"
+#include "controller/cluster/partitions/movement.h"
 #include "controller/cluster/verdict.h"
 
 namespace controller::cluster {
@@ -22,7 +22,8 @@ std::string waits_for(const meta::Image& image) {
   for (const auto& [id, broker] : image.brokers()) {
     if (broker->live()) continue;
     if (MUTANT("balance-never-waits")) continue;
-    return "broker " + std::to_string(id.value()) + (broker->fenced ? " is away" : " is ending");
+    return "broker " + std::to_string(id.value()) +
+           (broker->fenced ? " is fenced" : " is shutting down");
   }
   int behind = 0;
   for (const auto& [name, topic] : image.topics()) {

@@ -2,7 +2,7 @@
 #include <set>
 
 #include "controller/cluster/decide.h"
-#include "controller/cluster/topic_rules.h"
+#include "controller/cluster/topics/topic_rules.h"
 #include "controller/cluster/verdict.h"
 
 namespace controller::cluster {
@@ -14,7 +14,7 @@ Verdict<std::vector<proto::Record>> grow(const proto::CreatePartitionsRequest::T
                                          const meta::Image& image, base::Random& random) {
   const meta::Topic* topic = image.topic(request.name());
   if (!topic) {
-    return refuse(ErrorCode::kUnknownTopicOrPartition, "No such topic or partition is known.");
+    return refuse(ErrorCode::kUnknownTopicOrPartition, "The topic or partition does not exist.");
   }
   const auto have = static_cast<std::int32_t>(topic->partitions.size());
   if (request.count() == have) {
@@ -79,13 +79,15 @@ Decision<proto::CreatePartitionsReply> create_partitions(
     auto* reply = out.reply.add_topics();
     reply->set_name(topic.name());
     if (times[topic.name()] > 1) {
-      set_error(reply->mutable_error(), {ErrorCode::kInvalidRequest, "The topic is named twice."});
+      set_error(reply->mutable_error(),
+                {ErrorCode::kInvalidRequest, "The topic appears more than once in the request."});
       continue;
     }
     if (asked > kPartitionsPerRequestMax) {
       set_error(reply->mutable_error(),
-                {ErrorCode::kPolicyViolation, "One request may make no more partitions than " +
-                                                  std::to_string(kPartitionsPerRequestMax) + "."});
+                {ErrorCode::kPolicyViolation,
+                 "The number of partitions that one request creates must not exceed " +
+                     std::to_string(kPartitionsPerRequestMax) + "."});
       continue;
     }
     auto records = grow(topic, image, random);

@@ -3,7 +3,7 @@
 
 #include "common/meta/apply.h"
 #include "controller/cluster/decide.h"
-#include "controller/cluster/topic_rules.h"
+#include "controller/cluster/topics/topic_rules.h"
 #include "controller/cluster/verdict.h"
 
 namespace controller::cluster {
@@ -34,7 +34,7 @@ Verdict<meta::Configs> read_configs(const proto::CreateTopicsRequest::Topic& top
     }
   }
   auto known =
-      check_config_levels(proto::CONFIG_RESOURCE_TOPIC, configs, image, settings.config_rules);
+      check_config_versions(proto::CONFIG_RESOURCE_TOPIC, configs, image, settings.config_rules);
   if (!known) return std::unexpected(known.error());
   return configs;
 }
@@ -43,11 +43,11 @@ Verdict<std::vector<Replicas>> read_assignments(const proto::CreateTopicsRequest
                                                 const meta::Image& image) {
   if (topic.replication_factor() != -1) {
     return refuse(ErrorCode::kInvalidRequest,
-                  "With an assignment of its own a topic's replication factor must be -1.");
+                  "With a manual replica assignment, the replication factor must be -1.");
   }
   if (topic.partitions() != -1) {
     return refuse(ErrorCode::kInvalidRequest,
-                  "With an assignment of its own a topic's number of partitions must be -1.");
+                  "With a manual replica assignment, the number of partitions must be -1.");
   }
   std::map<std::int32_t, Replicas> by_partition;
   std::size_t count = 0;
@@ -67,7 +67,7 @@ Verdict<std::vector<Replicas>> read_assignments(const proto::CreateTopicsRequest
   if (by_partition.begin()->first != 0 ||
       by_partition.rbegin()->first != static_cast<std::int32_t>(by_partition.size()) - 1) {
     return refuse(ErrorCode::kInvalidReplicaAssignment,
-                  "The assigned partitions must count up from 0.");
+                  "The assigned partitions must be numbered consecutively from 0.");
   }
   std::vector<Replicas> partitions;
   for (auto& [index, replicas] : by_partition) partitions.push_back(std::move(replicas));
@@ -102,7 +102,7 @@ Verdict<Planned> plan(const proto::CreateTopicsRequest::Topic& topic, const meta
   if (auto good = check_topic_name(topic.name()); !good) return std::unexpected(good.error());
   // Kafka's own name for the log that is ours here.
   if (topic.name() == "__cluster_metadata") {
-    return refuse(ErrorCode::kTopicAuthorizationFailed, "the name is reserved");
+    return refuse(ErrorCode::kTopicAuthorizationFailed, "The topic name is reserved.");
   }
   if (image.topic(topic.name())) {
     return refuse(ErrorCode::kTopicAlreadyExists, "Topic '" + topic.name() + "' already exists.");
@@ -176,13 +176,15 @@ Decision<proto::CreateTopicsReply> create_topics(const proto::CreateTopicsReques
     auto* reply = out.reply.add_topics();
     reply->set_name(topic.name());
     if (times[topic.name()] > 1) {
-      set_error(reply->mutable_error(), {ErrorCode::kInvalidRequest, "The topic is named twice."});
+      set_error(reply->mutable_error(),
+                {ErrorCode::kInvalidRequest, "The topic appears more than once in the request."});
       continue;
     }
     if (too_many) {
       set_error(reply->mutable_error(),
-                {ErrorCode::kPolicyViolation, "One request may make no more partitions than " +
-                                                  std::to_string(kPartitionsPerRequestMax) + "."});
+                {ErrorCode::kPolicyViolation,
+                 "The number of partitions that one request creates must not exceed " +
+                     std::to_string(kPartitionsPerRequestMax) + "."});
       continue;
     }
     auto planned = plan(topic, image, settings, random);

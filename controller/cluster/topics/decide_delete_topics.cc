@@ -28,13 +28,14 @@ Decision<proto::DeleteTopicsReply> delete_topics(const proto::DeleteTopicsReques
                 topic.has_topic_id()
                     ? Refusal{wire::ErrorCode::kUnknownTopicId, "No topic has this id."}
                     : Refusal{wire::ErrorCode::kUnknownTopicOrPartition,
-                              "No such topic or partition is known."});
+                              "The topic or partition does not exist."});
       continue;
     }
     if (times[found->id] > 1) {
-      set_error(reply->mutable_error(), {wire::ErrorCode::kInvalidRequest,
-                                         topic.has_topic_id() ? "The topic id is given twice."
-                                                              : "The topic is named twice."});
+      set_error(reply->mutable_error(),
+                {wire::ErrorCode::kInvalidRequest,
+                 topic.has_topic_id() ? "The topic ID appears more than once in the request."
+                                      : "The topic appears more than once in the request."});
       continue;
     }
     reply->set_name(found->name);

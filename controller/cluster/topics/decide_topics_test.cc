@@ -46,7 +46,7 @@ TEST_F(Decide, ChecksPartitionsAndReplicationFactor) {
   EXPECT_EQ(create(create_request("a", 1, -2)), ErrorCode::kInvalidReplicationFactor);
   EXPECT_EQ(create(create_request("a", 1, 3)), ErrorCode::kInvalidReplicationFactor);
   EXPECT_NE(last_message.find("3"), std::string::npos);
-  EXPECT_NE(last_message.find("draining: 1."), std::string::npos);
+  EXPECT_NE(last_message.find("draining is 1."), std::string::npos);
   EXPECT_EQ(create(create_request("a", 10'001, 1)), ErrorCode::kPolicyViolation);
   EXPECT_EQ(image->topics().size(), 0u);
   EXPECT_EQ(create(create_request("a", 3, 1)), ErrorCode::kNone);
@@ -58,7 +58,7 @@ TEST_F(Decide, ChecksPartitionsAndReplicationFactor) {
 // Goal: without a live broker nothing can be placed.
 TEST_F(Decide, NeedsABroker) {
   EXPECT_EQ(create(create_request("a", -1, -1)), ErrorCode::kInvalidReplicationFactor);
-  EXPECT_NE(last_message.find("draining: 0."), std::string::npos);
+  EXPECT_NE(last_message.find("draining is 0."), std::string::npos);
 }
 
 // Goal: while brokers are restarted a topic can be made with replicas on those that are away: they

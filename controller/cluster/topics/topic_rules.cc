@@ -1,4 +1,4 @@
-#include "controller/cluster/topic_rules.h"
+#include "controller/cluster/topics/topic_rules.h"
 
 #include <algorithm>
 #include <set>
@@ -77,10 +77,11 @@ Verdict<std::vector<Replicas>> place_replicas(std::size_t partitions,
   }
   const std::size_t live = candidates.size();
   if (live == 0 || live + away.size() < replication_factor) {
-    return refuse(wire::ErrorCode::kInvalidReplicationFactor,
-                  "A replication factor of " + std::to_string(replication_factor) +
-                      " needs as many brokers; live and not draining: " + std::to_string(live) +
-                      ".");
+    return refuse(
+        wire::ErrorCode::kInvalidReplicationFactor,
+        "A replication factor of " + std::to_string(replication_factor) +
+            " needs at least that many brokers, but the number that are live and not draining is " +
+            std::to_string(live) + ".");
   }
   // Use offline brokers only for replicas that live ones cannot hold. As in Kafka, topics can be
   // made while brokers are restarted.
