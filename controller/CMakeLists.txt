@@ -1,2 +1,6 @@
-moldau_library(controller SOURCES controller.cc quorum_services.cc services.cc DEPS controller_node cluster raft meta proto io base)
-moldau_test(controller_test SOURCES controller_test.cc liveness_test.cc quorum_test.cc DEPS controller control sim_world sim_disk)
+moldau_library(controller
+  SOURCES controller.cc quorum_services.cc services.cc
+  DEPS controller_node cluster raft meta proto io base)
+moldau_test(controller_test
+  SOURCES controller_test.cc liveness_test.cc quorum_test.cc
+  DEPS controller control sim_world sim_disk)

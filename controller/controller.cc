@@ -5,6 +5,7 @@
 
 #include "common/base/check.h"
 #include "common/meta/apply.h"
+#include "controller/cluster/security/access_secret.h"
 #include "controller/core.h"
 
 namespace controller {
@@ -45,7 +46,7 @@ void Controller::Core::connect_quorum() {
   transport_ =
       std::make_shared<QuorumTransport>(seams_.executor, seams_.diag, raft::NodeId(config_.node_id),
                                         seams_.connect, config_.endpoints);
-  transport_->tell_level(config_.level_max);
+  transport_->advertise_feature_version(config_.level_max);
 }
 
 // Not a word from a leader yet: says who would have to be there.
@@ -67,12 +68,18 @@ void Controller::Core::remind() {
 void Controller::Core::lock_then_open() {
   auto result = std::make_shared<io::IoResult<void>>();
   auto lock = std::make_shared<std::shared_ptr<io::DirectoryLock>>();
+  disk_ = std::make_shared<io::ReserveDisk>(
+      seams_.disk, directory_, [&diag = seams_.diag, directory = directory_] {
+        diag.warn("controller", "the disk is full, so the metadata log uses reserved space",
+                  {{"directory", directory}});
+      });
   seams_.executor.blocking(
-      [result, lock, &disk = seams_.disk, directory = directory_] {
-        if (*result = disk.make_directories(directory); !*result) return;
-        auto locked = disk.lock(directory);
+      [result, lock, disk = disk_, directory = directory_] {
+        if (*result = disk->make_directories(directory); !*result) return;
+        auto locked = disk->lock(directory);
         if (locked) {
           *lock = std::move(*locked);
+          disk->hold(disk->file_system(directory).value_or(io::FileSystem{}).headroom_bytes);
         } else {
           *result = std::unexpected(locked.error());
         }
@@ -95,7 +102,7 @@ void Controller::Core::open() {
   was_leading_ = false;
   // The member is owned by this object and silent after stop().
   member_ = std::make_shared<RaftNode>(
-      seams_.executor, seams_.disk, seams_.diag, std::move(raft_config), std::move(quorum),
+      seams_.executor, *disk_, seams_.diag, std::move(raft_config), std::move(quorum),
       seams_.random.split("raft " + std::to_string(++lives_)),
       RaftNode::Events{
           .committed = [this](const auto& entries) { on_committed(entries); },
@@ -127,7 +134,7 @@ void Controller::Core::on_committed(const std::vector<raft::Entry>& entries) {
   const meta::ImagePtr before = state_.committed();
   if (auto done = state_.commit(entries); !done) return broken(done.error());
   if (!before->cluster_id().is_zero() && before->level() < state_.committed()->level()) {
-    level_rose_ = true;
+    feature_version_rose_ = true;
     seams_.diag.info("controller",
                      "a level is finalized: earlier releases cannot run here any more",
                      {{"finalized", std::to_string(state_.committed()->level())}});
@@ -138,7 +145,7 @@ void Controller::Core::on_committed(const std::vector<raft::Entry>& entries) {
   answer_joining(false);
   if (ready() && !liveness_.leading()) {
     liveness_.lead(*state_.head());
-    tell_own_settings();
+    publish_own_settings();
     sizes_.clear(seams_.executor.now());
     balance_at_ = seams_.executor.now() + config_.leader_balance_interval;
     seams_.executor.timers().set(chores_, seams_.executor.now() + kChoresAfter);
@@ -149,7 +156,7 @@ void Controller::Core::on_committed(const std::vector<raft::Entry>& entries) {
 }
 
 // Brokers judge by these as this controller does, whatever their own files say.
-void Controller::Core::tell_own_settings() {
+void Controller::Core::publish_own_settings() {
   const meta::Configs& known = state_.head()->controller_configs();
   std::vector<proto::Record> records;
   for (const auto& [key, value] : config_.config_rules.for_all) {
@@ -192,6 +199,11 @@ void Controller::Core::on_role_changed() {
     base::Uuid id = config_.cluster_id;
     if (id.is_zero()) id = base::Uuid::random(random_);
     append(cluster::bootstrap(id, config_.level_max));
+  }
+  if (const auto users = cluster::add_initial_users(config_.initial_users, *state_.head());
+      !users.empty()) {
+    seams_.diag.info("audit", "the users of moldau.initial.users were created");
+    append(users);
   }
   if (const auto user = cluster::add_first_user(config_.first_user, *state_.head());
       !user.empty()) {
@@ -265,7 +277,7 @@ void Controller::Core::maybe_started() {
 void Controller::Core::maybe_checkpoint() {
   if (!member_ || member_->checkpointing()) return;
   // With a new level in the snapshot, an earlier release ends before it votes or writes.
-  const bool is_due = std::exchange(level_rose_, false) ||
+  const bool is_due = std::exchange(feature_version_rose_, false) ||
                       member_->stats().log_bytes >= config_.snapshot_after_bytes;
   if (!is_due) return;
   const meta::ImagePtr image = state_.committed();

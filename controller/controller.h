@@ -7,7 +7,7 @@
 // of the log, or for a new cluster those of Config::voters (controller/node/quorum_founder.h).
 //
 //   start -> recover (controller/node/raft_store.h) -> elect -> lead: decide, append, sync, commit,
-//   apply, reply, publish. docs/metadata.md draws it.
+//   apply, reply, publish. docs/internals/metadata.md draws it.
 #pragma once
 
 #include <cstdint>
@@ -28,7 +28,7 @@
 #include "common/io/executor.h"
 #include "common/io/rpc.h"
 #include "common/meta/image.h"
-#include "controller/cluster/config_rules.h"
+#include "controller/cluster/topics/config_rules.h"
 #include "controller/node/quorum_transport.h"
 
 namespace controller {
@@ -73,6 +73,10 @@ struct Config {
   cluster::ConfigRules config_rules;
   // Added by who begins to lead, if there is no such user.
   std::vector<proto::CredentialRecord> first_user;
+  // The same, but only in a cluster that has never had a user.
+  std::vector<proto::CredentialRecord> initial_users;
+  // Cannot be guessed. It becomes the cluster's secret once there are users, unless it is empty.
+  std::string secret;
   // This controller is of no use any more, after it had started: the process should end. Unset:
   // it stays, and refuses what would change the metadata.
   std::function<void(const std::string& why)> on_broken;

@@ -8,15 +8,19 @@
 #include <vector>
 
 #include "common/base/timer_wheel.h"
+#include "common/io/reserve_disk.h"
 #include "controller/cluster/decide.h"
+#include "controller/cluster/health/replica_alerts.h"
+#include "controller/cluster/partitions/replica_sizes.h"
 #include "controller/cluster/relocation.h"
-#include "controller/cluster/replica_sizes.h"
 #include "controller/cluster/verdict.h"
 #include "controller/controller.h"
+#include "controller/node/arrivals.h"
 #include "controller/node/liveness.h"
 #include "controller/node/publisher.h"
 #include "controller/node/raft_node.h"
 #include "controller/node/state.h"
+#include "proto/methods.h"
 
 namespace controller {
 
@@ -72,7 +76,7 @@ class Controller::Core : public std::enable_shared_from_this<Core> {
   void on_committed(const std::vector<raft::Entry>& entries);
   void on_installed(const raft::Snapshot& snapshot);
   void on_role_changed();
-  void tell_own_settings();
+  void publish_own_settings();
   void on_failed(const io::IoError& error);
   void broken(const std::string& why);
   void maybe_started();
@@ -93,7 +97,7 @@ class Controller::Core : public std::enable_shared_from_this<Core> {
   // The session of a broker ended.
   void fence(base::BrokerId broker, Liveness::End how);
   cluster::Sessions sessions() const;
-  cluster::MemberLevels levels() const;
+  cluster::MemberVersions levels() const;
   cluster::Decision<proto::HeartbeatReply> heartbeat(const proto::HeartbeatRequest& request);
   cluster::Decision<proto::RegisterBrokerReply> register_broker(
       const proto::RegisterBrokerRequest& request);
@@ -114,8 +118,8 @@ class Controller::Core : public std::enable_shared_from_this<Core> {
   void chores();
   void subscribe(const proto::MetadataRequest& request, std::shared_ptr<io::RpcSink> sink);
   void serve_waiting_subscriptions();
-  template <class Request, class Decide>
-  void serve_method(const char* method, Decide decide);
+  template <class Request, class Reply, class Decide>
+  void serve_method(proto::Method<Request, Reply> method, Decide decide);
   template <class Request, class Decide>
   void answer(const std::string& bytes, Decide& decide, io::RpcReply reply);
 
@@ -125,10 +129,13 @@ class Controller::Core : public std::enable_shared_from_this<Core> {
   cluster::Settings settings_;
   std::string directory_;
   std::shared_ptr<io::DirectoryLock> lock_;
+  // The metadata log goes on in reserved space, since a full disk is freed by changing metadata.
+  std::shared_ptr<io::ReserveDisk> disk_;
   State state_;
   Publisher publisher_;
   Liveness liveness_;
   cluster::ReplicaSizes sizes_;  // while it leads
+  cluster::ReplicaAlerts alerts_;
   cluster::RelocationReports relocation_;
   std::shared_ptr<QuorumTransport> transport_;  // null: solitary
   std::shared_ptr<RaftNode> member_;
@@ -138,7 +145,7 @@ class Controller::Core : public std::enable_shared_from_this<Core> {
   Done start_done_;
   std::uint64_t lives_ = 0;
   bool was_leading_ = false;
-  bool level_rose_ = false;  // since the last snapshot
+  bool feature_version_rose_ = false;  // since the last snapshot
   bool stopping_ = false;
   std::move_only_function<void()> stop_done_;
   bool failed_ = false;
@@ -150,6 +157,7 @@ class Controller::Core : public std::enable_shared_from_this<Core> {
   base::Timer reopen_;
   base::Timer chores_;
   base::Instant balance_at_{};
+  Arrivals arrivals_;
   base::Timer remind_;  // while start() has not finished
   base::Timer join_limit_;
   base::Timer hand_over_;  // the time that a successor has

@@ -1,11 +1,14 @@
 // The controller's services: a request is decided against the log's end, its records are appended,
 // and the reply leaves once they are committed.
+#include <algorithm>
 #include <utility>
 
 #include "common/base/check.h"
+#include "common/meta/access.h"
 #include "common/meta/apply.h"
 #include "common/meta/features.h"
-#include "controller/cluster/partition_change.h"
+#include "controller/cluster/partitions/partition_change.h"
+#include "controller/cluster/security/access_secret.h"
 #include "controller/cluster/verdict.h"
 #include "controller/core.h"
 #include "controller/node/wal_format.h"
@@ -43,7 +46,7 @@ std::uint64_t unclean_elections(const std::vector<proto::Record>& records,
 }  // namespace
 
 raft::Index Controller::Core::append(const std::vector<proto::Record>& records) {
-  CHECK(cluster::fit_level(records, *state_.head()));
+  CHECK(cluster::fit_feature_version(records, *state_.head()));
   proto::RecordBatch batch;
   for (const auto& each : records) *batch.add_records() = each;
   unclean_elections_ += unclean_elections(records, *state_.head());
@@ -59,20 +62,20 @@ raft::Index Controller::Core::append(const std::vector<proto::Record>& records) 
   return index;
 }
 
-template <class Request, class Decide>
-void Controller::Core::serve_method(const char* method, Decide decide) {
-  using Reply = decltype(decide(std::declval<const Request&>()).reply);
-  seams_.rpc.serve(
-      method, [weak = weak_from_this(), decide](std::string request, io::RpcReply reply) mutable {
-        if (auto self = weak.lock()) {
-          self->template answer<Request>(request, decide, std::move(reply));
-        } else {
-          Reply out;
-          cluster::set_error(out.mutable_error(),
-                             {wire::ErrorCode::kNotController, "this controller has stopped"});
-          reply(out.SerializeAsString());
-        }
-      });
+template <class Request, class Reply, class Decide>
+void Controller::Core::serve_method(proto::Method<Request, Reply> method, Decide decide) {
+  static_assert(std::is_same_v<Reply, decltype(decide(std::declval<const Request&>()).reply)>);
+  seams_.rpc.serve(method.name, [weak = weak_from_this(), decide](std::string request,
+                                                                  io::RpcReply reply) mutable {
+    if (auto self = weak.lock()) {
+      self->template answer<Request>(request, decide, std::move(reply));
+    } else {
+      Reply out;
+      cluster::set_error(out.mutable_error(),
+                         {wire::ErrorCode::kNotController, "this controller has stopped"});
+      reply(out.SerializeAsString());
+    }
+  });
 }
 
 template <class Request, class Decide>
@@ -112,7 +115,7 @@ void Controller::Core::answer(const std::string& bytes, Decide& decide, io::RpcR
 
 cluster::Refusal Controller::Core::not_ready() const {
   if (disk_error_.empty()) {
-    return {wire::ErrorCode::kNotController, "this controller does not lead at present"};
+    return {wire::ErrorCode::kNotController, "this controller is not the active controller"};
   }
   // Another one leads, or will: whoever asks must look there.
   const auto code =
@@ -124,7 +127,8 @@ cluster::Refusal Controller::Core::not_ready() const {
 cluster::Refusal Controller::Core::lost() const {
   if (!disk_error_.empty() && solitary()) return not_ready();
   return {wire::ErrorCode::kRequestTimedOut,
-          "the leadership was lost before the change was committed: it may or may not come"};
+          "the controller lost its leadership before the change was committed, so the change may "
+          "or may not take effect"};
 }
 
 void Controller::Core::serve() {
@@ -143,97 +147,91 @@ void Controller::Core::serve() {
 }
 
 void Controller::Core::serve_admin() {
-  serve_method<proto::DescribeUserRequest>(
-      proto::methods::kDescribeUser,
-      [this](const auto& request) { return cluster::describe_user(request, *state_.head()); });
-  serve_method<proto::AlterAccessRequest>(
-      proto::methods::kAlterAccess,
-      [this](const auto& request) { return cluster::alter_access(request, *state_.head()); });
-  serve_method<proto::CreateTopicsRequest>(
-      proto::methods::kCreateTopics, [this](const auto& request) {
-        return cluster::create_topics(request, *state_.head(), settings_, random_);
-      });
-  serve_method<proto::DeleteTopicsRequest>(
-      proto::methods::kDeleteTopics,
-      [this](const auto& request) { return cluster::delete_topics(request, *state_.head()); });
-  serve_method<proto::CreatePartitionsRequest>(
-      proto::methods::kCreatePartitions, [this](const auto& request) {
-        return cluster::create_partitions(request, *state_.head(), random_);
-      });
-  serve_method<proto::IncrementalAlterConfigsRequest>(
-      proto::methods::kIncrementalAlterConfigs, [this](const auto& request) {
-        return cluster::incremental_alter_configs(request, *state_.head(), settings_);
-      });
-  serve_method<proto::AlterConfigsRequest>(
-      proto::methods::kAlterConfigs, [this](const auto& request) {
-        return cluster::alter_configs(request, *state_.head(), settings_);
-      });
-  serve_method<proto::UpdateFeaturesRequest>(
-      proto::methods::kUpdateFeatures, [this](const auto& request) {
-        return cluster::update_features(request, *state_.head(), levels(), settings_);
-      });
+  serve_method(proto::methods::kDescribeUser, [this](const auto& request) {
+    return cluster::describe_user(request, *state_.head());
+  });
+  serve_method(proto::methods::kAlterAccess, [this](const auto& request) {
+    auto decision = cluster::alter_access(request, *state_.head());
+    if (std::ranges::any_of(decision.records, &proto::Record::has_credential)) {
+      for (auto& each : cluster::add_cluster_secret(config_.secret, *state_.head()))
+        decision.records.push_back(std::move(each));
+    }
+    return decision;
+  });
+  serve_method(proto::methods::kCreateTopics, [this](const auto& request) {
+    return cluster::create_topics(request, *state_.head(), settings_, random_);
+  });
+  serve_method(proto::methods::kDeleteTopics, [this](const auto& request) {
+    return cluster::delete_topics(request, *state_.head());
+  });
+  serve_method(proto::methods::kCreatePartitions, [this](const auto& request) {
+    return cluster::create_partitions(request, *state_.head(), random_);
+  });
+  serve_method(proto::methods::kIncrementalAlterConfigs, [this](const auto& request) {
+    return cluster::incremental_alter_configs(request, *state_.head(), settings_);
+  });
+  serve_method(proto::methods::kAlterConfigs, [this](const auto& request) {
+    return cluster::alter_configs(request, *state_.head(), settings_);
+  });
+  serve_method(proto::methods::kUpdateFeatures, [this](const auto& request) {
+    return cluster::update_features(request, *state_.head(), levels(), settings_,
+                                    relocation_.loads);
+  });
 }
 
 void Controller::Core::serve_movement() {
-  serve_method<proto::ElectLeadersRequest>(
-      proto::methods::kElectLeaders, [this](const auto& request) {
-        return cluster::elect_leaders(request, *state_.head(), settings_);
-      });
-  serve_method<proto::AlterPartitionReassignmentsRequest>(
-      proto::methods::kAlterPartitionReassignments, [this](const auto& request) {
-        return cluster::alter_partition_reassignments(request, *state_.head(), settings_);
-      });
-  serve_method<proto::ListPartitionReassignmentsRequest>(
-      proto::methods::kListPartitionReassignments, [this](const auto& request) {
-        return cluster::list_partition_reassignments(request, *state_.head());
-      });
-  serve_method<proto::UnregisterBrokerRequest>(
-      proto::methods::kUnregisterBroker,
-      [this](const auto& request) { return cluster::unregister_broker(request, *state_.head()); });
-  serve_method<proto::DrainBrokerRequest>(
-      proto::methods::kDrainBroker, [this](const auto& request) {
-        sizes_.advance(seams_.executor.now());
-        return cluster::drain_broker(request, *state_.head(), settings_, sizes_);
-      });
-  serve_method<proto::ResumeBrokerRequest>(
-      proto::methods::kResumeBroker,
-      [this](const auto& request) { return cluster::resume_broker(request, *state_.head()); });
-  serve_method<proto::MayRestartRequest>(proto::methods::kMayRestart, [this](const auto& request) {
+  serve_method(proto::methods::kElectLeaders, [this](const auto& request) {
+    return cluster::elect_leaders(request, *state_.head(), settings_);
+  });
+  serve_method(proto::methods::kAlterPartitionReassignments, [this](const auto& request) {
+    return cluster::alter_partition_reassignments(request, *state_.head(), settings_);
+  });
+  serve_method(proto::methods::kListPartitionReassignments, [this](const auto& request) {
+    return cluster::list_partition_reassignments(request, *state_.head());
+  });
+  serve_method(proto::methods::kUnregisterBroker, [this](const auto& request) {
+    return cluster::unregister_broker(request, *state_.head());
+  });
+  serve_method(proto::methods::kDrainBroker, [this](const auto& request) {
+    sizes_.advance(seams_.executor.now());
+    return cluster::drain_broker(request, *state_.head(), settings_, sizes_);
+  });
+  serve_method(proto::methods::kResumeBroker, [this](const auto& request) {
+    return cluster::resume_broker(request, *state_.head());
+  });
+  serve_method(proto::methods::kMayRestart, [this](const auto& request) {
     return cluster::may_restart(request, *state_.head(), settings_);
   });
-  serve_method<proto::ClusterHealthRequest>(
-      proto::methods::kClusterHealth, [this](const auto& request) {
-        return cluster::cluster_health(request, *state_.head(), settings_);
-      });
-  serve_method<proto::DescribeTopicsRequest>(
-      proto::methods::kDescribeTopics,
-      [this](const auto& request) { return cluster::describe_topics(request, *state_.head()); });
-  serve_method<proto::DescribeClusterRequest>(
-      proto::methods::kDescribeCluster, [this](const auto& request) {
-        auto decision = cluster::describe_cluster(request, *state_.head());
-        decision.reply.set_level_known(cluster::known_to_all(*state_.head(), levels()));
-        return decision;
-      });
-  serve_method<proto::RebalanceRequest>(proto::methods::kRebalance, [this](const auto& request) {
+  serve_method(proto::methods::kClusterHealth, [this](const auto& request) {
+    auto decision = cluster::cluster_health(request, *state_.head(), settings_, relocation_.loads);
+    alerts_.add_to(decision.reply, *state_.head());
+    return decision;
+  });
+  serve_method(proto::methods::kDescribeTopics, [this](const auto& request) {
+    return cluster::describe_topics(request, *state_.head());
+  });
+  serve_method(proto::methods::kDescribeCluster, [this](const auto& request) {
+    auto decision = cluster::describe_cluster(request, *state_.head());
+    decision.reply.set_level_known(cluster::supported_by_all(*state_.head(), levels()));
+    return decision;
+  });
+  serve_method(proto::methods::kRebalance, [this](const auto& request) {
     sizes_.advance(seams_.executor.now());
     return cluster::rebalance(request, *state_.head(), settings_, sizes_);
   });
 }
 
 void Controller::Core::serve_brokers() {
-  serve_method<proto::AllocateProducerIdsRequest>(
-      proto::methods::kAllocateProducerIds, [this](const auto& request) {
-        return cluster::allocate_producer_ids(request, *state_.head());
-      });
-  serve_method<proto::RegisterBrokerRequest>(
-      proto::methods::kRegisterBroker,
-      [this](const auto& request) { return register_broker(request); });
-  serve_method<proto::HeartbeatRequest>(proto::methods::kHeartbeat,
-                                        [this](const auto& request) { return heartbeat(request); });
-  serve_method<proto::AlterPartitionRequest>(
-      proto::methods::kAlterPartition, [this](const auto& request) {
-        return cluster::alter_partition(request, *state_.head(), settings_);
-      });
+  serve_method(proto::methods::kAllocateProducerIds, [this](const auto& request) {
+    return cluster::allocate_producer_ids(request, *state_.head());
+  });
+  serve_method(proto::methods::kRegisterBroker,
+               [this](const auto& request) { return register_broker(request); });
+  serve_method(proto::methods::kHeartbeat,
+               [this](const auto& request) { return heartbeat(request); });
+  serve_method(proto::methods::kAlterPartition, [this](const auto& request) {
+    return cluster::alter_partition(request, *state_.head(), settings_);
+  });
 }
 
 cluster::Sessions Controller::Core::sessions() const {
@@ -243,9 +241,9 @@ cluster::Sessions Controller::Core::sessions() const {
           .overdue = [this](base::BrokerId id) { return liveness_.overdue(id); }};
 }
 
-cluster::MemberLevels Controller::Core::levels() const {
-  cluster::MemberLevels levels;
-  levels.broker = [this](base::BrokerId id) -> cluster::MemberLevels::Level {
+cluster::MemberVersions Controller::Core::levels() const {
+  cluster::MemberVersions levels;
+  levels.broker = [this](base::BrokerId id) -> cluster::MemberVersions::Level {
     const meta::Broker* broker = state_.head()->broker(id);
     // One that sends no heartbeats is part of this process.
     return broker != nullptr && !broker->heartbeats ? config_.level_max : liveness_.level(id);
@@ -277,10 +275,12 @@ cluster::Decision<proto::HeartbeatReply> Controller::Core::heartbeat(
     liveness_.heard(id, request.metadata_offset(), state_.committed()->offset().value());
     liveness_.told_level(id, meta::level_told(request.level()));
   }
+  alerts_.take(request);
   decision.reply.set_sizes_wanted(sizes_.take(request, *state_.head(), seams_.executor.now()));
   if (request.want_shutdown() && !decision.records.empty()) {
     liveness_.shutting_down(id, member_->raft().log().last_index().value() + 1);
   }
+  relocation_.loads.take(request);
   if (decision.records.empty()) relocation_.take(request, *state_.head(), decision.records);
   return decision;
 }
@@ -289,10 +289,10 @@ void Controller::Core::fence(base::BrokerId broker, Liveness::End how) {
   // It cannot be decided now: it has until the next time.
   if (!ready()) return liveness_.registered(broker);
   const bool silent = how == Liveness::End::kSilent;
-  const char* why = silent                          ? "no heartbeat came"
-                    : how == Liveness::End::kBehind ? "it does not apply the metadata: does one of "
-                                                      "its disks hang?"
-                                                    : "its subscription broke";
+  const char* why = silent                          ? "its heartbeats timed out"
+                    : how == Liveness::End::kBehind ? "it does not apply the metadata; one of "
+                                                      "its disks may be hanging"
+                                                    : "its metadata connection was closed";
   const auto records = cluster::fence_broker(broker, silent, *state_.head(), settings_);
   if (records.empty()) return;
   seams_.diag.warn("controller", "broker fenced",
@@ -306,7 +306,14 @@ void Controller::Core::fence(base::BrokerId broker, Liveness::End how) {
 // A little at a time, and only when nothing of the last time is still on its way.
 void Controller::Core::chores() {
   seams_.executor.timers().set(chores_, seams_.executor.now() + kChoresEvery);
+  if (ready()) arrivals_.observe(*state_.head(), seams_.executor.now());
   if (!ready() || state_.head() != state_.committed()) return;
+  // For the first user, and for users from before the feature version that has the secret.
+  if (const auto secret = cluster::add_cluster_secret(config_.secret, *state_.head());
+      !secret.empty() && !state_.head()->access()->credentials.empty()) {
+    append(secret);
+    return;
+  }
   if (const auto moves = cluster::drain_step(*state_.head(), settings_); !moves.empty()) {
     append(moves);
     return;
@@ -320,8 +327,11 @@ void Controller::Core::chores() {
   }
   if (seams_.executor.now() < balance_at_) return;
   balance_at_ = seams_.executor.now() + config_.leader_balance_interval;
-  if (const auto leaders = cluster::balance_step(*state_.head(), settings_); !leaders.empty()) {
-    seams_.diag.info("controller", "preferred leaders lead again",
+  auto leaders = cluster::balance_step(*state_.head(), settings_);
+  balance_at_ = arrivals_.hold_back(leaders, config_.leader_balance_interval, seams_.executor.now())
+                    .value_or(balance_at_);
+  if (!leaders.empty()) {
+    seams_.diag.info("controller", "preferred leaders were elected",
                      {{"partitions", std::to_string(leaders.size())}});
     append(leaders);
   }

@@ -1,5 +1,6 @@
 #include "controller/shell/controller_config.h"
 
+#include "common/auth/shared_password.h"
 #include "common/config/security_config.h"
 #include "common/host/entropy.h"
 #include "common/host/secret_file.h"
@@ -10,29 +11,43 @@ namespace controller::shell {
 
 namespace {
 
-std::vector<proto::CredentialRecord> first_user(const config::SecurityConfig& from) {
-  std::vector<proto::CredentialRecord> all;
-  const auto password = host::read_secret(from.first_password_file);
-  if (!password) return all;  // check_files() has told
+void add_credentials(const std::string& user, const std::string& password,
+                     std::vector<proto::CredentialRecord>& to) {
   for (const auto mechanism : {auth::Mechanism::kScramSha256, auth::Mechanism::kScramSha512}) {
-    auth::Credential credential{.mechanism = mechanism,
-                                .salt = auth::word_from(host::system_secret())};
-    credential.set_keys(credential.salted(*password));
-    all.push_back(meta::record_of(from.first_user, credential));
+    auth::Credential credential{
+        .mechanism = mechanism,
+        .salt = auth::as_own_salt(auth::base36_digest(host::system_secret()))};
+    credential.set_keys(credential.salted(password));
+    to.push_back(meta::record_of(user, credential));
   }
+}
+
+std::vector<proto::CredentialRecord> first_user(const config::BrokerConfig& from) {
+  std::vector<proto::CredentialRecord> all;
+  // If the file cannot be read, check_files() reports it.
+  if (const auto password = host::read_secret(from.security->first_password_file))
+    add_credentials(from.security->first_user, *password, all);
+  return all;
+}
+
+std::vector<proto::CredentialRecord> initial_users(const config::BrokerConfig& from) {
+  std::vector<proto::CredentialRecord> all;
+  const auto listed = config::BrokerLayers{.given = &from.given}.value("moldau.initial.users");
+  for (const std::string& each : config::split_list(listed.value_or("")))
+    add_credentials(each.substr(0, each.find(':')), each.substr(each.find(':') + 1), all);
   return all;
 }
 
 }  // namespace
 
-std::string check_files(const config::BrokerConfig& from) {
+std::expected<void, std::string> check_files(const config::BrokerConfig& from) {
   for (const char* key : {"moldau.first.user.password.file", "moldau.metrics.token.file"}) {
     const auto given = from.given.find(key);
     if (given == from.given.end() || given->second.value.empty()) continue;
     if (const auto secret = host::read_secret(given->second.value); !secret)
-      return key + (": " + secret.error());
+      return std::unexpected(key + (": " + secret.error()));
   }
-  return "";
+  return {};
 }
 
 Config controller_config(const config::BrokerConfig& from) {
@@ -48,7 +63,7 @@ Config controller_config(const config::BrokerConfig& from) {
     out.cluster_id = base::Uuid::parse(*from.cluster_id).value_or(base::Uuid{});
   }
   out.default_partitions = from.num_partitions;
-  // Only a factor that somebody asked for may fail for want of brokers.
+  // Only an explicitly configured factor may fail because there are too few brokers.
   if (from.given.contains("default.replication.factor")) {
     out.default_replication_factor = static_cast<std::int16_t>(from.default_replication_factor);
   }
@@ -58,7 +73,9 @@ Config controller_config(const config::BrokerConfig& from) {
           ? std::chrono::seconds(from.leader_imbalance_check_interval_seconds)
           : base::Duration::zero();
   out.balance_new_brokers = from.balance_new_brokers;
-  out.first_user = first_user(*from.security);
+  out.first_user = first_user(from);
+  out.initial_users = initial_users(from);
+  out.secret = host::system_secret();
   out.config_rules = config_rules(from.given);
   return out;
 }
