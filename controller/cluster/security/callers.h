@@ -1,4 +1,4 @@
-// Who may call which of a controller's methods, by the identity in its certificate.
+// Authorizes calls of a controller's methods by the identity in the caller's certificate.
 #pragma once
 
 #include <string>
@@ -7,7 +7,8 @@
 
 namespace controller::cluster {
 
-// Brokers check their clients' ACLs before they call for them.
+// A broker may make any administrative call, because it checks its client's ACLs before it forwards
+// one.
 bool may_call(const base::NodeIdentity& caller, const std::string& method,
               const std::string& request);
 

@@ -1,0 +1,117 @@
+#include "controller/cluster/security/audit_calls.h"
+
+#include <map>
+#include <string_view>
+#include <utility>
+
+#include "proto/methods.h"
+
+namespace controller::cluster {
+namespace {
+
+using Resources = std::vector<std::string>;
+
+std::string resource_of(const proto::AlterConfigsReply::Resource& resource) {
+  switch (resource.type()) {
+    case proto::CONFIG_RESOURCE_TOPIC:
+      return "Topic:" + resource.name();
+    case proto::CONFIG_RESOURCE_GROUP:
+      return "Group:" + resource.name();
+    default:
+      return "Broker:" + resource.name();
+  }
+}
+
+template <class Request, class Reply>
+Resources changed_by(const std::string& request_bytes, const std::string& reply_bytes) {
+  Request request;
+  Reply reply;
+  if (!request.ParseFromString(request_bytes) || !reply.ParseFromString(reply_bytes) ||
+      reply.has_error() || reply.offset() <= 0)
+    return {};
+  Resources all;
+  if constexpr (requires { reply.topics(0).has_error(); }) {
+    for (const auto& each : reply.topics()) {
+      if (!each.has_error()) all.push_back("Topic:" + each.name());
+    }
+  } else if constexpr (requires { reply.topics(); }) {
+    for (const auto& each : reply.topics()) all.push_back("Topic:" + each.name());
+  } else if constexpr (requires { reply.resources(); }) {
+    for (const auto& each : reply.resources()) {
+      if (!each.has_error()) all.push_back(resource_of(each));
+    }
+  } else if constexpr (requires { request.broker_id(); }) {
+    all.push_back("Broker:" + std::to_string(request.broker_id()));
+  } else if constexpr (requires { request.id(); }) {
+    all.push_back("Controller:" + std::to_string(request.id()));
+  } else {
+    all.push_back("Cluster:" + std::string(auth::kClusterName));
+  }
+  return all;
+}
+
+using ChangedBy = Resources (*)(const std::string&, const std::string&);
+
+template <class Request, class Reply>
+std::pair<std::string_view, ChangedBy> row_of(proto::Method<Request, Reply> method) {
+  return {method.name, changed_by<Request, Reply>};
+}
+
+const std::map<std::string_view, ChangedBy>& changing_methods() {
+  namespace methods = proto::methods;
+  static const std::map<std::string_view, ChangedBy> kMethods{
+      row_of(methods::kCreateTopics),
+      row_of(methods::kDeleteTopics),
+      row_of(methods::kCreatePartitions),
+      row_of(methods::kAlterConfigs),
+      row_of(methods::kIncrementalAlterConfigs),
+      row_of(methods::kUpdateFeatures),
+      row_of(methods::kElectLeaders),
+      row_of(methods::kAlterPartitionReassignments),
+      row_of(methods::kUnregisterBroker),
+      row_of(methods::kDrainBroker),
+      row_of(methods::kResumeBroker),
+      row_of(methods::kRebalance),
+      row_of(methods::kAddVoter),
+      row_of(methods::kRemoveVoter)};
+  return kMethods;
+}
+
+std::vector<meta::AuditEvent> audit_access(const std::string& request_bytes,
+                                           const std::string& reply_bytes,
+                                           const meta::Access& before) {
+  proto::AlterAccessRequest request;
+  proto::AlterAccessReply reply;
+  if (!request.ParseFromString(request_bytes) || !reply.ParseFromString(reply_bytes) ||
+      reply.has_error() || reply.offset() <= 0)
+    return {};
+  std::vector<meta::AuditEvent> all;
+  for (int i = 0; i < request.changes_size() && i < reply.results_size(); ++i) {
+    if (reply.results(i).has_error()) continue;
+    // The operator sends the whole desired state of a user each time.
+    const auto change = meta::without_repeats(request.changes(i), before);
+    for (auto& each : meta::audit_events(change, reply.results(i))) all.push_back(std::move(each));
+    for (const auto& each : meta::revoked_by(request.changes(i), before))
+      all.push_back(meta::revocation_event(each));
+  }
+  return all;
+}
+
+}  // namespace
+
+bool is_audited(const std::string& method) {
+  return method == proto::methods::kAlterAccess || changing_methods().contains(method);
+}
+
+std::vector<meta::AuditEvent> audit_call(const std::string& method, const std::string& request,
+                                         const std::string& reply, const meta::Access& before) {
+  if (method == proto::methods::kAlterAccess) return audit_access(request, reply, before);
+  std::vector<meta::AuditEvent> all;
+  const auto found = changing_methods().find(method);
+  if (found == changing_methods().end()) return all;
+  for (std::string& each : found->second(request, reply))
+    all.push_back({"change allowed", {{"api", method}, {"resource", std::move(each)}}});
+  return all;
+}
+
+}  // namespace controller::cluster

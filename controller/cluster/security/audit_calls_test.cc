@@ -1,0 +1,55 @@
+#include "controller/cluster/security/audit_calls.h"
+
+#include <gtest/gtest.h>
+
+#include <string>
+#include <vector>
+
+#include "proto/methods.h"
+
+namespace controller::cluster {
+namespace {
+
+using ResourceNames = std::vector<std::string>;
+
+template <class Request, class Reply>
+ResourceNames audited(proto::Method<Request, Reply> method, const Request& request, Reply reply) {
+  reply.set_offset(7);
+  ResourceNames resources;
+  for (const auto& event :
+       audit_call(method, request.SerializeAsString(), reply.SerializeAsString(), meta::Access())) {
+    EXPECT_EQ(event.details.at(0).second, method.name);
+    resources.push_back(event.details.at(1).second);
+  }
+  return resources;
+}
+
+// Goal: each changed resource is logged, and a failed one is not. Method: partly failed calls.
+TEST(AuditCalls, NamesOnlyWhatSucceeded) {
+  proto::CreateTopicsReply topics;
+  topics.add_topics()->set_name("a");
+  topics.add_topics()->mutable_error()->set_code(36);
+  EXPECT_EQ(audited(proto::methods::kCreateTopics, {}, topics), ResourceNames{"Topic:a"});
+  proto::AlterConfigsReply configs;
+  for (const auto type : {proto::CONFIG_RESOURCE_TOPIC, proto::CONFIG_RESOURCE_GROUP,
+                          proto::CONFIG_RESOURCE_BROKER}) {
+    auto* resource = configs.add_resources();
+    resource->set_type(type);
+    resource->set_name("1");
+  }
+  configs.mutable_resources(0)->mutable_error()->set_code(40);
+  EXPECT_EQ(audited(proto::methods::kIncrementalAlterConfigs, {}, configs),
+            (ResourceNames{"Group:1", "Broker:1"}));
+}
+
+// Goal: a call without a list of results names its node or the cluster. Method: one of each.
+TEST(AuditCalls, NamesTheSubjectOfTheRequest) {
+  proto::RemoveVoterRequest voter;
+  voter.set_id(3);
+  EXPECT_EQ(audited(proto::methods::kRemoveVoter, voter, {}), ResourceNames{"Controller:3"});
+  EXPECT_EQ(audited(proto::methods::kUpdateFeatures, {}, {}),
+            ResourceNames{"Cluster:kafka-cluster"});
+}
+
+}  // namespace
+}  // namespace controller::cluster
