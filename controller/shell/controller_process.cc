@@ -3,24 +3,29 @@
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
+#include <functional>
 #include <latch>
+#include <list>
 #include <utility>
 
+#include "common/config/http_tls.h"
 #include "common/config/security_config.h"
 #include "common/control/quorum_client.h"
 #include "common/host/descriptor_limit.h"
+#include "common/host/disk/posix_disk.h"
 #include "common/host/entropy.h"
-#include "common/host/grpc_rpc.h"
 #include "common/host/node_exit.h"
-#include "common/host/posix_disk.h"
-#include "common/host/reactor_pool.h"
-#include "common/host/shared_port.h"
-#include "common/host/signals.h"
-#include "common/host/socket_address.h"
-#include "common/host/tls_stream.h"
-#include "common/host/tls_watch.h"
-#include "controller/cluster/callers.h"
+#include "common/host/reactor/reactor_pool.h"
+#include "common/host/reactor/shared_port.h"
+#include "common/host/reactor/signals.h"
+#include "common/host/reactor/socket_address.h"
+#include "common/host/rpc/grpc_rpc.h"
+#include "common/host/tls/tls_hello.h"
+#include "common/host/tls/tls_net.h"
+#include "common/host/tls/tls_stream.h"
+#include "common/host/tls/tls_watch.h"
 #include "controller/controller.h"
+#include "controller/shell/audit.h"
 #include "controller/shell/controller_config.h"
 #include "controller/shell/controller_pages.h"
 #include "controller/shell/tool_session.h"
@@ -53,11 +58,12 @@ class Process {
                           .connect = [this](std::int32_t,
                                             const io::Address& address) { return dial(address); }},
                     with_end(controller_config(config))),
-        pages_(pool_, controller_, diag, config.metrics_kafka_names) {}
+        pages_(pool_, controller_, diag, config) {}
 
   int run() {
-    if (const std::string trouble = lock(); !trouble.empty())
-      return fail(trouble, host::kExitBadConfig);
+    if (const auto secured = set_up_security(); !secured)
+      return fail(secured.error(), host::kExitBadConfig);
+    certificates_.start(pages_.metrics());
     if (auto made = disk_.make_directories(config_.log_dirs.front()); !made) {
       return fail("log.dirs: " + made.error().what);
     }
@@ -80,31 +86,18 @@ class Process {
   }
 
  private:
-  std::string lock() {
-    if (std::string trouble = check_files(config_); !trouble.empty()) return trouble;
-    if (node_tls_ == config::NodeTls::kOff) return "";
+  std::expected<void, std::string> set_up_security() {
+    if (auto checked = check_files(config_); !checked) return checked;
+    if (const auto http = certificates_.add_http(config::http_tls(config_.given)); !http)
+      return std::unexpected(http.error());
+    if (node_tls_ == config::NodeTls::kOff) return {};
     const auto own =
         certificates_.add_node(config_.security->node_tls_folder, base::NodeRole::kController,
                                config_.node_id.value_or(0));
-    if (!own) return own.error();
+    if (!own) return std::unexpected(own.error());
     own_ = *own;
-    certificates_.start(pages_.metrics());
-    pages_.metrics().counter("moldau_controller_plain_calls_total",
-                             "Calls that came without TLS, while that is accepted.", {},
-                             plain_calls_);
-    grpc_.guard(std::bind_front(&Process::refusal, this));
-    return "";
-  }
-
-  std::optional<std::string> refusal(const std::optional<base::NodeIdentity>& caller,
-                                     const std::string& method, const std::string& request) {
-    if (!caller) plain_calls_.add();
-    if (caller ? cluster::may_call(*caller, method, request)
-               : node_tls_ != config::NodeTls::kRequire)
-      return std::nullopt;
-    const std::string who = caller ? caller->uri() : "nobody";
-    diag_.warn("audit", "denied", {{"principal", who}, {"api", method.substr(0, 100)}});
-    return who + " may not make this call of " + method;
+    audit_.guard(grpc_, pages_.metrics());
+    return {};
   }
 
   std::unique_ptr<io::RpcClient> dial(const io::Address& address) {
@@ -146,21 +139,29 @@ class Process {
   }
 
   // A request of Kafka's protocol begins with its size, so with 0. HTTP/2 begins with a letter.
+  // Over TLS, only gRPC offers ALPN.
   void serve(host::Descriptor socket, std::byte first) {
     // Descriptors are given lowest first. The metadata log must still get one.
     if (static_cast<std::size_t>(socket.get()) >
         std::min(kDescriptorsMax, host::share_descriptors().connections)) {
-      return diag_.warn("controller", "connection refused: too many are open");
+      return diag_.warn("controller", "connection rejected: too many connections are open");
     }
     const bool is_tls = first == host::kTlsHello;
-    if (node_tls_ == (is_tls ? config::NodeTls::kOff : config::NodeTls::kRequire)) {
+    if (is_tls && node_tls_ == config::NodeTls::kOff) {
       return diag_.warn(
           "controller",
-          is_tls ? "refused: TLS, but moldau.node.tls.location is not set" : "refused: no TLS",
+          "connection rejected: the peer uses TLS, but moldau.node.tls.location is not set",
           {{"peer", host::peer_address(socket.get()).to_string()}});
     }
-    if (first != std::byte{0}) return grpc_.adopt(socket.release(), is_tls);
-    pool_[0].adopt(socket.release(), [this](std::shared_ptr<io::Connection> connection) {
+    if (!is_tls && node_tls_ == config::NodeTls::kRequire) {
+      return audit_.failed_authentication("connection rejected: TLS is required",
+                                          host::peer_address(socket.get()).host);
+    }
+    const bool is_tool =
+        is_tls ? host::peek_hello(socket.get()).kind == host::Hello::Kind::kWithoutAlpn
+               : first == std::byte{0};
+    if (!is_tool) return grpc_.adopt(socket.release(), is_tls);
+    const auto accept = [this, is_tls](std::shared_ptr<io::Connection> connection) {
       control::QuorumClient::Addresses members;
       for (const auto& each : config_.controller_quorum_voters)
         members[each.id] = {each.address.host, each.address.port};
@@ -168,8 +169,13 @@ class Process {
       auto quorum = std::make_unique<control::QuorumClient>(
           pool_[0], random_.split("tool"), std::move(members),
           [this](std::int32_t, const io::Address& at) { return dial(at); });
-      return tool_session(std::move(connection), std::move(quorum), controller_, clock_);
-    });
+      return tool_session(std::move(connection), std::move(quorum), controller_, clock_,
+                          {.executor = is_tls ? &pool_[0] : nullptr,
+                           .on_failed = std::bind_front(&Audit::failed_handshake, &audit_),
+                           .unfinished = &unfinished_tools_});
+    };
+    // Every node of the cluster may describe the quorum (cluster::may_call).
+    pool_[0].adopt(socket.release(), host::offering({.nodes = is_tls ? own_ : nullptr}, accept));
   }
 
   void on_signal(int number) {
@@ -194,12 +200,13 @@ class Process {
   const config::NodeTls node_tls_ = config_.security->node_tls;
   host::TlsWatch certificates_{diag_};
   const host::TlsContext* own_ = nullptr;
-  base::Counter plain_calls_;
+  std::list<std::function<void()>> unfinished_tools_;
   host::PosixDisk disk_;
   host::ReactorPool pool_;
   host::GrpcServer grpc_;
   host::SharedPort port_;
   Controller controller_;
+  Audit audit_{diag_, controller_, node_tls_};
   ControllerPages pages_;
   io::Address grpc_address_;
   io::Address http_address_;

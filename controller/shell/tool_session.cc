@@ -1,7 +1,11 @@
 #include "controller/shell/tool_session.h"
 
+#include <optional>
+#include <utility>
+
 #include "common/control/quorum_description.h"
-#include "common/meta/features_told.h"
+#include "common/io/handshake_failure.h"
+#include "common/meta/api_features.h"
 #include "common/wire/frame.h"
 #include "common/wire/msg/api_versions_request.h"
 #include "common/wire/msg/api_versions_response.h"
@@ -18,6 +22,9 @@ constexpr std::int32_t kRequestBytesMax = 64 << 10;
 constexpr std::int8_t kControllerEndpoints = 2;
 constexpr std::int16_t kApiVersionsMax = 4;
 constexpr std::int16_t kDescribeMax = 2;
+// Few tools may be connected at once, so a peer without a certificate must not keep its place.
+constexpr std::chrono::seconds kToolHandshakeTimeout{10};
+constexpr std::size_t kUnfinishedHandshakesMax = 16;  // beyond that, the oldest is closed
 
 class ToolSession final : public io::ConnectionHandler {
  public:
@@ -28,6 +35,16 @@ class ToolSession final : public io::ConnectionHandler {
         controller_(controller),
         clock_(clock) {}
 
+  void await_handshake(ToolTls tls) {
+    tls.executor->timers().set(handshake_timer_, tls.executor->now() + kToolHandshakeTimeout);
+    tls_ = std::move(tls);
+    auto& unfinished = *tls_.unfinished;
+    if (unfinished.size() >= kUnfinishedHandshakesMax) std::exchange(unfinished.front(), nullptr)();
+    place_ = unfinished.insert(unfinished.end(),
+                               [this] { give_up("too many handshakes are unfinished"); });
+  }
+  void on_secured(const io::PeerIdentity&) override { end_handshake(); }
+
   std::size_t on_data(base::MutableBytes in) override {
     const auto frame = wire::parse_frame(in, kRequestBytesMax);
     if (frame.state == wire::FrameState::kIncomplete) return 0;
@@ -37,28 +54,51 @@ class ToolSession final : public io::ConnectionHandler {
     connection_->close();
     return in.size();
   }
-  void on_closed(const std::string&) override {
-    quorum_ = nullptr;  // with the call that is under way
+  void on_closed(const std::string& error) override {
+    if (place_ && !error.empty()) tls_.on_failed(error, connection_->peer().host);
+    end_handshake();
+    quorum_ = nullptr;  // This cancels a call that is under way.
     connection_ = nullptr;
   }
 
  private:
-  // False: it is no request that is served here.
+  void end_handshake() {
+    handshake_timer_.cancel();
+    if (place_) tls_.unfinished->erase(*place_);
+    place_.reset();
+  }
+
+  void give_up(const std::string& why) {
+    end_handshake();
+    tls_.on_failed(io::HandshakeFailure{why}.to_error(), connection_->peer().host);
+    connection_->close(/*after_flush=*/false);
+  }
+
+  // Returns false if the request is malformed or not served here.
   bool handle(base::BytesView payload) {
     wire::Reader in(payload);
     header_ = {};
     const bool is_read = wire::decode_request_header(in, header_) == wire::HeaderResult::kOk;
-    if (header_.api_key == wire::ApiVersionsRequest::kApiKey) return tell_versions(), true;
-    const auto is = [&](auto& request) {
+    if (header_.api_key == wire::ApiVersionsRequest::kApiKey) {
+      answer_api_versions();
+      return true;
+    }
+    const auto decodes = [&](auto& request) {
       return is_read && header_.api_key == request.kApiKey && header_.api_version >= 0 &&
              header_.api_version <= kDescribeMax && request.decode(in, header_.api_version);
     };
-    if (wire::DescribeClusterRequest request; is(request)) return describe(request), true;
-    if (wire::DescribeQuorumRequest request; is(request)) return describe(request), true;
+    if (wire::DescribeClusterRequest request; decodes(request)) {
+      describe(request);
+      return true;
+    }
+    if (wire::DescribeQuorumRequest request; decodes(request)) {
+      describe(request);
+      return true;
+    }
     return false;
   }
 
-  void tell_versions() {
+  void answer_api_versions() {
     wire::ApiVersionsResponse response;
     if (header_.api_version < 0 || header_.api_version > kApiVersionsMax) {
       response.error_code = ErrorCode::kUnsupportedVersion;
@@ -67,7 +107,7 @@ class ToolSession final : public io::ConnectionHandler {
     response.api_keys = {{wire::ApiVersionsRequest::kApiKey, 0, kApiVersionsMax},
                          {wire::DescribeQuorumRequest::kApiKey, 0, kDescribeMax},
                          {wire::DescribeClusterRequest::kApiKey, 0, kDescribeMax}};
-    meta::tell_features(*controller_.image(), header_.api_version, response);
+    meta::add_features(*controller_.image(), header_.api_version, response);
     answer(response);
   }
 
@@ -102,18 +142,20 @@ class ToolSession final : public io::ConnectionHandler {
 
   template <class Response>
   void ask_leader(auto fill) {
-    quorum_->call(proto::methods::kDescribeQuorum, "", std::chrono::seconds(5),
-                  [this, fill](const io::IoResult<std::string>& reply) {
-                    proto::DescribeQuorumReply quorum;
-                    Response response;
-                    if (reply && quorum.ParseFromString(*reply) && !quorum.has_error()) {
-                      fill(quorum, response);
-                    } else {
-                      response.error_code = ErrorCode::kNotController;
-                      response.error_message = "no controller leads: a majority must be there";
-                    }
-                    answer(response);
-                  });
+    quorum_->call(
+        proto::methods::kDescribeQuorum, "", std::chrono::seconds(5),
+        [this, fill](const io::IoResult<std::string>& reply) {
+          proto::DescribeQuorumReply quorum;
+          Response response;
+          if (reply && quorum.ParseFromString(*reply) && !quorum.has_error()) {
+            fill(quorum, response);
+          } else {
+            response.error_code = ErrorCode::kNotController;
+            response.error_message =
+                "there is no active controller: a majority of the controllers must be running";
+          }
+          answer(response);
+        });
   }
 
   void answer(const auto& response) {
@@ -130,16 +172,23 @@ class ToolSession final : public io::ConnectionHandler {
   std::unique_ptr<io::RpcClient> quorum_;
   const Controller& controller_;
   io::Clock& clock_;
-  wire::RequestHeader header_;  // of the request that is being answered
+  wire::RequestHeader header_;  // It belongs to the request that is being answered.
+  ToolTls tls_;
+  // It is set during the handshake.
+  std::optional<std::list<std::function<void()>>::iterator> place_;
+  base::Timer handshake_timer_{[this] { give_up("it timed out"); }};
 };
 
 }  // namespace
 
 std::shared_ptr<io::ConnectionHandler> tool_session(std::shared_ptr<io::Connection> connection,
                                                     std::unique_ptr<io::RpcClient> quorum,
-                                                    const Controller& controller,
-                                                    io::Clock& clock) {
-  return std::make_shared<ToolSession>(std::move(connection), std::move(quorum), controller, clock);
+                                                    const Controller& controller, io::Clock& clock,
+                                                    ToolTls tls) {
+  auto session =
+      std::make_shared<ToolSession>(std::move(connection), std::move(quorum), controller, clock);
+  if (tls.executor != nullptr) session->await_handshake(std::move(tls));
+  return session;
 }
 
 }  // namespace controller::shell
