@@ -1,7 +1,9 @@
 moldau_library(controller_rules SOURCES config_rules.cc controller_config.cc DEPS cluster controller config host_tls)
+moldau_library(controller_metrics SOURCES controller_metrics.cc DEPS controller_rules cluster controller config host)
 
 moldau_library(controller_process SOURCES controller_pages.cc controller_process.cc tool_session.cc
-  DEPS control controller_rules controller host host_grpc config)
+  audit.cc
+  DEPS control controller_metrics controller_rules controller host host_grpc config)
 
 add_executable(moldau-controller main.cc)
 target_link_libraries(moldau-controller PRIVATE controller_process host_node_main host_allocator)
