@@ -1,9 +1,9 @@
 // Checkpoints of many logs at once: what bounds how much recovery reads again.
 #include <gtest/gtest.h>
 
-#include "broker/log/recovery_debt.h"
+#include "broker/log/durability/upkeep.h"
+#include "broker/log/recovery/recovery_debt.h"
 #include "broker/log/test_log.h"
-#include "broker/log/upkeep.h"
 
 namespace broker {
 namespace {
@@ -73,6 +73,17 @@ TEST_F(CheckpointTest, MeetsFullAndFailingDisks) {
   disk.faults.fail_sync = disk.syncs();
   EXPECT_FALSE(run_together(third));
   EXPECT_EQ(third->state, Upkeep::State::kSkipped);
+}
+
+// Goal: a sync that fails for lack of space, as on a thin volume, is a failed sync.
+TEST_F(CheckpointTest, ASyncThatFindsNoSpaceHasFailed) {
+  open();
+  fill(3);
+  disk.on_operation = [&](std::string_view operation, const std::string&) {
+    if (operation == "sync_filesystem") disk.faults.fail_sync = disk.syncs();
+  };
+  disk.faults.fail_code = ENOSPC;
+  EXPECT_FALSE(run_together(log->take_checkpoint(1)));
 }
 
 // Goal: the limit is told once, by the append that reaches it, until the debt is paid.

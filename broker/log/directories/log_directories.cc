@@ -1,11 +1,11 @@
-#include "broker/log/log_directories.h"
+#include "broker/log/directories/log_directories.h"
 
 #include <algorithm>
 #include <cerrno>
 #include <span>
 #include <utility>
 
-#include "broker/log/failed_sync.h"
+#include "broker/log/durability/failed_sync.h"
 #include "common/base/check.h"
 #include "common/base/mutant.h"
 
@@ -34,6 +34,31 @@ void share_failed_sync_mark(io::Disk& disk, const LogDirectories::Left& left, st
     const auto found = LogDirectory::look_at(disk, each.path);
     if (found && found->clean_epoch.value() < 0) mark_failed_sync(disk, each.path);
   }
+}
+
+// The candidates other than `one`. New ones are created, so that their file system is known.
+std::vector<std::string> others_than(const LogDirectories::Candidate& one, io::Disk& disk,
+                                     const LogDirectories::Left& left) {
+  std::vector<std::string> paths;
+  for (const auto& each : left.candidates) {
+    if (&each != &one && !each.failure &&
+        (disk.exists(each.path) || disk.make_directories(each.path))) {
+      paths.push_back(each.path);
+    }
+  }
+  return paths;
+}
+
+void check_file_system(LogDirectory& directory, base::Diag& diag) {
+  const io::FileSystem& file_system = directory.sync_scope().file_system();
+  if (!directory.sync_scope().trusts_syncfs()) {
+    diag.info("log",
+              "syncfs is not trusted on this file system, so files are synced one by one and the "
+              "journal is not used",
+              {{"directory", directory.path()}, {"file_system", file_system.type}});
+  }
+  // A directory that was full before the restart is reported before the first write fails.
+  if (file_system.headroom_bytes > 0) (void)directory.try_space();
 }
 
 }  // namespace
@@ -104,7 +129,8 @@ io::IoResult<std::unique_ptr<LogDirectories>> LogDirectories::open(const Service
                            {.open_files_max = services.open_files_max / left.candidates.size(),
                             .new_id = each.id,
                             .home = &services.home,
-                            .flushing = {.clock = &services.clock}});
+                            .flushing = {.clock = &services.clock},
+                            .others = others_than(each, services.disk, left)});
     auto count = opened ? count_partitions(services.disk, each.path)
                         : io::IoResult<std::int64_t>(std::unexpected(opened.error()));
     if (!count) {
@@ -113,6 +139,7 @@ io::IoResult<std::unique_ptr<LogDirectories>> LogDirectories::open(const Service
       continue;
     }
     (*opened)->partition_count() = *count;
+    check_file_system(**opened, services.diag);
     out->directories_.push_back(std::move(*opened));
   }
   for (const auto& directory : out->directories_) {
@@ -123,7 +150,9 @@ io::IoResult<std::unique_ptr<LogDirectories>> LogDirectories::open(const Service
     }
   }
   for (const Unreadable& each : out->unreadable_) {
-    services.diag.error("log", "a log directory cannot be used: its partitions are out of service",
+    services.disk.note_offline(each.path);
+    services.diag.error("log",
+                        "a log directory cannot be opened, so it and its partitions are offline",
                         {{"directory", each.path}, {"error", each.error.what}});
   }
   if (out->directories_.empty()) return std::unexpected(out->unreadable_.front().error);
@@ -201,12 +230,13 @@ io::IoResult<LogDirectory*> LogDirectories::holding(const PartitionName& name,
     if (told == directory->id()) return directory;
   }
   if (told && is_out_of_reach(*told) && !MUTANT("takes-what-was-left-elsewhere")) {
-    return io::io_failure(EIO, "its log directory is out of service; what " + found[0]->path() +
-                                   " has of it is older");
+    return io::io_failure(
+        EIO, "its log directory is offline, and the copy in " + found[0]->path() + " is outdated");
   }
   if (found.size() == 1) return found.front();
   return io::io_failure(EEXIST, name.to_string() + " is in " + found[0]->path() + " and in " +
-                                    found[1]->path() + ": take one of them away");
+                                    found[1]->path() +
+                                    ". Stop the broker and move the outdated folder away");
 }
 
 std::vector<LogDirectory*> LogDirectories::leftovers(const PartitionName& name,

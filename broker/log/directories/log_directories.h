@@ -1,7 +1,8 @@
 // The log directories of one broker (log.dirs), each with its lock, its identity, its checkpoints
 // and its group commit. A partition is in one of them; a new one goes to the directory with the
 // fewest. A directory that cannot be read or written any more takes its own partitions out of
-// service and no others: docs/replication.md. Owned by the broker; what is open does not change.
+// service and no others: docs/internals/replication.md. Owned by the broker; what is open does not
+// change.
 //
 // Belongs to another node or cluster, in use, or malformed: that is a mistake of whoever started
 // this, and open() fails. A medium that fails while others do not is told by unreadable().
@@ -15,7 +16,7 @@
 #include <string_view>
 #include <vector>
 
-#include "broker/log/log_directory.h"
+#include "broker/log/directories/log_directory.h"
 #include "common/base/ids.h"
 #include "common/base/random.h"
 #include "common/base/uuid.h"

@@ -1,5 +1,5 @@
 // Several log directories of one broker.
-#include "broker/log/log_directories.h"
+#include "broker/log/directories/log_directories.h"
 
 #include <gtest/gtest.h>
 
@@ -311,6 +311,34 @@ TEST_F(Directories, AFailedSyncOfOneIsMendedInAll) {
   disk.kill_process();
   ASSERT_TRUE(open());
   EXPECT_TRUE(disk.clone(1)->read_file(path) == bytes);
+}
+
+// Goal: a failed sync marks the directories on its file system before anybody hears of it, and no
+// others. One that then ends cleanly has nothing to write again.
+TEST_F(Directories, AFailedSyncMarksItsFileSystemFirst) {
+  disk.traits.elsewhere = {"/b"};
+  ASSERT_TRUE(open());
+  std::string marked;
+  open_->all()[2]->health().on_failure([&](const io::IoError&) {
+    for (const std::string path : {"/a", "/b", "/c"}) {
+      if (disk.exists(path + "/.moldau-failed-sync")) marked += path;
+    }
+  });
+  open_->all()[2]->health().fail({EIO, "syncfs"});
+  EXPECT_EQ(marked, "/a/c");
+  ASSERT_TRUE(open_->all()[0]->close_clean(base::BrokerEpoch(1)));
+  EXPECT_FALSE(disk.exists("/a/.moldau-failed-sync"));
+}
+
+// Goal: a directory that is opened on a full disk is known to be full before anything is written.
+TEST_F(Directories, AreKnownToBeFullAtTheStart) {
+  disk.traits.headroom_bytes = 4096;
+  ASSERT_TRUE(open());
+  EXPECT_TRUE(open_->full_ids().empty());
+  open_.reset();
+  disk.faults.capacity_bytes = disk.space("/")->total_bytes - disk.space("/")->free_bytes;
+  ASSERT_TRUE(open());
+  EXPECT_EQ(open_->full_ids().size(), 3u);
 }
 
 }  // namespace

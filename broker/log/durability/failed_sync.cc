@@ -1,11 +1,11 @@
-#include "broker/log/failed_sync.h"
+#include "broker/log/durability/failed_sync.h"
 
 #include <algorithm>
 #include <cerrno>
 #include <string_view>
 #include <vector>
 
-#include "broker/log/segment_name.h"
+#include "broker/log/segments/segment_name.h"
 
 namespace broker {
 namespace {
@@ -23,7 +23,8 @@ io::IoResult<void> rewrite(io::Disk& disk, const std::string& path) {
   for (std::uint64_t at = 0; at < *size;) {
     auto got = (*file)->read_at(piece, at);
     if (!got) return std::unexpected(got.error());
-    if (*got == 0) return io::io_failure(EIO, path + ": it ends before its size");
+    if (*got == 0)
+      return io::io_failure(EIO, path + ": the file is shorter than its reported size");
     auto wrote = (*file)->write_at(base::BytesView(piece).first(*got), at);
     if (!wrote) return wrote;
     at += *got;
@@ -56,6 +57,11 @@ io::IoResult<void> rewrite_partition(io::Disk& disk, const std::string& director
 
 void mark_failed_sync(io::Disk& disk, const std::string& log_directory) {
   (void)disk.open(log_directory + std::string(kMark), io::OpenMode::kCreate);
+}
+
+void clear_failed_sync_mark(io::Disk& disk, const std::string& log_directory) {
+  if (has_failed_sync_mark(disk, log_directory))
+    (void)disk.remove(log_directory + std::string(kMark));
 }
 
 bool has_failed_sync_mark(const io::Disk& disk, const std::string& log_directory) {

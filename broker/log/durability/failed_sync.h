@@ -3,13 +3,13 @@
 // of power ends that, a restart of the process alone does not. So a process whose sync failed
 // leaves a mark in the log directory, which is there for as long as those pages may be (it need not
 // be durable), and the next one reads and writes again whatever is not known to be durable, before
-// it believes anything. docs/log_format.md.
+// it believes anything. docs/internals/log_format.md.
 #pragma once
 
 #include <functional>
 #include <string>
 
-#include "broker/log/partition_name.h"
+#include "broker/log/directories/partition_name.h"
 #include "common/base/ids.h"
 #include "common/io/disk.h"
 
@@ -17,6 +17,7 @@ namespace broker {
 
 // Leaves the mark. Blocks. A failure is ignored: the disk is failing already.
 void mark_failed_sync(io::Disk& disk, const std::string& log_directory);
+void clear_failed_sync_mark(io::Disk& disk, const std::string& log_directory);
 bool has_failed_sync_mark(const io::Disk& disk, const std::string& log_directory);
 
 // Makes everything durable that can be read at or above the recovery points, and removes the mark,

@@ -1,8 +1,9 @@
-#include "broker/log/flusher.h"
+#include "broker/log/durability/flusher.h"
 
 #include <algorithm>
 #include <cerrno>
 
+#include "broker/log/durability/sync_scope.h"
 #include "common/base/check.h"
 
 namespace broker {
@@ -29,7 +30,7 @@ void Flusher::request_small(std::shared_ptr<Flushable> partition) {
   const Journal* journal = options_.journal;
   request(journal != nullptr && journal->is_ready() ? By::kJournal : By::kSync,
           std::move(partition));
-  if (journal != nullptr) tend_journal();
+  if (journal != nullptr) maintain_journal();
 }
 
 void Flusher::request(By by, std::shared_ptr<Flushable> partition) {
@@ -57,6 +58,9 @@ void Flusher::schedule(std::shared_ptr<Flushable> partition, std::uint64_t appen
     if (is_over_locked() || syncs_.waiting_set.contains(partition.get()) ||
         smalls_.waiting_set.contains(partition.get()))
       return;
+    // Closing the log syncs what nobody waits for. Without the timer, a partition that asks again
+    // after each flush would keep the last round from ending.
+    if (stopped_ && appended_bytes == 0) return;
     Scheduled& scheduled = scheduled_[partition.get()];
     scheduled.bytes += appended_bytes;
     if (!scheduled.partition) scheduled.partition = partition;
@@ -123,6 +127,10 @@ void Flusher::refuse(const std::shared_ptr<Flushable>& partition) {
   partition->refused(*reason);
 }
 
+bool Flusher::is_covered(const FlushBatch& batch) const {
+  return options_.scope == nullptr || options_.scope->covers(batch.directory);
+}
+
 base::Instant Flusher::now() const {
   return options_.clock != nullptr ? options_.clock->now() : base::Instant{};
 }
@@ -137,25 +145,28 @@ void Flusher::count_round(std::size_t partitions, base::Instant began) {
 }
 
 void Flusher::run_journal_round(const Partitions& partitions) {
-  constexpr std::int64_t kGentleBytes = 32 << 20;
-  const std::uint64_t era = options_.journal->era();
+  constexpr std::int64_t kSmallRangeBytes = 32 << 20;
+  const std::uint64_t release_count = options_.journal->release_count();
   Partitions taken;
   std::vector<FlushBatch> batches;
   for (const auto& partition : partitions) {
-    if (auto batch = partition->take_unjournaled(*this)) {
+    auto batch = partition->take_unjournaled(*this);
+    // The journal is emptied after a sync of the file system.
+    if (batch && is_covered(*batch)) {
       taken.push_back(partition);
       batches.push_back(std::move(*batch));
     } else {
+      if (batch) partition->flushed({}, {});
       request_sync(partition);
     }
   }
   const auto began = now();
-  const auto wrote = options_.journal->write(batches, era);
+  const auto wrote = options_.journal->write(batches, release_count);
   if (!wrote) stats_.failures.fetch_add(1, std::memory_order_relaxed);
   if (wrote == true && !std::ranges::all_of(batches, &FlushBatch::nothing_to_sync)) {
     count_round(taken.size(), began);
     stats_.journal_rounds.fetch_add(1, std::memory_order_relaxed);
-    gentle_bytes_.store(kGentleBytes, std::memory_order_relaxed);
+    small_range_bytes_left_.store(kSmallRangeBytes, std::memory_order_relaxed);
   }
   for (std::size_t i = 0; i < taken.size(); ++i) {
     if (wrote == true) {
@@ -167,7 +178,7 @@ void Flusher::run_journal_round(const Partitions& partitions) {
       taken[i]->flushed({}, std::unexpected(wrote.error()));
     }
   }
-  tend_journal();
+  maintain_journal();
 }
 
 void Flusher::run_round(const Partitions& partitions) {
@@ -188,7 +199,7 @@ void Flusher::sync_round(std::vector<FlushBatch>& batches,
                          std::vector<io::IoResult<void>>& results) {
   std::size_t files = 0;
   for (const FlushBatch& batch : batches) {
-    files += batch.data.size() + (batch.sync_directory ? 1 : 0);
+    if (is_covered(batch)) files += batch.data.size() + (batch.sync_directory ? 1 : 0);
   }
   const auto note = [&](const io::IoResult<void>& result) {
     // A partition that was deleted meanwhile says nothing about the medium.
@@ -196,14 +207,17 @@ void Flusher::sync_round(std::vector<FlushBatch>& batches,
     stats_.failures.fetch_add(1, std::memory_order_relaxed);
     health_.fail(result.error());
   };
+  std::optional<io::IoResult<void>> whole;
   if (files >= options_.whole_filesystem_from) {
     stats_.whole_filesystem_rounds.fetch_add(1, std::memory_order_relaxed);
-    const auto synced = disk_.sync_filesystem(path_);
-    note(synced);
-    for (auto& result : results) result = synced;
-    return;
+    whole = disk_.sync_filesystem(path_);
+    note(*whole);
   }
   for (std::size_t i = 0; i < batches.size(); ++i) {
+    if (whole && is_covered(batches[i])) {
+      results[i] = *whole;
+      continue;
+    }
     // After a failure nothing more is called durable.
     results[i] = health_.failed() ? io::IoResult<void>(std::unexpected(*health_.reason()))
                                   : batches[i].sync(disk_);

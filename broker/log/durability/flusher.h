@@ -20,9 +20,9 @@
 #include <unordered_set>
 #include <vector>
 
-#include "broker/log/flush_batch.h"
-#include "broker/log/journal.h"
-#include "broker/log/log_health.h"
+#include "broker/log/directories/log_health.h"
+#include "broker/log/durability/flush_batch.h"
+#include "broker/log/durability/journal.h"
 #include "common/base/histogram.h"
 #include "common/base/mutex.h"
 #include "common/base/time.h"
@@ -33,6 +33,7 @@
 namespace broker {
 
 class Flusher;
+class SyncScope;
 
 // What can be flushed: a partition, which puts its own lock around its log. All calls come on a
 // worker thread of blocking(), never while the flusher's own lock is held.
@@ -58,6 +59,8 @@ struct FlusherOptions {
   base::Duration interval = std::chrono::milliseconds(100);
   std::uint64_t interval_bytes = 256 << 10;
   Journal* journal = nullptr;
+  // What it does not cover is synced file by file and never journaled. Null: it covers all.
+  const SyncScope* scope = nullptr;
   const io::Clock* clock = nullptr;  // measures rounds; without one nothing does
 };
 
@@ -120,13 +123,14 @@ class Flusher {
   void run_rounds(By by);              // worker thread
   void run_round(const Partitions& partitions);
   void run_journal_round(const Partitions& partitions);
+  bool is_covered(const FlushBatch& batch) const;
   base::Instant now() const;
   void count_round(std::size_t partitions, base::Instant began);
   void sync_round(std::vector<FlushBatch>& batches, std::vector<io::IoResult<void>>& results);
-  // What nobody waits for, each on a worker of its own: flusher_chores.cc.
+  // What nobody waits for, each on a worker of its own: flusher_maintenance.cc.
   void add_upkeep(std::shared_ptr<Upkeep> upkeep);
   void run_upkeep();
-  void tend_journal();
+  void maintain_journal();
   void run_write_back();
   bool start_worker_locked(bool& running) MOLDAU_REQUIRES(mutex_);
   bool is_over_locked() const MOLDAU_REQUIRES(mutex_) { return stopped_ && workers_ == 0; }
@@ -141,7 +145,8 @@ class Flusher {
   io::Executor& home_;
   const Options options_;
   Stats stats_;
-  std::atomic<std::int64_t> gentle_bytes_{0};  // so much more is written back in small ranges
+  // This many more bytes are written back in small ranges.
+  std::atomic<std::int64_t> small_range_bytes_left_{0};
 
   base::Mutex mutex_;
   Lane syncs_ MOLDAU_GUARDED_BY(mutex_);
@@ -151,7 +156,7 @@ class Flusher {
   std::vector<WrittenRange> ranges_ MOLDAU_GUARDED_BY(mutex_);
   std::uint64_t ranges_bytes_ MOLDAU_GUARDED_BY(mutex_) = 0;
   bool write_back_running_ MOLDAU_GUARDED_BY(mutex_) = false;
-  bool tending_ MOLDAU_GUARDED_BY(mutex_) = false;
+  bool maintaining_journal_ MOLDAU_GUARDED_BY(mutex_) = false;
   bool upkeep_running_ MOLDAU_GUARDED_BY(mutex_) = false;
   bool timer_wanted_ MOLDAU_GUARDED_BY(mutex_) = false;
   bool stopped_ MOLDAU_GUARDED_BY(mutex_) = false;

@@ -1,13 +1,13 @@
-// What the flusher does that nobody waits for: indexes, the journal's file, write-back.
-#include "broker/log/flusher.h"
+// The flusher's background work: it writes indexes, maintains the journal and starts write-back.
+#include "broker/log/durability/flusher.h"
 
 namespace broker {
 namespace {
 
 constexpr std::uint64_t kSmallRange = 64 << 10;
 constexpr std::uint64_t kLargeRange = 16 << 20;
-constexpr std::uint64_t kWorthWaking = 256 << 10;
-constexpr std::size_t kRangesMax = 4096;  // a disk that is so far behind is left to the next sync
+constexpr std::uint64_t kWriteBackBytesMin = 256 << 10;
+constexpr std::size_t kRangesMax = 4096;  // further ranges are left to the next sync
 
 }  // namespace
 
@@ -42,31 +42,32 @@ void Flusher::run_upkeep() {
   }
 }
 
-void Flusher::tend_journal() {
-  if (!options_.journal->wants_tending() || health_.failed()) return;
+void Flusher::maintain_journal() {
+  if (!options_.journal->needs_maintenance() || health_.failed()) return;
   {
     base::Lock lock(mutex_);
-    if (stopped_ || !start_worker_locked(tending_)) return;
+    if (stopped_ || !start_worker_locked(maintaining_journal_)) return;
   }
   wake([this] {
-    if (!options_.journal->tend()) stats_.failures.fetch_add(1, std::memory_order_relaxed);
+    if (!options_.journal->maintain()) stats_.failures.fetch_add(1, std::memory_order_relaxed);
     base::Lock lock(mutex_);
-    tending_ = false;
+    maintaining_journal_ = false;
   });
 }
 
 std::uint64_t Flusher::write_back_bytes() const {
-  return gentle_bytes_.load(std::memory_order_relaxed) > 0 ? kSmallRange : kLargeRange;
+  return small_range_bytes_left_.load(std::memory_order_relaxed) > 0 ? kSmallRange : kLargeRange;
 }
 
 void Flusher::write_back(WrittenRange range) {
-  gentle_bytes_.fetch_sub(static_cast<std::int64_t>(range.length), std::memory_order_relaxed);
+  small_range_bytes_left_.fetch_sub(static_cast<std::int64_t>(range.length),
+                                    std::memory_order_relaxed);
   {
     base::Lock lock(mutex_);
     if (stopped_ || ranges_.size() >= kRangesMax) return;
     ranges_bytes_ += range.length;
     ranges_.push_back(std::move(range));
-    if (ranges_bytes_ < kWorthWaking || !start_worker_locked(write_back_running_)) return;
+    if (ranges_bytes_ < kWriteBackBytesMin || !start_worker_locked(write_back_running_)) return;
   }
   wake([this] { run_write_back(); });
 }
@@ -76,7 +77,7 @@ void Flusher::run_write_back() {
     std::vector<WrittenRange> ranges;
     {
       base::Lock lock(mutex_);
-      if (ranges_bytes_ < kWorthWaking) {
+      if (ranges_bytes_ < kWriteBackBytesMin) {
         write_back_running_ = false;
         return;
       }

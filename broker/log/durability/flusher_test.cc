@@ -1,7 +1,8 @@
-#include "broker/log/flusher.h"
+#include "broker/log/durability/flusher.h"
 
 #include <deque>
 
+#include "broker/log/durability/sync_scope.h"
 #include "broker/log/test_log.h"
 
 namespace broker {
@@ -295,6 +296,20 @@ TEST_F(FlusherWithJournalTest, WriteBackIsInSmallStepsWhileTheJournalIsInUse) {
   flusher->write_back({.length = 4 * large});
   EXPECT_EQ(executor.workers.size(), 1u);
   EXPECT_EQ(flusher->write_back_bytes(), large);
+}
+
+// Goal: a log on another file system is neither journaled nor left to a sync of this one.
+TEST_F(FlusherWithJournalTest, SyncsTheFilesOfALogThatSyncfsDoesNotCover) {
+  disk.traits.elsewhere = {directory};
+  SyncScope scope(disk, "/");
+  ASSERT_FALSE(scope.examine(directory));
+  make_flusher({.whole_filesystem_from = 1, .journal = &*journal, .scope = &scope});
+  append_small();
+  executor.run_all();
+  EXPECT_EQ(log->durable_end(), base::Offset(2));
+  EXPECT_EQ(flusher->stats().journal_rounds.load(), 0u);
+  const std::string path = segment_path(directory, base::Offset(0), ".log");
+  EXPECT_EQ(disk.clone(1)->read_file(path).value().size(), log->size_bytes());
 }
 
 }  // namespace

@@ -1,7 +1,8 @@
-#include "broker/log/upkeep.h"
+#include "broker/log/durability/upkeep.h"
 
 #include <cerrno>
 
+#include "broker/log/durability/sync_scope.h"
 #include "broker/log/full_disk.h"
 
 namespace broker {
@@ -107,7 +108,7 @@ io::IoResult<void> Upkeep::run_together(io::Disk& disk, const std::string& path,
       if (done) left.push_back(upkeep);
     }
     under_way = std::move(left);
-    return under_way.empty() ? io::IoResult<void>{} : disk.sync_filesystem(path);
+    return under_way.empty() ? io::IoResult<void>{} : as_sync_result(disk.sync_filesystem(path));
   };
   const auto indexes = step([&](const Upkeep& upkeep) -> io::IoResult<void> {
     if (upkeep.epochs) {

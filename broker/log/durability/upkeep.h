@@ -59,7 +59,8 @@ struct Upkeep {
   // the partition was deleted. Any other failure is returned.
   io::IoResult<void> run(io::Disk& disk);
   // The same for many logs of the directory at `path`, with two syncs of its file system in all
-  // instead of several for each. Upkeeps that ran or were finished meanwhile are passed over.
+  // instead of several for each. Those syncs must cover all of them (SyncScope). Upkeeps that ran
+  // or were finished meanwhile are skipped.
   static io::IoResult<void> run_together(io::Disk& disk, const std::string& path,
                                          std::span<const std::shared_ptr<Upkeep>> upkeeps);
   // Waits for a run that is under way elsewhere, and makes a later one do nothing. Blocks.
