@@ -1,8 +1,10 @@
-#include "broker/log/journal.h"
+#include "broker/log/durability/journal.h"
 
 #include <algorithm>
 
+#include "broker/log/durability/journal_halves.h"
 #include "broker/log/full_disk.h"
+#include "common/base/check.h"
 #include "common/base/mutant.h"
 #include "common/record/batch_view.h"
 
@@ -25,13 +27,19 @@ bool read_back(const FlushBatch::Data& data, base::MutableBytes into) {
   return !reader.error();
 }
 
-// Blocks that were never written cost a change of the file's metadata when they are.
-io::IoResult<void> write_zeros(io::Disk& disk, const std::string& path, std::uint64_t size) {
+// This writes every block, because the first write to a block also changes the file's metadata.
+io::IoResult<void> write_empty_journal(io::Disk& disk, const std::string& path, std::uint64_t size,
+                                       std::uint64_t generation) {
+  CHECK(size > 0 && size % (2 * kBlock) == 0);
   const auto file = disk.open(path, io::OpenMode::kCreateEmpty);
   if (!file) return std::unexpected(file.error());
-  const base::Bytes zeros(std::min<std::uint64_t>(size, 1 << 20));
-  for (std::uint64_t at = 0; at < size; at += zeros.size()) {
-    const auto part = base::BytesView(zeros).first(std::min(zeros.size(), size - at));
+  constexpr std::uint64_t kStep = 1 << 20;
+  for (std::uint64_t at = 0; at < size; at += kStep) {
+    base::Bytes part(std::min(kStep, size - at));
+    for (const std::uint64_t half : {std::uint64_t{0}, size / 2}) {
+      if (half < at || half >= at + part.size()) continue;
+      mark_journal_half_empty(base::MutableBytes(part).subspan(half - at, kBlock), generation);
+    }
     if (auto wrote = (*file)->write_through(part, at); !wrote) return wrote;
   }
   return {};
@@ -40,17 +48,25 @@ io::IoResult<void> write_zeros(io::Disk& disk, const std::string& path, std::uin
 }  // namespace
 
 Journal::Journal(io::Disk& disk, std::string directory, LogHealth& health, std::uint64_t secret)
-    : disk_(disk), directory_(std::move(directory)), health_(health), generation_(secret >> 1) {}
+    : disk_(disk),
+      directory_(std::move(directory)),
+      health_(health),
+      generation_(initial_journal_generation(secret)) {}
 
-io::IoResult<void> Journal::noted(io::IoResult<void> result) {
+io::IoResult<void> Journal::fail_directory_on_error(io::IoResult<void> result) {
   if (!result) health_.fail(result.error());
   return result;
 }
 
-io::IoResult<bool> Journal::write(std::span<const FlushBatch> batches, std::uint64_t era) {
+io::IoResult<bool> Journal::write(std::span<const FlushBatch> batches,
+                                  std::uint64_t releases_seen) {
   std::uint64_t size = 0;
   for (const FlushBatch& batch : batches) {
-    for (const auto& data : batch.data) size += data.size - data.from;
+    CHECK(batch.for_journal);
+    for (const auto& data : batch.data) {
+      CHECK(data.from < data.size && data.size - data.from <= kAppendMax);
+      size += data.size - data.from;
+    }
   }
   if (size == 0) return true;
   if (size > kFrameMax) return false;
@@ -62,62 +78,92 @@ io::IoResult<bool> Journal::write(std::span<const FlushBatch> batches, std::uint
       const base::MutableBytes bytes = room.first(data.size - data.from);
       room = room.subspan(bytes.size());
       if (!read_back(data, bytes)) return false;
-      entries.push_back({name_in(batch.directory), data.segment, data.from, bytes});
+      entries.push_back({.folder = name_in(batch.directory),
+                         .segment = data.segment,
+                         .position = data.from,
+                         .bytes = bytes});
     }
   }
   base::Lock lock(mutex_);
-  if (!ready_ || era != era_ || health_.failed()) return false;
+  if (!ready_ || releases_seen != release_count_ || health_.failed()) return false;
   return write_frame(entries);
 }
 
-bool Journal::change_halves() {
-  if (must_retire_ || halves_[filling_].used == 0) return false;
-  filling_ = 1 - filling_;
+// These hold after any failure too, and depend on nothing that was read from the disk.
+void Journal::check_invariants() const {
+  CHECK(half_size_ % kBlock == 0);
+  if (ready_ || must_retire_) CHECK(file_ != nullptr && half_size_ > 0);
+  for (const Half& half : halves_) {
+    CHECK(half.used <= half_size_);
+    // release() relies on the folders to know whether a half has to be retired.
+    CHECK((half.used == 0) == half.oldest_segments.empty());
+  }
+  // Frames that are not retired are never overwritten, and never forgotten.
+  CHECK(must_retire_ == (halves_[1 - active_half_].used > 0));
+  // The next write repeats the part of its first block that is in use.
+  CHECK(blocks_.size() >= halves_[active_half_].used % kBlock);
+}
+
+bool Journal::switch_halves() {
+  check_invariants();
+  if (must_retire_ || halves_[active_half_].used == 0) return false;
+  active_half_ = 1 - active_half_;
   must_retire_ = true;
   return true;
 }
 
 io::IoResult<bool> Journal::write_frame(std::span<const JournalEntry> entries) {
+  CHECK(ready_ && !entries.empty());
+  check_invariants();
   const std::uint64_t size = journal_frame_size(entries);
   if (size > half_size_) return false;
-  if (halves_[filling_].used + size > half_size_ && !change_halves()) return false;
-  Half& half = halves_[filling_];
+  if (halves_[active_half_].used + size > half_size_ && !switch_halves()) return false;
+  Half& half = halves_[active_half_];
   if (half.used == 0) ++generation_;
   const std::uint64_t kept = half.used % kBlock;
-  const std::uint64_t position = filling_ * half_size_ + half.used - kept;
+  const std::uint64_t position = active_half_ * half_size_ + half.used - kept;
   blocks_.resize(kept);
   append_journal_frame(blocks_, generation_, entries);
   const std::uint64_t whole = blocks_.size() / kBlock * kBlock;
   blocks_.resize((blocks_.size() + kBlock - 1) / kBlock * kBlock);
-  // A write that fails may be there all the same.
+  // The write is aligned, as direct I/O requires, and stays inside the active half.
+  CHECK(position % kBlock == 0);
+  CHECK(position + blocks_.size() <= (active_half_ + 1) * half_size_);
+  // A write that fails may still have reached the disk, so its entries are recorded first.
   for (const JournalEntry& entry : entries) {
     if (!half.oldest_segments.contains(entry.folder))
       half.oldest_segments.emplace(entry.folder, entry.segment);
   }
   half.used += size;
   if (auto wrote = file_->write_through(blocks_, position); !wrote) {
-    half.used = half_size_;  // nothing behind it would be found
+    half.used = half_size_;  // a replay would not find later frames
     if (is_full_disk(wrote.error())) return false;
-    return std::unexpected(noted(wrote).error());
+    return std::unexpected(fail_directory_on_error(wrote).error());
   }
   blocks_.erase(blocks_.begin(), blocks_.begin() + static_cast<std::ptrdiff_t>(whole));
   return true;
 }
 
-io::IoResult<void> Journal::tend() {
-  base::Lock lock(tending_);
-  if (!wants_tending() || health_.failed()) return {};
-  return noted(ready_ ? retire() : create());
+io::IoResult<void> Journal::maintain() {
+  base::Lock lock(maintenance_mutex_);
+  if (!needs_maintenance() || health_.failed()) return {};
+  return fail_directory_on_error(ready_ ? retire() : create());
 }
 
 io::IoResult<void> Journal::create() {
+  CHECK(!ready_);
   const std::uint64_t half = std::max(allowed_ / 2 / kBlock * kBlock, kBlock);
   const auto space = disk_.space(directory_);
   lacks_space_ = !space || space->free_bytes / kShareOfFreeSpace < 2 * half;
   if (lacks_space_) return {};
   const std::string fresh = directory_ + std::string(kNewJournalFile);
   const std::string path = directory_ + std::string(kJournalFile);
-  auto made = write_zeros(disk_, fresh, 2 * half);
+  std::uint64_t generation = 0;
+  {
+    base::Lock lock(mutex_);
+    generation = generation_;
+  }
+  auto made = write_empty_journal(disk_, fresh, 2 * half, generation);
   if (made) made = disk_.rename(fresh, path);
   if (made) made = disk_.sync_directory(directory_);
   auto file = made ? disk_.open(path, io::OpenMode::kReadWrite) : std::unexpected(made.error());
@@ -130,16 +176,19 @@ io::IoResult<void> Journal::create() {
     return {};
   }
   base::Lock lock(mutex_);
+  // A removal that fails takes the directory offline, so no file is created after one.
+  CHECK(file_ == nullptr && halves_[0].used == 0 && halves_[1].used == 0);
   file_ = std::move(*file);
   half_size_ = half;
   ready_ = true;
+  check_invariants();
   return {};
 }
 
-// After a sync that failed, whoever saw it, the journal has the only good copy.
+// After any failed sync in the directory, the journal has the only good copy and must be kept.
 io::IoResult<void> Journal::sync_logs() {
   if (!health_.failed() && !MUTANT("journal-retires-unsynced"))
-    (void)noted(disk_.sync_filesystem(directory_));
+    (void)fail_directory_on_error(disk_.sync_filesystem(directory_));
   if (const auto reason = health_.reason()) return std::unexpected(*reason);
   return {};
 }
@@ -149,9 +198,14 @@ io::IoResult<void> Journal::retire() {
   if (auto synced = sync_logs(); !synced) return synced;
   {
     base::Lock lock(mutex_);
-    auto wrote = file_->write_through(base::Bytes(kBlock), (1 - filling_) * half_size_);
+    // The halves cannot have switched during the sync, so it covered all of the inactive half.
+    CHECK(must_retire_);
+    check_invariants();
+    base::Bytes block(kBlock);
+    mark_journal_half_empty(block, halves_[active_half_].used == 0 ? generation_ : generation_ - 1);
+    auto wrote = file_->write_through(block, (1 - active_half_) * half_size_);
     if (wrote) {
-      halves_[1 - filling_] = {};
+      halves_[1 - active_half_] = {};
       must_retire_ = false;
     }
     if (wrote || !is_full_disk(wrote.error())) return wrote;
@@ -162,20 +216,21 @@ io::IoResult<void> Journal::retire() {
 }
 
 io::IoResult<void> Journal::recycle() {
-  base::Lock tending(tending_);
+  base::Lock maintenance(maintenance_mutex_);
   lacks_space_ = false;
-  if (auto retired = noted(retire()); !retired) return retired;
+  if (auto retired = fail_directory_on_error(retire()); !retired) return retired;
   {
     base::Lock lock(mutex_);
-    change_halves();
+    switch_halves();
   }
-  return noted(retire());
+  return fail_directory_on_error(retire());
 }
 
 io::IoResult<void> Journal::release(std::string_view folder, base::Offset below) {
   {
     base::Lock lock(mutex_);
-    ++era_;
+    check_invariants();
+    ++release_count_;
     const bool holds = std::ranges::any_of(halves_, [&](const Half& half) {
       const auto found = half.oldest_segments.find(name_in(folder));
       return found != half.oldest_segments.end() && found->second < below;
@@ -202,9 +257,9 @@ io::IoResult<void> Journal::remove() {
 }
 
 io::IoResult<void> Journal::close() {
-  base::Lock lock(tending_);
+  base::Lock lock(maintenance_mutex_);
   allowed_ = 0;
-  return noted(remove());
+  return fail_directory_on_error(remove());
 }
 
 }  // namespace broker

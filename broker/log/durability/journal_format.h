@@ -1,4 +1,5 @@
-// The bytes of a journal: two halves of frames of entries. Pure. docs/log_format.md.
+// Encodes and decodes the frames in a half of the journal. The functions are pure. See
+// docs/internals/log_format.md.
 #pragma once
 
 #include <cstdint>
@@ -11,24 +12,25 @@
 
 namespace broker {
 
-// Bytes of a segment's file, and their place.
+// An entry holds bytes of a segment's file and says where they belong.
 struct JournalEntry {
-  std::string_view folder;  // of the partition, in the log directory
+  std::string_view folder;  // the name of the partition's directory
   base::Offset segment;
   std::uint64_t position = 0;
   base::BytesView bytes;
 };
 
 std::size_t journal_frame_size(std::span<const JournalEntry> entries);
-// `generation` is not 0, and is another one each time that a half is filled.
+// `generation` must not be 0, and must change each time that a half is filled again.
 void append_journal_frame(base::Bytes& to, std::uint64_t generation,
                           std::span<const JournalEntry> entries);
 
 struct JournalHalf {
-  std::vector<JournalEntry> entries;  // they point into what was read
-  std::size_t damaged_frames = 0;     // those with a good one behind them: no crash does that
+  std::vector<JournalEntry> entries;  // these point into the bytes that were read
+  // This counts damage that is followed by an intact frame, which no crash can cause.
+  std::size_t damaged_frames = 0;
 };
-// The frames of the first one's generation. Takes any bytes.
+// Reads the frames that have the generation of the first frame. Any input is safe.
 JournalHalf read_journal_half(base::BytesView bytes);
 
 }  // namespace broker
