@@ -55,6 +55,11 @@ void DirectoryWatch::listen() {
       });
     });
   }
+  // One may have been full since it was opened.
+  if (directories_.full_ids().empty()) return;
+  home_.post([this, alive = alive_] {
+    if (*alive) on_full();
+  });
 }
 
 // ---- where replicas are
@@ -105,7 +110,7 @@ void DirectoryWatch::compare(const meta::Topic& topic, const TopicPartitions& he
 }
 
 void DirectoryWatch::describe(proto::HeartbeatRequest& request) {
-  if (node_.hosting != nullptr) node_.hosting->troubled().describe(request, *node_.image());
+  if (node_.hosting != nullptr) node_.hosting->describe(request);
   for (const base::Uuid& id : directories_.failed_ids()) {
     meta::to_proto(id, request.add_failed_directory_ids());
   }
@@ -128,8 +133,11 @@ void DirectoryWatch::on_full() {
   if (!trying_) try_every_ = relapse ? std::min(2 * try_every_, kTryMost) : kTryFirst;
   for (const auto& directory : directories_.all()) {
     if (!directory->health().full()) continue;
-    node_.diag.warn("log", "a log directory is full: other brokers lead in its place if they can",
-                    {{"directory", directory->path()}});
+    node_.diag.warn(
+        "log",
+        "the disk of a log directory is full, so writes are refused and other in-sync replicas "
+        "take over. Lower a topic's retention, delete records or a topic, or enlarge the disk",
+        {{"directory", directory->path()}});
   }
   tell_();
   rest();
@@ -155,7 +163,14 @@ void DirectoryWatch::try_space() {
         const auto after = directories_.full_ids();
         if (after != before) {
           had_space_ = home_.now();
-          node_.diag.info("log", "there is space again in a log directory", {});
+          for (const base::Uuid& id : before) {
+            if (std::ranges::find(after, id) != after.end()) continue;
+            const LogDirectory& directory = *directories_.find(id);
+            if (directory.failed()) continue;
+            node_.diag.info(
+                "log", "the disk of a log directory is not full any more, so writes are accepted",
+                {{"directory", directory.path()}});
+          }
           tell_();
         }
         rest();

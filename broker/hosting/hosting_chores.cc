@@ -1,8 +1,12 @@
 // The chores of Hosting: checkpoints, retention, DeleteRecords, and removing what is deleted.
 #include <algorithm>
+#include <cerrno>
+#include <optional>
 
 #include "broker/hosting/hosting_round.h"
 #include "broker/hosting/partition_table.h"
+#include "broker/log/retention/retention.h"
+#include "broker/log/segments/segment_name.h"
 #include "broker/partition/compaction.h"
 #include "common/base/mutant.h"
 
@@ -16,6 +20,63 @@ constexpr base::Duration kCheckpointEvery = std::chrono::seconds(5);
 // How long what no index on disk covers may stay so; RecoveryDebt bounds the bytes.
 constexpr base::Duration kDebtPaidEvery = std::chrono::minutes(1);
 
+// Retention on a full disk does not wait for log.retention.check.interval.ms.
+constexpr base::Duration kRetentionWhenFull = std::chrono::seconds(1);
+
+bool is_short_of_space(const LogDirectories& directories) {
+  return std::ranges::any_of(directories.all(), &LogDirectory::is_short_of_space);
+}
+
+// Where the oldest segment in the folder ends, if there is a later one.
+std::optional<base::Offset> second_segment(io::Disk& disk, const std::string& folder) {
+  const auto files = disk.list(folder);
+  if (!files) return std::nullopt;
+  int segments = 0;
+  for (const io::DirectoryEntry& file : *files) {
+    const auto base = offset_of(file.name);
+    if (base && file.name.ends_with(".log") && ++segments == 2) return base;
+  }
+  return std::nullopt;
+}
+
+// The last resort of a full disk whose reserve is gone: the oldest segment is removed before the
+// new start is written, which a log that begins with a later segment says by itself. Only one goes
+// at a time, so that a crash leaves no gap. False: no whole segment lies below `start`.
+bool remove_oldest_segment(Partition& partition, base::Offset start, io::Disk& disk) {
+  LogDirectory& directory = *partition.directory();
+  const auto next = second_segment(disk, directory.partition_path(partition.name()));
+  if (!next || *next > start) return false;
+  Removal removal;
+  partition.with_open_log([&](Log& log) {
+    if (!log.advance_start(*next)) return;
+    log.mark_start_durable(*next);
+    removal = log.take_removals();
+  });
+  if (removal.empty()) return false;
+  // The producers' snapshot comes first if there is space for it.
+  const auto kept = write_side_files(disk, removal.directory, removal.snapshots);
+  for (const auto& [path, unused_name] : removal.renames) (void)disk.remove(path);
+  auto done = disk.sync_directory(removal.directory);
+  if (done && !kept) done = write_side_files(disk, removal.directory, removal.snapshots);
+  if (!done && done.error().code != ENOENT && !is_full_disk(done.error()))
+    directory.health().fail(done.error());
+  return done.has_value();
+}
+
+io::IoResult<void> write_starts(LogDirectory& directory, const auto& advances, io::Disk& disk) {
+  if (MUTANT("node-forgets-starts")) return {};
+  auto written = directory.write_starts();
+  if (directory.sync_scope().file_system().headroom_bytes == 0) return written;
+  for (const auto& advance : advances) {
+    if (advance.partition->directory() != &directory) continue;
+    while (!written && is_full_disk(written.error()) &&
+           remove_oldest_segment(*advance.partition, advance.start, disk)) {
+      written = directory.write_starts();
+    }
+  }
+  return written;
+}
+
 }  // namespace
 
 void Hosting::start_chores() {
@@ -28,11 +89,16 @@ void Hosting::start_chores() {
         write_checkpoints();
       });
     });
+    directory->health().on_full([this] { home_.post([this] { arm(retention_timer_, {}); }); });
   }
-  retention_timer_.on_fire(
-      [this] { run_retention([this] { arm(retention_timer_, chores_.retention_every); }); });
+  const auto plan_retention = [this] {
+    const bool full = !directories_.full_ids().empty();
+    arm(retention_timer_,
+        full ? std::min(kRetentionWhenFull, chores_.retention_every) : chores_.retention_every);
+  };
+  retention_timer_.on_fire([this, plan_retention] { run_retention(plan_retention); });
   arm(checkpoint_timer_, kCheckpointEvery);
-  arm(retention_timer_, chores_.retention_every);
+  plan_retention();
   for (const auto& each : directories_.all()) {
     LogDirectory* directory = each.get();
     cleaners_.push_back(std::make_unique<Cleaner>(
@@ -113,8 +179,15 @@ void Hosting::pay_recovery_debt(LogDirectory& directory) {
       if (auto upkeep = log.take_checkpoint(kWorthPaying)) upkeeps.push_back(std::move(upkeep));
     });
   }
-  if (upkeeps.empty()) return;
-  const auto ran = Upkeep::run_together(disk_, directory.path(), upkeeps);
+  std::vector<std::shared_ptr<Upkeep>> together;
+  std::vector<std::shared_ptr<Upkeep>> alone;
+  for (const auto& upkeep : upkeeps) {
+    (directory.sync_scope().covers(upkeep->directory) ? together : alone).push_back(upkeep);
+  }
+  auto ran = Upkeep::run_together(disk_, directory.path(), together);
+  for (const auto& upkeep : alone) {
+    if (ran) ran = upkeep->run(disk_);
+  }
   if (!ran) directory.health().fail(ran.error());
 }
 
@@ -136,7 +209,7 @@ void Hosting::write_checkpoints() {
         for (const auto& partition : all_partitions()) {
           const base::Offset visible = partition->bounds().visible;
           // Noted under the lock: a cut that comes after it notes less.
-          partition->with_log([&](Log& log) {
+          partition->with_open_log([&](Log& log) {
             log.producers().expire(now);
             LogDirectory& directory = *partition->directory();
             directory.note_recovery_point(partition->name(), log.recovery_point());
@@ -147,6 +220,7 @@ void Hosting::write_checkpoints() {
           LogDirectory& directory = *each;
           directory.files().close_idle();
           if (directory.failed()) continue;
+          directory.measure_space();
           auto written = directory.write_recovery_points();
           if (written) written = directory.write_high_watermarks();
           if (!written) {
@@ -157,6 +231,7 @@ void Hosting::write_checkpoints() {
       },
       [this] {
         checkpointing_ = false;
+        if (is_short_of_space(directories_)) arm(retention_timer_, {});
         arm(checkpoint_timer_, debt_due_ ? base::Duration{} : kCheckpointEvery);
       });
 }
@@ -174,10 +249,10 @@ void Hosting::advance_in(LogDirectory& directory, std::vector<Advance>& advances
   for (Advance& advance : advances) {
     if (advance.partition->directory() != &directory) continue;
     const base::Offset visible = advance.partition->bounds().visible;
-    advance.partition->with_log([&](Log& log) {
+    const bool is_open = advance.partition->with_open_log([&](Log& log) {
       // A follower's start may have moved with its leader's already.
-      const base::Offset to = std::max(advance.to ? *advance.to : log.retention_start(now, visible),
-                                       log.start_offset());
+      const base::Offset to = std::max(
+          advance.to ? *advance.to : retention_start(log, now, visible), log.start_offset());
       advance.start = log.start_offset();
       if (advance.to && to > visible) {
         advance.error = ErrorCode::kOffsetOutOfRange;
@@ -190,13 +265,13 @@ void Hosting::advance_in(LogDirectory& directory, std::vector<Advance>& advances
       const auto noted = directory.start_of(advance.partition->name()).value_or(to);
       directory.note_start(advance.partition->name(), std::max(noted, to));
     });
+    if (!is_open) advance.error = ErrorCode::kNotLeaderOrFollower;
   }
-  if (!moves) return;
-  const auto written =
-      MUTANT("node-forgets-starts") ? io::IoResult<void>() : directory.write_starts();
-  if (!written) {
-    node_.diag.error("log", "the new start of logs could not be made durable",
-                     {{"error", written.error().what}});
+  // On a full disk a segment may be due although no start has moved: see retention_start().
+  if (!moves && !directory.health().full()) return;
+  if (const auto written = write_starts(directory, advances, disk_); !written) {
+    node_.diag.error("log", "the log start offsets could not be written, so no records are deleted",
+                     {{"directory", directory.path()}, {"error", written.error().what}});
     for (Advance& advance : advances) {
       if (advance.partition->directory() == &directory) {
         advance.error = ErrorCode::kKafkaStorageError;
@@ -207,7 +282,7 @@ void Hosting::advance_in(LogDirectory& directory, std::vector<Advance>& advances
   for (Advance& advance : advances) {
     if (advance.partition->directory() != &directory) continue;
     if (advance.error != ErrorCode::kNone) continue;
-    advance.partition->with_log([&](Log& log) {
+    advance.partition->with_open_log([&](Log& log) {
       if (!log.advance_start(advance.start)) {
         advance.error = ErrorCode::kOffsetOutOfRange;
         return;
@@ -217,9 +292,10 @@ void Hosting::advance_in(LogDirectory& directory, std::vector<Advance>& advances
       advance.removal = log.take_removals();
     });
     if (advance.removal.empty()) continue;
-    if (auto renamed = advance.removal.rename_all(disk_); !renamed) {
+    const auto rename = [&] { return advance.removal.rename_all(disk_); };
+    if (auto renamed = directory.health().with_reserve(rename); !renamed) {
       node_.diag.error(
-          "log", "old segments could not be renamed",
+          "log", "deleted segments could not be renamed for removal",
           {{"partition", advance.partition->name().to_string()}, {"error", renamed.error().what}});
     }
   }
@@ -230,6 +306,9 @@ void Hosting::remove_old_segments(std::vector<Advance>& advances) {
     if (advance.removal.empty()) continue;
     remove_later(std::move(advance.removal), advance.partition->config()->file_delete_delay_ms);
   }
+  // A disk that is short of space does not wait for file.delete.delay.ms.
+  if (!is_short_of_space(directories_)) return;
+  for (const auto& [id, timer] : removals_) arm(*timer, {});
 }
 
 void Hosting::run_retention(std::move_only_function<void()> done) {

@@ -60,9 +60,9 @@ io::IoResult<AppendResult> Log::append_as_follower(std::span<const base::BytesVi
       return io::io_failure(EINVAL, directory_ + ": not a record batch");
     }
     if (view->base_offset() < next) {
-      return io::io_failure(EINVAL, directory_ + ": offset " +
-                                        std::to_string(view->base_offset().value()) +
-                                        " is below the end " + std::to_string(next.value()));
+      return io::io_failure(EINVAL,
+                            directory_ + ": offset " + std::to_string(view->base_offset().value()) +
+                                " is below the log end offset " + std::to_string(next.value()));
     }
     next = view->next_offset();
   }
@@ -78,6 +78,7 @@ io::IoResult<AppendResult> Log::append_stamped(std::span<const base::BytesView> 
     }
   }
   if (batches.empty()) return AppendResult{.first = end_, .end = end_};
+  if (services_.health.refuses_growth()) return full_disk_failure(directory_);
   Append append{.batches = batches, .end = end_};
   append.shares.push_back({segments_.back(), false, 0, active().mark()});
   if (auto wrote = write_shares(append, now); !wrote) {
@@ -140,7 +141,8 @@ void Log::take_back(Append& append) {
       segments_.pop_back();
       if (!segment.exists || failed_) continue;
       segment.log_file().close();
-      auto removed = services_.disk.remove(segment.path(".log"));
+      auto removed = services_.health.with_reserve(
+          [&] { return services_.disk.remove(segment.path(".log")); });
       if (!removed && removed.error().code != ENOENT) fail(removed.error());
       // Nothing may be acknowledged while a crash could bring the file back.
       names_dirty_ = true;
@@ -150,8 +152,8 @@ void Log::take_back(Append& append) {
     segment.rewind(share->before);
     if (!segment.exists || failed_) continue;
     auto file = segment.file();
-    auto cut =
-        file ? (*file)->truncate(segment.size) : io::IoResult<void>(std::unexpected(file.error()));
+    auto cut = file ? services_.health.with_reserve([&] { return (*file)->truncate(segment.size); })
+                    : io::IoResult<void>(std::unexpected(file.error()));
     if (!cut) fail(cut.error());
     ++segment.cuts;
   }

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <cerrno>
 
-#include "broker/log/batch_scanner.h"
-#include "broker/log/journal.h"
+#include "broker/log/durability/journal.h"
 #include "broker/log/log.h"
+#include "broker/log/segments/batch_scanner.h"
 
 namespace broker {
 
@@ -192,7 +192,8 @@ io::IoResult<void> Log::truncate_to(base::Offset offset, base::WallMs now) {
   if (auto may = may_append(); !may) return may;
   if (offset >= end_) return {};
   if (offset < start_) {
-    return io::io_failure(ERANGE, directory_ + ": cannot truncate below the start");
+    return io::io_failure(ERANGE,
+                          directory_ + ": the log cannot be truncated below its log start offset");
   }
   finish_swap();
   auto straddles = cut_straddles_start(offset);
@@ -220,7 +221,10 @@ io::IoResult<void> Log::truncate_to(base::Offset offset, base::WallMs now) {
 
 io::IoResult<void> Log::write_epochs() {
   const std::string path = directory_ + "/leader-epoch-checkpoint";
-  if (auto wrote = services_.disk.replace_file(path, epochs_.encode()); !wrote) return wrote;
+  const std::string text = epochs_.encode();
+  auto wrote =
+      services_.health.with_reserve([&] { return services_.disk.replace_file(path, text); });
+  if (!wrote) return wrote;
   epochs_written_ = epochs_version_;
   epochs_unsaved_from_.reset();
   return {};

@@ -1,12 +1,12 @@
-#include "broker/log/log_directory.h"
+#include "broker/log/directories/log_directory.h"
 
 #include <algorithm>
 #include <cerrno>
 #include <charconv>
 
-#include "broker/log/failed_sync.h"
+#include "broker/log/directories/partition_metadata.h"
+#include "broker/log/durability/failed_sync.h"
 #include "broker/log/full_disk.h"
-#include "broker/log/partition_metadata.h"
 #include "broker/log/text_lines.h"
 
 namespace broker {
@@ -20,7 +20,6 @@ std::string why_no_identity(const std::string& text) {
 }
 
 constexpr std::string_view kIdentity = "/meta.properties";
-constexpr std::string_view kSpaceTry = "/.moldau-space";
 
 std::string encode_identity(const DirectoryIdentity& identity) {
   return "#\nversion=1\ncluster.id=" + identity.cluster_id +
@@ -65,27 +64,34 @@ std::optional<DirectoryIdentity> parse_identity(std::string_view text) {
 
 LogDirectory::LogDirectory(io::Disk& disk, std::string path, base::Diag& diag, Options options,
                            std::uint64_t secret)
-    : disk_(disk),
+    : plain_disk_(disk),
       path_(std::move(path)),
+      reserve_(disk, path_, [this] { health_.note_full(); }),
+      disk_(reserve_),
+      scope_(disk, path_),
+      neighbours_(scope_.on_same_file_system(options.others)),
       diag_(diag),
       files_(disk, options.open_files_max),
       debt_(options.recovery_bytes_max),
       journal_(disk, path_, health_, secret),
       left_(disk_, path_),
-      recovery_points_(disk, path_ + "/recovery-point-offset-checkpoint"),
-      starts_(disk, path_ + "/log-start-offset-checkpoint"),
-      high_watermarks_(disk, path_ + "/replication-offset-checkpoint") {
+      recovery_points_(disk_, path_ + "/recovery-point-offset-checkpoint"),
+      starts_(disk_, path_ + "/log-start-offset-checkpoint"),
+      high_watermarks_(disk_, path_ + "/replication-offset-checkpoint") {
   if (options.home != nullptr) {
-    options.flushing.journal = &journal_;
-    flusher_ = std::make_unique<Flusher>(disk_, path_, health_, *options.home, options.flushing);
+    options.flushing.journal = scope_.trusts_syncfs() ? &journal_ : nullptr;
+    options.flushing.scope = &scope_;
+    flusher_ = std::make_unique<Flusher>(disk, path_, health_, *options.home, options.flushing);
   }
   // Blocks whoever saw the failure; nothing else will be written here.
-  health_.on_failure([this](const io::IoError&) { mark_failed_sync(disk_, path_); });
+  health_.on_failure([this](const io::IoError&) { mark_file_system(); });
 }
 
 LogDirectory::~LogDirectory() = default;
 
-LogServices LogDirectory::services() { return {disk_, files_, health_, diag_, &debt_, &journal_}; }
+LogServices LogDirectory::services() {
+  return {plain_disk_, files_, health_, diag_, &debt_, &journal_};
+}
 
 io::IoResult<std::unique_ptr<LogDirectory>> LogDirectory::open(io::Disk& disk, std::string path,
                                                                const std::string& cluster_id,
@@ -102,6 +108,7 @@ io::IoResult<std::unique_ptr<LogDirectory>> LogDirectory::open(io::Disk& disk, s
   if (auto done = directory->load_identity(cluster_id, node_id, fresh); !done) {
     return std::unexpected(done.error());
   }
+  directory->hold_reserve();
   if (auto done = directory->take_clean_marker(); !done) return std::unexpected(done.error());
   if (auto done = directory->load_checkpoints(); !done) return std::unexpected(done.error());
   if (auto done = directory->set_copies_aside(random); !done) {
@@ -171,9 +178,10 @@ io::IoResult<void> LogDirectory::take_clean_marker() {
   const std::string path = path_ + std::string(kCleanMarker);
   was_clean_ = disk_.exists(path);
   if (!was_clean_) {
-    auto synced = replay_journal(disk_, path_, diag_);
-    if (synced) synced = disk_.sync_filesystem(path_);
-    if (!synced) mark_failed_sync(disk_, path_);
+    auto synced =
+        retry_with_freed_space([this] { return replay_journal(plain_disk_, path_, diag_); });
+    if (synced) synced = scope_.sync();
+    if (!synced && !is_full_disk(synced.error())) mark_file_system();
     return synced;
   }
   if (auto removed = disk_.remove(path); !removed) return removed;
@@ -185,8 +193,10 @@ io::IoResult<void> LogDirectory::load_checkpoints() {
     if (auto loaded = checkpoint->load(); !loaded) return loaded;
   }
   if (!has_failed_sync_mark(disk_, path_)) return {};
-  diag_.warn("log", "a sync failed before: what may not be on the medium is written again",
-             {{"directory", path_}});
+  diag_.warn(
+      "log",
+      "a sync failed before this start, so the files that may not be on disk are written again",
+      {{"directory", path_}});
   return mend_failed_sync(disk_, path_, [this](const PartitionName& name) {
     return recovery_points_.get(name).value_or(base::Offset(0));
   });
@@ -205,6 +215,7 @@ io::IoResult<std::vector<LogDirectory::Found>> LogDirectory::partitions() const 
     }
     if (!partition.topic_id) {
       auto has = has_segments(path_ + "/" + entry.name);
+      if (!has && has.error().code == EACCES) continue;  // somebody else's, such as backup-2024
       if (!has) return std::unexpected(has.error());
       if (!*has) continue;
     }
@@ -233,8 +244,18 @@ io::IoResult<Log::Opened> LogDirectory::open_partition(const PartitionName& name
                         .tolerate_loss = tolerate_loss};
   if (auto left = journal_.release(partition_path(name)); !left)
     return std::unexpected(left.error());
-  auto opened = Log::open(services(), partition_path(name), config, hints);
-  if (!opened) note_failure(opened.error());
+  io::IoResult<void> done;
+  if (!scope_.examine(partition_path(name)) && !was_clean_)
+    done = sync_files_in(plain_disk_, partition_path(name));
+  Log::Opened opened;
+  const auto recover = [&]() -> io::IoResult<void> {
+    auto log = Log::open(services(), partition_path(name), config, hints);
+    if (!log) return std::unexpected(log.error());
+    opened = std::move(*log);
+    return {};
+  };
+  if (done) done = health_.with_reserve(recover);
+  if (!noted(done)) return std::unexpected(done.error());
   return opened;
 }
 
@@ -261,6 +282,8 @@ io::IoResult<std::unique_ptr<Log>> LogDirectory::create_partition(const Partitio
                                                                   Durable durable) {
   if (health_.failed()) return std::unexpected(*health_.reason());
   const std::string path = partition_path(name);
+  if (health_.refuses_growth()) return full_disk_failure(path);
+  if (!scope_.trusts_syncfs()) durable = Durable::kNow;
   if (auto made = make_place(name, path); !made) {
     note_failure(made.error());
     return std::unexpected(made.error());
@@ -300,7 +323,7 @@ io::IoResult<void> LogDirectory::clear_place(const std::string& path) {
   if (!disk_.exists(path)) return {};
   auto has = has_segments(path);
   if (!has) return std::unexpected(has.error());
-  if (*has) return io::io_failure(EEXIST, path + ": the partition exists");
+  if (*has) return io::io_failure(EEXIST, path + ": the partition already exists");
   return disk_.remove_all(path);
 }
 
@@ -316,14 +339,6 @@ io::IoResult<void> LogDirectory::write_metadata(const std::string& path, const b
   auto file = disk_.open(metadata, io::OpenMode::kCreateEmpty);
   if (!file) return std::unexpected(file.error());
   return (*file)->write_at(base::as_bytes(text), 0);
-}
-
-io::IoResult<void> LogDirectory::sync_created() {
-  if (!unsynced_.exchange(false)) return {};
-  if (health_.failed()) return std::unexpected(*health_.reason());
-  auto synced = disk_.sync_filesystem(path_);
-  if (!synced) health_.fail(synced.error());
-  return synced;
 }
 
 void LogDirectory::note_recovery_point(const PartitionName& name, base::Offset offset) {
@@ -352,19 +367,6 @@ io::IoResult<void> LogDirectory::write_checkpoint(OffsetCheckpoint& checkpoint) 
   return wrote;
 }
 
-// Quotas and reserves tell less about space than a write does.
-io::IoResult<void> LogDirectory::try_space() {
-  const base::Bytes zeros(64 << 10);
-  const std::vector<base::BytesView> megabyte(16, zeros);
-  const std::string path = path_ + std::string(kSpaceTry);
-  auto file = disk_.open(path, io::OpenMode::kCreateEmpty);
-  auto wrote =
-      file ? (*file)->write_at(megabyte, 0) : io::IoResult<void>(std::unexpected(file.error()));
-  if (file) (void)disk_.remove(path);
-  if (wrote) health_.note_space();
-  return wrote;
-}
-
 io::IoResult<void> LogDirectory::write_starts() { return write_checkpoint(starts_); }
 io::IoResult<void> LogDirectory::write_recovery_points() {
   return write_checkpoint(recovery_points_);
@@ -379,6 +381,8 @@ io::IoResult<void> LogDirectory::close_clean(base::BrokerEpoch broker_epoch) {
     if (auto wrote = write_checkpoint(*checkpoint); !wrote) return wrote;
   }
   if (health_.failed()) return std::unexpected(*health_.reason());
+  // A neighbour's failure has cost this directory nothing, or its own syncs would have failed.
+  clear_failed_sync_mark(disk_, path_);
   return disk_.replace_file(
       path_ + std::string(kCleanMarker),
       "{\"version\":0,\"brokerEpoch\":" + std::to_string(broker_epoch.value()) + "}");

@@ -1,6 +1,7 @@
 // One directory of logs (log.dirs): its lock, its identity, its checkpoints, the partitions in it.
-// Layout and files are Apache Kafka's; docs/log_format.md. Owned by the node; every call blocks and
-// may come from any thread unless it says otherwise, so partitions can be opened side by side.
+// Layout and files are Apache Kafka's; docs/internals/log_format.md. Owned by the node; every call
+// blocks and may come from any thread unless it says otherwise, so partitions can be opened side by
+// side.
 //
 // A life: open() - partitions() - open_partition() for each - service - Log::close() for
 // each - close_clean(). The clean-shutdown marker is written last and removed
@@ -9,30 +10,33 @@
 
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "broker/log/file_cache.h"
-#include "broker/log/flusher.h"
+#include "broker/log/directories/left_partitions.h"
+#include "broker/log/directories/log_health.h"
+#include "broker/log/directories/move_mark.h"
+#include "broker/log/directories/offset_checkpoint.h"
+#include "broker/log/directories/partition_name.h"
+#include "broker/log/durability/flusher.h"
+#include "broker/log/durability/journal.h"
+#include "broker/log/durability/sync_scope.h"
 #include "broker/log/full_disk.h"  // IWYU pragma: export
-#include "broker/log/journal.h"
-#include "broker/log/left_partitions.h"
 #include "broker/log/log.h"
 #include "broker/log/log_config.h"
-#include "broker/log/log_health.h"
-#include "broker/log/move_mark.h"
-#include "broker/log/offset_checkpoint.h"
-#include "broker/log/partition_name.h"
-#include "broker/log/recovery_debt.h"
+#include "broker/log/recovery/recovery_debt.h"
+#include "broker/log/segments/file_cache.h"
 #include "common/base/diag.h"
 #include "common/base/ids.h"
 #include "common/base/random.h"
 #include "common/base/uuid.h"
 #include "common/io/disk.h"
 #include "common/io/executor.h"
+#include "common/io/reserve_disk.h"
 
 namespace broker {
 
@@ -51,6 +55,8 @@ class LogDirectory {
     base::Uuid new_id;             // of a directory that has none yet; zero: one from `random`
     io::Executor* home = nullptr;  // of the group commit; null: flusher() must not be called
     FlusherOptions flushing;
+    // The broker's other log directories: a failure here marks those on the same file system.
+    std::vector<std::string> others;
   };
   struct Found {
     PartitionName name;
@@ -88,10 +94,21 @@ class LogDirectory {
   // The partition's directory is there. Blocks.
   bool holds(const PartitionName& name) const { return disk_.exists(partition_path(name)); }
   LeftPartitions& left() { return left_; }
-  // Writes a little, takes it away again, and notes in health() whether there was space. Blocks.
+  // Refills the reserve, writes and removes a small file, and notes in health() whether there was
+  // space. Blocks.
   io::IoResult<void> try_space();
+  // Asks the file system how much is free. The owner calls it every few seconds. Blocks.
+  void measure_space();
+  // Full, or nearly so when it was last measured. Does not block.
+  bool is_short_of_space() const { return !failed() && (health_.full() || nearly_full_); }
+  const SyncScope& sync_scope() const { return scope_; }
   // How the process before ended.
   bool was_clean() const { return was_clean_; }
+  // A replay found damage in the journal, at this start or at one that was interrupted: any log
+  // here may lack acknowledged records. Does not block.
+  bool had_damaged_journal() const { return had_damaged_journal_; }
+  // No replica here relies on that knowledge any more. Blocks.
+  void forget_damaged_journal();
   LogHealth& health() { return health_; }
   FileCache& files() { return files_; }
   RecoveryDebt& debt() { return debt_; }
@@ -119,9 +136,9 @@ class LogDirectory {
   // to remove_all() later. The Log must not be used for writing any more.
   io::IoResult<std::string> delete_partition(const PartitionName& name, base::Random& random);
   // Keeps what is there under the partition's name, for people, under one that ends in -stray.
-  // Durable; `why` is one of a few constants.
+  // Durable; `why` is one of a few constants, and `tag` goes before that ending.
   io::IoResult<void> set_aside(const PartitionName& name, const base::Uuid& topic_id,
-                               std::string_view why);
+                               std::string_view why, std::string_view tag = {});
 
   // ---- moving partitions between directories (log_directory_move.cc)
   // A copy that is being filled. `log` is null when this is only what was found.
@@ -180,6 +197,11 @@ class LogDirectory {
                std::uint64_t secret);
   io::IoResult<void> load_identity(const std::string& cluster_id, base::BrokerId node_id,
                                    const base::Uuid& fresh);
+  void hold_reserve();
+  // Runs a write that the start needs, with the space of deleted files and of the reserve.
+  io::IoResult<void> retry_with_freed_space(const std::function<io::IoResult<void>()>& work);
+  io::IoResult<void> remove_deleted_files();
+  void mark_file_system();
   io::IoResult<void> take_clean_marker();
   io::IoResult<void> load_checkpoints();
   io::IoResult<void> remove_leftovers();
@@ -196,12 +218,18 @@ class LogDirectory {
   void note_failure(const io::IoError& error);
   io::IoResult<bool> has_segments(const std::string& partition_path) const;
 
-  io::Disk& disk_;
+  io::Disk& plain_disk_;  // for the logs: records never use the reserve
   const std::string path_;
+  io::ReserveDisk reserve_;
+  io::Disk& disk_;  // reserve_, for the directory's own small writes
+  SyncScope scope_;
+  std::vector<std::string> neighbours_;  // the other log directories on this file system
+  std::atomic<bool> nearly_full_{false};
   base::Diag& diag_;
   std::unique_ptr<io::DirectoryLock> lock_;
   DirectoryIdentity identity_;
   bool was_clean_ = false;
+  std::atomic<bool> had_damaged_journal_{false};
   LogHealth health_;
   FileCache files_;
   RecoveryDebt debt_;

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <cerrno>
 
-#include "broker/log/log_directory.h"
-#include "broker/log/move_mark.h"
+#include "broker/log/directories/log_directory.h"
+#include "broker/log/directories/move_mark.h"
 #include "common/base/check.h"
 
 namespace broker {
@@ -50,7 +50,8 @@ io::IoResult<std::optional<MoveMark>> LogDirectory::move_mark(const PartitionNam
   const auto text = disk_.read_file(path);
   if (!text) return std::unexpected(text.error());
   const auto mark = parse_move_mark(*text);
-  if (!mark) return io::io_failure(EBADMSG, path + ": neither 'copy' nor 'moved'");
+  if (!mark)
+    return io::io_failure(EBADMSG, path + ": the file begins with neither 'copy' nor 'moved'");
   return mark;
 }
 
@@ -64,8 +65,9 @@ io::IoResult<LogDirectory::Future> LogDirectory::create_future(
     const PartitionName& name, const base::Uuid& topic_id, base::Offset start,
     const LogConfig& config, base::WallMs now, base::Random& random) {
   if (health_.failed()) return std::unexpected(*health_.reason());
+  if (health_.refuses_growth()) return full_disk_failure(path_);
   if (disk_.exists(partition_path(name))) {
-    return io::io_failure(EEXIST, partition_path(name) + " is there already");
+    return io::io_failure(EEXIST, partition_path(name) + " already exists");
   }
   Future future{.name = name, .path = future_path(name, random)};
   auto made = noted(disk_.make_directory(future.path));
@@ -105,7 +107,8 @@ io::IoResult<void> LogDirectory::place_future(Future& future, const base::Uuid& 
   if (!opened) return noted(std::unexpected(opened.error()));
   future.log = std::move(opened->log);
   if (future.log->end_offset() == end) return {};
-  return io::io_failure(EBADMSG, placed + ": the copy does not end where it did");
+  return io::io_failure(
+      EBADMSG, placed + ": the log end offset of the copy changed when it was opened again");
 }
 
 io::IoResult<void> LogDirectory::adopt_placed(const PartitionName& name, const base::Uuid& origin) {

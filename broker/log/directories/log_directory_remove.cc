@@ -1,8 +1,8 @@
 // How partitions leave a log directory, and what it does with folders that are no partitions:
-// docs/log_format.md.
+// docs/internals/log_format.md.
 #include <set>
 
-#include "broker/log/log_directory.h"
+#include "broker/log/directories/log_directory.h"
 
 namespace broker {
 namespace {
@@ -24,8 +24,9 @@ io::IoResult<std::string> LogDirectory::delete_partition(const PartitionName& na
 }
 
 io::IoResult<void> LogDirectory::set_aside(const PartitionName& name, const base::Uuid& topic_id,
-                                           std::string_view why) {
-  const std::string tail = "-" + std::to_string(name.partition) + "." + topic_id.to_string();
+                                           std::string_view why, std::string_view tag) {
+  const std::string tail =
+      "-" + std::to_string(name.partition) + "." + topic_id.to_string() + std::string(tag);
   std::string to;
   for (int i = 1; to.empty() || disk_.exists(to); ++i) {
     const std::string suffix =
@@ -51,27 +52,37 @@ io::IoResult<void> LogDirectory::rename_partition(const PartitionName& name,
   return {};
 }
 
+void LogDirectory::forget_damaged_journal() {
+  if (had_damaged_journal_.exchange(false)) {
+    (void)disk_.remove(path_ + std::string(kDamagedJournalFile));
+  }
+}
+
 io::IoResult<void> LogDirectory::remove_leftovers() {
+  had_damaged_journal_ = disk_.exists(path_ + std::string(kDamagedJournalFile));
   auto entries = disk_.list(path_);
   if (!entries) return std::unexpected(entries.error());
   for (const io::DirectoryEntry& entry : *entries) {
     const std::string path = path_ + "/" + entry.name;
     if (entry.is_directory && entry.name.ends_with(kStray)) {
-      diag_.warn("log", "what was set aside is left alone: nobody reads it", {{"directory", path}});
+      diag_.warn("log", "a directory that was set aside uses disk space and is not served",
+                 {{"directory", path}});
     }
     if (!entry.is_directory || !entry.name.ends_with(kDeleted)) continue;
-    diag_.info("log", "what was left of a deleted partition is removed", {{"directory", path}});
+    diag_.info("log", "the directory of a deleted partition is removed", {{"directory", path}});
     if (auto removed = disk_.remove_all(path); !removed) return removed;
   }
   // Offsets of partitions that are gone must not be taken for those of a new one.
   std::set<PartitionName> there;
+  std::set<PartitionName> named;  // also links whose disk is not mounted at present
   for (const io::DirectoryEntry& entry : *entries) {
     const auto name = PartitionName::parse(entry.name);
+    if (name) named.insert(*name);
     if (entry.is_directory && name) there.insert(*name);
   }
   for (OffsetCheckpoint* checkpoint : {&recovery_points_, &starts_, &high_watermarks_}) {
     for (const auto& [name, offset] : checkpoint->all()) {
-      if (!there.contains(name)) checkpoint->erase(name);
+      if (!named.contains(name)) checkpoint->erase(name);
     }
   }
   left_.found(std::move(there));
@@ -81,7 +92,7 @@ io::IoResult<void> LogDirectory::remove_leftovers() {
 io::IoResult<void> LogDirectory::set_aside(const Future& future) {
   const std::string aside =
       future.path.substr(0, future.path.size() - kFuture.size()) + std::string(kStray);
-  diag_.warn("log", "a copy of a partition that is not here is set aside",
+  diag_.warn("log", "a future replica is set aside because its partition is not on this broker",
              {{"directory", future.path}, {"to", aside}});
   if (auto renamed = disk_.rename(future.path, aside); !renamed) return renamed;
   return disk_.sync_directory(path_);

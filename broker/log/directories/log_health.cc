@@ -1,4 +1,6 @@
-#include "broker/log/log_health.h"
+#include "broker/log/directories/log_health.h"
+
+#include "common/io/reserve_disk.h"
 
 namespace broker {
 
@@ -37,6 +39,10 @@ void LogHealth::note_full() {
 void LogHealth::on_full(std::function<void()> listener) {
   base::Lock lock(mutex_);
   full_listeners_.push_back(std::move(listener));
+}
+
+io::IoResult<void> LogHealth::with_reserve(const std::function<io::IoResult<void>()>& work) {
+  return reserve_ != nullptr ? reserve_->with_reserve(work) : work();
 }
 
 }  // namespace broker

@@ -11,6 +11,10 @@
 #include "common/base/mutex.h"
 #include "common/io/error.h"
 
+namespace io {
+class ReserveDisk;
+}
+
 namespace broker {
 
 class LogHealth {
@@ -31,7 +35,15 @@ class LogHealth {
   // To be told each time that it becomes full; otherwise as on_failure().
   void on_full(std::function<void()> listener);
 
+  // The directory has a reserve, which outlives this. Call it before the logs are in use.
+  void protect(io::ReserveDisk& reserve) { reserve_ = &reserve; }
+  // Records and new partitions would use up the space that the reserve releases.
+  bool refuses_growth() const { return reserve_ != nullptr && full(); }
+  // Runs a write that a full disk must not stop: ReserveDisk::with_reserve(). Blocks.
+  io::IoResult<void> with_reserve(const std::function<io::IoResult<void>()>& work);
+
  private:
+  io::ReserveDisk* reserve_ = nullptr;
   std::atomic<bool> failed_{false};
   std::atomic<bool> full_{false};
   mutable base::Mutex mutex_;

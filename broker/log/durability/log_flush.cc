@@ -1,7 +1,7 @@
 // What of a log has to reach the medium, and what is known to have.
 #include <algorithm>
 
-#include "broker/log/journal.h"
+#include "broker/log/durability/journal.h"
 #include "broker/log/log.h"
 #include "common/base/check.h"
 
@@ -240,7 +240,8 @@ io::IoResult<void> Log::close() {
   if (auto ran = upkeep_->run(services_.disk); !ran) return std::unexpected(fail(ran.error()));
   if (upkeep_->state.load() == Upkeep::State::kSkipped) {
     upkeep_.reset();
-    return io::io_failure(ENOSPC, directory_ + ": no space to write the indexes");
+    return io::io_failure(ENOSPC,
+                          directory_ + ": the disk is full, so the indexes cannot be written");
   }
   collect_upkeep();
   closed_ = true;
