@@ -1,38 +1,39 @@
 // The log of one partition: a directory of segments in Apache Kafka's layout, byte for byte
-// (docs/log_format.md). Owned by node::Partition, used under the partition's lock, by one thread at
-// a time. No clock: time is an argument. No call but open, recover and close blocks for longer than
-// a write into the page cache or a read of what is cached, except where it says so.
+// (docs/internals/log_format.md). Owned by node::Partition, used under the partition's lock, by one
+// thread at a time. No clock: time is an argument. No call but open, recover and close blocks for
+// longer than a write into the page cache or a read of what is cached, except where it says so.
 //
 // Invariants: start <= durable end <= end after a flush, start <= end always; batches are stored as
 // given, except for base offset and leader epoch; an offset once given is never given again unless
 // the log was truncated; once a write failed, nothing more is appended.
 //
 // How bytes become durable: append writes into the page cache and take_unflushed() says what has to
-// be synced, elsewhere (Flusher). How files go: retention_start() proposes, advance_start() moves
-// the start, the owner makes it durable (LogDirectory), mark_start_durable() and take_removals()
-// give back what may now be removed, elsewhere.
+// be synced, elsewhere (Flusher). How files go: retention/retention.h proposes, advance_start()
+// moves the start, the owner makes it durable (LogDirectory), mark_start_durable() and
+// take_removals() give back what may now be removed, elsewhere.
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <span>
 #include <string>
 #include <vector>
 
-#include "broker/log/compact_filter.h"
-#include "broker/log/compact_plan.h"
-#include "broker/log/compact_swap.h"
-#include "broker/log/epoch_cache.h"
-#include "broker/log/file_cache.h"
-#include "broker/log/flush_batch.h"
-#include "broker/log/index_search.h"
+#include "broker/log/compaction/compact_filter.h"
+#include "broker/log/compaction/compact_plan.h"
+#include "broker/log/compaction/compact_swap.h"
+#include "broker/log/directories/log_health.h"
+#include "broker/log/durability/flush_batch.h"
 #include "broker/log/log_config.h"
-#include "broker/log/log_health.h"
 #include "broker/log/offset_lookup.h"
-#include "broker/log/recent_batches.h"
-#include "broker/log/recovery_debt.h"
-#include "broker/log/segment.h"
+#include "broker/log/recovery/recovery_debt.h"
+#include "broker/log/segments/epoch_cache.h"
+#include "broker/log/segments/file_cache.h"
+#include "broker/log/segments/index_search.h"
+#include "broker/log/segments/recent_batches.h"
+#include "broker/log/segments/segment.h"
 #include "broker/producer/aborted.h"
 #include "broker/producer/producer_states.h"
 #include "common/base/bytes.h"
@@ -79,7 +80,8 @@ struct RecoveryReport {
   std::uint64_t truncated_bytes = 0;  // cut off the end: never acknowledged as durable
   std::size_t removed_segments = 0;   // stood behind the cut
   bool lost_below_recovery_point = false;
-  std::string why;  // of the first cut, for operators
+  std::string why;                 // of the first cut, for operators
+  std::optional<std::string> gap;  // names a segment that is missing before the newest one
 };
 
 struct AppendResult {
@@ -97,8 +99,8 @@ struct ReadSpec {
   bool may_block = false;          // read index and headers from the medium if they are not cached
 };
 
-// A run of bytes of one segment, from the start of a batch. Its last batch may be cut short when
-// bytes_max says so (clients drop it); the first never is.
+// A run of bytes of one segment, from the start of a batch. Among small batches the last one may be
+// cut short when bytes_max says so (clients drop it); the first never is.
 struct LogSlice {
   io::FileSlice bytes;           // length 0: nothing to read
   base::Offset base_offset{-1};  // of the first batch; at or below `from`
@@ -128,6 +130,13 @@ struct CompactionView {
   std::vector<std::shared_ptr<Segment>> segments;
   std::vector<SegmentFacts> facts;  // of the same; first_timestamp only where it is known
   base::Offset start{0};
+  std::uint64_t truncations = 0;
+};
+
+// One segment as it is at present, for checking and repairing its batches without the lock.
+struct SegmentView {
+  std::shared_ptr<Segment> segment;
+  SegmentFacts facts;
   std::uint64_t truncations = 0;
 };
 
@@ -183,16 +192,19 @@ class Log {
   std::uint64_t size_bytes() const;
   std::size_t segment_count() const { return segments_.size(); }
   const std::string& directory() const { return directory_; }
+  const LogServices& services() const { return services_; }
   const LogConfig& config() const { return config_; }
   void set_config(const LogConfig& config);
   std::optional<base::Uuid> topic_id() const { return topic_id_; }
   // Set once a write failed: every later append is refused with it.
   const std::optional<io::IoError>& failed() const { return failed_; }
 
-  // Where the log should start for retention by time and size, never above `upper_bound` (the high
-  // watermark); start_offset() when nothing is due. Rolls when everything is due. May read the last
-  // entry of one time index for each segment that is due.
-  base::Offset retention_start(base::WallMs now, base::Offset upper_bound);
+  // These describe a segment by its index, which is below segment_count(). The facts have no
+  // timestamps, because largest_timestamp() may have to read the last entry of a time index.
+  SegmentFacts segment_facts(std::size_t index) const;
+  io::IoResult<base::WallMs> largest_timestamp(std::size_t index);
+  // Begins a new active segment, so that the present one can be removed. An empty one stays.
+  void roll_for_removal(base::WallMs now);
   // The log starts at `offset` from now on (DeleteRecords, retention, a follower's leader); never
   // moves back. ERANGE: above end_offset().
   io::IoResult<void> advance_start(base::Offset offset);
@@ -241,6 +253,9 @@ class Log {
   void collect_swap();
   // No compaction from now on: the partition is deleted. Waits for one that is under way.
   void stop_compaction();
+  // The segment that holds `offset`, or the first one. Nothing at the log end offset, and once the
+  // log is closed, deleted or failed.
+  std::optional<SegmentView> segment_view(base::Offset offset);
   // Grows when offsets are given anew.
   std::uint64_t truncations() const { return truncations_; }
 
@@ -258,6 +273,10 @@ class Log {
   bool wants_flush() const;
   // take_unflushed() would hand out upkeep.
   bool wants_upkeep();
+  // A rolled segment's indexes are not in their files yet.
+  bool has_unsealed_segment() const {
+    return segments_.size() > 1 && !segments_[segments_.size() - 2]->sealed;
+  }
   // What makes recovery begin at the end as it is now, if that spares it `least` bytes or more;
   // else, or while an earlier one runs, null. The caller runs it: run_together().
   std::shared_ptr<Upkeep> take_checkpoint(std::uint64_t least);
@@ -291,11 +310,6 @@ class Log {
   io::IoResult<std::optional<std::uint64_t>> position_of(std::size_t index, base::Offset bound,
                                                          Wait wait, LogSlice& slice) const;
 
-  io::IoResult<base::WallMs> largest_timestamp(Segment& segment) const;
-  io::IoResult<base::Offset> start_by_time(base::WallMs now, base::Offset upper_bound) const;
-  base::Offset start_by_size(base::Offset from, base::Offset upper_bound) const;
-  void roll_in_memory(base::WallMs now);
-
   io::IoResult<bool> cut_straddles_start(base::Offset offset) const;
   io::IoResult<void> leave_journal();
   io::IoResult<void> remove_newest_segment();
@@ -316,6 +330,9 @@ class Log {
                                     std::uint64_t bytes);
   io::IoResult<void> replay(std::size_t index, base::Offset from, base::Offset missing_from,
                             base::WallMs now);
+
+  base::Offset skip_without_aborts(base::Offset offset);
+  void note_without_aborts(base::Offset from, base::Offset to);
 
   void finish_swap();
   bool upkeep_due() const;
@@ -342,6 +359,10 @@ class Log {
   std::optional<base::Offset> epochs_unsaved_from_;
   ProducerStates producers_;
   RecentBatches recent_;
+  // Ranges of offsets [key, value) that are known to have no abort marker; none touches another.
+  // Only a truncation can make them wrong.
+  std::map<base::Offset, base::Offset> without_aborts_;
+  std::uint64_t without_aborts_truncations_ = 0;
   std::vector<base::BytesView> parts_;  // of the write under way: kept for its memory
   std::shared_ptr<Upkeep> upkeep_;      // handed out, its end not seen yet
   std::shared_ptr<SegmentSwap> swap_;   // likewise

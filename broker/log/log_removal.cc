@@ -1,4 +1,4 @@
-// What may go from the front of a log, and how it goes.
+// Moves the log start offset and removes the segments below it. retention/ decides how far.
 #include <algorithm>
 #include <cerrno>
 
@@ -10,7 +10,8 @@ namespace {
 constexpr std::string_view kSuffixes[] = {".log", ".index", ".timeindex", ".txnindex", ".snapshot"};
 }
 
-io::IoResult<base::WallMs> Log::largest_timestamp(Segment& segment) const {
+io::IoResult<base::WallMs> Log::largest_timestamp(std::size_t index) {
+  Segment& segment = *segments_[index];
   if (!segment.largest) {
     auto last = last_in_file(segment.times, segment.time_file());
     if (!last) return std::unexpected(last.error());
@@ -22,52 +23,14 @@ io::IoResult<base::WallMs> Log::largest_timestamp(Segment& segment) const {
   return std::max(segment.created, segment.written);
 }
 
-io::IoResult<base::Offset> Log::start_by_time(base::WallMs now, base::Offset upper_bound) const {
-  base::Offset start = start_;
-  if (config_.retention_ms < 0) return start;
-  for (std::size_t i = 0; i < segments_.size(); ++i) {
-    if (segments_[i]->size == 0 && i + 1 == segments_.size()) break;
-    if (end_of(i) > upper_bound) break;
-    auto largest = largest_timestamp(*segments_[i]);
-    if (!largest) return std::unexpected(largest.error());
-    if (now - *largest <= config_.retention_ms) break;
-    start = std::max(start, end_of(i));
-  }
-  return start;
-}
-
-base::Offset Log::start_by_size(base::Offset from, base::Offset upper_bound) const {
-  base::Offset start = from;
-  if (config_.retention_bytes < 0) return start;
-  std::uint64_t size = 0;
-  for (std::size_t i = index_of(from); i < segments_.size(); ++i) size += segments_[i]->size;
-  const auto keep = static_cast<std::uint64_t>(config_.retention_bytes);
-  for (std::size_t i = index_of(from); i < segments_.size(); ++i) {
-    const std::uint64_t segment_size = segments_[i]->size;
-    if (segment_size == 0 && i + 1 == segments_.size()) break;
-    if (end_of(i) > upper_bound || size < keep + segment_size) break;
-    size -= segment_size;
-    start = std::max(start, end_of(i));
-  }
-  return start;
-}
-
-base::Offset Log::retention_start(base::WallMs now, base::Offset upper_bound) {
-  if (!config_.deletes) return start_;
-  auto by_time = start_by_time(now, upper_bound);
-  if (!by_time) {
-    services_.diag.error("log", "retention cannot tell how old records are",
-                         {{"log", directory_}, {"error", by_time.error().what}});
-    return start_;
-  }
-  const base::Offset start = start_by_size(*by_time, upper_bound);
-  if (start == end_ && start > start_ && active().size > 0) roll_in_memory(now);
-  return start;
+SegmentFacts Log::segment_facts(std::size_t index) const {
+  return {.base = segments_[index]->base(), .end = end_of(index), .size = segments_[index]->size};
 }
 
 // Everything goes: the next record opens a new segment, whose file comes with it. Until then the
 // start offset, made durable before anything is removed, tells recovery where the log goes on.
-void Log::roll_in_memory(base::WallMs now) {
+void Log::roll_for_removal(base::WallMs now) {
+  if (active().size == 0) return;
   active().add_final_time_entry();
   auto next = make_segment(end_, now);
   next->snapshot = producers_.encode_snapshot();
@@ -77,8 +40,9 @@ void Log::roll_in_memory(base::WallMs now) {
 
 io::IoResult<void> Log::advance_start(base::Offset offset) {
   if (offset > end_) {
-    return io::io_failure(ERANGE, directory_ + ": start " + std::to_string(offset.value()) +
-                                      " is above the end " + std::to_string(end_.value()));
+    return io::io_failure(ERANGE,
+                          directory_ + ": the log start offset " + std::to_string(offset.value()) +
+                              " is above the log end offset " + std::to_string(end_.value()));
   }
   if (offset <= start_) return {};
   start_ = offset;

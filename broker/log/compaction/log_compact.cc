@@ -16,7 +16,7 @@ io::IoResult<CompactionView> Log::compaction_view(bool with_times) {
     if (end_of(i) > durable_end_) break;
     SegmentFacts facts{.base = segment.base(), .end = end_of(i), .size = segment.size};
     if (with_times) {
-      auto largest = largest_timestamp(segment);
+      auto largest = largest_timestamp(i);
       if (!largest) return std::unexpected(largest.error());
       facts.largest_timestamp = *largest;
     }

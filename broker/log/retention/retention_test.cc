@@ -1,3 +1,5 @@
+#include "broker/log/retention/retention.h"
+
 #include "broker/log/test_log.h"
 
 namespace broker {
@@ -17,7 +19,7 @@ class RetentionTest : public LogTest {
   }
   // What the node does.
   Removal retain(base::WallMs now, std::int64_t upper_bound) {
-    const base::Offset start = log->retention_start(now, base::Offset(upper_bound));
+    const base::Offset start = retention_start(*log, now, base::Offset(upper_bound));
     EXPECT_TRUE(log->advance_start(start));
     log->mark_start_durable(start);
     Removal removal = log->take_removals();
@@ -36,10 +38,10 @@ class RetentionTest : public LogTest {
 TEST_F(RetentionTest, ByTime) {
   config.retention_ms = 5000;
   fill(4);
-  EXPECT_EQ(log->retention_start(6000, base::Offset(4)), base::Offset(0));
-  EXPECT_EQ(log->retention_start(6001, base::Offset(4)), base::Offset(1));
-  EXPECT_EQ(log->retention_start(8001, base::Offset(4)), base::Offset(3));
-  EXPECT_EQ(log->retention_start(8001, base::Offset(2)), base::Offset(2));
+  EXPECT_EQ(retention_start(*log, 6000, base::Offset(4)), base::Offset(0));
+  EXPECT_EQ(retention_start(*log, 6001, base::Offset(4)), base::Offset(1));
+  EXPECT_EQ(retention_start(*log, 8001, base::Offset(4)), base::Offset(3));
+  EXPECT_EQ(retention_start(*log, 8001, base::Offset(2)), base::Offset(2));
   retain(8001, 4);
   EXPECT_EQ(log->start_offset(), base::Offset(3));
   EXPECT_EQ(log->segment_count(), 1u);
@@ -72,16 +74,16 @@ TEST_F(RetentionTest, BySize) {
   LogConfig next = config;
   next.retention_bytes = 3 * one + 1;
   log->set_config(next);
-  EXPECT_EQ(log->retention_start(0, base::Offset(4)), base::Offset(0));
+  EXPECT_EQ(retention_start(*log, 0, base::Offset(4)), base::Offset(0));
   next.retention_bytes = 3 * one;
   log->set_config(next);
-  EXPECT_EQ(log->retention_start(0, base::Offset(4)), base::Offset(1));
+  EXPECT_EQ(retention_start(*log, 0, base::Offset(4)), base::Offset(1));
   next.retention_bytes = 0;
   log->set_config(next);
-  EXPECT_EQ(log->retention_start(0, base::Offset(3)), base::Offset(3));
+  EXPECT_EQ(retention_start(*log, 0, base::Offset(3)), base::Offset(3));
   next.deletes = false;
   log->set_config(next);
-  EXPECT_EQ(log->retention_start(0, base::Offset(3)), base::Offset(0));
+  EXPECT_EQ(retention_start(*log, 0, base::Offset(3)), base::Offset(0));
 }
 
 // Goal: timestamps in the future hold a segment for ever; none at all count from when the process
@@ -93,9 +95,9 @@ TEST_F(RetentionTest, OddTimestamps) {
   append({{.timestamp = -1}}, 100);
   append({{.timestamp = 1'000'000}}, 100);
   append({{.timestamp = 1}}, 100);
-  EXPECT_EQ(log->retention_start(5000, base::Offset(3)), base::Offset(0));
-  EXPECT_EQ(log->retention_start(6000, base::Offset(3)), base::Offset(1));
-  EXPECT_EQ(log->retention_start(1'000'000, base::Offset(3)), base::Offset(1));
+  EXPECT_EQ(retention_start(*log, 5000, base::Offset(3)), base::Offset(0));
+  EXPECT_EQ(retention_start(*log, 6000, base::Offset(3)), base::Offset(1));
+  EXPECT_EQ(retention_start(*log, 1'000'000, base::Offset(3)), base::Offset(1));
 }
 
 // Goal: the largest timestamp of a cold segment comes from its file. Method: reopen cleanly.
@@ -104,7 +106,30 @@ TEST_F(RetentionTest, ByTimeAfterARestart) {
   fill(4);
   ASSERT_TRUE(log->close());
   open({.recovery_point = base::Offset(4), .clean_shutdown = true, .now = 50'000});
-  EXPECT_EQ(log->retention_start(7001, base::Offset(4)), base::Offset(2));
+  EXPECT_EQ(retention_start(*log, 7001, base::Offset(4)), base::Offset(2));
+}
+
+// Goal: other limits than the topic's can be evaluated, and that rolls nothing.
+TEST_F(RetentionTest, EvaluatesOtherLimits) {
+  fill(4);
+  RetentionCheck check{.limits = {.ms = 0}, .now = 9000, .upper_bound = base::Offset(2)};
+  EXPECT_EQ(first_retained_offset(*log, check), base::Offset(2));
+  check.upper_bound = base::Offset(4);
+  EXPECT_EQ(first_retained_offset(*log, check), base::Offset(4));
+  EXPECT_EQ(log->segment_count(), 4u);
+}
+
+// Goal: time indexes are read only up to the first segment that stays, and one that cannot be read
+// prevents all deletion. Method: the third segment's time index fails after a restart.
+TEST_F(RetentionTest, ReadsOnlyTheTimeIndexesThatItNeeds) {
+  config.retention_ms = 5000;
+  fill(4);
+  ASSERT_TRUE(log->close());
+  open({.recovery_point = base::Offset(4), .clean_shutdown = true, .now = 50'000});
+  disk.faults.dead.insert(segment_path(directory, base::Offset(2), ".timeindex"));
+  EXPECT_EQ(retention_start(*log, 6001, base::Offset(4)), base::Offset(1));
+  EXPECT_EQ(retention_start(*log, 7001, base::Offset(2)), base::Offset(2));
+  EXPECT_EQ(retention_start(*log, 7001, base::Offset(4)), base::Offset(0));
 }
 
 // Goal: DeleteRecords moves the start at once; a segment goes only when all of it is below a

@@ -1,0 +1,45 @@
+#include "broker/log/retention/retention.h"
+
+#include <cstddef>
+#include <vector>
+
+namespace broker {
+
+base::Offset retention_start(Log& log, base::WallMs now, base::Offset upper_bound) {
+  const LogConfig& config = log.config();
+  if (!config.deletes) return log.start_offset();
+  const RetentionCheck check{.limits = {.ms = config.retention_ms, .bytes = config.retention_bytes},
+                             .now = now,
+                             .upper_bound = upper_bound};
+  const auto start = first_retained_offset(log, check);
+  if (!start) {
+    log.services().diag.error("log", "retention is skipped, because the time index cannot be read",
+                              {{"log", log.directory()}, {"error", start.error().what}});
+    return log.start_offset();
+  }
+  // A full disk cannot wait for the next roll to remove what DeleteRecords has deleted.
+  const bool is_due = *start > log.start_offset() || log.services().health.full();
+  if (*start == log.end_offset() && is_due) log.roll_for_removal(now);
+  return *start;
+}
+
+io::IoResult<base::Offset> first_retained_offset(Log& log, const RetentionCheck& check) {
+  std::vector<RetentionSegment> segments;
+  segments.reserve(log.segment_count());
+  for (std::size_t index = 0; index < log.segment_count(); ++index) {
+    const SegmentFacts facts = log.segment_facts(index);
+    segments.push_back({.end = facts.end, .size = facts.size});
+  }
+  if (segments.back().size == 0) segments.pop_back();
+  for (std::size_t index = 0; index < segments.size(); ++index) {
+    RetentionSegment& segment = segments[index];
+    if (!can_expire(segment, check)) break;
+    const auto largest = log.largest_timestamp(index);
+    if (!largest) return std::unexpected(largest.error());
+    segment.largest_timestamp = *largest;
+    if (!has_expired(segment, check)) break;
+  }
+  return first_retained_offset(segments, log.start_offset(), check);
+}
+
+}  // namespace broker
