@@ -46,5 +46,47 @@ TEST_F(LogTest, FindsAbortedTransactions) {
   check();
 }
 
+// Goal: a segment without aborts is visited once, not by each fetch, and that knowledge goes with a
+// truncation. Method: after the first search, any visit to the index of a closed segment would
+// fail.
+TEST_F(LogTest, VisitsSegmentsWithoutAbortsOnce) {
+  config.segment_bytes = 200;
+  open();
+  append({{.value_bytes = 80, .producer_id = 1, .sequence = 0, .transactional = true}});
+  for (int i = 1; i < 20; ++i) append({{.value_bytes = 80}});
+  flush();
+  ASSERT_TRUE(log->close());
+  OpenHints clean = hints();
+  clean.clean_shutdown = true;
+  open(clean);
+  ASSERT_EQ(log->segment_count(), 20u);
+  const auto found_from = [&](std::int64_t from) {
+    return log->aborted_transactions(base::Offset(from), base::Offset(from + 1)).value().size();
+  };
+  EXPECT_EQ(found_from(10), 0u);
+  EXPECT_EQ(found_from(0), 0u);
+  disk.faults.dead = {directory};
+  for (int from = 0; from < 20; ++from) EXPECT_EQ(found_from(from), 0u);
+  disk.faults.dead.clear();
+  ASSERT_TRUE(log->truncate_to(base::Offset(5), 1000));
+  append_marker(1, false);
+  for (int i = 0; i < 20; ++i) append({{.value_bytes = 80}});
+  EXPECT_EQ(found_from(0), 1u);
+}
+
+// Goal: a slice of large batches has no part of a batch that the client would drop, and says where
+// it ends.
+TEST_F(LogTest, SliceOfLargeBatchesEndsOnAWholeOne) {
+  open();
+  const std::uint64_t one = append({{.value_bytes = 40'000}}).bytes;
+  for (int i = 0; i < 4; ++i) append({{.value_bytes = 40'000}});
+  for (const std::uint64_t more : {std::uint64_t{1}, one / 2, one - 1}) {
+    const LogSlice slice = read(1, 2 * one + more);
+    EXPECT_EQ(slice.bytes.length, 2 * one);
+    EXPECT_EQ(slice.end_bound, base::Offset(3));
+  }
+  EXPECT_EQ(read(1, 4 * one).bytes.length, 4 * one);
+}
+
 }  // namespace
 }  // namespace broker

@@ -1,10 +1,34 @@
 #include "broker/log/log.h"
 
 #include <algorithm>
+#include <iterator>
+#include <utility>
 
 #include "common/base/check.h"
 
 namespace broker {
+namespace {
+
+// What the segment's .txnindex holds once the entries in memory are written too.
+io::IoResult<base::Bytes> aborted_entries(io::Disk& disk, const Segment& segment) {
+  base::Bytes content;
+  const auto persisted = segment.aborted.persisted();
+  if (!persisted || *persisted > 0) {
+    auto text = disk.read_file(segment.path(".txnindex"));
+    if (!text && text.error().code != ENOENT) return std::unexpected(text.error());
+    if (text) {
+      const auto bytes = base::as_bytes(*text);
+      const std::size_t size =
+          persisted ? std::min<std::size_t>(bytes.size(), segment.aborted.file_position())
+                    : bytes.size();
+      content.assign(bytes.begin(), bytes.begin() + static_cast<std::ptrdiff_t>(size));
+    }
+  }
+  for (const AbortedEntry& entry : segment.aborted.tail()) entry.encode(content);
+  return content;
+}
+
+}  // namespace
 
 Log::Log(const LogServices& services, std::string directory, const LogConfig& config)
     : services_(services),
@@ -35,7 +59,7 @@ io::IoError Log::fail(io::IoError error) {
   if (!failed_) failed_ = error;
   services_.health.fail(error);
   services_.diag.error(
-      "log", "out of service after a failed write",
+      "log", "the log is offline because a write failed",
       {{"log", directory_}, {"end", std::to_string(end_.value())}, {"error", error.what}});
   return error;
 }
@@ -88,33 +112,57 @@ void Log::drop_empty_epochs() {
   epochs_unsaved_from_ = std::min(epochs_unsaved_from_.value_or(end_), end_);
 }
 
+// The first offset from `offset` on that may have an abort marker.
+base::Offset Log::skip_without_aborts(base::Offset offset) {
+  if (std::exchange(without_aborts_truncations_, truncations_) != truncations_) {
+    without_aborts_.clear();
+  }
+  const auto after = without_aborts_.upper_bound(offset);
+  return after == without_aborts_.begin() ? offset : std::max(offset, std::prev(after)->second);
+}
+
+void Log::note_without_aborts(base::Offset from, base::Offset to) {
+  auto& ranges = without_aborts_;
+  while (!ranges.empty() && ranges.begin()->second <= start_) ranges.erase(ranges.begin());
+  auto at = ranges.upper_bound(from);
+  if (at != ranges.begin() && std::prev(at)->second >= from) --at;
+  for (; at != ranges.end() && at->first <= to; at = ranges.erase(at)) {
+    from = std::min(from, at->first);
+    to = std::max(to, at->second);
+  }
+  ranges.emplace(from, to);
+}
+
+// Only an entry of an index can end the search early, so segments without any are visited once.
 io::IoResult<std::vector<AbortedTxn>> Log::aborted_transactions(base::Offset from,
                                                                 base::Offset to) {
   std::vector<AbortedTxn> result;
-  for (std::size_t i = index_of(from); i < segments_.size(); ++i) {
-    const Segment& segment = *segments_[i];
-    base::Bytes content;
-    const auto persisted = segment.aborted.persisted();
-    if (!persisted || *persisted > 0) {
-      auto text = services_.disk.read_file(segment.path(".txnindex"));
-      if (!text && text.error().code != ENOENT) return std::unexpected(text.error());
-      if (text) {
-        const auto bytes = base::as_bytes(*text);
-        const std::size_t size =
-            persisted ? std::min<std::size_t>(bytes.size(), segment.aborted.file_position())
-                      : bytes.size();
-        content.assign(bytes.begin(), bytes.begin() + static_cast<std::ptrdiff_t>(size));
-      }
+  for (base::Offset at = skip_without_aborts(from); at < end_;) {
+    const std::size_t index = index_of(at);
+    const Segment& segment = *segments_[index];
+    const auto content = aborted_entries(services_.disk, segment);
+    if (!content) return std::unexpected(content.error());
+    if (content->empty() && index + 1 < segments_.size()) {
+      note_without_aborts(segment.base(), end_of(index));
     }
-    for (const AbortedEntry& entry : segment.aborted.tail()) entry.encode(content);
-    auto search = find_aborted_txns(content, from, to);
-    if (!search) {
-      return io::io_failure(EBADMSG, segment.path(".txnindex") + ": malformed");
-    }
+    const auto search = find_aborted_txns(*content, from, to);
+    if (!search) return io::io_failure(EBADMSG, segment.path(".txnindex") + " is malformed");
     result.insert(result.end(), search->found.begin(), search->found.end());
     if (search->complete) break;
+    at = skip_without_aborts(end_of(index));
   }
   return result;
+}
+
+std::optional<SegmentView> Log::segment_view(base::Offset offset) {
+  collect_swap();
+  if (compaction_stopped_ || closed_ || failed_ || offset >= end_) return std::nullopt;
+  const std::size_t index = index_of(offset);
+  const auto& segment = segments_[index];
+  return SegmentView{
+      .segment = segment,
+      .facts = {.base = segment->base(), .end = end_of(index), .size = segment->size},
+      .truncations = truncations_};
 }
 
 }  // namespace broker

@@ -1,10 +1,43 @@
 // Reading from a log: from offsets to bytes of a segment.
 #include <algorithm>
+#include <array>
 #include <cerrno>
 
 #include "broker/log/log.h"
 
 namespace broker {
+namespace {
+
+// A slice of more batches than this is left as it is: little of it is wasted.
+constexpr std::uint64_t kTrimmedBatchesMax = 16;
+// Sending fewer bytes than this costs less than the reads that would spare them.
+constexpr std::uint64_t kTrimmedBatchBytesMin = 32 << 10;
+
+// Takes the batch that was cut short off the end of a slice of large batches: the client would drop
+// it and fetch it again. Reads only headers, and only from the page cache.
+void end_on_whole_batch(const BatchPlace& first, LogSlice& slice) {
+  const std::uint64_t length = slice.bytes.length;
+  if (first.size < std::max(kTrimmedBatchBytesMin, length / kTrimmedBatchesMax)) return;
+  std::array<std::byte, record::kLogOverhead> header;
+  std::uint64_t whole = first.size;
+  for (std::uint64_t i = 0; i < kTrimmedBatchesMax && whole < length; ++i) {
+    const auto got = slice.bytes.file->read_cached_at(header, first.position + whole);
+    if (!got || *got < header.size()) return;
+    const base::Offset next(base::load_be<std::int64_t>(header.data()));
+    const auto rest = base::load_be<std::int32_t>(header.data() + record::Layout::kLength);
+    if (rest <= 0 || next < first.next_offset || next >= slice.end_bound) return;
+    const std::uint64_t size = record::kLogOverhead + static_cast<std::uint64_t>(rest);
+    if (whole + size > length) {
+      slice.bytes.length = whole;
+      // A fetch that waits for fetch.min.bytes sees by this that more is there than fits.
+      slice.end_bound = next;
+      return;
+    }
+    whole += size;
+  }
+}
+
+}  // namespace
 
 // The first batch that ends above `offset`: from memory near the end of the log, else by the index.
 io::IoResult<Found<BatchPlace>> Log::find_batch(std::size_t index, base::Offset offset,
@@ -78,6 +111,7 @@ io::IoResult<LogSlice> Log::read(const ReadSpec& spec) {
     auto file = segment.file();
     if (!file) return std::unexpected(file.error());
     slice.bytes.file = std::move(*file);
+    if (!slice.ends_at_bound) end_on_whole_batch(place, slice);
     return slice;
   }
   return slice;

@@ -1,4 +1,4 @@
-#include "broker/log/index_search.h"
+#include "broker/log/segments/index_search.h"
 
 #include <algorithm>
 #include <array>
@@ -25,7 +25,7 @@ io::IoResult<std::size_t> read_some(const io::File& file, base::MutableBytes out
   }
   auto got = file.read_at(out, position);
   if (got && *got < need) {
-    return io::io_failure(EBADMSG, "a log file is shorter than it was");
+    return io::io_failure(EBADMSG, "a segment or index file is shorter than expected");
   }
   return got;
 }
@@ -135,12 +135,12 @@ io::IoResult<Found<BatchPlace>> walk(const Segment& segment, std::uint64_t posit
     const base::Offset first(base::load_be<std::int64_t>(header + Layout::kBaseOffset));
     if (length < static_cast<std::int32_t>(record::kHeaderSize - record::kLogOverhead) ||
         static_cast<std::int8_t>(header[Layout::kMagic]) != record::kMagicV2 || delta < 0 ||
-        first < segment.base()) {
+        first < segment.base() ||
+        position + record::kLogOverhead + static_cast<std::uint64_t>(length) > size) {
       return io::io_failure(
           EBADMSG, segment.path(".log") + ": no batch at position " + std::to_string(position));
     }
     const std::uint64_t batch_size = record::kLogOverhead + static_cast<std::uint64_t>(length);
-    if (position + batch_size > size) break;
     if (first + delta >= target) {
       return Found<BatchPlace>{.value = BatchPlace{first, first + delta + 1, position, batch_size}};
     }
