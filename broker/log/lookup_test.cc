@@ -95,10 +95,10 @@ TEST_F(LookupTest, ColdReadsDoNotWait) {
   flush();
   ASSERT_TRUE(log->close());
   disk.crash();
-  disk.faults.cold_reads = true;
   OpenHints clean = hints();
   clean.clean_shutdown = true;
   open(clean);
+  disk.faults.cold_reads = true;  // opening reads the end of each segment
   ReadSpec spec{.from = base::Offset(5), .upper_bound = base::Offset(8), .bytes_max = 1 << 20};
   int fetched = 0;
   while (true) {

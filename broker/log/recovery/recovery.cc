@@ -1,12 +1,13 @@
-#include "broker/log/recovery.h"
+#include "broker/log/recovery/recovery.h"
 
 #include <algorithm>
 #include <cerrno>
 #include <ranges>
 
-#include "broker/log/old_segments.h"
-#include "broker/log/partition_metadata.h"
-#include "broker/log/segment_name.h"
+#include "broker/log/directories/partition_metadata.h"
+#include "broker/log/segments/old_segments.h"
+#include "broker/log/segments/segment_name.h"
+#include "common/base/mutant.h"
 
 namespace broker {
 
@@ -17,16 +18,20 @@ io::IoResult<RecoveryReport> Recovery::run() {
   if (auto done = sweep(*names); !done) return std::unexpected(done.error());
   if (auto done = sift_snapshots(); !done) return std::unexpected(done.error());
   if (auto done = load_epochs(); !done) return std::unexpected(done.error());
-  if (auto done = renew_old_segments(*names); !done) return std::unexpected(done.error());
+  if (auto done = convert_old_segments(*names); !done) return std::unexpected(done.error());
   if (auto done = load_segments(*names); !done) return std::unexpected(done.error());
   if (auto done = drop_below_start(); !done) return std::unexpected(done.error());
   load_topic_id();
+  // This comes before the scan, which rebuilds the leader epochs from the batches.
+  const auto copied_start = start_of_copied_log();
+  if (!copied_start) return std::unexpected(copied_start.error());
   floor_ = log_.segments_.size() - 1;
   bool clean = false;
   if (hints_.clean_shutdown) {
     auto read = read_clean_end();
     if (!read) return std::unexpected(read.error());
-    clean = *read;
+    // A log that ends below its recovery point has lost a segment, which the scan reports.
+    clean = *read && (log_.end_ >= hints_.recovery_point || MUTANT("recovery-believes-clean-ends"));
   }
   trusted_ = log_.end_;
   if (!clean) {
@@ -34,6 +39,8 @@ io::IoResult<RecoveryReport> Recovery::run() {
   }
   if (auto done = mend_indexes(*names); !done) return std::unexpected(done.error());
   log_.start_ = std::max(hints_.log_start, log_.segments_.front()->base());
+  if (*copied_start <= log_.end_) log_.start_ = std::max(log_.start_, *copied_start);
+  report_.gap = find_missing_segment(log_.topic_id_ ? hints_.log_start : log_.start_);
   if (log_.end_ < log_.start_) {
     if (auto done = restart_at(log_.start_); !done) return std::unexpected(done.error());
   }
@@ -129,14 +136,14 @@ io::IoResult<void> Recovery::finish_swaps(Names& names) {
 
 // Kafka noted no leader epochs for messages of old formats: a log whose epochs begin with its first
 // segment has none. Newest first: after a crash the first segment still tells that some are left.
-io::IoResult<void> Recovery::renew_old_segments(Names& names) {
+io::IoResult<void> Recovery::convert_old_segments(Names& names) {
   const auto& epochs = log_.epochs_.entries();
   if (names.logs.empty()) return {};
   if (!epochs.empty() && epochs.front().start <= *names.logs.begin()) return {};
   io::Disk& disk = log_.services_.disk;
   std::vector<base::Offset> old;
   for (const base::Offset base : names.logs) {
-    auto is_old = has_old_front(disk, log_.directory_, base);
+    auto is_old = starts_with_old_format(disk, log_.directory_, base);
     if (!is_old) return std::unexpected(is_old.error());
     if (!*is_old) break;
     old.push_back(base);
@@ -146,11 +153,11 @@ io::IoResult<void> Recovery::renew_old_segments(Names& names) {
     const auto rule = base == last           ? Unreadable::kCopy
                       : hints_.tolerate_loss ? Unreadable::kSetAside
                                              : Unreadable::kRefuse;
-    auto done = renew_old_segment(disk, log_.directory_, base, rule);
+    auto done = convert_old_segment(disk, log_.directory_, base, rule);
     if (!done) return done;
     names.swaps = {base};
     if (done = finish_swaps(names); !done) return done;
-    log_.services_.diag.info("log", "a segment from before Kafka 0.11 was written anew",
+    log_.services_.diag.info("log", "a segment from before Kafka 0.11 was converted",
                              {{"log", log_.directory_}, {"segment", std::to_string(base.value())}});
   }
   return {};
@@ -253,7 +260,7 @@ io::IoResult<void> Recovery::load_epochs() {
   if (epochs) {
     log_.epochs_ = std::move(*epochs);
   } else {
-    log_.services_.diag.warn("log", "the leader epoch checkpoint does not read",
+    log_.services_.diag.warn("log", "the leader epoch checkpoint is malformed and is ignored",
                              {{"log", log_.directory_}});
   }
   return {};

@@ -1,6 +1,7 @@
 // Makes a Log out of what a directory holds after an end of the process, clean or not. Looks first,
 // decides, then changes files; what it changes is durable when it returns, so that a crash while
-// recovering comes to the same end. Blocks. docs/log_format.md says what is believed of which file.
+// recovering comes to the same end. Blocks. docs/internals/log_format.md says what is believed of
+// which file.
 #pragma once
 
 #include <map>
@@ -9,8 +10,8 @@
 #include <string>
 #include <vector>
 
-#include "broker/log/batch_scanner.h"
 #include "broker/log/log.h"
+#include "broker/log/segments/batch_scanner.h"
 
 namespace broker {
 
@@ -31,7 +32,7 @@ class Recovery {
   io::IoResult<Names> list() const;
   io::IoResult<void> finish_swaps(Names& names);
   io::IoResult<void> sweep(const Names& names);
-  io::IoResult<void> renew_old_segments(Names& names);
+  io::IoResult<void> convert_old_segments(Names& names);
   io::IoResult<void> sift_snapshots();
   io::IoResult<void> load_segments(const Names& names);
   io::IoResult<void> drop_below_start();
@@ -43,6 +44,9 @@ class Recovery {
   // The end of a log that was closed, from its last index entry on; false when that does not add
   // up.
   io::IoResult<bool> read_clean_end();
+
+  io::IoResult<base::Offset> start_of_copied_log() const;
+  std::optional<std::string> find_missing_segment(base::Offset known_start) const;
 
   io::IoResult<void> scan();
   io::IoResult<std::uint64_t> kept_aborted(const Segment& segment, base::Offset trusted) const;

@@ -3,8 +3,9 @@
 #include <array>
 #include <cerrno>
 
-#include "broker/log/copy_file.h"
-#include "broker/log/recovery.h"
+#include "broker/log/recovery/known_damage.h"
+#include "broker/log/recovery/recovery.h"
+#include "broker/log/segments/copy_file.h"
 #include "common/base/mutant.h"
 #include "common/record/old_format.h"
 
@@ -51,8 +52,9 @@ bool has_jumped(const record::BatchView& batch, base::Offset due, const io::File
 io::IoError Recovery::damaged() const {
   return {EBADMSG, log_.directory_ + ": records below the recovery point " +
                        std::to_string(hints_.recovery_point.value()) +
-                       " are damaged or missing; the log reads up to " +
-                       std::to_string(log_.end_.value()) + " (" + report_.why + ")"};
+                       " are damaged or missing; the log can be read up to offset " +
+                       std::to_string(log_.end_.value()) +
+                       (report_.why.empty() ? "" : " (" + report_.why + ")")};
 }
 
 io::IoResult<void> Recovery::scan() {
@@ -203,8 +205,8 @@ io::IoResult<void> Recovery::prepare_floor(Segment& segment, base::Offset truste
   return {};
 }
 
-// What Kafka wrote before 0.11 is no damage, and must not be cut off where renew_old_segments() did
-// not get to it: behind batches, or in a form that no Kafka wrote.
+// What Kafka wrote before 0.11 is no damage, and must not be cut off where convert_old_segments()
+// did not get to it: behind batches, or in a form that no Kafka wrote.
 io::IoResult<void> Recovery::refuse_old_format(const Segment& segment, const io::File& file,
                                                std::uint64_t file_size) const {
   constexpr std::uint64_t kMessageMax = 16 << 20;
@@ -215,7 +217,7 @@ io::IoResult<void> Recovery::refuse_old_format(const Segment& segment, const io:
   if (!record::is_old_message(base::BytesView(bytes).first(*got))) return {};
   return io::io_failure(EBADMSG, segment.path(".log") + " at " + std::to_string(segment.size) +
                                      ": a message from before Kafka 0.11 cannot be read here; "
-                                     "nothing was cut off");
+                                     "nothing was truncated");
 }
 
 // Takes whole batches from `segment.size` on; where they end, the segment ends.
@@ -237,7 +239,10 @@ io::IoResult<void> Recovery::scan_segment(Segment& segment, std::uint64_t file_s
     } else {
       auto whole = scanner.checksum_ok(**item);
       if (!whole) return std::unexpected(whole.error());
-      if (!*whole && !MUTANT("recovery-believes-all")) why = "the batch has a wrong checksum";
+      if (!*whole && !log_.services_.disk.exists(known_damage_path(log_.directory_, batch)) &&
+          !MUTANT("recovery-believes-all")) {
+        why = "the batch has a wrong checksum";
+      }
     }
     if (!why.empty()) {
       report_.why = segment.path(".log") + " at " + std::to_string(segment.size) + ": " + why;

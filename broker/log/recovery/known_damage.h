@@ -1,0 +1,19 @@
+// A follower may store a committed batch that is damaged on every replica. An empty file beside the
+// log, written before the batch, tells recovery that the wrong checksum is not a torn write and
+// that the acknowledged records after it must stay.
+#pragma once
+
+#include <string>
+
+#include "broker/log/segments/segment.h"
+#include "common/record/batch_view.h"
+
+namespace broker {
+
+// The name has the batch's offset and stored checksum, so it never excuses another batch.
+inline std::string known_damage_path(const std::string& directory, const record::BatchView& batch) {
+  return segment_path(directory, batch.base_offset(),
+                      "." + std::to_string(batch.crc()) + ".damaged");
+}
+
+}  // namespace broker

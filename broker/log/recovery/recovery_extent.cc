@@ -1,0 +1,55 @@
+// This part of recovery finds out where a copied log starts, and whether segments are missing
+// before the newest one.
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "broker/log/recovery/recovery.h"
+#include "common/base/mutant.h"
+
+namespace broker {
+
+// The start offset of a copied log stayed behind in the other cluster's checkpoint. Both Apache
+// Kafka and Moldau also move the first leader epoch entry up to it. Segments below the start are
+// deleted, so a start further on than the first segment means that the entries are incomplete.
+io::IoResult<base::Offset> Recovery::start_of_copied_log() const {
+  const Segment& first = *log_.segments_.front();
+  const auto& epochs = log_.epochs_.entries();
+  if (log_.topic_id_ || epochs.empty() || first.size == 0 || MUTANT("takeover-forgets-the-start")) {
+    return first.base();
+  }
+  const base::Offset start = epochs.front().start;
+  if (start <= first.base()) return first.base();
+  if (log_.segments_.size() > 1 && start > log_.segments_[1]->base()) return first.base();
+  auto file = first.file();
+  if (!file) return std::unexpected(file.error());
+  BatchScanner scanner(**file, 0, first.size);
+  const auto item = scanner.next();
+  if (!item) return std::unexpected(item.error());
+  // Messages from before Kafka 0.11 have no leader epoch, so no entry ever named them.
+  if (!*item || (*item)->view.leader_epoch().value() < 0) return first.base();
+  log_.services_.diag.info(
+      "log", "a copied log starts at its first leader epoch entry; earlier records were deleted",
+      {{"log", log_.directory_}, {"log_start_offset", std::to_string(start.value())}});
+  return start;
+}
+
+// Each segment that Moldau wrote ends where the next one begins, also after compaction. A segment
+// that cannot be read is left to the scrubber.
+std::optional<std::string> Recovery::find_missing_segment(base::Offset known_start) const {
+  const auto& segments = log_.segments_;
+  const auto missing_before = [](const Segment& segment) {
+    return "the records before segment " + std::to_string(segment.base().value()) + " are missing";
+  };
+  if (segments.front()->base() > known_start) return missing_before(*segments.front());
+  for (std::size_t i = 0; i + 1 < segments.size(); ++i) {
+    const Segment& segment = *segments[i];
+    const base::Offset next = segments[i + 1]->base();
+    if (next <= log_.start_ || next - segment.base() > INT32_MAX / 2) continue;
+    const auto last = locate(segment, segment.size, next - 1, Wait::kMayBlock);
+    if (last && !last->value) return missing_before(*segments[i + 1]);
+  }
+  return std::nullopt;
+}
+
+}  // namespace broker
