@@ -5,8 +5,8 @@
 #include <map>
 #include <vector>
 
-#include "broker/log/batch_scanner.h"
 #include "broker/log/log.h"
+#include "broker/log/segments/batch_scanner.h"
 #include "common/base/check.h"
 #include "common/base/mutant.h"
 
@@ -42,7 +42,7 @@ io::IoResult<base::Offset> Log::load_newest_snapshot(base::Offset limit, base::W
     }
     auto loaded = producers_.load_snapshot(content, it->first, now);
     if (loaded) return it->first;
-    services_.diag.warn("log", "a producer snapshot does not read",
+    services_.diag.warn("log", "a producer snapshot is corrupt and is ignored",
                         {{"path", path}, {"why", loaded.error()}});
   }
   const base::Offset first = segments_.front()->base();

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <cerrno>
 
-#include "broker/log/batch_scanner.h"
-#include "broker/log/index_search.h"
-#include "broker/log/segment.h"
+#include "broker/log/segments/batch_scanner.h"
+#include "broker/log/segments/index_search.h"
+#include "broker/log/segments/segment.h"
 #include "common/record/compress.h"
 #include "common/record/record_view.h"
 
@@ -17,7 +17,7 @@ using Answer = io::IoResult<std::optional<TimestampedOffset>>;
 // The first record of one batch at or above both bounds.
 Answer search_batch(const record::BatchView& batch, base::WallMs timestamp, base::Offset start) {
   const auto codec = batch.codec();
-  if (!codec) return io::io_failure(EBADMSG, "a batch with an unknown codec");
+  if (!codec) return io::io_failure(EBADMSG, "a batch has an unknown compression codec");
   base::Bytes decompressed;
   base::BytesView section = batch.records();
   if (*codec != record::Codec::kNone) {

@@ -47,7 +47,7 @@ std::string sequence_error(const ProducerEntry& entry, const record::BatchView& 
   }
   if (follows(entry.last_sequence(), batch.base_sequence())) return {};
   return producer_text(entry.producer_id) + " sent sequence " + text(batch.base_sequence()) +
-         " behind sequence " + text(entry.last_sequence());
+         " after sequence " + text(entry.last_sequence());
 }
 
 // Beyond what comes next, and not behind it, modulo 2^31.

@@ -8,7 +8,8 @@
 //
 // Semantics are those of Apache Kafka 4's producer state, with one difference: idle time counts
 // from when this process saw the producer, not from the timestamps that the producer wrote, so that
-// records with old timestamps do not cost a producer its state. Files: docs/record_format.md.
+// records with old timestamps do not cost a producer its state. Files:
+// docs/internals/record_format.md.
 #pragma once
 
 #include <array>

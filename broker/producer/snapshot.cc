@@ -59,7 +59,7 @@ ProducerEntry load_entry(const std::byte* at) {
 
 std::expected<std::vector<ProducerEntry>, std::string> parse(base::BytesView content,
                                                              base::Offset end) {
-  if (content.size() < kEntries) return std::unexpected("the snapshot is cut short");
+  if (content.size() < kEntries) return std::unexpected("the snapshot is truncated");
   const auto version = base::load_be<std::int16_t>(content.data());
   if (version != kVersion)
     return std::unexpected("the snapshot has the unknown version " + std::to_string(version));
@@ -78,7 +78,7 @@ std::expected<std::vector<ProducerEntry>, std::string> parse(base::BytesView con
     const ProducerEntry& entry = entries.back();
     if (entry.last_data_offset() >= end ||
         entry.current_txn_first_offset.value_or(base::Offset(-1)) >= end)
-      return std::unexpected("the snapshot knows offsets behind its own end " +
+      return std::unexpected("the snapshot has offsets beyond its own end offset " +
                              std::to_string(end.value()));
   }
   return entries;

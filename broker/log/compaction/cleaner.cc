@@ -1,4 +1,4 @@
-#include "broker/log/cleaner.h"
+#include "broker/log/compaction/cleaner.h"
 
 #include <algorithm>
 #include <array>
@@ -95,8 +95,10 @@ void Cleaner::survey(Survey& survey) {
   if (!loaded_) {
     auto loaded = offsets_.load();
     if (!loaded) {
-      diag_.warn("cleaner", "the checkpoint of compaction does not read; logs are compacted anew",
-                 {{"error", loaded.error().what}});
+      diag_.warn(
+          "cleaner",
+          "cleaner-offset-checkpoint cannot be read, so all logs are compacted from their start",
+          {{"error", loaded.error().what}});
     }
     loaded_ = true;
   }
@@ -140,7 +142,7 @@ void Cleaner::survey_one(Survey& survey, const std::shared_ptr<CleanableLog>& lo
     now = {seen.topic_id(), seen.truncations()};
   });
   if (!view) {
-    diag_.warn("cleaner", "a log cannot be looked at",
+    diag_.warn("cleaner", "a log cannot be examined for compaction",
                {{"partition", name.to_string()}, {"error", view.error().what}});
     return;
   }
@@ -298,7 +300,7 @@ void Cleaner::note_success(const Round& round) {
   const bool was_named = trouble != troubles_.end() && trouble->second.times > 0;
   troubles_.erase(round.name);
   if (was_named) {
-    diag_.info("cleaner", "a log that could not be compacted was",
+    diag_.info("cleaner", "compaction of a log succeeded after earlier failures",
                {{"partition", round.name.to_string()}});
   }
   const CompactStats& stats = round.stats;
@@ -337,7 +339,7 @@ void Cleaner::note_failure(const Round& round) {
       base::doubled(options_.backoff, trouble.times - 1, options_.retry_max);
   trouble.retry_at = home_.now() + wait;
   diag_.error(
-      "cleaner", "a log cannot be compacted; it is tried again",
+      "cleaner", "compaction of a log failed; the broker will try again",
       {{"partition", round.name.to_string()},
        {"error", error.what},
        {"times", std::to_string(trouble.times)},

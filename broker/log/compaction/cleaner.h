@@ -5,7 +5,7 @@
 //   rest ──▶ survey ──▶ up to `threads` rounds side by side ──▶ checkpoint ──▶ survey ...
 //
 // A log that cannot be compacted is named, tried again later, and holds up no other. How far each
-// log was compacted is in cleaner-offset-checkpoint (Kafka's format). docs/compaction.md.
+// log was compacted is in cleaner-offset-checkpoint (Kafka's format). docs/internals/compaction.md.
 #pragma once
 
 #include <atomic>
@@ -17,9 +17,9 @@
 #include <string>
 #include <vector>
 
-#include "broker/log/cleaning.h"
-#include "broker/log/log_directory.h"
-#include "broker/log/offset_checkpoint.h"
+#include "broker/log/compaction/cleaning.h"
+#include "broker/log/directories/log_directory.h"
+#include "broker/log/directories/offset_checkpoint.h"
 #include "common/base/diag.h"
 #include "common/base/metric_row.h"
 #include "common/base/mutex.h"
@@ -138,7 +138,7 @@ class Cleaner {
 };
 
 inline constexpr base::MetricRow<Cleaner::Stats> kCleanerMetrics[] = {
-    {"moldau_compaction_rounds_total", "Rounds of compaction that came to their end.",
+    {"moldau_compaction_rounds_total", "Rounds of compaction that completed.",
      &Cleaner::Stats::rounds},
     {"moldau_compaction_failures_total", "Rounds of compaction that failed.",
      &Cleaner::Stats::failures},
@@ -146,9 +146,9 @@ inline constexpr base::MetricRow<Cleaner::Stats> kCleanerMetrics[] = {
      &Cleaner::Stats::bytes_read},
     {"moldau_compaction_written_bytes_total", "Bytes that compaction wrote in their place.",
      &Cleaner::Stats::bytes_written},
-    {"moldau_compaction_read_records_total", "Records that compaction looked at.",
+    {"moldau_compaction_read_records_total", "Records that compaction read.",
      &Cleaner::Stats::records_read},
-    {"moldau_compaction_kept_records_total", "Records of those that stayed.",
+    {"moldau_compaction_kept_records_total", "Records that compaction kept.",
      &Cleaner::Stats::records_kept},
 };
 

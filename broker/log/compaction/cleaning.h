@@ -4,7 +4,7 @@
 //
 //   index the dirty part ──▶ for each group of segments: filter, write, swap ──▶ done
 //
-// Owned by Cleaner (one per round), one thread at a time. docs/compaction.md.
+// Owned by Cleaner (one per round), one thread at a time. docs/internals/compaction.md.
 #pragma once
 
 #include <cstdint>
@@ -13,13 +13,13 @@
 #include <optional>
 #include <vector>
 
-#include "broker/log/batch_scanner.h"
-#include "broker/log/compact_filter.h"
-#include "broker/log/compact_plan.h"
-#include "broker/log/compact_swap.h"
-#include "broker/log/key_map.h"
+#include "broker/log/compaction/compact_filter.h"
+#include "broker/log/compaction/compact_plan.h"
+#include "broker/log/compaction/compact_swap.h"
+#include "broker/log/compaction/key_map.h"
+#include "broker/log/directories/partition_name.h"
 #include "broker/log/log.h"
-#include "broker/log/partition_name.h"
+#include "broker/log/segments/batch_scanner.h"
 #include "common/base/time.h"
 #include "common/io/disk.h"
 

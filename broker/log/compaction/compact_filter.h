@@ -2,7 +2,7 @@
 // markers until their time has come, nothing of aborted transactions, and of each producer enough
 // to know it again. Semantics are those of Apache Kafka 4's log cleaner (KIP-58, KIP-534); one
 // difference: the last batch of each group of segments stays, if only its header, so that a
-// compacted segment ends where the next one begins. docs/compaction.md.
+// compacted segment ends where the next one begins. docs/internals/compaction.md.
 //
 // Pure; owned by one round of compaction. Batches come in the order of offsets.
 #pragma once
@@ -18,8 +18,8 @@
 #include <utility>
 #include <vector>
 
-#include "broker/log/key_map.h"
-#include "broker/log/offset_set.h"
+#include "broker/log/compaction/key_map.h"
+#include "broker/log/compaction/offset_set.h"
 #include "broker/producer/aborted.h"
 #include "common/base/bytes.h"
 #include "common/base/ids.h"

@@ -1,4 +1,4 @@
-#include "broker/log/compact_swap.h"
+#include "broker/log/compaction/compact_swap.h"
 
 #include <cerrno>
 
@@ -49,7 +49,7 @@ SegmentSwap::SegmentSwap(FileCache& files, const std::string& directory,
 
 io::IoResult<std::shared_ptr<io::File>> SegmentSwap::create(io::Disk& disk) {
   base::Lock lock(running_);
-  if (state() != State::kPending) return io::io_failure(ECANCELED, "compaction was ended");
+  if (state() != State::kPending) return io::io_failure(ECANCELED, "compaction was stopped");
   remove_outputs(disk);
   auto file = disk.open(fresh_->path(".log.cleaned"), io::OpenMode::kCreateEmpty);
   if (file) output_ = *file;
@@ -68,7 +68,7 @@ io::IoResult<void> SegmentSwap::write_index(io::Disk& disk, std::string_view suf
 
 io::IoResult<void> SegmentSwap::prepare(io::Disk& disk) {
   base::Lock lock(running_);
-  if (state() != State::kPending) return io::io_failure(ECANCELED, "compaction was ended");
+  if (state() != State::kPending) return io::io_failure(ECANCELED, "compaction was stopped");
   if (auto synced = output_->sync_data(); !synced) return synced;
   fresh_->add_final_time_entry();
   if (auto wrote = write_index(disk, ".index", fresh_->offsets.encode_tail()); !wrote) return wrote;
@@ -124,7 +124,7 @@ io::IoResult<void> SegmentSwap::complete(io::Disk& disk) {
 
 io::IoResult<void> SegmentSwap::run(io::Disk& disk) {
   base::Lock lock(running_);
-  if (state() != State::kPending) return io::io_failure(ECANCELED, "compaction was ended");
+  if (state() != State::kPending) return io::io_failure(ECANCELED, "compaction was stopped");
   if (auto committed = commit(disk); !committed) {
     state_.store(State::kAbandoned, std::memory_order_release);
     remove_outputs(disk);

@@ -1,4 +1,4 @@
-#include "broker/log/offset_checkpoint.h"
+#include "broker/log/directories/offset_checkpoint.h"
 
 #include <cerrno>
 
@@ -16,7 +16,8 @@ io::IoResult<void> OffsetCheckpoint::load() {
     return std::unexpected(text.error());
   }
   auto offsets = parse(*text);
-  if (!offsets) return io::io_failure(EBADMSG, path_ + ": not an offset checkpoint");
+  if (!offsets)
+    return io::io_failure(EBADMSG, path_ + ": the file is not a valid offset checkpoint");
   base::Lock lock(mutex_);
   offsets_ = std::move(*offsets);
   for (const auto& [name, offset] : offsets_) on_disk_.insert(name);

@@ -1,4 +1,4 @@
-// A log directory with logs in it, for tests of its chores.
+// A test fixture with a log directory on a simulated disk, and logs in it.
 #pragma once
 
 #include <gtest/gtest.h>
@@ -9,8 +9,8 @@
 #include <utility>
 #include <vector>
 
-#include "broker/log/cleaning.h"
-#include "broker/log/log_directory.h"
+#include "broker/log/compaction/cleaning.h"
+#include "broker/log/directories/log_directory.h"
 #include "common/io/clock.h"
 #include "common/io/executor.h"
 #include "common/record/builder.h"
@@ -18,7 +18,7 @@
 
 namespace broker::test {
 
-// One thread that does everything in order; time stands still until the test moves it.
+// This executor runs all work in order on one thread. Time moves only when the test advances it.
 class TurnExecutor final : public io::Executor {
  public:
   void post(Work work) override { queue_.push_back(std::move(work)); }
@@ -81,7 +81,7 @@ class DirectoryTest : public ::testing::Test {
     directory = std::move(*opened);
   }
 
-  // A log of `batches` one-record batches over three keys, flushed, in segments of a few batches.
+  // Creates a flushed log of one-record batches over three keys, with a few batches per segment.
   std::shared_ptr<TestLog> make_log(const std::string& topic, int batches) {
     LogConfig config;
     config.segment_bytes = 600;

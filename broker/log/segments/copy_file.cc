@@ -1,14 +1,14 @@
-#include "broker/log/copy_file.h"
+#include "broker/log/segments/copy_file.h"
 
 namespace broker {
 
 io::IoResult<void> copy_file(io::Disk& disk, const std::string& from, const std::string& to) {
-  constexpr std::size_t kPieceBytes = 1 << 20;
+  constexpr std::size_t kCopyBytes = 1 << 20;
   auto source = disk.open(from, io::OpenMode::kRead);
   if (!source) return std::unexpected(source.error());
   auto target = disk.open(to, io::OpenMode::kCreateEmpty);
   if (!target) return std::unexpected(target.error());
-  base::Bytes piece(kPieceBytes);
+  base::Bytes piece(kCopyBytes);
   for (std::uint64_t at = 0;;) {
     auto got = (*source)->read_at(piece, at);
     if (!got) return std::unexpected(got.error());

@@ -1,4 +1,4 @@
-// A copy of a file that is about to be cut or replaced, for people. Blocks.
+// Copies a file that is about to be truncated or replaced, so that an operator can inspect it.
 #pragma once
 
 #include <string>
@@ -7,7 +7,8 @@
 
 namespace broker {
 
-// The copy is durable when this returns, its name with the next sync of its directory.
+// The copy's contents are durable when this returns. Its name becomes durable with the next sync of
+// its directory. Blocks.
 io::IoResult<void> copy_file(io::Disk& disk, const std::string& from, const std::string& to);
 
 }  // namespace broker

@@ -1,5 +1,6 @@
 // Where each leader epoch of a log starts: what followers and clients use to find out where their
-// log parted from this one. Pure; owned by Log. File: leader-epoch-checkpoint (docs/log_format.md).
+// log parted from this one. Pure; owned by Log. File: leader-epoch-checkpoint
+// (docs/internals/log_format.md).
 //
 // Invariant: epochs and start offsets both rise strictly.
 #pragma once

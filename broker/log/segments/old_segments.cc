@@ -1,14 +1,15 @@
-#include "broker/log/old_segments.h"
+#include "broker/log/segments/old_segments.h"
 
 #include <algorithm>
 #include <cerrno>
 #include <cstdint>
+#include <expected>
 #include <memory>
 #include <string_view>
 #include <utility>
 
-#include "broker/log/copy_file.h"
-#include "broker/log/segment.h"
+#include "broker/log/segments/copy_file.h"
+#include "broker/log/segments/segment.h"
 #include "common/record/batch_view.h"
 #include "common/record/old_format.h"
 
@@ -16,10 +17,10 @@ namespace broker {
 namespace {
 
 constexpr std::size_t kPieceBytes = 1 << 20;
-constexpr std::size_t kMessageBytesMax = 100 << 20;  // as much as Kafka took in one request
+constexpr std::size_t kMessageBytesMax = 100 << 20;  // Kafka's default limit for a request
 constexpr std::size_t kPlainBytesMax = 256 << 20;
 
-// The front of a file, read in pieces.
+// Reader reads a file from its beginning, through a buffer.
 class Reader {
  public:
   Reader(std::shared_ptr<io::File> file, std::uint64_t size) : file_(std::move(file)), end_(size) {}
@@ -27,7 +28,7 @@ class Reader {
   std::uint64_t left() const { return end_ - position_; }
   void skip(std::uint64_t count) { position_ += count; }
 
-  // `count` bytes from the position on, fewer only at the end. Valid until the next call.
+  // Returns the next `count` bytes, or fewer at the end. They are valid until the next call.
   io::IoResult<base::BytesView> peek(std::uint64_t count) {
     count = std::min(count, left());
     if (position_ < from_ || position_ + count > from_ + buffer_.size()) {
@@ -66,7 +67,7 @@ class Writer {
  private:
   io::IoResult<void> flush() {
     if (position_ + buffer_.size() > bytes_max_) {
-      return io::io_failure(EBADMSG, "written anew it would outgrow a segment");
+      return io::io_failure(EBADMSG, "the converted segment would be larger than 2 GiB");
     }
     if (auto wrote = file_->write_at(buffer_, position_); !wrote) return wrote;
     position_ += buffer_.size();
@@ -100,7 +101,7 @@ io::IoResult<void> copy(Reader& from, std::uint64_t count, Writer& to) {
   return {};
 }
 
-// The size of a batch of format 2 whose head is at the front; 0: there is none.
+// Returns the size of the batch of format 2 that begins with `head`, or 0 if none does.
 std::uint64_t batch_size(base::BytesView head) {
   if (head.size() < record::kOldMessageHead) return 0;
   if (std::to_integer<int>(head[record::Layout::kMagic]) != record::kMagicV2) return 0;
@@ -108,40 +109,43 @@ std::uint64_t batch_size(base::BytesView head) {
   return length < 0 ? 0 : record::kLogOverhead + static_cast<std::uint64_t>(length);
 }
 
-// One message or batch from `from` to `to`; or why that cannot be done.
-io::IoResult<std::string_view> renew_next(Reader& from, Writer& to) {
+// The error says why the bytes are neither a message nor a batch.
+using Converted = std::expected<void, std::string_view>;
+
+// Converts one message, or copies one batch.
+io::IoResult<Converted> convert_next(Reader& from, Writer& to) {
   auto head = from.peek(record::kOldMessageHead);
   if (!head) return std::unexpected(head.error());
   if (const std::uint64_t size = batch_size(*head); size > 0 && size <= from.left()) {
     if (auto done = copy(from, size, to); !done) return std::unexpected(done.error());
-    return std::string_view();
+    return Converted();
   }
   const auto size = record::old_message_size(*head);
-  if (!size || *size > from.left()) return "there is no whole message";
-  if (*size > kMessageBytesMax) return "the message is too large";
+  if (!size || *size > from.left()) return Converted(std::unexpect, "there is no whole message");
+  if (*size > kMessageBytesMax) return Converted(std::unexpect, "the message is too large");
   auto bytes = from.peek(*size);
   if (!bytes) return std::unexpected(bytes.error());
-  const auto batch = record::renew_old_message(*bytes, kPlainBytesMax);
-  if (!batch) return batch.error();
+  const auto batch = record::upconvert_old_message(*bytes, kPlainBytesMax);
+  if (!batch) return Converted(std::unexpect, batch.error());
   if (auto done = to.add(*batch); !done) return std::unexpected(done.error());
   from.skip(*size);
-  return std::string_view();
+  return Converted();
 }
 
-io::IoResult<void> renew_all(io::Disk& disk, const std::string& directory, const std::string& path,
-                             Unreadable rule, Writer& to) {
+io::IoResult<void> convert_all(io::Disk& disk, const std::string& directory,
+                               const std::string& path, Unreadable rule, Writer& to) {
   auto from = open_segment(disk, path);
   if (!from) return std::unexpected(from.error());
   while (from->left() > 0) {
-    auto why = renew_next(*from, to);
-    if (!why) return std::unexpected(why.error());
-    if (why->empty()) continue;
+    const auto converted = convert_next(*from, to);
+    if (!converted) return std::unexpected(converted.error());
+    if (converted->has_value()) continue;
     if (rule == Unreadable::kCopy) return copy(*from, from->left(), to);
     if (rule == Unreadable::kSetAside) {
       return copy_file(disk, path, directory + "/damaged-old-" + path.substr(directory.size() + 1));
     }
     return io::io_failure(EBADMSG, "the message at " + std::to_string(from->position()) +
-                                       " cannot be read: " + std::string(*why) +
+                                       " cannot be read: " + std::string(converted->error()) +
                                        "; nothing was changed");
   }
   return {};
@@ -149,7 +153,8 @@ io::IoResult<void> renew_all(io::Disk& disk, const std::string& directory, const
 
 }  // namespace
 
-io::IoResult<bool> has_old_front(io::Disk& disk, const std::string& directory, base::Offset base) {
+io::IoResult<bool> starts_with_old_format(io::Disk& disk, const std::string& directory,
+                                          base::Offset base) {
   auto segment = open_segment(disk, segment_path(directory, base, ".log"));
   if (!segment) return std::unexpected(segment.error());
   auto head = segment->peek(record::kOldMessageHead);
@@ -161,18 +166,19 @@ io::IoResult<bool> has_old_front(io::Disk& disk, const std::string& directory, b
   return record::is_old_message(*message);
 }
 
-io::IoResult<void> renew_old_segment(io::Disk& disk, const std::string& directory,
-                                     base::Offset base, Unreadable rule, std::uint64_t bytes_max) {
+io::IoResult<void> convert_old_segment(io::Disk& disk, const std::string& directory,
+                                       base::Offset base, Unreadable rule,
+                                       std::uint64_t bytes_max) {
   const std::string path = segment_path(directory, base, ".log");
   const std::string made = path + ".cleaned";
   auto file = disk.open(made, io::OpenMode::kCreateEmpty);
   if (!file) return std::unexpected(file.error());
   Writer to(*file, bytes_max);
-  auto done = renew_all(disk, directory, path, rule, to);
+  auto done = convert_all(disk, directory, path, rule, to);
   if (done) done = to.finish();
   if (!done) {
     static_cast<void>(disk.remove(made));  // it may be what fills the disk
-    return io::io_failure(done.error().code, "taking over " + path + ": " + done.error().what);
+    return io::io_failure(done.error().code, "converting " + path + ": " + done.error().what);
   }
   if (auto named = disk.rename(made, path + ".swap"); !named) return named;
   return disk.sync_directory(directory);

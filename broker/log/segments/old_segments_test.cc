@@ -1,6 +1,6 @@
 // Segments with messages of the formats 0 and 1 (testdata/kafka-old-formats: 51 records that the
 // library of Apache Kafka 4.3.1 wrote, in every codec that those formats have, then a batch).
-#include "broker/log/old_segments.h"
+#include "broker/log/segments/old_segments.h"
 
 #include <array>
 #include <fstream>
@@ -197,7 +197,7 @@ TEST_F(OldSegmentsTest, BehindBatchesTheyStay) {
 // its partitions out of service, and stays as it is. Method: a bound that is too small.
 TEST_F(OldSegmentsTest, TooLargeIsTold) {
   const auto refused =
-      renew_old_segment(disk, directory, base::Offset(0), Unreadable::kRefuse, 100);
+      convert_old_segment(disk, directory, base::Offset(0), Unreadable::kRefuse, 100);
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code, EBADMSG);
   EXPECT_NE(refused.error().what.find("00000000000000000000.log: "), std::string::npos);

@@ -1,5 +1,4 @@
-// The names of segments, their indexes and snapshots: the offset they begin with, then what they
-// are.
+// Parses the names of segments, indexes and snapshots, which consist of a base offset and a suffix.
 #pragma once
 
 #include <optional>
@@ -12,7 +11,7 @@ namespace broker {
 
 constexpr std::size_t kOffsetDigits = 20;
 
-// "00000000000000000042" at the front of a name.
+// Returns the offset in a name such as "00000000000000000042.log".
 inline std::optional<base::Offset> offset_of(std::string_view name) {
   if (name.size() <= kOffsetDigits || name[kOffsetDigits] != '.') return std::nullopt;
   const auto number = parse_number<std::int64_t>(name.substr(0, kOffsetDigits));
