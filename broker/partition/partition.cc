@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "broker/partition/duplicate.h"
 #include "common/base/check.h"
 #include "common/base/mutant.h"
 
@@ -123,13 +124,7 @@ bool Partition::admit_locked(BatchAppend& append, AppendOrigin origin) {
     case ProducerVerdict::Kind::kAppend:
       return admit_transaction_locked(view, append, origin);
     case ProducerVerdict::Kind::kDuplicate:
-      append.base_offset = verdict.duplicate.first_offset();
-      append.end_offset = MUTANT("node-acks-duplicates-at-once")
-                              ? base::Offset(0)
-                              : verdict.duplicate.last_offset + 1;
-      if (config_->timestamp_type == record::TimestampType::kLogAppendTime) {
-        append.log_append_time = verdict.duplicate.timestamp;
-      }
+      answer_duplicate(*log_, verdict.duplicate, config_->timestamp_type, append);
       return false;
     case ProducerVerdict::Kind::kRefused:
       append.error = verdict.error;
@@ -249,6 +244,7 @@ ReadAnswer Partition::read(const ReadRequest& request) {
   ReadAnswer answer;
   Woken woken;
   bool wants_change = false;
+  bool is_stalled = false;
   {
     base::Lock lock(mutex_);
     answer.error = check_reader_locked(request, answer);
@@ -265,10 +261,17 @@ ReadAnswer Partition::read(const ReadRequest& request) {
     if (answer.error == ErrorCode::kNone && !answer.diverging) {
       if (leading_) answer.read_there = leading_->reader_among(request.nearby, request.from);
       if (!answer.read_there) read_locked(request, answer);
+      // A follower on a full disk asks for one byte, and does not mean to advance.
+      const bool wants_records =
+          request.follower && request.follower->is_progress && request.bytes_max > 1;
+      if (wants_records && (answer.slice || answer.error == ErrorCode::kKafkaStorageError)) {
+        is_stalled = stalled_.note_answer(request.follower->id, request.from);
+      }
     }
   }
   Waiters::tell(std::move(woken));
   if (wants_change) want_isr_change();
+  if (is_stalled && services_.follower_stalled) services_.follower_stalled(name(), request.from);
   return answer;
 }
 

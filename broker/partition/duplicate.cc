@@ -1,0 +1,57 @@
+#include "broker/partition/duplicate.h"
+
+#include <string>
+
+#include "broker/producer/retried_batch.h"
+#include "common/base/mutant.h"
+
+namespace broker {
+namespace {
+
+// Returns the first batch that ends above `offset`, or no bytes if the log has none.
+io::IoResult<base::Bytes> read_batch(Log& log, base::Offset offset) {
+  if (offset < log.start_offset()) return base::Bytes();
+  const auto slice = log.read(
+      {.from = offset, .upper_bound = log.end_offset(), .bytes_max = 1, .may_block = true});
+  if (!slice) return std::unexpected(slice.error());
+  base::Bytes bytes(slice->bytes.length);
+  if (bytes.empty()) return bytes;
+  const auto got = slice->bytes.file->read_at(bytes, slice->bytes.position);
+  if (!got) return std::unexpected(got.error());
+  bytes.resize(*got);
+  return bytes;
+}
+
+}  // namespace
+
+void answer_duplicate(Log& log, const ProducerBatch& known, record::TimestampType timestamp_type,
+                      BatchAppend& append) {
+  const auto bytes = read_batch(log, known.last_offset);
+  if (!bytes) {
+    append.error = wire::ErrorCode::kKafkaStorageError;
+    append.message = bytes.error().what;
+    return;
+  }
+  const record::BatchView sent = *record::BatchView::parse(append.batch);
+  const auto stored = record::BatchView::parse(*bytes);
+  const bool is_retry = stored && stored->last_offset() == known.last_offset
+                            ? repeats_batch(sent, *stored)
+                            : may_repeat_deleted_batch(sent, known, timestamp_type);
+  if (!is_retry && !MUTANT("duplicates-go-by-sequence-alone")) {
+    append.error = wire::ErrorCode::kOutOfOrderSequenceNumber;
+    append.message = "Producer " + std::to_string(sent.producer_id().value()) +
+                     " has already written other records with sequence " +
+                     std::to_string(sent.base_sequence()) + ", at offset " +
+                     std::to_string(known.first_offset().value()) +
+                     ". Two producers may have the same producer ID.";
+    return;
+  }
+  append.base_offset = known.first_offset();
+  append.end_offset =
+      MUTANT("node-acks-duplicates-at-once") ? base::Offset(0) : known.last_offset + 1;
+  if (timestamp_type == record::TimestampType::kLogAppendTime) {
+    append.log_append_time = known.timestamp;
+  }
+}
+
+}  // namespace broker
