@@ -9,7 +9,8 @@
 // broker/replica/leadership.h) is what every in-sync replica holds: durably under
 // moldau.durability=fsync, so that nothing that was read can vanish in a crash, and written
 // otherwise. A producer with acks=all is answered when the high watermark has passed its records.
-// A follower's fetch offset is its acknowledgement. docs/replication.md, docs/architecture.md.
+// A follower's fetch offset is its acknowledgement. docs/internals/replication.md,
+// docs/internals/architecture.md.
 #pragma once
 
 #include <atomic>
@@ -25,10 +26,11 @@
 #include <type_traits>
 #include <vector>
 
-#include "broker/log/flusher.h"
+#include "broker/log/directories/partition_name.h"
+#include "broker/log/durability/flusher.h"
 #include "broker/log/log.h"
-#include "broker/log/partition_name.h"
 #include "broker/partition/append_and_read.h"
+#include "broker/partition/stalled_followers.h"
 #include "broker/partition/waiters.h"
 #include "broker/producer/txn_guards.h"
 #include "broker/replica/divergence.h"
@@ -51,6 +53,9 @@ struct PartitionRole {
   base::BrokerId leader{-1};  // -1: the partition has none
   ReplicaSet set;
   std::shared_ptr<const LiveBrokers> live;
+  // Committed records of this leader epoch or a later one are never truncated. Unset while the
+  // metadata does not record unclean elections.
+  std::optional<base::LeaderEpoch> protected_from;
 };
 
 // What replicas of one broker share. All of it outlives them.
@@ -63,12 +68,20 @@ struct ReplicaServices {
   base::Duration lag_max = std::chrono::seconds(30);  // replica.lag.time.max.ms
   // The partition would have its ISR changed: take_isr_proposal(). Any thread, no lock held.
   std::function<void(std::shared_ptr<Partition>)> isr_change_wanted;
+  // The follower has a new divergence(). Any thread, no lock held.
+  std::function<void(std::shared_ptr<Partition>)> diverged;
+  // The follower took a later log start offset from its leader, and reports it once the callee has
+  // made it durable. Any thread, no lock held.
+  std::function<void(std::shared_ptr<Partition>)> start_moved;
+  // A follower does not get past this offset of the leader's log. Any thread, no lock held.
+  std::function<void(PartitionName, base::Offset)> follower_stalled;
 };
 
 // Where a follower goes on.
 struct FollowState {
   bool following = false;
   bool throttled = false;  // what it copies counts against the follower's throttle
+  bool full = false;       // its disk is full: it fetches only to learn the log start offset
   bool repairing = false;  // repair() is at work: what follows but the leader is not known
   base::BrokerId leader{-1};
   base::LeaderEpoch leader_epoch;
@@ -77,7 +90,8 @@ struct FollowState {
   base::Offset fetch_offset{0};
   std::optional<base::LeaderEpoch> last_fetched_epoch;  // of the record before fetch_offset
   base::Offset end{0};
-  base::Offset log_start{0};
+  base::Offset log_start{0};      // as the leader may be told: a crash does not lower it
+  bool start_is_pending = false;  // a later one is being made durable
   base::Offset high_watermark{0};
 };
 
@@ -89,7 +103,8 @@ struct LeaderAnswer {
   base::Offset high_watermark{-1};
   base::Offset log_start{-1};
   std::optional<EpochEnd> diverging;
-  bool out_of_range = false;  // OFFSET_OUT_OF_RANGE: start over at log_start
+  bool out_of_range = false;               // OFFSET_OUT_OF_RANGE: start over at log_start
+  std::optional<base::Offset> damaged_at;  // this batch is taken although its checksum is wrong
 };
 struct Followed {
   enum class Kind : std::uint8_t {
@@ -205,6 +220,9 @@ class Partition final : public Flushable, public std::enable_shared_from_this<Pa
   void repair(LeaderAnswer answer, io::Executor& home,
               std::move_only_function<void(Followed)> done);
 
+  // Set while this follower refuses to truncate committed records.
+  std::optional<Divergence> divergence();
+
   // ---- leading
   // The change of the ISR to ask the controller for, once until it was answered.
   std::optional<IsrProposal> take_isr_proposal(base::Instant now);
@@ -244,6 +262,16 @@ class Partition final : public Flushable, public std::enable_shared_from_this<Pa
     base::Lock lock(mutex_);
     await_uncut(lock);
     return use(*log_);
+  }
+  // The same unless the partition is closed, and returns whether `use` ran. The name of a closed
+  // partition may belong to another topic by now, whose checkpoints and files must not be touched.
+  template <class Use>
+  bool with_open_log(Use use) {
+    base::Lock lock(mutex_);
+    await_uncut(lock);
+    if (closed_ != wire::ErrorCode::kNone) return false;
+    use(*log_);
+    return true;
   }
   // The same for reactors, which wait for nobody: nothing while the log is being cut.
   template <class Use>
@@ -317,6 +345,9 @@ class Partition final : public Flushable, public std::enable_shared_from_this<Pa
   bool follows_locked(base::LeaderEpoch leader_epoch) const MOLDAU_REQUIRES(mutex_);
   std::expected<Cut, std::string> plan_cut_locked(const LeaderAnswer& answer) const
       MOLDAU_REQUIRES(mutex_);
+  Followed take_locked(const LeaderAnswer& answer) MOLDAU_REQUIRES(mutex_);
+  Followed judge_cut_locked(const LeaderAnswer& answer, base::Offset leader_end)
+      MOLDAU_REQUIRES(mutex_);
   Followed cut_log(const LeaderAnswer& answer);
   // Without the lock: while `cutting_`, nobody else touches the log.
   io::IoResult<void> carry_out(const Cut& cut) MOLDAU_UNCHECKED_LOCKS;
@@ -342,6 +373,8 @@ class Partition final : public Flushable, public std::enable_shared_from_this<Pa
   base::Offset leader_watermark_ MOLDAU_GUARDED_BY(mutex_){0};   // not cut to what we hold
   std::optional<base::Offset> parted_at_
       MOLDAU_GUARDED_BY(mutex_);  // from the leader's log, by records behind our fetch
+  std::optional<base::LeaderEpoch> protected_from_ MOLDAU_GUARDED_BY(mutex_);
+  std::optional<Divergence> divergence_ MOLDAU_GUARDED_BY(mutex_);
   wire::ErrorCode closed_ MOLDAU_GUARDED_BY(mutex_) = wire::ErrorCode::kNone;
   std::uint32_t works_under_way_ MOLDAU_GUARDED_BY(mutex_) = 0;  // flushes and cuts
   io::Executor* quiet_home_ MOLDAU_GUARDED_BY(mutex_) = nullptr;
@@ -350,6 +383,7 @@ class Partition final : public Flushable, public std::enable_shared_from_this<Pa
   std::atomic<std::uint64_t> produced_records_{0};
   std::atomic<std::uint64_t> fetched_bytes_{0};
   Waiters waiters_ MOLDAU_GUARDED_BY(mutex_);
+  StalledFollowers stalled_ MOLDAU_GUARDED_BY(mutex_);
 
   std::optional<base::Offset> held_
       MOLDAU_GUARDED_BY(mutex_);  // not more, while a new directory does not count yet

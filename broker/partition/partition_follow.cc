@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "broker/log/log_directory.h"
+#include "broker/log/directories/log_directory.h"
 #include "broker/partition/partition.h"
 #include "common/base/check.h"
 #include "common/base/diag.h"
@@ -16,9 +16,15 @@ namespace {
 
 std::string to_text(base::Offset offset) { return std::to_string(offset.value()); }
 
+// It takes no records, but DeleteRecords frees it only if it hears the leader's log start offset.
+bool is_full(LogDirectory* directory) {
+  return directory != nullptr && !directory->failed() && directory->health().refuses_growth();
+}
+
 // Otherwise what cannot be written would be fetched over and over.
-bool can_write(const Log& log, LogDirectory* directory) {
+bool can_follow(const Log& log, LogDirectory* directory) {
   if (log.failed()) return false;
+  if (is_full(directory)) return true;
   return directory == nullptr || (!directory->failed() && !directory->health().full());
 }
 
@@ -43,62 +49,118 @@ FollowState Partition::follow_state() {
   state.leader = leader_;
   state.leader_epoch = leader_epoch_;
   state.repairing = cutting_;
-  if (!follows_locked(leader_epoch_) || !can_write(*log_, directory_)) return state;
+  if (!follows_locked(leader_epoch_) || !can_follow(*log_, directory_)) return state;
   state.following = true;
+  state.full = is_full(directory_);
   state.throttled = (!in_sync_ || MUTANT("throttle-holds-those-in-sync")) &&
                     config_->follower_throttled.holds(identity_.index, services_.self);
   state.end = log_->end_offset();
-  state.log_start = log_->start_offset();
+  const base::Offset start = log_->start_offset();
+  const bool waits = services_.start_moved && !MUTANT("follower-reports-a-start-in-memory");
+  state.log_start = waits ? log_->durable_start() : start;
+  state.start_is_pending = state.log_start < start;
   state.high_watermark = high_watermark_;
   // What was cut off below the start is held as well as anything.
-  state.fetch_offset = std::max(own_locked(), state.log_start);
-  if (state.fetch_offset > state.log_start) {
+  state.fetch_offset = std::max(own_locked(), start);
+  if (state.fetch_offset > start) {
     state.last_fetched_epoch = log_->epochs().epoch_at(state.fetch_offset - 1);
   }
   return state;
 }
 
+std::optional<Divergence> Partition::divergence() {
+  base::Lock lock(mutex_);
+  return closed_ == ErrorCode::kNone ? divergence_ : std::nullopt;
+}
+
 Followed Partition::take_from_leader(const LeaderAnswer& answer) {
   Woken woken;
   Followed followed;
+  bool has_diverged = false;
+  bool start_moved = false;
   {
     base::Lock lock(mutex_);
     if (!follows_locked(answer.leader_epoch)) return {.kind = Followed::Kind::kStale};
     if (log_->failed()) return failure(log_->failed()->what);
-    if (answer.out_of_range || answer.diverging) return {.kind = Followed::Kind::kNeedsTruncation};
-    const auto accepted = accept_batches(
-        answer.records, {.end = log_->end_offset(),
-                         .leader_epoch = answer.leader_epoch,
-                         .epoch_at = [this](auto at) MOLDAU_REQUIRES(mutex_) {
-                           return at < log_->start_offset() ? std::nullopt
-                                                            : log_->epochs().epoch_at(at);
-                         }});
-    if (!accepted) return failure(name().to_string() + ": " + accepted.error());
-    parted_at_ = accepted->parted_at;
-    if (parted_at_) return {.kind = Followed::Kind::kNeedsTruncation};
-    if (!accepted->batches.empty()) {
-      const auto appended = log_->append_as_follower(accepted->batches, services_.clock->wall_ms());
-      if (!appended) return failure(appended.error().what);
-      after_write_locked(appended->bytes, appended->rolled);
-      followed.kind = Followed::Kind::kAppended;
-    }
-    // No further than the logs are known to agree.
-    const base::Offset agreed = std::max(answer.fetch_offset, accepted->agreed);
-    const base::Offset known = MUTANT("replica-trusts-watermark")
-                                   ? log_->end_offset()
-                                   : std::min({answer.high_watermark, agreed, log_->end_offset()});
-    high_watermark_ = std::max(high_watermark_, known);
-    leader_watermark_ = answer.high_watermark;
-    if (answer.log_start > log_->start_offset()) {
-      // Made durable, and the files removed, with the next checkpoint (Hosting).
-      (void)log_->advance_start(std::min(answer.log_start, log_->end_offset()));
-      high_watermark_ = std::max(high_watermark_, log_->start_offset());
-    }
-    followed.end = log_->end_offset();
+    const auto before = std::exchange(divergence_, std::nullopt);
+    followed = take_locked(answer);
+    has_diverged = divergence_ && divergence_ != before;
+    if (divergence_ && !has_diverged) followed.why.clear();  // it was logged
+    start_moved = log_->durable_start() < log_->start_offset();
     woken = after_change_locked();
   }
   Waiters::tell(std::move(woken));
+  if (has_diverged && services_.diverged) services_.diverged(shared_from_this());
+  if (start_moved && services_.start_moved) services_.start_moved(shared_from_this());
   return followed;
+}
+
+Followed Partition::take_locked(const LeaderAnswer& answer) {
+  // A full disk still truncates: a former leader's uncommitted records may be what fills it.
+  if (is_full(directory_) && !answer.diverging) {
+    (void)log_->advance_start(std::min(answer.log_start, log_->end_offset()));
+    high_watermark_ = std::max(high_watermark_, log_->start_offset());
+    return failure("");  // it backs off without a warning: the full disk was reported
+  }
+  if (answer.out_of_range) return judge_cut_locked(answer, answer.log_start);
+  if (answer.diverging) {
+    // Compaction may have removed a whole epoch from the leader's log. This log is then truncated
+    // further than the leader's ends, and nothing is lost.
+    const auto cut = plan_cut_locked(answer);
+    return judge_cut_locked(answer, cut && !config_->compacts ? cut->to : answer.diverging->end);
+  }
+  const auto accepted = accept_batches(
+      answer.records, {.end = log_->end_offset(),
+                       .leader_epoch = answer.leader_epoch,
+                       .epoch_at =
+                           [this](auto at) MOLDAU_REQUIRES(mutex_) {
+                             return at < log_->start_offset() ? std::nullopt
+                                                              : log_->epochs().epoch_at(at);
+                           },
+                       .damaged_at = answer.damaged_at});
+  if (!accepted) return failure(name().to_string() + ": " + accepted.error());
+  parted_at_ = accepted->parted_at;
+  if (parted_at_) return judge_cut_locked(answer, *parted_at_);
+  Followed followed;
+  if (!accepted->batches.empty()) {
+    const auto appended = log_->append_as_follower(accepted->batches, services_.clock->wall_ms());
+    if (!appended) return failure(appended.error().what);
+    after_write_locked(appended->bytes, appended->rolled);
+    followed.kind = Followed::Kind::kAppended;
+  }
+  // No further than the logs are known to agree.
+  const base::Offset agreed = std::max(answer.fetch_offset, accepted->agreed);
+  const base::Offset known = MUTANT("replica-trusts-watermark")
+                                 ? log_->end_offset()
+                                 : std::min({answer.high_watermark, agreed, log_->end_offset()});
+  high_watermark_ = std::max(high_watermark_, known);
+  leader_watermark_ = answer.high_watermark;
+  if (answer.log_start > log_->start_offset()) {
+    (void)log_->advance_start(std::min(answer.log_start, log_->end_offset()));
+    high_watermark_ = std::max(high_watermark_, log_->start_offset());
+  }
+  followed.end = log_->end_offset();
+  return followed;
+}
+
+// The leader has nothing of ours from `leader_end` on. Every leader that was elected cleanly has
+// all committed records, so one that lacks them has lost data, whatever the cause. This replica may
+// then have the only copy.
+Followed Partition::judge_cut_locked(const LeaderAnswer& answer, base::Offset leader_end) {
+  const Followed truncate{.kind = Followed::Kind::kNeedsTruncation};
+  if (!protected_from_ || MUTANT("follower-truncates-committed-records")) return truncate;
+  if (leader_end.value() < 0 || high_watermark_ <= std::max(leader_end, log_->start_offset())) {
+    return truncate;
+  }
+  const auto epoch = log_->epochs().epoch_at(high_watermark_ - 1);
+  if (!epoch || *epoch < *protected_from_) return truncate;
+  divergence_ = {.leader_epoch = answer.leader_epoch,
+                 .leader_is_behind = answer.diverging && answer.high_watermark.value() >= 0 &&
+                                     answer.high_watermark <= leader_end};
+  return failure("the leader lacks the committed records from offset " + to_text(leader_end) +
+                 " to " + to_text(high_watermark_ - 1) +
+                 ", and no unclean election is on record; this replica keeps them and does not "
+                 "truncate its log");
 }
 
 // ---- cutting
@@ -114,20 +176,20 @@ void Partition::repair(LeaderAnswer answer, io::Executor& home,
 std::expected<Partition::Cut, std::string> Partition::plan_cut_locked(
     const LeaderAnswer& answer) const {
   if (answer.out_of_range) {
-    if (answer.log_start.value() < 0) return std::unexpected("the leader names no start");
+    if (answer.log_start.value() < 0) return std::unexpected("the leader sent no log start offset");
     return Cut{answer.log_start, true};
   }
   if (!answer.diverging) {
     if (parted_at_) return Cut{*parted_at_, *parted_at_ < log_->start_offset()};
-    return std::unexpected("the leader's log has not parted from ours");
+    return std::unexpected("the leader's log does not diverge from this one");
   }
   std::optional<EpochEnd> ours;
   if (const auto found = log_->end_offset_for_epoch(answer.diverging->leader_epoch)) {
     ours = EpochEnd{found->leader_epoch, found->start};
   }
   const base::Offset to = cut_of(*answer.diverging, ours, log_->end_offset(), high_watermark_);
-  if (to >= log_->end_offset()) return std::unexpected("there is nothing to cut");
-  if (to.value() < 0) return std::unexpected("the leader names a negative end");
+  if (to >= log_->end_offset()) return std::unexpected("there is nothing to truncate");
+  if (to.value() < 0) return std::unexpected("the leader sent a negative end offset");
   return Cut{to, to < log_->start_offset()};
 }
 
@@ -175,8 +237,8 @@ io::IoResult<void> Partition::carry_out(const Cut& cut) {
   const base::WallMs now = services_.clock->wall_ms();
   LogDirectory& directory = *directory_;
   services_.diag->info("replica",
-                       cut.fully ? "a log starts over where its leader's does"
-                                 : "a log is cut where its leader's parted from it",
+                       cut.fully ? "the log is emptied and starts at the leader's log start offset"
+                                 : "the log is truncated where it diverges from the leader's",
                        {{"partition", name().to_string()},
                         {"end", to_text(log_->end_offset())},
                         {"to", to_text(cut.to)},
@@ -184,6 +246,11 @@ io::IoResult<void> Partition::carry_out(const Cut& cut) {
   const base::Offset point = cut.fully ? base::Offset(0) : std::min(log_->recovery_point(), cut.to);
   directory.note_recovery_point(name(), point);
   if (auto wrote = directory.write_recovery_points(); !wrote) return wrote;
+  // After a crash, records that take the place of these must not count as committed.
+  if (directory.high_watermark_of(name()) > cut.to) {
+    directory.note_high_watermark(name(), cut.to);
+    if (auto wrote = directory.write_high_watermarks(); !wrote) return wrote;
+  }
   auto done =
       cut.fully ? log_->truncate_fully_and_start_at(cut.to, now) : log_->truncate_to(cut.to, now);
   if (!done || !cut.fully) return done;

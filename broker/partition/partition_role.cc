@@ -27,6 +27,7 @@ void Partition::become_locked(const PartitionRole& role, base::Instant now, Woke
   if (role.set.leader_epoch < leader_epoch_) return;
   const bool is_new_epoch = role.set.leader_epoch > leader_epoch_;
   in_sync_ = std::ranges::find(role.set.isr, services_.self) != role.set.isr.end();
+  protected_from_ = role.protected_from;
   const bool leads = role.leader == services_.self ||
                      (leading_.has_value() && MUTANT("node-leads-on-when-replaced"));
   if (!is_new_epoch && leads == leading_.has_value()) {
@@ -41,12 +42,14 @@ void Partition::become_locked(const PartitionRole& role, base::Instant now, Woke
     leading_.reset();
     guards_.break_everything();
     parted_at_.reset();
+    if (leads) divergence_.reset();
     if (leads) {
       log_->assign_epoch(leader_epoch_, log_->end_offset());
       leading_.emplace(Leadership::Options{.self = services_.self,
                                            .lag_max = services_.lag_max,
                                            .min_in_sync = config_->min_insync_replicas},
                        role.set, role.live, log_->end_offset(), high_watermark_, now);
+      leading_->require_start(log_->start_offset());
     } else {
       log_->drop_empty_epochs();
     }

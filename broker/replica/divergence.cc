@@ -20,15 +20,16 @@ namespace {
 
 // Why a batch that does not stand below the end may not be appended; empty when it may.
 std::string refusal(const record::BatchView& batch, base::Offset end,
-                    const std::optional<base::LeaderEpoch>& last_epoch) {
+                    const std::optional<base::LeaderEpoch>& last_epoch,
+                    const std::optional<base::Offset>& damaged_at) {
   const std::string where = " at offset " + std::to_string(batch.base_offset().value());
   if (batch.base_offset() < end) {
-    return "a batch" + where + " begins below the end " + std::to_string(end.value());
+    return "a batch" + where + " starts below the log end offset " + std::to_string(end.value());
   }
   if (batch.leader_epoch().value() < 0 || (last_epoch && batch.leader_epoch() < *last_epoch)) {
-    return "a batch" + where + " is of an earlier leader epoch than the last";
+    return "a batch" + where + " has an older leader epoch than the batch before it";
   }
-  return batch.crc_ok() ? "" : "a damaged batch" + where;
+  return batch.crc_ok() || batch.base_offset() == damaged_at ? "" : "a damaged batch" + where;
 }
 
 }  // namespace
@@ -52,14 +53,16 @@ std::expected<Accepted, std::string> accept_batches(base::BytesView records,
         continue;
       }
     }
-    if (auto why = refusal(*batch, end, last_epoch); !why.empty()) return std::unexpected(why);
+    if (auto why = refusal(*batch, end, last_epoch, rules.damaged_at); !why.empty()) {
+      return std::unexpected(why);
+    }
     accepted.batches.push_back(batch->bytes());
     accepted.agreed = end = batch->next_offset();
     last_epoch = batch->leader_epoch();
   }
   const auto error = reader.error();
   if (error && *error != record::ParseError::kIncomplete) {
-    return std::unexpected("a batch behind offset " + std::to_string(end.value()) +
+    return std::unexpected("a batch after offset " + std::to_string(end.value()) +
                            " cannot be parsed: " + std::string(to_string(*error)));
   }
   return accepted;

@@ -27,6 +27,14 @@ struct EpochEnd {
 base::Offset cut_of(const EpochEnd& leader, const std::optional<EpochEnd>& ours, base::Offset end,
                     base::Offset high_watermark);
 
+// A follower has committed records that its leader lacks, and no unclean election explains it.
+struct Divergence {
+  base::LeaderEpoch leader_epoch;  // of that leader
+  // The leader has committed nothing since the logs diverged, so the follower can replace it.
+  bool leader_is_behind = false;
+  friend bool operator==(const Divergence&, const Divergence&) = default;
+};
+
 // What of a leader's answer may be appended: batches that are whole, undamaged, rising from `end`
 // on, of epochs that do not fall and are not above `leader_epoch`. A last batch that was cut short
 // is passed over, and so is everything from the first batch of a later epoch on (KAFKA-18723).
@@ -36,6 +44,7 @@ struct Acceptance {
   base::Offset end;
   base::LeaderEpoch leader_epoch;  // in which the records were asked for
   std::function<std::optional<base::LeaderEpoch>(base::Offset)> epoch_at;  // below `end`
+  std::optional<base::Offset> damaged_at;  // this batch is taken although its checksum is wrong
 };
 struct Accepted {
   std::vector<base::BytesView> batches;

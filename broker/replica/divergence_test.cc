@@ -115,11 +115,11 @@ TEST(Divergence, RefusesWhatDoesNotFit) {
     const char* why;
     base::Bytes records;
   } cases[] = {
-      {"below the end", batch(9, 2, 3)},
-      {"below the end", joined({batch(10, 2, 5), batch(11, 1, 5)})},
-      {"earlier leader epoch", batch(10, 1, 2)},
-      {"earlier leader epoch", batch(10, 1, -1)},
-      {"earlier leader epoch", joined({batch(10, 1, 5), batch(11, 1, 4)})},
+      {"below the log end offset", batch(9, 2, 3)},
+      {"below the log end offset", joined({batch(10, 2, 5), batch(11, 1, 5)})},
+      {"older leader epoch", batch(10, 1, 2)},
+      {"older leader epoch", batch(10, 1, -1)},
+      {"older leader epoch", joined({batch(10, 1, 5), batch(11, 1, 4)})},
       {"damaged", damaged},
       {"cannot be parsed", old_magic},
       {"ends before it begins", backwards},
