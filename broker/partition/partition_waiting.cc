@@ -1,4 +1,5 @@
 // Waiting for what a partition will have.
+#include <algorithm>
 #include <utility>
 
 #include "broker/partition/partition.h"
@@ -25,7 +26,7 @@ bool Partition::await_committed(base::Offset end, io::Executor& home,
                                 std::shared_ptr<PartitionListener> listener, std::uint64_t tag) {
   base::Lock lock(mutex_);
   Waiter waiter{Wanted::kCommitted, end, &home, std::move(listener), tag};
-  if (leading_ && (Waiters::is_served(waiter, ends_locked()) || MUTANT("node-acks-before-sync")))
+  if (leading_ && (Waiters::is_satisfied(waiter, ends_locked()) || MUTANT("node-acks-before-sync")))
     return true;
   waiter.error = refusal_locked();
   if (waiter.error != ErrorCode::kNone) {
@@ -40,7 +41,7 @@ bool Partition::await_committed(base::Offset end, io::Executor& home,
 bool Partition::await_more(Waiter waiter) {
   base::Lock lock(mutex_);
   const bool may_wait = leading_ || (waiter.any_replica && !cutting_);
-  if (closed_ != ErrorCode::kNone || !may_wait || Waiters::is_served(waiter, ends_locked()))
+  if (closed_ != ErrorCode::kNone || !may_wait || Waiters::is_satisfied(waiter, ends_locked()))
     return true;
   if (leading_ && waiter.wanted != Wanted::kWritten) sync_for_waiter_locked();
   waiters_.add(std::move(waiter));
@@ -72,7 +73,7 @@ bool Partition::await_flushed(base::Offset end, io::Executor& home,
   base::Lock lock(mutex_);
   Waiter waiter{Wanted::kDurable, end, &home, std::move(listener), tag, closed_};
   if (waiter.error == ErrorCode::kNone && !cutting_) {
-    if (Waiters::is_served(waiter, ends_locked())) return true;
+    if (Waiters::is_satisfied(waiter, ends_locked())) return true;
     if (log_->failed()) waiter.error = ErrorCode::kKafkaStorageError;
   }
   if (waiter.error != ErrorCode::kNone) {
@@ -92,7 +93,8 @@ bool Partition::await_start(base::Offset start, io::Executor& home,
     Waiters::tell({std::move(waiter)});
     return false;
   }
-  if (Waiters::is_served(waiter, ends_locked())) return true;
+  leading_->require_start(std::min(start, log_->start_offset()));
+  if (Waiters::is_satisfied(waiter, ends_locked())) return true;
   waiters_.add(std::move(waiter));
   return false;
 }
@@ -105,7 +107,7 @@ void Partition::stop_waiting(const PartitionListener* listener) {
 Partition::Woken Partition::after_change_locked() {
   if (leading_) leading_->on_log(log_->end_offset(), own_locked());
   log_->producers().on_high_watermark(visible_locked());
-  return waiters_.empty() ? Woken() : waiters_.take_served(ends_locked());
+  return waiters_.empty() ? Woken() : waiters_.take_satisfied(ends_locked());
 }
 
 }  // namespace broker

@@ -162,6 +162,7 @@ bool Leadership::is_caught_up(const Progress& follower) const {
 
 bool Leadership::may_join(base::BrokerId id, const Progress& follower) const {
   if (MUTANT("replica-joins-behind")) return follower.offset && is_live(id, follower.epoch);
+  if (follower.log_start.value() >= 0 && follower.log_start < required_start_) return false;
   return follower.offset && *follower.offset >= high_watermark_ &&
          *follower.offset >= epoch_start_ && is_live(id, follower.epoch) && is_caught_up(follower);
 }
@@ -278,7 +279,8 @@ std::optional<base::BrokerId> Leadership::reader_among(std::span<const base::Bro
 base::Offset Leadership::low_watermark(base::Offset own) const {
   base::Offset low = own;
   for (const auto& [id, follower] : followers_) {
-    if (!may_be_member(id) && !live_->contains(id)) continue;
+    const bool is_eligible = contains(set_.elr, id) && !MUTANT("deletion-forgets-the-elr");
+    if (!may_be_member(id) && !is_eligible && !live_->contains(id)) continue;
     low = std::min(low, follower.log_start);
   }
   return low;

@@ -2,7 +2,8 @@
 // is, what may be shown (the high watermark), and which in-sync set (ISR) to ask the controller
 // for.
 //
-// A core: owned by node::Partition, used under its lock; no I/O, no clock. docs/replication.md.
+// A core: owned by node::Partition, used under its lock; no I/O, no clock.
+// docs/internals/replication.md.
 //
 //   fetches of followers, own end ──▶ high watermark ──▶ acks=all answered, consumers woken
 //                    └──▶ propose() ──▶ AlterPartition ──▶ on_answer() or on_metadata()
@@ -13,6 +14,7 @@
 // change of the ISR is under way.
 #pragma once
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <map>
@@ -36,6 +38,7 @@ struct ReplicaSet {
   std::vector<base::BrokerId> replicas;
   std::vector<base::BrokerId> isr;
   std::size_t adding = 0;  // of the replicas: they are not there yet
+  std::vector<base::BrokerId> elr;
   friend bool operator==(const ReplicaSet&, const ReplicaSet&) = default;
 };
 
@@ -111,6 +114,8 @@ class Leadership {
   void on_metadata(const ReplicaSet& set);
   void on_live(std::shared_ptr<const LiveBrokers> live) { live_ = std::move(live), advance(); }
   void on_min_in_sync(std::optional<std::int32_t> count);
+  // A follower joins the ISR only once it has deleted the records below `start` too.
+  void require_start(base::Offset start) { required_start_ = std::max(required_start_, start); }
   void on_time(base::Instant now);
 
   // True when propose() would give something.
@@ -160,6 +165,7 @@ class Leadership {
   base::Offset high_watermark_;
   base::Offset end_;
   base::Offset own_{-1};
+  base::Offset required_start_{0};
   const base::Instant began_;
   base::Instant now_;
   std::map<base::BrokerId, Progress> followers_;

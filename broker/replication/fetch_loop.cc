@@ -205,7 +205,7 @@ void FetchLoop::on_top_error(ErrorCode error) {
   if (top_errors_ == 1) return step();
   const base::Duration delay =
       std::min<base::Duration>(options_.rest_first * (1LL << doublings), options_.rest_most);
-  diag_.debug("replicator", "a leader refuses to be fetched from",
+  diag_.debug("replicator", "the leader refused a fetch request",
               {{"leader", std::to_string(options_.leader.value())},
                {"error", std::to_string(static_cast<int>(error))}});
   executor_.timers().set(pause_timer_, executor_.now() + delay);
@@ -223,10 +223,10 @@ void FetchLoop::take(Items::iterator at, const Data& data) {
   }
   if (data.error_code != ErrorCode::kNone) {
     if (MUTANT("repl-ignores-errors")) return;
-    return rest(
-        at, is_passing(data.error_code)
-                ? ""
-                : "the leader answers error " + std::to_string(static_cast<int>(data.error_code)));
+    return rest(at, is_passing(data.error_code)
+                        ? ""
+                        : "the leader returned error code " +
+                              std::to_string(static_cast<int>(data.error_code)));
   }
   answer.records = data.records.bytes;
   if (data.diverging_epoch.epoch >= 0) {
@@ -281,7 +281,7 @@ void FetchLoop::on_partition_event(std::uint64_t tag, ErrorCode error) {
   if (error == ErrorCode::kNone) {
     dirty_.insert(at->first);
   } else {
-    rest(at, "what was copied could not be made durable");
+    rest(at, "the replicated records could not be synced to disk");
   }
   if (phase_ == Phase::kFlushing && flushes_awaited_ == 0) return step();
   if (phase_ != Phase::kFlushing) go_on_soon();
@@ -292,7 +292,7 @@ void FetchLoop::repair(Items::iterator at, LeaderAnswer answer) {
   at->second.state = Item::State::kRepairing;
   forget(at);
   const std::string name = at->second.follower->name();
-  diag_.info("replicator", "cutting off what the leader does not have",
+  diag_.info("replicator", "truncating records that the leader does not have",
              {{"partition", name}, {"leader", std::to_string(options_.leader.value())}});
   at->second.follower->repair(answer, executor_,
                               [self = shared_from_this(), tag = at->second.tag](Followed outcome) {

@@ -26,7 +26,7 @@ void FetchLoop::rest(Items::iterator at, const std::string& why) {
   resting_.insert({item.rest_until, at->first});
   arm_rest();
   if (why.empty()) return;
-  diag_.warn("replicator", "a partition cannot be copied from its leader",
+  diag_.warn("replicator", "a partition cannot be replicated from its leader",
              {{"partition", item.follower->name()},
               {"leader", std::to_string(options_.leader.value())},
               {"error", why}});

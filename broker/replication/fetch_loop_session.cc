@@ -52,11 +52,14 @@ std::optional<FetchLoop::Sent> FetchLoop::position(Items::iterator at) {
       return std::nullopt;
     }
   }
+  // Nothing else announces that the start has become durable, so the next request looks again.
+  if (state.start_is_pending) dirty_.insert(at->first);
   return Sent{
       .leader_epoch = state.leader_epoch.value(),
       .fetch_offset = state.end.value(),
       .last_fetched_epoch = state.last_fetched_epoch.value_or(base::LeaderEpoch(-1)).value(),
-      .log_start = state.log_start.value()};
+      .log_start = state.log_start.value(),
+      .full = state.full};
 }
 
 void FetchLoop::add_changed(wire::FetchRequest& request) {
@@ -81,7 +84,7 @@ void FetchLoop::add_changed(wire::FetchRequest& request) {
     out.fetch_offset = now->fetch_offset;
     out.last_fetched_epoch = now->last_fetched_epoch;
     out.log_start_offset = now->log_start;
-    out.partition_max_bytes = options_.partition_bytes_max;
+    out.partition_max_bytes = now->full ? 1 : options_.partition_bytes_max;
   }
 }
 

@@ -1,15 +1,15 @@
-// DeleteRecords, versions 0-2 (KIP-107): moves the start of partitions; offset -1 means the high
-// watermark. The answer comes when the new start survives a crash, and no replica that may lead
-// would bring the records back.
+// DeleteRecords, versions 0-2 (KIP-107), advances the log start offset of partitions. The offset -1
+// means the high watermark. The response is sent once the new offset survives a crash and no
+// replica that may become the leader would bring the records back.
 #include <algorithm>
 #include <chrono>
 #include <memory>
 #include <vector>
 
-#include "broker/api/catch_up.h"
 #include "broker/api/handlers.h"
 #include "broker/api/lookup.h"
-#include "broker/api/patience.h"
+#include "broker/api/records/catch_up.h"
+#include "broker/api/records/request_timeout.h"
 #include "broker/hosting/hosting.h"
 #include "broker/hosting/partition_table.h"
 #include "common/wire/msg/delete_records_request.h"
@@ -22,7 +22,7 @@ using wire::ErrorCode;
 
 constexpr std::int64_t kInvalidLowWatermark = -1;
 
-// What stands in the way.
+// Returns the error that prevents the deletion, or kNone.
 ErrorCode refusal(Partition& partition, std::int64_t offset) {
   if (const ErrorCode error = check_leader(partition.bounds()); error != ErrorCode::kNone) {
     return error;
@@ -32,7 +32,7 @@ ErrorCode refusal(Partition& partition, std::int64_t offset) {
   return config->compacts && !config->deletes ? ErrorCode::kPolicyViolation : ErrorCode::kNone;
 }
 
-// One request from its arrival to its answer. On the connection's reactor only.
+// Handles one request from its arrival to its response, on the connection's reactor.
 class Deletion final : public PartitionListener, public std::enable_shared_from_this<Deletion> {
  public:
   Deletion(Context& context, Reply<wire::DeleteRecordsResponse> reply)
@@ -47,7 +47,7 @@ class Deletion final : public PartitionListener, public std::enable_shared_from_
       for (const auto& asked : request.topics[t].partitions) begin_one(t, asked, table);
     }
     timeout_.on_fire([this] { on_timeout(); });
-    executor_.timers().set(timeout_, executor_.now() + patience_of(request.timeout_ms));
+    executor_.timers().set(timeout_, executor_.now() + timeout_or_default(request.timeout_ms));
     end_one();
   }
 
@@ -61,7 +61,7 @@ class Deletion final : public PartitionListener, public std::enable_shared_from_
   using Asked = wire::DeleteRecordsRequest::DeleteRecordsPartition;
   struct Item {
     std::size_t topic;
-    std::size_t at;  // among the topic's
+    std::size_t at;  // This is the index among the topic's partitions in the response.
     std::shared_ptr<Partition> partition;
     bool pending = true;
   };
@@ -102,7 +102,7 @@ class Deletion final : public PartitionListener, public std::enable_shared_from_
         });
   }
 
-  // Here; the followers hear of it with their next fetches.
+  // The leader has deleted the records. The followers learn of it with their next fetches.
   void on_deleted(std::size_t tag, ErrorCode error, base::Offset start) {
     if (answered_) return;
     Item& item = items_[tag];
