@@ -1,10 +1,10 @@
-// The partitions of a node as compaction (broker/log/cleaner.h) sees them.
+// The partitions of a node as compaction (broker/log/compaction/cleaner.h) sees them.
 #pragma once
 
 #include <memory>
 #include <vector>
 
-#include "broker/log/cleaner.h"
+#include "broker/log/compaction/cleaner.h"
 #include "broker/partition/partition.h"
 #include "common/config/cleaner_config.h"
 

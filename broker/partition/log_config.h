@@ -1,4 +1,4 @@
-// The part of a topic's configuration that its logs obey.
+// Extracts the settings that a log needs from a topic's configuration.
 #pragma once
 
 #include "broker/log/log.h"

@@ -32,8 +32,8 @@ void Partition::end_verification(base::ProducerId producer_id, TxnGuard guard) {
   {
     base::Lock lock(mutex_);
     guards_.give_back(producer_id, guard);
-    (void)waiters_.take_from_line(guard);
-    next = waiters_.take_from_line(guards_.first(producer_id));
+    (void)waiters_.take_queued(guard);
+    next = waiters_.take_queued(guards_.first(producer_id));
   }
   Waiters::tell(std::move(next));
 }
@@ -58,11 +58,11 @@ bool Partition::await_turn_to_verify(base::ProducerId producer_id, TxnGuard guar
       MUTANT("txn-verdicts-overtake")) {
     return true;
   }
-  waiters_.add_in_line(guard, Waiter{.wanted = Wanted::kTurn,
-                                     .offset = {},
-                                     .home = &home,
-                                     .listener = std::move(listener),
-                                     .tag = tag});
+  waiters_.add_queued(guard, Waiter{.wanted = Wanted::kTurn,
+                                    .offset = {},
+                                    .home = &home,
+                                    .listener = std::move(listener),
+                                    .tag = tag});
   return false;
 }
 

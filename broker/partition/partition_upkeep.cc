@@ -58,6 +58,11 @@ void Partition::flushed(const FlushBatch& batch, const io::IoResult<void>& resul
     if (result) {
       log_->mark_flushed(batch);
       if (batch.for_journal && log_->wants_upkeep()) flusher_->request_sync(shared_from_this());
+      // What rolled while earlier indexes were being written needs another flush, also if nothing
+      // more is appended: until then it is neither compacted nor covered by the recovery point.
+      if (!batch.for_journal && !batch.upkeep && log_->has_unsealed_segment()) {
+        flusher_->schedule(shared_from_this(), 0);
+      }
       woken = after_change_locked();
     } else {
       // Nothing that waits will ever be known to be durable.

@@ -7,7 +7,7 @@ namespace broker {
 
 using wire::ErrorCode;
 
-bool Waiters::is_served(const Waiter& waiter, const Ends& ends) {
+bool Waiters::is_satisfied(const Waiter& waiter, const Ends& ends) {
   switch (waiter.wanted) {
     case Wanted::kCommitted:
       return ends.visible >= waiter.offset;
@@ -21,7 +21,7 @@ bool Waiters::is_served(const Waiter& waiter, const Ends& ends) {
       return ends.durable >= waiter.offset;
     case Wanted::kStart:
       return ends.start >= waiter.offset;
-    case Wanted::kTurn:  // not a matter of offsets
+    case Wanted::kTurn:  // only take_queued() ends this wait
       return false;
   }
   return true;
@@ -29,19 +29,19 @@ bool Waiters::is_served(const Waiter& waiter, const Ends& ends) {
 
 void Waiters::add(Waiter waiter) {
   if (waiter.wanted != Wanted::kCommitted) return others_.push_back(std::move(waiter));
-  // Nearly always the last; a duplicate may ask for less.
+  // A new waiter nearly always goes last, but a duplicate batch may wait for a lower offset.
   const auto place = std::ranges::upper_bound(commits_, waiter.offset, {}, &Waiter::offset);
   commits_.insert(place, std::move(waiter));
 }
 
-Waiters::Woken Waiters::take_served(const Ends& ends) {
+Waiters::Woken Waiters::take_satisfied(const Ends& ends) {
   Woken woken;
-  while (!commits_.empty() && is_served(commits_.front(), ends)) {
+  while (!commits_.empty() && is_satisfied(commits_.front(), ends)) {
     woken.push_back(std::move(commits_.front()));
     commits_.pop_front();
   }
   std::erase_if(others_, [&](Waiter& waiter) {
-    if (!is_served(waiter, ends)) return false;
+    if (!is_satisfied(waiter, ends)) return false;
     woken.push_back(std::move(waiter));
     return true;
   });
@@ -56,8 +56,8 @@ void Waiters::take(Woken& woken, ErrorCode error, bool (*which)(const Waiter&)) 
     return true;
   };
   std::erase_if(commits_, take);
-  for (auto at = line_.begin(); at != line_.end();) {
-    at = take(at->second) ? line_.erase(at) : std::next(at);
+  for (auto at = queued_.begin(); at != queued_.end();) {
+    at = take(at->second) ? queued_.erase(at) : std::next(at);
   }
   std::erase_if(others_, take);
 }
@@ -66,7 +66,7 @@ void Waiters::forget(const PartitionListener* listener) {
   const auto is_its = [&](const Waiter& waiter) { return waiter.listener.get() == listener; };
   std::erase_if(commits_, is_its);
   std::erase_if(others_, is_its);
-  std::erase_if(line_, [&](const auto& entry) { return is_its(entry.second); });
+  std::erase_if(queued_, [&](const auto& entry) { return is_its(entry.second); });
 }
 
 bool Waiters::has_consumer() const {
@@ -75,9 +75,9 @@ bool Waiters::has_consumer() const {
   });
 }
 
-Waiters::Woken Waiters::take_from_line(TxnGuard guard) {
+Waiters::Woken Waiters::take_queued(TxnGuard guard) {
   Woken woken;
-  if (auto waiter = line_.extract(guard); !waiter.empty()) {
+  if (auto waiter = queued_.extract(guard); !waiter.empty()) {
     woken.push_back(std::move(waiter.mapped()));
   }
   return woken;

@@ -1,5 +1,5 @@
-// Who waits for a partition, and for what. A core: owned by the partition and used under its lock.
-// Whom it hands out is told once the lock is released.
+// Waiters holds the requests that wait for a partition. The partition owns it and uses it under its
+// lock, and notifies the waiters that it takes out after it has released the lock.
 #pragma once
 
 #include <cstdint>
@@ -15,11 +15,11 @@
 
 namespace broker {
 
-// Told once, on its own executor, that what it waited for has happened or cannot happen any more.
+// A listener is called once, on its own executor, when its wait has succeeded or cannot succeed.
 class PartitionListener {
  public:
   virtual ~PartitionListener() = default;
-  // `tag` is the caller's own. kNone, or why the wait ended.
+  // `tag` is the value that the listener passed. `error` is kNone, or says why the wait failed.
   virtual void on_partition_event(std::uint64_t tag, wire::ErrorCode error) = 0;
 };
 
@@ -40,40 +40,40 @@ class Waiters {
     io::Executor* home;
     std::shared_ptr<PartitionListener> listener;
     std::uint64_t tag;
-    wire::ErrorCode error = wire::ErrorCode::kNone;  // to be told
-    base::Offset watermark{INT64_MAX};               // of kWritten
-    bool any_replica = false;                        // waits on a follower, too
+    wire::ErrorCode error = wire::ErrorCode::kNone;  // is passed to the listener
+    base::Offset watermark{INT64_MAX};               // kWritten also ends above this high watermark
+    bool any_replica = false;                        // the wait goes on while this replica follows
   };
   using Woken = std::vector<Waiter>;
 
-  // How far a partition is.
+  // These are the offsets that a partition has reached.
   struct Ends {
     base::Offset visible, stable, written, durable;
-    base::Offset start;  // of all replicas that may lead
+    base::Offset start;  // the lowest log start offset of the replicas that may lead
   };
-  static bool is_served(const Waiter& waiter, const Ends& ends);
+  static bool is_satisfied(const Waiter& waiter, const Ends& ends);
 
   bool empty() const { return commits_.empty() && others_.empty(); }
   void add(Waiter waiter);
-  // Takes out whom these ends serve.
-  Woken take_served(const Ends& ends);
-  // Takes out those that `which` is true for, to be told `error`, and adds them to `woken`.
+  // Removes and returns the waiters that these offsets satisfy.
+  Woken take_satisfied(const Ends& ends);
+  // Moves the waiters for which `which` returns true to `woken`, and sets their error.
   void take(Woken& woken, wire::ErrorCode error, bool (*which)(const Waiter&));
   void forget(const PartitionListener* listener);
-  // A consumer waits for records that it may see.
+  // Returns whether a consumer waits for records.
   bool has_consumer() const;
 
-  // Those that stand in a producer's line (txn_guards.h), each by its guard.
-  void add_in_line(TxnGuard guard, Waiter waiter) { line_.emplace(guard, std::move(waiter)); }
-  // Nothing when nobody waits with this guard.
-  Woken take_from_line(TxnGuard guard);
+  // These waiters wait for their turn among a producer's requests (txn_guards.h).
+  void add_queued(TxnGuard guard, Waiter waiter) { queued_.emplace(guard, std::move(waiter)); }
+  // The result is empty if no waiter has this guard.
+  Woken take_queued(TxnGuard guard);
 
-  // Calls every listener on its executor, with one post for each of those.
+  // Calls every listener on its executor, with one post per executor.
   static void tell(Woken woken);
 
  private:
-  std::deque<Waiter> commits_;  // kCommitted, by offset, rising
-  std::map<TxnGuard, Waiter> line_;
+  std::deque<Waiter> commits_;  // the waiters for kCommitted, sorted by offset
+  std::map<TxnGuard, Waiter> queued_;
   std::vector<Waiter> others_;
 };
 
