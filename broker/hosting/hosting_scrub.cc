@@ -1,5 +1,5 @@
-// Replicas whose old records turn out damaged while they are served.
-#include <algorithm>
+// Handles replicas whose old records are found damaged while they are being served.
+#include <utility>
 
 #include "broker/hosting/hosting_round.h"
 #include "broker/partition/compaction.h"
@@ -16,28 +16,35 @@ void Hosting::start_scrubber(LogDirectory& directory) {
         const bool here = partition != nullptr && partition->directory() == &directory;
         return here ? cleanable_logs({partition}).front() : nullptr;
       },
-      [this](const PartitionName& name, const std::string& why) { on_damage(name, why); },
+      [this](const PartitionName& name, const SegmentFacts& segment, const std::string& why) {
+        on_damage(name, segment, why);
+      },
       Scrubber::Options{.every = chores_.scrub_every}));
   scrubbers_.back()->start();
 }
 
-// What others have in sync is closed, told as damaged and then copied anew. The last replica is
-// worth more as it is: all but a batch of it reads.
-void Hosting::on_damage(const PartitionName& name, const std::string& why) {
-  const TopicPartitions* here = node_.partitions->snapshot()->find(name.topic);
-  const meta::Topic* topic = here != nullptr ? image_->topic(here->id) : nullptr;
-  const auto index = static_cast<std::size_t>(name.partition);
-  if (topic == nullptr || index >= topic->partitions.size()) return;
+// The replica stays online, because its other batches can still be read.
+void Hosting::on_damage(const PartitionName& name, const SegmentFacts& segment,
+                        const std::string& why) {
   if (MUTANT("hosting-believes-old-records")) return;
-  const bool others = std::ranges::any_of(topic->partitions[index].isr,
-                                          [&](base::BrokerId id) { return id != node_.broker_id; });
-  node_.diag.error("log",
-                   others ? "old records are damaged: this replica is copied anew from the others"
-                          : "old records are damaged, and no other replica is in sync",
+  node_.diag.error("log", "a closed segment has a damaged batch",
                    {{"partition", name.to_string()}, {"error", why}});
-  if (!others) return;
-  troubled_.add_worn({here->id, name.partition});
-  unopened_.insert(here->id);
+  if (suspected_) suspected_(name, segment.base, segment.end);
+}
+
+void Hosting::check_for_damage(PartitionName name) {
+  home_.post([this, name = std::move(name)] {
+    const auto partition = node_.partitions->find(name.topic, name.partition);
+    if (stopping_ || partition == nullptr || !suspected_) return;
+    const auto bounds = partition->bounds();
+    suspected_(name, bounds.start, bounds.end);
+  });
+}
+
+void Hosting::replace_replica(const ReplicaKey& key, std::size_t min_in_sync) {
+  if (stopping_) return;
+  pending_.add_partly_damaged(key, min_in_sync);
+  unopened_.insert(key.first);
   reopen();
 }
 

@@ -1,10 +1,12 @@
 # What makes a broker one of several: followers, in-sync replicas, calls between brokers.
 moldau_library(broker_replication
-  SOURCES broker_peers.cc fetch_loop.cc fetch_loop_rest.cc fetch_loop_session.cc isr_changes.cc leader_check.cc
-    peer_connection.cc replicator.cc
-  DEPS broker_hosting)
-moldau_test(broker_replication_test SOURCES fetch_loop_test.cc peer_connection_test.cc
-  DEPS broker_replication sim_world)
+  SOURCES batch_restore.cc broker_peers.cc damage_repair.cc damaged_copy.cc fetch_loop.cc fetch_loop_rest.cc
+    fetch_loop_session.cc isr_changes.cc leader_check.cc peer_connection.cc repairing_follower.cc replica_read.cc
+    replica_repairer.cc replicator.cc
+  DEPS broker_hosting client_connection)
+moldau_test(broker_replication_test SOURCES damage_repair_test.cc fetch_loop_test.cc peer_connection_test.cc
+    batch_restore_test.cc damaged_copy_test.cc
+  DEPS broker_replication sim_disk sim_world)
 
 # The loop with seeded defects, for its own tests.
 moldau_mutants(fetch_loop_mutants SOURCES fetch_loop_mutants.cc fetch_loop_test.cc

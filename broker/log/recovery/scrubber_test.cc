@@ -1,8 +1,8 @@
-#include "broker/log/scrubber.h"
+#include "broker/log/recovery/scrubber.h"
 
 #include <gtest/gtest.h>
 
-#include "broker/log/test_directory.h"
+#include "broker/log/directories/test_directory.h"
 
 namespace broker {
 namespace {
@@ -18,7 +18,7 @@ class ScrubberTest : public test::DirectoryTest {
           }
           return nullptr;
         },
-        [this](const PartitionName& name, const std::string& why) {
+        [this](const PartitionName& name, const SegmentFacts&, const std::string& why) {
           found.emplace_back(name.topic, why);
         },
         Scrubber::Options{.every = std::chrono::seconds(100), .step_bytes = 1000});
@@ -68,6 +68,18 @@ TEST_F(ScrubberTest, FindsFlippedBit) {
       "data/bad-0/00000000000000000000.log: at 0: the checksum of the batch at offset 0 is wrong");
   EXPECT_EQ(scrubber->stats().damaged, found.size());
   EXPECT_GE(scrubber->stats().bytes_read, closed_bytes() / 2);
+}
+
+// Goal: damage that stays does not hide the segments behind it.
+TEST_F(ScrubberTest, GoesOnBehindADamagedSegment) {
+  const auto log = make_log("bad", 40);
+  const auto view = log->log->compaction_view(false);
+  disk.flip_bit(view->segments[0]->path(".log"), 100, 3);
+  disk.flip_bit(view->segments[2]->path(".log"), 100, 3);
+  start();
+  executor.advance(std::chrono::seconds(210));
+  ASSERT_GE(found.size(), 2u);
+  EXPECT_TRUE(found[1].second.starts_with(view->segments[2]->path(".log"))) << found[1].second;
 }
 
 // Goal: what was removed or cut meanwhile is no damage. Method: a segment's file goes away before
