@@ -3,13 +3,25 @@
 namespace broker {
 
 const TopicPartitions* PartitionTable::Snapshot::find(std::string_view topic) const {
-  const auto found = by_name.find(topic);
-  return found == by_name.end() ? nullptr : found->second.get();
+  const auto* found = by_name.find(topic);
+  return found == nullptr ? nullptr : found->get();
 }
 
 const TopicPartitions* PartitionTable::Snapshot::find(const base::Uuid& id) const {
-  const auto found = by_id.find(id);
-  return found == by_id.end() ? nullptr : found->second.get();
+  const auto* found = by_id.find(id);
+  return found == nullptr ? nullptr : found->get();
+}
+
+void PartitionTable::Snapshot::put(const std::shared_ptr<const TopicPartitions>& topic) {
+  by_id.set(topic->id, topic);
+  by_name.set(topic->name, topic);
+}
+
+void PartitionTable::Snapshot::erase(const base::Uuid& id) {
+  const TopicPartitions* gone = find(id);
+  if (gone == nullptr) return;
+  if (find(gone->name) == gone) by_name.erase(gone->name);
+  by_id.erase(id);
 }
 
 namespace {

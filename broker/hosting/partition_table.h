@@ -7,10 +7,10 @@
 #include <memory>
 #include <string>
 #include <string_view>
-#include <unordered_map>
 #include <vector>
 
 #include "common/base/uuid.h"
+#include "common/meta/persistent_map.h"
 
 namespace broker {
 
@@ -25,21 +25,14 @@ struct TopicPartitions {
 
 class PartitionTable {
  public:
-  struct UuidHash {
-    std::size_t operator()(const base::Uuid& id) const { return id.low ^ (id.high * 31); }
-  };
-  struct NameHash {
-    using is_transparent = void;
-    std::size_t operator()(std::string_view name) const {
-      return std::hash<std::string_view>{}(name);
-    }
-  };
-  // One state of the table.
+  // One state of the table. A copy shares what it does not change.
   struct Snapshot {
-    std::unordered_map<std::string, std::shared_ptr<const TopicPartitions>, NameHash,
-                       std::equal_to<>>
-        by_name;
-    std::unordered_map<base::Uuid, std::shared_ptr<const TopicPartitions>, UuidHash> by_id;
+    meta::PersistentMap<std::string, std::shared_ptr<const TopicPartitions>> by_name;
+    meta::PersistentMap<base::Uuid, std::shared_ptr<const TopicPartitions>> by_id;
+
+    void put(const std::shared_ptr<const TopicPartitions>& topic);
+    // Leaves the name to a later topic that has taken it.
+    void erase(const base::Uuid& id);
 
     const TopicPartitions* find(std::string_view topic) const;
     const TopicPartitions* find(const base::Uuid& id) const;

@@ -24,7 +24,7 @@ class Sizes : public testing::Test {
     topic->id = {1, 1};
     topic->partitions = std::move(partitions);
     auto next = std::make_shared<PartitionTable::Snapshot>();
-    next->by_name["t"] = next->by_id[topic->id] = topic;
+    next->put(topic);
     table.replace(std::move(next));
   }
   void grow(std::int64_t bytes) {
@@ -108,7 +108,7 @@ TEST_F(Sizes, AFewAtATime) {
     auto topic = std::make_shared<TopicPartitions>();
     topic->id = {2, i};
     topic->partitions = {large};
-    next->by_id[topic->id] = topic;
+    next->put(topic);
   }
   table.replace(std::move(next));
   tell(/*wanted=*/true);
