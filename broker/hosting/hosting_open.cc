@@ -1,22 +1,40 @@
-// One partition on its way into the table: found in one of the log directories, or made in one.
+// Opens one partition from the log directory that has it, or creates it in one.
 #include <algorithm>
 #include <cerrno>
+#include <memory>
 
+#include "broker/hosting/damage_probe.h"
 #include "broker/hosting/hosting_round.h"
+#include "broker/hosting/partition_table.h"
+#include "broker/log/directories/partition_metadata.h"
+#include "broker/membership/registrar.h"
 #include "broker/partition/log_config.h"
+#include "common/base/mutant.h"
 
 namespace broker {
 namespace {
 
-// No cluster elects leaders so often that another one would have to catch up with more.
+// A log whose leader epoch is further ahead of the metadata than this is taken to be damaged.
 constexpr std::int32_t kEpochsAheadMax = 100'000;
+// A client may write any producer ID. One above this is not ours, and raising the metadata to it
+// could use up all IDs.
+constexpr std::int64_t kProducerIdRaisedMax = std::int64_t{1} << 62;
 
 }  // namespace
 
 void Hosting::open_one(Round& round, Opening& opening) {
   auto found = directories_.holding(opening.name, opening.told);
+  // Which of two copies is the newer one does not matter once the leader has everything.
+  if (!found && found.error().code == EEXIST &&
+      opening.how == PendingReplicas::Opening::kRecreate) {
+    for (const auto& directory : directories_.all()) {
+      if (directory->holds(opening.name) && !set_damaged_aside(*directory, opening)) return;
+    }
+    found = nullptr;
+  }
   if (!found) return opening.fail(found.error());
-  if (opening.how == TroubledReplicas::Opening::kAnew && *found != nullptr) {
+  if (may_have_lost_records(opening, *found)) return;
+  if (opening.how == PendingReplicas::Opening::kRecreate && *found != nullptr) {
     if (!set_damaged_aside(**found, opening)) return;
     *found = nullptr;
   }
@@ -34,12 +52,44 @@ void Hosting::open_one(Round& round, Opening& opening) {
   ++shared_->open;
 }
 
-// Null without an error: there was something else of this name, which is out of the way now.
+// Returns true, with the reason in `opening`, if the controller must hear of the replica before it
+// is opened. A directory that is missing without being in the inventory may never have been
+// created, because the process before ended too soon.
+bool Hosting::may_have_lost_records(Opening& opening, const LogDirectory* found) {
+  if (opening.how != PendingReplicas::Opening::kNormal) return false;
+  const bool is_missing = found == nullptr && !MUTANT("hosting-creates-missing-replicas") &&
+                          !(opening.told && directories_.is_out_of_reach(*opening.told));
+  if (is_missing && inventory_.contains(opening.key())) {
+    opening.fail({EBADMSG, "its directory is missing from the log directory"});
+    return true;
+  }
+  if (!opening.is_replaceable) return false;
+  if (is_missing && opening.is_at_start) {
+    opening.error = "the replica has no directory";
+  } else if (found != nullptr && found->had_damaged_journal()) {
+    opening.error = "the journal of its log directory was damaged";
+  }
+  opening.suspect = !opening.error.empty();
+  return opening.suspect;
+}
+
+// The topic ID is written last, so that a takeover that is interrupted begins again.
+io::IoResult<void> Hosting::adopt(LogDirectory& directory, const Opening& opening, const Log& log) {
+  inventory_.add(opening.key(), directory, /*complete=*/false);  // the copied log may have gaps
+  inventory_.write();
+  directory.note_start(opening.name, log.start_offset());
+  if (auto wrote = directory.write_starts(); !wrote) return wrote;
+  return disk_.replace_file(directory.partition_path(opening.name) + "/partition.metadata",
+                            encode_partition_metadata(opening.topic_id));
+}
+
+// Returns null without an error in `opening` if the directory belonged to another topic with the
+// same name and has been set aside.
 LogDirectory* Hosting::open_there(LogDirectory& directory, Opening& opening,
                                   std::unique_ptr<Log>& log) {
   auto opened =
       directory.open_partition(opening.name, log_config(*opening.config), node_.clock.wall_ms(),
-                               opening.how == TroubledReplicas::Opening::kWhatIsWhole);
+                               opening.how == PendingReplicas::Opening::kAcceptLoss);
   if (!opened) {
     opening.fail(opened.error());
     return nullptr;
@@ -47,8 +97,9 @@ LogDirectory* Hosting::open_there(LogDirectory& directory, Opening& opening,
   const auto found = opened->log->topic_id();
   if (found && *found != opening.topic_id) {
     opened->log.reset();
-    auto moved = directory.set_aside(opening.name, *found,
-                                     "a directory of another topic of this name is set aside");
+    auto moved = directory.set_aside(
+        opening.name, *found,
+        "the directory belongs to another topic with the same name and is set aside");
     if (moved) {
       --directory.partition_count();
     } else {
@@ -57,56 +108,76 @@ LogDirectory* Hosting::open_there(LogDirectory& directory, Opening& opening,
     return nullptr;
   }
   if (!found) {
-    // Copied in from elsewhere: from now on it belongs to this topic.
-    auto adopted =
-        disk_.replace_file(directory.partition_path(opening.name) + "/partition.metadata",
-                           "version: 0\ntopic_id: " + opening.topic_id.to_string() + "\n");
-    if (!adopted) {
+    // The directory was copied from another cluster, and this topic adopts it.
+    if (auto adopted = adopt(directory, opening, *opened->log); !adopted) {
       opening.fail(adopted.error());
       return nullptr;
     }
   }
+  if (opening.how == PendingReplicas::Opening::kAcceptLoss) {
+    // Otherwise a crash before the next checkpoint would report the accepted loss again.
+    directory.note_recovery_point(opening.name, opened->log->recovery_point());
+    (void)directory.write_recovery_points();
+  }
   shared_->recovered_bytes += opened->report.scanned_bytes;
   if (opened->report.truncated_bytes > 0 || opened->report.removed_segments > 0) {
-    node_.diag.warn("log", "recovery cut off what was not known to be durable",
+    node_.diag.warn("log", "recovery truncated records that were not known to be durable",
                     {{"partition", opening.name.to_string()},
                      {"truncated_bytes", std::to_string(opened->report.truncated_bytes)},
                      {"removed_segments", std::to_string(opened->report.removed_segments)},
                      {"why", opened->report.why}});
   }
-  if (!note_history(opening, *opened->log, !found)) return nullptr;
+  opening.has_gap = opened->report.gap.has_value();
+  // A full disk without a reserve loses its oldest segment before the new start is written down.
+  if (opening.has_gap && !directory.health().full() &&
+      inventory_.was_complete(opening.key(), directory)) {
+    if (opening.how == PendingReplicas::Opening::kNormal && !MUTANT("hosting-serves-gaps")) {
+      opening.suspect = true;
+      opening.error = *opened->report.gap;
+      return nullptr;
+    }
+    node_.diag.error("log", "a segment is missing, and no other replica is known to have it",
+                     {{"partition", opening.name.to_string()}, {"why", *opened->report.gap}});
+  }
+  if (!check_history(opening, *opened->log, !found)) return nullptr;
   log = std::move(opened->log);
   return &directory;
 }
 
-// What comes from another cluster brings leader epochs and producer ids that this one would give
-// again. So does a log of our own if the controllers were restored from an old copy.
-bool Hosting::note_history(Opening& opening, const Log& log, bool is_adopted) {
-  TroubledReplicas::Needs needs;
+// A log from another cluster has leader epochs and producer IDs that this cluster would assign
+// again. So does a log of this cluster if the controllers were restored from an old backup.
+bool Hosting::check_history(Opening& opening, const Log& log, bool is_adopted) const {
+  PendingReplicas::MetadataMinimum needs;
   if (const auto latest = log.epochs().latest()) {
-    needs.leader_epoch = is_adopted ? *latest + 1 : *latest;
+    // A new process never leads in an epoch that has records already.
+    const bool must_pass =
+        is_adopted || (opening.is_at_start && opening.role.leader == node_.broker_id);
+    needs.leader_epoch = must_pass ? *latest + 1 : *latest;
     // The epoch of a batch has no checksum.
     if (latest->value() - opening.role.set.leader_epoch.value() > kEpochsAheadMax) {
-      opening.fail({EBADMSG, "a batch is of leader epoch " + std::to_string(latest->value()) +
-                                 ", which cannot be: the partition is in " +
+      opening.fail({EBADMSG, "a batch has the impossible leader epoch " +
+                                 std::to_string(latest->value()) +
+                                 "; the partition's leader epoch is " +
                                  std::to_string(opening.role.set.leader_epoch.value())});
       return false;
     }
   }
-  if (is_adopted) {
+  if (!MUTANT("hosting-ignores-producer-ids")) {
     log.producers().for_each([&](const ProducerEntry& entry) {
-      needs.next_producer_id = std::max(needs.next_producer_id, entry.producer_id.value() + 1);
+      const std::int64_t id = entry.producer_id.value();
+      if (id < kProducerIdRaisedMax)
+        needs.next_producer_id = std::max(needs.next_producer_id, id + 1);
     });
   }
   opening.needs = needs;
   return true;
 }
 
-// Other replicas have all that counts.
+// The caller knows that other replicas have every acknowledged record.
 bool Hosting::set_damaged_aside(LogDirectory& directory, Opening& opening) {
-  auto moved = directory.set_aside(
-      opening.name, opening.topic_id,
-      "a replica that cannot be read is set aside, and copied anew from the others");
+  auto moved =
+      directory.set_aside(opening.name, opening.topic_id,
+                          "a damaged replica is set aside and is copied again from the leader");
   if (moved) {
     --directory.partition_count();
   } else {
@@ -115,17 +186,17 @@ bool Hosting::set_damaged_aside(LogDirectory& directory, Opening& opening) {
   return moved.has_value();
 }
 
-// One day it might be all that can be read, and must not be taken for the partition then. What
-// cannot be set aside waits for the next start: as long as `held_by` is told of, it does not count.
+// An older copy must not be mistaken for the partition if `held_by` fails later. A copy that cannot
+// be set aside waits for the next start, and is ignored while the metadata names `held_by`.
 void Hosting::set_leftovers_aside(const LogDirectory& held_by, const Opening& opening) {
   for (LogDirectory* directory : directories_.leftovers(opening.name, held_by)) {
     auto moved = directory->set_aside(
         opening.name, opening.topic_id,
-        "a partition is in another log directory: what was left of it in this one is set aside");
+        "the partition is in another log directory, so this older copy is set aside");
     if (moved) {
       --directory->partition_count();
     } else {
-      node_.diag.warn("log", "what was left of a partition could not be set aside",
+      node_.diag.warn("log", "an older copy of a partition could not be set aside",
                       {{"partition", opening.name.to_string()}, {"error", moved.error().what}});
     }
   }
@@ -133,12 +204,12 @@ void Hosting::set_leftovers_aside(const LogDirectory& held_by, const Opening& op
 
 LogDirectory* Hosting::create(Round& round, Opening& opening, std::unique_ptr<Log>& log) {
   if (opening.told && directories_.is_out_of_reach(*opening.told)) {
-    opening.fail({EIO, "its log directory is out of service"});
+    opening.fail({EIO, "its log directory is offline"});
     return nullptr;
   }
   LogDirectory* directory = directories_.take_place(opening.wanted);
   if (directory == nullptr) {
-    opening.fail({EIO, "no log directory is in service"});
+    opening.fail({EIO, "all log directories are offline"});
     return nullptr;
   }
   auto made = directory->create_partition(
@@ -161,9 +232,41 @@ ReplicaServices Hosting::replica_services(LogDirectory& directory) {
           .clock = &node_.clock,
           .diag = &node_.diag,
           .lag_max = std::chrono::milliseconds(node_.config.replica_lag_time_max_ms),
-          .isr_change_wanted = [&node = node_](std::shared_ptr<Partition> partition) {
-            if (node.isr_change_wanted) node.isr_change_wanted(std::move(partition));
-          }};
+          .isr_change_wanted =
+              [&node = node_](std::shared_ptr<Partition> partition) {
+                if (node.isr_change_wanted) node.isr_change_wanted(std::move(partition));
+              },
+          .diverged =
+              [this](std::shared_ptr<Partition> partition) {
+                home_.post([this, partition = std::move(partition)] {
+                  diverged_.add(partition);
+                  node_.registrar->tell_soon();
+                });
+              },
+          .start_moved =
+              [this](std::shared_ptr<Partition> partition) {
+                home_.post([this, partition = std::move(partition)] {
+                  moved_starts_[{partition->topic_id(), partition->index()}] = partition;
+                  persist_starts();
+                });
+              },
+          .follower_stalled =
+              [this](PartitionName name, base::Offset offset) {
+                home_.post([this, name = std::move(name), offset] {
+                  auto partition = node_.partitions->find(name.topic, name.partition);
+                  if (stopping_ || partition == nullptr) return;
+                  auto is_damaged = std::make_shared<bool>(false);
+                  home_.blocking(
+                      [partition, offset, is_damaged] {
+                        *is_damaged =
+                            is_damaged_at(offset, [&](auto use) { partition->with_open_log(use); });
+                      },
+                      [this, name, offset, is_damaged] {
+                        if (*is_damaged && !stopping_ && suspected_)
+                          suspected_(name, offset, offset + 1);
+                      });
+                });
+              }};
 }
 
 }  // namespace broker

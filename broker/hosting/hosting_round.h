@@ -6,6 +6,7 @@
 #include <chrono>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -21,14 +22,18 @@ struct Hosting::Opening {
   base::Uuid topic_id;
   std::optional<base::Uuid> told;  // the directory that has it, as the metadata knows
   LogDirectory* wanted = nullptr;  // where to make it if it is not there; null: anywhere
-  TroubledReplicas::Opening how = TroubledReplicas::Opening::kAsItIs;
+  PendingReplicas::Opening how = PendingReplicas::Opening::kNormal;
+  bool is_at_start = false;     // the process before may have left it incomplete
+  bool is_replaceable = false;  // see PendingReplicas::is_replaceable
   PartitionRole role;
   std::shared_ptr<const config::TopicConfig> config;
   std::shared_ptr<Partition> opened;  // null when it failed
   std::string error;
-  bool full_disk = false;                        // it failed for that: worth trying again
-  bool damaged = false;                          // or for that: others must lead
-  std::optional<TroubledReplicas::Needs> needs;  // of the metadata, before it is served
+  bool full_disk = false;  // it failed for that: worth trying again
+  bool damaged = false;    // or for that: others must lead
+  bool suspect = false;    // or for that: others lead if they can
+  bool has_gap = false;    // a segment is missing before the newest one
+  std::optional<PendingReplicas::MetadataMinimum> needs;  // of the metadata, before it is served
 
   ReplicaKey key() const { return {topic_id, name.partition}; }
   void fail(const io::IoError& why) {
@@ -44,7 +49,8 @@ struct Hosting::Round {
   std::vector<std::shared_ptr<Partition>> gone;        // of deleted topics
   std::vector<std::shared_ptr<Partition>> moved;       // to other brokers
   std::vector<std::shared_ptr<Partition>> unreadable;  // found damaged while they were served
-  std::size_t removing = 0;                            // still at work; home
+  std::set<ReplicaKey> unopened;  // deleted or moved, but damaged or kept closed by a full disk
+  std::size_t removing = 0;       // still at work; home
   std::vector<Opening> openings;
   std::atomic<std::size_t> next{0};
   std::size_t openers = 0;  // still at work; home
@@ -57,6 +63,7 @@ struct Hosting::Shared {
   std::atomic<std::uint64_t> open{0};
   std::atomic<std::uint64_t> recovered_bytes{0};
   std::atomic<bool> ready{false};
+  std::atomic<bool> stopping{false};  // no further log is opened
 };
 
 }  // namespace broker

@@ -1,5 +1,5 @@
-// What becomes of replicas that cannot be served at once.
-#include "broker/hosting/troubled_replicas.h"
+// Tests when replicas that cannot be served at once are reported and opened.
+#include "broker/hosting/pending_replicas.h"
 
 #include <gtest/gtest.h>
 
@@ -9,16 +9,16 @@
 namespace broker {
 namespace {
 
-using Opening = TroubledReplicas::Opening;
+using Opening = PendingReplicas::Opening;
 using base::BrokerId;
 using base::LeaderEpoch;
 
 const ReplicaKey kKey{{1, 1}, 0};
 
 // Broker 1's replica of the only partition.
-class Troubled : public testing::Test {
+class Pending : public testing::Test {
  protected:
-  Troubled() {
+  Pending() {
     proto::RecordBatch batch;
     auto* topic = batch.add_records()->mutable_topic();
     topic->set_name("t");
@@ -37,7 +37,7 @@ class Troubled : public testing::Test {
     ASSERT_TRUE(step.has_value()) << (step ? "" : step.error());
     image = step->image;
   }
-  // Another leader, and these in sync.
+  // Changes the leader and the ISR.
   void change(std::int32_t leader, const std::vector<std::int32_t>& isr, bool isr_lost = false) {
     proto::RecordBatch batch;
     auto* change = batch.add_records()->mutable_partition_change();
@@ -47,78 +47,108 @@ class Troubled : public testing::Test {
     change->set_isr_lost(isr_lost);
     apply(batch);
   }
-  Opening opening() { return troubled.opening_of(kKey, image->topic(kKey.first)->partitions[0]); }
+  Opening opening() { return pending.opening_of(kKey, image->topic(kKey.first)->partitions[0]); }
   proto::HeartbeatRequest told() const {
     proto::HeartbeatRequest request;
-    troubled.describe(request, *image);
+    pending.describe(request, *image);
     return request;
   }
 
   meta::ImagePtr image = std::make_shared<const meta::Image>();
   std::int64_t offset = 0;
-  TroubledReplicas troubled{BrokerId(1)};
+  PendingReplicas pending{BrokerId(1)};
 };
 
-// Goal: a damaged replica is copied anew only once the metadata does not count on it.
-TEST_F(Troubled, ADamagedOneBeginsAnewWhenOthersHaveAll) {
-  EXPECT_EQ(opening(), Opening::kAsItIs);
-  troubled.add_damaged(kKey);
-  EXPECT_EQ(opening(), Opening::kNot);
+// Goal: a damaged replica is copied again only once the metadata does not count on it.
+TEST_F(Pending, ADamagedOneBeginsAnewWhenOthersHaveAll) {
+  EXPECT_EQ(opening(), Opening::kNormal);
+  pending.add_damaged(kKey);
+  EXPECT_EQ(opening(), Opening::kWait);
   EXPECT_EQ(told().damaged_size(), 1);
   change(2, {2});
   EXPECT_EQ(told().damaged_size(), 0);
-  EXPECT_EQ(opening(), Opening::kAnew);
-  troubled.opened(kKey);
-  EXPECT_TRUE(troubled.empty());
-  EXPECT_EQ(opening(), Opening::kAsItIs);
+  EXPECT_EQ(opening(), Opening::kRecreate);
+  pending.opened(kKey);
+  EXPECT_TRUE(pending.empty());
+  EXPECT_EQ(opening(), Opening::kNormal);
 }
 
 // Goal: the last one is opened with what can be read only after an election that came later than
 // the news of its damage.
-TEST_F(Troubled, TheLastOneWaitsForAnElection) {
-  troubled.add_damaged(kKey);
+TEST_F(Pending, TheLastOneWaitsForAnElection) {
+  pending.add_damaged(kKey);
   change(1, {1});
-  EXPECT_EQ(opening(), Opening::kNot) << "elected before anybody knew";
+  EXPECT_EQ(opening(), Opening::kWait) << "elected before anybody knew";
   change(-1, {1}, true);
-  EXPECT_EQ(opening(), Opening::kNot);
+  EXPECT_EQ(opening(), Opening::kWait);
   EXPECT_EQ(told().damaged_size(), 1) << "an election may be allowed from now on";
   change(1, {1});
-  EXPECT_EQ(opening(), Opening::kWhatIsWhole);
+  EXPECT_EQ(opening(), Opening::kAcceptLoss);
   EXPECT_EQ(told().damaged_size(), 0) << "it would lose what it was just given";
 }
 
 // Goal: a log that knows later epochs or ids than the metadata is served once those have passed.
-TEST_F(Troubled, OneThatIsAheadWaitsForTheMetadata) {
-  troubled.add_ahead(kKey, {.leader_epoch = LeaderEpoch(2), .next_producer_id = 5});
-  EXPECT_TRUE(troubled.is_ahead(kKey));
+TEST_F(Pending, OneThatIsAheadWaitsForTheMetadata) {
+  pending.add_ahead(kKey, {.leader_epoch = LeaderEpoch(2), .next_producer_id = 5});
+  EXPECT_TRUE(pending.is_ahead(kKey));
   EXPECT_EQ(told().ahead(0).leader_epoch(), 2);
   EXPECT_EQ(told().producer_id(), 4);
   change(1, {1, 2});
   change(1, {1, 2});
-  EXPECT_TRUE(troubled.take_reached(*image).empty()) << "the ids are missing";
+  EXPECT_TRUE(pending.take_reached(*image).empty()) << "the ids are missing";
   proto::RecordBatch batch;
   batch.add_records()->mutable_producer_ids()->set_next_id(2000);
   apply(batch);
   EXPECT_EQ(told().ahead_size(), 0);
-  EXPECT_EQ(troubled.take_reached(*image), std::vector{kKey});
-  EXPECT_TRUE(troubled.empty());
+  EXPECT_EQ(pending.take_reached(*image), std::vector{kKey});
+  EXPECT_TRUE(pending.empty());
+}
+
+// Goal: such a replica stays where writes would stop without it.
+TEST_F(Pending, WornOneServesWhileMinInSyncNeedsIt) {
+  pending.add_partly_damaged(kKey, 2);
+  EXPECT_EQ(told().damaged_size(), 0);
+  EXPECT_EQ(opening(), Opening::kNormal);
 }
 
 // Goal: a replica with a damaged old record gives way only while another one is in sync; if it is
 // the last by the time that the metadata says so, it is served again, and nobody takes it for lost.
-TEST_F(Troubled, WornOneServesWhenItIsTheLast) {
-  troubled.add_worn(kKey);
-  EXPECT_EQ(opening(), Opening::kNot);
+TEST_F(Pending, WornOneServesWhenItIsTheLast) {
+  pending.add_partly_damaged(kKey);
+  EXPECT_EQ(opening(), Opening::kWait);
   EXPECT_EQ(told().damaged_size(), 1);
   change(1, {1});
   EXPECT_EQ(told().damaged_size(), 0);
-  EXPECT_EQ(opening(), Opening::kAsItIs);
-  troubled.opened(kKey);
-  EXPECT_FALSE(troubled.is_damaged(kKey));
-  // Others have all: as with any damaged one.
-  troubled.add_worn(kKey);
+  EXPECT_EQ(opening(), Opening::kNormal);
+  pending.opened(kKey);
+  EXPECT_FALSE(pending.is_damaged(kKey));
+  // Other replicas have all records, so this one is treated like any damaged replica.
+  pending.add_partly_damaged(kKey);
   change(2, {2});
-  EXPECT_EQ(opening(), Opening::kAnew);
+  EXPECT_EQ(opening(), Opening::kRecreate);
+}
+
+// Goal: a suspect replica is opened only once the metadata counts on another one in its place.
+TEST_F(Pending, ASuspectOneLeavesTheIsrFirst) {
+  for (const bool has_gap : {false, true}) {
+    change(1, {1, 2});
+    pending.add_suspect(kKey, has_gap);
+    EXPECT_EQ(opening(), Opening::kWait);
+    EXPECT_EQ(told().damaged_size(), 1);
+    change(2, {2});
+    EXPECT_EQ(told().damaged_size(), 0);
+    EXPECT_EQ(opening(), has_gap ? Opening::kRecreate : Opening::kAcceptSuspect);
+    pending.opened(kKey);
+    EXPECT_TRUE(pending.empty());
+  }
+}
+
+// Goal: a suspect replica that is the best there is does not take its partition offline.
+TEST_F(Pending, TheLastSuspectOneIsServed) {
+  pending.add_suspect(kKey, true);
+  change(1, {1});
+  EXPECT_EQ(told().damaged_size(), 0);
+  EXPECT_EQ(opening(), Opening::kAcceptSuspect);
 }
 
 }  // namespace
