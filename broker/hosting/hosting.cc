@@ -4,11 +4,10 @@
 
 #include "broker/hosting/hosting_round.h"
 #include "broker/membership/registrar.h"
+#include "common/base/level.h"
 #include "common/base/mutant.h"
 
 namespace broker {
-
-using wire::ErrorCode;
 
 namespace {
 
@@ -17,7 +16,7 @@ namespace {
 constexpr std::size_t kSyncTogetherFrom = 8;
 
 // The metadata has yet to give the leader epochs, or the producer ids, that this log knows.
-bool is_behind(const meta::Image& image, const TroubledReplicas::Needs& needs,
+bool is_behind(const meta::Image& image, const PendingReplicas::MetadataMinimum& needs,
                base::LeaderEpoch leader_epoch) {
   return leader_epoch < needs.leader_epoch || image.next_producer_id() < needs.next_producer_id;
 }
@@ -32,7 +31,9 @@ Hosting::Hosting(Node& node, io::Disk& disk, LogDirectories& directories, io::Ex
       home_(home),
       random_(random),
       chores_(chores),
-      troubled_(node.broker_id),
+      pending_(node.broker_id),
+      inventory_(disk, directories),
+      strays_(disk, directories, node.diag, node.config.stray_retention_ms),
       shared_(std::make_shared<Shared>()),
       moves_({.node = node,
               .disk = disk,
@@ -41,6 +42,8 @@ Hosting::Hosting(Node& node, io::Disk& disk, LogDirectories& directories, io::Ex
               .placement = placement_,
               .moved =
                   [this](const std::shared_ptr<Partition>& partition, std::string trash) {
+                    inventory_.move({partition->topic_id(), partition->index()},
+                                    *partition->directory());
                     if (moved_) moved_(*partition);
                     if (trash.empty()) return;
                     remove_later({.directory = std::move(trash), .renames = {}, .files = {}},
@@ -48,10 +51,11 @@ Hosting::Hosting(Node& node, io::Disk& disk, LogDirectories& directories, io::Ex
                   }},
              random_.split("moves")) {
   reopen_timer_.on_fire([this] { reopen(); });
+  inventory_timer_.on_fire([this] { maintain_inventory(); });
   for (const auto& directory : directories_.all()) {
     directory->health().on_failure(
         [&diag = node.diag, path = directory->path()](const auto& error) {
-          diag.error("log", "log directory is out of service until the broker is restarted",
+          diag.error("log", "the log directory is offline until the broker is restarted",
                      {{"directory", path}, {"error", error.what}});
         });
   }
@@ -84,9 +88,11 @@ void Hosting::begin_next() {
 }
 
 void Hosting::plan(Round& round) {
+  level_ = round.change.image->level();
   apply_live(round.change);
   const auto table = node_.partitions->snapshot();
   for (const auto& [id, topic] : round.change.delta.topics) {
+    plan_unopened(round, id, topic);
     if (topic.after != nullptr) {
       plan_topic(round, topic);
       continue;
@@ -113,7 +119,7 @@ void Hosting::plan_topic(Round& round, const meta::TopicDelta& topic) {
       continue;
     }
     const auto index = static_cast<std::int32_t>(i);
-    const bool is_damaged = troubled_.is_damaged({topic.after->id, index});
+    const bool is_damaged = pending_.is_damaged({topic.after->id, index});
     if (is_open && !is_damaged) {
       here->partitions[i]->become(role_of({topic.after->id, index}, state), home_.now());
     } else {
@@ -126,27 +132,32 @@ void Hosting::plan_topic(Round& round, const meta::TopicDelta& topic) {
 void Hosting::plan_opening(Round& round, const meta::Topic& topic, std::int32_t index,
                            std::shared_ptr<const config::TopicConfig> config) {
   const meta::Partition& state = topic.partitions[static_cast<std::size_t>(index)];
-  const auto how = troubled_.opening_of({topic.id, index}, state);
-  if (how == TroubledReplicas::Opening::kNot) return;
+  const auto how = pending_.opening_of({topic.id, index}, state);
+  if (how == PendingReplicas::Opening::kWait) return;
   const base::Uuid* told = meta::directory_of(node_.broker_id, state.directories);
   round.openings.push_back({.name = {topic.name, index},
                             .topic_id = topic.id,
                             .told = told ? std::optional(*told) : std::nullopt,
                             .wanted = moves_.take_wish({topic.name, index}),
                             .how = how,
+                            .is_at_start = !compared_,
+                            .is_replaceable = pending_.is_replaceable(state),
                             .role = role_of({topic.id, index}, state),
                             .config = std::move(config)});
 }
 
 // While the metadata is behind what the log knows, it is given no leader.
 PartitionRole Hosting::role_of(const ReplicaKey& key, const meta::Partition& state) const {
-  return {.leader = troubled_.is_ahead(key) ? meta::kNoBroker : state.leader,
+  const bool is_guarded = level_ >= base::kTruncationGuardLevel;
+  return {.leader = pending_.is_ahead(key) ? meta::kNoBroker : state.leader,
           .set = {.leader_epoch = state.leader_epoch,
                   .partition_epoch = state.partition_epoch,
                   .replicas = state.replicas,
                   .isr = state.isr,
-                  .adding = state.adding.size()},
-          .live = live_for(state)};
+                  .adding = state.adding.size(),
+                  .elr = state.elr},
+          .live = live_for(state),
+          .protected_from = is_guarded ? std::optional(state.unclean_leader_epoch) : std::nullopt};
 }
 
 // Before any role of the same change: who may join an ISR now.
@@ -185,61 +196,11 @@ std::shared_ptr<const LiveBrokers> Hosting::live_for(const meta::Partition& stat
   return fewer != nullptr ? std::shared_ptr<const LiveBrokers>(std::move(fewer)) : live_;
 }
 
-// What is gone leaves the disk before anything of the same name is made.
-void Hosting::remove_gone(std::shared_ptr<Round> round) {
-  round->removing = round->gone.size() + round->moved.size() + round->unreadable.size();
-  if (round->removing == 0) return open_all(std::move(round));
-  const auto remove = [&](const std::shared_ptr<Partition>& partition, ErrorCode why,
-                          bool stays = false) {
-    partition->close(why);
-    partition->when_quiet(home_, [this, partition, round, stays] {
-      moves_.end(partition->name(), [this, partition, round, stays] {
-        if (stays) {
-          leave_one(partition, round);
-        } else {
-          remove_one(partition, round);
-        }
-      });
-    });
-  };
-  for (const auto& each : round->gone) remove(each, ErrorCode::kUnknownTopicOrPartition);
-  for (const auto& each : round->moved) remove(each, ErrorCode::kNotLeaderOrFollower);
-  for (const auto& each : round->unreadable) remove(each, ErrorCode::kNotLeaderOrFollower, true);
-}
-
-// Its directory is set aside once others are known to have all.
-void Hosting::leave_one(std::shared_ptr<Partition> partition, std::shared_ptr<Round> round) {
-  home_.blocking([partition] { partition->with_log([](Log& log) { log.stop_compaction(); }); },
-                 [this, round] {
-                   if (--round->removing == 0) open_all(round);
-                 });
-}
-
-void Hosting::remove_one(std::shared_ptr<Partition> partition, std::shared_ptr<Round> round) {
-  auto trash = std::make_shared<io::IoResult<std::string>>();
-  // Another name each time: what left the same place shortly before may still lie there.
-  home_.blocking(
-      [partition, trash,
-       random = random_.split("removal " + std::to_string(removed_++))]() mutable {
-        // Nothing may be renamed here once another partition has the name.
-        partition->with_log([](Log& log) { log.stop_compaction(); });
-        *trash = partition->directory()->delete_partition(partition->name(), random);
-        if (*trash) --partition->directory()->partition_count();
-      },
-      [this, partition, trash, round] {
-        if (*trash) {
-          remove_later({.directory = **trash, .renames = {}, .files = {}},
-                       partition->config()->file_delete_delay_ms);
-        } else {
-          node_.diag.error(
-              "log", "a deleted partition's directory could not be taken away",
-              {{"partition", partition->name().to_string()}, {"error", trash->error().what}});
-        }
-        if (--round->removing == 0) open_all(round);
-      });
-}
-
 void Hosting::open_all(std::shared_ptr<Round> round) {
+  compared_ ? start_openers(std::move(round)) : compare_with_disks(std::move(round));
+}
+
+void Hosting::start_openers(std::shared_ptr<Round> round) {
   if (round->openings.empty()) return publish(std::move(round));
   round->openers = std::min(chores_.openers, round->openings.size());
   round->together = round->openings.size() >= kSyncTogetherFrom;
@@ -248,7 +209,7 @@ void Hosting::open_all(std::shared_ptr<Round> round) {
         [this, round] {
           for (;;) {
             const std::size_t at = round->next++;
-            if (at >= round->openings.size()) return;
+            if (at >= round->openings.size() || shared_->stopping) return;
             open_one(*round, round->openings[at]);
           }
         },
@@ -272,28 +233,38 @@ void Hosting::sync_created(std::shared_ptr<Round> round) {
 }
 
 // A damaged replica that did not count before either: nothing in the metadata will change for it.
-bool Hosting::is_worth_another(const Opening& opening, const meta::Image& image) {
-  if (!opening.damaged || opening.how != TroubledReplicas::Opening::kAsItIs) return false;
+bool Hosting::can_retry_now(const Opening& opening, const meta::Image& image) {
+  if (!opening.damaged || opening.how != PendingReplicas::Opening::kNormal) return false;
   const meta::Topic* topic = image.topic(opening.topic_id);
   const auto index = static_cast<std::size_t>(opening.name.partition);
-  return topic != nullptr && troubled_.opening_of(opening.key(), topic->partitions[index]) !=
-                                 TroubledReplicas::Opening::kNot;
+  return topic != nullptr && pending_.opening_of(opening.key(), topic->partitions[index]) !=
+                                 PendingReplicas::Opening::kWait;
 }
 
 // Gives what was opened its role, and notes what is to be done for what was not. False: it is not
 // to be found.
 bool Hosting::take_opened(Opening& opening, const meta::Image& image) {
+  if (opening.opened == nullptr && opening.error.empty()) return false;  // the broker is stopping
+  if (opening.suspect) {
+    node_.diag.warn("log", "a replica may lack acknowledged records and leaves the ISR and ELR",
+                    {{"partition", opening.name.to_string()}, {"why", opening.error}});
+    pending_.add_suspect(opening.key(), opening.has_gap);
+    --shared_->to_open;  // it is counted once more
+    if (!opening.is_replaceable) unopened_.insert(opening.topic_id);
+    return false;
+  }
   if (opening.opened == nullptr) {
     node_.diag.error("log", "a partition cannot be served",
                      {{"partition", opening.name.to_string()}, {"error", opening.error}});
-    if (opening.damaged) troubled_.add_damaged(opening.key());
+    if (opening.damaged) pending_.add_damaged(opening.key());
     if (opening.full_disk || opening.damaged) --shared_->to_open;  // it is counted once more
-    if (opening.full_disk || is_worth_another(opening, image)) unopened_.insert(opening.topic_id);
+    if (opening.full_disk || can_retry_now(opening, image)) unopened_.insert(opening.topic_id);
     return false;
   }
-  troubled_.opened(opening.key());
+  pending_.opened(opening.key());
+  inventory_.add(opening.key(), *opening.opened->directory(), !opening.has_gap);
   if (opening.needs && is_behind(image, *opening.needs, opening.role.set.leader_epoch)) {
-    troubled_.add_ahead(opening.key(), *opening.needs);
+    pending_.add_ahead(opening.key(), *opening.needs);
     opening.role.leader = meta::kNoBroker;
   }
   opening.opened->become(std::move(opening.role), home_.now());
@@ -305,13 +276,7 @@ void Hosting::publish(std::shared_ptr<Round> round) {
   auto after = std::make_shared<PartitionTable::Snapshot>(*before);
   // Deleted ones first: a topic made anew under the same name must win.
   for (const auto& [id, topic] : round->change.delta.topics) {
-    if (topic.after != nullptr) continue;
-    const auto found = after->by_id.find(id);
-    if (found == after->by_id.end()) continue;
-    const auto gone = found->second;
-    after->by_id.erase(found);
-    const auto named = after->by_name.find(gone->name);
-    if (named != after->by_name.end() && named->second->id == id) after->by_name.erase(named);
+    if (topic.after == nullptr) after->erase(id);
   }
   std::map<base::Uuid, std::shared_ptr<TopicPartitions>> changed;
   for (const auto& [id, topic] : round->change.delta.topics) {
@@ -335,10 +300,7 @@ void Hosting::publish(std::shared_ptr<Round> round) {
     changed.at(opening.topic_id)->partitions[static_cast<std::size_t>(opening.name.partition)] =
         opening.opened;
   }
-  for (auto& [id, topic] : changed) {
-    after->by_id[id] = topic;
-    after->by_name[topic->name] = topic;
-  }
+  for (const auto& [id, topic] : changed) after->put(topic);
   node_.partitions->replace(std::move(after));
   image_ = round->change.image;
   apply_configs(round->change);
@@ -351,12 +313,13 @@ void Hosting::publish(std::shared_ptr<Round> round) {
   if (tells && !MUTANT("hosting-reopens-in-silence")) reopened_(image_, round->change.delta);
   if (!reached.topics.empty() && reopened_ && !stopping_) reopened_(image_, reached);
   working_ = false;
+  if (after_round_) return std::exchange(after_round_, nullptr)();
   begin_next();
 }
 
 void Hosting::found_producer(base::ProducerId id) {
   home_.post([this, id] {
-    troubled_.add_producer(id);
+    pending_.add_producer(id);
     if (!stopping_ && node_.registrar != nullptr) node_.registrar->tell_soon();
   });
 }
@@ -364,7 +327,7 @@ void Hosting::found_producer(base::ProducerId id) {
 // The metadata has risen above what their logs know.
 meta::Delta Hosting::serve_reached() {
   meta::Delta served;
-  for (const ReplicaKey& key : troubled_.take_reached(*image_)) {
+  for (const ReplicaKey& key : pending_.take_reached(*image_)) {
     const TopicPartitions* here = node_.partitions->snapshot()->find(key.first);
     const meta::Topic* topic = image_->topic(key.first);
     const auto index = static_cast<std::size_t>(key.second);

@@ -9,8 +9,8 @@
 // Which log directory has a partition is asked of the disks; a new one goes where the fewest are.
 // What was in a directory that is out of reach is not made anew elsewhere.
 //
-// A directory whose topic id differs from the metadata's is set aside as "<name>.<id>-stray": data
-// is never thrown away on a doubt.
+// A start sets aside the replicas that the metadata does not assign to this broker, and they are
+// removed later (stray_replicas.h). What is set aside for any other reason is never removed.
 #pragma once
 
 #include <cstdint>
@@ -22,12 +22,15 @@
 #include <string>
 #include <vector>
 
+#include "broker/hosting/diverged_replicas.h"
 #include "broker/hosting/partition_table.h"
+#include "broker/hosting/pending_replicas.h"
+#include "broker/hosting/replica_inventory.h"
 #include "broker/hosting/replica_moves.h"
-#include "broker/hosting/troubled_replicas.h"
-#include "broker/log/cleaner.h"
-#include "broker/log/log_directories.h"
-#include "broker/log/scrubber.h"
+#include "broker/hosting/stray_replicas.h"
+#include "broker/log/compaction/cleaner.h"
+#include "broker/log/directories/log_directories.h"
+#include "broker/log/recovery/scrubber.h"
 #include "broker/node/node.h"
 #include "broker/partition/partition.h"
 #include "common/base/mutex.h"
@@ -78,9 +81,22 @@ class Hosting {
   void on_reopened(Reopened reopened) { reopened_ = std::move(reopened); }
   // A log knows this producer id, which the metadata has not given yet. Any thread.
   void found_producer(base::ProducerId id);
+  // Home. Told of offsets [from, until) of a partition among which a batch may be damaged.
+  using Suspected =
+      std::function<void(const PartitionName& name, base::Offset from, base::Offset until)>;
+  void on_suspected(Suspected suspected) { suspected_ = std::move(suspected); }
+  // A reader has failed on this partition's log. Any thread.
+  void check_for_damage(PartitionName name);
+  // Home. The replica is set aside and copied again from its leader, unless that would leave fewer
+  // than `min_in_sync` replicas in sync.
+  void replace_replica(const ReplicaKey& key, std::size_t min_in_sync);
   // Home. What is here and cannot be served yet.
-  const TroubledReplicas& troubled() const { return troubled_; }
+  const PendingReplicas& pending() const { return pending_; }
+  // Home. Adds the replicas that are pending, diverged or stray to a heartbeat.
+  void describe(proto::HeartbeatRequest& request);
   // Any thread.
+  std::int32_t stray_count() const { return strays_.count(); }
+  std::int32_t diverged_count() const { return diverged_.count(); }
   std::vector<ReplicaMoves::View> moves() const { return moves_.views(); }
   const ReplicaMoves::Stats& move_stats() const { return moves_.stats(); }
   // Applies retention to everything now, as the chore does. Home; `done` on it.
@@ -122,15 +138,23 @@ class Hosting {
   void apply_live(const Change& change);
   ReplicaServices replica_services(LogDirectory& directory);
   std::shared_ptr<const LiveBrokers> live_for(const meta::Partition& state) const;
+  void plan_unopened(Round& round, const base::Uuid& id, const meta::TopicDelta& topic) const;
+  void remove_unopened(std::shared_ptr<Round> round);
   void remove_gone(std::shared_ptr<Round> round);
   void remove_one(std::shared_ptr<Partition> partition, std::shared_ptr<Round> round);
-  void leave_one(std::shared_ptr<Partition> partition, std::shared_ptr<Round> round);
+  void close_damaged(std::shared_ptr<Partition> partition, std::shared_ptr<Round> round);
   void open_all(std::shared_ptr<Round> round);
+  void compare_with_disks(std::shared_ptr<Round> round);
+  bool may_be_stale(const ReplicaKey& key, const meta::Image& image) const;
+  void maintain_inventory();
+  void start_openers(std::shared_ptr<Round> round);
   void sync_created(std::shared_ptr<Round> round);
   void open_one(Round& round, Opening& opening);  // worker thread
-  static bool note_history(Opening& opening, const Log& log, bool is_adopted);
+  bool may_have_lost_records(Opening& opening, const LogDirectory* found);
+  io::IoResult<void> adopt(LogDirectory& directory, const Opening& opening, const Log& log);
+  bool check_history(Opening& opening, const Log& log, bool is_adopted) const;
   static bool set_damaged_aside(LogDirectory& directory, Opening& opening);
-  bool is_worth_another(const Opening& opening, const meta::Image& image);
+  bool can_retry_now(const Opening& opening, const meta::Image& image);
   bool take_opened(Opening& opening, const meta::Image& image);
   meta::Delta serve_reached();
   void set_leftovers_aside(const LogDirectory& held_by, const Opening& opening);
@@ -144,11 +168,12 @@ class Hosting {
   Cleaner::Options cleaner_options() const;
   struct Closing;
   void close_logs(std::move_only_function<void()> done);
-  bool close_log(Partition& partition);  // blocks
+  bool close_log(Partition& partition);                                       // blocks
+  bool was_recovered(LogDirectory& directory, const Closing& closing) const;  // blocks
   void mark_clean(const std::shared_ptr<Closing>& closing);
   void stop_cleaners(std::move_only_function<void()> done);
   void start_scrubber(LogDirectory& directory);
-  void on_damage(const PartitionName& name, const std::string& why);
+  void on_damage(const PartitionName& name, const SegmentFacts& segment, const std::string& why);
   void write_checkpoints();
   void pay_recovery_debt(LogDirectory& directory);  // worker thread
   void arm(base::Timer& timer, base::Duration after);
@@ -168,6 +193,7 @@ class Hosting {
   void advance_all(std::vector<Advance>& advances);
   void advance_in(LogDirectory& directory, std::vector<Advance>& advances);
   void remove_old_segments(std::vector<Advance>& advances);
+  void persist_starts();
 
   Node& node_;
   io::Disk& disk_;
@@ -180,6 +206,7 @@ class Hosting {
   std::shared_ptr<const LiveBrokers> live_;  // as of the last change that was begun
   // Of those, likewise, who has a log directory that cannot be written.
   std::map<base::BrokerId, meta::BrokerPtr> unwritable_;
+  std::int16_t level_ = 0;  // the feature version, as of the last change that was begun
   bool working_ = false;
   base::Offset applied_{-1};
   struct Waiter {
@@ -190,7 +217,15 @@ class Hosting {
   base::Timer checkpoint_timer_;
   base::Timer retention_timer_;
   base::Timer reopen_timer_;
-  TroubledReplicas troubled_;
+  base::Timer inventory_timer_;
+  PendingReplicas pending_;
+  DivergedReplicas diverged_;
+  ReplicaInventory inventory_;
+  StrayReplicas strays_;
+  bool compared_ = false;  // the disks, with an image that has this process's registration
+  std::map<ReplicaKey, std::shared_ptr<Partition>> moved_starts_;
+  bool persisting_starts_ = false;
+  std::move_only_function<void()> after_round_;  // set while stop() waits for a round
   std::set<base::Uuid> unopened_;  // topics with partitions that are to be tried again
   meta::ImagePtr image_;           // as applied
   bool checkpointing_ = false;
@@ -206,6 +241,7 @@ class Hosting {
   base::Mutex placement_;
   std::function<void(const Partition&)> moved_;
   Reopened reopened_;
+  Suspected suspected_;
   ReplicaMoves moves_;
 };
 

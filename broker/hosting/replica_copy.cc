@@ -292,7 +292,7 @@ io::IoResult<bool> ReplicaCopy::flush_exchanged() {
     batch = log.take_unflushed();
     return all;
   });
-  if (upkeep == nullptr) return io::io_failure(EIO, "the copy cannot be written to");
+  if (upkeep == nullptr) return io::io_failure(EIO, "the future replica cannot be written");
   if (auto synced = batch.sync(services_.disk); !synced) return std::unexpected(synced.error());
   partition_->with_log([&](Log& log) { log.mark_flushed(batch); });
   if (auto ran = upkeep->run(services_.disk); !ran) return std::unexpected(ran.error());
@@ -334,7 +334,7 @@ ReplicaCopy::Step ReplicaCopy::leave_origin() {
     --from_.partition_count();
     if (auto done = to_.forget_origin(partition_->name()); !done) {
       services_.diag.warn(
-          "log", "the mark of a move could not be removed",
+          "log", "the marker file of a replica move could not be removed",
           {{"partition", partition_->name().to_string()}, {"error", done.error().what}});
     }
   }
@@ -351,7 +351,7 @@ void ReplicaCopy::discard() {
   CHECK(!exchanged_);
   if (phase_ == Phase::kNew || to_.failed()) return;
   if (auto done = to_.discard_future(future_, random_); !done) {
-    services_.diag.warn("log", "a copy could not be removed",
+    services_.diag.warn("log", "a future replica could not be removed",
                         {{"directory", future_.path}, {"error", done.error().what}});
   }
 }
