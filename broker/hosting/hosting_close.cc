@@ -5,8 +5,9 @@
 #include <set>
 #include <utility>
 
-#include "broker/hosting/hosting.h"
+#include "broker/hosting/hosting_round.h"
 #include "broker/membership/registrar.h"
+#include "common/base/mutant.h"
 #include "common/base/mutex.h"
 
 namespace broker {
@@ -21,6 +22,13 @@ constexpr std::size_t kClosersMax = 8;
 
 void Hosting::stop(std::move_only_function<void()> done) {
   stopping_ = true;
+  shared_->stopping = true;
+  // Logs that are being opened must be in the table before it is closed.
+  if (working_) {
+    after_round_ = [this, done = std::move(done)]() mutable { stop(std::move(done)); };
+    return;
+  }
+  inventory_timer_.cancel();
   checkpoint_timer_.cancel();
   retention_timer_.cancel();
   reopen_timer_.cancel();
@@ -91,13 +99,37 @@ bool Hosting::close_log(Partition& partition) {
   return true;
 }
 
+// The marker tells the next start to trust every log in the directory. That holds for a log that
+// this process closed, and for one that it never touched if the marker was there before.
+bool Hosting::was_recovered(LogDirectory& directory, const Closing& closing) const {
+  if (directory.was_clean() && pending_.empty()) return true;
+  if (MUTANT("hosting-marks-unrecovered-logs-clean")) return true;
+  std::set<PartitionName> closed;
+  for (const auto& partition : closing.partitions) {
+    if (partition->directory() == &directory) closed.insert(partition->name());
+  }
+  const auto found = directory.partitions();
+  return found && std::ranges::all_of(*found, [&](const LogDirectory::Found& each) {
+           return !each.topic_id || closed.contains(each.name);
+         });
+}
+
 void Hosting::mark_clean(const std::shared_ptr<Closing>& closing) {
   home_.blocking(
       [this, closing] {
+        inventory_.write();
         for (const auto& each : directories_.all()) {
           LogDirectory& directory = *each;
           if (directory.failed() || closing->unclean.contains(&directory)) continue;
           if (moves_.is_unclean(directory)) continue;
+          if (!was_recovered(directory, *closing)) {
+            node_.diag.info("log", "not all logs were recovered, so the next start checks them",
+                            {{"directory", directory.path()}});
+            if (directory.write_starts() && directory.write_recovery_points()) {
+              (void)directory.write_high_watermarks();
+            }
+            continue;
+          }
           if (auto closed = directory.close_clean(node_.registrar->epoch()); !closed) {
             node_.diag.error("log", "the clean-shutdown marker could not be written",
                              {{"directory", directory.path()}, {"error", closed.error().what}});
