@@ -43,6 +43,8 @@ void MetadataFollower::subscribe() {
   proto::MetadataRequest request;
   request.set_broker_id(id_.value());
   request.set_have_offset(image()->offset().value() + (MUTANT("follower-asks-too-far") ? 1 : 0));
+  // Entries of another history would fit by their offsets. Only a snapshot can be compared.
+  if (older_snapshots_ > 0) request.set_have_offset(-1);
   io::RpcStreamHandler handler;
   handler.on_message = [this, alive = alive_](std::string bytes) {
     if (*alive) on_message(bytes);
@@ -61,7 +63,7 @@ void MetadataFollower::retry_later(const std::string& why) {
   // While a node starts together with its controller, the first few are to be expected.
   const auto level = backoff_.failures() > 8 ? base::Diag::Level::kWarn : base::Diag::Level::kDebug;
   diag_.write(
-      level, "metadata", "no controller to follow; trying again",
+      level, "metadata", "the metadata cannot be fetched from a controller; trying again",
       {{"error", why},
        {"delay_ms",
         std::to_string(std::chrono::duration_cast<std::chrono::milliseconds>(delay).count())}});
@@ -73,28 +75,47 @@ void MetadataFollower::retry_later(const std::string& why) {
   if (on_broken_) on_broken_();
 }
 
-void MetadataFollower::on_misfit(const std::string& why) {
+void MetadataFollower::on_invalid_metadata(const std::string& why) {
   if (too_old_ && meta::is_of_later_release(why)) {
     *alive_ = false;
     return too_old_("the metadata log cannot be applied: " + why);
   }
-  diag_.error("metadata", "an entry cannot be applied", {{"error", why}});
+  diag_.error("metadata", "an entry of the metadata log cannot be applied", {{"error", why}});
   retry_later(why);
+}
+
+// Applying older metadata would delete every topic that was created since. A controller that has
+// lost the leadership without knowing it yet sends such metadata too, but only of an earlier epoch
+// and only for a moment.
+void MetadataFollower::on_older(const meta::Image& theirs) {
+  constexpr int kSnapshotsMax = 5;
+  constexpr base::Duration kDeposedMax = std::chrono::seconds(10);
+  if (older_snapshots_++ == 0) older_since_ = executor_.now();
+  const std::string why =
+      "the controllers' metadata (offset " + std::to_string(theirs.offset().value()) +
+      ") is older than this broker's (offset " + std::to_string(image()->offset().value()) + ")";
+  const bool lasts =
+      older_snapshots_ > kSnapshotsMax && executor_.now() - older_since_ > kDeposedMax;
+  if (!too_old_ || (theirs.epoch() < image()->epoch() && !lasts)) return retry_later(why);
+  *alive_ = false;
+  too_old_(why +
+           ". They were probably restored from a backup. Start the broker again, so that it "
+           "compares its logs with their metadata.");
 }
 
 void MetadataFollower::on_message(const std::string& bytes) {
   if (retry_.is_set()) return;  // of a stream that is being given up
   proto::MetadataMessage message;
-  if (!message.ParseFromString(bytes)) return retry_later("a message that cannot be read");
+  if (!message.ParseFromString(bytes))
+    return retry_later("the controller sent a malformed message");
   if (message.has_snapshot()) {
     auto next = meta::from_snapshot(message.snapshot());
-    if (!next) return on_misfit(next.error());
+    if (!next) return on_invalid_metadata(next.error());
     const meta::ImagePtr before = image();
-    if ((*next)->offset() < before->offset()) {
-      diag_.error("metadata", "the controller's metadata is older than this broker's",
-                  {{"ours", std::to_string(before->offset().value())},
-                   {"theirs", std::to_string((*next)->offset().value())}});
+    if ((*next)->offset() < before->offset() || (*next)->epoch() < before->epoch()) {
+      return on_older(**next);
     }
+    older_snapshots_ = 0;
     const meta::Delta delta = meta::difference(*before, **next);
     advance(std::move(*next), delta);
   }
@@ -103,12 +124,12 @@ void MetadataFollower::on_message(const std::string& bytes) {
     const base::Offset have = image()->offset();
     const base::Offset offset(entry.offset());
     if (offset <= have) continue;
-    const bool passes_over = MUTANT("follower-passes-over-entries");
-    if (passes_over && random_.chance(1, 50)) continue;
+    const bool skips_entries = MUTANT("follower-passes-over-entries");
+    if (skips_entries && random_.chance(1, 50)) continue;
     const bool is_gap = have >= base::Offset(0) && offset != have + 1;
-    if (is_gap && !passes_over) return retry_later("a gap in the metadata");
+    if (is_gap && !skips_entries) return retry_later("entries of the metadata log are missing");
     auto step = meta::apply_entry(image(), offset, entry.epoch(), entry.batch());
-    if (!step) return on_misfit(step.error());
+    if (!step) return on_invalid_metadata(step.error());
     advance(std::move(step->image), step->delta);
   }
   backoff_.reset();

@@ -42,7 +42,8 @@ class MetadataFollower {
   // `id` is this broker's, which the controller knows by now. `on_broken` may be null.
   void start(base::BrokerId id, OnChange on_change, OnBroken on_broken);
   void stop();
-  // On the executor, once: the log holds what only a later release can apply. Nothing follows.
+  // On the executor, once: the log holds what only a later release can apply, or the controllers
+  // were restored to an older state than this broker has applied. Nothing follows.
   void on_too_old(std::function<void(const std::string& why)> told) { too_old_ = std::move(told); }
 
   // Never null. Any thread.
@@ -56,7 +57,8 @@ class MetadataFollower {
   void subscribe();
   void on_message(const std::string& bytes);
   void retry_later(const std::string& why);
-  void on_misfit(const std::string& why);
+  void on_invalid_metadata(const std::string& why);
+  void on_older(const meta::Image& theirs);
   void advance(meta::ImagePtr next, const meta::Delta& delta);
 
   io::Executor& executor_;
@@ -68,6 +70,8 @@ class MetadataFollower {
   OnBroken on_broken_;
   std::function<void(const std::string&)> too_old_;
   std::unique_ptr<io::RpcStream> stream_;
+  int older_snapshots_ = 0;  // in a row
+  base::Instant older_since_{};
   base::Timer retry_;
   struct Waiter {
     io::Executor* back;

@@ -159,10 +159,10 @@ TEST_F(Follower, ClientTellsWhenNobodyAnswers) {
     ASSERT_FALSE(reply.has_value());
     codes.push_back(reply.error().code);
   };
-  client.create_topics({}, seconds(1), server, done);  // not served
+  client.call(proto::methods::kCreateTopics, {}, seconds(1), server, done);  // not served
   world.run_for(seconds(2));
   rpc.faults.lost_percent = 100;
-  client.create_topics({}, seconds(1), server, done);
+  client.call(proto::methods::kCreateTopics, {}, seconds(1), server, done);
   world.run_for(seconds(2));
   EXPECT_EQ(codes,
             (std::vector{wire::ErrorCode::kNotController, wire::ErrorCode::kRequestTimedOut}));
@@ -179,8 +179,37 @@ TEST_F(Follower, EndsAtARecordOfALaterRelease) {
   world.run_for(seconds(5));
   EXPECT_EQ(told, std::vector<std::string>{
                       "the metadata log cannot be applied: entry 1: written by a later release: a "
-                      "record of a kind that this one does not know"});
+                      "record type that this release does not support"});
   EXPECT_EQ(asked_from.size(), 1u);
+}
+
+// Goal: the snapshot of restored controllers is never applied, and ends the following.
+TEST_F(Follower, EndsAtMetadataThatIsOlderThanItsOwn) {
+  std::vector<std::string> told;
+  follower.on_too_old([&](const std::string& why) { told.push_back(why); });
+  start();
+  send_snapshot(10);
+  send_snapshot(4);
+  EXPECT_EQ(offsets, std::vector<std::int64_t>{10});
+  ASSERT_EQ(told.size(), 1u);
+  EXPECT_TRUE(told[0].contains("restored from a backup")) << told[0];
+}
+
+// Goal: an old snapshot of an earlier epoch may come from a deposed controller, so it asks again.
+TEST_F(Follower, AsksAgainAfterASnapshotOfAnEarlierEpoch) {
+  follower.on_too_old([&](const std::string& why) { ADD_FAILURE() << why; });
+  start();
+  proto::MetadataMessage message;
+  message.mutable_snapshot()->set_offset(10);
+  message.mutable_snapshot()->set_epoch(2);
+  sink->send(message.SerializeAsString());
+  send_snapshot(4);
+  world.run_for(seconds(1));
+  EXPECT_EQ(asked_from, (std::vector<std::int64_t>{-1, -1}));
+  message.mutable_snapshot()->set_offset(11);
+  sink->send(message.SerializeAsString());
+  world.run_for(milliseconds(2));
+  EXPECT_EQ(offsets, (std::vector<std::int64_t>{10, 11}));
 }
 
 }  // namespace
