@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/coordination/core/coordinator_error.h"
 #include "broker/txn/limits.h"
 #include "broker/txn/txn_coordinator.h"
 #include "common/base/check.h"
@@ -11,22 +12,6 @@
 namespace broker::txn {
 
 using wire::ErrorCode;
-
-ErrorCode coordinator_error(ErrorCode append_error) {
-  switch (append_error) {
-    case ErrorCode::kUnknownTopicOrPartition:
-    case ErrorCode::kNotEnoughReplicas:
-    case ErrorCode::kNotEnoughReplicasAfterAppend:
-    case ErrorCode::kRequestTimedOut:
-      return ErrorCode::kCoordinatorNotAvailable;
-    case ErrorCode::kNotLeaderOrFollower:
-    case ErrorCode::kFencedLeaderEpoch:
-    case ErrorCode::kKafkaStorageError:
-      return ErrorCode::kNotCoordinator;
-    default:  // an open set: nothing that a client could act on
-      return ErrorCode::kUnknownServerError;
-  }
-}
 
 void TxnCoordinator::answer(Token token, Response response, Output& out) {
   out.reply.push_back({.token = token, .response = std::move(response)});
@@ -137,7 +122,7 @@ void TxnCoordinator::give_up_waiting(AppendNumber number, Output& out) {
 }
 
 void TxnCoordinator::fail(ErrorCode error, Output& out) {
-  const ErrorCode told = coordinator_error(error);
+  const ErrorCode told = coordinator_error(error, OtherErrors::kUnknownServerError);
   for (Parked& parked : std::exchange(parked_, {})) {
     auto* reply = std::get_if<Reply>(&parked.what);
     if (reply == nullptr) continue;

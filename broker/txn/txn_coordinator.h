@@ -1,6 +1,6 @@
 // One shard of the transaction coordinator: every transactional id that hashes to one partition of
 // __transaction_state. Decides, never does: no clock, no I/O, no threads. Owned by
-// TxnShard, which calls it from one executor only. Spec: docs/transactions.md.
+// TxnShard, which calls it from one executor only. Spec: docs/internals/transactions.md.
 //
 // The state is what the log says and follows a record as soon as it leaves; answers and marker
 // orders that tell of it leave once it is committed. A restart is a replay.
@@ -138,12 +138,11 @@ struct Stats {  // counters for the shell to export
 };
 
 inline constexpr base::MetricRow<Stats> kMetrics[] = {
-    {"moldau_txn_committed_total", "Transactions that were decided to commit.", &Stats::committed},
-    {"moldau_txn_aborted_total", "Transactions that were decided to abort.", &Stats::aborted},
-    {"moldau_txn_timed_out_total", "Those of them that were open for too long.", &Stats::timed_out},
-    {"moldau_txn_ids_expired_total",
-     "Transactional ids that were forgotten, as nobody had used them for long.",
-     &Stats::expired_ids},
+    {"moldau_txn_committed_total", "Transactions committed.", &Stats::committed},
+    {"moldau_txn_aborted_total", "Transactions aborted.", &Stats::aborted},
+    {"moldau_txn_timed_out_total", "Transactions aborted because they timed out.",
+     &Stats::timed_out},
+    {"moldau_txn_ids_expired_total", "Transactional IDs that expired.", &Stats::expired_ids},
 };
 
 class TxnCoordinator {
@@ -238,8 +237,5 @@ class TxnCoordinator {
   std::uint64_t later_records_ = 0;
   Stats stats_;
 };
-
-// What the coordinator's clients are told when an append failed.
-wire::ErrorCode coordinator_error(wire::ErrorCode append_error);
 
 }  // namespace broker::txn

@@ -1,0 +1,26 @@
+// The counters of one shard of the group coordinator, and the metrics that export them.
+#pragma once
+
+#include <cstdint>
+
+#include "common/base/metric_row.h"
+
+namespace broker::group {
+
+struct Stats {
+  std::uint64_t rebalances = 0;
+  std::uint64_t offset_commits = 0;  // Each partition of a commit counts.
+  std::uint64_t offsets_expired = 0;
+  std::uint64_t members_expired = 0;
+};
+
+inline constexpr base::MetricRow<Stats> kMetrics[] = {
+    {"moldau_group_rebalances_total", "Group rebalances started.", &Stats::rebalances},
+    {"moldau_group_offset_commits_total", "Offsets that groups committed.", &Stats::offset_commits},
+    {"moldau_group_offsets_expired_total", "Committed offsets that expired.",
+     &Stats::offsets_expired},
+    {"moldau_group_members_expired_total", "Group members that were removed after a timeout.",
+     &Stats::members_expired},
+};
+
+}  // namespace broker::group
