@@ -1,10 +1,12 @@
-// What a consumer group has to know of the cluster's topics: a view that does not change while it
+// What a group has to know of the cluster's topics: a view that does not change while it
 // is held. Implemented over the metadata image by the owner of the shard, and by tests.
 #pragma once
 
+#include <compare>
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -12,6 +14,13 @@
 #include "common/base/uuid.h"
 
 namespace broker::group {
+
+struct PartitionId {
+  base::Uuid topic_id;
+  std::int32_t partition = 0;
+  friend auto operator<=>(const PartitionId&, const PartitionId&) = default;
+};
+using Partitions = std::set<PartitionId>;
 
 struct TopicShape {
   std::string name;
