@@ -64,7 +64,7 @@ TEST(Offsets, SimpleConsumersStoreThem) {
   EXPECT_EQ(fetch(bench, "g", {"t", 1}).offset, -1);
   EXPECT_EQ(fetch(bench, "other").offset, -1);
   EXPECT_EQ(fetch(bench, "other").metadata, "");
-  EXPECT_FALSE(bench.group("g")->protocol_type.has_value());
+  EXPECT_FALSE(bench.classic_group("g")->protocol_type.has_value());
   bench.restart();
   EXPECT_EQ(fetch(bench, "g").offset, 42);
 }
@@ -133,6 +133,21 @@ TEST(Offsets, MetadataHasALimit) {
   EXPECT_EQ(response.partitions[0].error, ErrorCode::kNone);
   EXPECT_EQ(response.partitions[1].error, ErrorCode::kOffsetMetadataTooLarge);
   EXPECT_EQ(fetch(bench, "g", {"t", 1}).offset, -1);
+}
+
+// Goal: of a partition that is named again, only the last valid offset is written, so that repeats
+// take no room in the batch. Each is still answered.
+TEST(Offsets, RepeatsAreWrittenOnce) {
+  Config config;
+  config.batch_bytes_max = 1'000;
+  Bench bench(config);
+  auto request = commit_one("g", 0);
+  for (int i = 1; i < 100; ++i) request.partitions.push_back({.at = {"t", 0}, .offset = i});
+  request.partitions.back().metadata.assign(4'097, 'x');
+  const auto response = bench.ask<OffsetsCommitted>(request, 8);
+  EXPECT_EQ(response.partitions.at(0).error, ErrorCode::kNone);
+  EXPECT_EQ(response.partitions.at(99).error, ErrorCode::kOffsetMetadataTooLarge);
+  EXPECT_EQ(fetch(bench, "g").offset, 98);
 }
 
 // Goal: a commit that no batch can hold is refused as a whole.
@@ -221,7 +236,7 @@ TEST(Expiry, GroupOffsetsCountFromTheLastMember) {
   EXPECT_EQ(fetch(bench, "g").offset, 1);
   EXPECT_EQ(fetch(bench, "g", {"old", 0}).offset, -1);
   bench.pass(50min);
-  EXPECT_EQ(bench.group("g")->state, GroupState::kEmpty);
+  EXPECT_EQ(bench.classic_group("g")->state, GroupState::kEmpty);
   EXPECT_EQ(fetch(bench, "g").offset, 1);
   bench.pass(30min);
   EXPECT_EQ(bench.group("g"), nullptr);
@@ -259,7 +274,7 @@ TEST(Expiry, EmptyGroupsGo) {
   Bench bench(quick());
   stable(bench);
   bench.pass(10s);
-  EXPECT_EQ(bench.group("g")->state, GroupState::kEmpty);
+  EXPECT_EQ(bench.classic_group("g")->state, GroupState::kEmpty);
   bench.pass(11min);
   EXPECT_EQ(bench.group("g"), nullptr);
   bench.restart();
