@@ -71,11 +71,11 @@ TEST(Durability, RestartKeepsCommittedGenerations) {
   const Join again = bench.answer<Join>(second);
   bench.send(sync(again, "g", {{again.member_id, bytes("all")}}), 5);
   bench.restart();
-  EXPECT_EQ(bench.group("g")->state, GroupState::kStable);
+  EXPECT_EQ(bench.classic_group("g")->state, GroupState::kStable);
   EXPECT_EQ(bench.ask<Beat>(heartbeat(again, "g"), 4).error_code, ErrorCode::kNone);
   EXPECT_EQ(text(bench.ask<Sync>(sync(again, "g"), 5).assignment), "all");
   bench.pass(10s);  // one session to be heard of
-  EXPECT_EQ(bench.group("g")->state, GroupState::kEmpty);
+  EXPECT_EQ(bench.classic_group("g")->state, GroupState::kEmpty);
 }
 
 // Goal: a loaded group that is over a lowered group.max.size sheds members in a rebalance.
@@ -92,7 +92,7 @@ TEST(Durability, LoadedGroupsShrinkToTheSize) {
   Bench small(config);
   small.log = big.log;
   small.restart();
-  EXPECT_EQ(small.group("g")->state, GroupState::kPreparingRebalance);
+  EXPECT_EQ(small.classic_group("g")->state, GroupState::kPreparingRebalance);
   const Token first = small.send(join("g", b.member_id), 5);
   const auto refused = small.ask<Join>(join("g", a.member_id), 5);
   EXPECT_EQ(refused.error_code, ErrorCode::kGroupMaxSizeReached);

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "broker/group/consumer_codec.h"
+#include "broker/group/consumer/consumer_codec.h"
 #include "broker/group/limits.h"
 #include "common/base/check.h"
 #include "common/wire/msg/group_metadata_key.h"
@@ -49,7 +49,8 @@ std::int32_t to_ms(base::Duration duration) {
   return static_cast<std::int32_t>(std::chrono::duration_cast<milliseconds>(duration).count());
 }
 
-wire::GroupMetadataValue::MemberMetadata saved_member(const Group& group, const Member& member) {
+wire::GroupMetadataValue::MemberMetadata saved_member(const ClassicGroup& group,
+                                                      const Member& member) {
   const Protocol* chosen = group.protocol ? member.find_protocol(*group.protocol) : nullptr;
   return {.member_id = member.id,
           .group_instance_id = member.instance_id,
@@ -80,7 +81,7 @@ Member loaded_member(const wire::GroupMetadataValue& group,
 }
 
 // False when the record contradicts itself.
-bool load_members(wire::GroupMetadataValue& saved, Group& group) {
+bool load_members(wire::GroupMetadataValue& saved, ClassicGroup& group) {
   for (auto& from : saved.members) {
     Member member = loaded_member(saved, std::move(from));
     const bool is_twice =
@@ -92,9 +93,9 @@ bool load_members(wire::GroupMetadataValue& saved, Group& group) {
   return true;
 }
 
-std::optional<Group> load_group(const std::string& group_id, wire::GroupMetadataValue saved) {
-  Group group;
-  group.id = group_id;
+std::optional<ClassicGroup> load_group(const std::string& group_id,
+                                       wire::GroupMetadataValue saved) {
+  ClassicGroup group(group_id);
   group.generation = saved.generation;
   if (!saved.protocol_type.empty()) group.protocol_type = saved.protocol_type;
   group.protocol = saved.protocol;
@@ -174,7 +175,7 @@ Record encode_offset_tombstone(std::string_view group_id, const TopicPartition& 
   return {.key = offset_key(group_id, at), .value = std::nullopt};
 }
 
-Record encode_group(const Group& group) {
+Record encode_group(const ClassicGroup& group) {
   wire::GroupMetadataValue saved{.protocol_type = group.protocol_type.value_or(""),
                                  .generation = group.generation,
                                  .protocol = group.protocol,

@@ -7,7 +7,10 @@
 #include <string>
 #include <variant>
 
-#include "broker/group/group_coordinator.h"
+#include "broker/group/classic/classic_group.h"
+#include "broker/group/consumer/consumer_group.h"
+#include "broker/group/offsets/offset_store.h"
+#include "broker/group/requests.h"
 #include "common/base/bytes.h"
 
 namespace broker::group {
@@ -21,7 +24,7 @@ struct OffsetRecord {
 struct GroupRecord {
   std::string group_id;
   // Nothing: a tombstone. Members offer one protocol, the one that was chosen; nobody waits.
-  std::optional<Group> value;
+  std::optional<ClassicGroup> value;
 };
 struct UnknownRecord {
   bool is_later = true;  // a later release wrote it; else it is Kafka's and has no meaning here
@@ -34,7 +37,7 @@ Record encode_offset(std::string_view group_id, const TopicPartition& at,
                      const CommittedOffset& value);
 Record encode_offset_tombstone(std::string_view group_id, const TopicPartition& at);
 // The group as it is: generation, chosen protocol, members with their assignments.
-Record encode_group(const Group& group);
+Record encode_group(const ClassicGroup& group);
 Record encode_group_tombstone(std::string_view group_id);
 
 LogRecord decode_record(base::BytesView key, std::optional<base::BytesView> value);

@@ -69,7 +69,7 @@ TEST(RecordCodec, OffsetBytesAreKafkas) {
 
 // Goal: groups are written in version 3 and survive the way back.
 TEST(RecordCodec, GroupsRoundTrip) {
-  Group group{.id = "g"};
+  ClassicGroup group("g");
   group.generation = 7;
   group.state_since_ms = 123;
   Member member;

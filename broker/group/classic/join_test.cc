@@ -52,13 +52,13 @@ TEST(Join, FirstMemberGetsAnIdThenLeadsAndSyncs) {
   EXPECT_EQ(joined.protocol_name, "range");
   ASSERT_EQ(joined.members.size(), 1u);
   EXPECT_EQ(text(joined.members[0].metadata), "r");
-  EXPECT_EQ(bench.group("g")->state, GroupState::kCompletingRebalance);
+  EXPECT_EQ(bench.classic_group("g")->state, GroupState::kCompletingRebalance);
 
   const auto synced = bench.ask<Sync>(sync(joined, "g", {{joined.member_id, bytes("t0 t1")}}), 5);
   EXPECT_EQ(synced.error_code, ErrorCode::kNone);
   EXPECT_EQ(text(synced.assignment), "t0 t1");
   EXPECT_EQ(synced.protocol_name, "range");
-  EXPECT_EQ(bench.group("g")->state, GroupState::kStable);
+  EXPECT_EQ(bench.classic_group("g")->state, GroupState::kStable);
   EXPECT_EQ(bench.ask<Beat>(heartbeat(joined, "g"), 4).error_code, ErrorCode::kNone);
 }
 
@@ -202,7 +202,7 @@ TEST(Join, SecondMemberRebalances) {
   Bench bench(quick());
   const Join a = stable_one(bench, "g");
   const Token b = bench.send(join("g"), 3);
-  EXPECT_EQ(bench.group("g")->state, GroupState::kPreparingRebalance);
+  EXPECT_EQ(bench.classic_group("g")->state, GroupState::kPreparingRebalance);
   EXPECT_EQ(bench.ask<Beat>(heartbeat(a, "g"), 4).error_code, ErrorCode::kRebalanceInProgress);
   EXPECT_EQ(bench.ask<Sync>(sync(a, "g"), 5).error_code, ErrorCode::kRebalanceInProgress);
   const auto again = bench.ask<Join>(join("g", a.member_id), 5);
@@ -256,18 +256,18 @@ TEST(Join, RejoiningRebalancesOnlyWithReason) {
   bench.ask<Sync>(sync(a, "g"), 5);
 
   EXPECT_EQ(bench.ask<Join>(join("g", b.member_id), 5).generation_id, 1);
-  EXPECT_EQ(bench.group("g")->state, GroupState::kStable);
+  EXPECT_EQ(bench.classic_group("g")->state, GroupState::kStable);
   auto changed = join("g", b.member_id);
   changed.protocols[0].metadata = bytes("new topics");
   const Token rejoined = bench.send(changed, 5);
-  EXPECT_EQ(bench.group("g")->state, GroupState::kPreparingRebalance);
+  EXPECT_EQ(bench.classic_group("g")->state, GroupState::kPreparingRebalance);
   const auto leads = bench.ask<Join>(join("g", a.member_id), 5);
   EXPECT_EQ(leads.generation_id, 2);
   bench.send(sync(bench.answer<Join>(rejoined), "g"), 5);
   bench.ask<Sync>(sync(leads, "g"), 5);
-  EXPECT_EQ(bench.group("g")->state, GroupState::kStable);
+  EXPECT_EQ(bench.classic_group("g")->state, GroupState::kStable);
   bench.send(join("g", a.member_id), 5);
-  EXPECT_EQ(bench.group("g")->state, GroupState::kPreparingRebalance);
+  EXPECT_EQ(bench.classic_group("g")->state, GroupState::kPreparingRebalance);
 }
 
 // Goal: a change during CompletingRebalance begins again, and those who wait for their assignment
@@ -317,7 +317,7 @@ TEST(Join, RefusesMembersOverTheGroupSize) {
 TEST(Join, PendingIdsExpire) {
   Bench bench(quick());
   const auto given = bench.ask<Join>(join("g"), 5);
-  EXPECT_TRUE(bench.group("g")->pending_join.contains(given.member_id));
+  EXPECT_TRUE(bench.classic_group("g")->pending_join.contains(given.member_id));
   bench.pass(10s);
   EXPECT_EQ(bench.group("g"), nullptr);
   EXPECT_EQ(bench.ask<Join>(join("g", given.member_id), 5).error_code, ErrorCode::kUnknownMemberId);
@@ -347,7 +347,7 @@ TEST(Join, VersionZeroRebalancesWithinTheSessionTimeout) {
   const Token token = bench.send(request, 0);
   bench.pass(0ms);
   EXPECT_EQ(bench.answer<Join>(token).error_code, ErrorCode::kNone);
-  EXPECT_EQ(bench.group("g")->rebalance_timeout(), 10s);
+  EXPECT_EQ(bench.classic_group("g")->rebalance_timeout(), 10s);
 }
 
 // Goal: an opaque group type (Kafka Connect) works like any other.
@@ -358,7 +358,7 @@ TEST(Join, OpaqueProtocolTypesWork) {
   request.protocols = {{.name = "sessioned", .metadata = bytes("\x01\xff")}};
   const Join joined = bench.answer<Join>(join_v3(bench, request));
   EXPECT_EQ(joined.protocol_name, "sessioned");
-  EXPECT_FALSE(bench.group("g")->subscribed_topics.has_value());
+  EXPECT_FALSE(bench.classic_group("g")->subscribed_topics.has_value());
 }
 
 }  // namespace

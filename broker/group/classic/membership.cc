@@ -1,71 +1,19 @@
 // Heartbeat 0-4 and LeaveGroup 0-5.
-#include <algorithm>
 #include <utility>
 
-#include "broker/group/group_coordinator.h"
-#include "common/base/check.h"
+#include "broker/group/classic/classic_rules.h"
 
 namespace broker::group {
 
 using wire::ErrorCode;
 
-namespace {
-
-// Before version 3 one member left at a time and its error was the whole answer.
-constexpr std::int16_t kBatchLeaveSince = 3;
-
-std::vector<wire::LeaveGroupRequest::MemberIdentity> leaving(
-    const Call& call, const wire::LeaveGroupRequest& request) {
-  if (call.version >= kBatchLeaveSince) return request.members;
-  return {{.member_id = request.member_id}};
-}
-
-wire::LeaveGroupResponse left(const Call& call, wire::LeaveGroupResponse response) {
-  if (call.version >= kBatchLeaveSince) return response;
-  CHECK(response.members.size() == 1);
-  return {.error_code = response.members.front().error_code, .members = {}};
-}
-
-// Anybody may be sent away, of whichever protocol.
-ErrorCode find_leaving(const ConsumerGroup& group,
-                       const wire::LeaveGroupRequest::MemberIdentity& identity,
-                       std::vector<std::string>& leaving) {
-  const auto& instance_id = identity.group_instance_id;
-  const ConsumerMember* member =
-      instance_id ? group.find_static(*instance_id) : group.find(identity.member_id);
-  if (member == nullptr) return ErrorCode::kUnknownMemberId;
-  // An administrator names a static member by its instance alone.
-  const bool is_named = !instance_id || !identity.member_id.empty();
-  if (is_named && member->id != identity.member_id) return ErrorCode::kFencedInstanceId;
-  if (std::ranges::find(leaving, member->id) == leaving.end()) leaving.push_back(member->id);
-  return ErrorCode::kNone;
-}
-
-}  // namespace
-
-ErrorCode check_member(const Group& group, std::string_view member_id,
-                       const std::optional<std::string>& instance_id) {
-  if (instance_id) {
-    const auto known = group.static_members.find(*instance_id);
-    if (known == group.static_members.end()) return ErrorCode::kUnknownMemberId;
-    if (known->second != member_id) return ErrorCode::kFencedInstanceId;
-  }
-  return group.members.contains(member_id) ? ErrorCode::kNone : ErrorCode::kUnknownMemberId;
-}
-
-void GroupCoordinator::handle(const Call& call, const wire::HeartbeatRequest& request,
-                              Output& out) {
-  Turn turn{call.now, call.wall_ms, out};
+void ClassicRules::heartbeat(const Call& call, const wire::HeartbeatRequest& request, Turn& turn) {
   auto say = [&](ErrorCode error) {
-    answer(call.token, wire::HeartbeatResponse{.error_code = error}, turn);
+    turn.answer(call.token, wire::HeartbeatResponse{.error_code = error});
   };
-  if (request.group_id.empty()) return say(ErrorCode::kInvalidGroupId);
-  if (Group* consumers = find_consumers(request.group_id)) {
-    return say(beat_of_classic(*consumers, request, turn));
-  }
-  Group* group = find_group(request.group_id);
+  auto* group = groups_.find_as<ClassicGroup>(request.group_id);
   if (group == nullptr) return say(ErrorCode::kUnknownMemberId);
-  const auto error = check_member(*group, request.member_id, request.group_instance_id);
+  const auto error = group->check_member(request.member_id, request.group_instance_id);
   if (error != ErrorCode::kNone) return say(error);
   if (request.generation_id != group->generation) return say(ErrorCode::kIllegalGeneration);
   touch_session(*group, *group->find_member(request.member_id), turn.now);
@@ -73,43 +21,26 @@ void GroupCoordinator::handle(const Call& call, const wire::HeartbeatRequest& re
   say(must_rejoin ? ErrorCode::kRebalanceInProgress : ErrorCode::kNone);
 }
 
-void GroupCoordinator::handle(const Call& call, const wire::LeaveGroupRequest& request,
-                              Output& out) {
-  Turn turn{call.now, call.wall_ms, out};
-  if (request.group_id.empty()) {
-    return answer(call.token, wire::LeaveGroupResponse{.error_code = ErrorCode::kInvalidGroupId},
-                  turn);
+void ClassicRules::leave(const Call& call, const wire::LeaveGroupRequest& request, Turn& turn) {
+  wire::LeaveGroupResponse response = unknown_leavers(call, request);
+  Group* any = groups_.find(request.group_id);
+  auto* group = group_cast<ClassicGroup>(any);
+  if (group == nullptr) {
+    const AppendNumber after = any == nullptr ? AppendNumber{} : any->last_append;
+    return log_.answer_after(after, call.token, in_version(call, std::move(response)), turn);
   }
-  Group* group = find_group(request.group_id);
-  const bool has_consumers = find_consumers(request.group_id) != nullptr;
-  std::vector<std::string> consumers_left;
-  wire::LeaveGroupResponse response;
   bool has_left = false;
-  for (auto& identity : leaving(call, request)) {
-    const ErrorCode error =
-        group == nullptr ? ErrorCode::kUnknownMemberId
-        : has_consumers  ? find_leaving(*group->consumer, identity, consumers_left)
-                         : leave(*group, identity.member_id, identity.group_instance_id, turn);
-    has_left = has_left || (error == ErrorCode::kNone && !has_consumers);
-    response.members.push_back({.member_id = std::move(identity.member_id),
-                                .group_instance_id = std::move(identity.group_instance_id),
-                                .error_code = error});
+  for (auto& leaver : response.members) {
+    leaver.error_code = remove_leaver(*group, leaver.member_id, leaver.group_instance_id, turn);
+    has_left = has_left || leaver.error_code == ErrorCode::kNone;
   }
-  if (has_left) {
-    if (group->is(GroupState::kPreparingRebalance)) {
-      maybe_complete_join(*group, turn);
-    } else if (!group->is(GroupState::kEmpty)) {
-      prepare_rebalance(*group, turn);
-    }
-  }
-  if (!consumers_left.empty()) remove_consumers(*group, consumers_left, turn);
-  const AppendNumber after = group == nullptr ? AppendNumber{} : group->last_append;
-  answer_after(after, call.token, left(call, std::move(response)), turn);
-  forget_if_unused(request.group_id);
+  if (has_left && !group->is_empty()) rebalance_or_complete(*group, turn);
+  log_.answer_after(group->last_append, call.token, in_version(call, std::move(response)), turn);
+  forget_if_unused(*group);
 }
 
-ErrorCode GroupCoordinator::leave(Group& group, std::string_view member_id,
-                                  const std::optional<std::string>& instance_id, Turn& turn) {
+ErrorCode ClassicRules::remove_leaver(ClassicGroup& group, std::string_view member_id,
+                                      const std::optional<std::string>& instance_id, Turn& turn) {
   // An administrator names a static member by its instance alone.
   if (member_id.empty()) {
     const auto known =
@@ -124,7 +55,7 @@ ErrorCode GroupCoordinator::leave(Group& group, std::string_view member_id,
     deadlines_.cancel({DeadlineKind::kSession, group.id, id});
     return ErrorCode::kNone;
   }
-  const ErrorCode error = check_member(group, id, instance_id);
+  const ErrorCode error = group.check_member(id, instance_id);
   if (error == ErrorCode::kNone) remove_member(group, id, turn);
   return error;
 }

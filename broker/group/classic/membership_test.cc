@@ -36,7 +36,7 @@ std::vector<Join> stable(Bench& bench, const std::vector<wire::JoinGroupRequest>
   for (std::size_t i = joined.size(); i-- > 0;) {
     bench.send(i == 0 ? request : sync(joined[i], "g"), 5);
   }
-  EXPECT_EQ(bench.group("g")->state, GroupState::kStable);
+  EXPECT_EQ(bench.classic_group("g")->state, GroupState::kStable);
   return joined;
 }
 
@@ -61,11 +61,11 @@ TEST(Session, LastMemberLeavesAnEmptyGroup) {
   Bench bench(quick());
   stable(bench, {join("g")});
   bench.pass(10s);
-  EXPECT_EQ(bench.group("g")->state, GroupState::kEmpty);
-  EXPECT_EQ(bench.group("g")->generation, 2);
+  EXPECT_EQ(bench.classic_group("g")->state, GroupState::kEmpty);
+  EXPECT_EQ(bench.classic_group("g")->generation, 2);
   bench.restart();
-  EXPECT_EQ(bench.group("g")->state, GroupState::kEmpty);
-  EXPECT_EQ(bench.group("g")->generation, 2);
+  EXPECT_EQ(bench.classic_group("g")->state, GroupState::kEmpty);
+  EXPECT_EQ(bench.classic_group("g")->generation, 2);
 }
 
 // Goal: who waits for the rebalance cannot send heartbeats and is not dropped for it.
@@ -141,8 +141,8 @@ TEST(Sync, SilentMembersAreDropped) {
     bench.pass(30s);
     EXPECT_EQ(bench.answer<Sync>(waiting).error_code,
               leader_syncs ? ErrorCode::kNone : ErrorCode::kRebalanceInProgress);
-    EXPECT_EQ(bench.group("g")->state, GroupState::kPreparingRebalance);
-    EXPECT_EQ(bench.group("g")->members.size(), 1u);
+    EXPECT_EQ(bench.classic_group("g")->state, GroupState::kPreparingRebalance);
+    EXPECT_EQ(bench.classic_group("g")->members.size(), 1u);
   }
 }
 
@@ -156,7 +156,7 @@ TEST(Sync, RefusesAssignmentsThatCannotBeLogged) {
   const Join joined = bench.answer<Join>(token);
   auto request = sync(joined, "g", {{joined.member_id, base::Bytes(10'000)}});
   EXPECT_EQ(bench.ask<Sync>(request, 5).error_code, ErrorCode::kUnknownServerError);
-  EXPECT_EQ(bench.group("g")->state, GroupState::kPreparingRebalance);
+  EXPECT_EQ(bench.classic_group("g")->state, GroupState::kPreparingRebalance);
 }
 
 // Goal: leaving ends a membership at once; several may leave together, each with its own error.
@@ -178,8 +178,8 @@ TEST(Leave, AnswersForEachMember) {
   EXPECT_EQ(errors, (std::vector{ErrorCode::kNone, ErrorCode::kNone, ErrorCode::kFencedInstanceId,
                                  ErrorCode::kUnknownMemberId, ErrorCode::kUnknownMemberId,
                                  ErrorCode::kNone}));
-  EXPECT_EQ(bench.group("g")->state, GroupState::kPreparingRebalance);
-  EXPECT_EQ(bench.group("g")->members.size(), 1u);
+  EXPECT_EQ(bench.classic_group("g")->state, GroupState::kPreparingRebalance);
+  EXPECT_EQ(bench.classic_group("g")->members.size(), 1u);
 }
 
 // Goal: before version 3 the one member's error is the answer's; an unknown group knows nobody.
@@ -192,7 +192,7 @@ TEST(Leave, OldVersionsHaveOneError) {
   EXPECT_EQ(bench.ask<Leave>(request, 2).error_code, ErrorCode::kInvalidGroupId);
   request.group_id = "g";
   EXPECT_EQ(bench.ask<Leave>(request, 2).error_code, ErrorCode::kNone);
-  EXPECT_EQ(bench.group("g")->state, GroupState::kEmpty);
+  EXPECT_EQ(bench.classic_group("g")->state, GroupState::kEmpty);
   wire::LeaveGroupRequest many{.group_id = "x"};
   many.members.push_back({.member_id = "m"});
   const auto response = bench.ask<Leave>(many, 3);
@@ -221,7 +221,7 @@ TEST(Static, RestartKeepsTheGenerationAndFencesTheOld) {
   EXPECT_EQ(back.generation_id, 1);
   EXPECT_NE(back.member_id, members[1].member_id);
   EXPECT_FALSE(back.skip_assignment);
-  EXPECT_EQ(bench.group("g")->state, GroupState::kStable);
+  EXPECT_EQ(bench.classic_group("g")->state, GroupState::kStable);
   EXPECT_EQ(text(bench.ask<Sync>(sync(back, "g"), 5).assignment), "for 1");
   auto beat = heartbeat(members[1], "g");
   beat.group_instance_id = "i1";
@@ -229,7 +229,7 @@ TEST(Static, RestartKeepsTheGenerationAndFencesTheOld) {
   EXPECT_EQ(bench.ask<Join>(join_static("i1", members[1].member_id), 9).error_code,
             ErrorCode::kFencedInstanceId);
   bench.restart();
-  EXPECT_EQ(bench.group("g")->static_members.at("i1"), back.member_id);
+  EXPECT_EQ(bench.classic_group("g")->static_members.at("i1"), back.member_id);
 }
 
 // Goal: a returning static leader is told to skip the assignment (v9+); an older client is told
@@ -278,7 +278,7 @@ TEST(Static, RestartDuringARebalance) {
   const Token again = bench.send(join_static("i1"), 5);
   EXPECT_EQ(bench.answer<Sync>(waiting).error_code, ErrorCode::kFencedInstanceId);
   EXPECT_FALSE(bench.answered(again));
-  EXPECT_EQ(bench.group("g")->state, GroupState::kPreparingRebalance);
+  EXPECT_EQ(bench.classic_group("g")->state, GroupState::kPreparingRebalance);
 }
 
 // Goal: static members that do not join again stay until their session ends, even if nobody joins.
@@ -292,10 +292,10 @@ TEST(Static, StaysThroughARebalanceItMisses) {
   const auto members = stable(bench, {patient, leaver});
   bench.ask<Leave>(wire::LeaveGroupRequest{.group_id = "g", .member_id = members[1].member_id}, 1);
   bench.pass(100s);
-  EXPECT_EQ(bench.group("g")->members.size(), 1u);
-  EXPECT_EQ(bench.group("g")->state, GroupState::kPreparingRebalance);
+  EXPECT_EQ(bench.classic_group("g")->members.size(), 1u);
+  EXPECT_EQ(bench.classic_group("g")->state, GroupState::kPreparingRebalance);
   bench.pass(250s);
-  EXPECT_EQ(bench.group("g")->state, GroupState::kEmpty);
+  EXPECT_EQ(bench.classic_group("g")->state, GroupState::kEmpty);
 }
 
 // Goal: a static member that restarts between its JoinGroup and its SyncGroup is still expected to
@@ -314,9 +314,9 @@ TEST(Static, RestartBeforeItsSyncIsStillAwaited) {
   leader_sync.group_instance_id = "i0";
   bench.send(leader_sync, 5);
   const auto back = bench.ask<Join>(patient, 9);
-  EXPECT_TRUE(bench.group("g")->pending_sync.contains(back.member_id));
+  EXPECT_TRUE(bench.classic_group("g")->pending_sync.contains(back.member_id));
   bench.pass(60s);
-  EXPECT_FALSE(bench.group("g")->members.contains(back.member_id));
+  EXPECT_FALSE(bench.classic_group("g")->members.contains(back.member_id));
 }
 
 // Goal: an id that was given out belongs to a dynamic member.

@@ -3,7 +3,7 @@
 #include <limits>
 #include <utility>
 
-#include "broker/group/group_coordinator.h"
+#include "broker/group/classic/classic_rules.h"
 #include "broker/group/limits.h"
 #include "common/base/check.h"
 #include "common/base/mutant.h"
@@ -12,7 +12,7 @@ namespace broker::group {
 
 using wire::ErrorCode;
 
-void GroupCoordinator::rebalance_or_complete(Group& group, Turn& turn) {
+void ClassicRules::rebalance_or_complete(ClassicGroup& group, Turn& turn) {
   if (group.is(GroupState::kPreparingRebalance)) {
     maybe_complete_join(group, turn);
   } else {
@@ -21,14 +21,14 @@ void GroupCoordinator::rebalance_or_complete(Group& group, Turn& turn) {
 }
 
 // The first rebalance of a group ends by time only: more members are likely on their way.
-void GroupCoordinator::maybe_complete_join(Group& group, Turn& turn) {
+void ClassicRules::maybe_complete_join(ClassicGroup& group, Turn& turn) {
   if (group.is(GroupState::kPreparingRebalance) && group.all_joined() &&
       group.previous_state != GroupState::kEmpty) {
     complete_join(group, turn);
   }
 }
 
-void GroupCoordinator::prepare_rebalance(Group& group, Turn& turn) {
+void ClassicRules::prepare_rebalance(ClassicGroup& group, Turn& turn) {
   CHECK(!group.is(GroupState::kPreparingRebalance));
   if (group.is(GroupState::kCompletingRebalance)) {
     drop_assignments(group, ErrorCode::kRebalanceInProgress, turn);
@@ -55,14 +55,14 @@ void GroupCoordinator::prepare_rebalance(Group& group, Turn& turn) {
 
 // How long a group that begins still waits for company: the whole delay, or until nobody has come
 // for a while.
-base::Duration GroupCoordinator::delay_of_first(const Group& group, base::Instant now) const {
+base::Duration ClassicRules::delay_of_first(const ClassicGroup& group, base::Instant now) const {
   const base::Duration whole = config_.initial_rebalance_delay;
   if (!config_.initial_quiet) return whole;
   const base::Duration quiet = std::min(*config_.initial_quiet, whole);
   return std::max(group.last_came_at + quiet - now, base::Duration{});
 }
 
-void GroupCoordinator::on_join_deadline(Group& group, Turn& turn) {
+void ClassicRules::on_join_deadline(ClassicGroup& group, Turn& turn) {
   CHECK(group.is(GroupState::kPreparingRebalance));
   const bool may_wait = group.previous_state == GroupState::kEmpty && group.new_member_added &&
                         group.initial_delay_left > base::Duration{};
@@ -74,7 +74,7 @@ void GroupCoordinator::on_join_deadline(Group& group, Turn& turn) {
   deadlines_.set({.kind = DeadlineKind::kJoin, .group_id = group.id}, turn.now + delay);
 }
 
-void GroupCoordinator::complete_join(Group& group, Turn& turn) {
+void ClassicRules::complete_join(ClassicGroup& group, Turn& turn) {
   deadlines_.cancel({.kind = DeadlineKind::kJoin, .group_id = group.id});
   std::vector<std::string> missing;
   for (const auto& [member_id, member] : group.members) {
@@ -94,7 +94,7 @@ void GroupCoordinator::complete_join(Group& group, Turn& turn) {
   begin_generation(group, turn);
 }
 
-void GroupCoordinator::begin_generation(Group& group, Turn& turn) {
+void ClassicRules::begin_generation(ClassicGroup& group, Turn& turn) {
   const bool wraps = group.generation == std::numeric_limits<std::int32_t>::max();
   group.generation = wraps ? 0 : group.generation + 1;
   group.pending_sync.clear();
@@ -120,8 +120,8 @@ void GroupCoordinator::begin_generation(Group& group, Turn& turn) {
 }
 
 // What a member is told of the generation it is in. The group leader gets all the members.
-wire::JoinGroupResponse GroupCoordinator::current_generation(const Group& group,
-                                                             const Member& member) const {
+wire::JoinGroupResponse ClassicRules::current_generation(const ClassicGroup& group,
+                                                         const Member& member) const {
   wire::JoinGroupResponse response{.generation_id = group.generation,
                                    .protocol_type = group.protocol_type,
                                    .protocol_name = group.protocol,
@@ -139,7 +139,7 @@ wire::JoinGroupResponse GroupCoordinator::current_generation(const Group& group,
   return response;
 }
 
-void GroupCoordinator::drop_assignments(Group& group, ErrorCode error, Turn& turn) {
+void ClassicRules::drop_assignments(ClassicGroup& group, ErrorCode error, Turn& turn) {
   for (auto& [id_, member] : group.members) {
     member.assignment.clear();
     // Its session did not run while it waited.
@@ -147,12 +147,12 @@ void GroupCoordinator::drop_assignments(Group& group, ErrorCode error, Turn& tur
   }
 }
 
-void GroupCoordinator::touch_session(Group& group, const Member& member, base::Instant now) {
+void ClassicRules::touch_session(ClassicGroup& group, const Member& member, base::Instant now) {
   if (MUTANT("group-keeps-the-dead")) return;
   deadlines_.set({DeadlineKind::kSession, group.id, member.id}, now + member.session_timeout);
 }
 
-void GroupCoordinator::on_sync_deadline(Group& group, Turn& turn) {
+void ClassicRules::on_sync_deadline(ClassicGroup& group, Turn& turn) {
   const bool is_due = group.is(GroupState::kCompletingRebalance) || group.is(GroupState::kStable);
   if (!is_due || group.pending_sync.empty()) return;
   const std::vector<std::string> silent(group.pending_sync.begin(), group.pending_sync.end());
@@ -164,13 +164,14 @@ void GroupCoordinator::on_sync_deadline(Group& group, Turn& turn) {
   prepare_rebalance(group, turn);
 }
 
-void GroupCoordinator::on_session_deadline(Group& group, const std::string& member_id, Turn& turn) {
+void ClassicRules::on_session_deadline(ClassicGroup& group, const std::string& member_id,
+                                       Turn& turn) {
   if (group.pending_join.contains(member_id)) {
     group.remove_member(member_id);
     if (group.is(GroupState::kPreparingRebalance) && group.all_joined()) {
       complete_join(group, turn);
     }
-    return forget_if_unused(std::string(group.id));
+    return forget_if_unused(group);
   }
   Member* member = group.find_member(member_id);
   CHECK(member != nullptr);  // whoever removes a member cancels its deadline
@@ -178,7 +179,7 @@ void GroupCoordinator::on_session_deadline(Group& group, const std::string& memb
   // their connection is gone.
   const bool waits = member->awaiting_join || member->awaiting_sync;
   if (waits && !member->is_new) return;
-  if (member->told_after > committed_) return touch_session(group, *member, turn.now);
+  if (!log_.is_committed(member->told_after)) return touch_session(group, *member, turn.now);
   ++stats_.members_expired;
   remove_member(group, member_id, turn);
   if (group.is(GroupState::kStable) || group.is(GroupState::kCompletingRebalance)) {
@@ -189,7 +190,7 @@ void GroupCoordinator::on_session_deadline(Group& group, const std::string& memb
 }
 
 // Takes a member out and tells it, if it waits to join, to begin anew.
-void GroupCoordinator::remove_member(Group& group, const std::string& member_id, Turn& turn) {
+void ClassicRules::remove_member(ClassicGroup& group, const std::string& member_id, Turn& turn) {
   deadlines_.cancel({DeadlineKind::kSession, group.id, member_id});
   Member* member = group.find_member(member_id);
   CHECK(member != nullptr);
