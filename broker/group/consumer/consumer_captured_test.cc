@@ -5,7 +5,7 @@
 
 #include <fstream>
 
-#include "broker/group/test_consumers.h"
+#include "broker/group/consumer/test_consumers.h"
 
 namespace broker::group {
 namespace {
@@ -60,12 +60,14 @@ class Captured : public Bench {
     log = captured(file);
     restart();
     EXPECT_NE(group("migrating"), nullptr);
-    topics =
-        std::make_shared<CapturedTopics>(group("migrating")->offsets.at("captured").at(0).topic_id);
+    topics = std::make_shared<CapturedTopics>(
+        shard->offsets().of("migrating").committed.at("captured").at(0).topic_id);
     shard->see_topics(topics);
   }
 
-  std::int64_t offset() const { return group("migrating")->offsets.at("captured").at(0).offset; }
+  std::int64_t offset() const {
+    return shard->offsets().of("migrating").committed.at("captured").at(0).offset;
+  }
 
   std::shared_ptr<CapturedTopics> topics;
 };
@@ -75,9 +77,8 @@ class Captured : public Bench {
 // first answer to the member of KIP-848; its heartbeats and those of the static classic member.
 TEST(ConsumerCaptured, GoesOnWithAnUpgrade) {
   Captured bench("upgrading.txt");
-  const Group& group = *bench.group("migrating");
-  ASSERT_TRUE(group.consumer);
-  const ConsumerGroup& consumers = *group.consumer;
+  ASSERT_TRUE(bench.consumer_group("migrating"));
+  const ConsumerGroup& consumers = *bench.consumer_group("migrating");
   EXPECT_EQ(bench.offset(), 7);
   EXPECT_EQ(consumers.epoch, 2);
   EXPECT_EQ(consumers.target_epoch, 2);
@@ -116,8 +117,8 @@ TEST(ConsumerCaptured, GoesOnWithAnUpgrade) {
     ASSERT_EQ(next.error_code, ErrorCode::kNone) << i;
     beating.member_epoch = next.member_epoch;
   }
-  EXPECT_EQ(bench.group("migrating")->consumer->members.size(), 1u);
-  EXPECT_EQ(bench.group("migrating")->consumer->find(kNewMember)->owned.size(), 4u);
+  EXPECT_EQ(bench.consumer_group("migrating")->members.size(), 1u);
+  EXPECT_EQ(bench.consumer_group("migrating")->find(kNewMember)->owned.size(), 4u);
   EXPECT_EQ(bench.offset(), 7);
 }
 
@@ -125,8 +126,8 @@ TEST(ConsumerCaptured, GoesOnWithAnUpgrade) {
 // KIP-848 had left.
 TEST(ConsumerCaptured, KnowsAGroupThatWentBack) {
   Captured bench("downgraded.txt");
-  const Group& group = *bench.group("migrating");
-  EXPECT_FALSE(group.consumer);
+  ASSERT_TRUE(bench.classic_group("migrating"));
+  const ClassicGroup& group = *bench.classic_group("migrating");
   EXPECT_EQ(group.state, GroupState::kStable);
   EXPECT_EQ(group.generation, 2);
   EXPECT_EQ(group.members.size(), 2u);

@@ -1,7 +1,7 @@
 // ConsumerGroupDescribe 0-1, for one group.
 #include <utility>
 
-#include "broker/group/group_coordinator.h"
+#include "broker/group/consumer/consumer_rules.h"
 
 namespace broker::group {
 namespace {
@@ -55,28 +55,28 @@ Described::Member described(const ConsumerGroup& group, const ConsumerMember& me
 
 }  // namespace
 
-void GroupCoordinator::handle(const Call& call, const DescribeConsumerGroup& request, Output& out) {
-  Turn turn{call.now, call.wall_ms, out};
-  const Group* group = find_group(request.group_id);
+void ConsumerRules::describe(const Call& call, const DescribeConsumerGroup& request, Turn& turn) {
+  const Group* any = groups_.find(request.group_id);
+  const auto* group = group_cast<ConsumerGroup>(any);
   DescribedConsumerGroup response;
   response.group.group_id = request.group_id;
-  if (group == nullptr || !group->consumer) {
+  if (group == nullptr) {
     response.group.error_code = wire::ErrorCode::kGroupIdNotFound;
-    response.group.error_message = group == nullptr
+    response.group.error_message = any == nullptr
                                        ? "Group " + request.group_id + " not found."
                                        : "Group " + request.group_id + " is not a consumer group.";
-    return answer_after(last_append_, call.token, std::move(response), turn);
+    return log_.answer_after(log_.last_append(), call.token, std::move(response), turn);
   }
-  const ConsumerGroup& consumers = *group->consumer;
-  response.group.group_state = consumers.state_name();
-  response.group.group_epoch = consumers.epoch;
-  response.group.assignment_epoch = consumers.target_epoch;
-  response.group.assignor_name = consumers.preferred_assignor().value_or(
-      std::string(name(config_.consumer_assignors.front())));
-  for (const auto& [id_, member] : consumers.members) {
-    response.group.members.push_back(described(consumers, member, *request.topics));
+
+  response.group.group_state = group->state_name();
+  response.group.group_epoch = group->epoch;
+  response.group.assignment_epoch = group->target_epoch;
+  response.group.assignor_name =
+      group->preferred_assignor().value_or(std::string(name(config_.consumer_assignors.front())));
+  for (const auto& [id_, member] : group->members) {
+    response.group.members.push_back(described(*group, member, *request.topics));
   }
-  answer_after(group->last_append, call.token, std::move(response), turn);
+  log_.answer_after(group->last_append, call.token, std::move(response), turn);
 }
 
 }  // namespace broker::group

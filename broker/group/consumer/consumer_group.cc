@@ -1,8 +1,9 @@
-#include "broker/group/consumer_group.h"
+#include "broker/group/consumer/consumer_group.h"
 
 #include <algorithm>
 #include <utility>
 
+#include "broker/group/consumer/consumer_codec.h"
 #include "common/base/check.h"
 
 namespace broker::group {
@@ -132,11 +133,9 @@ void ConsumerGroup::count_wishes(const ConsumerMember& member, int by) {
 void ConsumerGroup::apply_member(const std::string& member_id,
                                  const ConsumerRecord::MemberMetadata& value) {
   const auto known = members.find(member_id);
-  if (known != members.end()) count_wishes(known->second, -1);
-  if (known != members.end() && known->second.instance_id) {
-    const auto instance = static_members.find(*known->second.instance_id);
-    const bool is_its = instance != static_members.end() && instance->second == member_id;
-    if (is_its) static_members.erase(instance);
+  if (known != members.end()) {
+    count_wishes(known->second, -1);
+    remove_instance_id(known->second);
   }
   if (!value) {
     if (known == members.end()) return;
@@ -156,7 +155,7 @@ void ConsumerGroup::apply_member(const std::string& member_id,
   member.assignor = value->server_assignor;
   member.classic = value->classic_member_metadata;
   count_wishes(member, 1);
-  if (member.instance_id) static_members[*member.instance_id] = member_id;
+  add_instance_id(member);
 }
 
 void ConsumerGroup::apply_current(const std::string& member_id,
@@ -179,16 +178,6 @@ void ConsumerGroup::apply_current(const std::string& member_id,
     member.revoking.clear();
   }
   set_held(member, 1);
-}
-
-const ConsumerMember* ConsumerGroup::find(std::string_view member_id) const {
-  const auto it = members.find(member_id);
-  return it == members.end() ? nullptr : &it->second;
-}
-
-const ConsumerMember* ConsumerGroup::find_static(std::string_view instance_id) const {
-  const auto it = static_members.find(instance_id);
-  return it == static_members.end() ? nullptr : find(it->second);
 }
 
 std::set<std::string, std::less<>> ConsumerGroup::topics_of(const ConsumerMember& member) const {
@@ -227,9 +216,7 @@ bool ConsumerGroup::supports_classic(const std::vector<std::string>& protocols) 
 }
 
 bool ConsumerGroup::waits_for_others(const ConsumerMember& member) const {
-  const auto wanted = target.find(member.id);
-  if (wanted == target.end()) return false;
-  return std::ranges::any_of(wanted->second, [&](const PartitionId& at) {
+  return std::ranges::any_of(target_for(member.id), [&](const PartitionId& at) {
     return !member.owned.contains(at) && is_held(at);
   });
 }
@@ -254,21 +241,50 @@ std::optional<std::string> ConsumerGroup::preferred_assignor() const {
   return std::string(best->first);
 }
 
-void ConsumerGroup::check() const {
+bool ConsumerGroup::operator==(const ConsumerGroup& other) const {
+  return has_same_stored_state(other) && expressions == other.expressions && held_ == other.held_ &&
+         wishes_ == other.wishes_;
+}
+
+std::vector<Record> ConsumerGroup::tombstones() const {
+  std::vector<Record> records;
+  const auto add = [&](std::string name, ConsumerRecord::Value value) {
+    records.push_back(
+        encode_consumer({.group_id = id, .name = std::move(name), .value = std::move(value)}));
+  };
+  for (const auto& [member_id, member_] : members) {
+    add(member_id, ConsumerRecord::Current{});
+    add(member_id, ConsumerRecord::TargetMember{});
+    add(member_id, ConsumerRecord::MemberMetadata{});
+  }
+  for (const auto& [expression, resolved_] : expressions)
+    add(expression, ConsumerRecord::Expression{});
+  add("", ConsumerRecord::TargetMetadata{});
+  add("", ConsumerRecord::Metadata{});
+  return records;
+}
+
+void ConsumerGroup::cancel_deadlines(Deadlines& deadlines) const {
+  for (const auto& [member_id, member_] : members) cancel_member_deadlines(member_id, deadlines);
+}
+
+void ConsumerGroup::cancel_member_deadlines(const std::string& member_id,
+                                            Deadlines& deadlines) const {
+  for (const auto kind : {DeadlineKind::kConsumerSession, DeadlineKind::kConsumerRevoke,
+                          DeadlineKind::kConsumerJoin, DeadlineKind::kConsumerSync}) {
+    deadlines.cancel({.kind = kind, .group_id = id, .member_id = member_id});
+  }
+}
+
+void ConsumerGroup::check_invariants() const {
+  check_epochs();
   std::map<PartitionId, std::int32_t> held;
-  for (const auto& [member_id, member] : members) {
-    CHECK(member.id == member_id);
+  for (const auto& [id_, member] : members) {
     for (const auto& [at, epoch_] : member.owned) ++held[at];
     for (const auto& [at, epoch_] : member.revoking) ++held[at];
-    if (member.instance_id) CHECK(static_members.contains(*member.instance_id));
   }
   CHECK(held == held_);
   for (const auto& [at_, count] : held) CHECK(count == 1);
-  for (const auto& [instance, member_id] : static_members) {
-    const ConsumerMember* member = find(member_id);
-    CHECK(member != nullptr && member->instance_id == instance);
-  }
-  CHECK(target_epoch <= epoch);
 }
 
 ConsumerRecord::MemberMetadata member_metadata_of(const ConsumerMember& member) {

@@ -1,17 +1,14 @@
 // One group of the consumer protocol (KIP-848): what its members subscribe to, what each is to own
 // and what each owns now. Plain data that changes by its records only, live and in replay alike;
-// the rules are in consumer_reconcile.h and in GroupCoordinator.
+// the rules are in consumer_reconcile.h and in ConsumerRules.
 // Members of the classic protocol may be among the members (`classic`), after an online migration:
 // to them a member's epoch is their generation.
 //
-// Three kinds of epoch: the group's rises when members or topics change; the target's is the group
-// epoch that the target assignment was made for; a member's is the target epoch it has reached.
-//
+
 // Invariants: no partition is held by two members (owned, or still being given back); every static
 // member's instance id maps to it.
 #pragma once
 
-#include <compare>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -22,6 +19,8 @@
 #include <variant>
 #include <vector>
 
+#include "broker/group/epochs/epoch_group.h"
+#include "broker/group/topics.h"
 #include "common/base/time.h"
 #include "common/base/uuid.h"
 #include "common/wire/msg/consumer_group_current_member_assignment_value.h"
@@ -33,12 +32,6 @@
 
 namespace broker::group {
 
-struct PartitionId {
-  base::Uuid topic_id;
-  std::int32_t partition = 0;
-  friend auto operator<=>(const PartitionId&, const PartitionId&) = default;
-};
-using Partitions = std::set<PartitionId>;
 // With the member epoch in which each was given.
 using OwnedPartitions = std::map<PartitionId, std::int32_t>;
 
@@ -48,11 +41,6 @@ enum class ConsumerMemberState : std::int8_t {
   kUnrevoked = 1,   // has to give partitions back first
   kUnreleased = 2,  // waits for partitions that others have to give back
 };
-
-// Epochs with a meaning of their own.
-inline constexpr std::int32_t kJoinEpoch = 0;
-inline constexpr std::int32_t kLeaveEpoch = -1;
-inline constexpr std::int32_t kStaticLeaveEpoch = -2;
 
 struct ConsumerMember {
   // Of a member that speaks the classic protocol: what it said in JoinGroup.
@@ -110,41 +98,36 @@ struct ConsumerRecord {
   bool ends_group() const;
 };
 
-class ConsumerGroup {
+class ConsumerGroup final : public EpochGroup<ConsumerMember, Partitions> {
  public:
-  std::int32_t epoch = 0;
-  std::int64_t metadata_hash = 0;
-  std::int32_t target_epoch = 0;
-  base::WallMs target_ms = 0;
-  std::map<std::string, ConsumerMember, std::less<>> members;
-  std::map<std::string, std::string, std::less<>> static_members;  // instance id -> member id
-  std::map<std::string, Partitions, std::less<>> target;           // by member id
+  static constexpr GroupType kType = GroupType::kConsumer;
+
+  explicit ConsumerGroup(std::string group_id) : EpochGroup(std::move(group_id)) {}
+
+  GroupType type() const override { return kType; }
+  std::string_view type_name() const override { return "consumer"; }
+  std::string_view state_name() const override;
+  std::string protocol_type_name() const override { return "consumer"; }
+
+  wire::ErrorCode check_commit(const Call& call, const CommitOffsets& request) const override;
+  wire::ErrorCode check_fetch(const FetchOffsets& request) const override;
+  wire::ErrorCode check_offset_delete() const override;
+  bool is_subscribed_to(std::string_view topic) const override;
+  std::optional<base::WallMs> retention_start(base::WallMs commit_ms) const override;
+  std::vector<Record> tombstones() const override;
+  void cancel_deadlines(Deadlines& deadlines) const override;
+  void check_invariants() const override;
+  void cancel_member_deadlines(const std::string& member_id, Deadlines& deadlines) const;
+
   std::map<std::string, ResolvedExpression, std::less<>> expressions;
 
-  // Which version of the topics was looked at last, by expression, and by the group itself under
-  // "". Not in the log, and of no matter to equality.
+  // Which version of the topics was looked at last, by expression. Not in the log, and of no matter
+  // to equality.
   struct Looked {
     std::uint64_t version = 0;
     base::Instant at{};
   };
-  struct LookedAt : std::map<std::string, Looked, std::less<>> {
-    friend bool operator==(const LookedAt&, const LookedAt&) { return true; }
-  };
-  LookedAt looked;
-
-  // When the group epoch rose here last. Not in the log, and of no matter to equality.
-  struct Risen {
-    std::optional<base::Instant> at;
-    friend bool operator==(const Risen&, const Risen&) { return true; }
-  } risen;
-
-  // When the target was made here last, and how long the next one waits after it, as the group was
-  // told last. Not in the log, and of no matter to equality: a new coordinator does not wait.
-  struct Pace {
-    std::optional<base::Instant> made_at;
-    std::optional<base::Duration> interval;
-    friend bool operator==(const Pace&, const Pace&) { return true; }
-  } pace;
+  std::map<std::string, Looked, std::less<>> looked;
 
   // How many members name each topic and each expression, and how many have a rack.
   struct Wishes {
@@ -158,13 +141,11 @@ class ConsumerGroup {
   // Changes what the record says.
   void apply(const ConsumerRecord& record);
 
-  const ConsumerMember* find(std::string_view member_id) const;
-  const ConsumerMember* find_static(std::string_view instance_id) const;
   // Whether some member owns it or still has to give it back.
   bool is_held(const PartitionId& partition) const { return held_.contains(partition); }
   // Names and what the member's expression stands for.
   std::set<std::string, std::less<>> topics_of(const ConsumerMember& member) const;
-  bool is_subscribed_to(std::string_view topic) const;
+
   bool uses_expression(std::string_view expression) const;
   // Whether there are members and all of them speak the classic protocol.
   bool is_all_classic() const;
@@ -172,14 +153,12 @@ class ConsumerGroup {
   bool supports_classic(const std::vector<std::string>& protocols) const;
   // Whether somebody else still holds what the member is to have.
   bool waits_for_others(const ConsumerMember& member) const;
-  // Kafka's: "Empty", "Assigning", "Reconciling", "Stable".
-  std::string_view state_name() const;
+
   // The assignor most members ask for; nothing when none does.
   std::optional<std::string> preferred_assignor() const;
-  // Aborts when an invariant is broken.
-  void check() const;
 
-  friend bool operator==(const ConsumerGroup&, const ConsumerGroup&) = default;
+  // Compares what the records of the groups determine.
+  bool operator==(const ConsumerGroup& other) const;
 
  private:
   ConsumerMember& make_member(const std::string& member_id);

@@ -3,13 +3,12 @@
 #include <algorithm>
 #include <utility>
 
-#include "broker/group/consumer_beat.h"
-#include "broker/group/consumer_codec.h"
-#include "broker/group/consumer_expression.h"
-#include "broker/group/consumer_reconcile.h"
-#include "broker/group/group_coordinator.h"
+#include "broker/group/consumer/consumer_beat.h"
+#include "broker/group/consumer/consumer_codec.h"
+#include "broker/group/consumer/consumer_expression.h"
+#include "broker/group/consumer/consumer_reconcile.h"
+#include "broker/group/consumer/consumer_rules.h"
 #include "broker/group/limits.h"
-#include "broker/group/record_codec.h"
 #include "common/base/mutant.h"
 
 namespace broker::group {
@@ -32,8 +31,9 @@ std::optional<Partitions> reported_by(const wire::ConsumerGroupHeartbeatRequest&
 // it owns no more than it was given.
 bool has_valid_epoch(const ConsumerMember& member, std::int32_t epoch,
                      const std::optional<Partitions>& reported) {
-  if (epoch == member.epoch || MUTANT("consumer-takes-any-epoch")) return true;
-  if (epoch > member.epoch || epoch != member.previous_epoch || !reported) return false;
+  const EpochMatch match = match_epoch(member, epoch);
+  if (match == EpochMatch::kCurrent || MUTANT("consumer-takes-any-epoch")) return true;
+  if (match == EpochMatch::kFenced || !reported) return false;
   return std::ranges::all_of(*reported,
                              [&](const PartitionId& at) { return member.owned.contains(at); });
 }
@@ -81,6 +81,14 @@ wire::ConsumerGroupHeartbeatResponse::Assignment assignment_of(const ConsumerMem
   return out;
 }
 
+MemberProgress progress_of(const ConsumerGroup& group, const ConsumerMember& member) {
+  if (group.waits_for_others(member)) return MemberProgress::kLagging;
+  if (member.epoch == group.epoch) return MemberProgress::kDone;
+  const bool has_target =
+      member.epoch == group.target_epoch && member.state == ConsumerMemberState::kStable;
+  return has_target ? MemberProgress::kAwaitsTarget : MemberProgress::kLagging;
+}
+
 bool owns_the_same(const ConsumerMember& a, const ConsumerMember& b) {
   return std::ranges::equal(
       a.owned, b.owned, {}, [](const auto& each) { return each.first; },
@@ -89,107 +97,92 @@ bool owns_the_same(const ConsumerMember& a, const ConsumerMember& b) {
 
 }  // namespace
 
-void GroupCoordinator::handle(const Call& call, const ConsumerHeartbeat& ask, Output& out) {
-  Turn turn{call.now, call.wall_ms, out};
+void ConsumerRules::heartbeat(const Call& call, const ConsumerHeartbeat& ask, Turn& turn) {
   const auto& request = ask.request;
   auto refuse = [&](const BeatRefusal& why) {
-    answer(
-        call.token,
-        wire::ConsumerGroupHeartbeatResponse{.error_code = why.error, .error_message = why.message},
-        turn);
+    turn.answer(call.token, wire::ConsumerGroupHeartbeatResponse{.error_code = why.error,
+                                                                 .error_message = why.message});
   };
   if (const auto why = invalid_beat(call.version, request, config_)) return refuse(*why);
-  if (request.member_epoch < kJoinEpoch) return consumer_leave(call, request, turn);
+  if (request.member_epoch < kJoinEpoch) return leave(call, request, turn);
 
   Beat beat{.call = call, .ask = ask, .turn = turn};
   beat.member_id =
       request.member_id.empty() ? base::Uuid::random(random_).to_string() : request.member_id;
   if (const auto why = refusal_to_join(beat)) return refuse(*why);
-  Group& group = group_of_consumers(beat);
+  ConsumerGroup& group = group_to_join(beat);
   decide(group, beat);
-  if (!beat.records.empty()) append_in_parts(group, std::move(beat.records), turn);
+  if (!beat.records.empty()) log_.append_in_parts(group, std::move(beat.records), turn);
 
-  const ConsumerMember& member = *group.consumer->find(beat.member_id);
+  const ConsumerMember& member = *group.find(beat.member_id);
   deadlines_.set({DeadlineKind::kConsumerSession, group.id, member.id},
                  turn.now + ask.session_timeout.value_or(config_.consumer_session_timeout));
   wire::ConsumerGroupHeartbeatResponse response{
       .member_id = member.id,
       .member_epoch = member.epoch,
       .heartbeat_interval_ms = static_cast<std::int32_t>(
-          next_beat_in(*group.consumer, member, ask, turn.now) / std::chrono::milliseconds(1)),
+          next_beat_in(group, member, ask, turn.now) / std::chrono::milliseconds(1)),
       .assignment = std::nullopt};
   const bool tells_all = is_full(request) || request.member_epoch != beat.before.epoch;
   if (tells_all || !owns_the_same(member, beat.before)) response.assignment = assignment_of(member);
-  answer_after(group.last_append, call.token, std::move(response), turn);
+  log_.answer_after(group.last_append, call.token, std::move(response), turn);
 }
 
-// A partition moves in two heartbeats, of who gives it back and of who gets it.
-base::Duration GroupCoordinator::next_beat_in(const ConsumerGroup& group,
-                                              const ConsumerMember& member,
-                                              const ConsumerHeartbeat& ask,
-                                              base::Instant now) const {
-  const auto interval = ask.heartbeat_interval.value_or(config_.consumer_heartbeat_interval);
-  const auto hurried = std::min<base::Duration>(
-      interval, std::max<base::Duration>(config_.consumer_hurried_interval,
-                                         static_cast<std::int64_t>(group.members.size()) *
-                                             config_.consumer_hurried_interval /
-                                             config_.consumer_hurried_members));
-  const auto due = next_target_at(group);
-  const bool is_held_up = group.target_epoch != group.epoch && due && now < *due;
-  const bool has_all = is_held_up && member.state == ConsumerMemberState::kStable &&
-                       member.epoch == group.target_epoch && !group.waits_for_others(member);
-  // There is nothing for it before the next target.
-  if (has_all) return std::clamp<base::Duration>(*due - now, hurried, interval);
-  if (!group.risen.at) return interval;
-  const base::Duration since = now - *group.risen.at;
-  const bool has_arrived = member.epoch == group.epoch && !group.waits_for_others(member);
-  const auto until = has_arrived ? config_.consumer_hurry_of_all : config_.consumer_hurry_of_late;
-  return since >= until ? interval : hurried;
+base::Duration ConsumerRules::next_beat_in(const ConsumerGroup& group, const ConsumerMember& member,
+                                           const ConsumerHeartbeat& ask, base::Instant now) const {
+  const HeartbeatTiming timing{
+      .normal_interval = ask.heartbeat_interval.value_or(config_.consumer_heartbeat_interval),
+      .fast_interval = config_.consumer_hurried_interval,
+      .fast_members_max = config_.consumer_hurried_members,
+      .fast_for_all = config_.consumer_hurry_of_all,
+      .fast_for_lagging = config_.consumer_hurry_of_late,
+      .default_assignment_interval = config_.consumer_assignment_interval};
+  return group.pacer.heartbeat_interval(timing, group.members.size(), progress_of(group, member),
+                                        now);
 }
 
 // All that a member's word brings about.
-void GroupCoordinator::decide(Group& group, Beat& beat) {
-  ConsumerGroup& consumers = *group.consumer;
-  if (beat.ask.assignment_interval) consumers.pace.interval = beat.ask.assignment_interval;
+void ConsumerRules::decide(ConsumerGroup& group, Beat& beat) {
+  if (beat.ask.assignment_interval) group.pacer.set_interval(*beat.ask.assignment_interval);
   take_member(group, beat);
   const auto read_before =
-      beat.raises_epoch ? consumers.topics_of(beat.before) : std::set<std::string, std::less<>>{};
+      beat.raises_epoch ? group.topics_of(beat.before) : std::set<std::string, std::less<>>{};
   resolve_expressions(group, beat);
   const auto reads =
-      read_before.empty() ? read_before : consumers.topics_of(*consumers.find(beat.member_id));
+      read_before.empty() ? read_before : group.topics_of(*group.find(beat.member_id));
   beat.reads_less = !std::ranges::includes(reads, read_before);
   raise_epoch(group, beat);
   make_target(group, beat);
   reconcile(group, beat);
-  after_member_change(group);
 }
 
 // Everything that can be refused is refused before anything changes.
-std::optional<BeatRefusal> GroupCoordinator::refusal_to_join(Beat& beat) {
+std::optional<BeatRefusal> ConsumerRules::refusal_to_join(Beat& beat) {
   const auto& request = beat.ask.request;
   const bool joins = request.member_epoch == kJoinEpoch;
-  const Group* group = find_group(request.group_id);
-  if (group == nullptr && joins && groups_.size() >= kGroupsMax) {
+  const Group* any = groups_.find(request.group_id);
+  const auto* group = group_cast<ConsumerGroup>(any);
+  if (any == nullptr && joins && groups_.is_full()) {
     return BeatRefusal{ErrorCode::kCoordinatorNotAvailable, "There are too many groups."};
   }
-  const bool is_other = group != nullptr && !group->consumer;
-  if ((group == nullptr || is_other) && !joins) {
+  if (group == nullptr && !joins) {
     return BeatRefusal{ErrorCode::kGroupIdNotFound,
                        "Group " + request.group_id + " is not a consumer group."};
   }
-  if (is_other && !group->is(GroupState::kEmpty)) {
-    if (auto why = plan_upgrade(*group, beat)) return why;
+  if (group == nullptr && any != nullptr && !any->is_empty()) {
+    auto upgrade = migration_.plan_upgrade(*any, *beat.ask.topics, beat.turn.wall_ms);
+    if (!upgrade) return BeatRefusal{ErrorCode::kGroupIdNotFound, std::move(upgrade.error())};
+    group = &beat.upgrade.emplace(*std::move(upgrade)).group;
   }
-  static const ConsumerGroup kNobody;
-  const ConsumerGroup& consumers = beat.upgrade                          ? beat.upgrade->consumers
-                                   : group != nullptr && group->consumer ? *group->consumer
-                                                                         : kNobody;
-  const ConsumerMember* known = consumers.find(beat.member_id);
+  static const ConsumerGroup kNobody("");
+  const ConsumerGroup& existing = group != nullptr ? *group : kNobody;
+  const ConsumerMember* known = existing.find(beat.member_id);
   const ConsumerMember* instance =
-      request.instance_id ? consumers.find_static(*request.instance_id) : nullptr;
+      request.instance_id ? existing.find_static(*request.instance_id) : nullptr;
   if (instance != nullptr && instance->id != beat.member_id) {
     if (!joins)
-      return BeatRefusal{ErrorCode::kFencedInstanceId, "Another member has the instance id."};
+      return BeatRefusal{ErrorCode::kFencedInstanceId,
+                         "Another member uses this group instance ID."};
     // A classic one makes room: its successor speaks the other protocol now.
     if (instance->epoch != kStaticLeaveEpoch && !instance->classic) {
       return BeatRefusal{ErrorCode::kUnreleasedInstanceId,
@@ -201,19 +194,20 @@ std::optional<BeatRefusal> GroupCoordinator::refusal_to_join(Beat& beat) {
   } else if (known != nullptr && known->epoch != kStaticLeaveEpoch && !joins &&
              !has_valid_epoch(*known, request.member_epoch, reported_by(request))) {
     return BeatRefusal{ErrorCode::kFencedMemberEpoch,
-                       "The member is in epoch " + std::to_string(known->epoch) + "."};
+                       "The member's current epoch is " + std::to_string(known->epoch) + "."};
   } else if (known != nullptr && known->epoch == kStaticLeaveEpoch && !joins) {
-    return BeatRefusal{ErrorCode::kFencedMemberEpoch, "The member has left."};
+    return BeatRefusal{ErrorCode::kFencedMemberEpoch, "The member has left the group."};
   }
   const auto size_max =
       std::min(static_cast<std::size_t>(config_.consumer_group_size_max), kMembersMax);
-  if (known == nullptr && instance == nullptr && consumers.members.size() >= size_max) {
-    return BeatRefusal{ErrorCode::kGroupMaxSizeReached, "The group has as many members as it may."};
+  if (known == nullptr && instance == nullptr && existing.members.size() >= size_max) {
+    return BeatRefusal{ErrorCode::kGroupMaxSizeReached, "The group has reached its maximum size."};
   }
   const auto& expression = request.subscribed_topic_regex;
-  if (expression && !expression->empty() && !consumers.expressions.contains(*expression) &&
-      consumers.expressions.size() >= kExpressionsMax) {
-    return BeatRefusal{ErrorCode::kInvalidRegularExpression, "The group has too many expressions."};
+  if (expression && !expression->empty() && !existing.expressions.contains(*expression) &&
+      existing.expressions.size() >= kExpressionsMax) {
+    return BeatRefusal{ErrorCode::kInvalidRegularExpression,
+                       "The group has too many regular expression subscriptions."};
   }
   if (!fits_member(beat, known))
     return BeatRefusal{ErrorCode::kInvalidRequest, "The subscription is too large."};
@@ -221,45 +215,39 @@ std::optional<BeatRefusal> GroupCoordinator::refusal_to_join(Beat& beat) {
 }
 
 // Whether there can be a record of all that the member says.
-bool GroupCoordinator::fits_member(const Beat& beat, const ConsumerMember* known) const {
+bool ConsumerRules::fits_member(const Beat& beat, const ConsumerMember* known) const {
   ConsumerMember next = known != nullptr ? *known : ConsumerMember{.id = beat.member_id};
   update(beat.ask.request, beat.call, beat.classic, next);
-  std::vector<Record> record;
-  record.push_back(encode_consumer({beat.ask.request.group_id, next.id, member_metadata_of(next)}));
-  return fits(record);
+  return log_.fits(encode_consumer({beat.ask.request.group_id, next.id, member_metadata_of(next)}));
 }
 
 // Makes the group, also out of one of the classic protocol.
-Group& GroupCoordinator::group_of_consumers(Beat& beat) {
-  Group& group = make_group(beat.ask.request.group_id);
-  if (group.consumer) return group;
-  if (beat.upgrade) return upgrade(group, beat), group;
-  for (const std::string& member_id : group.pending_join) {
-    deadlines_.cancel({DeadlineKind::kSession, group.id, member_id});
-  }
-  group.pending_join.clear();
-  if (group.protocol_type) beat.records.push_back(encode_group_tombstone(group.id));
-  make_consumers(group);
-  return group;
+ConsumerGroup& ConsumerRules::group_to_join(Beat& beat) {
+  const std::string& group_id = beat.ask.request.group_id;
+  if (auto* known = groups_.find_as<ConsumerGroup>(group_id)) return *known;
+  if (beat.upgrade) return migration_.upgrade(*std::move(beat.upgrade), beat.turn);
+  migration_.end_empty_classic(group_id, beat.records);
+  return groups_.put(ConsumerGroup(group_id));
 }
 
-void GroupCoordinator::change(Group& group, std::string name, ConsumerRecord::Value value,
-                              std::vector<Record>& records) {
+void ConsumerRules::change(ConsumerGroup& group, std::string name, ConsumerRecord::Value value,
+                           std::vector<Record>& records) {
   const ConsumerRecord record{
       .group_id = group.id, .name = std::move(name), .value = std::move(value)};
-  group.consumer->apply(record);
+  group.apply(record);
+  group.logged = true;
   records.push_back(encode_consumer(record));
 }
 
-void GroupCoordinator::take_member(Group& group, Beat& beat) {
+void ConsumerRules::take_member(ConsumerGroup& group, Beat& beat) {
   const auto& request = beat.ask.request;
   const ConsumerMember* instance =
-      request.instance_id ? group.consumer->find_static(*request.instance_id) : nullptr;
+      request.instance_id ? group.find_static(*request.instance_id) : nullptr;
   const bool is_back = instance != nullptr && instance->epoch == kStaticLeaveEpoch;
   if (is_back || (instance != nullptr && instance->id != beat.member_id)) {
     take_over(group, *instance, beat);
   }
-  const ConsumerMember* known = group.consumer->find(beat.member_id);
+  const ConsumerMember* known = group.find(beat.member_id);
   beat.before = known != nullptr ? *known : ConsumerMember{.id = beat.member_id};
   ConsumerMember next = beat.before;
   update(request, beat.call, beat.classic, next);
@@ -269,11 +257,10 @@ void GroupCoordinator::take_member(Group& group, Beat& beat) {
 }
 
 // The static member is back, mostly under a new id: what it had waits for it.
-void GroupCoordinator::take_over(Group& group, ConsumerMember member, Beat& beat) {
+void ConsumerRules::take_over(ConsumerGroup& group, ConsumerMember member, Beat& beat) {
   const std::string old_id = member.id;
-  const auto target = group.consumer->target.find(old_id);
-  const Partitions kept = target == group.consumer->target.end() ? Partitions{} : target->second;
-  drop_consumer(group, old_id, beat.records);
+  const Partitions kept = group.target_for(old_id);
+  drop_member(group, old_id, beat.records);
   member.id = beat.member_id;
   member.epoch = kJoinEpoch;
   member.previous_epoch = kJoinEpoch;
@@ -282,9 +269,9 @@ void GroupCoordinator::take_over(Group& group, ConsumerMember member, Beat& beat
   change(group, member.id, current_of(member), beat.records);
 }
 
-void GroupCoordinator::reconcile(Group& group, Beat& beat) {
-  const ConsumerMember member = *group.consumer->find(beat.member_id);
-  const ConsumerMember next = reconciled(*group.consumer, member, reported_by(beat.ask.request));
+void ConsumerRules::reconcile(ConsumerGroup& group, Beat& beat) {
+  const ConsumerMember member = *group.find(beat.member_id);
+  const ConsumerMember next = reconciled(group, member, reported_by(beat.ask.request));
   if (next == member) return;
   const DeadlineKey revoke{DeadlineKind::kConsumerRevoke, group.id, member.id};
   // Classic members give back by joining again, which has a deadline of its own.

@@ -1,6 +1,6 @@
 #include <gtest/gtest.h>
 
-#include "broker/group/test_consumers.h"
+#include "broker/group/consumer/test_consumers.h"
 
 namespace broker::group {
 namespace {
@@ -293,8 +293,8 @@ TEST(ConsumerHeartbeat, ChangesTheProtocolOfEmptyGroupsOnly) {
   bench.pass(4s);
   ASSERT_TRUE(bench.answered(joined));
   EXPECT_EQ(bench.answer<wire::JoinGroupResponse>(joined).error_code, ErrorCode::kNone);
-  EXPECT_FALSE(bench.group("g")->consumer.has_value());
-  EXPECT_EQ(bench.group("g")->offset_count, 1);
+  EXPECT_TRUE(bench.classic_group("g"));
+  EXPECT_EQ(bench.shard->offsets().of("g").committed_count, 1);
   EXPECT_EQ(bench.join(a), ErrorCode::kGroupIdNotFound);
 }
 

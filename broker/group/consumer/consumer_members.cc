@@ -1,14 +1,11 @@
-// Members of consumer groups that leave or are given up, groups that change their protocol, and
-// what commits and reads of members must prove.
+// Members of consumer groups that leave, miss a deadline or are replayed.
 #include <algorithm>
 #include <utility>
 
-#include "broker/group/consumer_beat.h"
-#include "broker/group/consumer_codec.h"
-#include "broker/group/consumer_expression.h"
-#include "broker/group/group_coordinator.h"
+#include "broker/group/consumer/consumer_beat.h"
+#include "broker/group/consumer/consumer_expression.h"
+#include "broker/group/consumer/consumer_rules.h"
 #include "broker/group/limits.h"
-#include "broker/group/record_codec.h"
 #include "common/base/check.h"
 #include "common/base/mutant.h"
 
@@ -18,8 +15,6 @@ using wire::ErrorCode;
 
 namespace {
 
-// Of OffsetCommit: the field before was a generation.
-constexpr std::int16_t kMemberEpochSince = 9;
 constexpr std::int16_t kClientMakesIdSince = 1;
 
 }  // namespace
@@ -75,19 +70,17 @@ std::optional<BeatRefusal> invalid_beat(std::int16_t version,
   return std::nullopt;
 }
 
-void GroupCoordinator::consumer_leave(const Call& call,
-                                      const wire::ConsumerGroupHeartbeatRequest& request,
-                                      Turn& turn) {
+void ConsumerRules::leave(const Call& call, const wire::ConsumerGroupHeartbeatRequest& request,
+                          Turn& turn) {
   auto say = [&](ErrorCode error) {
-    answer(call.token, wire::ConsumerGroupHeartbeatResponse{.error_code = error}, turn);
+    turn.answer(call.token, wire::ConsumerGroupHeartbeatResponse{.error_code = error});
   };
-  Group* group = find_group(request.group_id);
-  if (group == nullptr || !group->consumer) return say(ErrorCode::kGroupIdNotFound);
-  const ConsumerMember* found = request.instance_id
-                                    ? group->consumer->find_static(*request.instance_id)
-                                    : group->consumer->find(request.member_id);
-  if (found == nullptr) return say(ErrorCode::kUnknownMemberId);
-  if (found->id != request.member_id) return say(ErrorCode::kFencedInstanceId);
+  auto* group = groups_.find_as<ConsumerGroup>(request.group_id);
+  if (group == nullptr) return say(ErrorCode::kGroupIdNotFound);
+  const ErrorCode error = group->check_member(request.member_id, request.instance_id);
+  if (error != ErrorCode::kNone) return say(error);
+  const ConsumerMember* found = group->find(request.member_id);
+  AppendNumber after;
   if (request.member_epoch == kStaticLeaveEpoch) {
     std::vector<Record> records;
     // It keeps its place, and its session goes on: it may be back within it.
@@ -98,101 +91,68 @@ void GroupCoordinator::consumer_leave(const Call& call,
     gone.revoking.clear();
     deadlines_.cancel({DeadlineKind::kConsumerRevoke, group->id, gone.id});
     change(*group, gone.id, current_of(gone), records);
-    append_in_parts(*group, std::move(records), turn);
+    log_.append_in_parts(*group, std::move(records), turn);
+    after = group->last_append;
   } else {
-    remove_consumers(*group, {found->id}, turn);
+    after = remove_members(*group, {found->id}, turn);
   }
-  answer_after(group->last_append, call.token,
-               wire::ConsumerGroupHeartbeatResponse{.member_id = request.member_id,
-                                                    .member_epoch = request.member_epoch,
-                                                    .assignment = std::nullopt},
-               turn);
+  log_.answer_after(after, call.token,
+                    wire::ConsumerGroupHeartbeatResponse{.member_id = request.member_id,
+                                                         .member_epoch = request.member_epoch,
+                                                         .assignment = std::nullopt},
+                    turn);
 }
 
 // All of it but its share in the group's epoch.
-void GroupCoordinator::drop_consumer(Group& group, const std::string& member_id,
-                                     std::vector<Record>& records) {
-  deadlines_.cancel({DeadlineKind::kConsumerSession, group.id, member_id});
-  deadlines_.cancel({DeadlineKind::kConsumerRevoke, group.id, member_id});
-  deadlines_.cancel({DeadlineKind::kConsumerJoin, group.id, member_id});
-  deadlines_.cancel({DeadlineKind::kConsumerSync, group.id, member_id});
+void ConsumerRules::drop_member(ConsumerGroup& group, const std::string& member_id,
+                                std::vector<Record>& records) {
+  group.cancel_member_deadlines(member_id, deadlines_);
   change(group, member_id, ConsumerRecord::Current{}, records);
   change(group, member_id, ConsumerRecord::TargetMember{}, records);
   change(group, member_id, ConsumerRecord::MemberMetadata{}, records);
 }
 
-void GroupCoordinator::remove_consumers(Group& group, const std::vector<std::string>& member_ids,
-                                        Turn& turn) {
+AppendNumber ConsumerRules::remove_members(ConsumerGroup& group,
+                                           const std::vector<std::string>& member_ids, Turn& turn) {
   std::vector<Record> records;
   for (const std::string& member_id : member_ids) {
-    const auto expression = group.consumer->find(member_id)->expression;
-    drop_consumer(group, member_id, records);
-    if (expression && !group.consumer->uses_expression(*expression)) {
+    const auto expression = group.find(member_id)->expression;
+    drop_member(group, member_id, records);
+    if (expression && !group.uses_expression(*expression)) {
       change(group, *expression, ConsumerRecord::Expression{}, records);
     }
   }
-  if (downgrade(group, records, false, turn)) return;
-  const wire::ConsumerGroupMetadataValue next{.epoch = group.consumer->epoch + 1,
-                                              .metadata_hash = group.consumer->metadata_hash};
+  if (const Group* classic = migration_.downgrade(group, records, /*is_settled=*/false, turn)) {
+    return classic->last_append;
+  }
+  const wire::ConsumerGroupMetadataValue next{.epoch = group.epoch + 1,
+                                              .metadata_hash = group.metadata_hash};
   change(group, "", next, records);
-  after_member_change(group);
-  append_in_parts(group, std::move(records), turn);
+  log_.append_in_parts(group, std::move(records), turn);
+  return group.last_append;
 }
 
-void GroupCoordinator::on_consumer_deadline(Group& group, const std::string& member_id,
-                                            Turn& turn) {
-  CHECK(group.consumer && group.consumer->find(member_id) != nullptr);
+void ConsumerRules::on_deadline(ConsumerGroup& group, const std::string& member_id, Turn& turn) {
+  CHECK(group.find(member_id) != nullptr);
   if (MUTANT("consumer-keeps-the-dead")) return;
   ++stats_.members_expired;
-  remove_consumers(group, {member_id}, turn);
+  remove_members(group, {member_id}, turn);
 }
 
-// After every change of members.
-void GroupCoordinator::after_member_change(Group& group) {
-  group.state = group.consumer->members.empty() ? GroupState::kEmpty : GroupState::kStable;
-  group.logged = true;
+void ConsumerRules::replay(const ConsumerRecord& record) {
+  auto* group = groups_.find_as<ConsumerGroup>(record.group_id);
+  if (group == nullptr && record.is_tombstone()) return;
+  if (group == nullptr) group = &groups_.put(ConsumerGroup(record.group_id));
+  group->apply(record);
+  group->logged = true;
 }
 
-void GroupCoordinator::make_consumers(Group& group) {
-  Group next{.id = group.id};
-  next.offsets = std::move(group.offsets);
-  next.offset_count = group.offset_count;
-  next.unstable = std::move(group.unstable);
-  next.last_append = group.last_append;
-  next.logged = group.logged;
-  next.protocol_type = "consumer";
-  next.consumer.emplace();
-  group = std::move(next);
+void ConsumerRules::resume(Turn& turn) {
+  groups_.for_each<ConsumerGroup>([&](const ConsumerGroup& group) { resume(group, turn); });
 }
 
-// An empty consumer group is made one of the classic protocol.
-void GroupCoordinator::make_classic(Group& group, Turn& turn) {
-  CHECK(group.consumer && group.consumer->members.empty());
-  append_in_parts(group, group_tombstones(group), turn);
-  group.consumer.reset();
-  group.protocol_type.reset();
-  group.logged = group.offset_count > 0 || !group.unstable.empty();
-}
-
-void GroupCoordinator::replay_consumer(const ConsumerRecord& record) {
-  Group* group = find_group(record.group_id);
-  const bool has_consumers = group != nullptr && group->consumer;
-  if (record.is_tombstone() && !has_consumers) return;
-  if (record.ends_group()) {
-    group->consumer.reset();
-    group->protocol_type.reset();
-    group->state = GroupState::kEmpty;
-    if (group->offset_count == 0 && group->unstable.empty()) groups_.erase(record.group_id);
-    return;
-  }
-  if (group == nullptr) group = &make_group(record.group_id);
-  if (!group->consumer) make_consumers(*group);
-  group->consumer->apply(record);
-  after_member_change(*group);
-}
-
-void GroupCoordinator::resume_consumers(Group& group, Turn& turn) {
-  for (const auto& [member_id, member] : group.consumer->members) {
+void ConsumerRules::resume(const ConsumerGroup& group, Turn& turn) {
+  for (const auto& [member_id, member] : group.members) {
     const base::Duration session =
         member.classic ? std::chrono::milliseconds(std::max(member.classic->session_timeout_ms, 0))
                        : config_.consumer_session_timeout;
@@ -201,68 +161,6 @@ void GroupCoordinator::resume_consumers(Group& group, Turn& turn) {
     deadlines_.set({DeadlineKind::kConsumerRevoke, group.id, member_id},
                    turn.now + std::chrono::milliseconds(std::max(member.rebalance_timeout_ms, 0)));
   }
-}
-
-ErrorCode GroupCoordinator::check_consumer_commit(const Call& call, const CommitOffsets& request,
-                                                  const ConsumerGroup& group) const {
-  const bool is_anonymous = request.member_id.empty() && request.generation < 0;
-  if (is_anonymous && (group.members.empty() || request.producer)) return ErrorCode::kNone;
-  const ConsumerMember* member = group.find(request.member_id);
-  if (member == nullptr) return ErrorCode::kUnknownMemberId;
-  if (request.generation == member->epoch) {
-    const bool is_epoch = request.producer || member->classic || call.version >= kMemberEpochSince;
-    return is_epoch ? ErrorCode::kNone : ErrorCode::kUnsupportedVersion;
-  }
-  // To a classic member its epoch is a generation like any other.
-  const bool has_generation = request.producer || member->classic;
-  if (!has_generation && call.version < kMemberEpochSince) return ErrorCode::kUnsupportedVersion;
-  const ErrorCode stale =
-      has_generation ? ErrorCode::kIllegalGeneration : ErrorCode::kStaleMemberEpoch;
-  if (request.generation > member->epoch) return stale;
-  // From an epoch before: good for what the member has owned since then, and what of it is being
-  // given back (KIP-1251).
-  const auto has_held = [&](const OwnedPartitions& partitions, const PartitionId& at) {
-    const auto held = partitions.find(at);
-    return held != partitions.end() && held->second <= request.generation;
-  };
-  const bool has_owned_all = std::ranges::all_of(request.partitions, [&](const auto& each) {
-    const PartitionId at{each.topic_id, each.at.partition};
-    return has_held(member->owned, at) || has_held(member->revoking, at);
-  });
-  if (MUTANT("consumer-takes-stale-commits")) return ErrorCode::kNone;
-  return has_owned_all ? ErrorCode::kNone : stale;
-}
-
-ErrorCode GroupCoordinator::check_consumer_fetch(const FetchOffsets& request, const Group& group) {
-  const bool is_member = request.member_id && !request.member_id->empty();
-  if (!group.consumer || (!is_member && request.member_epoch < 0)) return ErrorCode::kNone;
-  const ConsumerMember* member = group.consumer->find(request.member_id.value_or(""));
-  if (member == nullptr) return ErrorCode::kUnknownMemberId;
-  if (request.member_epoch == member->epoch) return ErrorCode::kNone;
-  return member->classic ? ErrorCode::kIllegalGeneration : ErrorCode::kStaleMemberEpoch;
-}
-
-// Everything that says there is a group, its offsets aside.
-std::vector<Record> group_tombstones(const Group& group) {
-  std::vector<Record> records;
-  if (!group.consumer) {
-    records.push_back(encode_group_tombstone(group.id));
-    return records;
-  }
-  auto add = [&](std::string name, ConsumerRecord::Value value) {
-    records.push_back(encode_consumer({group.id, std::move(name), std::move(value)}));
-  };
-  for (const auto& [member_id, member_] : group.consumer->members) {
-    add(member_id, ConsumerRecord::Current{});
-    add(member_id, ConsumerRecord::TargetMember{});
-    add(member_id, ConsumerRecord::MemberMetadata{});
-  }
-  for (const auto& [expression, resolved_] : group.consumer->expressions) {
-    add(expression, ConsumerRecord::Expression{});
-  }
-  add("", ConsumerRecord::TargetMetadata{});
-  add("", ConsumerRecord::Metadata{});
-  return records;
 }
 
 }  // namespace broker::group

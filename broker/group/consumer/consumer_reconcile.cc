@@ -1,4 +1,4 @@
-#include "broker/group/consumer_reconcile.h"
+#include "broker/group/consumer/consumer_reconcile.h"
 
 #include <algorithm>
 
@@ -23,9 +23,7 @@ void move_to_epoch(ConsumerMember& member, std::int32_t epoch) {
 
 ConsumerMember next_step(const ConsumerGroup& group, const ConsumerMember& member,
                          const std::optional<Partitions>& reported) {
-  static const Partitions kNothing;
-  const auto found = group.target.find(member.id);
-  const Partitions& target = found == group.target.end() ? kNothing : found->second;
+  const Partitions& target = group.target_for(member.id);
 
   ConsumerMember next = member;
   next.owned.clear();

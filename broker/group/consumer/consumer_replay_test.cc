@@ -1,8 +1,8 @@
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>
 
-#include "broker/group/consumer_codec.h"
-#include "broker/group/test_consumers.h"
+#include "broker/group/consumer/consumer_codec.h"
+#include "broker/group/consumer/test_consumers.h"
 
 namespace broker::group {
 namespace {
@@ -55,12 +55,12 @@ RC_GTEST_PROP(ConsumerReplay, GivesTheSameState, ()) {
   }
   const int steps = *rc::gen::inRange(1, 60);
   for (int i = 0; i < steps; ++i) act(bench, members);
-  const Group* live = bench.group("g");
-  const auto before = live == nullptr ? std::nullopt : live->consumer;
+  const ConsumerGroup* live = bench.consumer_group("g");
+  const auto before = live == nullptr ? std::nullopt : std::optional(*live);
   bench.restart();
   const Group* replayed = bench.group("g");
   RC_ASSERT((replayed != nullptr) == before.has_value());
-  if (before) RC_ASSERT(*replayed->consumer == *before);
+  if (before) RC_ASSERT(*group_cast<ConsumerGroup>(replayed) == *before);
 }
 
 // Goal: a compacted log says the same as the whole one. Method: keep the last record of each key.
@@ -70,8 +70,8 @@ RC_GTEST_PROP(ConsumerReplay, GivesTheSameStateWhenCompacted, ()) {
   for (int i = 0; i < 3; ++i) members.push_back({.id = "m" + std::to_string(i)});
   const int steps = *rc::gen::inRange(1, 60);
   for (int i = 0; i < steps; ++i) act(bench, members);
-  const Group* live = bench.group("g");
-  const auto before = live == nullptr ? std::nullopt : live->consumer;
+  const ConsumerGroup* live = bench.consumer_group("g");
+  const auto before = live == nullptr ? std::nullopt : std::optional(*live);
   std::vector<Record> last;
   for (std::size_t i = 0; i < bench.log.size(); ++i) {
     const bool is_last =
@@ -83,7 +83,7 @@ RC_GTEST_PROP(ConsumerReplay, GivesTheSameStateWhenCompacted, ()) {
   bench.restart();
   const Group* replayed = bench.group("g");
   RC_ASSERT((replayed != nullptr) == before.has_value());
-  if (before) RC_ASSERT(*replayed->consumer == *before);
+  if (before) RC_ASSERT(*group_cast<ConsumerGroup>(replayed) == *before);
 }
 
 // Goal: records that are cut short or of a newer form do no harm. Method: cut each at every byte.

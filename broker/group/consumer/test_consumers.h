@@ -114,7 +114,7 @@ class ConsumerBench : public Bench {
       for (TestMember* member : members) beat(*member);
     }
   }
-  const ConsumerGroup& consumers() const { return *group("g")->consumer; }
+  const ConsumerGroup& consumers() const { return *consumer_group("g"); }
 
   std::shared_ptr<TestTopics> topics = std::make_shared<TestTopics>();
 };
