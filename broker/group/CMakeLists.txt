@@ -1,18 +1,21 @@
 moldau_library(broker_group
-  SOURCES answer.cc append.cc consumer_assignor.cc consumer_classic.cc consumer_codec.cc
-          consumer_describe.cc consumer_expression.cc consumer_group.cc consumer_heartbeat.cc
-          consumer_members.cc consumer_migrate.cc consumer_protocol.cc consumer_reconcile.cc
-          consumer_target.cc describe.cc expire.cc group.cc group_coordinator.cc join.cc
-          membership.cc offsets.cc partition_of.cc rebalance.cc record_codec.cc sync.cc txn_offsets.cc
+  SOURCES group_coordinator.cc group_lifecycle.cc group_table.cc partition_of.cc record_codec.cc shard_log.cc
+    classic/classic_group.cc classic/classic_requests.cc classic/classic_rules.cc classic/describe.cc classic/join.cc
+    classic/membership.cc classic/rebalance.cc classic/sync.cc consumer/consumer_assignor.cc consumer/consumer_codec.cc
+    consumer/consumer_describe.cc consumer/consumer_expression.cc consumer/consumer_group.cc
+    consumer/consumer_heartbeat.cc consumer/consumer_members.cc consumer/consumer_offsets.cc
+    consumer/consumer_protocol.cc consumer/consumer_reconcile.cc consumer/consumer_target.cc epochs/assignment_pacer.cc
+    epochs/topics_hash.cc migration/classic_member_rules.cc migration/protocol_migration.cc offsets/expire.cc
+    offsets/offset_rules.cc offsets/offset_store.cc offsets/txn_offsets.cc
   DEPS base wire)
 pkg_check_modules(re2 REQUIRED IMPORTED_TARGET GLOBAL re2)
 target_link_libraries(broker_group PRIVATE PkgConfig::re2)
 moldau_test(broker_group_test
-  SOURCES consumer_assignor_test.cc consumer_captured_test.cc consumer_heartbeat_test.cc
-          consumer_migrate_test.cc consumer_pace_test.cc
-          consumer_replay_test.cc
-          describe_test.cc durability_test.cc join_test.cc membership_test.cc offsets_test.cc
-          record_codec_test.cc txn_offsets_test.cc
+  SOURCES describe_test.cc durability_test.cc record_codec_test.cc shard_log_test.cc classic/join_test.cc
+    classic/membership_test.cc consumer/consumer_assignor_test.cc consumer/consumer_captured_test.cc
+    consumer/consumer_heartbeat_test.cc consumer/consumer_pace_test.cc consumer/consumer_replay_test.cc
+    epochs/epoch_group_test.cc migration/protocol_migration_test.cc offsets/offset_store_test.cc
+    offsets/offsets_test.cc offsets/txn_offsets_test.cc
   DEPS broker_group)
 find_package(rapidcheck REQUIRED)
 target_link_libraries(broker_group_test PRIVATE rapidcheck)

@@ -1,152 +1,257 @@
 #include "broker/group/group_coordinator.h"
 
 #include <utility>
+#include <variant>
 
-#include "broker/group/limits.h"
+#include "broker/coordination/core/coordinator_error.h"
 #include "broker/group/record_codec.h"
 #include "common/base/check.h"
 
 namespace broker::group {
 
+using wire::ErrorCode;
+
+namespace {
+
+// A group cancels its deadlines before it is removed or replaced.
+template <class Type>
+Type& owner_of(const DeadlineKey& deadline, GroupTable& groups) {
+  auto* group = groups.find_as<Type>(deadline.group_id);
+  CHECK(group != nullptr);
+  return *group;
+}
+
+}  // namespace
+
 GroupCoordinator::GroupCoordinator(const Config& config, base::Random random)
-    : config_(config), random_(random) {
+    : config_(config),
+      random_(random),
+      log_(config.batch_bytes_max),
+      offsets_(config_, groups_, log_, stats_),
+      lifecycle_(config_, groups_, offsets_, log_, deadlines_),
+      classic_(config_, random_, groups_, log_, deadlines_, stats_),
+      migration_(config_, groups_, offsets_.store(), log_, deadlines_, classic_),
+      consumers_(config_, random_, groups_, log_, deadlines_, stats_, migration_),
+      classic_members_(config_, random_, log_, deadlines_, consumers_, migration_) {
   CHECK(config_.offsets_retention_check > base::Duration{});
 }
 
-GroupCoordinator::~GroupCoordinator() = default;
-
-// Members of a loaded group were alive when their generation was logged: they get one session to
-// be heard of.
-void GroupCoordinator::finish_replay(base::Instant now, base::WallMs wall_ms, Output& out) {
-  Turn turn{now, wall_ms, out};
-  const auto size_max = static_cast<std::size_t>(config_.group_size_max);
-  for (auto& [group_id, group] : groups_) {
-    if (group.consumer) resume_consumers(group, turn);
-    for (const auto& [id_, member] : group.members) touch_session(group, member, now);
-    // group.max.size was lowered meanwhile: the rebalance sheds members.
-    if (group.members.size() > size_max) prepare_rebalance(group, turn);
-  }
-  deadlines_.set({.kind = DeadlineKind::kOffsetsCheck}, now + config_.offsets_retention_check);
+Turn GroupCoordinator::turn_of(base::Instant now, base::WallMs wall_ms, Output& out) const {
+  return {.now = now, .wall_ms = wall_ms, .out = out, .topics = topics_};
 }
+
+Turn GroupCoordinator::turn_of(const Call& call, Output& out) const {
+  return turn_of(call.now, call.wall_ms, out);
+}
+
+// ---- records
+
+void GroupCoordinator::replay(base::BytesView key, std::optional<base::BytesView> value) {
+  replay(std::nullopt, key, value);
+}
+
+void GroupCoordinator::replay_pending(base::ProducerId producer, base::BytesView key,
+                                      std::optional<base::BytesView> value) {
+  replay(producer, key, value);
+}
+
+void GroupCoordinator::replay(std::optional<base::ProducerId> producer, base::BytesView key,
+                              std::optional<base::BytesView> value) {
+  LogRecord record = decode_record(key, value);
+  if (std::holds_alternative<MalformedRecord>(record)) {
+    ++malformed_records_;
+  } else if (const auto* unknown = std::get_if<UnknownRecord>(&record)) {
+    if (unknown->is_later) ++later_records_;
+  } else if (auto* offset = std::get_if<OffsetRecord>(&record)) {
+    offsets_.replay(std::move(*offset), producer);
+  } else if (producer) {
+    return;  // Only offsets take part in transactions.
+  } else if (auto* classic = std::get_if<GroupRecord>(&record)) {
+    if (classic->value) {
+      groups_.put(std::move(*classic->value)).logged = true;
+    } else if (groups_.find_as<ClassicGroup>(classic->group_id) != nullptr) {
+      lifecycle_.replay_tombstone(classic->group_id);
+    }
+  } else if (const auto* consumer = std::get_if<ConsumerRecord>(&record)) {
+    if (!consumer->ends_group()) {
+      consumers_.replay(*consumer);
+    } else if (groups_.find_as<ConsumerGroup>(consumer->group_id) != nullptr) {
+      lifecycle_.replay_tombstone(consumer->group_id);
+    }
+  }
+}
+
+void GroupCoordinator::replay_end(base::ProducerId producer, bool commit) {
+  offsets_.replay_end(producer, commit);
+}
+
+void GroupCoordinator::finish_replay(base::Instant now, base::WallMs wall_ms, Output& out) {
+  Turn turn = turn_of(now, wall_ms, out);
+  classic_.resume(turn);
+  consumers_.resume(turn);
+  lifecycle_.schedule_expiry(turn);
+}
+
+// ---- requests
+
+ConsumerGroup* GroupCoordinator::find_active_consumer_group(std::string_view group_id) {
+  auto* group = groups_.find_as<ConsumerGroup>(group_id);
+  return group != nullptr && !group->is_empty() ? group : nullptr;
+}
+
+void GroupCoordinator::handle(const Call& call, const wire::JoinGroupRequest& request,
+                              Output& out) {
+  Turn turn = turn_of(call, out);
+  auto joining = validate_join(call, request, config_);
+  if (!joining) return turn.answer(call.token, join_error(request.member_id, joining.error()));
+  if (auto* group = groups_.find_as<ConsumerGroup>(request.group_id)) {
+    if (!group->is_empty()) return classic_members_.join(*group, *joining, turn);
+    migration_.convert_empty_to_classic(*group, turn);
+  }
+  classic_.join(*joining, turn);
+}
+
+void GroupCoordinator::handle(const Call& call, const wire::SyncGroupRequest& request,
+                              Output& out) {
+  Turn turn = turn_of(call, out);
+  if (const ErrorCode error = validate_sync(call, request); error != ErrorCode::kNone) {
+    turn.answer(call.token, wire::SyncGroupResponse{.error_code = error});
+  } else if (ConsumerGroup* group = find_active_consumer_group(request.group_id)) {
+    classic_members_.sync(*group, call, request, turn);
+  } else {
+    classic_.sync(call, request, turn);
+  }
+}
+
+void GroupCoordinator::handle(const Call& call, const wire::HeartbeatRequest& request,
+                              Output& out) {
+  Turn turn = turn_of(call, out);
+  if (request.group_id.empty()) {
+    turn.answer(call.token, wire::HeartbeatResponse{.error_code = ErrorCode::kInvalidGroupId});
+  } else if (ConsumerGroup* group = find_active_consumer_group(request.group_id)) {
+    classic_members_.heartbeat(*group, call, request, turn);
+  } else {
+    classic_.heartbeat(call, request, turn);
+  }
+}
+
+void GroupCoordinator::handle(const Call& call, const wire::LeaveGroupRequest& request,
+                              Output& out) {
+  Turn turn = turn_of(call, out);
+  if (request.group_id.empty()) {
+    turn.answer(call.token, wire::LeaveGroupResponse{.error_code = ErrorCode::kInvalidGroupId});
+  } else if (ConsumerGroup* group = find_active_consumer_group(request.group_id)) {
+    classic_members_.leave(*group, call, request, turn);
+  } else {
+    classic_.leave(call, request, turn);
+  }
+}
+
+void GroupCoordinator::handle(const Call& call, const CommitOffsets& request, Output& out) {
+  Turn turn = turn_of(call, out);
+  if (offsets_.commit(call, request, turn)) classic_.on_commit(request, turn);
+}
+
+void GroupCoordinator::handle(const Call& call, const DescribeGroup& request, Output& out) {
+  Turn turn = turn_of(call, out);
+  classic_.describe(call, request, turn);
+}
+
+void GroupCoordinator::handle(const Call& call, const ConsumerHeartbeat& request, Output& out) {
+  Turn turn = turn_of(call, out);
+  consumers_.heartbeat(call, request, turn);
+}
+
+void GroupCoordinator::handle(const Call& call, const DescribeConsumerGroup& request, Output& out) {
+  Turn turn = turn_of(call, out);
+  consumers_.describe(call, request, turn);
+}
+
+void GroupCoordinator::handle(const Call& call, const ListGroups& request, Output& out) {
+  Turn turn = turn_of(call, out);
+  lifecycle_.list(call, request, turn);
+}
+
+void GroupCoordinator::handle(const Call& call, const DeleteGroup& request, Output& out) {
+  Turn turn = turn_of(call, out);
+  lifecycle_.delete_group(call, request, turn);
+}
+
+void GroupCoordinator::handle(const Call& call, const FetchOffsets& request, Output& out) {
+  Turn turn = turn_of(call, out);
+  offsets_.fetch(call, request, turn);
+}
+
+void GroupCoordinator::handle(const Call& call, const DeleteOffsets& request, Output& out) {
+  Turn turn = turn_of(call, out);
+  offsets_.delete_offsets(call, request, turn);
+}
+
+void GroupCoordinator::handle(const Call& call, const EndTransaction& request, Output& out) {
+  Turn turn = turn_of(call, out);
+  offsets_.end_transaction(call, request, turn);
+}
+
+// ---- time and the log
 
 std::optional<base::Instant> GroupCoordinator::wake_at() const { return deadlines_.next(); }
 
 void GroupCoordinator::step(base::Instant now, base::WallMs wall_ms, Output& out) {
-  Turn turn{now, wall_ms, out};
-  while (auto due = deadlines_.pop_due(now)) {
-    Group* group = find_group(due->group_id);
-    switch (due->kind) {
-      case DeadlineKind::kSession:
-        CHECK(group != nullptr);
-        on_session_deadline(*group, due->member_id, turn);
-        break;
-      case DeadlineKind::kJoin:
-        CHECK(group != nullptr);
-        on_join_deadline(*group, turn);
-        break;
-      case DeadlineKind::kSync:
-        CHECK(group != nullptr);
-        on_sync_deadline(*group, turn);
-        break;
-      case DeadlineKind::kConsumerSession:
-      case DeadlineKind::kConsumerRevoke:
-      case DeadlineKind::kConsumerJoin:
-      case DeadlineKind::kConsumerSync:
-        CHECK(group != nullptr);
-        on_consumer_deadline(*group, due->member_id, turn);
-        break;
-      case DeadlineKind::kOffsetsCheck:
-        on_offsets_check(turn);
-        break;
-    }
+  Turn turn = turn_of(now, wall_ms, out);
+  while (const auto due = deadlines_.pop_due(now)) on_deadline(*due, turn);
+}
+
+void GroupCoordinator::on_deadline(const DeadlineKey& due, Turn& turn) {
+  switch (due.kind) {
+    case DeadlineKind::kSession:
+      return classic_.on_session_deadline(owner_of<ClassicGroup>(due, groups_), due.member_id,
+                                          turn);
+    case DeadlineKind::kJoin:
+      return classic_.on_join_deadline(owner_of<ClassicGroup>(due, groups_), turn);
+    case DeadlineKind::kSync:
+      return classic_.on_sync_deadline(owner_of<ClassicGroup>(due, groups_), turn);
+    case DeadlineKind::kConsumerSession:
+    case DeadlineKind::kConsumerRevoke:
+    case DeadlineKind::kConsumerJoin:
+    case DeadlineKind::kConsumerSync:
+      return consumers_.on_deadline(owner_of<ConsumerGroup>(due, groups_), due.member_id, turn);
+    case DeadlineKind::kOffsetsCheck:
+      return lifecycle_.expire(turn);
   }
 }
 
-Group* GroupCoordinator::find_group(std::string_view group_id) {
-  auto it = groups_.find(group_id);
-  return it == groups_.end() ? nullptr : &it->second;
+void GroupCoordinator::on_topic_deleted(std::string_view topic, const base::Uuid& topic_id,
+                                        base::WallMs wall_ms, Output& out) {
+  Turn turn = turn_of({}, wall_ms, out);
+  offsets_.on_topic_deleted(topic, topic_id, turn);
 }
 
-Group* GroupCoordinator::find_consumers(std::string_view group_id) {
-  Group* group = find_group(group_id);
-  const bool is_it = group != nullptr && group->consumer && !group->consumer->members.empty();
-  return is_it ? group : nullptr;
+void GroupCoordinator::on_committed(AppendNumber number, Output& out) {
+  log_.on_committed(number, out);
 }
 
-Group& GroupCoordinator::make_group(const std::string& group_id) {
-  auto [it, fresh] = groups_.try_emplace(group_id);
-  if (fresh) it->second.id = group_id;
-  return it->second;
+void GroupCoordinator::give_up_waiting(AppendNumber number, Output& out) {
+  log_.fail_waiting(number, ErrorCode::kRequestTimedOut, out);
 }
 
-bool GroupCoordinator::fits_saved(const Group& group) const {
-  std::vector<Record> records;
-  records.push_back(encode_group(group));
-  return fits(records);
-}
-
-void GroupCoordinator::forget_if_unused(const std::string& group_id) {
-  const Group* group = find_group(group_id);
-  const bool is_unused = group != nullptr && group->is(GroupState::kEmpty) && !group->logged &&
-                         group->pending_join.empty();
-  if (is_unused) groups_.erase(group_id);
-}
-
-void GroupCoordinator::remove_group(Group& group) {
-  CHECK(group.is(GroupState::kEmpty) && group.members.empty());
-  for (const std::string& member_id : group.pending_join) {
-    deadlines_.cancel({DeadlineKind::kSession, group.id, member_id});
-  }
-  groups_.erase(groups_.find(group.id));
+void GroupCoordinator::fail(ErrorCode error, Output& out) {
+  log_.fail_waiting(log_.last_append(), error, out);
+  Turn turn = turn_of({}, 0, out);
+  const ErrorCode reported = coordinator_error(error, OtherErrors::kUnchanged);
+  groups_.for_each<ClassicGroup>(
+      [&](ClassicGroup& group) { ClassicRules::fail_waiting(group, reported, turn); });
 }
 
 void GroupCoordinator::check_invariants() const {
-  CHECK(committed_ <= last_append_);
   for (const auto& [group_id, group] : groups_) {
-    CHECK(group.id == group_id);
-    if (group.consumer) {
-      group.consumer->check();
-      CHECK(group.members.empty() && group.pending_join.empty());
-      CHECK(group.is(GroupState::kEmpty) == group.consumer->members.empty());
-    }
-    std::size_t awaiting_join = 0;
-    std::size_t static_count = 0;
-    for (const auto& [member_id, member] : group.members) {
-      CHECK(member.id == member_id && !member.protocols.empty());
-      CHECK(!member.awaiting_join || group.is(GroupState::kPreparingRebalance));
-      CHECK(!member.awaiting_sync || group.is(GroupState::kCompletingRebalance));
-      CHECK(!group.pending_join.contains(member_id));
-      if (member.awaiting_join) ++awaiting_join;
-      if (!member.instance_id) continue;
-      ++static_count;
-      CHECK(group.static_members.at(*member.instance_id) == member_id);
-    }
-    CHECK(group.static_members.size() == static_count);
-    CHECK(group.awaiting_join_count == awaiting_join);
-    CHECK(!group.is(GroupState::kEmpty) || group.members.empty());
-    CHECK(group.members.empty() || group.members.contains(group.leader.value_or("")));
-    const bool has_generation = !group.consumer && (group.is(GroupState::kStable) ||
-                                                    group.is(GroupState::kCompletingRebalance));
-    CHECK(!has_generation || (!group.members.empty() && group.protocol));
-    for (const std::string& member_id : group.pending_sync) {
-      CHECK(group.members.contains(member_id));
-    }
-    std::size_t offsets = 0;
-    for (const auto& [topic_, partitions] : group.offsets) offsets += partitions.size();
-    CHECK(group.offset_count == offsets);
+    CHECK(group->id == group_id && group->last_append <= log_.last_append());
+    group->check_invariants();
   }
-  std::size_t pending = 0;
-  for (const auto& [producer_, groups] : pending_) {
-    for (const auto& [group_id, offsets] : groups) {
-      CHECK(groups_.contains(group_id));
-      pending += offsets.size();
-    }
+  offsets().check_invariants();
+  for (const auto& [group_id, group_offsets_] : offsets().groups()) {
+    const Group* group = groups_.find(group_id);
+    CHECK(group != nullptr && group->logged);
   }
-  std::size_t unstable = 0;
-  for (const auto& [group_id_, group] : groups_) {
-    for (const auto& [at_, count] : group.unstable) unstable += count;
-  }
-  CHECK(pending == unstable);
 }
 
 }  // namespace broker::group

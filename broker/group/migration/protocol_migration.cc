@@ -1,12 +1,9 @@
-// Groups with members that change their protocol (KIP-848, group.consumer.migration.policy): a
-// classic group becomes a consumer group when a member of the consumer protocol joins it, and goes
-// back when only classic members are left. Each way in one append: a group is never half of both.
+#include "broker/group/migration/protocol_migration.h"
+
 #include <algorithm>
 #include <utility>
 
-#include "broker/group/consumer_beat.h"
-#include "broker/group/consumer_codec.h"
-#include "broker/group/group_coordinator.h"
+#include "broker/group/consumer/consumer_codec.h"
 #include "broker/group/limits.h"
 #include "broker/group/record_codec.h"
 #include "common/base/check.h"
@@ -14,15 +11,13 @@
 
 namespace broker::group {
 
-using wire::ErrorCode;
-
 namespace {
 
 std::int32_t to_ms(base::Duration duration) {
   return static_cast<std::int32_t>(duration / std::chrono::milliseconds(1));
 }
 
-std::unexpected<std::string> no_upgrade(const Group& group, std::string_view why) {
+std::unexpected<std::string> no_upgrade(const ClassicGroup& group, std::string_view why) {
   return std::unexpected("Cannot upgrade classic group " + group.id +
                          " to consumer group because " + std::string(why));
 }
@@ -46,7 +41,7 @@ struct Holding {
   Partitions claimed;
 };
 
-std::expected<Holding, std::string> holding_of(const Group& group, const Member& member,
+std::expected<Holding, std::string> holding_of(const ClassicGroup& group, const Member& member,
                                                const Topics& topics) {
   const auto subscription = read_subscription(member.protocols.front().metadata);
   const auto assignment = read_assignment(member.assignment);
@@ -129,6 +124,58 @@ Member classic_member(const ConsumerMember& member) {
   return out;
 }
 
+std::expected<Upgrade, std::string> upgrade_of(const ClassicGroup& group, const Topics& topics,
+                                               base::WallMs wall_ms) {
+  std::vector<Holding> holdings;
+  for (const auto& [id_, member] : group.members) {
+    auto holding = holding_of(group, member, topics);
+    if (!holding) return std::unexpected(std::move(holding.error()));
+    holdings.push_back(*std::move(holding));
+  }
+  if (!share_out(holdings, group.generation)) return no_upgrade(group, kCustomAssignor);
+  Upgrade out{.group = ConsumerGroup(group.id), .records = {}};
+  out.records.push_back(encode_group_tombstone(group.id));
+  auto put = [&](std::string name, ConsumerRecord::Value value) {
+    const ConsumerRecord record{group.id, std::move(name), std::move(value)};
+    out.group.apply(record);
+    out.records.push_back(encode_consumer(record));
+  };
+  for (const Holding& each : holdings) put(each.member.id, member_metadata_of(each.member));
+  put("", wire::ConsumerGroupMetadataValue{.epoch = group.generation, .metadata_hash = 0});
+  for (const Holding& each : holdings) put(each.member.id, target_of(each.assigned));
+  put("", wire::ConsumerGroupTargetAssignmentMetadataValue{.assignment_epoch = group.generation,
+                                                           .assignment_timestamp = wall_ms});
+  for (const Holding& each : holdings) put(each.member.id, current_of(each.member));
+  return out;
+}
+
+// The classic group that the consumer group is, when all of its members are classic. Each is said
+// to have what it holds: should the group change back before its members have joined, nobody is
+// given what another one still has.
+std::optional<ClassicGroup> as_classic(const ConsumerGroup& consumers, const Topics& topics,
+                                       base::WallMs wall_ms) {
+  if (!has_common_protocol(consumers)) return std::nullopt;
+  ClassicGroup next(consumers.id);
+  next.generation = consumers.epoch;
+  for (const auto& [id_, member] : consumers.members) {
+    const bool is_its =
+        !member.instance_id || consumers.find_static(*member.instance_id) == &member;
+    if (!is_its) return std::nullopt;
+    next.add_member(classic_member(member), "consumer");
+  }
+  next.protocol = next.select_protocol();
+  for (auto& [member_id, member] : next.members) {
+    const auto said = read_subscription(member.find_protocol(*next.protocol)->metadata);
+    auto held = held_by(*consumers.find(member_id));
+    if (MUTANT("downgrade-forgets-what-is-held")) held = consumers.target.at(member_id);
+    member.assignment =
+        write_assignment(said ? said->version : std::int16_t{0}, with_names(held, topics));
+  }
+  next.move_to(GroupState::kStable, wall_ms);
+  next.refresh_subscribed_topics();
+  return next;
+}
+
 }  // namespace
 
 Partitions with_ids(const NamedPartitions& partitions, const Topics& topics) {
@@ -155,135 +202,79 @@ NamedPartitions with_names(const Partitions& partitions, const Topics& topics) {
   return out;
 }
 
-std::expected<Upgrade, std::string> upgrade_of(const Group& group, const Topics& topics,
-                                               base::WallMs wall_ms) {
-  std::vector<Holding> holdings;
-  for (const auto& [id_, member] : group.members) {
-    auto holding = holding_of(group, member, topics);
-    if (!holding) return std::unexpected(std::move(holding.error()));
-    holdings.push_back(*std::move(holding));
-  }
-  if (!share_out(holdings, group.generation)) return no_upgrade(group, kCustomAssignor);
-  Upgrade out;
-  out.records.push_back(encode_group_tombstone(group.id));
-  auto put = [&](std::string name, ConsumerRecord::Value value) {
-    const ConsumerRecord record{group.id, std::move(name), std::move(value)};
-    out.consumers.apply(record);
-    out.records.push_back(encode_consumer(record));
-  };
-  for (const Holding& each : holdings) put(each.member.id, member_metadata_of(each.member));
-  put("", wire::ConsumerGroupMetadataValue{.epoch = group.generation, .metadata_hash = 0});
-  for (const Holding& each : holdings) put(each.member.id, target_of(each.assigned));
-  put("", wire::ConsumerGroupTargetAssignmentMetadataValue{.assignment_epoch = group.generation,
-                                                           .assignment_timestamp = wall_ms});
-  for (const Holding& each : holdings) put(each.member.id, current_of(each.member));
-  return out;
-}
-
-std::optional<BeatRefusal> GroupCoordinator::plan_upgrade(const Group& group, Beat& beat) const {
-  auto refuse = [&](std::string why) {
-    return BeatRefusal{ErrorCode::kGroupIdNotFound, std::move(why)};
-  };
-  if (!config_.may_upgrade())
-    return refuse(no_upgrade(group, "online upgrade is disabled.").error());
-  if (!group.uses_consumer_protocol()) {
-    return refuse(
-        no_upgrade(group, "the group does not use the consumer embedded protocol.").error());
+std::expected<Upgrade, std::string> ProtocolMigration::plan_upgrade(const Group& current,
+                                                                    const Topics& topics,
+                                                                    base::WallMs wall_ms) const {
+  const auto* group = group_cast<ClassicGroup>(&current);
+  CHECK(group != nullptr);
+  if (!config_.may_upgrade()) return no_upgrade(*group, "online upgrade is disabled.");
+  if (!group->uses_consumer_protocol()) {
+    return no_upgrade(*group, "the group does not use the consumer embedded protocol.");
   }
   const auto size_max =
       std::min(static_cast<std::size_t>(config_.consumer_group_size_max), kMembersMax);
-  if (group.members.size() > size_max) {
-    return refuse(
-        no_upgrade(group, "the group size exceeds the consumer group maximum size.").error());
+  if (group->members.size() > size_max) {
+    return no_upgrade(*group, "the group size exceeds the consumer group maximum size.");
   }
-  auto upgrade = upgrade_of(group, *beat.ask.topics, beat.turn.wall_ms);
-  if (!upgrade) return refuse(std::move(upgrade.error()));
-  // It is to be all in one append.
-  if (!fits(upgrade->records)) return refuse(no_upgrade(group, "it is too large.").error());
-  beat.upgrade = *std::move(upgrade);
-  return std::nullopt;
+  auto plan = upgrade_of(*group, topics, wall_ms);
+  if (plan && !log_.fits(plan->records)) return no_upgrade(*group, "it is too large.");
+  return plan;
 }
 
-void GroupCoordinator::upgrade(Group& group, Beat& beat) {
-  Turn& turn = beat.turn;
-  deadlines_.cancel({.kind = DeadlineKind::kJoin, .group_id = group.id});
-  deadlines_.cancel({.kind = DeadlineKind::kSync, .group_id = group.id});
-  for (const std::string& member_id : group.pending_join) {
-    deadlines_.cancel({DeadlineKind::kSession, group.id, member_id});
+ConsumerGroup& ProtocolMigration::upgrade(Upgrade plan, Turn& turn) {
+  auto* old = groups_.find_as<ClassicGroup>(plan.group.id);
+  CHECK(old != nullptr);
+  old->cancel_deadlines(deadlines_);
+  for (const auto& [member_id, member] : old->members) {
+    deadlines_.set(
+        {.kind = DeadlineKind::kConsumerSession, .group_id = old->id, .member_id = member_id},
+        turn.now + member.session_timeout);
   }
-  for (auto& [member_id, member] : group.members) {
-    deadlines_.cancel({DeadlineKind::kSession, group.id, member_id});
-    deadlines_.set({DeadlineKind::kConsumerSession, group.id, member_id},
-                   turn.now + member.session_timeout);
-    // Whoever waits joins again, and then hears what it is to own.
-    answer_join(group, member,
-                {.error_code = ErrorCode::kRebalanceInProgress, .member_id = member_id}, turn);
-    answer_sync(member, {.error_code = ErrorCode::kRebalanceInProgress}, turn);
-  }
-  make_consumers(group);
-  *group.consumer = std::move(beat.upgrade->consumers);
-  after_member_change(group);
-  group.last_append = append(std::move(beat.upgrade->records), turn);
+  // The members that wait join again, and then get their assignments from the consumer group.
+  ClassicRules::fail_waiting(*old, wire::ErrorCode::kRebalanceInProgress, turn);
+  ConsumerGroup& group = groups_.put(std::move(plan.group));
+  group.logged = true;
+  log_.append(group, std::move(plan.records), turn);
+  return group;
 }
 
-// The classic group that the consumer group is, when all of its members are classic. Each is said
-// to have what it holds: should the group change back before its members have joined, nobody is
-// given what another one still has.
-std::optional<Group> GroupCoordinator::as_classic(const Group& group, base::WallMs wall_ms) const {
-  const ConsumerGroup& consumers = *group.consumer;
-  if (!has_common_protocol(consumers)) return std::nullopt;
-  Group next{.id = group.id};
-  next.generation = consumers.epoch;
-  for (const auto& [id_, member] : consumers.members) {
-    const bool is_its =
-        !member.instance_id || consumers.find_static(*member.instance_id) == &member;
-    if (!is_its) return std::nullopt;
-    next.add_member(classic_member(member), "consumer");
-  }
-  next.protocol = next.select_protocol();
-  for (auto& [member_id, member] : next.members) {
-    const auto said = read_subscription(member.find_protocol(*next.protocol)->metadata);
-    auto held = held_by(*consumers.find(member_id));
-    if (MUTANT("downgrade-forgets-what-is-held")) held = consumers.target.at(member_id);
-    member.assignment =
-        write_assignment(said ? said->version : std::int16_t{0}, with_names(held, *topics_));
-  }
-  next.move_to(GroupState::kStable, wall_ms);
-  next.refresh_subscribed_topics();
-  next.logged = true;
-  return next;
-}
-
-// If only classic members are left: makes the group theirs, with `records` in the same append, and
-// lets them rebalance unless they all have what they are to have. False: nothing was done.
-bool GroupCoordinator::downgrade(Group& group, std::vector<Record>& records, bool is_settled,
-                                 Turn& turn) {
-  const ConsumerGroup& consumers = *group.consumer;
-  const bool may = config_.may_downgrade() && consumers.is_all_classic() &&
-                   consumers.members.size() <= static_cast<std::size_t>(config_.group_size_max) &&
-                   !MUTANT("consumer-group-never-goes-back");
-  if (!may) return false;
-  CHECK(topics_ != nullptr);
-  auto next = as_classic(group, turn.wall_ms);
-  if (!next) return false;
+const Group* ProtocolMigration::downgrade(const ConsumerGroup& group,
+                                          const std::vector<Record>& records, bool is_settled,
+                                          Turn& turn) {
+  const bool is_allowed =
+      config_.may_downgrade() && group.is_all_classic() &&
+      group.members.size() <= static_cast<std::size_t>(config_.group_size_max) &&
+      !MUTANT("consumer-group-never-goes-back");
+  if (!is_allowed) return nullptr;
+  CHECK(turn.topics != nullptr);
+  auto next = as_classic(group, *turn.topics, turn.wall_ms);
+  if (!next) return nullptr;
   std::vector<Record> all = records;
-  for (Record& record : group_tombstones(group)) all.push_back(std::move(record));
+  for (Record& record : group.tombstones()) all.push_back(std::move(record));
   all.push_back(encode_group(*next));
-  if (!fits(all)) return false;
-  for (const auto& [member_id, member_] : consumers.members) {
-    for (const auto kind : {DeadlineKind::kConsumerSession, DeadlineKind::kConsumerRevoke,
-                            DeadlineKind::kConsumerJoin, DeadlineKind::kConsumerSync}) {
-      deadlines_.cancel({kind, group.id, member_id});
-    }
-  }
-  next->offsets = std::move(group.offsets);
-  next->offset_count = group.offset_count;
-  next->unstable = std::move(group.unstable);
-  group = *std::move(next);
-  group.last_append = append(std::move(all), turn);
-  for (const auto& [id_, member] : group.members) touch_session(group, member, turn.now);
-  if (!is_settled) prepare_rebalance(group, turn);
-  return true;
+  if (!log_.fits(all)) return nullptr;
+  group.cancel_deadlines(deadlines_);
+  ClassicGroup& converted = groups_.put(*std::move(next));
+  log_.append(converted, std::move(all), turn);
+  classic_.resume(converted, !is_settled, turn);
+  return &converted;
+}
+
+void ProtocolMigration::end_empty_classic(const std::string& group_id,
+                                          std::vector<Record>& records) {
+  const auto* group = groups_.find_as<ClassicGroup>(group_id);
+  if (group == nullptr) return;
+  CHECK(group->is_empty());
+  group->cancel_deadlines(deadlines_);
+  // A group that has only ever stored offsets has no record of its own.
+  if (group->protocol_type) records.push_back(encode_group_tombstone(group_id));
+}
+
+void ProtocolMigration::convert_empty_to_classic(Group& group, Turn& turn) {
+  CHECK(group.is_empty() && group.type() != GroupType::kClassic);
+  log_.append_in_parts(group, group.tombstones(), turn);
+  group.logged = !store_.of(group.id).empty();
+  groups_.put(ClassicGroup(group.id));
 }
 
 }  // namespace broker::group

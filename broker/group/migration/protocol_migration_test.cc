@@ -1,8 +1,8 @@
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>
 
+#include "broker/group/classic/test_classic.h"
 #include "broker/group/record_codec.h"
-#include "broker/group/test_classic.h"
 
 namespace broker::group {
 namespace {
@@ -30,8 +30,8 @@ TEST(GroupMigration, UpgradesInPlace) {
   TestMember c{.id = "c"};
   EXPECT_EQ(bench.join(c), ErrorCode::kNone);
   EXPECT_EQ(c.owned, Set{}) << "all is still with the classic members";
-  ASSERT_TRUE(bench.group("g")->consumer);
-  EXPECT_EQ(bench.group("g")->offset_count, 1);
+  ASSERT_TRUE(bench.consumer_group("g"));
+  EXPECT_EQ(bench.shard->offsets().of("g").committed_count, 1);
   EXPECT_EQ(bench.consumers().epoch, generation + 1);
   EXPECT_EQ(bench.consumers().members.at(pair.a.id).epoch, generation);
   EXPECT_EQ(bench.beat(pair.a), ErrorCode::kRebalanceInProgress);
@@ -88,9 +88,9 @@ TEST(GroupMigration, DowngradesWhenOnlyClassicMembersAreLeft) {
         bench.beat(pair.b);
       }
     }
-    ASSERT_FALSE(bench.group("g")->consumer) << leaves;
-    EXPECT_TRUE(bench.group("g")->is(GroupState::kPreparingRebalance));
-    EXPECT_EQ(bench.group("g")->generation, epoch);
+    ASSERT_TRUE(bench.classic_group("g")) << leaves;
+    EXPECT_TRUE(bench.classic_group("g")->is(GroupState::kPreparingRebalance));
+    EXPECT_EQ(bench.classic_group("g")->generation, epoch);
     EXPECT_EQ(bench.beat(pair.a), ErrorCode::kRebalanceInProgress);
     bench.settle_classic({&pair.a, &pair.b});
     EXPECT_EQ(pair.a.owned.size() + pair.b.owned.size(), 4);
@@ -112,9 +112,9 @@ TEST(GroupMigration, RemembersWhatIsHeldWhenItGoesBack) {
   Heartbeat leaving = c.beating(*bench.topics);
   leaving.member_epoch = -1;
   bench.beat(leaving);
-  ASSERT_FALSE(bench.group("g")->consumer);
+  ASSERT_TRUE(bench.classic_group("g"));
   bench.join(d);
-  ASSERT_TRUE(bench.group("g")->consumer);
+  ASSERT_TRUE(bench.consumer_group("g"));
   EXPECT_EQ(d.owned, Set{}) << "all is still with a";
   bench.settle_mixed({&a}, {&d});
   EXPECT_EQ(a.owned.size(), 2);
@@ -130,7 +130,7 @@ TEST(GroupMigration, IsLoadedInTheMiddle) {
   bench.join(c);
   const ConsumerGroup before = bench.consumers();
   bench.restart();
-  ASSERT_TRUE(bench.group("g")->consumer);
+  ASSERT_TRUE(bench.consumer_group("g"));
   EXPECT_EQ(bench.consumers(), before);
   bench.settle_mixed({&pair.a, &pair.b}, {&c});
   EXPECT_EQ(pair.a.owned.size() + pair.b.owned.size() + c.owned.size(), 4);
@@ -145,7 +145,7 @@ TEST(GroupMigration, IsLoadedInTheMiddle) {
   leaving.member_epoch = -1;
   bench.beat(leaving);
   bench.restart();
-  ASSERT_FALSE(bench.group("g")->consumer);
+  ASSERT_TRUE(bench.classic_group("g"));
   bench.settle_classic({&pair.a});
   EXPECT_EQ(pair.a.owned.size(), 4);
 }
@@ -165,7 +165,7 @@ TEST(GroupMigration, TakesStaticMembersAlong) {
   EXPECT_EQ(b.owned.size() + next.owned.size(), 4);
   ClassicMember back{.name = "back", .instance = "ia"};
   EXPECT_EQ(bench.join_once(back), ErrorCode::kNone);
-  ASSERT_FALSE(bench.group("g")->consumer);
+  ASSERT_TRUE(bench.classic_group("g"));
   EXPECT_EQ(bench.beat(next), ErrorCode::kGroupIdNotFound);
   bench.settle_classic({&b, &back});
   EXPECT_EQ(b.owned.size() + back.owned.size(), 4);
@@ -192,7 +192,7 @@ TEST(GroupMigration, RefusesWhatCannotBeChanged) {
     TestMember c{.id = "c"};
     const ErrorCode error = bench.join(c);
     EXPECT_EQ(error, ErrorCode::kGroupIdNotFound) << row.what;
-    ASSERT_FALSE(bench.group("g")->consumer) << row.what;
+    ASSERT_TRUE(bench.classic_group("g")) << row.what;
     EXPECT_EQ(bench.beat(a), ErrorCode::kNone) << row.what;
   }
   MigrationBench bench(Config{.migration = Migration::kUpgrade});
@@ -203,7 +203,7 @@ TEST(GroupMigration, RefusesWhatCannotBeChanged) {
   Heartbeat leaving = c.beating(*bench.topics);
   leaving.member_epoch = -1;
   bench.beat(leaving);
-  EXPECT_TRUE(bench.group("g")->consumer) << "there is no way back";
+  EXPECT_TRUE(bench.consumer_group("g")) << "there is no way back";
   bench.settle_mixed({&pair.a, &pair.b}, {});
   EXPECT_EQ(pair.a.owned.size() + pair.b.owned.size(), 4);
 }
@@ -336,15 +336,14 @@ RC_GTEST_PROP(GroupMigration, ReplaysToTheSame, ()) {
         bench.beat(member);
     }
   }
-  const Group* live = bench.group("g");
-  const auto before = live == nullptr ? std::nullopt : live->consumer;
-  const bool had_members = live != nullptr && live->consumer && !live->members.empty();
-  RC_ASSERT(!had_members);
+  const ConsumerGroup* live = bench.consumer_group("g");
+  const auto before = live == nullptr ? std::nullopt : std::optional(*live);
+
   bench.restart();
-  const Group* replayed = bench.group("g");
-  const bool has_consumers = replayed != nullptr && replayed->consumer.has_value();
+  const ConsumerGroup* replayed = bench.consumer_group("g");
+  const bool has_consumers = replayed != nullptr;
   RC_ASSERT(has_consumers == before.has_value());
-  if (before) RC_ASSERT(*replayed->consumer == *before);
+  if (before) RC_ASSERT(*replayed == *before);
 }
 
 }  // namespace

@@ -20,12 +20,13 @@ base::WallMs ShardServer::wall_ms() const {
   return 1'700'000'000'000 + (world_.now() - base::Instant()) / std::chrono::milliseconds(1);
 }
 
-GroupCoordinator ShardServer::replayed() const {
-  GroupCoordinator core(config_, random_.split("life " + std::to_string(life_)));
+std::unique_ptr<GroupCoordinator> ShardServer::replayed() const {
+  auto core =
+      std::make_unique<GroupCoordinator>(config_, random_.split("life " + std::to_string(life_)));
   for (const Append& append : log_) {
     for (const auto& record : append.records) {
-      core.replay(record.key,
-                  record.value ? std::optional<base::BytesView>(*record.value) : std::nullopt);
+      core->replay(record.key,
+                   record.value ? std::optional<base::BytesView>(*record.value) : std::nullopt);
     }
   }
   return core;
@@ -33,7 +34,7 @@ GroupCoordinator ShardServer::replayed() const {
 
 void ShardServer::start() {
   ++life_;
-  core_.emplace(replayed());
+  core_ = replayed();
   // Numbers begin anew with the core.
   syncing_ = false;
   Output out;
@@ -101,7 +102,7 @@ void ShardServer::end_sync(std::uint64_t life, std::size_t count) {
   if (std::exchange(break_next_sync_, false)) return reload();
   durable_ = count;
   Output out;
-  core_->on_committed(log_[count - 1].number, world_.now(), out);
+  core_->on_committed(log_[count - 1].number, out);
   take(std::move(out));
 }
 

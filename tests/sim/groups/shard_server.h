@@ -36,7 +36,7 @@ class ShardServer {
   void set_topics(std::shared_ptr<const broker::group::Topics> topics) {
     topics_ = std::move(topics);
   }
-  bool is_up() const { return core_.has_value(); }
+  bool is_up() const { return core_ != nullptr; }
   // Ends the process: what was not synced may be lost, from any record on.
   void crash(base::Duration down);
   // The next sync fails: the shard gives up its core and loads again.
@@ -46,7 +46,7 @@ class ShardServer {
 
   const broker::group::GroupCoordinator& core() const { return *core_; }
   // What a fresh core makes of everything appended so far.
-  broker::group::GroupCoordinator replayed() const;
+  std::unique_ptr<broker::group::GroupCoordinator> replayed() const;
 
  private:
   void start();
@@ -65,7 +65,7 @@ class ShardServer {
   std::shared_ptr<const broker::group::Topics> topics_;
   std::uint64_t life_ = 0;  // of the core: late events of another one are dropped
 
-  std::optional<broker::group::GroupCoordinator> core_;
+  std::unique_ptr<broker::group::GroupCoordinator> core_;
   std::vector<broker::group::Append> log_;
   std::size_t durable_ = 0;  // appends of the log that a crash leaves
   bool syncing_ = false;
