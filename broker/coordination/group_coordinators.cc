@@ -109,6 +109,10 @@ void GroupCoordinators::find(const std::string& group_id, io::Executor& back,
 
 proto::CreateTopicsRequest GroupCoordinators::creation() const { return shards_->creation(); }
 
+void GroupCoordinators::describe(proto::HeartbeatRequest& request) const {
+  shards_->describe(request);
+}
+
 GroupCoordinators::Totals GroupCoordinators::totals() const {
   Totals totals;
   for (const auto& shard : *shards_->all()) {

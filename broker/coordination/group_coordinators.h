@@ -1,6 +1,6 @@
 // The group coordinators of this broker: one shard for each partition of __consumer_offsets that it
 // leads. Routes requests to shards, makes the topic when it is first needed, and follows the
-// metadata. docs/groups.md.
+// metadata. docs/internals/groups.md.
 //
 //   handler (any reactor) -> ask() -> the shard's reactor -> core -> append, commit -> back
 #pragma once
@@ -83,6 +83,9 @@ class GroupCoordinators {
 
   // Any thread. How the topic of these coordinators is made.
   proto::CreateTopicsRequest creation() const;
+
+  // Any thread. Adds which of their partitions load.
+  void describe(proto::HeartbeatRequest& request) const;
 
   // Any thread: sums over the shards.
   struct Totals {

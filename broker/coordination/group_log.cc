@@ -9,14 +9,14 @@ namespace broker {
 
 using wire::ErrorCode;
 
-std::string GroupKind::replay(Core& core, const record::BatchView& batch) {
+LoadResult GroupKind::replay(Core& core, const record::BatchView& batch) {
   if (batch.is_control()) {
     if (const auto marker = record::parse_end_txn_marker(batch)) {
       core.replay_end(batch.producer_id(), marker->commit);
     }
     return {};
   }
-  return for_each_record(batch, [&](const record::RecordView& record) {
+  return load_records(batch, [&](const record::RecordView& record) {
     if (!record.key) return;
     if (batch.is_transactional()) {
       core.replay_pending(batch.producer_id(), *record.key, record.value);

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "broker/coordination/core/coordinator_error.h"
 #include "broker/coordination/group_topics.h"
 #include "broker/coordination/shard_impl.h"
 #include "common/io/clock.h"
@@ -14,10 +15,10 @@ namespace {
 
 using wire::ErrorCode;
 
-constexpr std::chrono::milliseconds kRefuseWritesFirst{1'000};
-constexpr std::chrono::milliseconds kRefuseWritesMost{60'000};
+constexpr std::chrono::milliseconds kRefuseWritesMin{1'000};
+constexpr std::chrono::milliseconds kRefuseWritesMax{60'000};
 
-// Requests whose every success is a record.
+// Returns whether the request cannot succeed without an append.
 bool always_writes(const GroupRequest& request) {
   return std::holds_alternative<wire::SyncGroupRequest>(request) ||
          std::holds_alternative<group::CommitOffsets>(request) ||
@@ -26,7 +27,7 @@ bool always_writes(const GroupRequest& request) {
          std::holds_alternative<group::EndTransaction>(request);
 }
 
-// Requests of classic members, who may be in a group that decides by topics.
+// A classic member may be in a consumer group, whose assignments depend on the topics.
 bool needs_topics(const GroupRequest& request) {
   return std::holds_alternative<wire::JoinGroupRequest>(request) ||
          std::holds_alternative<wire::SyncGroupRequest>(request) ||
@@ -55,7 +56,8 @@ void GroupShard::ask(GroupCaller caller, GroupRequest request, GroupDone done) {
 void GroupShard::topic_deleted(std::string topic, base::Uuid topic_id) {
   executor_.post([self = self(), topic = std::move(topic), topic_id]() mutable {
     if (self->state() == State::kLoading) {
-      return self->deleted_while_loading_.emplace_back(std::move(topic), topic_id), void();
+      self->deleted_while_loading_.emplace_back(std::move(topic), topic_id);
+      return;
     }
     if (self->state() != State::kServing) return;
     group::Output out;
@@ -71,7 +73,7 @@ void GroupShard::add_to(GroupCoordinators::Totals& totals) const {
   Shard::add_to(totals.stats);
 }
 
-// ---- what Shard asks
+// ---- the overrides of Shard
 
 void GroupShard::publish_core() {
   groups_.store(core()->groups().size(), std::memory_order_relaxed);
@@ -91,7 +93,7 @@ void GroupShard::begin(group::Output& out) {
 }
 
 void GroupShard::committed(group::AppendNumber number, group::Output& out) {
-  core()->on_committed(number, executor_.now(), out);
+  core()->on_committed(number, out);
 }
 
 void GroupShard::step(group::Output& out) {
@@ -102,7 +104,7 @@ void GroupShard::step(group::Output& out) {
 void GroupShard::on_write_failed(ErrorCode error, std::uint32_t failures) {
   write_error_ = error;
   writes_refused_until_ =
-      executor_.now() + base::doubled(kRefuseWritesFirst, failures, kRefuseWritesMost);
+      executor_.now() + base::doubled(kRefuseWritesMin, failures, kRefuseWritesMax);
 }
 
 base::Duration GroupShard::commit_timeout() const {
@@ -121,7 +123,7 @@ ErrorCode GroupShard::refusal(const GroupRequest& request) const {
       break;
   }
   const bool refused = always_writes(request) && executor_.now() < writes_refused_until_;
-  return refused ? group::coordinator_error(write_error_) : ErrorCode::kNone;
+  return refused ? coordinator_error(write_error_, OtherErrors::kUnchanged) : ErrorCode::kNone;
 }
 
 void GroupShard::handle(GroupCaller caller, GroupRequest request, GroupDone done) {
@@ -129,7 +131,7 @@ void GroupShard::handle(GroupCaller caller, GroupRequest request, GroupDone done
   if (error == ErrorCode::kNone) error = check_producer(request);
   if (error == ErrorCode::kCoordinatorLoadInProgress &&
       std::holds_alternative<wire::HeartbeatRequest>(request)) {
-    // It may well be a member: as in Kafka it is let off until we know.
+    // The sender may be a member. As in Kafka, its heartbeat succeeds until the groups are loaded.
     return give(*caller.back, std::move(done),
                 GroupAnswer(group::Response(wire::HeartbeatResponse{})));
   }

@@ -1,8 +1,8 @@
-// One partition of __consumer_offsets at work (shard.h). ask() and topic_deleted() may be called
-// from any thread.
+// Serves one partition of __consumer_offsets (see shard.h). Any thread may call ask() and
+// topic_deleted().
 //
-// When the log cannot be written (a full disk), the shard is loaded again and refuses what would
-// write for a growing while: reads go on.
+// If the log cannot be written, as on a full disk, the shard reloads and refuses writes for a
+// growing time. It still serves reads.
 #pragma once
 
 #include <atomic>
@@ -28,9 +28,9 @@ struct GroupKind {
   using Response = group::Response;
   using Stats = group::Stats;
   static constexpr const auto& kMetrics = group::kMetrics;
-  static constexpr const char* kWhat = "groups";
-  // group_log.cc. Offsets within a transaction wait in the core for its end.
-  static std::string replay(Core& core, const record::BatchView& batch);
+  static constexpr const char* kSubject = "groups";
+  // group_log.cc defines these two. The offsets of a transaction wait in the core for its marker.
+  static LoadResult replay(Core& core, const record::BatchView& batch);
   static base::Bytes encode(const Append& append, BatchAppend& batch);
 };
 
@@ -43,7 +43,7 @@ class GroupShard final : public Shard<GroupKind> {
   void ask(GroupCaller caller, GroupRequest request, GroupDone done);
   void topic_deleted(std::string topic, base::Uuid topic_id);
 
-  // Any thread.
+  // Any thread may call this.
   void add_to(GroupCoordinators::Totals& totals) const;
 
  private:

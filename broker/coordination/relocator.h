@@ -1,6 +1,6 @@
-// This broker's part in the relocation of groups and transactional ids: works on the partitions of
-// coordinators that it leads, at the stage that the metadata names, and tells the controller which
-// are through. Lives on the home executor. docs/decisions/0019-relocation.md.
+// Does this broker's part of the relocation of groups and transactional IDs. It runs the stage that
+// the metadata names on the coordinator partitions that the broker leads, and reports to the
+// controller which are done. It lives on the home executor. See docs/decisions/0019-relocation.md.
 #pragma once
 
 #include <functional>
@@ -23,26 +23,27 @@ class Relocator {
   explicit Relocator(Node& node);
   ~Relocator();
 
-  // The partitions and the tables of shards reflect this image.
+  // Call this when the partitions and the shard tables reflect the image.
   void on_applied(const meta::Image& image);
   void describe(proto::HeartbeatRequest& request) const;
   void stop();
 
-  // Any thread. A page of what leaves a partition that is led here; `done` on `back`.
+  // Calls `done` on the executor `back` with a page of the records that move out of a partition
+  // that is led here. Any thread may call this.
   void page(const wire::MoldauRelocateRequest& request, io::Executor& back,
             std::move_only_function<void(const wire::MoldauRelocateResponse&)> done);
 
  private:
   using Partitions =
       std::map<std::pair<base::Uuid, std::int32_t>, std::shared_ptr<RelocatingPartition>>;
-  void take_up(const meta::Topic& topic, const meta::Image& image, Partitions& before);
-  void remind();
+  void track_partitions(const meta::Topic& topic, const meta::Image& image, Partitions& before);
+  void schedule_report();
 
   Node& node_;
   io::Executor& home_;
   Partitions partitions_;
   base::Offset applied_{-1};
-  base::Timer reminder_;
+  base::Timer report_timer_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

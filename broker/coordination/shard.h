@@ -1,13 +1,13 @@
-// One partition of a topic of coordinators at work: loads a core from the log, feeds it requests
-// and time, appends what it decides and releases its answers when that is committed. GroupShard and
-// TxnShard say what is their own. Lives on one executor; start() and stop() may be called from any
-// thread.
+// Serves one partition of a coordinator topic. It loads a core from the log, passes it requests and
+// time, appends its records and releases its responses when those are committed. GroupShard and
+// TxnShard are the subclasses. A shard lives on one executor, and any thread may call start() and
+// stop().
 //
 //            load ok                append or sync fails
 //  Loading ──────────▶ Serving ───────────────────────────▶ Loading (after a pause)
-//     └────────────────────┴──▶ Stopped: the partition is not ours any more
+//     └────────────────────┴──▶ Stopped: another broker leads the partition
 //
-// Appends of one turn of the executor leave together, in one write.
+// The appends of one turn of the executor leave together, in one write.
 #pragma once
 
 #include <algorithm>
@@ -26,8 +26,8 @@
 #include <vector>
 
 #include "broker/coordination/gathering.h"
+#include "broker/coordination/load_result.h"
 #include "broker/node/node.h"
-#include "broker/partition/log_reader.h"
 #include "broker/partition/partition.h"
 #include "common/base/backoff.h"
 #include "common/base/check.h"
@@ -35,13 +35,12 @@
 
 namespace broker {
 
-// The partition is led by another broker, or gone.
+// Returns whether the error means that another broker leads the partition, or that it was deleted.
 bool is_end_of_leadership(wire::ErrorCode error);
 
-// `Kind` has the types of a core: Core, Output, Append, Reply, AppendNumber, Token, Response, Stats
-// with its kMetrics; its name for operators, kWhat; and two functions about its log:
-//   std::string replay(Core&, const record::BatchView&)  a batch as it is read; what is wrong
-//   base::Bytes encode(const Append&, BatchAppend&)      a batch to write, with what goes with it
+// `Kind` names the types of a core (Core, Output, Append, Reply, AppendNumber, Token, Response and
+// Stats), its kMetrics, and kSubject for log lines. Kind::replay applies a batch of the log to a
+// core, and Kind::encode turns an Append into a batch.
 template <class Kind>
 class Shard : public PartitionListener, public std::enable_shared_from_this<Shard<Kind>> {
  public:
@@ -56,13 +55,16 @@ class Shard : public PartitionListener, public std::enable_shared_from_this<Shar
   void start() { post(&Shard::load); }
   void stop() { post(&Shard::end); }
 
-  // Any thread. Adds the counters of the core, as of its last step.
+  // Adds the counters of the core as of its last step. Any thread may call this.
   void add_to(typename Kind::Stats& sum) const {
     for (std::size_t i = 0; i < std::size(Kind::kMetrics); ++i) {
       sum.*Kind::kMetrics[i].field += counters_[i].load(std::memory_order_relaxed);
     }
   }
   bool loading() const { return loading_.load(std::memory_order_relaxed); }
+  // Returns the result of the last attempt to load, or null before the first. Any thread may call
+  // this.
+  std::shared_ptr<const LoadResult> last_load() const { return last_load_.load(); }
 
   void on_partition_event(std::uint64_t about, wire::ErrorCode error) override;
 
@@ -73,17 +75,17 @@ class Shard : public PartitionListener, public std::enable_shared_from_this<Shar
         base::LeaderEpoch leader_epoch);
 
   virtual std::unique_ptr<Core> make_core() = 0;
-  // The core has the whole log: it is core() from now on, and may decide.
+  // This is called when core() has replayed the whole log and may make decisions.
   virtual void begin(Output& out) = 0;
   virtual void committed(typename Kind::AppendNumber number, Output& out) = 0;
   virtual void step(Output& out) = 0;
-  // What the core wants besides appends and answers.
+  // Does what the core wants besides appends and responses.
   virtual void carry_out(Output& /*out*/) {}
-  // A write failed, for the so-many-th time in a row.
+  // `failures` counts the writes that failed in a row.
   virtual void on_write_failed(wire::ErrorCode /*error*/, std::uint32_t /*failures*/) {}
-  // The core is about to go.
+  // This is called before the core is destroyed.
   virtual void drop() {}
-  // More about the core for other threads; it is there.
+  // Publishes further counters for other threads. core() is not null.
   virtual void publish_core() = 0;
   virtual base::Duration commit_timeout() const = 0;
 
@@ -91,13 +93,13 @@ class Shard : public PartitionListener, public std::enable_shared_from_this<Shar
     executor_.post([self = this->shared_from_this(), work] { (self.get()->*work)(); });
   }
   State state() const { return state_; }
-  // Null unless serving.
+  // Returns null unless the shard is serving.
   Core* core() const { return core_.get(); }
-  // Of the core: what comes late for another one counts no more.
+  // This number rises with each new core, so that late callbacks for an older one are ignored.
   std::uint64_t incarnation() const { return incarnation_; }
-  // A request that the core is about to get: `done` gets its answer on `back`.
+  // Returns the token for a new request. `done` gets the response on the executor `back`.
   typename Kind::Token await_answer(io::Executor& back, Done done);
-  // Does what the core decided. Answers come last: they may bring the next request.
+  // Does what the core decided. Responses come last, because they may trigger the next request.
   void take(Output out);
 
   Node& node_;
@@ -116,14 +118,14 @@ class Shard : public PartitionListener, public std::enable_shared_from_this<Shar
   };
   struct Loaded {
     std::unique_ptr<Core> core;
-    std::expected<LoadReport, std::string> result;
+    LoadResult result;
     std::uint64_t incarnation = 0;
   };
-  // A tag for the log: which core, which append of it.
+  // A tag for the partition combines the incarnation with the number of an append.
   static constexpr int kNumberBits = 40;
   static constexpr AppendNumber kLoading{0};
-  static constexpr std::chrono::milliseconds kReloadFirst{100};
-  static constexpr std::chrono::milliseconds kReloadMost{10'000};
+  static constexpr std::chrono::milliseconds kReloadDelayMin{100};
+  static constexpr std::chrono::milliseconds kReloadDelayMax{10'000};
 
   std::uint64_t tag(AppendNumber number) const {
     CHECK(number.value() >> kNumberBits == 0);
@@ -132,6 +134,7 @@ class Shard : public PartitionListener, public std::enable_shared_from_this<Shar
   void load();
   void read_log();
   void on_loaded(Loaded& loaded);
+  void report_load(const LoadResult& result);
   void load_later(wire::ErrorCode error);
   void deliver(std::vector<typename Kind::Reply> replies);
   void append_pending();
@@ -143,7 +146,7 @@ class Shard : public PartitionListener, public std::enable_shared_from_this<Shar
   void arm();
   void on_timer();
   std::string about(const char* what) const {
-    return std::string("the ") + Kind::kWhat + " of a partition " + what;
+    return std::string("the ") + Kind::kSubject + " of a partition " + what;
   }
 
   const base::LeaderEpoch leader_epoch_;
@@ -156,9 +159,10 @@ class Shard : public PartitionListener, public std::enable_shared_from_this<Shar
   bool append_posted_ = false;
   std::deque<Uncommitted> uncommitted_;
   base::Timer timer_;
-  base::Backoff reload_{kReloadFirst, kReloadMost};
-  bool told_waiting_ = false;  // that loading waits
+  base::Backoff reload_{kReloadDelayMin, kReloadDelayMax};
+  bool logged_waiting_ = false;  // The log says once that loading has to wait.
   std::atomic<bool> loading_{true};
+  std::atomic<std::shared_ptr<const LoadResult>> last_load_;
   std::array<std::atomic<std::uint64_t>, std::size(Kind::kMetrics)> counters_{};
 };
 

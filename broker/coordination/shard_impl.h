@@ -2,6 +2,9 @@
 #pragma once
 
 #include "broker/coordination/shard.h"
+#include "broker/hosting/hosting.h"
+#include "broker/membership/registrar.h"
+#include "broker/partition/log_reader.h"
 #include "common/base/mutant.h"
 
 namespace broker {
@@ -39,10 +42,11 @@ void Shard<Kind>::read_log() {
   loaded->incarnation = incarnation_;
   executor_.blocking(
       [loaded, partition = partition_] {
-        loaded->result = read_batches(*partition, [&](const record::BatchView& batch) {
-          std::string wrong = Kind::replay(*loaded->core, batch);
-          if (loaded->core->later_records() > 0) wrong = "a record that a later release wrote";
-          return wrong;
+        loaded->result = load_batches(*partition, [&](const record::BatchView& batch) {
+          LoadResult result = Kind::replay(*loaded->core, batch);
+          if (loaded->core->later_records() > 0)
+            result = std::unexpected("a record that a later release wrote");
+          return result;
         });
       },
       [self = this->shared_from_this(), loaded] { self->on_loaded(*loaded); });
@@ -51,17 +55,19 @@ void Shard<Kind>::read_log() {
 template <class Kind>
 void Shard<Kind>::on_loaded(Loaded& loaded) {
   if (state_ != State::kLoading || loaded.incarnation != incarnation_) return;
+  report_load(loaded.result);
   if (!loaded.result) {
+    if (node_.hosting != nullptr) node_.hosting->check_for_damage(partition_->name());
     node_.diag.error(
-        Kind::kWhat, about("could not be loaded, trying again"),
+        Kind::kSubject, about("could not be loaded; the broker will try again"),
         {{"partition", partition_->name().to_string()}, {"error", loaded.result.error()}});
     return executor_.timers().set(timer_, executor_.now() + reload_.next());
   }
   core_ = std::move(loaded.core);
-  told_waiting_ = false;
+  logged_waiting_ = false;
   state_ = State::kServing;
   if (core_->malformed_records() > 0) {
-    node_.diag.warn(Kind::kWhat, "skipped malformed records",
+    node_.diag.warn(Kind::kSubject, "the coordinator skipped malformed records",
                     {{"partition", partition_->name().to_string()},
                      {"records", std::to_string(core_->malformed_records())}});
   }
@@ -70,15 +76,27 @@ void Shard<Kind>::on_loaded(Loaded& loaded) {
   take(std::move(out));
 }
 
+// The controller reports failures, and finalizes no feature version without knowing.
+template <class Kind>
+void Shard<Kind>::report_load(const LoadResult& result) {
+  if (node_.registrar == nullptr) return;  // a shard without a broker around it has nobody to tell
+  const auto before = last_load_.exchange(std::make_shared<const LoadResult>(result));
+  const bool has_changed =
+      before != nullptr ? *before != result
+                        : !result || node_.image()->relocation() == meta::Relocation::kBefore;
+  if (!has_changed) return;
+  node_.reactors.front()->executor.post([&node = node_] { node.registrar->tell_soon(); });
+}
+
 // What it waits for is mended by others, who tell nobody: asked often, said once.
 template <class Kind>
 void Shard<Kind>::load_later(wire::ErrorCode error) {
-  if (!std::exchange(told_waiting_, true)) {
+  if (!std::exchange(logged_waiting_, true)) {
     node_.diag.warn(
-        Kind::kWhat, about("wait to be loaded"),
+        Kind::kSubject, about("cannot be loaded until its records are committed"),
         {{"partition", partition_->name().to_string()}, {"why", std::string(name(error))}});
   }
-  executor_.timers().set(timer_, executor_.now() + kReloadFirst);
+  executor_.timers().set(timer_, executor_.now() + kReloadDelayMin);
 }
 
 // ---- serving
@@ -177,7 +195,7 @@ void Shard<Kind>::fail(wire::ErrorCode error) {
   if (state_ != State::kServing) return;
   if (is_end_of_leadership(error)) return end();
   node_.diag.warn(
-      Kind::kWhat, about("are loaded again: a write failed"),
+      Kind::kSubject, about("are loaded again because a write failed"),
       {{"partition", partition_->name().to_string()}, {"error", std::string(name(error))}});
   state_ = State::kLoading;
   ++incarnation_;

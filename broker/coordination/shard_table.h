@@ -1,6 +1,6 @@
-// The shards that this broker has of one topic of coordinators, kept as the metadata says, and the
-// way from a key to its coordinator. Makes the topic when it is first needed. While the
-// relocation works on the topic (relocator.h) there are no shards, and clients are told to wait.
+// Keeps the shards that this broker leads of one coordinator topic, as the metadata says, and finds
+// the coordinator of a key. It creates the topic when it is first needed. During the relocation
+// (see relocator.h) there are no shards, and clients are told to retry.
 #pragma once
 
 #include <atomic>
@@ -18,7 +18,9 @@
 #include "broker/hosting/hosting.h"
 #include "broker/hosting/partition_table.h"
 #include "broker/node/node.h"
+#include "common/meta/apply.h"
 #include "common/meta/delta.h"
+#include "proto/controller.pb.h"
 
 namespace broker {
 
@@ -26,7 +28,8 @@ namespace broker {
 template <class OneShard>
 class ShardTable {
  public:
-  using Shards = std::vector<std::shared_ptr<OneShard>>;  // by partition; null: not ours
+  // The index is the partition. An entry is null if this broker has no shard of it.
+  using Shards = std::vector<std::shared_ptr<OneShard>>;
   using Make = std::function<std::shared_ptr<OneShard>(
       std::uint32_t index, std::shared_ptr<Partition> partition, base::LeaderEpoch leader_epoch)>;
   ShardTable(Node& node, CoordinatorTopic::Shape shape, Make make)
@@ -40,23 +43,23 @@ class ShardTable {
   ShardTable(const ShardTable&) = delete;
   ShardTable& operator=(const ShardTable&) = delete;
 
-  // Home. In order, after hosting was told of the same change; also when it has opened a partition
-  // late.
+  // Call this on the home executor for each change in order, after hosting has seen it. Call it
+  // also when hosting opens a partition late.
   void on_change(const meta::ImagePtr& before, const meta::ImagePtr& after,
                  const meta::Delta& delta) {
     const meta::Topic* old_topic = before->topic(name_);
     const meta::Topic* new_topic = after->topic(name_);
     if (old_topic == nullptr && new_topic == nullptr) return;
-    const bool is_touched =
+    const bool is_affected =
         old_topic == nullptr || new_topic == nullptr || old_topic->id != new_topic->id ||
         delta.topics.contains(new_topic->id) || before->relocation() != after->relocation();
-    if (!is_touched) return;
-    // Shards need their partitions open.
+    if (!is_affected) return;
+    // A shard needs its partition to be open.
     node_.hosting->when_applied(after->offset(), home(), [this, alive = alive_, after] {
       if (*alive) update(after);
     });
   }
-  // Home. Tells every waiting request NOT_COORDINATOR; nothing is asked afterwards.
+  // Fails every waiting request with NOT_COORDINATOR. Call it last, on the home executor.
   void stop() {
     *alive_ = false;
     topic_.stop();
@@ -65,12 +68,12 @@ class ShardTable {
     }
   }
 
-  // Any thread.
+  // Any thread may call this and the following public methods.
   std::shared_ptr<const Shards> all() const {
     const auto table = table_.load();
     return {table, &table->shards};
   }
-  // Any thread. The shard of `key`, or what is answered when there is none to ask.
+  // Returns the shard of `key`, or the error for the client.
   std::expected<std::shared_ptr<OneShard>, wire::ErrorCode> shard_of(std::string_view key) const {
     const auto table = table_.load();
     const Shards* shards = &table->shards;
@@ -79,21 +82,23 @@ class ShardTable {
     const std::size_t count = topic == nullptr ? shards->size() : topic->partitions.size();
     if (count == 0) return std::unexpected(wire::ErrorCode::kNotCoordinator);
     const std::size_t at = coordinator_partition(key, count, image->relocation());
-    // The shards may be of an image with other partitions, or another rule: then nobody is asked.
+    // The shards may belong to an image with another partition count or another rule for placing
+    // keys.
     if (table->stage != image->relocation() || shards->size() != count ||
         (*shards)[at] == nullptr) {
       return std::unexpected(why_missing(topic, at));
     }
     return (*shards)[at];
   }
-  // Why there is no shard of this partition: it is not made yet, or it is another broker's.
+  // Returns the error for a partition without a shard: it is still to be created here, or another
+  // broker leads it.
   wire::ErrorCode why_missing(const meta::Topic* topic, std::size_t partition) const {
     const bool is_ours = topic != nullptr && partition < topic->partitions.size() &&
                          topic->partitions[partition].leader == node_.broker_id;
     return is_ours ? wire::ErrorCode::kCoordinatorLoadInProgress : wire::ErrorCode::kNotCoordinator;
   }
 
-  // Any thread. Where the coordinator of `key` is, as `topic` (of `image`) says.
+  // Returns where the coordinator of `key` is. `topic` belongs to `image`.
   CoordinatorPlace place_of(std::string_view key, const meta::Topic& topic,
                             const meta::Image& image) const {
     const std::size_t index =
@@ -106,7 +111,8 @@ class ShardTable {
     }
     return {.broker = leader};
   }
-  // Any thread. The same now, the topic being made if there is none. `done` once, on `back`.
+  // Does the same with the current image, and creates the topic if it is missing. It calls `done`
+  // once, on the executor `back`.
   void find(const std::string& key, io::Executor& back,
             std::move_only_function<void(CoordinatorPlace)> done) {
     const auto image = node_.image();
@@ -119,7 +125,23 @@ class ShardTable {
     });
   }
 
-  // Any thread. How the topic is made by whoever wants it without a coordinator.
+  // Adds the partitions that fail to load. Before the relocation, it also adds those that have
+  // loaded.
+  void describe(proto::HeartbeatRequest& request) const {
+    const auto table = table_.load();
+    for (const auto& shard : table->shards) {
+      const auto loaded = shard == nullptr ? nullptr : shard->last_load();
+      if (loaded == nullptr) continue;
+      if (loaded->has_value() && table->stage != meta::Relocation::kBefore) continue;
+      auto* reported = request.mutable_coordinators()->add_partitions();
+      meta::to_proto(shard->partition()->topic_id(), reported->mutable_topic_id());
+      reported->set_partition(shard->partition()->index());
+      reported->set_leader_epoch(shard->leader_epoch().value());
+      reported->set_error(loaded->has_value() ? std::string() : loaded->error());
+    }
+  }
+
+  // Returns the request that creates the topic, for callers that need no coordinator.
   proto::CreateTopicsRequest creation() const { return topic_.creation(); }
 
  private:
@@ -141,14 +163,14 @@ class ShardTable {
       const meta::Partition& state = topic->partitions[i];
       if (state.leader != node_.broker_id || meta::is_under_way(next->stage)) continue;
       auto partition = table->find(topic->id, static_cast<std::int32_t>(i));
-      // Not open yet, as with a full disk: we are told when it is.
+      // The partition is not open yet, as on a full disk. Hosting reports when it is.
       if (partition == nullptr) continue;
       const auto old = i < before->size() ? (*before)[i] : nullptr;
-      const bool goes_on = old != nullptr && old->partition() == partition &&
-                           old->leader_epoch() == state.leader_epoch;
-      (*after)[i] =
-          goes_on ? old
-                  : make_(static_cast<std::uint32_t>(i), std::move(partition), state.leader_epoch);
+      const bool is_unchanged = old != nullptr && old->partition() == partition &&
+                                old->leader_epoch() == state.leader_epoch;
+      (*after)[i] = is_unchanged ? old
+                                 : make_(static_cast<std::uint32_t>(i), std::move(partition),
+                                         state.leader_epoch);
     }
     table_.store(next);
     for (std::size_t i = 0; i < before->size(); ++i) {
@@ -166,7 +188,7 @@ class ShardTable {
   const Make make_;
   std::atomic<std::shared_ptr<const Table>> table_;
   CoordinatorTopic topic_;
-  std::shared_ptr<bool> alive_;  // home; false after stop()
+  std::shared_ptr<bool> alive_;  // It is false after stop(). Only the home executor uses it.
 };
 
 }  // namespace broker

@@ -145,6 +145,10 @@ void TxnCoordinators::verify_remote(Reactor& reactor, base::BrokerId coordinator
 
 proto::CreateTopicsRequest TxnCoordinators::creation() const { return shards_->creation(); }
 
+void TxnCoordinators::describe(proto::HeartbeatRequest& request) const {
+  shards_->describe(request);
+}
+
 TxnCoordinators::Totals TxnCoordinators::totals() const {
   Totals totals;
   for (const auto& shard : *shards_->all()) {

@@ -1,6 +1,7 @@
 // The transaction coordinators of this broker: one shard for each partition of __transaction_state
 // that it leads. Routes requests to shards, makes the topic when it is first needed, follows the
-// metadata, and asks other brokers' coordinators for those who write here. docs/transactions.md.
+// metadata, and asks other brokers' coordinators for those who write here.
+// docs/internals/transactions.md.
 //
 //   handler (any reactor) -> ask() -> the shard's reactor -> core -> append, commit -> back
 #pragma once
@@ -69,6 +70,9 @@ class TxnCoordinators {
 
   // Any thread. How the topic of these coordinators is made.
   proto::CreateTopicsRequest creation() const;
+
+  // Any thread. Adds which of their partitions load.
+  void describe(proto::HeartbeatRequest& request) const;
 
   // Any thread: sums over the shards.
   struct Totals {

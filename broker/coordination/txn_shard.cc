@@ -17,16 +17,16 @@ namespace {
 using std::chrono::milliseconds;
 using wire::ErrorCode;
 
-// How long a request may wait for the log. A producer's own patience is longer.
+// A request waits this long for the log. The timeout of a producer is longer.
 constexpr milliseconds kCommitTimeout{15'000};
-// Of one partition. With fifty of them that is a few megabytes.
+// Each partition keeps this many idle IDs. For fifty partitions, that is a few megabytes.
 constexpr std::size_t kIdleIdsKept = 200;
 
 }  // namespace
 
-std::string TxnKind::replay(Core& core, const record::BatchView& batch) {
+LoadResult TxnKind::replay(Core& core, const record::BatchView& batch) {
   if (batch.is_control()) return {};
-  return for_each_record(batch, [&](const record::RecordView& record) {
+  return load_records(batch, [&](const record::RecordView& record) {
     if (record.key) core.replay(*record.key, record.value);
   });
 }
@@ -82,7 +82,7 @@ void TxnShard::publish_core() {
   open_.store(core()->open_count(), std::memory_order_relaxed);
 }
 
-// ---- what Shard asks
+// ---- the overrides of Shard
 
 std::unique_ptr<txn::TxnCoordinator> TxnShard::make_core() {
   return std::make_unique<txn::TxnCoordinator>(core_config());
@@ -91,10 +91,10 @@ std::unique_ptr<txn::TxnCoordinator> TxnShard::make_core() {
 void TxnShard::begin(txn::Output& out) {
   sender_ = std::make_shared<MarkerSender>(
       node_, reactor_, leader_epoch().value(),
-      [weak = weak_from_this(), number_of_core = incarnation()](txn::OrderNumber number,
-                                                                const std::string& id) {
+      [weak = weak_from_this(), core_incarnation = incarnation()](txn::OrderNumber number,
+                                                                  const std::string& id) {
         const auto self = std::static_pointer_cast<TxnShard>(weak.lock());
-        if (self == nullptr || self->incarnation() != number_of_core || self->core() == nullptr) {
+        if (self == nullptr || self->incarnation() != core_incarnation || self->core() == nullptr) {
           return;
         }
         txn::Output written;
@@ -102,7 +102,7 @@ void TxnShard::begin(txn::Output& out) {
         self->take(std::move(written));
       });
   core()->finish_replay(executor_.now(), node_.clock.wall_ms(), out);
-  // A log that comes from another cluster brings ids that would be given a second time.
+  // A log from another cluster has producer IDs that this cluster must not hand out again.
   base::ProducerId largest(-1);
   for (const auto& [id, transaction] : core()->transactions()) {
     largest = std::max(largest, transaction.producer_id);
@@ -146,9 +146,9 @@ void TxnShard::handle(TxnRequest request, io::Executor& back, TxnDone done) {
 }
 
 void TxnShard::ask_for_id() {
-  node_.producer_ids->next(executor_, [self = self(), number_of_core = incarnation()](
+  node_.producer_ids->next(executor_, [self = self(), core_incarnation = incarnation()](
                                           std::expected<base::ProducerId, ErrorCode> id) {
-    if (self->incarnation() != number_of_core || self->core() == nullptr) return;
+    if (self->incarnation() != core_incarnation || self->core() == nullptr) return;
     txn::Output out;
     std::variant<base::ProducerId, ErrorCode> given = ErrorCode::kCoordinatorLoadInProgress;
     if (id) given = *id;

@@ -1,5 +1,5 @@
-// One partition of __transaction_state at work (shard.h), which also has the markers written that
-// end transactions. ask() may be called from any thread.
+// Serves one partition of __transaction_state (see shard.h), and sends the markers that end its
+// transactions. Any thread may call ask().
 #pragma once
 
 #include <atomic>
@@ -23,8 +23,8 @@ struct TxnKind {
   using Response = txn::Response;
   using Stats = txn::Stats;
   static constexpr const auto& kMetrics = txn::kMetrics;
-  static constexpr const char* kWhat = "transactions";
-  static std::string replay(Core& core, const record::BatchView& batch);
+  static constexpr const char* kSubject = "transactions";
+  static LoadResult replay(Core& core, const record::BatchView& batch);
   static base::Bytes encode(const Append& append, BatchAppend& batch);
 };
 
@@ -36,7 +36,7 @@ class TxnShard final : public Shard<TxnKind> {
 
   void ask(TxnRequest request, io::Executor& back, TxnDone done);
 
-  // Any thread.
+  // Any thread may call this.
   void add_to(TxnCoordinators::Totals& totals) const;
 
  private:
@@ -57,7 +57,7 @@ class TxnShard final : public Shard<TxnKind> {
   txn::Config core_config() const;
 
   Reactor& reactor_;
-  std::shared_ptr<MarkerSender> sender_;  // while there is a core
+  std::shared_ptr<MarkerSender> sender_;  // It exists while there is a core.
 
   std::atomic<std::uint64_t> ids_{0};
   std::atomic<std::uint64_t> open_{0};
