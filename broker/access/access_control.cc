@@ -1,42 +1,56 @@
-#include "broker/access/gate.h"
+#include "broker/access/access_control.h"
 
 #include <algorithm>
 
 #include "common/base/check.h"
+#include "common/meta/peer_listener.h"
 
 namespace broker {
 
-Gate::Gate(const config::BrokerConfig& config, base::Diag& log, std::size_t reactors,
-           std::string secret, const std::map<std::string, KeySource*>& keys)
+AccessControl::AccessControl(const config::BrokerConfig& config, base::Diag& log,
+                             std::size_t reactors, std::string secret,
+                             const std::map<std::string, KeySource*>& keys)
     : settings(*config.security),
       diag(log),
       quotas({settings.quota_samples, settings.quota_sample_seconds},
              {settings.mutation_samples, settings.mutation_sample_seconds}),
       connections({settings.quota_samples, settings.quota_sample_seconds}),
-      pending(reactors,
-              PendingLogins((static_cast<std::size_t>(settings.logins_pending_max) + reactors - 1) /
+      pending(reactors, PendingAuthentications(
+                            (static_cast<std::size_t>(settings.logins_pending_max) + reactors - 1) /
                             reactors)),
       config_(config),
       secret_(std::move(secret)) {
   connections.set({.given = &config.given});
   for (const config::ListenerSecurity& each : settings.listeners) {
-    Door& added = doors_.emplace_back();
+    Listener& added = listeners_.emplace_back();
     added.settings = &each;
     if (keys.contains(each.name)) added.keys = keys.at(each.name);
     const bool has_peers = each.is_between_brokers && !config.controller_quorum_voters.empty();
-    added.is_spared = has_peers && settings.listeners.size() > 1;
+    added.is_for_peers = has_peers && settings.listeners.size() > 1;
+    added.is_exempt = added.is_for_peers && each.name == config.inter_broker_listener_name;
     const bool peers_are_anonymous = settings.node_tls < config::NodeTls::kUse &&
                                      (each.former || !each.has(&config::Protocol::tls));
     if (has_peers && peers_are_anonymous && settings.has_authorizer &&
         std::ranges::count(settings.super_users, "User:ANONYMOUS") == 0) {
       diag.warn("access",
-                "without node certificates brokers are User:ANONYMOUS to each other, who then "
-                "needs ClusterAction");
+                "brokers authenticate to each other as User:ANONYMOUS, because they have no node "
+                "certificates; grant that principal ClusterAction");
     }
+  }
+  if (const config::ListenerSecurity* other = meta::default_peer_listener(config)) {
+    diag.warn(
+        "access",
+        settings.node_tls == config::NodeTls::kOff
+            ? "security.inter.broker.protocol selects the listener PLAINTEXT, so brokers "
+              "replicate without TLS from feature version 6, if User:ANONYMOUS is authorized"
+            : "security.inter.broker.protocol selects the listener PLAINTEXT, which refuses "
+              "clients once node certificates are required",
+        {{"hint", "to keep the listener of earlier releases, set inter.broker.listener.name=" +
+                      other->name}});
   }
 }
 
-void Gate::on_change(const meta::Image& after, const meta::Delta& delta) {
+void AccessControl::on_change(const meta::Image& after, const meta::Delta& delta) {
   if (!delta.broker_configs.empty()) {
     connections.set({.broker = &after.broker_configs(base::BrokerId(config_.node_id.value_or(1))),
                      .cluster = &after.cluster_configs(),
@@ -45,10 +59,11 @@ void Gate::on_change(const meta::Image& after, const meta::Delta& delta) {
   if (access_.exchange(after.access()) != after.access()) ++version_;
 }
 
-// Compiled by the first who needs them: an administrator's many changes cost nothing.
-auth::Rights Gate::rights_of(const std::string& principal, const std::string& host) {
+// The ACLs are compiled when they are first needed, so a series of changes is compiled once.
+auth::Permissions AccessControl::permissions_of(const std::string& principal,
+                                                const std::string& host) {
   if (!settings.has_authorizer || std::ranges::count(settings.super_users, principal) > 0)
-    return auth::Rights::unlimited();
+    return auth::Permissions::unlimited();
   const base::Lock lock(mutex_);
   if (const auto now = access(); now != compiled_from_) {
     std::vector<const auth::Acl*> acls;
@@ -59,15 +74,15 @@ auth::Rights Gate::rights_of(const std::string& principal, const std::string& ho
   return {compiled_, principal, host};
 }
 
-Door& Gate::door(std::string_view listener) {
+Listener& AccessControl::listener(std::string_view name) {
   const auto found = std::ranges::find_if(
-      doors_, [&](const Door& each) { return each.settings->name == listener; });
-  CHECK(found != doors_.end());
+      listeners_, [&](const Listener& each) { return each.settings->name == name; });
+  CHECK(found != listeners_.end());
   return *found;
 }
 
-std::string Gate::new_nonce() {
-  return auth::word_from(auth::hmac(auth::Hash::kSha256, secret_, std::to_string(++nonces_)));
+std::string AccessControl::new_nonce() {
+  return auth::base36_digest(auth::hmac(auth::Hash::kSha256, secret_, std::to_string(++nonces_)));
 }
 
 }  // namespace broker

@@ -1,5 +1,5 @@
-// What all connections of a broker are judged by: its listeners, the ACLs, users and quotas in
-// force, and the bounds. Any thread.
+// The state that all connections of a broker are checked against: its listeners, the current ACLs,
+// users and quotas, and the connection limits. Any thread may use it.
 #pragma once
 
 #include <atomic>
@@ -10,42 +10,48 @@
 #include "broker/access/client_traffic.h"
 #include "broker/access/connection_limits.h"
 #include "broker/access/key_source.h"
-#include "broker/access/pending_logins.h"
-#include "common/auth/rights.h"
+#include "broker/access/pending_authentications.h"
+#include "common/auth/permissions.h"
 #include "common/base/diag.h"
 #include "common/config/security_config.h"
 #include "common/meta/delta.h"
 
 namespace broker {
 
-// A listener.
-struct Door {
+// The security settings and counters of one listener.
+struct Listener {
   const config::ListenerSecurity* settings = nullptr;
   KeySource* keys = nullptr;
-  bool is_spared = false;  // by the limits on connections: replication must go on
+  // Other brokers connect here, and clients have another listener. No limit applies to brokers.
+  bool is_for_peers = false;
+  // As in Kafka, max.connections and max.connection.creation.rate do not apply to the inter-broker
+  // listener.
+  bool is_exempt = false;
   std::atomic<std::int64_t> former_connections{0};
   std::atomic<std::int64_t> former_connections_ended{0};
-  std::atomic<std::int64_t> logins{0};
-  std::atomic<std::int64_t> failed_logins{0};
+  std::atomic<std::int64_t> authentications{0};
+  std::atomic<std::int64_t> failed_authentications{0};
   std::atomic<std::int64_t> denials{0};
+  std::atomic<std::int64_t> changes{0};  // This counts changes of ACLs, passwords and quotas.
   std::atomic<std::int64_t> throttled_ms{0};
 };
 
-class Gate {
+class AccessControl {
  public:
-  // Nonces follow from `secret`. `keys` are by listener. What is pointed to outlives it.
-  Gate(const config::BrokerConfig& config, base::Diag& log, std::size_t reactors,
-       std::string secret, const std::map<std::string, KeySource*>& keys);
+  // Nonces are derived from `secret`, and `keys` has an entry for each listener that accepts
+  // tokens. `config`, `log` and the key sources must outlive this object.
+  AccessControl(const config::BrokerConfig& config, base::Diag& log, std::size_t reactors,
+                std::string secret, const std::map<std::string, KeySource*>& keys);
 
-  // Before anybody is told that the change is in force.
+  // The broker calls this before it tells any client that the change has taken effect.
   void on_change(const meta::Image& after, const meta::Delta& delta);
-  // Rises when access() is another.
+  // The version increases whenever access() changes.
   std::uint64_t version() const { return version_.load(std::memory_order_acquire); }
   std::shared_ptr<const meta::Access> access() const { return access_.load(); }
-  auth::Rights rights_of(const std::string& principal, const std::string& host);
+  auth::Permissions permissions_of(const std::string& principal, const std::string& host);
 
-  Door& door(std::string_view listener);
-  const std::deque<Door>& doors() const { return doors_; }
+  Listener& listener(std::string_view name);
+  const std::deque<Listener>& listeners() const { return listeners_; }
   std::string new_nonce();
 
   const config::SecurityConfig& settings;
@@ -55,12 +61,13 @@ class Gate {
   ConnectionLimits connections;
   PasswordChecks passwords;
   ClientTraffic traffic;
-  std::vector<PendingLogins> pending;  // by reactor, each for its own thread
+  // Each reactor uses only the entry at its own index.
+  std::vector<PendingAuthentications> pending;
 
  private:
   const config::BrokerConfig& config_;
   const std::string secret_;
-  std::deque<Door> doors_;
+  std::deque<Listener> listeners_;
   std::atomic<std::uint64_t> nonces_{0};
   std::atomic<std::uint64_t> version_{1};
   std::atomic<std::shared_ptr<const meta::Access>> access_{meta::no_access()};

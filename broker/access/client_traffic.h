@@ -1,4 +1,5 @@
-// What each client sends and gets, for as long as it has a connection. Any thread.
+// Counts the requests and bytes of each client for as long as it has a connection. Any thread may
+// use it.
 #pragma once
 
 #include <atomic>
@@ -13,11 +14,11 @@ namespace broker {
 
 class ClientTraffic {
  public:
-  struct Who {
+  struct Client {
     std::string user;
     std::string client_id;
     std::string host;
-    friend auto operator<=>(const Who&, const Who&) = default;
+    friend auto operator<=>(const Client&, const Client&) = default;
   };
   struct Counts {
     std::atomic<std::uint64_t> requests{0};
@@ -25,15 +26,15 @@ class ClientTraffic {
     std::atomic<std::uint64_t> bytes_out{0};
   };
 
-  // Its connections hold them.
-  std::shared_ptr<Counts> of(Who who);
-  std::vector<std::pair<Who, std::shared_ptr<const Counts>>> all();
+  // The client's connections own the result.
+  std::shared_ptr<Counts> of(Client client);
+  std::vector<std::pair<Client, std::shared_ptr<const Counts>>> all();
 
  private:
   base::Mutex mutex_;
-  std::map<Who, std::weak_ptr<Counts>> counts_ MOLDAU_GUARDED_BY(mutex_);
-  std::size_t sweep_at_ MOLDAU_GUARDED_BY(mutex_) =
-      0;  // so there are at most twice as many as connections
+  std::map<Client, std::weak_ptr<Counts>> counts_ MOLDAU_GUARDED_BY(mutex_);
+  // Expired entries are removed at this size, so there are at most twice as many as connections.
+  std::size_t sweep_at_ MOLDAU_GUARDED_BY(mutex_) = 0;
 };
 
 }  // namespace broker

@@ -1,7 +1,9 @@
-// How many connections clients may have, and how fast they may make them. Any thread.
+// Limits how many connections clients may have and how fast they may open them. Any thread may use
+// it.
 #pragma once
 
 #include <map>
+#include <optional>
 #include <string>
 
 #include "broker/access/quotas.h"
@@ -11,25 +13,29 @@ namespace broker {
 
 class ConnectionLimits {
  public:
-  explicit ConnectionLimits(auth::QuotaWindow window) : made_(window) {}
+  explicit ConnectionLimits(auth::QuotaWindow window) : creation_rate_(window) {}
   void set(const config::BrokerLayers& layers);
 
   struct Admission {
-    std::string_view
-        exceeded;           // the name of a limit: it is closed. Empty: it counts, until leave()
-    base::Duration wait{};  // before that, or before it is read from
+    // This names the limit for which the connection must be closed. Without one, the connection
+    // counts until leave().
+    std::optional<std::string_view> exceeded;
+    // The connection waits for this long before it is closed or read from.
+    base::Duration wait{};
   };
-  Admission admit(const std::string& address, const Quota& of_address, base::Instant now);
+  // If `is_exempt` is true, only the limits of the address apply.
+  Admission admit(const std::string& address, const Quota& of_address, base::Instant now,
+                  bool is_exempt = false);
   void leave(const std::string& address);
 
  private:
-  QuotaBucket made_;
-  base::Mutex mutex_;  // guards what follows
-  std::int32_t all_max_ = INT32_MAX;
-  std::int32_t each_max_ = INT32_MAX;
+  QuotaBucket creation_rate_;
+  base::Mutex mutex_;  // It guards the members that follow.
+  std::int32_t total_max_ = INT32_MAX;
+  std::int32_t per_address_max_ = INT32_MAX;
   std::int32_t rate_max_ = INT32_MAX;
   std::map<std::string, std::int32_t> overrides_;
-  std::int32_t all_ = 0;
+  std::int32_t total_ = 0;
   std::map<std::string, std::int32_t> open_;
 };
 

@@ -1,24 +1,25 @@
-#include "broker/access/pending_logins.h"
+#include "broker/access/pending_authentications.h"
 
 #include <utility>
 
 namespace broker {
 
-PendingLogins::Place PendingLogins::add(std::function<void()> give_way) {
-  if (entries_.size() >= most_) std::exchange(entries_.front().give_way, nullptr)();
-  return entries_.insert(entries_.end(), {std::move(give_way)});
+PendingAuthentications::Place PendingAuthentications::add(std::function<void()> evict) {
+  if (entries_.size() >= entries_max_) std::exchange(entries_.front().evict, nullptr)();
+  return entries_.insert(entries_.end(), {.evict = std::move(evict)});
 }
 
-void PendingLogins::remove(Place place) {
+void PendingAuthentications::remove(Place place) {
   bytes_ -= place->bytes;
   entries_.erase(place);
 }
 
-bool PendingLogins::hold(Place place, std::size_t bytes) {
+bool PendingAuthentications::hold(Place place, std::size_t bytes) {
   bytes_ -= std::exchange(place->bytes, 0);
-  if (bytes <= kFreeBytes) return true;
+  if (bytes <= kUncountedBytes) return true;
   if (bytes_ + bytes > kBytesMax) return false;
-  bytes_ += place->bytes = bytes;
+  place->bytes = bytes;
+  bytes_ += bytes;
   return true;
 }
 
@@ -26,17 +27,17 @@ bool PasswordChecks::run(io::Executor& executor, io::Executor::Work work, io::Ex
   {
     const base::Lock lock(mutex_);
     if (waiting_.size() >= kWaitingMax) return false;
-    waiting_.push_back({&executor, std::move(work), std::move(done)});
+    waiting_.push_back({.executor = &executor, .work = std::move(work), .done = std::move(done)});
   }
-  go_on(0);
+  start_next(0);
   return true;
 }
 
-void PasswordChecks::go_on(int ended) {
+void PasswordChecks::start_next(int finished_count) {
   Check next;
   {
     const base::Lock lock(mutex_);
-    running_ -= ended;
+    running_ -= finished_count;
     if (waiting_.empty() || running_ == kRunningMax) return;
     ++running_;
     next = std::move(waiting_.front());
@@ -44,7 +45,7 @@ void PasswordChecks::go_on(int ended) {
   }
   next.executor->blocking(std::move(next.work), [this, done = std::move(next.done)]() mutable {
     done();
-    go_on(1);
+    start_next(1);
   });
 }
 

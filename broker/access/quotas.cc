@@ -68,11 +68,12 @@ Quota Quotas::find(const meta::Access& access, const auth::QuotaKey& set_for,
       return each.second.use_count() == 1 && each.second->is_idle(now);
     });
   }
-  auto& bucket = buckets_[buckets_.size() < kBucketsMax || buckets_.contains(key) ? key : set_for];
+  const bool has_own_bucket = buckets_.size() < kBucketsMax || buckets_.contains(key);
+  auto& bucket = buckets_[has_own_bucket ? key : set_for];
   if (bucket == nullptr)
     bucket =
         std::make_shared<QuotaBucket>(key.kind == auth::QuotaKind::kMutation ? mutations_ : rates_);
-  return {bucket, *limit};
+  return {.bucket = bucket, .limit = *limit};
 }
 
 }  // namespace broker

@@ -1,4 +1,4 @@
-// What clients have used of their quotas on this broker. Buckets are shared by all reactors.
+// Tracks how much of their quotas clients have used on this broker. All reactors share the buckets.
 #pragma once
 
 #include <map>
@@ -14,10 +14,10 @@ class QuotaBucket {
  public:
   explicit QuotaBucket(auth::QuotaWindow window) : rate_(window), tokens_(window) {}
 
-  // Counts it; returns how long the client must wait.
+  // Counts the amount and returns how long the client must wait.
   base::Duration use(double amount, double limit, base::Instant now);
-  // Counts it only if nobody has to wait for it. The first in a window always passes: else a batch
-  // larger than the window's worth could never be read.
+  // Counts the amount only if the client need not wait. The first amount in a window always passes,
+  // because a batch that exceeds the whole window's quota could otherwise never be read.
   base::Duration try_use(double amount, double limit, base::Instant now);
   base::Duration take_tokens(double tokens, double limit, base::Instant now);
   bool is_idle(base::Instant now);
@@ -30,15 +30,15 @@ class QuotaBucket {
 };
 
 struct Quota {
-  std::shared_ptr<QuotaBucket> bucket;  // null: there is none
+  std::shared_ptr<QuotaBucket> bucket;  // It is null if no quota applies.
   double limit = 0;
   explicit operator bool() const { return bucket != nullptr; }
 };
 
 class Quotas {
  public:
-  // Clients make up their ids. Beyond this, new ones share the bucket of the default that they fall
-  // under.
+  // Clients choose their own IDs. Beyond this many buckets, new clients share the bucket of the
+  // default quota that applies to them.
   static constexpr std::size_t kBucketsMax = 100'000;
 
   Quotas(auth::QuotaWindow rates, auth::QuotaWindow mutations)

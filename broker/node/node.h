@@ -21,7 +21,7 @@ namespace broker {
 class BrokerPeers;
 class ControllerClient;
 class MetadataFollower;
-class Gate;
+class AccessControl;
 class GroupCoordinators;
 class Hosting;
 class LeaderCheck;
@@ -43,7 +43,7 @@ struct Node {
   base::BrokerId broker_id{};
   std::string cluster_id;
 
-  Gate* gate = nullptr;                     // any thread
+  AccessControl* access_control = nullptr;  // any thread
   Registrar* registrar = nullptr;           // epoch(): any thread
   MetadataFollower* metadata = nullptr;     // image(): any thread
   ControllerClient* controller = nullptr;   // calls from any reactor; see its header

@@ -1,11 +1,12 @@
-// Metrics of logins, ACLs and quotas. No principal or client id is a label: clients choose those.
+// The metrics of authentication, ACLs and quotas. Principals and client IDs are not labels, because
+// clients choose them.
 #pragma once
 
-#include "broker/access/gate.h"
-#include "common/host/metrics.h"
+#include "broker/access/access_control.h"
+#include "common/host/metrics/metrics.h"
 
 namespace broker::shell {
 
-void add_access_metrics(host::Metrics& metrics, const Gate& gate);
+void add_access_metrics(host::Metrics& metrics, const AccessControl& access_control);
 
 }  // namespace broker::shell
