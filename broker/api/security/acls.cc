@@ -2,10 +2,10 @@
 #include <map>
 #include <tuple>
 
-#include "broker/access/gate.h"
-#include "broker/api/alter_access.h"
+#include "broker/access/access_control.h"
 #include "broker/api/handlers.h"
 #include "broker/api/proto_values.h"
+#include "broker/api/security/alter_access.h"
 #include "broker/node/node.h"
 #include "common/wire/msg/create_acls_request.h"
 #include "common/wire/msg/create_acls_response.h"
@@ -22,13 +22,13 @@ using wire::ErrorCode;
 constexpr const char* kNoAuthorizer = "No Authorizer is configured: set authorizer.class.name.";
 
 auth::AclFilter filter_in(const auto& asked) {
-  return {asked.principal_filter,
-          asked.host_filter,
-          static_cast<auth::Resource>(asked.resource_type_filter),
-          asked.resource_name_filter,
-          static_cast<auth::Pattern>(asked.pattern_type_filter),
-          static_cast<auth::Operation>(asked.operation),
-          static_cast<auth::Permission>(asked.permission_type)};
+  return {.principal = asked.principal_filter,
+          .host = asked.host_filter,
+          .resource = static_cast<auth::Resource>(asked.resource_type_filter),
+          .name = asked.resource_name_filter,
+          .pattern = static_cast<auth::Pattern>(asked.pattern_type_filter),
+          .operation = static_cast<auth::Operation>(asked.operation),
+          .permission = static_cast<auth::Permission>(asked.permission_type)};
 }
 
 void put_acl(const auth::Acl& acl, auto& resource, auto& entry) {
@@ -45,14 +45,15 @@ void put_acl(const auth::Acl& acl, auto& resource, auto& entry) {
 
 void describe_acls(Context& context, const wire::DescribeAclsRequest& request,
                    Reply<wire::DescribeAclsResponse> reply) {
-  if (!context.node.gate->settings.has_authorizer)
+  if (!context.node.access_control->settings.has_authorizer)
     return reply({.error_code = ErrorCode::kSecurityDisabled, .error_message = kNoAuthorizer});
   const auth::AclFilter filter = filter_in(request);
   if (!filter.is_valid())
     return reply({.error_code = ErrorCode::kInvalidRequest,
-                  .error_message = "The filter has an unknown code."});
+                  .error_message = "The ACL filter has an unknown resource type, pattern type, "
+                                   "operation or permission type."});
   wire::DescribeAclsResponse response;
-  const auto access = context.node.gate->access();
+  const auto access = context.node.access_control->access();
   std::map<std::tuple<auth::Resource, std::string_view, auth::Pattern>, std::size_t> places;
   for (const auto& [acl, nothing] : access->acls) {
     if (!filter.matches(acl)) continue;
@@ -66,17 +67,20 @@ void describe_acls(Context& context, const wire::DescribeAclsRequest& request,
 
 void create_acls(Context& context, const wire::CreateAclsRequest& request,
                  Reply<wire::CreateAclsResponse> reply) {
-  if (!context.node.gate->settings.has_authorizer) {
+  if (!context.node.access_control->settings.has_authorizer) {
     return reply(
         {.results = {request.creations.size(), {ErrorCode::kSecurityDisabled, kNoAuthorizer}}});
   }
   proto::AlterAccessRequest call;
   for (const auto& each : request.creations) {
     *call.add_changes()->add_acls() = meta::record_of(
-        auth::Acl{each.principal, each.host, static_cast<auth::Resource>(each.resource_type),
-                  each.resource_name, static_cast<auth::Pattern>(each.resource_pattern_type),
-                  static_cast<auth::Operation>(each.operation),
-                  static_cast<auth::Permission>(each.permission_type)});
+        auth::Acl{.principal = each.principal,
+                  .host = each.host,
+                  .resource = static_cast<auth::Resource>(each.resource_type),
+                  .name = each.resource_name,
+                  .pattern = static_cast<auth::Pattern>(each.resource_pattern_type),
+                  .operation = static_cast<auth::Operation>(each.operation),
+                  .permission = static_cast<auth::Permission>(each.permission_type)});
   }
   alter_access(context, call,
                [reply = std::move(reply)](const proto::AlterAccessReply& made) mutable {
@@ -91,7 +95,7 @@ void create_acls(Context& context, const wire::CreateAclsRequest& request,
 
 void delete_acls(Context& context, const wire::DeleteAclsRequest& request,
                  Reply<wire::DeleteAclsResponse> reply) {
-  if (!context.node.gate->settings.has_authorizer) {
+  if (!context.node.access_control->settings.has_authorizer) {
     return reply({.filter_results = {request.filters.size(),
                                      {ErrorCode::kSecurityDisabled, kNoAuthorizer}}});
   }

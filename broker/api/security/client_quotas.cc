@@ -1,11 +1,12 @@
 // DescribeClientQuotas and AlterClientQuotas, versions 0-1 (KIP-546).
 #include <algorithm>
+#include <expected>
 #include <set>
 
-#include "broker/access/gate.h"
-#include "broker/api/alter_access.h"
+#include "broker/access/access_control.h"
 #include "broker/api/handlers.h"
 #include "broker/api/proto_values.h"
+#include "broker/api/security/alter_access.h"
 #include "broker/node/node.h"
 #include "common/wire/msg/alter_client_quotas_request.h"
 #include "common/wire/msg/alter_client_quotas_response.h"
@@ -28,16 +29,19 @@ wire::Error check_filter(const wire::DescribeClientQuotasRequest& filter) {
   std::set<std::string> types;
   for (const auto& each : filter.components) {
     if (each.entity_type.empty() || !types.insert(each.entity_type).second)
-      return {ErrorCode::kInvalidRequest, "A filter names each type of entity once."};
+      return {ErrorCode::kInvalidRequest, "A filter must not name an entity type more than once."};
     if (part_called(each.entity_type) == nullptr)
-      return {ErrorCode::kUnsupportedVersion, "An entity is a user, a client-id or an ip."};
+      return {ErrorCode::kUnsupportedVersion, "The entity type must be user, client-id or ip."};
     if (each.match_type < kExactName || each.match_type > kAnyName ||
         each.match.has_value() != (each.match_type == kExactName)) {
-      return {ErrorCode::kInvalidRequest, "A filter has a name exactly when it asks for one."};
+      return {
+          ErrorCode::kInvalidRequest,
+          "A filter component must have a valid match type, and a name only for an exact match."};
     }
   }
   if (types.contains("ip") && types.size() > 1)
-    return {ErrorCode::kInvalidRequest, "An ip stands alone."};
+    return {ErrorCode::kInvalidRequest,
+            "The entity type ip cannot be combined with user or client-id."};
   return {};
 }
 
@@ -52,29 +56,34 @@ bool passes(const wire::DescribeClientQuotasRequest& filter, auth::QuotaEntity e
   return !filter.strict || entity == auth::QuotaEntity();
 }
 
-// What is wrong with it; empty: nothing.
-std::string read_entry(const wire::AlterClientQuotasRequest::EntryData& entry,
-                       std::set<auth::QuotaEntity>& seen, proto::AlterAccessRequest::Change& to) {
+// Adds the quotas of `entry` to `to`. The error is the message for the client.
+std::expected<void, std::string> read_entry(const wire::AlterClientQuotasRequest::EntryData& entry,
+                                            std::set<auth::QuotaEntity>& seen,
+                                            proto::AlterAccessRequest::Change& to) {
   auth::QuotaEntity entity;
   for (const auto& each : entry.entity) {
     const auth::EntityPart* part = part_called(each.entity_type);
     if (part == nullptr || entity.*part->name)
-      return "An entity is a user, a client-id or an ip, each once.";
-    if (each.entity_name == "") return "A name is not empty.";
+      return std::unexpected(
+          "The entity type must be user, client-id or ip, and each may appear only once.");
+    if (each.entity_name == "") return std::unexpected("An entity name must not be empty.");
     entity.*part->name = each.entity_name.value_or("");
   }
-  if (!seen.insert(entity).second) return "The entity is named twice.";
+  if (!seen.insert(entity).second)
+    return std::unexpected("The entity appears more than once in the request.");
   std::set<std::string> keys;
   for (const auto& op : entry.ops) {
     const auto* key = std::ranges::find(auth::kQuotaKeys, op.key);
     if (key == auth::kQuotaKeys.end() && op.remove) continue;
-    if (key == auth::kQuotaKeys.end()) return "There is no quota " + op.key.substr(0, 100) + ".";
-    if (!keys.insert(op.key).second) return op.key + " is named twice.";
+    if (key == auth::kQuotaKeys.end())
+      return std::unexpected("Unknown quota key " + op.key.substr(0, 100) + ".");
+    if (!keys.insert(op.key).second)
+      return std::unexpected(op.key + " appears more than once in the request.");
     const auto kind = static_cast<auth::QuotaKind>(key - auth::kQuotaKeys.begin());
     *to.add_quotas() = meta::record_of(auth::QuotaKey{entity, kind},
                                        op.remove ? std::nullopt : std::optional(op.value));
   }
-  return "";
+  return {};
 }
 
 }  // namespace
@@ -87,7 +96,7 @@ void describe_client_quotas(Context& context, const wire::DescribeClientQuotasRe
   }
   wire::DescribeClientQuotasResponse response;
   auto& entries = response.entries.emplace();
-  const auto access = context.node.gate->access();
+  const auto access = context.node.access_control->access();
   const auth::QuotaEntity* last = nullptr;
   for (const auto& [key, value] : access->quotas) {
     if (!passes(request, key.entity)) continue;
@@ -116,8 +125,8 @@ void alter_client_quotas(Context& context, const wire::AlterClientQuotasRequest&
     for (const auto& each : entry.entity)
       out.entity.push_back({each.entity_type, each.entity_name});
     auto& change = *call.add_changes();
-    const std::string wrong = read_entry(entry, seen, change);
-    if (!wrong.empty()) refuse_change(change, ErrorCode::kInvalidRequest, wrong);
+    if (const auto read = read_entry(entry, seen, change); !read)
+      refuse_change(change, ErrorCode::kInvalidRequest, read.error());
   }
   alter_access(context, call,
                [response, reply = std::move(reply)](const proto::AlterAccessReply& made) mutable {

@@ -2,9 +2,9 @@
 //
 //   bool guard(Context& context, wire::XRequest& request, Reply<wire::XResponse>& reply);
 //
-// It runs before the handler. It takes out of the request what the caller may not do, and amends
-// the response with the refusals; or it answers itself and returns false. So a handler never sees
-// what is denied, and no answer tells whether that exists. This file has what guards share.
+// The guard runs before the handler. It either removes the denied items from the request and adds
+// their errors to the response, or it responds itself and returns false. So a handler never sees a
+// denied item, and no response reveals whether one exists. This file has what the guards share.
 #pragma once
 
 #include <vector>
@@ -19,7 +19,7 @@ inline constexpr auto kGroupDenied = wire::ErrorCode::kGroupAuthorizationFailed;
 inline constexpr auto kClusterDenied = wire::ErrorCode::kClusterAuthorizationFailed;
 inline constexpr auto kTransactionDenied = wire::ErrorCode::kTransactionalIdAuthorizationFailed;
 
-// The message is the code's own.
+// The message is the default one of the error code.
 template <class Result>
 Result& set_refusal(Result& to, wire::ErrorCode code) {
   if constexpr (requires { to.error_code; }) to.error_code = code;
@@ -34,18 +34,20 @@ bool deny(Reply<Response>& reply, wire::ErrorCode code, Response response = {}) 
   return false;
 }
 
-// Takes out the items for which `judge` has an error. `tell(response, item, error)` answers each.
+// Removes the items for which `error_of` returns an error, and has `add_result(response, item,
+// error)` add each to the response. It always returns true, so that a guard can return its result.
 template <class Item, class Response>
-bool sift(std::vector<Item>& items, Reply<Response>& reply, const auto& judge, auto tell) {
+bool remove_denied(std::vector<Item>& items, Reply<Response>& reply, const auto& error_of,
+                   auto add_result) {
   std::vector<std::pair<Item, wire::ErrorCode>> refused;
   std::erase_if(items, [&](const Item& item) {
-    const wire::ErrorCode error = judge(item);
+    const wire::ErrorCode error = error_of(item);
     if (error != wire::ErrorCode::kNone) refused.emplace_back(item, error);
     return error != wire::ErrorCode::kNone;
   });
   if (refused.empty()) return true;
-  reply.amend([refused = std::move(refused), tell](Response& response) {
-    for (const auto& [item, error] : refused) tell(response, item, error);
+  reply.amend([refused = std::move(refused), add_result](Response& response) {
+    for (const auto& [item, error] : refused) add_result(response, item, error);
   });
   return true;
 }
@@ -72,12 +74,12 @@ void add_refused(Results& results, const Topic& topic, wire::ErrorCode code) {
   }
 }
 
-// Of messages with topics that have partitions.
-bool sift_topics(auto& request, auto& reply, const auto& judge) {
-  return sift(request.topics, reply, judge,
-              [](auto& response, const auto& topic, wire::ErrorCode code) {
-                add_refused(response.topics, topic, code);
-              });
+// This serves requests that list topics with their partitions.
+bool remove_denied_topics(auto& request, auto& reply, const auto& error_of) {
+  return remove_denied(request.topics, reply, error_of,
+                       [](auto& response, const auto& topic, wire::ErrorCode code) {
+                         add_refused(response.topics, topic, code);
+                       });
 }
 
 inline auto by_name(const Permit& may) {

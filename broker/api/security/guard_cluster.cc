@@ -2,8 +2,8 @@
 #include <algorithm>
 #include <set>
 
-#include "broker/api/guard.h"
-#include "broker/api/permissions.h"
+#include "broker/api/security/guard.h"
+#include "broker/api/security/permissions.h"
 #include "common/wire/msg/add_raft_voter_request.h"
 #include "common/wire/msg/add_raft_voter_response.h"
 #include "common/wire/msg/alter_client_quotas_request.h"
@@ -49,14 +49,14 @@
 namespace broker::api {
 namespace {
 
-constexpr Permission kLooking{.api = "MoldauAdmin", .cluster = auth::Operation::kDescribe};
+constexpr Permission kReadOnlyAdmin{.api = "MoldauAdmin", .cluster = auth::Operation::kDescribe};
 
-bool only_looks(const wire::MoldauAdminRequest& request) {
+bool is_read_only(const wire::MoldauAdminRequest& request) {
   namespace methods = proto::methods;
-  constexpr std::string_view kLooks[] = {methods::kClusterHealth, methods::kDescribeQuorum,
-                                         methods::kListPartitionReassignments, methods::kMayRestart,
-                                         methods::kTraffic};
-  return std::ranges::count(kLooks, request.method) > 0;
+  constexpr std::string_view kReadOnlyMethods[] = {
+      methods::kClusterHealth, methods::kDescribeQuorum, methods::kListPartitionReassignments,
+      methods::kMayRestart, methods::kTraffic};
+  return std::ranges::count(kReadOnlyMethods, request.method) > 0;
 }
 
 }  // namespace
@@ -125,9 +125,9 @@ bool guard(Context& context, wire::MoldauRelocateRequest&,
 
 bool guard(Context& context, wire::MoldauAdminRequest& request,
            Reply<wire::MoldauAdminResponse>& reply) {
-  if (only_looks(request))
-    return Permit(context.caller, kLooking).cluster() || deny(reply, kClusterDenied);
-  // So that the audit log names the method.
+  if (is_read_only(request))
+    return Permit(context.caller, kReadOnlyAdmin).cluster() || deny(reply, kClusterDenied);
+  // The audit log names the method instead of the API.
   Permission row = *permission_of("MoldauAdmin");
   row.api = request.method;
   return Permit(context.caller, row).cluster() || deny(reply, kClusterDenied);

@@ -1,7 +1,7 @@
 // Guards of the APIs of groups.
 #include <algorithm>
 
-#include "broker/api/guard.h"
+#include "broker/api/security/guard.h"
 #include "broker/node/node.h"
 #include "common/meta/image.h"
 #include "common/wire/msg/consumer_group_describe_request.h"
@@ -38,8 +38,9 @@ using wire::ErrorCode;
 
 constexpr std::int16_t kOffsetsByIdSince = 10;
 
-// An unknown id is answered here: by the time of the handler it may be a denied topic's.
-ErrorCode judge_topic(const Context& context, const auto& topic) {
+// An unknown topic ID is answered here, because by the time the handler runs it may belong to a
+// denied topic.
+ErrorCode topic_error(const Context& context, const auto& topic) {
   if constexpr (requires { topic.topic_id; }) {
     if (context.version >= kOffsetsByIdSince && !context.may.everything()) {
       const auto known = context.node.image()->topic_ptr(topic.topic_id);
@@ -58,25 +59,26 @@ void add_no_offsets(auto& results, const auto& topic, ErrorCode code) {
   }
 }
 
-// `part(response)` is what answers `asked`.
-void sift_offsets(Context& context, auto& asked, Reply<wire::OffsetFetchResponse>& reply,
-                  auto part) {
+// `part(response)` returns the part of the response that belongs to `asked`.
+void remove_denied_offsets(Context& context, auto& asked, Reply<wire::OffsetFetchResponse>& reply,
+                           auto part) {
   if (!asked.topics) {
     return reply.amend([part, may = context.may](auto& response) {
       std::erase_if(part(response).topics,
                     [&](const auto& topic) { return !may.see_topic(topic.name); });
     });
   }
-  sift(
-      *asked.topics, reply, [&](const auto& topic) { return judge_topic(context, topic); },
+  remove_denied(
+      *asked.topics, reply, [&](const auto& topic) { return topic_error(context, topic); },
       [part](auto& response, const auto& topic, ErrorCode code) {
         if (part(response).error_code == ErrorCode::kNone)
           add_no_offsets(part(response).topics, topic, code);
       });
 }
 
-bool sift_groups(const Permit& may, std::vector<std::string>& ids, auto& reply, auto results) {
-  return sift(
+bool remove_denied_groups(const Permit& may, std::vector<std::string>& ids, auto& reply,
+                          auto results) {
+  return remove_denied(
       ids, reply, [&](const std::string& id) { return unless(may.group(id), kGroupDenied); },
       [results](auto& response, const std::string& id, ErrorCode code) {
         set_refusal((response.*results).emplace_back(), code).group_id = id;
@@ -108,39 +110,40 @@ bool guard(Context& context, wire::LeaveGroupRequest& request,
 bool guard(Context& context, wire::OffsetCommitRequest& request,
            Reply<wire::OffsetCommitResponse>& reply) {
   const bool allowed = context.may.group(request.group_id);
-  return sift_topics(request, reply, [&](const auto& topic) {
-    return allowed ? judge_topic(context, topic) : kGroupDenied;
+  return remove_denied_topics(request, reply, [&](const auto& topic) {
+    return allowed ? topic_error(context, topic) : kGroupDenied;
   });
 }
 
 bool guard(Context& context, wire::OffsetDeleteRequest& request,
            Reply<wire::OffsetDeleteResponse>& reply) {
   if (!context.may.group(request.group_id)) return deny(reply, kGroupDenied);
-  return sift(request.topics, reply, by_name(context.may),
-              [](auto& response, const auto& topic, ErrorCode code) {
-                if (response.error_code == ErrorCode::kNone)
-                  add_refused(response.topics, topic, code);
-              });
+  return remove_denied(request.topics, reply, by_name(context.may),
+                       [](auto& response, const auto& topic, ErrorCode code) {
+                         if (response.error_code == ErrorCode::kNone)
+                           add_refused(response.topics, topic, code);
+                       });
 }
 
 bool guard(Context& context, wire::OffsetFetchRequest& request,
            Reply<wire::OffsetFetchResponse>& reply) {
   if (context.may.everything()) return true;
   if (context.version >= 8) {
-    sift(
+    remove_denied(
         request.groups, reply,
         [&](const auto& group) { return unless(context.may.group(group.group_id), kGroupDenied); },
         [](auto& response, const auto& group, ErrorCode code) {
           set_refusal(response.groups.emplace_back(), code).group_id = group.group_id;
         });
     for (std::size_t i = 0; i < request.groups.size(); ++i) {
-      sift_offsets(context, request.groups[i], reply,
-                   [i](auto& response) -> auto& { return response.groups[i]; });
+      remove_denied_offsets(context, request.groups[i], reply,
+                            [i](auto& response) -> auto& { return response.groups[i]; });
     }
     return true;
   }
   if (context.may.group(request.group_id)) {
-    sift_offsets(context, request, reply, [](auto& response) -> auto& { return response; });
+    remove_denied_offsets(context, request, reply,
+                          [](auto& response) -> auto& { return response; });
     return true;
   }
   wire::OffsetFetchResponse response;
@@ -152,30 +155,31 @@ bool guard(Context& context, wire::OffsetFetchRequest& request,
 
 bool guard(Context& context, wire::FindCoordinatorRequest& request,
            Reply<wire::FindCoordinatorResponse>& reply) {
-  const auto judge = [&](const std::string& key) {
+  const auto error_of = [&](const std::string& key) {
     return request.key_type == 1 ? unless(context.may.transaction(key), kTransactionDenied)
                                  : unless(context.may.group(key), kGroupDenied);
   };
   if (context.version < 4) {
-    const ErrorCode code = judge(request.key);
+    const ErrorCode code = error_of(request.key);
     return code == ErrorCode::kNone || deny(reply, code, {.node_id = -1, .port = -1});
   }
-  return sift(request.coordinator_keys, reply, judge,
-              [](auto& response, const std::string& key, ErrorCode code) {
-                response.coordinators.push_back(
-                    {.key = key, .node_id = -1, .port = -1, .error_code = code});
-              });
+  return remove_denied(request.coordinator_keys, reply, error_of,
+                       [](auto& response, const std::string& key, ErrorCode code) {
+                         response.coordinators.push_back(
+                             {.key = key, .node_id = -1, .port = -1, .error_code = code});
+                       });
 }
 
 bool guard(Context& context, wire::DescribeGroupsRequest& request,
            Reply<wire::DescribeGroupsResponse>& reply) {
-  return sift_groups(context.may, request.groups, reply, &wire::DescribeGroupsResponse::groups);
+  return remove_denied_groups(context.may, request.groups, reply,
+                              &wire::DescribeGroupsResponse::groups);
 }
 
 bool guard(Context& context, wire::DeleteGroupsRequest& request,
            Reply<wire::DeleteGroupsResponse>& reply) {
-  return sift_groups(context.may, request.groups_names, reply,
-                     &wire::DeleteGroupsResponse::results);
+  return remove_denied_groups(context.may, request.groups_names, reply,
+                              &wire::DeleteGroupsResponse::results);
 }
 
 bool guard(Context& context, wire::ListGroupsRequest&, Reply<wire::ListGroupsResponse>& reply) {
@@ -208,12 +212,13 @@ bool guard(Context& context, wire::ConsumerGroupDescribeRequest& request,
     for (auto& group : response.groups) {
       if (std::ranges::all_of(group.members, hides_nothing)) continue;
       group = {.error_code = kTopicDenied,
-               .error_message = "The group reads a topic that this client may not describe.",
+               .error_message =
+                   "The group consumes a topic that this client is not authorized to describe.",
                .group_id = group.group_id};
     }
   });
-  return sift_groups(context.may, request.group_ids, reply,
-                     &wire::ConsumerGroupDescribeResponse::groups);
+  return remove_denied_groups(context.may, request.group_ids, reply,
+                              &wire::ConsumerGroupDescribeResponse::groups);
 }
 
 }  // namespace broker::api

@@ -1,5 +1,5 @@
 // Guards of the APIs of producer ids and transactions.
-#include "broker/api/guard.h"
+#include "broker/api/security/guard.h"
 #include "broker/node/node.h"
 #include "common/meta/image.h"
 #include "common/wire/msg/add_offsets_to_txn_request.h"
@@ -31,11 +31,11 @@ bool guard(Context& context, wire::InitProducerIdRequest& request,
   if (request.transactional_id)
     return context.may.transaction(*request.transactional_id) ||
            deny(reply, kTransactionDenied, {.producer_epoch = -1});
-  return context.caller.rights().writes_some_topic() || context.may.cluster() ||
+  return context.caller.permissions().writes_some_topic() || context.may.cluster() ||
          deny(reply, kClusterDenied, {.producer_epoch = -1});
 }
 
-// All partitions or none.
+// Either all partitions are added or none is.
 bool guard(Context& context, wire::AddPartitionsToTxnRequest& request,
            Reply<wire::AddPartitionsToTxnResponse>& reply) {
   if (context.version >= 4) return context.may.act_as_broker() || deny(reply, kClusterDenied);
@@ -77,7 +77,7 @@ bool guard(Context& context, wire::TxnOffsetCommitRequest& request,
   const ErrorCode of_all = context.may.transaction(request.transactional_id)
                                ? unless(context.may.group(request.group_id), kGroupDenied)
                                : kTransactionDenied;
-  return sift_topics(request, reply, [&](const auto& topic) {
+  return remove_denied_topics(request, reply, [&](const auto& topic) {
     return of_all != ErrorCode::kNone ? of_all : by_name(context.may)(topic);
   });
 }
@@ -101,7 +101,7 @@ bool guard(Context& context, wire::DescribeTransactionsRequest& request,
     for (auto& each : response.transaction_states)
       std::erase_if(each.topics, [&](const auto& topic) { return !may.see_topic(topic.topic); });
   });
-  return sift(
+  return remove_denied(
       request.transactional_ids, reply,
       [&](const std::string& id) {
         return unless(context.may.transaction(id), kTransactionDenied);

@@ -1,9 +1,9 @@
-#include "broker/api/permit.h"
+#include "broker/api/security/permit.h"
 
 namespace broker::api {
 namespace {
 
-// What there is to do with each.
+// These masks have a bit for each operation that applies to the resource type.
 constexpr std::int32_t kTopicOperations = 0b1101'1111'1000;
 constexpr std::int32_t kClusterOperations = 0b1'1111'1010'0000;
 constexpr std::int32_t kGroupOperations = 0b1101'0100'1000;
@@ -12,38 +12,43 @@ constexpr std::int32_t kGroupOperations = 0b1101'0100'1000;
 
 bool Permit::topic_or_cluster(std::string_view name) const {
   if (!whole_cluster()) return topic(name);
-  if (row_->changes) tell(true, row_->topic, auth::Resource::kTopic, name);
+  if (row_->changes) audit(true, row_->topic, auth::Resource::kTopic, name);
   return true;
 }
 
 bool Permit::act_as_broker(std::optional<std::int32_t> id) const {
   if (caller_->is_broker(id)) return true;
-  caller_->audit_denial(
-      {{"api", std::string(row_->api)},
-       {"operation", "ClusterAction"},
-       {"why", id ? "it is not broker " + std::to_string(*id) : "it is no broker"}});
+  caller_->audit_denial({{"api", std::string(row_->api)},
+                         {"operation", "ClusterAction"},
+                         {"why", id ? "the client is not broker " + std::to_string(*id)
+                                    : "the client is not a broker"}});
   return false;
 }
 
 std::int32_t Permit::topic_operations(std::string_view name) const {
-  return kTopicOperations & caller_->rights().on(auth::Resource::kTopic, name);
+  return kTopicOperations & caller_->permissions().on(auth::Resource::kTopic, name);
 }
 std::int32_t Permit::group_operations(std::string_view name) const {
-  return kGroupOperations & caller_->rights().on(auth::Resource::kGroup, name);
+  return kGroupOperations & caller_->permissions().on(auth::Resource::kGroup, name);
 }
 std::int32_t Permit::cluster_operations() const {
   if (!see(auth::Resource::kCluster, auth::kClusterName)) return 0;
-  return kClusterOperations & caller_->rights().on(auth::Resource::kCluster, auth::kClusterName);
+  return kClusterOperations &
+         caller_->permissions().on(auth::Resource::kCluster, auth::kClusterName);
 }
 
-void Permit::tell(bool allowed, auth::Operation operation, auth::Resource resource,
-                  std::string_view name) const {
+void Permit::audit(bool allowed, auth::Operation operation, auth::Resource resource,
+                   std::string_view name) const {
   base::Diag::Details details{
       {"api", std::string(row_->api)},
       {"operation", std::string(auth::name(operation))},
       {"resource", std::string(auth::name(resource)) + ":" + std::string(name)}};
-  if (!allowed) return caller_->audit_denial(std::move(details));
-  caller_->audit(base::Diag::Level::kInfo, "change allowed", std::move(details));
+  if (allowed)
+    return caller_->audit(base::Diag::Level::kInfo, "change allowed", std::move(details));
+  details.emplace_back("why", caller_->permissions().is_denied(operation, resource, name)
+                                  ? "an ACL denies it"
+                                  : "no ACL allows it");
+  caller_->audit_denial(std::move(details));
 }
 
 }  // namespace broker::api

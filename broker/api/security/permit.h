@@ -1,5 +1,5 @@
-// What the caller may do with the request at hand, by its API's row in permissions.h. A copy is
-// good on the connection's reactor for as long as the request's reply is pending.
+// Authorizes the current request by its API's row in permissions.h. A copy stays valid on the
+// connection's reactor for as long as the request's reply is pending.
 #pragma once
 
 #include <string_view>
@@ -15,7 +15,7 @@ struct Permission {
   auth::Operation group{};
   auth::Operation transaction{};
   auth::Operation cluster{};
-  bool changes = false;  // what is allowed goes to the audit log too
+  bool changes = false;  // If this is set, allowed requests are audited too.
   std::string_view note;
 };
 
@@ -23,7 +23,7 @@ class Permit {
  public:
   Permit(const Caller& caller, const Permission& row) : caller_(&caller), row_(&row) {}
 
-  // A refusal goes to the audit log.
+  // These checks write a denial to the audit log.
   bool topic(std::string_view name) const {
     return check(row_->topic, auth::Resource::kTopic, name);
   }
@@ -39,28 +39,29 @@ class Permit {
   bool topic_or_cluster(std::string_view name) const;
   bool act_as_broker(std::optional<std::int32_t> id = std::nullopt) const;
 
-  // These are quiet.
-  bool everything() const { return caller_->rights().is_unlimited(); }
+  // These checks write nothing to the audit log.
+  bool everything() const { return caller_->permissions().is_unlimited(); }
   bool whole_cluster() const {
-    return caller_->rights().allows(row_->cluster, auth::Resource::kCluster, auth::kClusterName);
+    return caller_->permissions().allows(row_->cluster, auth::Resource::kCluster,
+                                         auth::kClusterName);
   }
   bool see(auth::Resource resource, std::string_view name) const {
-    return caller_->rights().allows(auth::Operation::kDescribe, resource, name);
+    return caller_->permissions().allows(auth::Operation::kDescribe, resource, name);
   }
   bool see_topic(std::string_view name) const { return see(auth::Resource::kTopic, name); }
-  // For the fields AuthorizedOperations.
+  // These return the values of the AuthorizedOperations fields.
   std::int32_t topic_operations(std::string_view name) const;
   std::int32_t group_operations(std::string_view name) const;
   std::int32_t cluster_operations() const;
 
  private:
   bool check(auth::Operation operation, auth::Resource resource, std::string_view name) const {
-    const bool allowed = caller_->rights().allows(operation, resource, name);
-    if (!allowed || row_->changes) tell(allowed, operation, resource, name);
+    const bool allowed = caller_->permissions().allows(operation, resource, name);
+    if (!allowed || row_->changes) audit(allowed, operation, resource, name);
     return allowed;
   }
-  void tell(bool allowed, auth::Operation operation, auth::Resource resource,
-            std::string_view name) const;
+  void audit(bool allowed, auth::Operation operation, auth::Resource resource,
+             std::string_view name) const;
 
   const Caller* caller_;
   const Permission* row_;
