@@ -1,5 +1,7 @@
 #include "broker/fetch/fetch_session.h"
 
+#include <algorithm>
+
 namespace broker {
 namespace {
 
@@ -8,18 +10,46 @@ constexpr std::int32_t kFinalEpoch = -1;
 // As long as Kafka spares a session by default.
 constexpr base::Duration kIdleFor = std::chrono::minutes(2);
 
+// No topic has a longer name.
+constexpr std::size_t kNameBytesMax = 249;
+// What a shared name takes beside its text.
+constexpr std::size_t kNameOverheadBytes = 64;
+
+bool has_impossible_name(const wire::FetchRequest& request) {
+  return std::ranges::any_of(request.topics,
+                             [](const auto& topic) { return topic.topic.size() > kNameBytesMax; });
+}
+
+// Each target may have come with a request of its own, and so with its own copy of the name.
+std::size_t bytes_of(const FetchKey& key) {
+  const std::size_t name_bytes = key.topic.text().size();
+  return kFetchTargetBytes + (key.topic_id.is_zero() ? kNameOverheadBytes + name_bytes : 0);
+}
+
+template <class Topic>
+FetchKey key_of(const Topic& topic, bool by_id) {
+  return by_id ? FetchKey{.topic_id = topic.topic_id} : FetchKey{.topic = FetchName(topic.topic)};
+}
+
+// What a session for the request takes at most, so that none is built in vain.
+std::size_t session_bytes_max(const wire::FetchRequest& request, bool by_id) {
+  // A hash table doubles, and starts with a few buckets.
+  constexpr std::size_t kBucketBytesPerTarget = 3 * sizeof(void*);
+  std::size_t bytes = sizeof(FetchSession) + 16 * sizeof(void*);
+  for (const auto& topic : request.topics) {
+    bytes += topic.partitions.size() * (bytes_of(key_of(topic, by_id)) + kBucketBytesPerTarget);
+  }
+  return bytes;
+}
+
 // Visits every partition of a request as a target.
 template <class Visit>
 void each_target(const wire::FetchRequest& request, bool by_id, Visit visit) {
   for (const auto& topic : request.topics) {
+    const FetchKey key = key_of(topic, by_id);
     for (const auto& partition : topic.partitions) {
-      FetchTarget target;
+      FetchTarget target{.key = key};
       target.key.partition = partition.partition;
-      if (by_id) {
-        target.key.topic_id = topic.topic_id;
-      } else {
-        target.key.topic = topic.topic;
-      }
       target.fetch_offset = partition.fetch_offset;
       target.leader_epoch = partition.current_leader_epoch;
       target.last_fetched_epoch = partition.last_fetched_epoch;
@@ -35,7 +65,7 @@ void each_target(const wire::FetchRequest& request, bool by_id, Visit visit) {
 
 std::size_t FetchSession::KeyHash::operator()(const FetchKey& key) const {
   const std::size_t topic =
-      key.topic_id.high ^ (key.topic_id.low * 31) ^ std::hash<std::string>{}(key.topic);
+      key.topic_id.high ^ (key.topic_id.low * 31) ^ std::hash<std::string_view>{}(key.topic.text());
   return topic * 0x9e3779b97f4a7c15ULL + static_cast<std::size_t>(key.partition);
 }
 
@@ -43,6 +73,7 @@ void FetchSession::put(FetchTarget target) {
   auto found = index_.find(target.key);
   if (found == index_.end()) {
     FetchKey key = target.key;
+    target_bytes_ += bytes_of(key);
     targets_.push_back(std::move(target));
     index_.emplace(std::move(key), std::prev(targets_.end()));
     return;
@@ -59,8 +90,14 @@ void FetchSession::put(FetchTarget target) {
 void FetchSession::forget(const FetchKey& key) {
   auto found = index_.find(key);
   if (found == index_.end()) return;
+  target_bytes_ -= bytes_of(key);
   targets_.erase(found->second);
   index_.erase(found);
+}
+
+// The index keeps its buckets when targets are forgotten.
+std::size_t FetchSession::size_bytes() const {
+  return sizeof(FetchSession) + target_bytes_ + index_.bucket_count() * sizeof(void*);
 }
 
 void FetchSession::move_to_back(const FetchKey& key) {
@@ -69,43 +106,57 @@ void FetchSession::move_to_back(const FetchKey& key) {
 }
 
 FetchPlan FetchSessions::begin(const wire::FetchRequest& request, std::int16_t version,
-                               base::Instant now) {
+                               base::Instant now, bool is_follower) {
   const bool by_id = version >= 13;
-  if (request.session_epoch == kInitialEpoch || request.session_epoch == kFinalEpoch) {
-    drop(request.session_id);
-    return begin_full(request, by_id, request.session_epoch == kInitialEpoch, now);
+  if (request.session_epoch != kInitialEpoch && request.session_epoch != kFinalEpoch) {
+    return go_on(request, by_id, now);
   }
-  return go_on(request, by_id, now);
+  drop(request.session_id);
+  FetchPlan plan;
+  if (request.session_epoch == kInitialEpoch) plan.session = open(request, by_id, is_follower, now);
+  if (plan.session == nullptr) {
+    each_target(request, by_id,
+                [&](FetchTarget target) { plan.targets.push_back(std::move(target)); });
+  }
+  return plan;
 }
 
-bool FetchSessions::has_room(base::Instant now) {
-  if (sessions_.size() < sessions_max_) return true;
-  if (sessions_max_ == 0) return false;
-  const auto oldest = sessions_.find(recency_.front());
-  if (now - oldest->second->used_at_ < kIdleFor) return false;
-  drop(oldest->first);
+// Drops other sessions only if that makes enough room.
+bool FetchSessions::make_room(Room wanted, const FetchSession& owner, base::Instant now) {
+  Room needed{sessions_.size() + wanted.sessions, bytes_ + wanted.bytes};
+  const auto fits = [&] { return needed.sessions <= sessions_max_ && needed.bytes <= bytes_max_; };
+  std::vector<std::int32_t> dropped;
+  for (auto id = recency_.begin(); id != recency_.end() && !fits(); ++id) {
+    const FetchSession& other = *sessions_.at(*id);
+    const bool is_idle = now - other.used_at_ >= kIdleFor;
+    if (!is_idle && !owner.is_follower_) break;
+    if (!is_idle && other.is_follower_) continue;
+    dropped.push_back(*id);
+    --needed.sessions;
+    needed.bytes -= other.size_bytes();
+  }
+  if (!fits()) return false;
+  for (const std::int32_t id : dropped) drop(id);
   return true;
 }
 
-FetchPlan FetchSessions::begin_full(const wire::FetchRequest& request, bool by_id, bool keep,
-                                    base::Instant now) {
-  FetchPlan plan;
-  if (!keep || !has_room(now)) {
-    each_target(request, by_id,
-                [&](FetchTarget target) { plan.targets.push_back(std::move(target)); });
-    return plan;
-  }
+std::shared_ptr<FetchSession> FetchSessions::open(const wire::FetchRequest& request, bool by_id,
+                                                  bool is_follower, base::Instant now) {
+  if (has_impossible_name(request)) return nullptr;
   auto session = std::make_shared<FetchSession>();
+  session->by_id_ = by_id;
+  session->is_follower_ = is_follower;
+  session->used_at_ = now;
+  if (!make_room({.sessions = 1, .bytes = session_bytes_max(request, by_id)}, *session, now))
+    return nullptr;
+  each_target(request, by_id, [&](FetchTarget target) { session->put(std::move(target)); });
   do {
     session->id_ = static_cast<std::int32_t>(random_.below(0x7fffffff)) + 1;
   } while (sessions_.contains(session->id_));
-  session->by_id_ = by_id;
-  session->used_at_ = now;
-  each_target(request, by_id, [&](FetchTarget target) { session->put(std::move(target)); });
   session->recency_ = recency_.insert(recency_.end(), session->id_);
   sessions_.emplace(session->id_, session);
-  plan.session = std::move(session);
-  return plan;
+  bytes_ += session->size_bytes();
+  return session;
 }
 
 FetchPlan FetchSessions::go_on(const wire::FetchRequest& request, bool by_id, base::Instant now) {
@@ -128,13 +179,25 @@ FetchPlan FetchSessions::go_on(const wire::FetchRequest& request, bool by_id, ba
   session.next_epoch_ = session.next_epoch_ == 0x7fffffff ? 1 : session.next_epoch_ + 1;
   recency_.splice(recency_.end(), recency_, session.recency_);
   session.used_at_ = now;
+  bytes_ -= session.size_bytes();
   for (const auto& topic : request.forgotten_topics_data) {
+    if (topic.topic.size() > kNameBytesMax) continue;
+    FetchKey key = key_of(topic, by_id);
     for (const std::int32_t partition : topic.partitions) {
-      session.forget(by_id ? FetchKey{topic.topic_id, {}, partition}
-                           : FetchKey{{}, topic.topic, partition});
+      key.partition = partition;
+      session.forget(key);
     }
   }
-  each_target(request, by_id, [&](FetchTarget target) { session.put(std::move(target)); });
+  const bool may_keep = !has_impossible_name(request);
+  if (may_keep)
+    each_target(request, by_id, [&](FetchTarget target) { session.put(std::move(target)); });
+  bytes_ += session.size_bytes();
+  if (!may_keep || !make_room({}, session, now)) {
+    // The client starts again with a full request.
+    drop(request.session_id);
+    plan.error = wire::ErrorCode::kFetchSessionIdNotFound;
+    return plan;
+  }
   plan.session = found->second;
   plan.incremental = true;
   return plan;
@@ -143,6 +206,7 @@ FetchPlan FetchSessions::go_on(const wire::FetchRequest& request, bool by_id, ba
 void FetchSessions::drop(std::int32_t id) {
   auto found = sessions_.find(id);
   if (found == sessions_.end()) return;
+  bytes_ -= found->second->size_bytes();
   recency_.erase(found->second->recency_);
   sessions_.erase(found);
 }

@@ -7,6 +7,7 @@
 #include <list>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <unordered_map>
 #include <vector>
 
@@ -18,11 +19,28 @@
 
 namespace broker {
 
+// A topic's name, which all of its partitions in a request share.
+class FetchName {
+ public:
+  FetchName() = default;
+  explicit FetchName(const std::string& text) : text_(std::make_shared<const std::string>(text)) {}
+  std::string_view text() const { return text_ ? std::string_view(*text_) : std::string_view(); }
+  friend bool operator==(const FetchName& a, const FetchName& b) {
+    return a.text_ == b.text_ || a.text() == b.text();
+  }
+
+ private:
+  std::shared_ptr<const std::string> text_;
+};
+
 // A partition of a topic as requests name it: by id from v13 on, by name before.
 struct FetchKey {
   base::Uuid topic_id;
-  std::string topic;
+  FetchName topic;
   std::int32_t partition = 0;
+  bool is_same_topic(const FetchKey& other) const {
+    return topic_id == other.topic_id && topic == other.topic;
+  }
   friend bool operator==(const FetchKey&, const FetchKey&) = default;
 };
 
@@ -43,6 +61,12 @@ struct FetchTarget {
   std::int64_t told_log_start = -1;
 };
 
+// What a target takes in a session's list and index, without its name.
+inline constexpr std::size_t kFetchTargetBytes = 256;
+// All sessions of one reactor, which is about 120,000 partitions. A fetch that finds no room is
+// served without a session.
+inline constexpr std::size_t kFetchSessionBytesMax = 32 << 20;
+
 class FetchSession {
  public:
   std::int32_t id() const { return id_; }
@@ -60,10 +84,13 @@ class FetchSession {
   };
   void put(FetchTarget target);
   void forget(const FetchKey& key);
+  std::size_t size_bytes() const;
 
   std::int32_t id_ = 0;
   std::int32_t next_epoch_ = 1;
   bool by_id_ = false;
+  bool is_follower_ = false;
+  std::size_t target_bytes_ = 0;
   std::list<FetchTarget> targets_;
   std::unordered_map<FetchKey, std::list<FetchTarget>::iterator, KeyHash> index_;
   std::list<std::int32_t>::iterator recency_;
@@ -80,22 +107,33 @@ struct FetchPlan {
 
 class FetchSessions {
  public:
-  // Ids are drawn from `random`; at most `sessions_max` are kept. One that nobody has used for two
-  // minutes makes room for another.
-  FetchSessions(std::size_t sessions_max, base::Random random)
-      : sessions_max_(sessions_max), random_(random) {}
+  // Ids are drawn from `random`; at most `sessions_max` are kept, of `bytes_max` together. One that
+  // nobody has used for two minutes makes room for another.
+  FetchSessions(std::size_t sessions_max, base::Random random,
+                std::size_t bytes_max = kFetchSessionBytesMax)
+      : sessions_max_(sessions_max), bytes_max_(bytes_max), random_(random) {}
 
-  // One that is in use keeps its place: when there is none left, others are served without.
-  FetchPlan begin(const wire::FetchRequest& request, std::int16_t version, base::Instant now);
+  // One that is in use keeps its place, except that a consumer's gives way to a follower's. A full
+  // request that finds no room is served without a session; a session that outgrows it is dropped.
+  FetchPlan begin(const wire::FetchRequest& request, std::int16_t version, base::Instant now,
+                  bool is_follower = false);
   void drop(std::int32_t id);
   std::size_t size() const { return sessions_.size(); }
+  std::size_t size_bytes() const { return bytes_; }
 
  private:
-  FetchPlan begin_full(const wire::FetchRequest& request, bool by_id, bool keep, base::Instant now);
+  std::shared_ptr<FetchSession> open(const wire::FetchRequest& request, bool by_id,
+                                     bool is_follower, base::Instant now);
   FetchPlan go_on(const wire::FetchRequest& request, bool by_id, base::Instant now);
-  bool has_room(base::Instant now);
+  struct Room {
+    std::size_t sessions = 0;
+    std::size_t bytes = 0;
+  };
+  bool make_room(Room wanted, const FetchSession& owner, base::Instant now);
 
   std::size_t sessions_max_;
+  std::size_t bytes_max_;
+  std::size_t bytes_ = 0;
   base::Random random_;
   std::unordered_map<std::int32_t, std::shared_ptr<FetchSession>> sessions_;
   std::list<std::int32_t> recency_;  // least recently used first

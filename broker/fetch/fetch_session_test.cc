@@ -25,7 +25,8 @@ wire::FetchRequest request_for(std::int32_t session, std::int32_t epoch,
 
 std::vector<std::pair<std::string, std::int64_t>> targets_of(FetchSession& session) {
   std::vector<std::pair<std::string, std::int64_t>> out;
-  for (auto& target : session.targets()) out.emplace_back(target.key.topic, target.fetch_offset);
+  for (auto& target : session.targets())
+    out.emplace_back(target.key.topic.text(), target.fetch_offset);
   return out;
 }
 
@@ -45,7 +46,7 @@ TEST(FetchSessions, RemembersUpdatesAndForgets) {
   plan = sessions.begin(next, 12, kNow);
   EXPECT_TRUE(plan.incremental);
   EXPECT_EQ(targets_of(*plan.session), (Targets{{"b", 5}, {"c", 7}}));
-  plan.session->move_to_back({{}, "b", 0});
+  plan.session->move_to_back({{}, FetchName("b"), 0});
   plan = sessions.begin(request_for(id, 2, {}), 12, kNow);
   EXPECT_EQ(targets_of(*plan.session), (Targets{{"c", 7}, {"b", 5}}));
 }
@@ -84,6 +85,56 @@ TEST(FetchSessions, SparesWhatIsInUse) {
   EXPECT_EQ(sessions.begin(request_for(second, 1, {}), 12, later).error,
             ErrorCode::kFetchSessionIdNotFound);
   EXPECT_EQ(sessions.begin(request_for(first, 2, {}), 12, later).error, ErrorCode::kNone);
+}
+
+wire::FetchRequest wide_request(std::int32_t session, std::int32_t epoch, const std::string& name) {
+  auto request = request_for(session, epoch, {{name, 0}});
+  for (std::int32_t i = 1; i < 100; ++i) request.topics[0].partitions.push_back({.partition = i});
+  return request;
+}
+// Room for two sessions of such a request.
+constexpr std::size_t kRoomForTwo = 80'000;
+
+// Goal: the cache is bounded in bytes, also when a session grows, and dropped sessions give all of
+// theirs back. Method: three wide sessions, and then more partitions for the first.
+TEST(FetchSessions, AreBoundedInBytes) {
+  FetchSessions sessions(10, base::Random(1), kRoomForTwo);
+  const auto first = sessions.begin(wide_request(0, 0, "a"), 12, kNow).session->id();
+  const auto second = sessions.begin(wide_request(0, 0, "b"), 12, kNow).session->id();
+  const auto refused = sessions.begin(wide_request(0, 0, "c"), 12, kNow);
+  EXPECT_EQ(refused.session, nullptr);
+  EXPECT_EQ(refused.targets.size(), 100u);
+  EXPECT_EQ(sessions.begin(wide_request(first, 1, "a"), 12, kNow).error, ErrorCode::kNone);
+  EXPECT_EQ(sessions.begin(wide_request(first, 2, "c"), 12, kNow).error,
+            ErrorCode::kFetchSessionIdNotFound);
+  EXPECT_EQ(sessions.size(), 1u);
+  sessions.drop(second);
+  EXPECT_EQ(sessions.size_bytes(), 0u);
+}
+
+// Goal: consumers cannot keep followers from having sessions. Method: a full cache, and three
+// followers of which two fit.
+TEST(FetchSessions, OfConsumersGiveWayToFollowers) {
+  FetchSessions sessions(10, base::Random(1), kRoomForTwo);
+  for (const char* name : {"a", "b"}) sessions.begin(wide_request(0, 0, name), 12, kNow);
+  EXPECT_NE(sessions.begin(wide_request(0, 0, "c"), 12, kNow, true).session, nullptr);
+  EXPECT_NE(sessions.begin(wide_request(0, 0, "d"), 12, kNow, true).session, nullptr);
+  EXPECT_EQ(sessions.begin(wide_request(0, 0, "e"), 12, kNow, true).session, nullptr);
+  EXPECT_EQ(sessions.size(), 2u);
+}
+
+// Goal: a name that no topic can have is neither copied for each partition nor kept.
+TEST(FetchSessions, KeepNoImpossibleName) {
+  FetchSessions sessions(10, base::Random(1));
+  const std::string name(30'000, 'x');
+  const auto plan = sessions.begin(wide_request(0, 0, name), 12, kNow);
+  ASSERT_EQ(plan.targets.size(), 100u);
+  EXPECT_EQ(plan.targets.front().key.topic.text().data(),
+            plan.targets.back().key.topic.text().data());
+  const auto id = sessions.begin(wide_request(0, 0, "a"), 12, kNow).session->id();
+  EXPECT_EQ(sessions.begin(wide_request(id, 1, name), 12, kNow).error,
+            ErrorCode::kFetchSessionIdNotFound);
+  EXPECT_EQ(sessions.size_bytes(), 0u);
 }
 
 }  // namespace

@@ -1,12 +1,13 @@
-#include "broker/api/fetch.h"
+#include "broker/api/records/fetch.h"
 
 #include <algorithm>
 #include <array>
+#include <set>
+#include <string_view>
+#include <utility>
 
-#include "broker/api/leader_hints.h"
 #include "broker/hosting/partition_table.h"
 #include "broker/limits.h"
-#include "broker/node/stats.h"
 #include "broker/partition/replication_throttle.h"
 #include "common/config/security_config.h"
 
@@ -21,6 +22,10 @@ constexpr std::uint64_t kProbedBytes = 64 << 10;
 constexpr std::uint32_t kWarmUpsMax = 4;
 // At least, so that what may be sent is worth an answer.
 constexpr base::Duration kThrottlePause = std::chrono::milliseconds(10);
+// A connection is not read while its fetch waits, so a client that has closed it is noticed only
+// after the response. One that is still there gets an empty response and fetches again.
+constexpr std::int32_t kWaitMsMax = 60'000;
+constexpr base::Duration kLongWait = std::chrono::seconds(10);
 
 bool is_cached(const io::FileSlice& slice) {
   std::array<std::byte, 1> probe;
@@ -55,8 +60,10 @@ std::vector<base::BrokerId> brokers_in(const std::string& rack, const meta::Imag
 }  // namespace
 
 void fetch(Context& context, const wire::FetchRequest& request, Reply<wire::FetchResponse> reply) {
-  FetchPlan plan = context.reactor.fetch_sessions->begin(request, context.version,
-                                                         context.reactor.executor.now());
+  const auto follower = follower_of(context, request);
+  FetchPlan plan = context.reactor.fetch_sessions->begin(
+      request, context.version, context.reactor.executor.now(),
+      follower && context.caller.is_broker(follower->id.value()));
   if (plan.error != ErrorCode::kNone) {
     wire::FetchResponse response;
     response.error_code = plan.error;
@@ -72,7 +79,7 @@ FetchOperation::FetchOperation(Context& context, const wire::FetchRequest& reque
       plan_(std::move(plan)),
       reply_(std::move(reply)),
       deadline_(context.reactor.executor.now() +
-                std::chrono::milliseconds(std::max(0, request.max_wait_ms))),
+                std::chrono::milliseconds(std::clamp(request.max_wait_ms, 0, kWaitMsMax))),
       bytes_max_(std::clamp<std::int64_t>(
           request.max_bytes, 0,
           std::min<std::int64_t>(limits::kFetchBytesMax, context.node.config.fetch_max_bytes))),
@@ -104,6 +111,7 @@ FetchOperation::FetchOperation(Context& context, const wire::FetchRequest& reque
 
 void FetchOperation::start() {
   resolve(*node_.partitions->snapshot());
+  fold_repeated_partitions();
   timer_.on_fire([this] {
     auto self = shared_from_this();
     if (reactor_.executor.now() < deadline_) return run();
@@ -113,26 +121,70 @@ void FetchOperation::start() {
   run();
 }
 
+// Each topic is looked up and authorized once for a run of its partitions, and is denied only once.
 void FetchOperation::resolve(const PartitionTable::Snapshot& table) {
+  std::set<std::string_view> denied_names;
+  const auto is_allowed = [&](std::string_view name) {
+    if (denied_names.contains(name)) return false;
+    if (may_.topic(name)) return true;
+    denied_names.insert(name);
+    return false;
+  };
+  const FetchKey* last = nullptr;
+  const TopicPartitions* topic = nullptr;
+  bool is_denied = false;
   for (auto& item : items_) {
     const FetchKey& key = item.target->key;
-    const TopicPartitions* topic = by_id_ ? table.find(key.topic_id) : table.find(key.topic);
-    const bool has_name = !by_id_ || topic != nullptr;
-    if (follower_ ? is_impostor_ : has_name && !may_.topic(by_id_ ? topic->name : key.topic)) {
+    if (last == nullptr || !key.is_same_topic(*last)) {
+      topic = by_id_ ? table.find(key.topic_id) : table.find(key.topic.text());
+      const bool has_name = !by_id_ || topic != nullptr;
+      is_denied = follower_ ? is_impostor_
+                            : has_name && !is_allowed(by_id_ ? std::string_view(topic->name)
+                                                             : key.topic.text());
+    }
+    last = &key;
+    if (is_denied) {
       item.error = ErrorCode::kTopicAuthorizationFailed;
-      continue;
-    }
-    if (topic == nullptr) {
+    } else if (topic == nullptr) {
       item.error = by_id_ ? ErrorCode::kUnknownTopicId : ErrorCode::kUnknownTopicOrPartition;
-      continue;
-    }
-    if (key.partition < 0 || static_cast<std::size_t>(key.partition) >= topic->partitions.size()) {
+    } else if (key.partition < 0 || key.partition >= std::ssize(topic->partitions)) {
       item.error = ErrorCode::kUnknownTopicOrPartition;
-      continue;
+    } else {
+      item.partition = topic->partitions[static_cast<std::size_t>(key.partition)];
+      if (item.partition == nullptr) item.error = ErrorCode::kNotLeaderOrFollower;
     }
-    item.partition = topic->partitions[static_cast<std::size_t>(key.partition)];
-    if (item.partition == nullptr) item.error = ErrorCode::kNotLeaderOrFollower;
   }
+}
+
+// Each repeat would get its own list of aborted transactions. As in Kafka, the last one counts, in
+// the place of the first. A session has no repeats.
+void FetchOperation::fold_repeated_partitions() {
+  if (plan_.session || items_.size() < 2) return;
+  std::vector<std::pair<std::uintptr_t, std::size_t>> places;
+  places.reserve(items_.size());
+  for (std::size_t i = 0; i < items_.size(); ++i) {
+    if (items_[i].partition == nullptr) continue;
+    places.emplace_back(reinterpret_cast<std::uintptr_t>(items_[i].partition.get()), i);
+  }
+  std::ranges::sort(places);
+  for (std::size_t i = places.size(); i > 1; --i) {
+    if (places[i - 2].first != places[i - 1].first) continue;
+    items_[places[i - 2].second].target =
+        std::exchange(items_[places[i - 1].second].target, nullptr);
+  }
+  std::erase_if(items_, [](const Item& item) { return item.target == nullptr; });
+}
+
+// A large or long wait ends with its connection; any other is not worth the bookkeeping.
+void FetchOperation::count_wait() {
+  const std::size_t bytes =
+      sizeof(*this) + (items_.capacity() * (sizeof(Item) + kFetchTargetBytes));
+  if (bytes < limits::kInFlightStepBytes && deadline_ - reactor_.executor.now() < kLongWait) {
+    return reply_.hold(bytes);
+  }
+  reply_.hold(bytes, [weak = weak_from_this()] {
+    if (const auto self = weak.lock()) self->stop_waiting();
+  });
 }
 
 // The session has gone on with another request: the targets may be gone.
@@ -209,7 +261,7 @@ void FetchOperation::run() {
   read();
   if (!enough() && reactor_.executor.now() < deadline_) {
     park();
-    if (parked_) return;
+    if (parked_) return count_wait();
     // More became visible between the read and the wait, or was there beyond the limits: what can
     // be had now is the answer.
     read();
@@ -249,6 +301,12 @@ void FetchOperation::park() {
     item.waiting = true;
   }
   if (!timer_.is_set()) reactor_.executor.timers().set(timer_, wake_at);
+  // The partitions that it waits for own the operation. If all are throttled there are none, so the
+  // reactor keeps it until its timer has fired.
+  if (std::ranges::none_of(items_, &Item::waiting)) {
+    reactor_.after(timer_.deadline() - reactor_.executor.now() + kThrottlePause,
+                   [self = shared_from_this()] {});
+  }
 }
 
 void FetchOperation::on_partition_event(std::uint64_t tag, ErrorCode) {
@@ -285,104 +343,6 @@ bool FetchOperation::warm_up() {
         self->finish();
       });
   return false;
-}
-
-bool FetchOperation::worth_telling(const Item& item) const {
-  if (!plan_.incremental || !item.target->told) return true;
-  const ReadAnswer& answer = item.answer;
-  return answer.slice.has_value() || answer.error != ErrorCode::kNone ||
-         answer.diverging.has_value() || answer.read_there.has_value() ||
-         answer.high_watermark.value() != item.target->told_high_watermark ||
-         answer.last_stable.value() != item.target->told_last_stable ||
-         answer.log_start.value() != item.target->told_log_start;
-}
-
-// Over its quota a consumer gets nothing, and that is not counted (KIP-219).
-bool FetchOperation::is_held_back() {
-  if (!quota_ || bytes_ == 0) return false;
-  const auto wait =
-      quota_.bucket->try_use(static_cast<double>(bytes_), quota_.limit, reactor_.executor.now());
-  reply_.throttle(wait);
-  return wait > base::Duration();
-}
-
-void FetchOperation::answer() {
-  answered_ = true;
-  wire::FetchResponse response;
-  std::vector<io::FileSlice> slices;
-  if (is_overtaken()) {
-    // Another request went on with this session meanwhile: its targets are no longer ours.
-    response.error_code = ErrorCode::kInvalidFetchSessionEpoch;
-    return reply_(response);
-  }
-  if (plan_.session) response.session_id = plan_.session->id();
-  if (is_held_back()) {
-    // Clients take an empty full answer for no session.
-    if (!plan_.incremental) reactor_.fetch_sessions->drop(std::exchange(response.session_id, 0));
-    return reply_(response);
-  }
-  for (auto& item : items_) {
-    if (worth_telling(item)) tell(item, response, slices);
-  }
-  if (plan_.session) {
-    for (auto& item : items_) {
-      if (!item.answer.slice) continue;
-      const FetchKey key = item.target->key;
-      plan_.session->move_to_back(key);
-    }
-  }
-  reactor_.stats->fetch_bytes_out.add(static_cast<std::uint64_t>(bytes_));
-  if (throttled_bytes_ > 0) {
-    node_.throttles->leader.record(throttled_bytes_, reactor_.executor.now());
-  }
-  reply_(response, std::move(slices));
-}
-
-void FetchOperation::tell(Item& item, wire::FetchResponse& response,
-                          std::vector<io::FileSlice>& slices) {
-  const FetchKey& key = item.target->key;
-  if (response.responses.empty() || response.responses.back().topic != key.topic ||
-      response.responses.back().topic_id != key.topic_id) {
-    auto& topic = response.responses.emplace_back();
-    topic.topic = key.topic;
-    topic.topic_id = key.topic_id;
-  }
-  auto& out = response.responses.back().partitions.emplace_back();
-  ReadAnswer& answer = item.answer;
-  out.partition_index = key.partition;
-  out.error_code = answer.error;
-  out.high_watermark = answer.high_watermark.value();
-  out.last_stable_offset = answer.last_stable.value();
-  out.log_start_offset = answer.log_start.value();
-  if (with_hints_ && LeaderHints::wants(answer.error)) {
-    LeaderHints(node_, listener_)
-        .add(key.topic_id, key.topic, key.partition, out.current_leader, response.node_endpoints);
-  }
-  if (answer.read_there) out.preferred_read_replica = answer.read_there->value();
-  if (answer.diverging) {
-    out.diverging_epoch.epoch = answer.diverging->leader_epoch.value();
-    out.diverging_epoch.end_offset = answer.diverging->start.value();
-  }
-  if (read_committed_) {
-    out.aborted_transactions.emplace();
-    for (const auto& aborted : answer.aborted) {
-      out.aborted_transactions->push_back({.producer_id = aborted.producer_id.value(),
-                                           .first_offset = aborted.first_offset.value()});
-    }
-  }
-  if (answer.slice) {
-    out.records = wire::Records::external(answer.slice->bytes.length,
-                                          static_cast<std::uint32_t>(slices.size()));
-    slices.push_back(answer.slice->bytes);
-    if (!follower_) item.partition->note_fetched(answer.slice->bytes.length);
-  } else {
-    out.records = wire::Records::of({});
-  }
-  // After an error, what comes next is news whatever it is.
-  item.target->told = answer.error == ErrorCode::kNone;
-  item.target->told_high_watermark = answer.high_watermark.value();
-  item.target->told_last_stable = answer.last_stable.value();
-  item.target->told_log_start = answer.log_start.value();
 }
 
 }  // namespace broker::api

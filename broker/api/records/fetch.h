@@ -44,6 +44,8 @@ class FetchOperation final : public PartitionListener,
   };
 
   void resolve(const PartitionTable::Snapshot& table);
+  void fold_repeated_partitions();
+  void count_wait();
   bool is_overtaken() const;
   // Reads all partitions anew within the limits.
   void read();
@@ -54,9 +56,9 @@ class FetchOperation final : public PartitionListener,
   void stop_waiting();
   // True when the slices are in the page cache; else brings them there and runs on then.
   bool warm_up();
-  bool is_held_back();
+  bool is_throttled();
   void answer();
-  bool worth_telling(const Item& item) const;
+  bool is_in_response(const Item& item) const;
   bool is_behind(const Item& item) const;
   static base::Offset watermark_to_pass(const Item& item);
   void tell(Item& item, wire::FetchResponse& response, std::vector<io::FileSlice>& slices);
