@@ -4,7 +4,8 @@
 #include <array>
 
 #include "broker/api/handlers.h"
-#include "broker/api/permissions.h"
+#include "broker/api/repeats.h"
+#include "broker/api/security/permissions.h"
 #include "common/wire/all_messages.h"
 
 namespace broker::api {
@@ -19,6 +20,7 @@ bool decode_and_run(Context& context, wire::Reader& body, PendingReply pending) 
     reply.forget();
     return false;
   }
+  fold_repeats(request);
   if (guard(context, request, reply)) handler(context, request, std::move(reply));
   return true;
 }

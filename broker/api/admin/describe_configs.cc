@@ -2,8 +2,9 @@
 // force, its source, synonyms, type and documentation.
 #include <algorithm>
 
-#include "broker/api/config_entries.h"
+#include "broker/api/admin/config_entries.h"
 #include "broker/api/handlers.h"
+#include "broker/limits.h"
 #include "common/meta/topic_name.h"
 #include "common/wire/msg/describe_configs_request.h"
 #include "common/wire/msg/describe_configs_response.h"
@@ -47,7 +48,7 @@ std::vector<config::Entry> entries_of(const Node& node, const meta::Image& image
       if (const auto why = meta::why_bad_topic_name(name)) {
         refuse(out, ErrorCode::kInvalidTopicException, *why);
       } else {
-        refuse(out, ErrorCode::kUnknownTopicOrPartition, "there is no topic " + name);
+        refuse(out, ErrorCode::kUnknownTopicOrPartition, "The topic " + name + " does not exist.");
       }
       return {};
     }
@@ -56,18 +57,19 @@ std::vector<config::Entry> entries_of(const Node& node, const meta::Image& image
       if (name == std::to_string(node.broker_id.value()))
         return with_usable_default(config::describe_broker(layers), image);
       refuse(out, ErrorCode::kInvalidRequest,
-             "this is broker " + std::to_string(node.broker_id.value()) + ", not " + name);
+             "This is broker " + std::to_string(node.broker_id.value()) + ", not broker " + name +
+                 ".");
       return {};
     case kGroupResource:
       if (!name.empty()) return config::describe_group(image.group_configs(name), layers);
-      refuse(out, ErrorCode::kInvalidRequest, "a group has a name");
+      refuse(out, ErrorCode::kInvalidRequest, "The group name must not be empty.");
       return {};
     case kClientMetricsResource:
       return {};  // no subscription has ever been made
     default:
       refuse(
           out, ErrorCode::kInvalidRequest,
-          "config resources of type " + std::to_string(asked.resource_type) + " are not described");
+          "The config resource type " + std::to_string(asked.resource_type) + " is not supported.");
       return {};
   }
 }
@@ -95,10 +97,20 @@ void describe_configs(Context& context, const wire::DescribeConfigsRequest& requ
                       Reply<wire::DescribeConfigsResponse> reply) {
   const auto image = context.node.image();
   wire::DescribeConfigsResponse response;
+  std::size_t default_groups = 0;
   for (const auto& asked : request.resources) {
     Result& out = response.results.emplace_back();
     out.resource_type = asked.resource_type;
     out.resource_name = asked.resource_name;
+    if (asked.resource_type == kGroupResource &&
+        image->group_configs(asked.resource_name).empty() &&
+        ++default_groups > limits::kDescribedDefaultGroupsMax) {
+      refuse(out, ErrorCode::kInvalidRequest,
+             "One request may describe at most " +
+                 std::to_string(limits::kDescribedDefaultGroupsMax) +
+                 " groups that have only default configs.");
+      continue;
+    }
     // Null and, as old clients send it, empty mean all keys.
     const auto* keys = asked.configuration_keys && !asked.configuration_keys->empty()
                            ? &*asked.configuration_keys

@@ -18,6 +18,12 @@ inline GroupCaller group_caller(const Context& context) {
           .back = &context.reactor.executor};
 }
 
+// For requests that ask many groups and join none: the client id, which may be long, is not copied
+// for each of them.
+inline GroupCaller nameless_caller(const Context& context) {
+  return {.version = context.version, .back = &context.reactor.executor};
+}
+
 // A response that is put together from several answers and sent with the last. Shared by those who
 // wait; lives on the connection's reactor. The maker holds it open with one count of its own:
 //   auto all = std::make_shared<GroupGather<R>>(std::move(reply)); ... all->wait_for_one(); ...

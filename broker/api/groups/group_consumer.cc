@@ -3,8 +3,8 @@
 #include <chrono>
 #include <utility>
 
-#include "broker/api/config_entries.h"
-#include "broker/api/group_ask.h"
+#include "broker/api/admin/config_entries.h"
+#include "broker/api/groups/group_ask.h"
 #include "broker/api/handlers.h"
 #include "broker/api/lookup.h"
 #include "broker/coordination/group_topics.h"
@@ -35,7 +35,7 @@ void consumer_group_heartbeat(Context& context, const wire::ConsumerGroupHeartbe
                                                            broker_layers(context.node, *image));
   using std::chrono::milliseconds;
   group::ConsumerHeartbeat ask{.request = request,
-                               .topics = group_topics(image, context.caller.rights()),
+                               .topics = group_topics(image, context.caller.permissions()),
                                .session_timeout = milliseconds(config.session_timeout_ms),
                                .heartbeat_interval = milliseconds(config.heartbeat_interval_ms),
                                .assignment_interval = milliseconds(config.assignment_interval_ms)};
@@ -58,7 +58,7 @@ void consumer_group_describe(Context& context, const wire::ConsumerGroupDescribe
     all->response.groups[i].group_id = group_id;
     all->wait_for_one();
     context.node.groups->ask(
-        group_id, group_caller(context),
+        group_id, nameless_caller(context),
         group::DescribeConsumerGroup{.group_id = group_id, .topics = topics},
         [all, i, with_operations, may = context.may](GroupAnswer answer) {
           auto& described = all->response.groups[i];

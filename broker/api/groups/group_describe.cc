@@ -1,9 +1,10 @@
 // ListGroups 0-5, DescribeGroups 0-6, DeleteGroups 0-3: many groups, each asked of its coordinator.
 #include <utility>
 
-#include "broker/api/group_ask.h"
+#include "broker/api/groups/group_ask.h"
 #include "broker/api/handlers.h"
 #include "broker/api/lookup.h"
+#include "broker/group/list_filter.h"
 #include "common/wire/msg/delete_groups_request.h"
 #include "common/wire/msg/delete_groups_response.h"
 #include "common/wire/msg/describe_groups_request.h"
@@ -34,6 +35,16 @@ wire::ListGroupsResponse merged(std::vector<GroupAnswer> answers) {
   return response;
 }
 
+// Every shard gets a copy of a filter, so it keeps only the words that can match, each once.
+std::vector<std::string> known_words(const std::vector<std::string>& filter) {
+  if (filter.empty()) return {};
+  std::vector<std::string> known = {""};  // it matches nothing, whereas no word would match all
+  for (const std::string_view word : group::kListedWords) {
+    if (group::passes_filter(filter, word)) known.emplace_back(word);
+  }
+  return known;
+}
+
 void describe(group::DescribedGroup from, bool with_operations, const Permit& may,
               wire::DescribeGroupsResponse::DescribedGroup& to) {
   to.error_code = from.error;
@@ -59,7 +70,8 @@ void describe(group::DescribedGroup from, bool with_operations, const Permit& ma
 void list_groups(Context& context, const wire::ListGroupsRequest& request,
                  Reply<wire::ListGroupsResponse> reply) {
   context.node.groups->ask_all(
-      group_caller(context), {.states = request.states_filter, .types = request.types_filter},
+      nameless_caller(context),
+      {.states = known_words(request.states_filter), .types = known_words(request.types_filter)},
       [reply = std::move(reply)](std::vector<GroupAnswer> answers) mutable {
         reply(merged(std::move(answers)));
       });
@@ -74,7 +86,7 @@ void describe_groups(Context& context, const wire::DescribeGroupsRequest& reques
     const std::string& group_id = request.groups[i];
     all->response.groups[i].group_id = group_id;
     all->wait_for_one();
-    context.node.groups->ask(group_id, group_caller(context), group::DescribeGroup{group_id},
+    context.node.groups->ask(group_id, nameless_caller(context), group::DescribeGroup{group_id},
                              [all, i, with_operations, may = context.may](GroupAnswer answer) {
                                auto& to = all->response.groups[i];
                                if (answer) {
@@ -97,7 +109,7 @@ void delete_groups(Context& context, const wire::DeleteGroupsRequest& request,
     const std::string& group_id = request.groups_names[i];
     all->response.results[i].group_id = group_id;
     all->wait_for_one();
-    context.node.groups->ask(group_id, group_caller(context), group::DeleteGroup{group_id},
+    context.node.groups->ask(group_id, nameless_caller(context), group::DeleteGroup{group_id},
                              [all, i](GroupAnswer answer) {
                                auto& to = all->response.results[i];
                                to.error_code = answer ? std::get<group::GroupDeleted>(*answer).error

@@ -2,8 +2,9 @@
 // mean all that have an offset.
 #include <utility>
 
-#include "broker/api/group_ask.h"
+#include "broker/api/groups/group_ask.h"
 #include "broker/api/handlers.h"
+#include "common/meta/topic_name.h"
 #include "common/wire/msg/offset_fetch_request.h"
 #include "common/wire/msg/offset_fetch_response.h"
 
@@ -70,6 +71,11 @@ struct Asked {
   const meta::Topic* find(const wire::OffsetFetchRequest::OffsetFetchRequestTopics& topic) const {
     return by_id() ? image->topic(topic.topic_id) : image->topic(topic.name);
   }
+  // By name an offset may be read though its topic is gone or not known here yet. But a name that
+  // no topic can have is not copied for each of its partitions.
+  bool may_have_offsets(const wire::OffsetFetchRequest::OffsetFetchRequestTopics& topic) const {
+    return by_id() ? find(topic) != nullptr : !meta::why_bad_topic_name(topic.name);
+  }
 };
 
 group::FetchOffsets to_fetch(const Asked& asked) {
@@ -82,8 +88,7 @@ group::FetchOffsets to_fetch(const Asked& asked) {
   if (fetch.all) return fetch;
   for (const auto& topic : *asked.request.topics) {
     const meta::Topic* known = asked.find(topic);
-    // By name an offset may be read though its topic is gone or not known here yet.
-    if (known == nullptr && asked.by_id()) continue;
+    if (!asked.may_have_offsets(topic)) continue;
     for (const std::int32_t partition : topic.partition_indexes) {
       fetch.partitions.push_back({.at = {known != nullptr ? known->name : topic.name, partition},
                                   .topic_id = known != nullptr ? known->id : base::Uuid{}});
@@ -104,13 +109,14 @@ ResponsePartition found(const group::FetchedOffset& offset) {
 void put_asked(const Asked& asked, const group::FetchedOffsets& fetched, ResponseGroup& to) {
   std::size_t next = 0;
   for (const auto& topic : *asked.request.topics) {
-    const bool is_unknown = asked.by_id() && asked.find(topic) == nullptr;
+    const bool was_asked = asked.may_have_offsets(topic);
+    const ErrorCode otherwise = asked.by_id() ? ErrorCode::kUnknownTopicId : ErrorCode::kNone;
     auto& out = to.topics.emplace_back();
     out.name = topic.name;
     out.topic_id = topic.topic_id;
     for (const std::int32_t partition : topic.partition_indexes) {
-      out.partitions.push_back(is_unknown ? nothing(partition, ErrorCode::kUnknownTopicId)
-                                          : found(fetched.partitions[next++]));
+      out.partitions.push_back(was_asked ? found(fetched.partitions[next++])
+                                         : nothing(partition, otherwise));
     }
   }
 }
@@ -184,7 +190,7 @@ void offset_fetch(Context& context, const wire::OffsetFetchRequest& request,
                 .require_stable = request.require_stable};
     group::FetchOffsets fetch = to_fetch(asked);
     ++all->missing;
-    context.node.groups->ask(groups[i].group_id, group_caller(context), std::move(fetch),
+    context.node.groups->ask(groups[i].group_id, nameless_caller(context), std::move(fetch),
                              [all, i, asked = std::move(asked)](GroupAnswer answer) {
                                put(asked, answer, all->response.groups[i]);
                                all->one_done();

@@ -6,10 +6,11 @@
 #include <algorithm>
 #include <memory>
 
-#include "broker/api/catch_up.h"
 #include "broker/api/handlers.h"
 #include "broker/api/lookup.h"
+#include "broker/api/records/catch_up.h"
 #include "broker/hosting/partition_table.h"
+#include "broker/limits.h"
 #include "common/base/timer_wheel.h"
 #include "common/wire/msg/list_offsets_request.h"
 #include "common/wire/msg/list_offsets_response.h"
@@ -138,15 +139,30 @@ class ListOffsetsOperation final : public std::enable_shared_from_this<ListOffse
 
   // Searches run elsewhere: they may read what is cold.
   void look_up(std::size_t i) {
-    Item& item = items_[i];
     ++missing_;
-    item.waiting = true;
-    const auto bounds = item.partition->bounds();
-    if (is_too_early(item, bounds)) {
-      --missing_;
-      item.waiting = false;
-      return;
+    items_[i].waiting = true;
+    unsearched_.push_back(i);
+    start_searches();
+  }
+
+  // The caller holds one count of `missing_`.
+  void start_searches() {
+    while (searches_ < limits::kOffsetSearchesMax && next_search_ < unsearched_.size()) {
+      const std::size_t i = unsearched_[next_search_++];
+      if (search(i)) {
+        ++searches_;
+      } else {
+        --missing_;
+        items_[i].waiting = false;
+      }
     }
+  }
+
+  // False: the item has its error.
+  bool search(std::size_t i) {
+    Item& item = items_[i];
+    const auto bounds = item.partition->bounds();
+    if (is_too_early(item, bounds)) return false;
     const base::Offset bound = read_committed_ ? bounds.last_stable : bounds.visible;
     const auto lookup = item.partition->try_log([&](Log& log) {
       return std::make_shared<OffsetLookup>(item.timestamp == kMaxTimestamp
@@ -154,15 +170,14 @@ class ListOffsetsOperation final : public std::enable_shared_from_this<ListOffse
                                                 : log.prepare_lookup(item.timestamp, bound));
     });
     if (!lookup) {  // it follows another leader by now
-      --missing_;
-      item.waiting = false;
       item.out().error_code = ErrorCode::kNotLeaderOrFollower;
-      return;
+      return false;
     }
     using Found = io::IoResult<std::optional<TimestampedOffset>>;
     auto found = std::make_shared<Found>();
     reactor_.executor.blocking([lookup = *lookup, found] { *found = lookup->run(); },
                                [self = shared_from_this(), found, i] { self->found(i, *found); });
+    return true;
   }
 
   void found(std::size_t i, const io::IoResult<std::optional<TimestampedOffset>>& result) {
@@ -178,6 +193,8 @@ class ListOffsetsOperation final : public std::enable_shared_from_this<ListOffse
       out.timestamp = (*result)->timestamp;
       out.leader_epoch = (*result)->leader_epoch.value();
     }
+    --searches_;
+    start_searches();
     one_done();
   }
 
@@ -233,6 +250,9 @@ class ListOffsetsOperation final : public std::enable_shared_from_this<ListOffse
   Reply<wire::ListOffsetsResponse> reply_;
   wire::ListOffsetsResponse response_;
   std::vector<Item> items_;
+  std::vector<std::size_t> unsearched_;  // items, from next_search_ on
+  std::size_t next_search_ = 0;
+  std::size_t searches_ = 0;  // that are running
   std::size_t missing_ = 0;
   bool answered_ = false;
   base::Timer timer_;

@@ -1,10 +1,12 @@
-#include "broker/api/produce.h"
+#include "broker/api/records/produce.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "broker/api/leader_hints.h"
-#include "broker/api/patience.h"
+#include "broker/api/records/request_timeout.h"
 #include "broker/hosting/partition_table.h"
+#include "broker/limits.h"
 #include "broker/node/stats.h"
 #include "common/record/batch_view.h"
 #include "common/record/validate.h"
@@ -22,6 +24,9 @@ constexpr std::string_view kInternalClient = "__admin_client";
 // one of many.
 constexpr std::uint32_t kReadAtFirst = 16;
 constexpr std::uint32_t kReadOneOf = 64;
+// A run is appended in parts once its converted batches, which may be far longer than they came,
+// take this much.
+constexpr std::size_t kRewrittenPerRunBytes = 16 << 20;
 
 }  // namespace
 
@@ -75,7 +80,7 @@ void ProduceOperation::check(Node& node) {
         refuse(item, by_id ? ErrorCode::kUnknownTopicId : ErrorCode::kUnknownTopicOrPartition);
       } else if (meta::is_internal_topic(found->name) && client_id_ != kInternalClient) {
         refuse(item, ErrorCode::kInvalidTopicException,
-               found->name + " is written by the broker only");
+               found->name + " is an internal topic that only brokers may write to");
       } else if (data.index < 0 ||
                  static_cast<std::size_t>(data.index) >= found->partitions.size()) {
         refuse(item, ErrorCode::kUnknownTopicOrPartition);
@@ -90,6 +95,12 @@ void ProduceOperation::check(Node& node) {
 }
 
 void ProduceOperation::check_batch(Node& node, Item& item, const wire::Records& records) {
+  // A request may not grow beyond the size that it could have had uncompressed.
+  if (std::cmp_greater(rewritten_bytes_, node.config.socket_request_max_bytes)) {
+    return refuse(item, ErrorCode::kMessageTooLarge,
+                  "the request exceeds socket.request.max.bytes once its batches are converted to "
+                  "the topics' compression.type");
+  }
   const auto config = item.partition->config();
   // The frame belongs to this connection until the run is over: stamping it in place is the point.
   item.append.batch = {const_cast<std::byte*>(records.bytes.data()), records.bytes.size()};
@@ -99,15 +110,17 @@ void ProduceOperation::check_batch(Node& node, Item& item, const wire::Records& 
   if (!checked) {
     refuse(item, checked.error().code, std::move(checked.error().message));
     for (auto& bad : checked.error().records) {
+      if (++record_error_count_ > limits::kRecordErrorsPerRequestMax) break;
       item.record_errors.push_back(
           {.batch_index = bad.index, .batch_index_error_message = std::move(bad.message)});
     }
-    begin_though_refused(item);
+    begin_despite_rejection(item);
     return;
   }
   if (!checked->rewritten.empty()) {
     item.append.rewritten = std::move(checked->rewritten);
     item.append.batch = item.append.rewritten;
+    rewritten_bytes_ += item.append.rewritten.size();
   }
   const auto view = *record::BatchView::parse(item.append.batch);
   item.append.acks_all = request_.acks == kAcksAll;
@@ -118,7 +131,20 @@ void ProduceOperation::check_batch(Node& node, Item& item, const wire::Records& 
 
 void run_produce_operations(Node& node, std::span<const std::shared_ptr<ProduceOperation>> run) {
   const auto now = node.clock.wall_ms();
-  for (const auto& operation : run) operation->check(node);
+  while (!run.empty()) {
+    std::size_t count = 0;
+    for (std::size_t bytes = 0; count < run.size() && bytes < kRewrittenPerRunBytes; ++count) {
+      run[count]->check(node);
+      bytes += run[count]->rewritten_bytes_;
+    }
+    ProduceOperation::append_all(run.first(count), now);
+    for (const auto& operation : run.first(count)) operation->await_or_answer();
+    run = run.subspan(count);
+  }
+}
+
+void ProduceOperation::append_all(std::span<const std::shared_ptr<ProduceOperation>> run,
+                                  base::WallMs now) {
   if (run.size() == 1 && run[0]->items_.size() == 1) {
     auto& item = run[0]->items_[0];
     if (item.fit) item.partition->append(item.append, now);
@@ -147,11 +173,29 @@ void run_produce_operations(Node& node, std::span<const std::shared_ptr<ProduceO
       partition->append(group, now);
     }
   }
-  for (const auto& operation : run) operation->await_or_answer();
+}
+
+std::size_t ProduceOperation::kept_bytes() const {
+  std::size_t bytes = sizeof(*this) + client_id_.size();
+  if (request_.transactional_id) bytes += request_.transactional_id->size();
+  for (const auto& topic : request_.topic_data) bytes += sizeof(topic) + topic.name.size();
+  for (const Item& item : items_) {
+    bytes += sizeof(item) + sizeof(wire::ProduceRequest::PartitionProduceData) +
+             item.append.message.size() + item.append.rewritten.size();
+  }
+  return bytes;
 }
 
 void ProduceOperation::await_or_answer() {
-  if (unverified_ > 0) return stand_in_line();
+  for (Item& item : items_) {
+    if (item.unverified || item.append.rewritten.empty()) continue;
+    item.append.batch = {};
+    item.append.rewritten = base::Bytes();
+  }
+  if (unverified_ > 0) {
+    reply_.hold(kept_bytes());
+    return stand_in_line();
+  }
   if (request_.acks == 0) return answer_without_response();
   if (request_.acks == kAcksAll) {
     for (std::size_t i = 0; i < items_.size(); ++i) {
@@ -165,9 +209,10 @@ void ProduceOperation::await_or_answer() {
     }
   }
   if (waiting_ == 0) return answer();
+  reply_.hold(kept_bytes());
   timeout_.on_fire([this] { on_timeout(); });
   reactor_.executor.timers().set(timeout_,
-                                 reactor_.executor.now() + patience_of(request_.timeout_ms));
+                                 reactor_.executor.now() + timeout_or_default(request_.timeout_ms));
 }
 
 void ProduceOperation::on_partition_event(std::uint64_t tag, ErrorCode error) {

@@ -55,10 +55,12 @@ class ProduceOperation final : public PartitionListener,
 
   void check(Node& node);
   void check_batch(Node& node, Item& item, const wire::Records& records);
+  static void append_all(std::span<const std::shared_ptr<ProduceOperation>> run, base::WallMs now);
+  std::size_t kept_bytes() const;
   void refuse(Item& item, wire::ErrorCode error, std::string message = {});
   // produce_txn.cc: batches that may begin a transaction in their partition.
   bool needs_verification(Item& item, const record::BatchView& batch);
-  void begin_though_refused(Item& item);
+  void begin_despite_rejection(Item& item);
   void stand_in_line();
   void on_turn(wire::ErrorCode error);
   void leave_line(wire::ErrorCode why);
@@ -84,6 +86,8 @@ class ProduceOperation final : public PartitionListener,
   wire::ProduceRequest request_;
   Reply<wire::ProduceResponse> reply_;
   std::vector<Item> items_;
+  std::size_t rewritten_bytes_ = 0;
+  std::size_t record_error_count_ = 0;
   std::size_t waiting_ = 0;
   std::size_t unverified_ = 0;
   std::size_t in_line_ = 0;

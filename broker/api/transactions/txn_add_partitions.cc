@@ -3,7 +3,7 @@
 #include <memory>
 #include <utility>
 
-#include "broker/api/txn_handlers.h"
+#include "broker/api/transactions/txn_handlers.h"
 #include "common/wire/msg/add_partitions_to_txn_request.h"
 #include "common/wire/msg/add_partitions_to_txn_response.h"
 
@@ -56,7 +56,7 @@ void ask(Context& context, txn::AddPartitions request, std::vector<Topic> topics
     const bool is_there = exists(*image, topic, partition);
     error = is_there ? ErrorCode::kOperationNotAttempted : ErrorCode::kUnknownTopicOrPartition;
     all_exist = all_exist && is_there;
-    request.partitions.push_back({topic, partition});
+    if (all_exist) request.partitions.push_back({topic, partition});
   });
   if (!all_exist) return done(std::move(results->topics));
   const std::string id = request.id;

@@ -5,7 +5,8 @@
 #include <memory>
 #include <utility>
 
-#include "broker/api/txn_handlers.h"
+#include "broker/api/transactions/txn_handlers.h"
+#include "broker/group/limits.h"
 #include "common/wire/msg/list_transactions_request.h"
 #include "common/wire/msg/list_transactions_response.h"
 
@@ -15,10 +16,15 @@ using wire::ErrorCode;
 
 namespace {
 
+// Null if it is invalid, or beyond the limits that the expressions of consumer groups have.
 std::shared_ptr<const re2::RE2> compile(const std::string& pattern) {
+  if (pattern.size() > group::kExpressionBytesMax) return nullptr;
   RE2::Options options;
   options.set_log_errors(false);
-  return std::make_shared<const re2::RE2>(pattern, options);
+  options.set_max_mem(group::kExpressionProgramBytesMax);
+  auto compiled = std::make_shared<const re2::RE2>(pattern, options);
+  if (!compiled->ok()) return nullptr;
+  return compiled;
 }
 
 void put(const std::vector<TxnAnswer>& answers, const re2::RE2* pattern,
@@ -62,7 +68,7 @@ void list_transactions(Context& context, const wire::ListTransactionsRequest& re
   std::shared_ptr<const re2::RE2> pattern;
   if (request.transactional_id_pattern && !request.transactional_id_pattern->empty()) {
     pattern = compile(*request.transactional_id_pattern);
-    if (!pattern->ok()) {
+    if (pattern == nullptr) {
       response.error_code = ErrorCode::kInvalidRegularExpression;
       return reply(response);
     }

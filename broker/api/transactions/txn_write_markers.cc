@@ -3,7 +3,7 @@
 #include <memory>
 #include <utility>
 
-#include "broker/api/txn_handlers.h"
+#include "broker/api/transactions/txn_handlers.h"
 #include "broker/coordination/txn_markers.h"
 #include "common/wire/msg/write_txn_markers_request.h"
 #include "common/wire/msg/write_txn_markers_response.h"
@@ -47,10 +47,12 @@ void write_txn_markers(Context& context, const wire::WriteTxnMarkersRequest& req
                            .coordinator_epoch = asked.coordinator_epoch,
                            .transaction_version = asked.transaction_version};
     for (auto& topic : all->response.markers[m].topics) {
+      txn::TopicPartition at{topic.name, 0};
       for (auto& partition : topic.partitions) {
         ++all->missing;
-        write_marker(context.node, {topic.name, partition.partition_index}, marker,
-                     context.reactor.executor, [all, to = &partition.error_code](ErrorCode error) {
+        at.partition = partition.partition_index;
+        write_marker(context.node, at, marker, context.reactor.executor,
+                     [all, to = &partition.error_code](ErrorCode error) {
                        *to = error;
                        all->one_done();
                      });
