@@ -2,19 +2,22 @@
 
 #include <utility>
 
-#include "broker/access/gate.h"
+#include "broker/access/access_control.h"
+#include "broker/api/in_flight.h"
 #include "broker/api/session.h"
 #include "broker/coordination/group_coordinators.h"
 #include "broker/coordination/producer_ids.h"
 #include "broker/coordination/relocator.h"
 #include "broker/coordination/txn_coordinators.h"
-#include "broker/log/log_directories.h"
+#include "broker/log/directories/log_directories.h"
 #include "broker/membership/controller_client.h"
 #include "broker/membership/metadata_follower.h"
 #include "broker/membership/registrar.h"
 #include "broker/replication/broker_peers.h"
 #include "broker/replication/isr_changes.h"
 #include "broker/replication/leader_check.h"
+#include "broker/replication/repairing_follower.h"
+#include "broker/replication/replica_repairer.h"
 #include "broker/replication/replicator.h"
 #include "common/config/number.h"
 
@@ -25,14 +28,17 @@ Broker::Broker(Seams seams, config::BrokerConfig config)
       config_(std::move(config)),
       node_{.config = config_, .disk = seams_.disk, .clock = seams_.clock, .diag = seams_.diag} {
   node_.broker_id = base::BrokerId(config_.node_id.value_or(1));
-  gate_ = std::make_unique<Gate>(config_, seams_.diag, seams_.reactors.size(), seams_.secret,
-                                 seams_.token_keys);
-  node_.gate = gate_.get();
+  access_control_ = std::make_unique<AccessControl>(config_, seams_.diag, seams_.reactors.size(),
+                                                    seams_.secret, seams_.token_keys);
+  node_.access_control = access_control_.get();
   node_.partitions = &table_;
   node_.throttles = &throttles_;
   node_.losses = &losses_;
+  in_flight_total_ = std::make_unique<api::InFlightTotal>(api::in_flight_bytes_max(config_),
+                                                          seams_.reactors.size());
   std::uint32_t index = 0;
   for (const auto& reactor : seams_.reactors) {
+    in_flight_.push_back(std::make_unique<api::InFlight>(*in_flight_total_, reactor.executor));
     node_.reactors.push_back(std::make_unique<Reactor>(
         index, reactor.executor, reactor.net,
         seams_.random.split("reactor " + std::to_string(index)),
@@ -54,6 +60,7 @@ void Broker::start(const std::string& cluster_id, std::vector<meta::Listener> li
         *left = LogDirectories::look_at(seams_.disk, config_.log_dirs, random);
       },
       [this, left, cluster_id, listeners = std::move(listeners)]() mutable {
+        if (node_.stopping) return;
         if (!*left) return started_(std::unexpected(left->error()));
         introduce(cluster_id.empty() ? (*left)->cluster_id : cluster_id, std::move(listeners),
                   **left);
@@ -104,6 +111,7 @@ void Broker::on_registered(const Registrar::Registered& registered) {
                                        left_, node_.cluster_id, node_.broker_id, random);
       },
       [this, opened] {
+        if (node_.stopping) return;
         if (!*opened) return started_(std::unexpected(opened->error()));
         directories_ = std::move(**opened);
         std::vector<base::Uuid> usable;
@@ -155,7 +163,7 @@ void Broker::begin() {
   metadata_->start(
       node_.broker_id,
       [this](const meta::ImagePtr& before, const meta::ImagePtr& after, const meta::Delta& delta) {
-        gate_->on_change(*after, delta);
+        access_control_->on_change(*after, delta);
         losses_.on_change(*before, *after, delta, home().now());
         producer_ids_->on_change(*before, *after);
         hosting_->on_change(after, delta);
@@ -176,12 +184,16 @@ void Broker::host_partitions() {
               static_cast<std::size_t>(std::max(1, config_.num_recovery_threads_per_data_dir)),
           .retention_every = std::chrono::milliseconds(config_.log_retention_check_interval_ms),
           .scrub_every = std::chrono::milliseconds(config_.scrub_interval_ms)});
-  // Where there is one directory and the controller is in this process, a partition that cannot be
-  // written says so itself.
+  // Where there is one directory and the controller is in this process, a partition of a failed
+  // directory says so itself. A full directory is always reported, for the cluster's health.
   const bool tells = !config_.controller_quorum_voters.empty() ||
                      directories_->all().size() + directories_->unreadable().size() > 1;
   directory_watch_ = std::make_unique<DirectoryWatch>(node_, *directories_, home(), [this, tells] {
-    if (tells) registrar_->tell_soon();
+    if (tells || !directories_->failure()) registrar_->tell_soon();
+  });
+  repairer_ = std::make_shared<ReplicaRepairer>(node_);
+  hosting_->on_suspected([this](const PartitionName& name, base::Offset from, base::Offset until) {
+    repairer_->check(name, from, until);
   });
   hosting_->on_moved([this](const Partition& partition) { directory_watch_->on_moved(partition); });
   hosting_->on_reopened([this](const meta::ImagePtr& image, const meta::Delta& delta) {
@@ -195,8 +207,7 @@ void Broker::host_partitions() {
 }
 
 Replicator::Options Broker::replicator_options() {
-  return {.listener = config_.inter_broker_listener_name,
-          .fetchers = static_cast<std::size_t>(std::max(1, config_.num_replica_fetchers)),
+  return {.fetchers = static_cast<std::size_t>(std::max(1, config_.num_replica_fetchers)),
           .fetch = {.self = node_.broker_id,
                     .leader = {},
                     .self_epoch = [this] { return registrar_->epoch(); },
@@ -207,7 +218,10 @@ Replicator::Options Broker::replicator_options() {
                     .frame_bytes_max = config_.socket_request_max_bytes,
                     .throttle = &throttles_.follower,
                     .losses = &losses_,
-                    .level = [this] { return node_.image()->level(); }}};
+                    .level = [this] { return node_.image()->level(); }},
+          .follower_of = [this](std::shared_ptr<Partition> partition) {
+            return make_repairing_follower(node_, repairer_, std::move(partition));
+          }};
 }
 
 void Broker::describe_heartbeats() {
@@ -223,6 +237,7 @@ void Broker::describe_heartbeats() {
 
 // The partitions have taken the roles that this change gave them.
 void Broker::on_applied(const meta::Image& after, const meta::Delta& delta) {
+  if (node_.stopping) return;  // stopping wakes every waiter, whatever has been applied
   if (after.level() >= base::kJournalLevel) {
     for (const auto& directory : directories_->all()) {
       directory->journal().allow(static_cast<std::uint64_t>(config_.journal_bytes));
@@ -240,11 +255,13 @@ void Broker::on_applied(const meta::Image& after, const meta::Delta& delta) {
   recall_->on_change(after, delta);
   directory_watch_->on_applied(after, delta);
   relocator_->on_applied(after);
-  if (!hosting_->troubled().empty()) registrar_->tell_soon();
+  if (!hosting_->pending().empty()) registrar_->tell_soon();
   // Before it is counted on. Nobody could log in, not even to finalize.
-  if (started_ != nullptr && !gate_->is_open && after.level() < base::kSecurityLevel &&
+  if (started_ != nullptr && !access_control_->is_open && after.level() < base::kSecurityLevel &&
       after.offset().value() >= registrar_->epoch().value()) {
-    return refused_(std::string(meta::kAccessNeedsLevel) + " Start it without them, and finalize.");
+    return refused_(
+        std::string(meta::kAccessNeedsLevel) +
+        " Start the broker without these settings, and finalize the feature version first.");
   }
   registrar_->applied(after.offset());
   const meta::Broker* self = after.broker(node_.broker_id);
@@ -260,8 +277,8 @@ io::Net::Accept Broker::accept_on(std::size_t reactor, std::string listener) {
   return [this, reactor, listener = std::move(listener)](
              std::shared_ptr<io::Connection> connection) -> std::shared_ptr<io::ConnectionHandler> {
     if (node_.stopping) return nullptr;
-    auto session = std::make_shared<api::Session>(node_, *node_.reactors[reactor],
-                                                  std::move(connection), listener);
+    auto session = std::make_shared<api::Session>(
+        node_, *node_.reactors[reactor], *in_flight_[reactor], std::move(connection), listener);
     session->start();
     return session;
   };
@@ -274,6 +291,10 @@ void Broker::recall_clients(bool again) {
       reactor.client_sessions->recall_all(reactor.executor, again);
     });
   }
+}
+
+std::size_t Broker::in_flight_bytes() const {
+  return in_flight_total_->bytes.load(std::memory_order_relaxed);
 }
 
 Hosting::Progress Broker::progress() const {
@@ -324,8 +345,10 @@ void Broker::close(std::move_only_function<void()> done) {
       relocator_->stop();
       directory_watch_->stop();
       recall_->stop();
-      directories_->stop_flushing(
-          [this, shared_done] { hosting_->stop([shared_done] { (*shared_done)(); }); });
+      repairer_->stop([this, shared_done] {
+        directories_->stop_flushing(
+            [this, shared_done] { hosting_->stop([shared_done] { (*shared_done)(); }); });
+      });
     });
   });
 }

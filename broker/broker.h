@@ -17,7 +17,7 @@
 #include "broker/hosting/hosting.h"
 #include "broker/hosting/partition_table.h"
 #include "broker/hosting/size_report.h"
-#include "broker/log/log_directories.h"
+#include "broker/log/directories/log_directories.h"
 #include "broker/membership/recall.h"
 #include "broker/membership/recent_losses.h"
 #include "broker/membership/registrar.h"
@@ -32,6 +32,12 @@
 
 namespace broker {
 
+namespace api {
+class InFlight;
+struct InFlightTotal;
+}  // namespace api
+
+class ReplicaRepairer;
 class KeySource;
 
 struct Seams {
@@ -83,6 +89,7 @@ class Broker {
   Hosting& hosting() { return *hosting_; }  // after start's directory was opened
   Hosting::Progress progress() const;       // any thread
   const LogDirectories& directories() const { return *directories_; }
+  std::size_t in_flight_bytes() const;  // of requests and responses; any thread
   const IsrChanges* isr_changes() const { return isr_changes_.get(); }
 
  private:
@@ -103,7 +110,9 @@ class Broker {
   Seams seams_;
   config::BrokerConfig config_;
   Node node_;
-  std::unique_ptr<Gate> gate_;
+  std::unique_ptr<api::InFlightTotal> in_flight_total_;
+  std::vector<std::unique_ptr<api::InFlight>> in_flight_;  // by reactor
+  std::unique_ptr<AccessControl> access_control_;
   Done started_;
   OnRefused refused_;
   LogDirectories::Left left_;     // by the process before; ids are on the disks or about to be
@@ -125,6 +134,7 @@ class Broker {
   std::unique_ptr<GroupCoordinators> groups_;
   std::unique_ptr<Relocator> relocator_;
   std::unique_ptr<IsrChanges> isr_changes_;
+  std::shared_ptr<ReplicaRepairer> repairer_;
   std::unique_ptr<Replicator> replicator_;
   std::unique_ptr<Recall> recall_;
 };

@@ -16,7 +16,7 @@
 #include <utility>
 #include <vector>
 
-#include "broker/api/permit.h"
+#include "broker/api/security/permit.h"
 #include "broker/node/node.h"
 #include "common/io/net.h"
 #include "common/wire/frame.h"
@@ -24,7 +24,7 @@
 
 namespace broker::api {
 
-class Login;
+class Authentication;
 
 // What a connection was used for. Lives as long as the connection.
 struct ConnectionUse {
@@ -44,7 +44,7 @@ struct Context {
   std::string_view listener;  // name of the listener that the connection came in by
   ConnectionUse& use;         // of the connection that the request came by
   const Caller& caller;
-  Login& login;
+  Authentication& authentication;
   Permit may;
 };
 
@@ -58,6 +58,9 @@ class ReplyTarget {
   // The client is over a quota: nothing more is read for so long. Returns the longest wait of this
   // request, in ms.
   virtual std::int32_t throttle(std::uint64_t slot, base::Duration wait) = 0;
+  // The request keeps so many bytes while it waits. `on_close`, which may be empty, is called if
+  // the connection ends first; only a request that is not pipelined may give one.
+  virtual void hold(std::uint64_t slot, std::size_t bytes, std::function<void()> on_close) = 0;
   // No response is due (acks=0).
   virtual void finish_silently(std::uint64_t slot) = 0;
   // The connection cannot go on; `why` is for operators.
@@ -95,6 +98,9 @@ class Reply {
     amends_.push_back(std::move(change));
   }
   void throttle(base::Duration wait) { target_->throttle(slot_, wait); }
+  void hold(std::size_t bytes, std::function<void()> on_close = {}) {
+    target_->hold(slot_, bytes, std::move(on_close));
+  }
   // The request turned out malformed: the session itself ends the connection.
   void forget() { target_ = nullptr; }
   void silently() { take()->finish_silently(slot_); }

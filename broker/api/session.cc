@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "broker/access/gate.h"
-#include "broker/api/produce.h"
+#include "broker/access/access_control.h"
+#include "broker/api/records/produce.h"
 #include "broker/api/table.h"
 #include "broker/limits.h"
 #include "broker/node/stats.h"
@@ -14,15 +14,17 @@
 
 namespace broker::api {
 
-Session::Session(Node& node, Reactor& reactor, std::shared_ptr<io::Connection> connection,
-                 std::string listener)
+Session::Session(Node& node, Reactor& reactor, InFlight& in_flight,
+                 std::shared_ptr<io::Connection> connection, std::string listener)
     : node_(node),
       reactor_(reactor),
       connection_(std::move(connection)),
       listener_(std::move(listener)),
-      caller_(*node.gate, node.gate->door(listener_), connection_->peer().host),
-      login_(node, reactor, caller_,
-             [this](std::string_view what, const std::string& why) { end(what, why); }) {
+      caller_(*node.access_control, node.access_control->listener(listener_),
+              connection_->peer().host),
+      authentication_(node, reactor, caller_,
+                      [this](std::string_view what, const std::string& why) { end(what, why); }),
+      in_flight_(in_flight) {
   reactor_.stats->connections_opened.add(1);
 }
 
@@ -40,6 +42,7 @@ std::size_t Session::on_data(base::MutableBytes in) {
   last_activity_ = reactor_.executor.now();
   std::size_t consumed = 0;
   wanted_ = 0;
+  input_bytes_ = 0;
   waits_for_all_ = false;
   if (node_.stopping) {
     closed_ = true;
@@ -49,7 +52,8 @@ std::size_t Session::on_data(base::MutableBytes in) {
   in_on_data_ = true;
   const bool is_timed = static_cast<bool>(caller_.quota(auth::QuotaKind::kRequest));
   const base::Instant began = is_timed ? node_.clock.now() : base::Instant();
-  login_.on_data(in);
+  authentication_.on_data(in);
+  if (first_slot_ == 0 && slots_.empty()) note_client_id(in);
   while (!closed_ && !recalled_) {
     const auto frame = next_frame(in.subspan(consumed));
     if (!frame) break;
@@ -59,12 +63,18 @@ std::size_t Session::on_data(base::MutableBytes in) {
     // gathered before a failover and sent after it costs a client seconds.
     waits_for_all_ = !is_produce && !slots_.empty();
     if (waits_for_all_ || !may_start_next()) break;
+    if (!is_produce && is_delayed(frame->payload)) break;
+    // A client that keeps up holds nothing between two requests, so its age starts again here.
+    count_memory();
+    if (closed_) break;
     consumed += frame->frame_size;
     handle_frame(frame->payload);
   }
   run_produce();
   if (is_timed) charge_time(began);
-  if (!login_.is_in()) login_.hold(std::max(wanted_, in.size() - consumed));
+  if (!authentication_.is_authenticated())
+    authentication_.hold(std::max(wanted_, in.size() - consumed));
+  count_input(in.size() - consumed);
   in_on_data_ = false;
   reactor_.stats->bytes_in.add(consumed);
   leave();
@@ -87,9 +97,9 @@ bool Session::may_start_next() const {
 }
 
 void Session::handle_frame(base::BytesView frame) {
-  if (login_.wants_bare_token()) {
+  if (authentication_.wants_bare_token()) {
     const ApiEntry& entry = *find_api(std::to_underlying(wire::ApiKey::kSaslAuthenticate));
-    return login_.take_bare_token(frame, {shared_from_this(), open_slot(entry), 0, 0});
+    return authentication_.take_bare_token(frame, {shared_from_this(), open_slot(entry), 0, 0});
   }
   wire::Reader in(frame);
   wire::RequestHeader header;
@@ -98,10 +108,10 @@ void Session::handle_frame(base::BytesView frame) {
   const ApiEntry* entry = find_api(header.api_key);
   if (result == wire::HeaderResult::kUnknownApiKey || entry == nullptr) {
     return end("refused: unknown api",
-               "api key " + std::to_string(header.api_key) + " is not served");
+               "api key " + std::to_string(header.api_key) + " is not supported");
   }
   caller_.refresh(header.client_id.value_or(""), reactor_.executor.now());
-  if (!login_.admits(*entry, header.api_version)) return;
+  if (!authentication_.admits(*entry, header.api_version)) return;
   const auto slot = open_slot(*entry);
   charge(slot, *entry, frame.size());
   PendingReply reply{shared_from_this(), slot, header.correlation_id, header.api_version};
@@ -112,7 +122,7 @@ void Session::handle_frame(base::BytesView frame) {
     return std::string(entry->name) + " of version " + std::to_string(header.api_version);
   };
   if (header.api_version < entry->version_min || header.api_version > entry->version_max) {
-    return end("refused: unsupported version", what() + " is not served");
+    return end("refused: unsupported version", what() + " is not supported");
   }
   Context context{node_,
                   reactor_,
@@ -123,7 +133,7 @@ void Session::handle_frame(base::BytesView frame) {
                   listener_,
                   use_,
                   caller_,
-                  login_,
+                  authentication_,
                   Permit(caller_, *entry->permission)};
   use_.records = use_.records || entry->key == wire::ProduceRequest::kApiKey ||
                  entry->key == wire::FetchRequest::kApiKey;
@@ -134,8 +144,9 @@ void Session::handle_frame(base::BytesView frame) {
     return;
   }
   if (!entry->handle(context, in, std::move(reply))) {
-    end("refused: malformed request", what() + ": " + in.error());
+    return end("refused: malformed request", what() + ": " + in.error());
   }
+  count_request(slot, in);
 }
 
 void Session::run_produce() {
@@ -169,7 +180,11 @@ void Session::finish(std::uint64_t number, wire::Writer frame, std::vector<io::F
   slot->done = true;
   slot->frame = std::move(frame);
   slot->slices = std::move(slices);
-  if (!slot->pipelined) --blocking_slots_;
+  count_slot(*slot, slot->frame.size());
+  if (!slot->pipelined) {
+    --blocking_slots_;
+    on_close_ = nullptr;
+  }
   reactor_.stats->record_request(slot->api_key, node_.clock.now() - slot->received);
   send_ready();
 }
@@ -177,15 +192,18 @@ void Session::finish(std::uint64_t number, wire::Writer frame, std::vector<io::F
 void Session::finish_silently(std::uint64_t number) { finish(number, wire::Writer(), {}); }
 
 void Session::abandon(std::uint64_t number, const std::string& why) {
-  if (slot_at(number) != nullptr) end("connection given up", why);
+  if (slot_at(number) != nullptr) end("connection closed by the broker", why);
 }
 
 void Session::send_ready() {
   while (!slots_.empty() && slots_.front().done) {
+    unsent_bytes_ += slots_.front().bytes;
+    count_slot(slots_.front(), 0);
     send_frame(slots_.front());
     slots_.pop_front();
     ++first_slot_;
   }
+  count_memory();
   leave();
   go_on();
 }
@@ -241,7 +259,7 @@ void Session::go_on() {
 void Session::on_drained() { go_on(); }
 
 void Session::end(std::string_view what, const std::string& why) {
-  login_.stop();
+  authentication_.stop();
   if (closed_) return;
   closed_ = true;
   // `what` is constant: repeats of one kind are rationed, other kinds still get through.
@@ -255,17 +273,20 @@ void Session::end(std::string_view what, const std::string& why) {
 
 void Session::on_closed(const std::string& error) {
   if (!error.empty()) {
-    node_.diag.debug("session", "connection ended",
+    node_.diag.debug("session", "connection closed with an error",
                      {{"peer", connection_->peer().to_string()}, {"error", error}});
   }
   closed_ = true;
   if (place_) reactor_.client_sessions->remove(*std::exchange(place_, std::nullopt));
   idle_timer_.cancel();
   mute_timer_.cancel();
-  login_.stop();
-  if (std::exchange(is_admitted_, false)) node_.gate->connections.leave(caller_.host());
+  authentication_.on_closed(error);
+  if (std::exchange(is_admitted_, false)) node_.access_control->connections.leave(caller_.host());
   slots_.clear();
   produce_run_.clear();
+  input_bytes_ = slot_bytes_ = unsent_bytes_ = 0;
+  account_.set(0);
+  if (const auto on_close = std::exchange(on_close_, nullptr)) on_close();
 }
 
 void Session::check_idle() {
@@ -276,8 +297,9 @@ void Session::check_idle() {
   const auto limit = partial ? std::min<base::Duration>(idle_max, limits::kPartialFrameMax)
                              : base::Duration(idle_max);
   if (slots_.empty() && now - last_activity_ >= limit) {
-    return end(partial ? "refused: no progress within a frame" : "idle connection ended",
-               partial ? "for 30 s" : "connections.max.idle.ms");
+    return end(partial ? "refused: the client stalled in the middle of a request"
+                       : "idle connection closed",
+               partial ? "no bytes arrived for 30 s" : "connections.max.idle.ms");
   }
   reactor_.executor.timers().set(idle_timer_,
                                  now + std::min<base::Duration>(limit, limits::kPartialFrameMax));

@@ -8,13 +8,15 @@
 #pragma once
 
 #include <deque>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "broker/api/handler.h"
-#include "broker/api/login.h"
+#include "broker/api/in_flight.h"
+#include "broker/api/security/authentication.h"
 #include "broker/membership/client_sessions.h"
 #include "common/base/timer_wheel.h"
 
@@ -26,17 +28,18 @@ class ProduceOperation;
 class Session final : public io::ConnectionHandler,
                       public ReplyTarget,
                       public ClientSession,
+                      public InFlight::Holder,
                       public std::enable_shared_from_this<Session> {
  public:
-  Session(Node& node, Reactor& reactor, std::shared_ptr<io::Connection> connection,
-          std::string listener);
+  Session(Node& node, Reactor& reactor, InFlight& in_flight,
+          std::shared_ptr<io::Connection> connection, std::string listener);
   ~Session() override;
   // Once, after construction: counts it against the limits, and starts its timers.
   void start();
 
   std::size_t on_data(base::MutableBytes in) override;
   std::size_t bytes_wanted() const override { return wanted_; }
-  void on_secured(const io::PeerIdentity& peer) override { login_.on_secured(peer); }
+  void on_secured(const io::PeerIdentity& peer) override { authentication_.on_secured(peer); }
   void on_drained() override;
   void on_closed(const std::string& error) override;
 
@@ -47,8 +50,13 @@ class Session final : public io::ConnectionHandler,
 
   void finish(std::uint64_t slot, wire::Writer frame, std::vector<io::FileSlice> slices) override;
   std::int32_t throttle(std::uint64_t slot, base::Duration wait) override;
+  void hold(std::uint64_t slot, std::size_t bytes, std::function<void()> on_close) override;
   void finish_silently(std::uint64_t slot) override;
   void abandon(std::uint64_t slot, const std::string& why) override;
+
+  std::size_t held_bytes() override;
+  bool is_peer_broker() const override;
+  void evict(const std::string& why) override;
 
  private:
   struct Slot {
@@ -56,6 +64,7 @@ class Session final : public io::ConnectionHandler,
     bool pipelined = false;
     std::int16_t api_key = 0;
     std::int32_t throttle_ms = 0;
+    std::size_t bytes = 0;  // that the request keeps, and then its response
     base::Instant received{};
     wire::Writer frame;
     std::vector<io::FileSlice> slices;
@@ -67,6 +76,14 @@ class Session final : public io::ConnectionHandler,
   void mute(base::Duration wait);
   void charge(std::uint64_t slot, const ApiEntry& entry, std::size_t bytes);
   void charge_time(base::Instant since);
+
+  // session_memory.cc
+  void note_client_id(base::BytesView input);
+  void count_memory();
+  void count_input(std::size_t unconsumed_bytes);
+  void count_request(std::uint64_t slot, const wire::Reader& request);
+  void count_slot(Slot& slot, std::size_t bytes);
+  bool is_delayed(base::BytesView frame);
 
   void handle_frame(base::BytesView frame);
   void run_produce();
@@ -102,10 +119,18 @@ class Session final : public io::ConnectionHandler,
   std::optional<ClientSessions::Place> place_;
   base::Timer idle_timer_;
   Caller caller_;
-  Login login_;
+  Authentication authentication_;
   bool is_admitted_ = false;
   base::Instant muted_until_{};
   base::Timer mute_timer_;
+  InFlight& in_flight_;
+  InFlight::Account account_{in_flight_, *this};
+  bool has_broker_name_ = false;
+  std::size_t input_bytes_ = 0;
+  std::size_t slot_bytes_ = 0;
+  std::size_t unsent_bytes_ = 0;
+  std::optional<base::Instant> delayed_since_;  // of the next request
+  std::function<void()> on_close_;              // of the request that is not pipelined
 };
 
 }  // namespace broker::api

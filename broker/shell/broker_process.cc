@@ -9,9 +9,9 @@
 #include "broker/shell/real_broker.h"
 #include "common/control/quorum_client.h"
 #include "common/host/entropy.h"
-#include "common/host/grpc_rpc.h"
 #include "common/host/node_exit.h"
-#include "common/host/signals.h"
+#include "common/host/reactor/signals.h"
+#include "common/host/rpc/grpc_rpc.h"
 
 namespace broker::shell {
 namespace {
@@ -23,9 +23,9 @@ class Process {
 
   int run() {
     host::Signals signals(reactor(), [this](int number) { on_signal(number); });
-    if (const std::string trouble = broker_.load_keys(); !trouble.empty())
-      return fail(trouble, host::kExitBadConfig);
-    if (const std::string trouble = broker_.open(); !trouble.empty()) return fail(trouble);
+    if (const auto loaded = broker_.load_keys(); !loaded)
+      return fail(loaded.error(), host::kExitBadConfig);
+    if (const auto opened = broker_.open(); !opened) return fail(opened.error());
     reactor().post([this] { start(); });
     ended_.wait();
     broker_.close();
@@ -60,13 +60,13 @@ class Process {
           on_ready();
         },
         [this](const std::string& why) {
-          end(fail("this broker cannot be in the cluster: " + why));
+          end(fail("this broker cannot join the cluster: " + why));
         });
   }
 
   void on_ready() {
     broker_.pages().metrics().gauge("moldau_controllers_known",
-                                    "Controllers that this broker would ask.", {},
+                                    "Controllers whose addresses this broker knows.", {},
                                     [this] { return static_cast<double>(controllers_->known()); });
     diag_.info("broker", "ready",
                {{"broker", std::to_string(broker_.broker().node().broker_id.value())},

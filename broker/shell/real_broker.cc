@@ -6,8 +6,9 @@
 
 #include "common/host/allocator.h"
 #include "common/host/descriptor_limit.h"
+#include "common/host/disk/timed_disk.h"
 #include "common/host/entropy.h"
-#include "common/host/timed_disk.h"
+#include "common/meta/peer_listener.h"
 
 namespace broker::shell {
 namespace {
@@ -25,9 +26,13 @@ host::ReactorPool::Options pool_options(const config::BrokerConfig& config, base
   options.reactor.diag = &diag;
   options.blocking.diag = &diag;
   options.reactor.backlog = config.socket_listen_backlog_size;
-  // Each reactor gets its share; the newest go to the one that has the fewest.
+  // Each reactor gets an equal share, and a new connection goes to the reactor that has the fewest.
   options.reactor.connections_max = host::share_descriptors().connections / options.reactors + 1;
   options.reactor.frame_bytes_max = static_cast<std::size_t>(config.socket_request_max_bytes) + 4;
+  // Sessions count their input against moldau.inflight.max.bytes, which closes the connections that
+  // hold it. A second limit would close whichever connection needs memory next, such as a
+  // follower's.
+  options.reactor.receive_buffer_bytes_max = UINT64_MAX;
   options.blocking.threads_max = threads_for(config.background_threads);
   return options;
 }
@@ -51,37 +56,39 @@ RealBroker::RealBroker(const config::BrokerConfig& config, base::Diag& diag,
       listening_(pool_, config),
       pages_(pool_, diag) {}
 
-std::string RealBroker::load_keys() {
-  const auto loaded = keyring_.load(config_, pages_.metrics());
-  return loaded ? "" : loaded.error();
+std::expected<void, std::string> RealBroker::load_keys() {
+  return keyring_.load(config_, pages_.metrics());
 }
 
-std::string RealBroker::open() {
+std::expected<void, std::string> RealBroker::open() {
   if (!host::kernel_reports_failed_syncs()) {
     diag_.warn("host",
                "Linux before 5.8 is not supported: a failed write to a disk may go unnoticed", {});
   }
-  if (auto bound = listening_.bind(); !bound) return bound.error().what;
+  if (auto bound = listening_.bind(); !bound) return std::unexpected(bound.error().what);
   host::return_memory_when_idle();
   pool_.start();
   const auto http = pages_.start({config_.http_listen.host, config_.http_listen.port},
                                  config_.security->metrics_token_file, keyring_.certificates());
   if (!http) {
     pool_.stop();
-    return "moldau.http.listen: " + http.error().what;
+    return std::unexpected("moldau.http.listen: " + http.error().what);
   }
   http_address_ = *http;
-  return "";
+  return {};
 }
 
 void RealBroker::start(const std::string& cluster_id, io::RpcClient& controller,
                        base::Random random, Broker::Done ready, Broker::OnRefused refused) {
   std::vector<Seams::Reactor> reactors;
   reactors.reserve(pool_.size());
+  const auto is_plaintext = [this](const io::Address& to) {
+    return meta::is_plaintext_peer(config_, *broker_->node().image(), to.host, to.port);
+  };
   for (std::size_t i = 0; i < pool_.size(); ++i) {
     io::Net* net = &pool_[i];
     if (keyring_.to_brokers != nullptr)
-      net = &tls_nets_.emplace_back(pool_[i], *keyring_.to_brokers);
+      net = &tls_nets_.emplace_back(pool_[i], *keyring_.to_brokers, is_plaintext);
     reactors.push_back({pool_[i], *net});
   }
   broker_ = std::make_unique<Broker>(
@@ -97,7 +104,7 @@ void RealBroker::start(const std::string& cluster_id, io::RpcClient& controller,
             .set_background_threads =
                 [this](std::int32_t count) { pool_.blocking().allow_threads(threads_for(count)); }},
       config_);
-  progress_timer_.on_fire([this] { say_progress(); });
+  progress_timer_.on_fire([this] { log_progress(); });
   pool_[0].timers().set(progress_timer_, pool_[0].now() + kProgressEvery);
   broker_->start(
       cluster_id, listening_.advertised(),
@@ -113,8 +120,8 @@ void RealBroker::start(const std::string& cluster_id, io::RpcClient& controller,
       std::move(refused));
 }
 
-// Recovery after a crash may take a while: nobody should have to guess whether it goes on.
-void RealBroker::say_progress() {
+// Recovery after a crash may take a while, so the log shows that it makes progress.
+void RealBroker::log_progress() {
   const auto progress = broker_->progress();
   diag_.info("broker", "starting",
              {{"partitions_open", std::to_string(progress.partitions_open)},
@@ -129,7 +136,7 @@ void RealBroker::stop(std::function<void()> done) {
   if (broker_ == nullptr) return done();
   broker_->stop([this, done = std::move(done)] {
     pool_[0].stop_listening();
-    // What was posted before has run by then.
+    // Work that was posted earlier runs before `done`.
     pool_[0].post(done);
   });
 }

@@ -1,9 +1,11 @@
-// A broker over the real seams, with its listeners, its pages and the lines about its start. A
-// process of its own has one (broker_process.h), as has the node of `moldau dev`. Made by main's
-// thread before any other exists; from start() on it lives on reactor 0 of its pool.
+// A broker on the real I/O implementations, with its listeners, its HTTP pages and its startup log.
+// A broker process has one (broker_process.h), and so has the node of `moldau dev`. The main thread
+// creates it before any other thread exists. From start() on, it runs on reactor 0 of its pool.
 #pragma once
 
+#include <expected>
 #include <functional>
+#include <list>
 #include <memory>
 #include <string>
 
@@ -12,41 +14,42 @@
 #include "broker/shell/keyring.h"
 #include "broker/shell/listening.h"
 #include "common/base/timer_wheel.h"
-#include "common/host/posix_disk.h"
-#include "common/host/reactor_pool.h"
+#include "common/host/disk/posix_disk.h"
+#include "common/host/reactor/reactor_pool.h"
 #include "common/host/system_clock.h"
 
 namespace broker::shell {
 
 class RealBroker {
  public:
-  // All outlive it.
+  // The arguments must outlive this object.
   RealBroker(const config::BrokerConfig& config, base::Diag& diag, host::SystemClock& clock);
 
-  // Reads certificates and keys, before open(). What is wrong with them; empty: nothing.
-  std::string load_keys();
-  // Binds all listeners and starts the reactors and the pages, so that a taken port is said at
-  // once. What cannot be had, as a text for people; empty: nothing.
-  std::string open();
-  // Connects to controllers by `controller`, which goes before this. `ready` comes once clients are
-  // served, or with what prevents it; `refused` as Broker::start() says.
+  // Reads certificates and keys. Call it before open(). The error is a message for the user.
+  std::expected<void, std::string> load_keys();
+  // Binds all listeners and starts the reactors and the pages, so that a port that is in use is
+  // reported at once. The error is a message for the user.
+  std::expected<void, std::string> open();
+  // The broker reaches the controllers through `controller`, which must be destroyed before this
+  // object. `ready` is called once clients are served, or with the error that prevents it.
+  // Broker::start() describes `refused`.
   void start(const std::string& cluster_id, io::RpcClient& controller, base::Random random,
              Broker::Done ready, Broker::OnRefused refused);
-  // `done` on reactor 0, once everything taken is durable and the listeners are closed.
+  // Calls `done` on reactor 0 once all accepted writes are durable and the listeners are closed.
   void stop(std::function<void()> done);
-  // Main's thread, after stop().
+  // The main thread calls this after stop().
   void close();
 
   host::ReactorPool& pool() { return pool_; }
   const Keyring& keyring() const { return keyring_; }
   host::PosixDisk& disk() { return disk_; }
   AdminPages& pages() { return pages_; }
-  Broker& broker() { return *broker_; }  // after start()
+  Broker& broker() { return *broker_; }  // This is valid after start().
   const io::Address& kafka_address() const { return listening_.address(0); }
   const io::Address& http_address() const { return http_address_; }
 
  private:
-  void say_progress();
+  void log_progress();
 
   const config::BrokerConfig& config_;
   base::Diag& diag_;

@@ -1,0 +1,93 @@
+// The choice of connections to close. broker/in_flight_test.cc tests the limit in a whole node.
+#include "broker/api/in_flight.h"
+
+#include <gtest/gtest.h>
+
+#include <chrono>
+#include <cstddef>
+#include <string>
+
+#include "tests/sim/sim_executor.h"
+
+namespace broker::api {
+namespace {
+
+using std::chrono::milliseconds;
+
+constexpr std::size_t kStep = limits::kInFlightStepBytes;
+
+class FakeHolder final : public InFlight::Holder {
+ public:
+  explicit FakeHolder(InFlight& in_flight) : account(in_flight, *this) {}
+
+  void hold(std::size_t steps) {
+    bytes = steps * kStep;
+    account.set(bytes);
+  }
+  std::size_t held_bytes() override { return bytes; }
+  bool is_peer_broker() const override { return is_broker; }
+  void evict(const std::string&) override { ++evictions; }
+
+  std::size_t bytes = 0;
+  bool is_broker = false;
+  int evictions = 0;
+  InFlight::Account account;
+};
+
+class InFlightTest : public testing::Test {
+ protected:
+  sim::World world{1};
+  sim::SimExecutor executor{world, "broker"};
+  InFlightTotal total{.bytes_max = 100 * kStep, .reactor_count = 2};
+  InFlight in_flight{total, executor};
+  InFlight other_reactor{total, executor};
+};
+
+// Goal: the holder with the most bytes times age is closed, and a broker is closed last. Method: an
+// old broker, an old small client and a new large client exceed the limit together.
+TEST_F(InFlightTest, EvictsOldClientsFirst) {
+  FakeHolder peer(in_flight);
+  FakeHolder old(in_flight);
+  FakeHolder recent(in_flight);
+  peer.is_broker = true;
+  peer.hold(35);
+  old.hold(30);
+  world.run_for(milliseconds(20));
+  recent.hold(40);
+  EXPECT_EQ(old.evictions, 1);
+  EXPECT_EQ(peer.evictions + recent.evictions, 0);
+  recent.hold(41);
+  EXPECT_EQ(old.evictions + recent.evictions, 1) << "memory that is being freed does not count";
+}
+
+// Goal: a reactor within its share closes nothing, and the other one makes room by itself. Method:
+// the smaller reactor passes the limit.
+TEST_F(InFlightTest, TheReactorOverItsShareMakesRoom) {
+  FakeHolder large(other_reactor);
+  FakeHolder medium(other_reactor);
+  FakeHolder first(in_flight);
+  FakeHolder second(in_flight);
+  large.hold(60);
+  medium.hold(30);
+  first.hold(10);
+  second.hold(10);
+  world.run_for(milliseconds(100));
+  EXPECT_EQ(large.evictions, 1);
+  EXPECT_EQ(medium.evictions + first.evictions + second.evictions, 0);
+}
+
+// Goal: pressure comes only from others, and ends when they free memory without saying so. Method:
+// a holder's queue empties unnoticed.
+TEST_F(InFlightTest, NoticesFreedMemory) {
+  FakeHolder holder(in_flight);
+  const FakeHolder idle(in_flight);
+  holder.hold(60);
+  EXPECT_EQ(in_flight.pressure_on(holder.account), InFlight::Pressure::kLow);
+  EXPECT_EQ(in_flight.pressure_on(idle.account), InFlight::Pressure::kHigh);
+  holder.bytes = 0;
+  world.run_for(milliseconds(100));
+  EXPECT_EQ(total.bytes.load(), 0U);
+}
+
+}  // namespace
+}  // namespace broker::api
