@@ -1,39 +1,32 @@
 #include "broker/shell/group_metrics.h"
 
 #include <algorithm>
-#include <atomic>
 #include <chrono>
-#include <future>
 #include <map>
 #include <memory>
+#include <span>
 #include <utility>
 
 #include "broker/coordination/group_coordinators.h"
-#include "broker/hosting/partition_table.h"
 #include "broker/node/reactor.h"
-#include "broker/partition/partition.h"
+#include "broker/shell/awaited.h"
+#include "broker/shell/high_watermarks.h"
+#include "broker/shell/lag_series.h"
 
 namespace broker::shell {
 namespace {
 
-// A coordinator that is still loading answers at once; one whose reactor is stuck is not waited
-// for.
-constexpr std::chrono::seconds kPatience{1};
-
-// Waits for what `ask` gives to its callback; nothing when that takes too long, or never comes as
-// the broker ends.
-template <class T, class Ask>
-std::optional<T> wait_for(Ask ask) {
-  auto promise = std::make_shared<std::promise<T>>();
-  auto answer = promise->get_future();
-  ask([promise](T value) { promise->set_value(std::move(value)); });
-  if (answer.wait_for(kPatience) != std::future_status::ready) return std::nullopt;
-  try {
-    return answer.get();
-  } catch (const std::future_error&) {  // the callback is gone, uncalled
-    return std::nullopt;
-  }
-}
+// A coordinator that is still loading answers at once. These are for one whose reactor is stuck or
+// whose last commit is not replicated yet. With the leaders' timeout they stay well below the ten
+// seconds after which Prometheus gives up a scrape.
+constexpr std::chrono::seconds kListTimeout{1};
+constexpr std::chrono::seconds kOffsetsTimeout{2};
+// Groups that are asked for their offsets at once: each answer holds all of one group's.
+constexpr std::size_t kGroupsAtOnce = 64;
+// Bounds the memory of a scrape. The lag of further groups is unknown.
+constexpr std::size_t kCommittedOffsetsMax = 200'000;
+// Bounds the size of the page: lag_series.h.
+constexpr std::size_t kLagSeriesMax = 10'000;
 
 GroupCaller caller_of(Node& node) {
   return {.version = 0,
@@ -42,85 +35,130 @@ GroupCaller caller_of(Node& node) {
           .back = &node.reactors.front()->executor};
 }
 
-std::vector<group::ListedGroup> all_groups(Node& node) {
-  const auto answers = wait_for<std::vector<GroupAnswer>>([&node](auto done) {
+struct GroupListing {
+  std::vector<group::ListedGroup> groups;
+  std::size_t shards = 0;  // that answered
+  bool is_whole = false;   // all that are led here did
+};
+
+GroupListing list_own_groups(Node& node) {
+  auto asked = Awaited<std::vector<GroupAnswer>>::from([&node](auto done) {
     const GroupCaller caller = caller_of(node);
     caller.back->post([&node, caller, done = std::move(done)]() mutable {
       node.groups->ask_all(caller, group::ListGroups{}, std::move(done));
     });
   });
-  std::vector<group::ListedGroup> groups;
-  if (!answers) return groups;
+  const auto answers = asked.until(std::chrono::steady_clock::now() + kListTimeout);
+  if (!answers) return {};
+  GroupListing listing{.is_whole = true};
   for (const GroupAnswer& answer : *answers) {
-    if (!answer) continue;  // loads: its groups come with a later scrape
-    const auto& listed = std::get<group::ListedGroups>(*answer).groups;
-    groups.insert(groups.end(), listed.begin(), listed.end());
+    const auto* listed = answer ? &std::get<group::ListedGroups>(*answer) : nullptr;
+    const wire::ErrorCode error = listed != nullptr ? listed->error : answer.error();
+    if (error == wire::ErrorCode::kNone) {
+      ++listing.shards;
+      listing.groups.insert(listing.groups.end(), listed->groups.begin(), listed->groups.end());
+    } else if (error != wire::ErrorCode::kNotCoordinator) {
+      listing.is_whole = false;
+    }
+  }
+  return listing;
+}
+
+// Offsets in topics that were deleted have no lag.
+std::optional<PartitionOffsets> committed_in(const std::optional<GroupAnswer>& answer,
+                                             const meta::Image& image) {
+  if (!answer || !*answer) return std::nullopt;
+  const auto& fetched = std::get<group::FetchedOffsets>(**answer);
+  if (fetched.error != wire::ErrorCode::kNone) return std::nullopt;
+  PartitionOffsets committed;
+  for (const auto& each : fetched.partitions) {
+    if (each.offset < 0 || image.partition(each.at.topic, each.at.partition) == nullptr) continue;
+    if (!each.topic_id.is_zero() && each.topic_id != image.topic(each.at.topic)->id) continue;
+    committed[{each.at.topic, each.at.partition}] = each.offset;
+  }
+  return committed;
+}
+
+std::vector<GroupOffsets> read_offsets(Node& node, const std::vector<group::ListedGroup>& listed,
+                                       const meta::Image& image) {
+  std::vector<GroupOffsets> groups;
+  for (const auto& each : listed) groups.push_back({.group = each.group_id});
+  const auto deadline = std::chrono::steady_clock::now() + kOffsetsTimeout;
+  std::size_t offsets = 0;
+  for (std::span rest(groups); !rest.empty();) {
+    if (offsets >= kCommittedOffsetsMax || std::chrono::steady_clock::now() >= deadline) break;
+    const auto batch = rest.first(std::min(kGroupsAtOnce, rest.size()));
+    rest = rest.subspan(batch.size());
+    std::vector<Awaited<GroupAnswer>> answers;
+    for (const GroupOffsets& each : batch) {
+      answers.push_back(Awaited<GroupAnswer>::from([&](auto done) {
+        node.groups->ask(each.group, caller_of(node),
+                         group::FetchOffsets{.group_id = each.group, .all = true, .partitions = {}},
+                         std::move(done));
+      }));
+    }
+    for (std::size_t i = 0; i < batch.size(); ++i) {
+      batch[i].committed = committed_in(answers[i].until(deadline), image);
+      if (batch[i].committed) offsets += batch[i].committed->size();
+    }
   }
   return groups;
 }
 
-// Nothing when the coordinator does not answer in time.
-std::optional<std::vector<group::FetchedOffset>> committed(Node& node,
-                                                           const std::string& group_id) {
-  const auto answer = wait_for<GroupAnswer>([&](auto done) {
-    node.groups->ask(group_id, caller_of(node),
-                     group::FetchOffsets{.group_id = group_id, .all = true, .partitions = {}},
-                     std::move(done));
-  });
-  if (!answer) return std::nullopt;
-  if (!*answer) return std::vector<group::FetchedOffset>();  // moved, or loads
-  return std::get<group::FetchedOffsets>(**answer).partitions;
-}
+// Touched only by the scrape in progress.
+struct LagScrape {
+  explicit LagScrape(Node& node) : high_watermarks(node) {}
 
-// The high watermark as this broker knows it; nothing when it holds no replica.
-std::optional<base::Offset> end_of(Node& node, const group::TopicPartition& at) {
-  const auto partition = node.partitions->find(at.topic, at.partition);
-  if (partition == nullptr) return std::nullopt;
-  const auto bounds = partition->bounds();
-  return bounds.is_leader ? bounds.visible : bounds.leader_watermark;
-}
-
-// Answers how many groups are not shown whole.
-std::size_t emit_lag(Node& node, const host::Metrics::Emit& emit) {
-  std::size_t series = 0;
-  const auto groups = all_groups(node);
-  for (std::size_t i = 0; i < groups.size(); ++i) {
-    const auto& group = groups[i];
-    const auto offsets = committed(node, group.group_id);
-    if (!offsets) return groups.size() - i;  // a scrape has its time too
-    for (const auto& each : *offsets) {
-      const auto end = end_of(node, each.at);
-      if (!end || each.offset < 0) continue;
-      if (++series > kLagSeriesMax) return groups.size() - i;
-      emit({{"group", group.group_id},
-            {"topic", each.at.topic},
-            {"partition", std::to_string(each.at.partition)}},
-           static_cast<double>(std::max<std::int64_t>(end->value() - each.offset, 0)));
+  void run(Node& node, const host::Metrics::Emit& emit) {
+    const auto image = node.image();
+    // Committed offsets are read first: a high watermark that is read later is not lower.
+    const auto groups = read_offsets(node, listing.groups, *image);
+    PartitionOffsets wanted;
+    for (const GroupOffsets& each : groups) {
+      if (each.committed) wanted.insert(each.committed->begin(), each.committed->end());
     }
+    groups_unknown =
+        emit_lag_series(groups, high_watermarks.of(wanted, *image), kLagSeriesMax, emit);
+    if (!listing.is_whole) emit_unknown_lag(emit);
   }
-  return 0;
-}
+
+  HighWatermarks high_watermarks;
+  GroupListing listing;
+  std::size_t groups_unknown = 0;
+};
 
 }  // namespace
 
 void add_group_metrics(host::Metrics& metrics, Broker& broker) {
-  metrics.gauges("moldau_groups_in_state", "Consumer groups coordinated here, by their state.",
-                 [&broker](const host::Metrics::Emit& emit) {
+  Node& node = broker.node();
+  const auto lag = std::make_shared<LagScrape>(node);
+  metrics.before_scrape([&node, lag] { lag->listing = list_own_groups(node); });
+  metrics.gauges("moldau_groups_in_state",
+                 "Consumer groups that this broker coordinates, by their state.",
+                 [lag](const host::Metrics::Emit& emit) {
                    std::map<std::string, double> count;
-                   for (const auto& group : all_groups(broker.node())) ++count[group.state];
+                   for (const auto& each : lag->listing.groups) ++count[each.state];
                    for (const auto& [state, groups] : count) emit({{"state", state}}, groups);
                  });
-  auto missing = std::make_shared<std::atomic<std::size_t>>(0);
   metrics.gauges("moldau_group_lag_records",
-                 "Records behind the committed offset of a group coordinated here, in partitions "
-                 "that have a replica here.",
-                 [&broker, missing](const host::Metrics::Emit& emit) {
-                   *missing = emit_lag(broker.node(), emit);
-                 });
+                 "Records between a group's committed offset and the high watermark, exported by "
+                 "the group's coordinator. NaN means unknown. Beyond 10,000 series on a broker, "
+                 "groups are summed by topic and have no partition label.",
+                 [&node, lag](const host::Metrics::Emit& emit) { lag->run(node, emit); });
+  // Families are collected in the order of their names, so this tells of the same scrape.
   metrics.gauge("moldau_groups_without_lag",
-                "Groups that moldau_group_lag_records left out, in part or whole: there were too "
-                "many series, or a coordinator took too long.",
-                {}, [missing] { return static_cast<double>(*missing); });
+                "Groups coordinated by this broker whose lag is unknown, in part or in whole.", {},
+                [lag] { return static_cast<double>(lag->groups_unknown); });
+  metrics.gauge("moldau_offsets_topic_partitions_reported",
+                "Partitions of __consumer_offsets whose groups this broker reports lag for.", {},
+                [lag] { return static_cast<double>(lag->listing.shards); });
+  metrics.gauge("moldau_offsets_topic_partitions",
+                "Partitions of __consumer_offsets in the cluster. Groups are missing from the lag "
+                "while the brokers together report fewer.",
+                {}, [&node] {
+                  const auto topic = node.image()->topic_ptr(kOffsetsTopic);
+                  return topic == nullptr ? 0.0 : static_cast<double>(topic->partitions.size());
+                });
 }
 
 }  // namespace broker::shell
