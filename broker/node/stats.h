@@ -41,22 +41,25 @@ struct ReactorStats {
 inline constexpr base::MetricRow<ReactorStats, base::Counter> kReactorMetrics[] = {
     {"moldau_request_bytes_total", "Bytes of requests.", &ReactorStats::bytes_in},
     {"moldau_response_bytes_total", "Bytes of responses.", &ReactorStats::bytes_out},
-    {"moldau_produced_batches_total", "Record batches that passed the checks.",
+    {"moldau_produced_batches_total", "Produced record batches that passed validation.",
      &ReactorStats::batches_in},
-    {"moldau_produced_records_total", "Records in those batches.", &ReactorStats::records_in},
-    {"moldau_produce_refused_total", "Batches answered with an error.",
+    {"moldau_produced_records_total", "Records in produced batches that passed validation.",
+     &ReactorStats::records_in},
+    {"moldau_produce_refused_total", "Produced batches that were rejected with an error.",
      &ReactorStats::produce_refused},
     {"moldau_fetched_bytes_total", "Bytes of records sent to consumers.",
      &ReactorStats::fetch_bytes_out},
     {"moldau_client_connections_opened_total", "Client connections accepted.",
      &ReactorStats::connections_opened},
-    {"moldau_client_connections_closed_total", "Client connections ended.",
+    {"moldau_client_connections_closed_total", "Client connections closed.",
      &ReactorStats::connections_closed},
     {"moldau_client_connections_refused_total",
-     "Client connections that the broker ended for what they sent.",
+     "Client connections that the broker closed for an invalid request, failed authentication, a "
+     "limit or a timeout.",
      &ReactorStats::connections_refused},
     {"moldau_client_connections_recalled_total",
-     "Client connections that the broker ended as another one had fallen silent.",
+     "Client connections closed to trigger a metadata refresh after another broker stopped "
+     "responding.",
      &ReactorStats::connections_recalled},
 };
 

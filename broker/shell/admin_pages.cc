@@ -3,10 +3,10 @@
 #include <chrono>
 #include <string>
 
-#include "broker/log/log_directories.h"
+#include "broker/log/directories/log_directories.h"
 #include "broker/shell/access_metrics.h"
 #include "broker/shell/broker_metrics.h"
-#include "common/host/metrics_page.h"
+#include "common/host/metrics/metrics_page.h"
 
 namespace broker::shell {
 
@@ -16,26 +16,27 @@ AdminPages::AdminPages(host::ReactorPool& pool, base::Diag& diag) : pool_(pool),
   health_.live("reactors", [this]() -> std::string {
     for (std::size_t i = 0; i < pool_.size(); ++i) {
       if (!host::ask<bool>(pool_[i], [] { return true; }, std::chrono::seconds(2))) {
-        return "reactor " + std::to_string(i) + " does not turn";
+        return "reactor " + std::to_string(i) + " does not respond";
       }
     }
     return "";
   });
   add_ready("log directory", [](Broker& broker) -> std::string {
     const auto failure = broker.node().directories->failure();
-    return failure ? "out of service: " + failure->what : "";
+    return failure ? "the log directory is offline: " + failure->what : "";
   });
   add_ready("partitions", [](Broker& broker) -> std::string {
     const auto progress = broker.progress();
     if (progress.ready) return "";
     return std::to_string(progress.partitions_open) + " of " +
-           std::to_string(progress.partitions_to_open) + " open";
+           std::to_string(progress.partitions_to_open) + " partitions are open";
   });
   add_ready("controller", [](Broker& broker) -> std::string {
     const auto image = broker.node().image();
-    if (image->offset().value() < 0) return "no metadata yet";
+    if (image->offset().value() < 0)
+      return "the broker has not received metadata from a controller yet";
     const meta::Broker* self = image->broker(broker.node().broker_id);
-    return self == nullptr || self->fenced ? "the controller does not count on this broker" : "";
+    return self == nullptr || self->fenced ? "the broker is fenced or not registered" : "";
   });
 }
 
@@ -48,7 +49,7 @@ void AdminPages::add_ready(std::string name, std::function<std::string(Broker&)>
 
 void AdminPages::show(Broker& broker, bool kafka_names) {
   add_broker_metrics(metrics_, broker, kafka_names);
-  add_access_metrics(metrics_, *broker.node().gate);
+  add_access_metrics(metrics_, *broker.node().access_control);
   broker_.store(&broker, std::memory_order_release);
 }
 
@@ -57,13 +58,16 @@ io::IoResult<io::Address> AdminPages::start(const io::Address& address,
                                             const host::TlsWatch& certificates) {
   host::HttpAdminOptions options;
   options.address = address;
+  options.tls = certificates.http();
   http_ = std::make_unique<host::HttpAdmin>(options, diag_);
   health_.serve_on(*http_);
   host::serve_metrics(*http_, metrics_, token_file);
-  http_->route("GET", "/security", [this, &certificates](const host::HttpRequest&) {
+  const auto security = [this, &certificates](const host::HttpRequest&) {
     return host::HttpReply{
         200, certificates.report() + "quiet_seconds " + std::to_string(quiet_seconds()) + "\n"};
-  });
+  };
+  // The operator reads it without TLS. It has no secrets.
+  http_->route("GET", "/security", security, host::HttpAdmin::Plaintext::kAllowed);
   return http_->start();
 }
 
@@ -72,8 +76,8 @@ std::int64_t AdminPages::quiet_seconds() {
   if (broker == nullptr) return 0;
   const base::Lock lock(mutex_);
   std::int64_t ended = 0;
-  for (const Door& each : broker->node().gate->doors()) {
-    if (each.is_spared) continue;
+  for (const Listener& each : broker->node().access_control->listeners()) {
+    if (each.is_exempt) continue;
     if (each.former_connections > 0) return 0;
     ended += each.former_connections_ended;
   }

@@ -8,8 +8,8 @@
 #include "broker/coordination/group_coordinators.h"
 #include "broker/coordination/txn_coordinators.h"
 #include "broker/hosting/partition_table.h"
-#include "broker/log/cleaner.h"
-#include "broker/log/log_directories.h"
+#include "broker/log/compaction/cleaner.h"
+#include "broker/log/directories/log_directories.h"
 #include "broker/node/stats.h"
 #include "broker/partition/replication_throttle.h"
 #include "broker/shell/group_metrics.h"
@@ -45,7 +45,7 @@ void add_reactor(host::Metrics& metrics, const ReactorStats& stats) {
   }
   const auto latency = [&](const char* api, const base::Histogram& histogram) {
     metrics.histogram("moldau_request_seconds",
-                      "From the arrival of a whole request to its response's way to the socket.",
+                      "The time from the arrival of a whole request until its response is sent.",
                       {{"api", api}}, histogram);
   };
   latency("Produce", stats.produce_ns);
@@ -57,26 +57,34 @@ void add_reactor(host::Metrics& metrics, const ReactorStats& stats) {
 // Of the groups that this broker coordinates.
 void add_groups(host::Metrics& metrics, Broker& broker) {
   const auto totals = [&broker] { return broker.node().groups->totals(); };
-  metrics.gauge("moldau_group_shards", "Partitions of __consumer_offsets coordinated here.", {},
+  metrics.gauge("moldau_group_shards",
+                "Partitions of __consumer_offsets that this broker coordinates.", {},
                 [totals] { return static_cast<double>(totals().shards); });
-  metrics.gauge("moldau_group_shards_loading", "Those whose groups are still being read.", {},
+  metrics.gauge("moldau_group_shards_loading",
+                "Partitions of __consumer_offsets that this broker is loading.", {},
                 [totals] { return static_cast<double>(totals().shards_loading); });
-  metrics.gauge("moldau_groups", "Consumer groups coordinated here.", {},
+  metrics.gauge("moldau_groups", "Consumer groups that this broker coordinates.", {},
                 [totals] { return static_cast<double>(totals().groups); });
+  metrics.alias("moldau_group_coordinator_partitions", "moldau_group_shards");
+  metrics.alias("moldau_group_coordinator_partitions_loading", "moldau_group_shards_loading");
   add_rows(metrics, group::kMetrics, [totals] { return totals().stats; });
 }
 
 // Of the transactions that this broker coordinates.
 void add_transactions(host::Metrics& metrics, Broker& broker) {
   const auto totals = [&broker] { return broker.node().transactions->totals(); };
-  metrics.gauge("moldau_txn_shards", "Partitions of __transaction_state coordinated here.", {},
+  metrics.gauge("moldau_txn_shards",
+                "Partitions of __transaction_state that this broker coordinates.", {},
                 [totals] { return static_cast<double>(totals().shards); });
-  metrics.gauge("moldau_txn_shards_loading", "Those that are still being read.", {},
+  metrics.gauge("moldau_txn_shards_loading",
+                "Partitions of __transaction_state that this broker is loading.", {},
                 [totals] { return static_cast<double>(totals().shards_loading); });
-  metrics.gauge("moldau_txn_ids", "Transactional ids coordinated here.", {},
+  metrics.gauge("moldau_txn_ids", "Transactional ids that this broker coordinates.", {},
                 [totals] { return static_cast<double>(totals().ids); });
-  metrics.gauge("moldau_txn_open", "Transactions that have not ended.", {},
+  metrics.gauge("moldau_txn_open", "Transactions that are open.", {},
                 [totals] { return static_cast<double>(totals().open); });
+  metrics.alias("moldau_txn_coordinator_partitions", "moldau_txn_shards");
+  metrics.alias("moldau_txn_coordinator_partitions_loading", "moldau_txn_shards_loading");
   add_rows(metrics, txn::kMetrics, [totals] { return totals().stats; });
 }
 
@@ -86,7 +94,7 @@ void add_topics(host::Metrics& metrics, Broker& broker) {
     const auto table = broker.node().partitions->snapshot();
     for (const auto& [id, topic] : table->by_id) visit(*topic);
   };
-  metrics.gauges("moldau_log_size_bytes", "Size of a topic's logs on this broker.",
+  metrics.gauges("moldau_log_size_bytes", "The size of a topic's replicas on this broker.",
                  [each_topic](const host::Metrics::Emit& emit) {
                    each_topic([&](const TopicPartitions& topic) {
                      std::uint64_t bytes = 0;
@@ -96,7 +104,8 @@ void add_topics(host::Metrics& metrics, Broker& broker) {
                      emit({{"topic", topic.name}}, static_cast<double>(bytes));
                    });
                  });
-  metrics.gauges("moldau_log_end_offset_sum", "Sum of the log end offsets of a topic's partitions.",
+  metrics.gauges("moldau_log_end_offset_sum",
+                 "The sum of the log end offsets of a topic's replicas on this broker.",
                  [each_topic](const host::Metrics::Emit& emit) {
                    each_topic([&](const TopicPartitions& topic) {
                      std::int64_t offsets = 0;
@@ -106,7 +115,7 @@ void add_topics(host::Metrics& metrics, Broker& broker) {
                      emit({{"topic", topic.name}}, static_cast<double>(offsets));
                    });
                  });
-  metrics.gauge("moldau_partitions", "Partitions that this broker serves.", {}, [each_topic] {
+  metrics.gauge("moldau_partitions", "Partition replicas on this broker.", {}, [each_topic] {
     double count = 0;
     each_topic([&](const TopicPartitions& topic) {
       for (const auto& partition : topic.partitions) count += partition ? 1 : 0;
@@ -127,11 +136,11 @@ void add_traffic(host::Metrics& metrics, Broker& broker) {
       }
     });
   };
-  each("moldau_topic_produced_bytes_total", "Bytes of batches that were appended for clients.",
+  each("moldau_topic_produced_bytes_total", "Bytes of record batches that producers wrote.",
        &TopicTraffic::Count::produced_bytes);
-  each("moldau_topic_produced_records_total", "Records that were appended for clients.",
+  each("moldau_topic_produced_records_total", "Records that producers wrote.",
        &TopicTraffic::Count::produced_records);
-  each("moldau_topic_fetched_bytes_total", "Bytes of batches that were sent to consumers.",
+  each("moldau_topic_fetched_bytes_total", "Bytes of record batches that consumers fetched.",
        &TopicTraffic::Count::fetched_bytes);
 }
 
@@ -148,20 +157,20 @@ void add_flusher(host::Metrics& metrics, const FlusherStats& stats,
     metrics.counter(name, help, labels,
                     host::Metrics::Value([&value] { return static_cast<double>(value.load()); }));
   };
-  count("moldau_flush_rounds_total", "Group commits of the log directory.", stats.rounds);
-  count("moldau_flush_partitions_total", "Partitions made durable by group commits.",
-        stats.partitions);
-  count("moldau_flush_journal_rounds_total", "Group commits that were one write to the journal.",
+  count("moldau_flush_rounds_total",
+        "Flushes of the log directory. One flush syncs many partitions.", stats.rounds);
+  count("moldau_flush_partitions_total", "Partitions that flushes made durable.", stats.partitions);
+  count("moldau_flush_journal_rounds_total", "Flushes that needed only one write to the journal.",
         stats.journal_rounds);
-  count("moldau_flush_failures_total", "Group commits that failed.", stats.failures);
-  metrics.histogram("moldau_flush_seconds", "What the syncs of one group commit took.", labels,
+  count("moldau_flush_failures_total", "Flushes that failed.", stats.failures);
+  metrics.histogram("moldau_flush_seconds", "The time that the syncs of one flush took.", labels,
                     stats.sync_ns);
 }
 
 void add_disk(host::Metrics& metrics, Broker& broker) {
   const auto add_failed = [&](const host::Metrics::Labels& labels, std::function<double()> failed) {
     metrics.gauge("moldau_log_directory_failed",
-                  "1 when a failed write or sync took the log directory out of service.", labels,
+                  "1 when the log directory is offline because a write or sync failed.", labels,
                   std::move(failed));
   };
   for (const auto& directory : broker.directories().all()) {
@@ -173,11 +182,11 @@ void add_disk(host::Metrics& metrics, Broker& broker) {
       };
     };
     metrics.gauge("moldau_log_directory_free_bytes",
-                  "Free space in the file system of the log directory.", labels,
+                  "Free space in the log directory's file system.", labels,
                   space(&io::Space::free_bytes));
-    metrics.gauge("moldau_log_directory_size_bytes", "Size of the log directory's file system.",
+    metrics.gauge("moldau_log_directory_size_bytes", "The size of the log directory's file system.",
                   labels, space(&io::Space::total_bytes));
-    metrics.gauge("moldau_log_directory_full", "1 while writes to the log directory find no space.",
+    metrics.gauge("moldau_log_directory_full", "1 while the log directory has no space for writes.",
                   labels,
                   [directory = directory.get()] { return directory->health().full() ? 1.0 : 0.0; });
     add_failed(labels, [directory = directory.get()] { return directory->failed() ? 1.0 : 0.0; });
@@ -193,15 +202,22 @@ void add_moves(host::Metrics& metrics, Broker& broker) {
   const ReplicaMoves::Stats& stats = broker.hosting().move_stats();
   const auto count = [&](const char* outcome, const base::Counter& counter) {
     metrics.counter("moldau_replica_moves_total",
-                    "Moves of replicas between log directories that ended, or were refused.",
-                    {{"outcome", outcome}}, counter);
+                    "Replica moves between log directories, by outcome.", {{"outcome", outcome}},
+                    counter);
   };
   count("done", stats.done);
   count("refused", stats.refused);
   count("failed", stats.failed);
   count("cancelled", stats.cancelled);
-  metrics.gauge("moldau_replica_moves", "Moves between log directories that are under way.", {},
+  metrics.gauge("moldau_replica_moves",
+                "Replica moves between log directories that are in progress.", {},
                 [&broker] { return static_cast<double>(broker.hosting().moves().size()); });
+  metrics.gauge("moldau_stray_replicas",
+                "Replicas that were moved or deleted while the broker was down, and are set aside.",
+                {}, [&broker] { return static_cast<double>(broker.hosting().stray_count()); });
+  metrics.gauge("moldau_diverged_replicas",
+                "Followers that refuse to truncate committed records which their leader lacks.", {},
+                [&broker] { return static_cast<double>(broker.hosting().diverged_count()); });
 }
 
 void add_cleaner(host::Metrics& metrics, Broker& broker) {
@@ -213,18 +229,18 @@ void add_cleaner(host::Metrics& metrics, Broker& broker) {
   };
   gauge("moldau_compaction_rounds_running", "Logs that are being compacted.",
         &Cleaner::Stats::running);
-  gauge("moldau_compaction_dirty_ratio_max", "Dirty share of the dirtiest compacted log.",
+  gauge("moldau_compaction_dirty_ratio_max", "The highest dirty ratio of a compacted log.",
         &Cleaner::Stats::dirty_ratio_max);
-  gauge("moldau_compaction_key_map_load", "How full the last round's memory for keys was.",
+  gauge("moldau_compaction_key_map_load", "The share of the key map that the last compaction used.",
         &Cleaner::Stats::key_map_load);
   gauge("moldau_compaction_overdue_ms_max",
-        "How long the longest wait for compaction exceeds max.compaction.lag.ms.",
+        "The longest time by which a log has exceeded max.compaction.lag.ms.",
         &Cleaner::Stats::overdue_ms_max);
   metrics.gauge("moldau_compaction_uncleanable_partitions",
-                "Partitions that cannot be compacted: moldau_compaction_uncleanable names them.",
+                "Partitions that cannot be compacted. moldau_compaction_uncleanable names them.",
                 {}, [stats] { return static_cast<double>(stats().uncleanable.size()); });
   metrics.gauges("moldau_compaction_uncleanable",
-                 "Failed tries of each partition that cannot be compacted.",
+                 "Failed attempts to compact a partition that cannot be compacted.",
                  [stats](const host::Metrics::Emit& emit) {
                    for (const Cleaner::Failure& failure : stats().uncleanable) {
                      emit({{"topic", failure.name.topic},
@@ -256,14 +272,14 @@ void add_replication(host::Metrics& metrics, Broker& broker) {
   count("moldau_led_partitions", "Partitions that this broker leads.",
         [self](const Held& each) { return each.state->leader == self; });
   count("moldau_under_replicated_partitions",
-        "Partitions led here that have fewer replicas in sync than they have replicas.",
+        "Partitions that this broker leads and that have a replica out of sync.",
         [self](const Held& each) {
           return each.state->leader == self && each.state->isr.size() < each.state->replicas.size();
         });
-  count("moldau_offline_partitions", "Partitions with a replica here that nobody leads.",
+  count("moldau_offline_partitions", "Partitions that have a replica on this broker and no leader.",
         [](const Held& each) { return each.state->leader == meta::kNoBroker; });
   metrics.gauge("moldau_replica_lag_records_max",
-                "Most records that a follower of a partition led here still has to fetch.", {},
+                "The largest lag of a follower, among the partitions that this broker leads.", {},
                 [&broker, self] {
                   std::int64_t most = 0;
                   each_held(broker, [&](const Held& each) {
@@ -291,6 +307,10 @@ void add_broker_metrics(host::Metrics& metrics, Broker& broker, bool kafka_names
   add_group_metrics(metrics, broker);
   add_transactions(metrics, broker);
   for (const auto& reactor : broker.node().reactors) add_reactor(metrics, *reactor->stats);
+  metrics.gauge(
+      "moldau_inflight_bytes",
+      "Memory held by requests and unsent responses, which moldau.inflight.max.bytes limits.", {},
+      [&broker] { return static_cast<double>(broker.in_flight_bytes()); });
   metrics.gauge("moldau_client_connections", "Client connections that are open.", {}, [&broker] {
     double open = 0;
     for (const auto& reactor : broker.node().reactors) {

@@ -4,7 +4,7 @@
 #include <memory>
 #include <string>
 
-#include "broker/log/log_directories.h"
+#include "broker/log/directories/log_directories.h"
 #include "broker/node/stats.h"
 #include "broker/shell/held_partitions.h"
 #include "common/base/min_in_sync.h"
@@ -16,7 +16,7 @@ constexpr std::size_t kProduce = 0;
 constexpr std::size_t kFetch = 1;
 
 // Kafka's help texts say no more than the name either.
-constexpr const char* kHelp = "As Apache Kafka's JMX exporter shows it.";
+constexpr const char* kHelp = "The metric of this name in Apache Kafka's JMX exporter.";
 
 void add_replicas(host::Metrics& metrics, Broker& broker) {
   const base::BrokerId self = broker.node().broker_id;

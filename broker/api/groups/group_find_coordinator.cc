@@ -3,7 +3,7 @@
 // this release.
 #include <utility>
 
-#include "broker/api/group_ask.h"
+#include "broker/api/groups/group_ask.h"
 #include "broker/api/handlers.h"
 #include "broker/coordination/txn_coordinators.h"
 #include "common/wire/msg/find_coordinator_request.h"
@@ -35,12 +35,11 @@ wire::Error check_kind(std::int8_t kind, std::int16_t version) {
       return {};
     case kShare:
       if (version < kShareSince) break;
-      return {.code = ErrorCode::kInvalidRequest,
-              .message = "this release has no share coordinator"};
+      return {.code = ErrorCode::kInvalidRequest, .message = "share groups are not supported"};
     default:
       break;
   }
-  return {.code = ErrorCode::kInvalidRequest, .message = "unknown kind of coordinator"};
+  return {.code = ErrorCode::kInvalidRequest, .message = "unknown coordinator type"};
 }
 
 void place(const Node& node, std::string_view listener, const auto& found, Coordinator& to) {
@@ -49,8 +48,9 @@ void place(const Node& node, std::string_view listener, const auto& found, Coord
   const meta::Broker* broker = image->broker(found.broker);
   const meta::Listener* address = broker == nullptr ? nullptr : broker->listener(listener);
   if (address == nullptr) {
-    return refuse_key(to, ErrorCode::kCoordinatorNotAvailable,
-                      "the coordinator's broker has no such listener");
+    return refuse_key(
+        to, ErrorCode::kCoordinatorNotAvailable,
+        "the coordinator has no listener with the name of the one that the client connected to");
   }
   to.node_id = found.broker.value();
   to.host = address->host;

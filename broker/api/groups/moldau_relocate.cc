@@ -1,5 +1,5 @@
-// MoldauRelocate, version 0, an API of our own between brokers: the records that leave a partition
-// of coordinators, a page at a time (broker/coordination/relocator.h).
+// MoldauRelocate, version 0, is Moldau's own API between brokers. It returns the records that leave
+// a coordinator partition, one page at a time (broker/coordination/relocator.h).
 #include "broker/api/handlers.h"
 #include "broker/coordination/relocator.h"
 

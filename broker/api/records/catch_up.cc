@@ -1,10 +1,10 @@
-#include "broker/api/catch_up.h"
+#include "broker/api/records/catch_up.h"
 
 namespace broker::api {
 namespace {
 
-// One that takes longer is on its way out of sync, and the question deserves an answer meanwhile.
-constexpr std::chrono::milliseconds kFollowersPatience{250};
+// A follower that takes longer is about to leave the ISR, and the request should not wait for that.
+constexpr std::chrono::milliseconds kFollowersTimeout{250};
 
 class CatchUp final : public PartitionListener, public std::enable_shared_from_this<CatchUp> {
  public:
@@ -20,17 +20,17 @@ class CatchUp final : public PartitionListener, public std::enable_shared_from_t
     if (error != wire::ErrorCode::kNone || !partition ||
         partition->await_committed(end_, home_, shared_from_this(), kCommitted))
       return finish(error);
-    patience_.on_fire([this] {
+    followers_timer_.on_fire([this] {
       const auto self = shared_from_this();
       if (const auto held = partition_.lock()) held->stop_waiting(this);
       finish(wire::ErrorCode::kNone);
     });
-    home_.timers().set(patience_, home_.now() + kFollowersPatience);
+    home_.timers().set(followers_timer_, home_.now() + kFollowersTimeout);
   }
 
  private:
   void finish(wire::ErrorCode error) {
-    patience_.cancel();
+    followers_timer_.cancel();
     if (const auto then = std::exchange(then_, nullptr)) then(error);
   }
 
@@ -38,7 +38,7 @@ class CatchUp final : public PartitionListener, public std::enable_shared_from_t
   const base::Offset end_;
   io::Executor& home_;
   std::function<void(wire::ErrorCode)> then_;
-  base::Timer patience_;
+  base::Timer followers_timer_;
 };
 
 }  // namespace

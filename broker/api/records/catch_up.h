@@ -1,5 +1,5 @@
-// With acks=1 a record is acknowledged before readers see it. Who asks for the end of a log, looks
-// for a time or deletes waits here, so that the answer counts such records too.
+// With acks=1 a record is acknowledged before consumers can see it. Requests that list offsets or
+// delete records wait here, so that their responses include such records.
 #pragma once
 
 #include <functional>
@@ -9,8 +9,8 @@
 
 namespace broker::api {
 
-// Calls `then` on `home`, perhaps at once, when what is written now is visible. The disk is waited
-// for, followers only for a moment.
+// Calls `then` on `home`, perhaps at once, when the records that are written so far are visible. It
+// waits for the disk without a timeout, but only briefly for followers.
 void catch_up(const std::shared_ptr<Partition>& partition, io::Executor& home,
               std::function<void(wire::ErrorCode)> then);
 

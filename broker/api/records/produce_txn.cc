@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "broker/api/produce.h"
+#include "broker/api/records/produce.h"
 #include "broker/coordination/txn_coordinators.h"
 
 namespace broker::api {
@@ -39,14 +39,16 @@ ErrorCode told(ErrorCode error, std::int16_t version) {
 // True: the batch is kept for later, or was refused.
 bool ProduceOperation::needs_verification(Item& item, const record::BatchView& batch) {
   if (!request_.transactional_id || request_.transactional_id->empty()) {
-    refuse(item, ErrorCode::kInvalidTxnState, "a transactional batch without a transactional id");
+    refuse(item, ErrorCode::kInvalidTxnState,
+           "a transactional batch requires a transactional ID in the request");
     return true;
   }
   item.append.begins_at_zero = reply_.version() >= kImplicitSince;
   const txn::Producer producer{batch.producer_id(), batch.producer_epoch()};
   for (const Item& other : items_) {
     if (!other.unverified || *other.unverified == producer) continue;
-    refuse(item, ErrorCode::kInvalidProducerIdMapping, "batches of several producers");
+    refuse(item, ErrorCode::kInvalidProducerIdMapping,
+           "the request contains transactional batches of more than one producer");
     return true;
   }
   const auto guard = item.partition->begin_verification(producer.id, producer.epoch);
@@ -63,7 +65,7 @@ bool ProduceOperation::needs_verification(Item& item, const record::BatchView& b
 }
 
 // For its producer the transaction has begun, and it may go on to commit it.
-void ProduceOperation::begin_though_refused(Item& item) {
+void ProduceOperation::begin_despite_rejection(Item& item) {
   if (reply_.version() < kImplicitSince || request_.transactional_id.value_or("").empty()) return;
   const auto batch = record::BatchView::parse(item.append.batch);
   if (batch && batch->is_transactional() && batch->has_producer_id())
@@ -182,7 +184,8 @@ void ProduceOperation::take_verdict(Item& item, ErrorCode error) {
   }
   if (error != ErrorCode::kNone) {
     refuse(item, told(error, reply_.version()),
-           "not in the transaction: " + std::string(wire::name(error)));
+           "the partition could not be verified as part of the transaction: " +
+               std::string(wire::name(error)));
   } else if (item.append.error == ErrorCode::kNone) {
     item.fit = true;
     item.partition->append(item.append, node_.clock.wall_ms());

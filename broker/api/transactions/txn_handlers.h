@@ -9,7 +9,7 @@
 
 namespace broker::api {
 
-// Clients of before KIP-588 know a fenced producer by its epoch only.
+// Clients that predate KIP-588 expect INVALID_PRODUCER_EPOCH for a fenced producer.
 inline wire::ErrorCode fencing_error(wire::ErrorCode error, bool knows_fenced) {
   return error == wire::ErrorCode::kProducerFenced && !knows_fenced
              ? wire::ErrorCode::kInvalidProducerEpoch
