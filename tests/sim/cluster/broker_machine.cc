@@ -2,17 +2,13 @@
 
 #include <utility>
 
-#include "broker/log/log_directories.h"
 #include "common/control/quorum_client.h"
+#include "tests/sim/cluster/clients/leader_client.h"
 #include "tests/sim/cluster/controller_machine.h"
-#include "tests/sim/cluster/leader_client.h"
-#include "tests/sim/node/node_process.h"
 
 namespace sim {
 namespace {
 
-constexpr const char* kData = "/data";
-constexpr const char* kLogs = "/data/logs";
 constexpr const char* kMoreLogs = "/data/more";
 
 config::BrokerConfig broker_config(std::int32_t id, const std::vector<std::int32_t>& controllers,
@@ -20,9 +16,9 @@ config::BrokerConfig broker_config(std::int32_t id, const std::vector<std::int32
                                    const config::GivenValues& given) {
   auto config = config::BrokerConfig::from(given).value();
   config.node_id = id;
-  config.data_dir = kData;
+  config.data_dir = kBrokerDataDirectory;
   if (!rack.empty()) config.broker_rack = rack;
-  config.log_dirs = {kLogs, kMoreLogs};
+  config.log_dirs = {kBrokerLogDirectory, kMoreLogs};
   config.offsets_topic_num_partitions = coordinator_partitions;
   config.transaction_log_num_partitions = coordinator_partitions;
   config.log_retention_check_interval_ms = 700;
@@ -40,47 +36,31 @@ config::BrokerConfig broker_config(std::int32_t id, const std::vector<std::int32
 
 BrokerMachine::BrokerMachine(World& world, SimNetwork& network, SimRpc& rpc, std::int32_t id,
                              std::vector<std::int32_t> controllers, std::string rack)
-    : disk(world.random("disk of " + broker_host(id)).next()),
-      world_(world),
-      network_(network),
-      rpc_(rpc),
+    : BrokerProcess(world, network, rpc, "disk of " + broker_host(id)),
       id_(id),
       controllers_(std::move(controllers)),
       host_(broker_host(id)),
       rack_(std::move(rack)),
-      clock_(world),
-      diag_(world, host_) {
-  [[maybe_unused]] auto made = disk.make_directories(kLogs);
-  [[maybe_unused]] auto synced = disk.sync_filesystem("/");
-  disk.on_stopped = [this] {
-    world_.after_this([this, alive = alive_] {
-      if (*alive && executor_ && disk.stopped()) crash(true);
-    });
-  };
-}
+      diag_(world, host_) {}
 
 BrokerMachine::~BrokerMachine() {
-  *alive_ = false;
   if (executor_) crash(false);
 }
 
 void BrokerMachine::start() {
   const std::string name = host_ + " life " + std::to_string(++life_);
-  world_.trace("start", name);
-  serving_ = stopping_ = start_failed_ = false;
-  executor_ = std::make_unique<SimExecutor>(world_, name);
-  net_ = network_.join(host_, *executor_);
+  begin_life(name, host_);
   control::QuorumClient::Members members;
   for (const std::int32_t each : controllers_) {
     members[each] = rpc_.connect(host_, controller_host(each), *executor_);
   }
-  quorum_ = std::make_unique<control::QuorumClient>(*executor_, world_.random(name + " quorum"),
-                                                    std::move(members));
+  controller_client_ = std::make_unique<control::QuorumClient>(
+      *executor_, world_.random(name + " quorum"), std::move(members));
   broker_ = std::make_unique<broker::Broker>(
       broker::Seams{.disk = disk,
                     .clock = clock_,
                     .diag = diag_,
-                    .controller = *quorum_,
+                    .controller = *controller_client_,
                     .random = world_.random(name),
                     .reactors = {{*executor_, *net_}},
                     .level_max = level_max},
@@ -88,50 +68,28 @@ void BrokerMachine::start() {
   broker_->start(
       "", {{"PLAINTEXT", host_, kNodePort}},
       [this](io::IoResult<void> started) {
-        if (started) {
-          world_.trace("serving", host_);
-          serving_ = true;
-          auto bound = net_->listen({host_, kNodePort}, broker_->accept_on(0, "PLAINTEXT"));
-          if (!bound) world_.fail(Verdict::kIncorrect, bound.error().what);
-          return;
-        }
-        world_.trace("failed to start", started.error().what);
-        start_failed_ = true;
-        if (!may_fail_to_start && !disk.stopped()) {
-          world_.fail(Verdict::kIncorrect, host_ + " does not start: " + started.error().what);
-        }
+        if (!started) return on_failed_start(host_, started.error().what);
+        world_.trace("serving", host_);
+        begin_serving(host_);
       },
       [this](const std::string& why) {
         world_.fail(Verdict::kIncorrect, "the controller refuses " + host_ + ": " + why);
       });
 }
 
-bool BrokerMachine::broken() const {
-  const bool out_of_service =
-      broker_ && broker_->node().directories && broker_->node().directories->failed_count() > 0;
-  return executor_ && (start_failed_ || out_of_service);
-}
+bool BrokerMachine::broken() const { return executor_ && (start_failed_ || out_of_service()); }
 
 void BrokerMachine::forget() {
-  executor_->kill();
-  net_ = nullptr;
-  broker_->abandon();
-  quorum_ = nullptr;  // replies that wait for the controller know sessions, which know the broker
-  broker_ = nullptr;
+  destroy_broker();
   executor_ = nullptr;
-  serving_ = stopping_ = false;
+  stopping_ = false;
 }
 
 void BrokerMachine::crash(bool power) {
   if (!executor_) return;
   world_.trace(power ? "power lost" : "killed", host_);
   forget();
-  if (power) {
-    disk.crash();
-  } else {
-    disk.kill_process();
-  }
-  disk.stop_at(std::nullopt);
+  crash_disk(power);
 }
 
 void BrokerMachine::stall_disks(base::Duration span) {
@@ -141,13 +99,15 @@ void BrokerMachine::stall_disks(base::Duration span) {
 }
 
 void BrokerMachine::stop() {
-  if (!serving_ || std::exchange(stopping_, true)) return;
+  if (serving_) interrupt();
+}
+
+void BrokerMachine::interrupt() {
+  if (!executor_ || std::exchange(stopping_, true)) return;
   world_.trace("stop", host_);
   net_->stop_listening();
   broker_->stop([this] {
-    // Not from within the broker's own call; whoever asks later finds a new process.
-    world_.after({}, [this, alive = alive_, life = life_] {
-      if (!*alive || life != life_ || !executor_) return;
+    exit_soon([this] {
       world_.trace("stopped", host_);
       forget();
       disk.kill_process();
@@ -157,7 +117,7 @@ void BrokerMachine::stop() {
 
 void BrokerMachine::lose_directory(bool first) {
   world_.trace("a log directory dies", host_);
-  disk.faults.dead = {first ? kLogs : kMoreLogs};
+  disk.faults.dead = {first ? kBrokerLogDirectory : kMoreLogs};
 }
 
 void BrokerMachine::freeze() {
@@ -179,8 +139,8 @@ void BrokerMachine::wipe() {
     if (!done) world_.fail(Verdict::kIncorrect, "cannot wipe: " + done.error().what);
   };
   disk.faults = {};
-  good(disk.remove_all(kData));
-  good(disk.make_directories(kLogs));
+  good(disk.remove_all(kBrokerDataDirectory));
+  good(disk.make_directories(kBrokerLogDirectory));
   good(disk.sync_filesystem("/"));
 }
 

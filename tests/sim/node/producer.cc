@@ -1,11 +1,9 @@
 #include "tests/sim/node/producer.h"
 
-#include <algorithm>
+#include <utility>
 
 #include "common/record/builder.h"
 #include "common/record/record_view.h"
-#include "common/wire/msg/init_producer_id_request.h"
-#include "common/wire/msg/produce_request.h"
 
 namespace sim {
 
@@ -48,99 +46,31 @@ base::Bytes make_value_batch(const std::vector<Value>& values, base::WallMs time
 }
 
 Producer::Producer(Facts& facts, const std::string& name, Options options)
-    : facts_(facts),
-      history_(facts.history(options.topic, options.partition)),
+    : ProducerBase(facts, name,
+                   {.topic = options.topic,
+                    .partition = options.partition,
+                    .idempotent = options.idempotent,
+                    .version_max = 13}),
       options_(std::move(options)),
-      random_(facts.world.random(name)),
-      client_(facts.world, facts.network, name),
-      version_(static_cast<std::int16_t>(random_.between(3, 13))) {}
-
-Producer::Batch* Producer::find(std::uint64_t number) {
-  const auto at = std::ranges::find(queue_, number, &Batch::number);
-  return at == queue_.end() ? nullptr : &*at;
-}
+      client_(facts.world, facts.network, name) {}
 
 // Every few milliseconds.
 void Producer::step() {
   facts_.world.after(std::chrono::microseconds(random_.between(200, 20'000)), [this] { step(); });
-  if (options_.idempotent && producer_id_ < 0) return ask_for_id();
-  if (again_) {
-    again_ = false;
-    for (Batch& batch : queue_) send(batch);
+  if (needs_id()) return ask_for_id(client_);
+  if (std::exchange(must_resend_, false)) {
+    for (const Batch& batch : queue_) send(client_, batch);
     return;
   }
-  if (finishing_ || made_ >= options_.batches_max || queue_.size() >= options_.in_flight_max) {
+  if (finishing_ || batch_count_ >= options_.batches_max || queue_.size() >= options_.in_flight_max)
     return;
-  }
-  Batch& batch = queue_.emplace_back();
-  batch.number = ++made_;
-  batch.sequence = next_sequence_;
-  batch.padding = static_cast<std::size_t>(random_.below(random_.chance(1, 8) ? 3000 : 60));
-  for (auto count = random_.between(1, 5); count > 0; --count) {
-    batch.values.push_back(facts_.new_value());
-    history_.sent(batch.values.back());
-    ++next_sequence_;
-  }
-  send(batch);
+  const auto padding = static_cast<std::size_t>(random_.below(random_.chance(1, 8) ? 3000 : 60));
+  Batch& batch = add_batch(random_.between(1, 5));
+  batch.padding = padding;
+  send(client_, batch);
 }
 
-void Producer::ask_for_id() {
-  if (std::exchange(asking_, true)) return;
-  client_.call<wire::InitProducerIdResponse>(
-      wire::InitProducerIdRequest{.transaction_timeout_ms = 1000}, 4,
-      [this](const wire::InitProducerIdResponse* response) {
-        asking_ = false;
-        if (response == nullptr || response->error_code != ErrorCode::kNone) return;
-        producer_id_ = response->producer_id;
-        producer_epoch_ = response->producer_epoch;
-      });
-}
-
-void Producer::send(Batch& batch) {
-  batch.in_flight = true;
-  BatchIdentity identity;
-  if (options_.idempotent) identity = {producer_id_, producer_epoch_, batch.sequence};
-  const auto now =
-      1'700'000'000'000 + facts_.world.now().time_since_epoch() / std::chrono::milliseconds(1);
-  const base::Bytes bytes = make_value_batch(batch.values, now, batch.padding, identity);
-  wire::ProduceRequest request;
-  request.acks = -1;
-  request.timeout_ms = 1500;
-  auto& topic = request.topic_data.emplace_back();
-  topic.name = options_.topic;
-  topic.partition_data.push_back(
-      {.index = options_.partition, .records = wire::Records::of(bytes)});
-  client_.call<wire::ProduceResponse>(
-      request, version_, [this, number = batch.number](const wire::ProduceResponse* response) {
-        answered(number, response);
-      });
-}
-
-void Producer::answered(std::uint64_t number, const wire::ProduceResponse* response) {
-  Batch* batch = find(number);
-  if (batch == nullptr) return;
-  if (response == nullptr) {
-    // Nobody knows what became of it.
-    if (options_.idempotent) return try_again();
-    std::erase_if(queue_, [&](const Batch& each) { return each.number == number; });
-    return;
-  }
-  const auto& result = response->responses.at(0).partition_responses.at(0);
-  if (result.error_code != ErrorCode::kNone) return refused(number, result);
-  for (std::size_t i = 0; i < batch->values.size(); ++i) {
-    history_.acknowledged(batch->values[i], result.base_offset + static_cast<std::int64_t>(i));
-  }
-  acknowledged_ += batch->values.size();
-  acknowledged_under_id_ = true;
-  facts_.world.trace("acknowledged", batch->values.front(),
-                     static_cast<std::uint64_t>(result.base_offset));
-  std::erase_if(queue_, [&](const Batch& each) { return each.number == number; });
-}
-
-void Producer::refused(std::uint64_t number,
-                       const wire::produce_response_parts::PartitionProduceResponse& result) {
-  ++errors_[result.error_code];
-  facts_.world.trace("refused", wire::name(result.error_code));
+void Producer::on_batch_refused(std::uint64_t number, const Result& result) {
   const bool is_first = queue_.front().number == number;
   switch (result.error_code) {
     case ErrorCode::kKafkaStorageError:
@@ -155,27 +85,21 @@ void Producer::refused(std::uint64_t number,
       if (options_.idempotent && !acknowledged_under_id_) return begin_anew();
       [[fallthrough]];
     default:
-      return facts_.wrong(client_.host() + ": Produce answered with " +
-                          std::string(wire::name(result.error_code)) + " " +
-                          result.error_message.value_or(""));
+      return fail_run(client_.host(), result);
   }
-  if (options_.idempotent) return try_again();
-  std::erase_if(queue_, [&](const Batch& each) { return each.number == number; });
+  on_batch_lost(number);
+}
+
+void Producer::on_batch_lost(std::uint64_t number) {
+  if (!options_.idempotent) return erase_batch(number);
+  must_resend_ = true;
+  // What is still under way must not be answered behind what is sent again.
+  client_.drop();
 }
 
 void Producer::begin_anew() {
   client_.drop();
-  queue_.clear();
-  producer_id_ = -1;
-  next_sequence_ = 0;
-  acknowledged_under_id_ = false;
-  again_ = false;
-}
-
-void Producer::try_again() {
-  again_ = true;
-  // What is still under way must not be answered behind what is sent again.
-  client_.drop();
+  reset_producer_id();
 }
 
 }  // namespace sim

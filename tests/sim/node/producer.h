@@ -4,20 +4,16 @@
 #pragma once
 
 #include <cstdint>
-#include <deque>
-#include <map>
 #include <string>
-#include <vector>
 
 #include "common/wire/error_code.h"
-#include "common/wire/msg/init_producer_id_response.h"
-#include "common/wire/msg/produce_response.h"
 #include "tests/sim/node/cluster_facts.h"
 #include "tests/sim/node/kafka_client.h"
+#include "tests/sim/node/producer_base.h"
 
 namespace sim {
 
-class Producer {
+class Producer final : public ProducerBase {
  public:
   struct Options {
     std::string topic;
@@ -29,51 +25,23 @@ class Producer {
   Producer(Facts& facts, const std::string& name, Options options);
 
   void start() { step(); }
-  // Makes nothing new from now on; what is unanswered is still sent.
-  void finish() { finishing_ = true; }
+
   // What is unanswered is given up, and it begins anew under another id.
   void begin_anew();
   bool done() const {
-    return (finishing_ || made_ >= options_.batches_max) && queue_.empty() && client_.idle();
+    return (finishing_ || batch_count_ >= options_.batches_max) && queue_.empty() && client_.idle();
   }
-  std::uint64_t acknowledged() const { return acknowledged_; }
+
   std::uint64_t errors(wire::ErrorCode code) { return errors_[code]; }
   KafkaClient& client() { return client_; }
 
  private:
-  struct Batch {
-    std::uint64_t number;
-    std::int32_t sequence;
-    std::vector<Value> values;
-    std::size_t padding;
-    bool in_flight = false;
-  };
-
   void step();
-  void ask_for_id();
-  void send(Batch& batch);
-  void answered(std::uint64_t number, const wire::ProduceResponse* response);
-  void refused(std::uint64_t number, const wire::produce_response_parts::PartitionProduceResponse&);
-  void try_again();
-  Batch* find(std::uint64_t number);
+  void on_batch_lost(std::uint64_t number) override;
+  void on_batch_refused(std::uint64_t number, const Result& result) override;
 
-  Facts& facts_;
-  PartitionHistory& history_;
   const Options options_;
-  base::Random random_;
   KafkaClient client_;
-  const std::int16_t version_;
-  std::deque<Batch> queue_;
-  std::uint64_t made_ = 0;
-  std::int64_t producer_id_ = -1;
-  std::int16_t producer_epoch_ = -1;
-  std::int32_t next_sequence_ = 0;
-  bool asking_ = false;
-  bool again_ = false;  // all unanswered are to be sent again
-  bool finishing_ = false;
-  bool acknowledged_under_id_ = false;  // something, under the present producer id
-  std::uint64_t acknowledged_ = 0;
-  std::map<wire::ErrorCode, std::uint64_t> errors_;
 };
 
 }  // namespace sim
