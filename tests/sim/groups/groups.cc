@@ -1,33 +1,36 @@
 #include "tests/sim/groups/groups.h"
 
-#include <algorithm>
 #include <memory>
 #include <set>
 #include <string>
 #include <vector>
 
 #include "broker/group/record_codec.h"
+#include "common/base/check.h"
 #include "tests/sim/groups/consumer.h"
+#include "tests/sim/groups/fault_plan.h"
 #include "tests/sim/groups/ownership.h"
-#include "tests/sim/groups/shard_server.h"
 
 namespace sim {
 namespace {
 
+using broker::group::ClassicGroup;
 using broker::group::Group;
 using broker::group::GroupState;
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-constexpr seconds kFaultyTime{180};
-constexpr seconds kHealTime{120};
+// This workload has only classic members.
+const ClassicGroup& as_classic(const Group& group) {
+  const auto* classic = broker::group::group_cast<ClassicGroup>(&group);
+  CHECK(classic != nullptr);
+  return *classic;
+}
 
-class GroupsRun {
+class GroupsRun final : public GroupFaultPlan {
  public:
   explicit GroupsRun(World& world)
-      : world_(world),
-        random_(world.random("groups")),
-        server_(world, config(world.random("quiet").chance(1, 2))),
+      : GroupFaultPlan(world, config(world.random("quiet").chance(1, 2)), seconds(9)),
         ownership_(world) {
     const std::size_t groups = 1 + random_.below(3);
     std::size_t index = 0;
@@ -50,24 +53,7 @@ class GroupsRun {
   }
 
   void run() {
-    for (const auto& consumer : consumers_) consumer->start();
-    plan_fault();
-    plan_comparison();
-    world_.run_for(kFaultyTime);
-    faulty_ = false;
-    server_.set_sync_max(milliseconds(20));
-    for (const auto& consumer : consumers_) {
-      consumer->set_faulty(false);
-      // Its group has to notice. The first of each group stays.
-      if (!is_first(*consumer) && random_.chance(1, 4)) consumer->retire();
-    }
-    if (world_.failed()) return;
-    const bool settled = world_.run_until([this] { return everybody_settled(); }, kHealTime);
-    if (world_.failed()) return;
-    if (!settled) {
-      return world_.fail(Verdict::kNoProgress, "the groups did not become stable: " + states());
-    }
-    compare_with_log();
+    if (!run_plan(consumers_)) return;
     if (ownership_.assignments() == 0) {
       world_.fail(Verdict::kNoProgress, "nothing was ever assigned");
     }
@@ -82,59 +68,17 @@ class GroupsRun {
     return config;
   }
 
-  void plan_fault() {
-    world_.after(milliseconds(random_.between(1'000, 15'000)), [this] {
-      if (!faulty_) return;
-      if (server_.is_up()) {
-        switch (random_.below(3)) {
-          case 0:
-            server_.crash(milliseconds(random_.between(10, 5'000)));
-            break;
-          case 1:
-            server_.break_next_sync();
-            break;
-          default:
-            server_.set_sync_max(milliseconds(random_.chance(1, 3) ? 9'000 : 20));
-        }
-      }
-      plan_fault();
-    });
-  }
-
-  // Replaying must give what is live. Groups in a rebalance have more than the log knows.
-  void plan_comparison() {
-    world_.after(milliseconds(random_.between(100, 3'000)), [this] {
-      if (!faulty_) return;
-      if (server_.is_up()) compare_with_log();
-      plan_comparison();
-    });
-  }
-
-  void compare_with_log() {
-    const auto replayed = server_.replayed();
-    for (const auto& [group_id, live] : server_.core().groups()) {
-      const auto found = replayed.groups().find(group_id);
-      if (found == replayed.groups().end()) {
-        if (live.logged) incorrect(group_id, "is not in the log");
-        continue;
-      }
-      if (found->second.offsets != live.offsets) incorrect(group_id, "has other offsets");
-      const bool is_settled = live.is(GroupState::kStable) || live.is(GroupState::kEmpty);
-      if (is_settled && broker::group::encode_group(found->second).value !=
-                            broker::group::encode_group(live).value) {
-        incorrect(group_id, "has other members");
-      }
-    }
-  }
-
-  void incorrect(const std::string& group_id, const std::string& what) {
-    world_.fail(Verdict::kIncorrect, "replayed, " + group_id + " " + what);
+  // A group in a rebalance has more than the log knows.
+  bool has_same_members(const Group& live, const Group& replayed) const override {
+    const ClassicGroup& group = as_classic(live);
+    const bool is_settled = group.is(GroupState::kStable) || group.is(GroupState::kEmpty);
+    return !is_settled || encode_group(as_classic(replayed)).value == encode_group(group).value;
   }
 
   // Every consumer is in the one generation of its group, which owns every partition once.
-  bool everybody_settled() {
-    if (!server_.is_up()) return false;
-    for (const auto& [group_id, group] : server_.core().groups()) {
+  bool everybody_settled() override {
+    for (const auto& [group_id, any] : server_.core().groups()) {
+      const ClassicGroup& group = as_classic(*any);
       std::size_t consumers = 0;
       for (const auto& consumer : consumers_) {
         if (consumer->group() != group_id || consumer->is_retired()) continue;
@@ -144,11 +88,6 @@ class GroupsRun {
       if (!group.is(GroupState::kStable) || group.members.size() != consumers) return false;
     }
     return owns_everything_once();
-  }
-
-  bool is_first(const GroupConsumer& consumer) const {
-    const auto first = std::ranges::find(consumers_, consumer.group(), &GroupConsumer::group);
-    return first->get() == &consumer;
   }
 
   bool owns_everything_once() {
@@ -163,10 +102,11 @@ class GroupsRun {
     return !owned.empty() && owned.size() == count;
   }
 
-  std::string states() {
+  std::string states() override {
     std::string out;
-    if (!server_.is_up()) return "the server is down";
-    for (const auto& [group_id, group] : server_.core().groups()) {
+
+    for (const auto& [group_id, any] : server_.core().groups()) {
+      const ClassicGroup& group = as_classic(*any);
       out += group_id + " " + std::string(name(group.state)) + " with " +
              std::to_string(group.members.size()) + " members; ";
     }
@@ -177,12 +117,8 @@ class GroupsRun {
     return out;
   }
 
-  World& world_;
-  base::Random random_;
-  ShardServer server_;
   Ownership ownership_;
   std::vector<std::unique_ptr<GroupConsumer>> consumers_;
-  bool faulty_ = true;
 };
 
 }  // namespace
