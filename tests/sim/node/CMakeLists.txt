@@ -1,8 +1,8 @@
 # One node, controller and broker, on one simulated machine, with Kafka clients that speak the wire.
 moldau_library(sim_node
-  SOURCES consumer.cc history.cc kafka_client.cc move_script.cc node_process.cc node_script.cc
-    node_workload.cc one_fault.cc
-    producer.cc scripted_life.cc topics.cc txn_producer.cc txn_workload.cc
+  SOURCES broker_process.cc consumer.cc full_disk_script.cc history.cc kafka_client.cc left_copy_script.cc
+    move_script.cc node_process.cc node_script.cc node_workload.cc one_fault.cc producer.cc producer_base.cc
+    scripted_life.cc topics.cc txn_producer.cc txn_workload.cc
   DEPS sim_world sim_disk controller controller_rules broker)
 moldau_test(sim_node_test SOURCES node_test.cc DEPS sim_node)
 moldau_test(sim_leftovers_test SOURCES leftovers_test.cc DEPS sim_node)

@@ -18,11 +18,20 @@ struct Mutant {
   void (*workload)(sim::World&);
 };
 constexpr Mutant kMutants[] = {
-    {"node-acks-before-sync", &sim::run_node},   {"node-shows-unsynced", &sim::run_node},
-    {"node-checks-no-sequence", &sim::run_node}, {"node-acks-failed-sync", &sim::run_node},
-    {"node-forgets-starts", &sim::run_node},     {"node-acks-duplicates-at-once", &sim::run_node},
-    {"move-counts-before-flush", &run_moves},    {"move-counts-at-once", &run_moves},
-    {"journal-is-not-replayed", &sim::run_node}, {"journal-retires-unsynced", &sim::run_node},
+    {"node-acks-before-sync", &sim::run_node},
+    {"node-shows-unsynced", &sim::run_node},
+    {"node-checks-no-sequence", &sim::run_node},
+    {"node-acks-failed-sync", &sim::run_node},
+    {"node-forgets-starts", &sim::run_node},
+    {"node-acks-duplicates-at-once", &sim::run_node},
+    {"move-counts-before-flush", &run_moves},
+    {"move-counts-at-once", &run_moves},
+    {"journal-is-not-replayed", &sim::run_node},
+    {"journal-retires-unsynced", &sim::run_node},
+    {"directory-holds-no-reserve", &sim::run_node_full_disk},
+    {"takes-what-was-left-elsewhere", &sim::run_node_left_copy},
+    {"syncfs-is-trusted-everywhere", &sim::run_node_on_other_file_systems},
+    {"syncfs-covers-linked-folders", &sim::run_node_on_other_file_systems},
 };
 constexpr std::uint64_t kSeedsMax = 60;
 

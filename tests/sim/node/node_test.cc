@@ -30,6 +30,36 @@ TEST(Node, KeepsItsPromisesUnderFaults) {
   }
 }
 
+void expect_to_pass(void (*workload)(World&), std::uint64_t seeds) {
+  const std::uint64_t first = from_environment("SIM_SEED", 1);
+  for (std::uint64_t seed = first; seed < first + from_environment("SIM_SEEDS", seeds); ++seed) {
+    World world(seed);
+    world.set_verbose(from_environment("SIM_VERBOSE", 0) != 0);
+    workload(world);
+    ASSERT_FALSE(world.failed()) << "seed " << seed << ": " << world.why();
+  }
+}
+
+// Goal: the same where syncfs cannot be relied on, or overwriting needs space.
+TEST(Node, KeepsItsPromisesOnOtherFileSystems) {
+  expect_to_pass(run_node_on_other_file_systems, 6);
+}
+
+// Goal: a full disk is reported, can be started on, and can be freed each time that it is full.
+TEST(Node, FreesAFullDisk) { expect_to_pass(run_node_full_disk, 8); }
+
+// Goal: the same after the reserve was removed in an earlier round. Method: two seeds that do so.
+TEST(Node, FreesAFullDiskWhoseReserveWasOnceRemoved) {
+  for (const std::uint64_t seed : {270u, 681u}) {
+    World world(seed);
+    run_node_full_disk(world);
+    EXPECT_FALSE(world.failed()) << "seed " << seed << ": " << world.why();
+  }
+}
+
+// Goal: an old copy in another log directory never replaces a partition whose directory is offline.
+TEST(Node, ServesNoOldCopy) { expect_to_pass(run_node_left_copy, 8); }
+
 // Goal: the same, for every operation of the disk in its turn. Method: a fixed script and each kind
 // of fault at each operation; SIM_STRIDE=1 for all of them, else a part that the seed chooses.
 TEST(Node, SurvivesAFaultAtEachOperation) {

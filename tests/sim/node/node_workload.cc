@@ -46,6 +46,22 @@ class NodeRun {
     add_consumer({.topic = "short", .partitions = 1, .group = "g2"});
   }
 
+  void choose_file_system() {
+    DiskTraits& traits = node_.disk.traits;
+    switch (world_.seed() % 3) {
+      case 0:
+        traits.honours_syncfs = false;
+        return;
+      case 1:
+        // The folder is moved and linked while the node is down.
+        node_.on_crash = [&traits](bool) { traits.elsewhere = {"/data/logs/kept-0"}; };
+        return;
+      default:
+        traits.copies_on_write = true;
+        traits.headroom_bytes = 16 << 10;
+    }
+  }
+
   void run() {
     node_.start();
     admin_.create_all();
@@ -238,6 +254,12 @@ class NodeRun {
 
 void run_node(World& world) {
   auto run = std::make_unique<NodeRun>(world);
+  run->run();
+}
+
+void run_node_on_other_file_systems(World& world) {
+  auto run = std::make_unique<NodeRun>(world);
+  run->choose_file_system();
   run->run();
 }
 

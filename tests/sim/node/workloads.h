@@ -12,6 +12,18 @@ namespace sim {
 // stays; after all has healed everybody goes on.
 void run_node(World& world);
 
+// The same on a file system that the seed chooses: one whose syncfs does nothing, one where a
+// partition's folder links to another, or one that needs space to overwrite and has a reserve.
+void run_node_on_other_file_systems(World& world);
+
+// The disk is filled to the last byte several times. The node says so, starts on it, and frees it
+// by retention, DeleteRecords or deleting a topic. Nothing acknowledged is lost.
+void run_node_full_disk(World& world);
+
+// A partition's log directory is unreadable for one start, while another one has an old copy of it.
+// That copy is never served.
+void run_node_left_copy(World& world);
+
 // A fixed short script, over and over: at every `stride`th disk operation of it, beginning with
 // one that the seed chooses, power is lost, the process killed, the operation failed, the disk
 // full for a while or the network cut. Promises are kept and everybody gets done.
