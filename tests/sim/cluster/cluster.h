@@ -50,6 +50,9 @@ class Cluster {
   // The replicas of `topic` hold the same bytes; else fails the run.
   void check_replicas_equal(const std::string& topic);
 
+  // Restored controllers give leader epochs again in which nothing was written.
+  void forget_leaders() { leaders_.clear(); }
+
   World& world;
   Facts facts;
   SimRpc rpc;

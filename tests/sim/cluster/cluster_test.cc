@@ -50,9 +50,13 @@ TEST(ClusterSimulation, TellsOfTheNextLeader) { run_seeds(run_lost_leader, 5); }
 // by that. Method: seeds of the workload of that name.
 TEST(ClusterSimulation, TellsOfASilentLeader) { run_seeds(run_silent_leader, 5); }
 
-// Goal: a bit that flips on one broker's disk while it is down costs no record and is shown to
-// nobody. Method: seeds of the workload of that name.
+// Goal: a flipped bit costs no record, no write and no replica, and is repaired if any replica has
+// the batch intact. Method: seeds of the workload of that name.
 TEST(ClusterSimulation, SurvivesFlippedBits) { run_seeds(run_rot, 8); }
+
+// Goal: damage to a header or a marker that no replica has intact stops neither a new replica nor
+// writes. Method: three seeds for each kind of damage.
+TEST(ClusterSimulation, GetsPastDamagedHeaders) { run_seeds(run_damaged_headers, 18); }
 
 // Goal: one sick controller of three is no matter to anybody else. Method: seeds of the workload of
 // that name.

@@ -1,6 +1,6 @@
 // Bits that flip on the disk of a broker: while it is down, in what its recovery reads, or while it
-// serves, in old segments. One broker at a time, when all replicas are in sync, so that the others
-// have everything.
+// serves, in old segments. Also on all brokers at once, in different batches or in the same one.
+// Each round begins when all replicas are intact and in sync.
 #include <algorithm>
 #include <memory>
 #include <optional>
@@ -8,9 +8,10 @@
 #include <vector>
 
 #include "common/record/batch_view.h"
+#include "tests/sim/cluster/clients/insistent_admin.h"
+#include "tests/sim/cluster/clients/load.h"
 #include "tests/sim/cluster/cluster.h"
-#include "tests/sim/cluster/insistent_admin.h"
-#include "tests/sim/cluster/load.h"
+#include "tests/sim/cluster/stored_batches.h"
 #include "tests/sim/cluster/workloads.h"
 
 namespace sim {
@@ -41,10 +42,13 @@ class RotRun {
     for (int round = 0; round < kRounds && !world_.failed(); ++round) {
       world_.run_for(milliseconds(random_.between(200, 6000)));
       if (!load_.settles(seconds(60))) return no_progress("not all replicas are in sync");
-      if (random_.chance(1, 2)) {
+      const auto kind = random_.below(6);
+      if (kind < 2) {
         rot_one();
-      } else {
+      } else if (kind < 4) {
         rot_old();
+      } else {
+        rot_everywhere(/*same=*/kind == 4);
       }
     }
     load_.finish();
@@ -63,18 +67,67 @@ class RotRun {
     if (!load_.settles(seconds(20))) no_progress("a replica does not heal");
   }
 
-  // Nobody asks for what is damaged. It is found all the same, and the replica copied anew.
+  // Nobody asks for what is damaged. It is found and repaired all the same, also if the broker ends
+  // at some moment of that.
   void rot_old() {
     BrokerMachine& broker = *cluster_.brokers[random_.below(cluster_.brokers.size())];
     const std::vector<std::string> segments = segments_of_one(broker);
     if (segments.size() < 2) return;
     flip(broker.disk, segments[random_.below(segments.size() - 1)]);
-    for (int half = 0; half < 120 && !is_whole(broker.disk) && !world_.failed(); ++half) {
-      world_.run_for(milliseconds(500));
+    const bool interrupts = random_.chance(1, 2);
+    if (interrupts) interrupt(broker);
+    await_repair(/*stays_in_sync=*/!interrupts);
+  }
+
+  void interrupt(BrokerMachine& broker) {
+    world_.run_for(milliseconds(random_.between(0, 3500)));
+    if (random_.chance(1, 3)) {
+      broker.stop();
+      world_.run_until([&] { return !broker.up(); }, seconds(30));
     }
-    if (!is_whole(broker.disk) || !load_.settles(seconds(60))) {
-      no_progress("old records do not heal");
+    broker.crash(random_.chance(1, 2));
+    broker.start();
+  }
+
+  // No replica is intact. Each repairs the others; what none has costs neither writes nor replicas,
+  // and does not keep a broker that has lost its disk from catching up.
+  void rot_everywhere(bool same) {
+    const std::string partition = any_partition();
+    SimDisk& first = cluster_.brokers.front()->disk;
+    const std::vector<std::string> segments = segments_of(first, partition);
+    if (segments.size() < 3) return;
+    const std::vector<base::Offset> batches = batches_in(first, segments.front());
+    if (batches.size() < cluster_.brokers.size()) return;
+    const std::size_t at = random_.below(batches.size());
+    for (std::size_t i = 0; i < cluster_.brokers.size(); ++i) {
+      flip_in_batch(cluster_.brokers[i]->disk, partition,
+                    batches[(at + (same ? 0 : i)) % batches.size()]);
     }
+    const bool wipes = random_.chance(1, 2);
+    if (same) {
+      load_.newly_acknowledged();
+      if (world_.run_until([this] { return !cluster_.fully_replicated(kTopic); }, seconds(8))) {
+        return cluster_.facts.wrong("a replica is given up although no other one is intact");
+      }
+      if (load_.newly_acknowledged() == 0) return no_progress("a damaged batch stops writes");
+    }
+    if (wipes) {
+      cluster_.brokers.back()->wipe();
+      cluster_.brokers.back()->start();
+      if (!load_.settles(seconds(60))) return no_progress("a damaged batch stops a new replica");
+    }
+    if (same) flip_in_batch(first, partition, batches[at]);  // as from a backup
+    await_repair(/*stays_in_sync=*/!wipes);
+  }
+
+  void await_repair(bool stays_in_sync) {
+    const auto is_out_of_sync = [&] { return stays_in_sync && !cluster_.fully_replicated(kTopic); };
+    for (int half = 0; half < 240 && !all_are_intact() && !world_.failed(); ++half) {
+      if (world_.run_until(is_out_of_sync, milliseconds(500))) {
+        return cluster_.facts.wrong("a repair takes a replica out of the in-sync set");
+      }
+    }
+    if (!all_are_intact() || !load_.settles(seconds(60))) no_progress("old records do not heal");
   }
 
   // Of any replica: recovery believes closed segments, and reads the newest from the beginning.
@@ -83,30 +136,19 @@ class RotRun {
     return segments.empty() ? std::nullopt : std::optional(segments.back());
   }
 
-  std::vector<std::string> segments_of_one(const BrokerMachine& broker) {
-    const std::string part =
-        std::string("/") + kTopic + "-" + std::to_string(random_.below(kPartitions)) + "/";
-    std::vector<std::string> segments;
-    for (const std::string& each : broker.disk.files()) {
-      if (each.find(part) != std::string::npos && each.ends_with(".log")) segments.push_back(each);
-    }
-    std::ranges::sort(segments);
-    return segments;
+  std::string any_partition() {
+    return std::string(kTopic) + "-" + std::to_string(random_.below(kPartitions));
   }
 
-  // Every batch of the topic's replicas reads, in all segments.
-  static bool is_whole(SimDisk& disk) {
-    for (std::int32_t partition = 0; partition < kPartitions; ++partition) {
-      const std::string part = std::string("/") + kTopic + "-" + std::to_string(partition) + "/";
-      for (const std::string& each : disk.files()) {
-        if (each.find(part) == std::string::npos || !each.ends_with(".log")) continue;
-        const auto text = disk.read_file(each);
-        base::BytesView rest = text ? base::as_bytes(*text) : base::BytesView();
-        while (!rest.empty()) {
-          const auto batch = record::BatchView::parse(rest);
-          if (!batch || !batch->crc_ok()) return false;
-          rest = rest.subspan(batch->total_size());
-        }
+  std::vector<std::string> segments_of_one(const BrokerMachine& broker) {
+    return segments_of(broker.disk, any_partition());
+  }
+
+  bool all_are_intact() {
+    for (const auto& broker : cluster_.brokers) {
+      for (std::int32_t index = 0; index < kPartitions; ++index) {
+        if (!is_intact(broker->disk, std::string(kTopic) + "-" + std::to_string(index)))
+          return false;
       }
     }
     return true;
