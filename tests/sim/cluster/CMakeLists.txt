@@ -1,8 +1,15 @@
 # Controllers and brokers, each on a simulated machine of its own, with Kafka clients.
 moldau_library(sim_cluster
-  SOURCES access_workload.cc balance_workload.cc broker_machine.cc changing_minimum_workload.cc cluster.cc cluster_workload.cc controller_machine.cc coordinators_workload.cc fresh_readers.cc frozen_controller_workload.cc hasty_producer.cc insistent_admin.cc keepers.cc leader_client.cc load.cc lookups_workload.cc lost_leader_workload.cc mischief.cc
-    move_watch.cc operator_client.cc rot_workload.cc sick_controllers_workload.cc silent_leader_workload.cc tail_reader.cc throttle_workload.cc txn_keeper.cc upgrade_workload.cc writer.cc
-  DEPS sim_node control)
+  SOURCES broker_machine.cc cluster.cc controller_machine.cc disk_backup.cc mischief.cc move_watch.cc
+    operated_cluster.cc stored_batches.cc clients/fresh_readers.cc clients/hasty_producer.cc clients/insistent_admin.cc
+    clients/keepers.cc clients/leader_client.cc clients/load.cc clients/operator_client.cc clients/tail_reader.cc
+    clients/txn_keeper.cc clients/writer.cc workloads/access_workload.cc workloads/balance_workload.cc
+    workloads/changing_minimum_workload.cc workloads/client_workload.cc workloads/cluster_workload.cc
+    workloads/coordinators_workload.cc workloads/damaged_headers_workload.cc workloads/deletions_workload.cc
+    workloads/frozen_controller_workload.cc workloads/lookups_workload.cc workloads/lost_leader_workload.cc
+    workloads/restores_workload.cc workloads/rot_workload.cc workloads/sick_controllers_workload.cc
+    workloads/silent_leader_workload.cc workloads/throttle_workload.cc workloads/upgrade_workload.cc
+  DEPS sim_node client control)
 moldau_test(sim_cluster_test SOURCES cluster_test.cc DEPS sim_cluster)
 moldau_test(sim_dead_directory_test SOURCES dead_directory_test.cc DEPS sim_cluster)
 

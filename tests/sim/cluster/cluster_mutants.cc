@@ -23,7 +23,7 @@ struct Defect {
 };
 constexpr Defect kDefects[] = {
     // the quorum
-    {"store-skips-sync", 2},
+    {"store-skips-sync", 9},
     {"raft-keeps-conflicting-entries", 56},
     // who leads, who is in sync
     {"keep-leader-epoch", 1},
@@ -35,7 +35,7 @@ constexpr Defect kDefects[] = {
     {"synced-tail-counts-as-lost", 1},
     // leaders
     {"node-acks-before-sync", 1},
-    {"node-acks-failed-sync", 32},
+    {"node-acks-failed-sync", 46},
     {"node-acks-duplicates-at-once", 1},
     {"node-checks-no-sequence", 1},
     {"node-shows-unsynced", 2},
@@ -44,13 +44,27 @@ constexpr Defect kDefects[] = {
     {"replica-acks-alone", 1},
     {"replica-counts-minimal-isr", 5},
     {"replica-counts-unsynced-leader", 10},
-    {"replica-joins-behind", 1},
+    {"replica-joins-behind", 10},
     // log directories
-    {"takes-what-was-left-elsewhere", 64},
     {"recovery-believes-all", 1, sim::run_rot},
     {"hosting-believes-old-records", 1, sim::run_rot},
+    {"repairer-replaces-what-nobody-has", 2, sim::run_rot},
+    // what operators do
+    {"hosting-ignores-producer-ids", 1, sim::run_restores},
+    {"duplicates-go-by-sequence-alone", 15, sim::run_restores},
+    {"hosting-marks-unrecovered-logs-clean", 9, sim::run_restores},
+    {"hosting-creates-missing-replicas", 1, sim::run_restores},
+    {"recovery-believes-clean-ends", 1, sim::run_restores},
+    {"hosting-serves-gaps", 5, sim::run_restores},
+    {"old-copy-counts", 3, sim::run_restores},
+    {"follower-truncates-committed-records", 2, sim::run_restores},
+    {"hosting-keeps-strays", 2, sim::run_deletions},
+    {"deletion-forgets-the-elr", 1, sim::run_deletions},
+    {"follower-reports-a-start-in-memory", 1, sim::run_deletions},
+    {"takeover-forgets-the-start", 1, sim::run_deletions},
     // followers
-    {"repl-keeps-what-it-gave-up", 1, sim::run_balance},
+    {"follower-stalls-at-damage", 2, sim::run_rot},
+    {"repl-keeps-what-it-gave-up", 3, sim::run_balance},
     {"repl-fetches-before-flush", 1},
     // clients
     {"metadata-names-lost-leaders", 1, sim::run_lost_leader},
@@ -61,16 +75,17 @@ constexpr Defect kDefects[] = {
     {"coordinator-loads-too-early", 1, sim::run_coordinators},
     {"hosting-reopens-in-silence", 5, sim::run_coordinators},
     // the relocation
+    {"finalizing-ignores-unloaded", 1, sim::run_upgrade},
     {"relocation-keeps-epochs", 11, sim::run_upgrade},
     {"relocation-waits-for-nobody", 1, sim::run_upgrade},
-    {"relocation-marks-no-partners", 1, sim::run_upgrade},
-    {"relocation-leaves-open-offsets", 1, sim::run_upgrade},
+    {"relocation-marks-no-partners", 2, sim::run_upgrade},
+    {"relocation-leaves-open-offsets", 3, sim::run_upgrade},
     {"relocation-takes-one-page", 41, sim::run_upgrade},
     {"relocation-clears-nothing", 1, sim::run_upgrade},
     // between brokers and controllers
-    {"registrar-beats-until-a-failure", 6},
+    {"registrar-beats-until-a-failure", 8},
     {"registrar-asks-once", 257},
-    {"registrar-tells-nothing-of-its-disks", 371},
+    {"registrar-tells-nothing-of-its-disks", 493},
     {"isr-rests-for-ever", 15},
     {"isr-names-its-own-epoch-for-all", 1},
     {"isr-takes-refusals-for-outdated", 15},
@@ -78,7 +93,7 @@ constexpr Defect kDefects[] = {
     {"isr-takes-silence-for-consent", 15},
     {"follower-asks-too-far", 2},
     {"follower-follows-once", 2},
-    {"follower-passes-over-entries", 6},
+    {"follower-passes-over-entries", 10},
     {"follower-tells-nobody-of-leaders", 1},
     {"client-believes-for-ever", 2},
     {"client-waits-for-ever", 1},

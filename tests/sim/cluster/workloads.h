@@ -37,6 +37,18 @@ void run_silent_leader(World& world);
 // what was acknowledged stays, nobody reads anything else, and the replica is in sync again.
 void run_rot(World& world);
 
+// A header or a transaction marker is damaged on every replica, and one broker loses its disk. It
+// catches up, with the same aborted transactions and none left open.
+void run_damaged_headers(World& world);
+
+// An operator restores old copies of controllers or of a broker, removes a directory or a segment,
+// or stops a broker while it starts. No replica that lost records leads, and none are lost.
+void run_restores(World& world);
+
+// Records are deleted while followers are frozen or lose power, or before a takeover; replicas are
+// moved or deleted while their broker is down. Nothing of it comes back.
+void run_deletions(World& world);
+
 // One of three controllers at a time has a disk that fails, is full or hangs, or slow links, while
 // a broker dies: the other two go on, brokers find them, and the sick one comes back.
 void run_sick_controllers(World& world);
@@ -50,6 +62,11 @@ void run_lookups(World& world);
 
 // ACLs and a password change while controllers and brokers die.
 void run_access(World& world);
+
+// The Kafka client of common/client authenticates with SCRAM, creates topics, produces idempotently
+// and consumes in a group, while brokers are killed and the network is partitioned. Nothing that
+// was acknowledged is lost, duplicated or reordered.
+void run_client(World& world);
 
 // Three controllers and up to five brokers in three racks that join, drain and fail while balancing
 // is started and paused: nothing moves in a cluster that is not well, few replicas at a time, none

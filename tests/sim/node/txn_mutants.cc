@@ -12,9 +12,9 @@
 namespace {
 
 constexpr const char* kMutants[] = {
-    "txn-marks-before-prepared", "txn-answers-before-commit",   "txn-takes-any-epoch",
-    "txn-forgets-a-marker",      "group-keeps-aborted-offsets", "txn-timeout-keeps-epoch",
-    "txn-verdicts-overtake",
+    "txn-marks-before-prepared", "txn-answers-before-commit",      "txn-takes-any-epoch",
+    "txn-forgets-a-marker",      "group-keeps-aborted-offsets",    "txn-timeout-keeps-epoch",
+    "txn-verdicts-overtake",     "group-answers-unstable-offsets",
 };
 constexpr std::uint64_t kSeedsMax = 400;
 
