@@ -1,6 +1,6 @@
 // sim_mutants: proves that the simulator finds defects. Every seeded defect (common/base/mutant.h)
 // must make one of its workload's seeds fail, while none fails without a defect; prints how long
-// each took. docs/simulation.md holds the table.
+// each took. docs/internals/simulation.md holds the table.
 #include <sys/resource.h>
 #include <sys/wait.h>
 #include <unistd.h>

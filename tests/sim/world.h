@@ -1,6 +1,6 @@
 // The simulated world: one thread, one heap of events ordered by (virtual time, sequence number),
 // one seed that is split by name. Whatever happens goes through at(): the same seed gives the same
-// order, which trace() proves by a digest of all that was told to it. docs/simulation.md.
+// order, which trace() proves by a digest of all that was told to it. docs/internals/simulation.md.
 #pragma once
 
 #include <cstdint>

@@ -7,7 +7,7 @@
 namespace sim {
 namespace {
 
-constexpr int kMovesAtOnce = 8;  // as docs/replication.md says
+constexpr int kMovesAtOnce = 8;  // as docs/internals/replication.md says
 
 std::string name_of(const meta::Topic& topic, std::size_t index) {
   return topic.name + "-" + std::to_string(index);

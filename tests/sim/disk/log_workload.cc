@@ -268,17 +268,17 @@ LogWorkload::Step LogWorkload::append_by_journal() {
   broker::Journal& journal = session_->directory->journal();
   journal.allow(8 << 10);
   if (random_.chance(1, 2)) {
-    if (auto tended = journal.tend(); !tended) return tended;
+    if (auto maintained = journal.maintain(); !maintained) return maintained;
   }
   Log& log = *session_->log;
-  const std::uint64_t era = journal.era();
+  const std::uint64_t release_count = journal.release_count();
   const auto batch = log.take_unjournaled();
   if (!batch) return flush();
   if (random_.chance(1, 4)) {
     if (auto done = random_.chance(1, 3) ? truncate() : append(); !done) return done;
   }
   const auto wrote =
-      mutant_ == Mutant::kJournalNotWritten ? true : journal.write({&*batch, 1}, era);
+      mutant_ == Mutant::kJournalNotWritten ? true : journal.write({&*batch, 1}, release_count);
   if (!wrote) return std::unexpected(wrote.error());
   if (*wrote) log.mark_flushed(*batch);
   model_.acknowledged_end = std::max(model_.acknowledged_end, log.durable_end().value());

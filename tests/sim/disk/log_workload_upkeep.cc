@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cerrno>
 
+#include "broker/log/retention/retention.h"
 #include "tests/sim/disk/log_session.h"
 
 namespace sim {
@@ -37,7 +38,7 @@ LogWorkload::Step LogWorkload::retain() {
   Log& log = *session_->log;
   // Once in a while everything is too old.
   const base::WallMs now = random_.chance(1, 4) ? now_ + 1'000'000 : now_;
-  return advance(log.retention_start(now, log.durable_end()));
+  return advance(retention_start(log, now, log.durable_end()));
 }
 
 LogWorkload::Step LogWorkload::advance(base::Offset to) {

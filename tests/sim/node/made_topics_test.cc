@@ -1,4 +1,5 @@
-// Topics that a broker makes because a client asked for their metadata. In a whole simulated node.
+// Tests the topics that a broker creates because a client asked for their metadata, in a whole
+// simulated node.
 #include <gtest/gtest.h>
 
 #include <string>

@@ -1,5 +1,5 @@
 // The one thing that goes wrong in a life of a node that is else the same every time, and sweeps of
-// it over all operations of the disk: docs/simulation.md.
+// it over all operations of the disk: docs/internals/simulation.md.
 #pragma once
 
 #include <cstdint>

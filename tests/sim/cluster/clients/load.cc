@@ -1,4 +1,4 @@
-#include "tests/sim/cluster/load.h"
+#include "tests/sim/cluster/clients/load.h"
 
 #include <algorithm>
 #include <chrono>
@@ -33,7 +33,7 @@ void Load::start() {
   for (auto& each : readers_) each->start();
 }
 
-std::uint64_t Load::acknowledged_anew() {
+std::uint64_t Load::newly_acknowledged() {
   std::uint64_t fewest = UINT64_MAX;
   for (std::size_t i = 0; i < acknowledged_.size(); ++i) {
     const std::uint64_t now =

@@ -1,4 +1,5 @@
-// Producers and consumers of every partition of one topic, and what must hold when they end.
+// Runs producers and consumers on every partition of one topic, and checks what must hold when they
+// finish.
 #pragma once
 
 #include <cstdint>
@@ -6,10 +7,10 @@
 #include <string>
 #include <vector>
 
+#include "tests/sim/cluster/clients/fresh_readers.h"
+#include "tests/sim/cluster/clients/tail_reader.h"
+#include "tests/sim/cluster/clients/writer.h"
 #include "tests/sim/cluster/cluster.h"
-#include "tests/sim/cluster/fresh_readers.h"
-#include "tests/sim/cluster/tail_reader.h"
-#include "tests/sim/cluster/writer.h"
 
 namespace sim {
 
@@ -18,12 +19,12 @@ class Load {
   Load(Cluster& cluster, std::string topic, std::int32_t partitions);
 
   void start();
-  // By all partitions since the last call: the fewest.
-  std::uint64_t acknowledged_anew();
-  // All brokers serve and all replicas are in sync, within that time.
+  // Returns the fewest records that any partition has acknowledged since the last call.
+  std::uint64_t newly_acknowledged();
+  // Returns whether all brokers serve and all replicas are in sync within that time.
   bool settles(base::Duration within);
-  // Everything is answered, replicas are equal, and who comes now finds all that anybody was told
-  // of; else the run fails.
+  // Fails the run unless every request is answered, the replicas are equal, and a new consumer
+  // finds every record that any client has seen.
   void finish();
 
  private:
@@ -32,9 +33,9 @@ class Load {
   Cluster& cluster_;
   const std::string topic_;
   const std::int32_t partitions_;
-  std::vector<std::unique_ptr<Writer>> writers_;  // two for each partition
+  std::vector<std::unique_ptr<Writer>> writers_;  // Each partition has two.
   std::vector<std::unique_ptr<TailReader>> readers_;
-  std::vector<std::uint64_t> acknowledged_;  // by partition, when last asked
+  std::vector<std::uint64_t> acknowledged_;  // These are the counts by partition at the last call.
   FreshReaders fresh_;
 };
 

@@ -1,9 +1,9 @@
-// Commits an offset of two groups in one transaction after the other, and gives none up: whatever
-// happens to coordinators, an open transaction goes on, and afterwards both groups have the offset
-// of the last one that was committed.
+// Commits an offset of two groups in one transaction after another, and aborts none. Whatever
+// happens to the coordinators, an open transaction must continue, and afterwards both groups must
+// have the offset of the last committed one.
 #pragma once
 
-#include "tests/sim/cluster/keepers.h"
+#include "tests/sim/cluster/clients/keepers.h"
 
 namespace sim {
 
@@ -29,7 +29,7 @@ class TxnKeeper : public Keeper {
   std::size_t group_ = 0;
   std::int64_t producer_id_ = -1;
   std::int16_t epoch_ = -1;
-  std::int64_t offset_ = 0;  // of the open transaction
+  std::int64_t offset_ = 0;  // The open transaction commits this offset.
   bool commits_ = true;
   std::int64_t committed_ = -1;
 };

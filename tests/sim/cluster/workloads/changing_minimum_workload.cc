@@ -1,5 +1,5 @@
-// min.insync.replicas goes up and down while brokers come and go, one or all of them. Leader and
-// controller must judge by the same value: else one acknowledges what the other gives up.
+// min.insync.replicas rises and falls while one or all brokers restart. The leader and the
+// controller must use the same value, or one acknowledges records that the other lets be lost.
 #include <memory>
 #include <string>
 #include <utility>
@@ -7,9 +7,9 @@
 
 #include "common/wire/msg/incremental_alter_configs_request.h"
 #include "common/wire/msg/incremental_alter_configs_response.h"
+#include "tests/sim/cluster/clients/insistent_admin.h"
+#include "tests/sim/cluster/clients/load.h"
 #include "tests/sim/cluster/cluster.h"
-#include "tests/sim/cluster/insistent_admin.h"
-#include "tests/sim/cluster/load.h"
 #include "tests/sim/cluster/workloads.h"
 #include "tests/sim/node/kafka_client.h"
 
@@ -40,7 +40,7 @@ class ChangingMinimumRun {
     load_.start();
     for (int round = 0; round < kRounds && !world_.failed(); ++round) {
       if (!load_.settles(seconds(30))) return no_progress("not all replicas are in sync");
-      come_and_go();
+      restart_brokers();
     }
     load_.finish();
   }
@@ -49,9 +49,9 @@ class ChangingMinimumRun {
   void no_progress(const std::string& why) { cluster_.facts.no_progress(why); }
   BrokerMachine& any() { return *cluster_.brokers[random_.below(cluster_.brokers.size())]; }
 
-  // One after the other leaves, until the last has acknowledged alone or not at all. Who comes back
-  // first may lead only if it has everything.
-  void come_and_go() {
+  // The brokers stop one after another, until the last has acknowledged records alone or not at
+  // all. The first to return may lead only if it has every record.
+  void restart_brokers() {
     std::vector<BrokerMachine*> brokers;
     brokers.reserve(cluster_.brokers.size());
     for (auto& each : cluster_.brokers) brokers.push_back(each.get());
@@ -67,7 +67,7 @@ class ChangingMinimumRun {
     }
     for (BrokerMachine* each : brokers) {
       pause();
-      come_back(*each);
+      start_again(*each);
       if (random_.chance(1, 4)) change();
     }
     pause();
@@ -85,12 +85,12 @@ class ChangingMinimumRun {
         return broker.crash(random_.chance(1, 2));
     }
   }
-  static void come_back(BrokerMachine& broker) {
+  static void start_again(BrokerMachine& broker) {
     broker.thaw();
     if (!broker.up()) broker.start();
   }
 
-  // Of the topic, or of all that set nothing; or what the topic sets is taken away.
+  // Changes the topic's value or the cluster's default, or removes the topic's value.
   void change() {
     constexpr std::int8_t kTopicResource = 2;
     constexpr std::int8_t kBrokerResource = 4;
@@ -108,7 +108,7 @@ class ChangingMinimumRun {
       config.value.reset();
     }
     world_.trace("minimum", config.value.value_or("none"));
-    // With luck somebody is there.
+    // The request may find no running broker.
     BrokerMachine* asked = &any();
     for (int i = 0; i < 10 && (!asked->up() || asked->frozen()); ++i) asked = &any();
     changer_.aim(asked->host());

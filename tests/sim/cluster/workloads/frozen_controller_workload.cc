@@ -1,7 +1,7 @@
-// The only controller stands still for longer than a session. Its brokers were there all the time.
+// The only controller is frozen for longer than a session, while its brokers keep running.
+#include "tests/sim/cluster/clients/insistent_admin.h"
+#include "tests/sim/cluster/clients/load.h"
 #include "tests/sim/cluster/cluster.h"
-#include "tests/sim/cluster/insistent_admin.h"
-#include "tests/sim/cluster/load.h"
 #include "tests/sim/cluster/workloads.h"
 
 namespace sim {

@@ -14,7 +14,7 @@
 #include "common/wire/msg/list_offsets_response.h"
 #include "common/wire/msg/produce_request.h"
 #include "common/wire/msg/produce_response.h"
-#include "tests/sim/cluster/insistent_admin.h"
+#include "tests/sim/cluster/clients/insistent_admin.h"
 #include "tests/sim/cluster/workloads.h"
 
 namespace sim {
@@ -34,10 +34,11 @@ class LookupsRun {
     world_.run_for(std::chrono::seconds(5));
     for (const std::string& host : cluster_.broker_hosts()) {
       client_.aim(host);
-      if (look_up(-1) == 0) break;  // it leads
+      if (look_up(-1) == 0) break;  // This broker leads.
     }
-    for (std::int64_t offset = 0; offset < 30 && !world_.failed(); ++offset) write_and_look(offset);
-    if (!world_.failed()) outlast_a_jump();
+    for (std::int64_t offset = 0; offset < 30 && !world_.failed(); ++offset)
+      write_and_look_up(offset);
+    if (!world_.failed()) survive_clock_jump();
   }
 
  private:
@@ -84,7 +85,7 @@ class LookupsRun {
     });
   }
 
-  void write_and_look(std::int64_t offset) {
+  void write_and_look_up(std::int64_t offset) {
     const base::WallMs time = SimClock(world_).wall_ms() + offset;
     expect(write(time) == offset, "a record with a timeout of 0 is not acknowledged");
     switch (random_.below(4)) {
@@ -129,7 +130,7 @@ class LookupsRun {
         });
   }
 
-  void outlast_a_jump() {
+  void survive_clock_jump() {
     if (!begin_transaction()) return cluster_.facts.no_progress("no transaction begins");
     const base::WallMs jump = random_.chance(1, 2) ? 36'000'000 : -36'000'000;
     for (const auto& each : cluster_.brokers) each->skew(jump);

@@ -1,12 +1,12 @@
-// Controllers whose disks fail, fill or hang, one at a time, or whose links are slow. While one is
-// sick a broker dies, and somebody makes a topic: the other two controllers see to both.
+// One controller at a time has a disk that fails, fills or hangs, or a slow network. Meanwhile a
+// broker crashes and a client creates a topic. The other two controllers must handle both.
 #include <algorithm>
 #include <memory>
 #include <string>
 
+#include "tests/sim/cluster/clients/insistent_admin.h"
+#include "tests/sim/cluster/clients/load.h"
 #include "tests/sim/cluster/cluster.h"
-#include "tests/sim/cluster/insistent_admin.h"
-#include "tests/sim/cluster/load.h"
 #include "tests/sim/cluster/workloads.h"
 
 namespace sim {
@@ -18,8 +18,8 @@ using std::chrono::seconds;
 constexpr const char* kTopic = "kept";
 constexpr std::int32_t kPartitions = 2;
 constexpr int kRounds = 4;
-// An election, brokers that look for the next leader, and a fencing: the session timeout for each
-// of the latter two.
+// The bound covers an election, the search of the brokers for the next leader, and a fencing. Each
+// of the latter two may take the session timeout.
 constexpr base::Duration kBound = seconds(12);
 
 class SickControllersRun {
@@ -32,7 +32,7 @@ class SickControllersRun {
         load_(cluster_, kTopic, kPartitions) {}
 
   void run() {
-    cluster_.facts.slowness = 8;  // what counts are the faults
+    cluster_.facts.slowness = 8;  // The faults matter here, not the load.
     cluster_.start();
     if (!admin_.create({.name = kTopic, .partitions = kPartitions})) return;
     load_.start();
@@ -40,10 +40,10 @@ class SickControllersRun {
       if (!load_.settles(seconds(30))) return no_progress("not all replicas are in sync");
       if (!controllers_settle()) return no_progress("a controller does not come along");
       world_.run_for(milliseconds(random_.between(100, 3000)));
-      ControllerMachine& sick = choose();
-      make_sick(sick);
-      live_with_it("made-in-round-" + std::to_string(round));
-      if (!world_.failed()) make_well(sick);
+      ControllerMachine& faulty = choose();
+      inject_fault(faulty);
+      work_during_fault("made-in-round-" + std::to_string(round));
+      if (!world_.failed()) clear_fault(faulty);
     }
     load_.finish();
   }
@@ -57,7 +57,7 @@ class SickControllersRun {
       if (broker.up()) return broker;
     }
   }
-  // Mostly the one that leads.
+  // The fault usually hits the leader.
   ControllerMachine& choose() {
     const auto leads = [](const auto& each) { return each->leading(); };
     const auto leader = std::ranges::find_if(cluster_.controllers, leads);
@@ -65,7 +65,7 @@ class SickControllersRun {
     return *cluster_.controllers[random_.below(cluster_.controllers.size())];
   }
 
-  // All have the same metadata: who was sick counts again.
+  // Returns whether all controllers have the same metadata, including the one that had the fault.
   bool controllers_settle() {
     const auto comes_along = [&](const auto& each) {
       const meta::ImagePtr image = cluster_.image();
@@ -75,35 +75,35 @@ class SickControllersRun {
                             seconds(30));
   }
 
-  void make_sick(ControllerMachine& sick) {
-    SimDisk& disk = sick.disk;
-    sick.may_fail_to_start = true;
+  void inject_fault(ControllerMachine& faulty) {
+    SimDisk& disk = faulty.disk;
+    faulty.may_fail_to_start = true;
     switch (random_.below(5)) {
       case 0:
-        world_.trace("fails a sync", sick.host());
+        world_.trace("fails a sync", faulty.host());
         disk.faults.fail_sync = disk.syncs() + random_.below(3);
         return;
       case 1:
-        world_.trace("fails an operation", sick.host());
+        world_.trace("fails an operation", faulty.host());
         disk.faults.fail_operation = disk.operations() + random_.below(4);
         return;
       case 2: {
-        world_.trace("has a full disk", sick.host());
+        world_.trace("has a full disk", faulty.host());
         const auto space = disk.space("/");
         disk.faults.capacity_bytes = space->total_bytes - space->free_bytes + random_.below(300);
         return;
       }
       case 3:
-        world_.trace("has a disk that hangs", sick.host());
-        return sick.stall_disk(seconds(7));
+        world_.trace("has a disk that hangs", faulty.host());
+        return faulty.stall_disk(seconds(7));
       default:
-        world_.trace("slow links", sick.host());
+        world_.trace("slow links", faulty.host());
         cluster_.rpc.faults.delay_min = milliseconds(random_.between(1, 50));
         cluster_.rpc.faults.delay_max = milliseconds(random_.between(50, 250));
     }
   }
 
-  void live_with_it(const std::string& topic) {
+  void work_during_fault(const std::string& topic) {
     world_.run_for(milliseconds(random_.between(0, 3000)));
     BrokerMachine& dead = any_broker_up();
     dead.crash(random_.chance(1, 2));
@@ -111,21 +111,22 @@ class SickControllersRun {
     if (!admin_.create({.name = topic, .replicas = 2})) return;
     if (world_.now() - since > kBound) return cluster_.facts.wrong("a topic is made late");
     world_.run_for(since + kBound - world_.now());
-    load_.acknowledged_anew();
+    load_.newly_acknowledged();
     world_.run_for(seconds(4));
-    if (load_.acknowledged_anew() == 0) return no_progress("a partition has no leader for long");
+    if (load_.newly_acknowledged() == 0) return no_progress("a partition has no leader for long");
     dead.start();
   }
 
-  void make_well(ControllerMachine& sick) {
-    sick.disk.faults = {};
+  void clear_fault(ControllerMachine& faulty) {
+    faulty.disk.faults = {};
     cluster_.rpc.faults = {};
-    sick.stall_disk(base::Duration(0));
-    // Its process has ended, or would not start: somebody sees to it. A full disk needs nobody.
-    if (sick.broken()) {
-      sick.crash(true);
-      sick.may_fail_to_start = false;
-      sick.start();
+    faulty.stall_disk(base::Duration(0));
+    // An operator restarts a process that has exited or did not start. A full disk needs no
+    // restart.
+    if (faulty.broken()) {
+      faulty.crash(true);
+      faulty.may_fail_to_start = false;
+      faulty.start();
     }
   }
 

@@ -7,16 +7,17 @@
 #include <vector>
 
 #include "broker/hosting/partition_table.h"
+#include "broker/node/stats.h"
 #include "broker/partition/partition.h"
 #include "common/wire/msg/alter_partition_reassignments_request.h"
 #include "common/wire/msg/alter_partition_reassignments_response.h"
 #include "common/wire/msg/incremental_alter_configs_request.h"
 #include "common/wire/msg/incremental_alter_configs_response.h"
+#include "tests/sim/cluster/clients/fresh_readers.h"
+#include "tests/sim/cluster/clients/insistent_admin.h"
+#include "tests/sim/cluster/clients/writer.h"
 #include "tests/sim/cluster/cluster.h"
-#include "tests/sim/cluster/fresh_readers.h"
-#include "tests/sim/cluster/insistent_admin.h"
 #include "tests/sim/cluster/workloads.h"
-#include "tests/sim/cluster/writer.h"
 
 namespace sim {
 namespace {
@@ -184,6 +185,10 @@ class ThrottleRun {
     const base::Duration took = world_.now() - began;
     world_.trace("moved", static_cast<std::uint64_t>(took / milliseconds(1)));
     if (took < seconds(2)) cluster_.facts.wrong("the move was not held back");
+    for (const auto& each : cluster_.brokers) {
+      if (each->broker()->node().reactors[0]->stats->connections_refused.value() == 0) continue;
+      cluster_.facts.wrong("a leader closed the connection of a throttled follower");
+    }
   }
 
   // Who is to have the last replica; -1: nobody.
