@@ -3,3 +3,4 @@
 moldau_fuzz(fuzz_wire SOURCES fuzz_wire.cc DEPS wire_codecs)
 moldau_fuzz(fuzz_frame SOURCES fuzz_frame.cc DEPS wire)
 moldau_fuzz(fuzz_login SOURCES fuzz_login.cc DEPS host_tls)
+moldau_fuzz(fuzz_text SOURCES fuzz_text.cc DEPS cli_text config auth OpenSSL::Crypto)
