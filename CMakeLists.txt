@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(moldau VERSION 0.1.0 LANGUAGES C CXX)
+project(moldau VERSION 0.3.0 LANGUAGES C CXX)
 
 list(APPEND CMAKE_MODULE_PATH ${CMAKE_SOURCE_DIR}/cmake)
 include(moldau)
@@ -9,7 +9,7 @@ enable_testing()
 # In order of layers: a target may link only what stands above it (tests/lint/layers.txt).
 set(moldau_folders
   common/base common/wire common/record common/auth common/config proto common/meta common/io common/host
-  common/control
+  common/control common/client
   controller/raft controller/cluster controller/place controller/node controller controller/shell
   broker/producer broker/replica broker/group broker/txn broker/fetch broker/log broker/membership
   broker/access broker/node broker/partition broker/hosting broker/replication broker/coordination broker/api broker
@@ -30,3 +30,10 @@ foreach(folder IN LISTS moldau_folders)
     add_subdirectory(${folder})
   endif()
 endforeach()
+
+# The checks record which files passed. As a target, they use the time in which `./dev test` waits for other kinds, and
+# the kind `analysis` then repeats only what failed.
+find_package(Python3 3.9 REQUIRED COMPONENTS Interpreter)
+add_custom_target(analysis COMMAND ${Python3_EXECUTABLE} -B tests/lint/run.py --compiling || true
+  WORKING_DIRECTORY ${CMAKE_SOURCE_DIR} COMMENT "Running clang-tidy on the files that have not passed it yet")
+add_dependencies(analysis proto wire_generated)

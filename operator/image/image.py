@@ -31,6 +31,12 @@ def revision():
     return (git("rev-parse", "HEAD") or "unknown") + ("-dirty" if git("status", "--porcelain", "-uno") else "")
 
 
+def release() -> str:
+    """The version that CMakeLists.txt gives the programs."""
+    with open(os.path.join(ROOT, "CMakeLists.txt")) as file:
+        return file.read().split("project(moldau VERSION ", 1)[1].split()[0]
+
+
 def licenses():
     """As SPDX names them: what the tree's LICENSE says of itself; a tree without one grants none."""
     try:
@@ -44,7 +50,7 @@ def labels(tag):
     return {
         "org.opencontainers.image.title": "Moldau",
         "org.opencontainers.image.description": "A Kafka-compatible broker, its controller, operator and command line",
-        "org.opencontainers.image.version": tag,
+        "org.opencontainers.image.version": release() if tag == "dev" else tag,
         "org.opencontainers.image.revision": revision(),
         "org.opencontainers.image.source": "https://moldau.dev",
         "org.opencontainers.image.licenses": licenses(),
@@ -76,14 +82,14 @@ def main():
     parser.add_argument("--name", default="localhost/moldau:dev")
     arguments = parser.parse_args()
     if not re.fullmatch(r"[a-z0-9./-]+:[A-Za-z0-9_][A-Za-z0-9_.-]{0,127}", arguments.name):
-        sys.exit(f"image: {arguments.name} is no NAME:TAG")
+        sys.exit(f"image: {arguments.name} is not of the form NAME:TAG")
     os.makedirs(os.path.dirname(os.path.abspath(arguments.out)), exist_ok=True)
     identity, packed, unpacked, held = build(arguments.binaries, arguments.out, arguments.name)
     print(f"{arguments.name} {identity}\n{arguments.out}: {packed / 1e6:.1f} MB, {unpacked / 1e6:.1f} MB unpacked: "
           f"{' '.join(held)}")
     if max(packed, unpacked) > BYTES_MAX:
         os.remove(arguments.out)
-        sys.exit(f"image: more than {BYTES_MAX // 1000000} MB")
+        sys.exit(f"image: the image is larger than {BYTES_MAX // 1000000} MB")
 
 
 if __name__ == "__main__":
