@@ -1,5 +1,5 @@
-"""Which sources are compiled together: in batches of one folder, in which no two have a name of their own alike.
-Prints lines of CMake: `set(moldau_batch_PATH NAME)`; what has none is compiled alone.
+"""Decides which sources are compiled together. A batch holds sources of one CMakeLists.txt, no two of which define the
+same private name. Prints lines of CMake: `set(moldau_batch_PATH NAME)`. A source without a line is compiled alone.
 
 usage: batches.py SOURCE..."""
 
@@ -52,20 +52,37 @@ def batches(names_of: dict[str, set[str]], size: int) -> list[list[str]]:
     return [members for members, _ in made]
 
 
-def main() -> None:
+def owner_of(path: str) -> str:
+    """Returns the nearest folder with a CMakeLists.txt. Subfolders share its batches, so that they cost no time."""
+    folder = os.path.dirname(path)
+    while not os.path.exists(os.path.join(folder, "CMakeLists.txt")) and folder != os.path.dirname(folder):
+        folder = os.path.dirname(folder)
+    return folder
+
+
+def plan(paths: list[str], size: int, program_size: int | None = None) -> list[list[str]]:
+    """Returns batches that hold each source once. Tests and other sources do not share a batch."""
     folders: dict[str, list[str]] = {}
-    for path in sorted(sys.argv[1:]):
-        folders.setdefault(os.path.dirname(path), []).append(path)
+    for path in sorted(paths):
+        folders.setdefault(owner_of(path), []).append(path)
+    made = []
     for folder, sources in folders.items():
-        public = names_of_headers(folder)
+        public = set().union(*map(names_of_headers, {folder, *map(os.path.dirname, sources)}))
         names_of = {path: own for path in sources if not (own := own_names(path)) & public}
         tests = {path: own for path, own in names_of.items() if path.endswith("_test.cc")}
         rest = {path: own for path, own in names_of.items() if path not in tests}
-        for kind, chosen in ("part", rest), ("tests", tests):
-            is_program = kind == "part" and not os.path.relpath(folder).startswith(("tests", "operator"))
-            for number, members in enumerate(batches(chosen, PROGRAM_SIZE if is_program else SIZE)):
-                for path in members:
-                    print(f"set(moldau_batch_{path} {kind}_{number})")
+        is_program = not os.path.relpath(folder).startswith(("tests", "operator"))
+        made += batches(rest, program_size if is_program and program_size else size) + batches(tests, size)
+        made += [[path] for path in sources if path not in names_of]
+    return made
+
+
+def main() -> None:
+    # A batch is named after its first source, so that a change in one folder renames no batch of another.
+    for members in plan(sys.argv[1:], SIZE, PROGRAM_SIZE):
+        name = os.path.relpath(members[0], owner_of(members[0])).removesuffix(".cc").replace("/", "_")
+        for path in members if len(members) > 1 else []:
+            print(f"set(moldau_batch_{path} {name})")
 
 
 if __name__ == "__main__":

@@ -15,6 +15,9 @@ option(MOLDAU_BATCHES "Compile sources in batches" OFF)
 add_compile_options(-Wall -Wextra -Wconversion -Wshadow -Wthread-safety -Werror -Werror=switch
                     -Wno-missing-field-initializers -fno-omit-frame-pointer)
 add_link_options(-fuse-ld=lld -Wl,--as-needed)
+if(NOT CMAKE_CXX_FLAGS MATCHES "fsanitize")
+  add_link_options(-Wl,--gc-sections,--icf=safe)  # for the size of the image
+endif()
 include_directories(${CMAKE_SOURCE_DIR} ${CMAKE_BINARY_DIR}/gen)
 
 find_program(ccache_program ccache)
@@ -70,6 +73,13 @@ function(moldau_test name)
   add_executable(${name} ${arg_SOURCES})
   moldau_batches(${name})
   target_link_libraries(${name} PRIVATE ${arg_DEPS} GTest::gtest GTest::gmock GTest::gtest_main)
+  # Optimizing assertions takes longer than running them. Programs that simulate, or that have workloads or fixtures
+  # among their sources, keep the preset's level. So do the operator's, which run whole reconciles, and all libraries.
+  set(not_assertions ${arg_SOURCES})
+  list(FILTER not_assertions EXCLUDE REGEX "_test\\.cc$")
+  if(CMAKE_CXX_FLAGS MATCHES "-O2" AND NOT not_assertions AND NOT "${arg_DEPS}" MATCHES "(^|;)(sim_|operator_(plan|node|shell))")
+    target_compile_options(${name} PRIVATE -O0 -U_FORTIFY_SOURCE)
+  endif()
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/test)
   add_test(NAME ${name} COMMAND ${name} WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
   if(NOT arg_TIMEOUT)
