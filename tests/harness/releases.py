@@ -1,14 +1,13 @@
-"""The programs of earlier releases, for tests that run them beside those of this tree."""
+"""Provides the programs of earlier releases, for tests that run them next to those of this tree."""
 
 import os
 import subprocess
-import sys
 
-ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-sys.path.append(os.path.join(ROOT, "tests/client"))
-from harness import deps  # noqa: E402
+from harness import deps
+from harness.tree import ROOT
 
-LAST = "50d14e5"  # its commit
+RELEASED = ["50d14e5", "f734dc8"]  # The oldest commit comes first.
+LAST = RELEASED[-1]
 STORED = os.path.join(ROOT, "../shared/released")
 PROGRAMS = ["moldau", "moldau-ask", "moldau-broker", "moldau-controller"]
 
@@ -19,7 +18,7 @@ def unpack(archive: str, folder: str) -> None:
 
 
 def build(commit: str, folder: str) -> None:
-    """From git: as long as building a release takes."""
+    """Builds a release from git, which takes as long as any full build."""
     source = folder + ".source"
     os.makedirs(source, exist_ok=True)
     archive = subprocess.Popen(["git", "-C", ROOT, "archive", commit], stdout=subprocess.PIPE)
@@ -33,7 +32,9 @@ def build(commit: str, folder: str) -> None:
 
 
 def programs_of(commit: str) -> str:
-    """The folder that has them; made where there is none yet. In CI there is no time to build them: deps.Missing."""
+    """Returns the folder with a release's programs, which it unpacks or builds first if needed.
+
+    CI has no time for a build, so there it raises deps.Missing instead."""
     folder = os.path.join(deps.CACHE, "releases", commit)
     if all(os.path.exists(os.path.join(folder, name)) for name in PROGRAMS):
         return folder

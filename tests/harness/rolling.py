@@ -3,14 +3,15 @@ the cluster says that it may be (`moldau broker may-restart`, the rule that an o
 next one's turn comes when that one may."""
 
 import itertools
-import subprocess
 import threading
 import time
 
-from harness.suite import check
+from harness.checks import check
+from harness.process import run
+from harness.wait import seconds_until
 
 PAUSE = 3  # seconds until the next one's turn: a group that moves with each restart would never come to rest
-PATIENCE = 60  # seconds until the cluster is whole again, on a slow machine
+TIMEOUT = 60  # seconds until the cluster is whole again, on a slow machine
 
 
 class Rolling:
@@ -29,7 +30,7 @@ class Rolling:
 
     def __exit__(self, *_):
         self.ended.set()
-        self.thread.join(3 * PATIENCE)
+        self.thread.join(3 * TIMEOUT)
 
     def await_end(self):
         """Ends the restarts when every broker had its turn, with all of them up and in sync."""
@@ -45,8 +46,8 @@ class Rolling:
                 if self.ended.is_set() and self.restarts >= 3:
                     return
                 began = time.monotonic()
-                self.cluster.dev("stop", number)
-                self.cluster.dev("restart", number)
+                self.cluster.dev("stop", "broker", str(number))
+                self.cluster.dev("restart", "broker", str(number))
                 self.slowest = max(self.slowest, time.monotonic() - began)
                 self.restarts += 1
                 self.ended.wait(PAUSE)
@@ -55,16 +56,9 @@ class Rolling:
 
     def await_leave(self, number):
         """Returns the seconds until the broker may be restarted."""
-        began = time.monotonic()
-        while True:
-            answer = subprocess.run([self.cluster.binary, "broker", "may-restart", str(number), "--brokers",
-                                     self.cluster.bootstrap], stdin=subprocess.DEVNULL, capture_output=True, text=True,
-                                    timeout=60)
-            took = time.monotonic() - began
-            if answer.returncode == 0:
-                return took
-            check(took < PATIENCE, f"broker {number} may not be restarted for {took:.0f} s:\n{answer.stdout}{answer.stderr}")
-            time.sleep(0.1)
+        command = [self.cluster.binary, "broker", "may-restart", number, "--brokers", self.cluster.bootstrap]
+        return seconds_until(f"broker {number} may be restarted", TIMEOUT, lambda: run(command, 60, ok=False).status == 0,
+                             explain=lambda: run(command, 60, ok=False).text())
 
     def so_far(self):
         return f"{self.restarts} restarts of at most {self.slowest:.1f} s, whole again in at most {self.waited:.1f} s"
