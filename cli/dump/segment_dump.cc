@@ -6,6 +6,7 @@
 #include "cli/dump/entry_writer.h"
 #include "cli/dump/log_dump.h"
 #include "cli/text/encode.h"
+#include "common/base/base64.h"
 #include "common/record/batch_view.h"
 #include "common/record/compress.h"
 #include "common/record/control.h"
@@ -66,7 +67,7 @@ void put_bytes(Json& facts, const std::string& name, const std::optional<base::B
   } else if (is_utf8(base::as_text(*bytes))) {
     facts[name] = base::as_text(*bytes);
   } else {
-    facts[name + "_base64"] = to_base64(base::as_text(*bytes));
+    facts[name + "_base64"] = base::to_base64(base::as_text(*bytes));
   }
 }
 

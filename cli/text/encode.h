@@ -1,18 +1,14 @@
 // Bytes in JSON: text as it is when it is UTF-8, else base64 under another name. Pure.
 #pragma once
 
-#include <optional>
-#include <string>
 #include <string_view>
 
-#include "common/config/text_file.h"
+#include "common/config/load/text_file.h"
 
 namespace cli {
 
 using config::is_utf8;
-
-// RFC 4648 base64 with padding.
-std::string to_base64(std::string_view bytes);
-std::optional<std::string> from_base64(std::string_view text);
+inline constexpr std::string_view kNotUtf8 =
+    "the line is not UTF-8; convert a file from Windows with `iconv -f windows-1252 -t utf-8`";
 
 }  // namespace cli

@@ -1,6 +1,5 @@
 #include "operator/shell/access.h"
 
-#include <openssl/evp.h>
 #include <yaml-cpp/yaml.h>
 
 #include <algorithm>
@@ -10,6 +9,8 @@
 #include <fstream>
 #include <iterator>
 
+#include "common/base/base64.h"
+
 namespace kube {
 namespace {
 
@@ -18,21 +19,10 @@ constexpr std::size_t kFileBytesMax = 1 << 20;
 
 std::unexpected<std::string> wrong(std::string what) { return std::unexpected(std::move(what)); }
 
-std::optional<std::string> decode_base64(const std::string& text) {
-  std::string clean;
-  for (const char c : text) {
-    if (c != '\n' && c != '\r' && c != ' ') clean += c;
-  }
-  if (clean.size() % 4 != 0 || clean.size() > kFileBytesMax) return std::nullopt;
-  std::string out(clean.size() / 4 * 3, '\0');
-  const int size = EVP_DecodeBlock(reinterpret_cast<unsigned char*>(out.data()),
-                                   reinterpret_cast<const unsigned char*>(clean.data()),
-                                   static_cast<int>(clean.size()));
-  if (size < 0) return std::nullopt;
-  const auto padding = static_cast<std::size_t>(std::ranges::count(clean, '='));
-  if (padding > 2) return std::nullopt;
-  out.resize(static_cast<std::size_t>(size) - padding);
-  return out;
+// A kubeconfig may break its base64 into lines.
+std::optional<std::string> decode_base64(std::string text) {
+  std::erase_if(text, [](char c) { return c == '\n' || c == '\r' || c == ' '; });
+  return text.size() > kFileBytesMax ? std::nullopt : base::from_base64(text);
 }
 
 // https://host[:port][/prefix]
@@ -45,7 +35,7 @@ std::expected<void, std::string> set_server(Access& access, const std::string& u
     access.tls = false;
     access.port = 80;
   } else {
-    return wrong("server '" + url + "': neither http:// nor https://");
+    return wrong("server '" + url + "' must start with http:// or https://");
   }
   const std::size_t slash = std::min(rest.find('/'), rest.size());
   access.prefix = rest.substr(slash);
@@ -54,7 +44,7 @@ std::expected<void, std::string> set_server(Access& access, const std::string& u
   std::string_view port;
   if (authority.starts_with('[')) {
     const std::size_t end = authority.find(']');
-    if (end == std::string_view::npos) return wrong("server '" + url + "': ] is missing");
+    if (end == std::string_view::npos) return wrong("server '" + url + "' has no closing ]");
     port = authority.substr(end + 1);
     authority = authority.substr(1, end - 1);
   } else if (const std::size_t colon = authority.rfind(':'); colon != std::string_view::npos) {
@@ -62,13 +52,13 @@ std::expected<void, std::string> set_server(Access& access, const std::string& u
     authority = authority.substr(0, colon);
   }
   access.host = authority;
-  if (access.host.empty()) return wrong("server '" + url + "' names no host");
+  if (access.host.empty()) return wrong("server '" + url + "' has no host");
   if (port.empty()) return {};
   unsigned number = 0;
   const auto [end, error] = std::from_chars(port.data() + 1, port.data() + port.size(), number);
   if (port[0] != ':' || error != std::errc() || end != port.data() + port.size() || number == 0 ||
       number > 65535) {
-    return wrong("server '" + url + "': the port is none");
+    return wrong("server '" + url + "' has an invalid port");
   }
   access.port = static_cast<std::uint16_t>(number);
   return {};
@@ -150,7 +140,7 @@ std::expected<void, std::string> take_user(Access& access, const YAML::Node& nod
   access.certificate_pem = std::move(*certificate);
   access.key_pem = std::move(*key);
   if (access.certificate_pem.empty() != access.key_pem.empty()) {
-    return wrong("client-certificate and client-key go together");
+    return wrong("client-certificate and client-key must be set together");
   }
   return {};
 }
@@ -182,9 +172,9 @@ std::expected<Access, std::string> access_from_kubeconfig(const std::string& yam
   YAML::Node root;
   try {
     root = YAML::Load(yaml);
-    if (!root.IsMap()) return wrong("it is no map");
+    if (!root.IsMap()) return wrong("the file is not a YAML mapping");
     const std::string chosen = context.empty() ? text(root, "current-context") : context;
-    if (chosen.empty()) return wrong("there is no current-context");
+    if (chosen.empty()) return wrong("current-context is not set");
     const YAML::Node where = named(root, "contexts", "context", chosen);
     if (!where) return wrong("there is no context '" + chosen + "'");
     const YAML::Node cluster = named(root, "clusters", "cluster", text(where, "cluster"));
@@ -208,7 +198,8 @@ std::expected<Access, std::string> access_in_cluster(const ReadVariable& variabl
                                                      const ReadFile& read) {
   const std::string host = variable("KUBERNETES_SERVICE_HOST");
   std::string port = variable("KUBERNETES_SERVICE_PORT");
-  if (host.empty()) return wrong("KUBERNETES_SERVICE_HOST is not set: not in a Pod");
+  if (host.empty())
+    return wrong("KUBERNETES_SERVICE_HOST is not set, so the operator is not running in a Pod");
   if (port.empty()) port = "443";
   Access access;
   const bool bare_six = host.find(':') != std::string::npos && !host.starts_with('[');
@@ -220,7 +211,8 @@ std::expected<Access, std::string> access_in_cluster(const ReadVariable& variabl
   access.token_file = account + "token";
   access.ca_file = account + "ca.crt";
   const auto token = read(access.token_file);
-  if (!token) return wrong(access.token_file + " cannot be read: the Pod has no account's token");
+  if (!token)
+    return wrong(access.token_file + " cannot be read: the Pod has no ServiceAccount token");
   const auto ca = read(access.ca_file);
   if (!ca) return wrong(access.ca_file + " cannot be read");
   access.ca_pem = *ca;

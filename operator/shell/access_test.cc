@@ -69,11 +69,11 @@ TEST(Access, SaysWhatIsWrong) {
     return access ? std::string("none") : access.error();
   };
   EXPECT_NE(error("[").find("line"), std::string::npos);
-  EXPECT_EQ(error("- a"), "it is no map");
-  EXPECT_EQ(error("{}"), "there is no current-context");
+  EXPECT_EQ(error("- a"), "the file is not a YAML mapping");
+  EXPECT_EQ(error("{}"), "current-context is not set");
   EXPECT_EQ(error(config(good, "    token: a\n"), "nowhere"), "there is no context 'nowhere'");
   EXPECT_EQ(error(config(good, "    token: a\n"), "other"), "there is no cluster 'gone'");
-  EXPECT_NE(error(config("    server: a:1\n", "    token: a\n")).find("neither http"),
+  EXPECT_NE(error(config("    server: a:1\n", "    token: a\n")).find("must start with http"),
             std::string::npos);
   for (const char* server : {"https://", "https://a:0", "https://a:70000", "https://a:x",
                              "https://[::1", "https://a:"}) {
@@ -89,7 +89,7 @@ TEST(Access, SaysWhatIsWrong) {
             std::string::npos);
   EXPECT_NE(error(config(good, "    exec: {command: aws}\n")).find("'exec' is not supported"),
             std::string::npos);
-  EXPECT_NE(error(config(good, "    client-certificate-data: QQ==\n")).find("go together"),
+  EXPECT_NE(error(config(good, "    client-certificate-data: QQ==\n")).find("must be set together"),
             std::string::npos);
 }
 
@@ -110,7 +110,7 @@ TEST(Access, InCluster) {
   files.erase(account + "token");
   EXPECT_NE(access_in_cluster(variable, reader(files)).error().find("token"), std::string::npos);
   variables.clear();
-  EXPECT_NE(access_in_cluster(variable, reader(files)).error().find("not in a Pod"),
+  EXPECT_NE(access_in_cluster(variable, reader(files)).error().find("not running in a Pod"),
             std::string::npos);
 }
 

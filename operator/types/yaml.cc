@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <cctype>
 
+#include "common/base/text.h"
+
 namespace kube {
 namespace {
 
@@ -10,11 +12,7 @@ namespace {
 bool is_plain(const std::string& text) {
   if (text.empty() || std::isalpha(static_cast<unsigned char>(text.front())) == 0) return false;
   for (const char* meant : {"true", "false", "null", "yes", "no", "on", "off", "y", "n"}) {
-    if (std::ranges::equal(text, std::string_view(meant), [](char a, char b) {
-          return std::tolower(static_cast<unsigned char>(a)) == b;
-        })) {
-      return false;
-    }
+    if (base::equals_ignoring_case(text, meant)) return false;
   }
   return std::ranges::all_of(text,
                              [](char c) {
