@@ -1,24 +1,11 @@
-// Where a broker listens. Pure.
+// Where a broker listens.
 #pragma once
 
-#include <cstdint>
-#include <expected>
-#include <string>
-#include <string_view>
-#include <vector>
+#include "common/client/address.h"
 
 namespace cli {
 
-struct Address {
-  std::string host;
-  std::uint16_t port = 9092;
-
-  // host:port; an IPv6 host in brackets.
-  std::string to_string() const;
-  friend bool operator==(const Address&, const Address&) = default;
-};
-
-// "host[:port],[::1]:9093,...": the port is 9092 when missing. The error names the bad part.
-std::expected<std::vector<Address>, std::string> parse_addresses(std::string_view text);
+using Address = io::Address;
+using client::parse_addresses;
 
 }  // namespace cli

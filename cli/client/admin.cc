@@ -14,12 +14,6 @@ namespace {
 // One that ends twice may have died twice; who ends it every time does not know the request.
 constexpr int kBrokenMax = 3;
 
-// A broker that waits for a controller says in the end why: its answer must still find us waiting.
-std::int32_t leave_time_to_answer(std::chrono::milliseconds left) {
-  return static_cast<std::int32_t>(
-      (left - std::min(left / 4, std::chrono::milliseconds(1000))).count());
-}
-
 }  // namespace
 
 Admin::Admin(Cluster& cluster, std::vector<Address> controllers)
@@ -42,16 +36,18 @@ Try<std::string> Admin::ask_broker(const std::string& method, const std::string&
   if (!connection) return std::unexpected(connection.error());
   wire::MoldauAdminRequest request;
   request.method = method;
-  request.timeout_ms = leave_time_to_answer(until.left());
+  request.timeout_ms = Cluster::leave_time_to_answer(until.left());
   const auto payload = base::as_bytes(bytes);
   request.payload.assign(payload.begin(), payload.end());
   const std::string address = (*connection)->address().to_string();
   auto reply = Cluster::exchange<wire::MoldauAdminResponse>(**connection, request, until);
   if (!reply) {
     if (until.passed() || ++broken_ < kBrokenMax) return std::unexpected(reply.error());
-    return std::unexpected(Trouble{
-        fmt::format("broker {} ends the connection when it is asked for {}", address, method),
-        "only brokers of Moldau know this request, and some ask for a login first", false});
+    return std::unexpected(ClientError{
+        fmt::format("broker {} closes the connection when it receives the request {}", address,
+                    method),
+        "only Moldau brokers support this request, and the listener may require authentication",
+        false});
   }
   broken_ = 0;
   if (reply->body.error_code == wire::ErrorCode::kNone) {

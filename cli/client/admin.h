@@ -49,7 +49,7 @@ class Admin {
     Reply reply;
     if (!reply.ParseFromString(*answer)) {
       return std::unexpected(
-          Trouble{fmt::format("{}: the answer cannot be read", method), {}, false});
+          ClientError{fmt::format("{}: the response cannot be parsed", method), {}, false});
     }
     if (reply.error().code() == 0) return reply;
     return std::unexpected(refusal(subject, static_cast<wire::ErrorCode>(reply.error().code()),

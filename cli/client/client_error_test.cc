@@ -1,4 +1,4 @@
-#include "cli/client/trouble.h"
+#include "cli/client/client_error.h"
 
 #include <gtest/gtest.h>
 
@@ -23,6 +23,19 @@ TEST(Refusal, RetriesOnlyWhatMayChange) {
   EXPECT_TRUE(refusal("x", wire::ErrorCode::kCoordinatorLoadInProgress).retriable);
   EXPECT_FALSE(refusal("x", wire::ErrorCode::kUnknownTopicOrPartition).retriable);
   EXPECT_FALSE(refusal("x", wire::ErrorCode::kInvalidConfig).retriable);
+}
+
+// Goal: the hint follows from the kind of error, unless the client knows a more exact one. Method:
+// a silent broker, with and without such a hint, and a name with an escape sequence.
+TEST(Explained, AddsHintsAndEscapesNames) {
+  using enum ClientError::Kind;
+  EXPECT_TRUE(explained(ClientError{.kind = kTimedOut}).hint.contains("moldau cluster health"));
+  EXPECT_EQ(explained(ClientError{.hint = "its own", .kind = kTimedOut}).hint, "its own");
+  EXPECT_EQ(explained(ClientError{.what = "topic \x1b[2J"}).what, "topic \\x1b[2J");
+  EXPECT_EQ(
+      explained(ClientError{.what = "none of which this client can use", .kind = kUnsupported})
+          .what,
+      "none of which this command can use");
 }
 
 }  // namespace

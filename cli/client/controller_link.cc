@@ -120,15 +120,21 @@ Try<std::string> ControllerLink::call(const std::string& method, const std::stri
   if (!node_folder_.empty()) words.push_back(node_folder_);
   const auto ended = run(std::move(words), request);
   if (!ended) {
-    return std::unexpected(Trouble{
+    return std::unexpected(ClientError{
         fmt::format("{} cannot be run: {}", program, std::system_category().message(ended.error())),
-        "it is installed with moldau and asks controllers", false});
+        "--controllers needs this program, which is installed beside moldau", false});
   }
   if (ended->code == 0) return ended->out;
   std::string why = ended->error;
   while (!why.empty() && why.back() == '\n') why.pop_back();
-  return std::unexpected(Trouble{fmt::format("no controller answers: {}", why),
-                                 "see `moldau quorum status`", ended->code != kNotServed});
+  if (why.starts_with(kNoControllerLeads)) {
+    return std::unexpected(ClientError{
+        why, "start the controllers that are down; they are numbered here in the order " +
+                 controllers_});
+  }
+  return std::unexpected(ClientError{fmt::format("the request to the controllers failed: {}", why),
+                                     "check the addresses in --controllers",
+                                     ended->code != kNotServed});
 }
 
 }  // namespace cli

@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "cli/client/address.h"
+#include "cli/client/client_error.h"
 #include "cli/client/deadline.h"
-#include "cli/client/trouble.h"
 
 namespace cli {
 

@@ -4,10 +4,9 @@
 #include <algorithm>
 #include <chrono>
 
-namespace cli {
+#include "common/base/time.h"
 
-// After so long a person is told what is waited for.
-inline constexpr std::chrono::milliseconds kSilenceMax{4000};
+namespace cli {
 
 class Deadline {
  public:
@@ -24,6 +23,8 @@ class Deadline {
   Deadline within(std::chrono::milliseconds wait) const {
     return Deadline(std::min(at_, Clock::now() + wait));
   }
+  // Returns the same moment for a reactor. Both read the kernel's monotonic clock.
+  base::Instant instant() const { return base::Instant(at_.time_since_epoch()); }
 
  private:
   explicit Deadline(Clock::time_point at) : at_(at) {}

@@ -9,7 +9,6 @@
 
 namespace host {
 class TlsContext;
-class TlsStream;
 }  // namespace host
 
 namespace cli {
@@ -17,6 +16,7 @@ namespace cli {
 struct Security {
   std::shared_ptr<const host::TlsContext> tls;  // null: plain
   std::optional<auth::Mechanism> mechanism;     // nothing: no SASL
+  std::string client_id = "moldau-cli";
   std::string user;
   std::string password;
   std::string token_file;   // read at every login: Kubernetes replaces it

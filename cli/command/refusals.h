@@ -4,14 +4,14 @@
 #include <string>
 #include <vector>
 
-#include "cli/client/trouble.h"
+#include "cli/client/client_error.h"
 #include "cli/failure.h"
 
 namespace cli {
 
 class Refusals {
  public:
-  void add(const Trouble& trouble) {
+  void add(const ClientError& trouble) {
     if (!what_.empty()) what_ += "\nerror: ";
     what_ += trouble.what;
     if (hint_.empty()) hint_ = trouble.hint;
@@ -27,7 +27,7 @@ class Refusals {
 
 // For Cluster::call: the error of the response as a whole.
 inline auto whole_refusal(std::string subject) {
-  return [subject = std::move(subject)](const auto& response) -> std::optional<Trouble> {
+  return [subject = std::move(subject)](const auto& response) -> std::optional<ClientError> {
     if (response.error_code == wire::ErrorCode::kNone) return std::nullopt;
     return refusal(subject, response.error_code, response.error_message);
   };
@@ -36,7 +36,7 @@ inline auto whole_refusal(std::string subject) {
 // The same for the first of its `results` that has one.
 auto any_refusal(std::string subject, auto results) {
   return [of_one = whole_refusal(std::move(subject)),
-          results](const auto& response) -> std::optional<Trouble> {
+          results](const auto& response) -> std::optional<ClientError> {
     for (const auto& each : response.*results) {
       if (auto trouble = of_one(each)) return trouble;
     }
