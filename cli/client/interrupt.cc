@@ -14,7 +14,17 @@ void on_signal(int number) {
   std::signal(number, SIG_DFL);
 }
 
+void mask_sigpipe(int how) {
+  sigset_t only;
+  sigemptyset(&only);
+  sigaddset(&only, SIGPIPE);
+  sigprocmask(how, &only, nullptr);
+}
+
 }  // namespace
+
+DelayedSigpipe::DelayedSigpipe() { mask_sigpipe(SIG_BLOCK); }
+DelayedSigpipe::~DelayedSigpipe() { mask_sigpipe(SIG_UNBLOCK); }
 
 void catch_interrupts() {
   struct sigaction action{};
@@ -23,6 +33,9 @@ void catch_interrupts() {
   // Without SA_RESTART: a blocked poll or read returns at once.
   sigaction(SIGINT, &action, nullptr);
   sigaction(SIGTERM, &action, nullptr);
+  struct sigaction hangup{};
+  sigaction(SIGHUP, nullptr, &hangup);
+  if (hangup.sa_handler != SIG_IGN) sigaction(SIGHUP, &action, nullptr);  // not under nohup
 }
 
 bool interrupted() { return interrupt_flag != 0; }

@@ -6,29 +6,29 @@
 #include <vector>
 
 #include "cli/client/cluster.h"
+#include "cli/text/offset_spec.h"
+#include "common/client/offsets.h"
 
 namespace cli {
 
-// Special times of ListOffsets.
-inline constexpr std::int64_t kLatest = -1;
-inline constexpr std::int64_t kEarliest = -2;
+using client::kEarliest;
+using client::kLatest;
+using client::OffsetQuery;
 
-struct OffsetQuery {
-  std::int32_t partition = 0;
-  std::int64_t timestamp = kLatest;  // kLatest, kEarliest, or milliseconds since 1970
+// common/client/offsets.h describes these two. The first throws Failure.
+client::Offsets list_offsets(Cluster& cluster, TopicInfo topic,
+                             const std::vector<OffsetQuery>& queries, bool read_committed);
+client::Offsets list_offsets_leniently(Cluster& cluster, const TopicInfo& topic,
+                                       std::int64_t timestamp);
+
+struct ResolvedOffset {
+  std::int64_t log_start = 0;
+  std::int64_t high_watermark = 0;
+  std::int64_t offset = 0;  // between the two
 };
-
-// The offset for each query, in their order, at most one for each partition; nothing where no
-// record is that late. With `read_committed` the latest is the last stable offset, else the high
-// watermark. Throws Failure.
-std::vector<std::optional<std::int64_t>> list_offsets(Cluster& cluster, TopicInfo topic,
-                                                      const std::vector<OffsetQuery>& queries,
-                                                      bool read_committed);
-
-// As list_offsets() for one special time of all partitions, but nothing for a partition that has no
-// leader or whose leader does not answer: for descriptions, which must not fail on a sick cluster.
-std::vector<std::optional<std::int64_t>> list_offsets_leniently(Cluster& cluster,
-                                                                const TopicInfo& topic,
-                                                                std::int64_t timestamp);
+// Where `spec` is in each of the partitions. It is neither kStored nor kUntil. Throws Failure.
+std::vector<ResolvedOffset> resolve_offsets(Cluster& cluster, const TopicInfo& topic,
+                                            const std::vector<std::int32_t>& partitions,
+                                            const OffsetSpec& spec);
 
 }  // namespace cli

@@ -1,96 +1,68 @@
-// Sends records to one topic: collects them into a batch for each partition and sends those when
-// enough is there or when asked. Blocking; one thread. At least once: a batch whose answer was lost
-// is sent again.
+// The blocking form of client::Producer, which describes the methods. It is not idempotent, so a
+// batch whose response was lost may be written twice. The methods throw Failure and Interrupted.
 #pragma once
 
 #include <cstdint>
 #include <functional>
-#include <map>
-#include <optional>
-#include <set>
+#include <memory>
 #include <string>
+#include <variant>
 #include <vector>
 
 #include "cli/client/cluster.h"
 #include "cli/text/message.h"
-#include "common/record/builder.h"
+#include "cli/text/resume_point.h"
+#include "common/client/producer.h"
 
 namespace cli {
 
-// What became of one record.
-struct Delivery {
-  std::uint64_t index = 0;  // as add() was told
-  std::int32_t partition = 0;
-  std::optional<std::int64_t> offset;  // unknown with acks=0
-  base::WallMs timestamp = 0;
-};
+using client::Delivery;
 
 class Producer {
  public:
-  struct Options {
-    std::int16_t acks = -1;
-    record::Codec codec = record::Codec::kNone;
-    // Told of a record that is too large, which is then left out. Without it that is a Failure.
-    std::function<void(std::uint64_t index, const Trouble&)> too_large;
-  };
-  using Delivered = std::function<void(const Delivery&)>;
+  using Options = client::Producer::Options;
+  using Delivered = client::Producer::Delivered;
 
-  // Finds the topic, which the broker may create. `delivered` is called as answers come. Throws
-  // Failure, as all of this does.
+  // Finds the topic, which the broker may create. `delivered` and Options::too_large are called
+  // at the end of each flush, also of one that fails. They may block or throw.
   Producer(Cluster& cluster, const std::string& topic, Options options, Delivered delivered);
+  Producer(const Producer&) = delete;
+  Producer& operator=(const Producer&) = delete;
 
-  // `now` stamps a record without a time of its own. Sends when a batch is full.
-  void add(Outgoing record, base::WallMs now, std::uint64_t index);
-  // Sends all there is and waits for the answers.
+  // Flushes when the producer is full.
+  void add(Outgoing&& record, base::WallMs now, std::uint64_t index);
   void flush();
-  // After the last flush() with acks=0: waits until the brokers have read everything.
   void drain();
 
-  bool empty() const { return pending_bytes_ == 0; }
-  std::uint64_t added() const { return added_; }
-  std::uint64_t delivered() const { return delivered_count_; }
+  // Returns what is done, provided that the indexes rise and `next` is the first that was not
+  // added.
+  ResumePoint progress(std::uint64_t next) const;
+  std::int32_t partition_count() const { return producer_.partition_count(); }
+  void check_partition(std::int32_t partition) const {
+    Cluster::value_of(producer_.check_partition(partition));
+  }
+  // Returns ResumePoint::kAnyPartition if the producer is free to choose.
+  std::int32_t partition_of(const Outgoing& record) const {
+    return producer_.partition_of(record).value_or(ResumePoint::kAnyPartition);
+  }
+  bool empty() const { return producer_.empty(); }
+  std::uint64_t delivered() const { return producer_.delivered(); }
 
  private:
-  struct Batch {
-    std::int32_t partition = 0;
-    base::Bytes bytes;
-    std::vector<std::uint64_t> indexes;
-    std::vector<base::WallMs> timestamps;
+  struct TooLarge {
+    std::uint64_t index = 0;
+    ClientError error;
   };
-  struct Open {
-    record::BatchBuilder builder;
-    std::vector<std::uint64_t> indexes;
-    std::vector<base::WallMs> timestamps;
-  };
+  using Outcome = std::variant<Delivery, std::unique_ptr<TooLarge>>;
 
-  std::int32_t choose_partition(const Outgoing& record);
-  void pick_sticky();
-  void close(std::int32_t partition, Open& open);
-  Try<bool> send_all(Deadline until);
-  std::optional<Trouble> send_to(Connection& connection, const std::vector<Batch*>& batches,
-                                 Deadline until);
-  std::optional<Trouble> take_answers(Connection& connection, const std::vector<Batch*>& batches,
-                                      Deadline until);
-  std::optional<Trouble> take_answer(Batch& batch, wire::ErrorCode code,
-                                     const std::optional<std::string>& message,
-                                     std::int64_t base_offset, base::WallMs log_append_time);
-  bool split(Batch& batch);
-  record::BatchOptions batch_options() const;
+  Options with_deferred_callback(Options options);
+  void report_outcomes();
 
   Cluster& cluster_;
-  Options options_;
   Delivered delivered_;
-  TopicInfo topic_;
-  base::Random random_;
-  std::int32_t sticky_ = 0;
-  std::map<std::int32_t, Open> open_;
-  std::size_t pending_bytes_ = 0;
-  std::vector<Batch> closed_;
-  std::vector<Batch> halves_;  // of batches that were too large, for the next round
-  std::set<std::int32_t> used_brokers_;
-  bool stale_topic_ = false;
-  std::uint64_t added_ = 0;
-  std::uint64_t delivered_count_ = 0;
+  decltype(Options::too_large) too_large_;
+  std::vector<Outcome> outcomes_;  // These are not reported yet.
+  client::Producer producer_;
 };
 
 }  // namespace cli
