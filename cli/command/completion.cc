@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "cli/command/context.h"
+#include "cli/text/table.h"
 
 namespace cli {
 namespace {
@@ -295,6 +296,12 @@ std::string fish_completion(const CLI::App& root) {
   return out;
 }
 
+// Any client chooses a group's name, and Bash expands the words of `compgen -W`, commands included.
+bool is_safe_to_complete(const std::string& name) {
+  return escape_control(name) == name &&
+         name.find_first_of(" !\"#$&'()*;<>?[\\]^`{|}~") == std::string::npos;
+}
+
 // For the scripts: names only, quickly or not at all.
 void add_complete_names_command(CLI::App& root, Context& context) {
   auto what = std::make_shared<std::string>();
@@ -304,7 +311,7 @@ void add_complete_names_command(CLI::App& root, Context& context) {
     context.set_timeout("1s");
     for (const std::string& name :
          *what == "topics" ? topic_names(context) : group_names(context)) {
-      context.print(name + "\n");
+      if (is_safe_to_complete(name)) context.print(name + "\n");
     }
   });
 }
@@ -313,7 +320,7 @@ void add_completion_command(CLI::App& root, Context& context) {
   add_complete_names_command(root, context);
   auto shell = std::make_shared<std::string>();
   CLI::App* command = root.add_subcommand("completion", "Print a completion script for a shell");
-  command->add_option("SHELL", *shell, "Which shell")
+  command->add_option("SHELL", *shell, "The shell")
       ->required()
       ->check(CLI::IsMember({"bash", "zsh", "fish"}));
   command->footer(

@@ -2,18 +2,22 @@
 
 #include <fmt/format.h>
 #include <fnmatch.h>
+#include <poll.h>
 #include <unistd.h>
 
 #include <cerrno>
+#include <csignal>
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
 #include <iostream>
 
 #include "cli/client/admin.h"
-#include "cli/command/profile.h"
-#include "cli/text/habits.h"
+#include "cli/command/output.h"
+#include "cli/command/security/profile.h"
+#include "cli/text/aliases.h"
 #include "cli/text/quantity.h"
+#include "cli/text/table.h"
 
 namespace cli {
 namespace {
@@ -41,29 +45,32 @@ Context::~Context() = default;
 void Context::add_connection_options(CLI::App& command) {
   command
       .add_option("-b,--brokers", brokers_,
-                  fmt::format("Brokers to start from, comma-separated (MOLDAU_BROKERS, else {})",
+                  fmt::format("Bootstrap servers, separated by commas (default: the profile's, "
+                              "MOLDAU_BROKERS, or {})",
                               kDefaultBrokers))
-      ->check([](const std::string& given) { return given.empty() ? "no address" : ""; })
+      ->check([](const std::string& given) { return given.empty() ? "the address is empty" : ""; })
       ->type_name("HOST:PORT,...")
       ->group(kCommonGroup);
   command
       .add_option("--profile,--command-config", profile_,
-                  "A profile, or a client's file of properties (MOLDAU_PROFILE)")
+                  "The name of a profile, or a client properties file (default: MOLDAU_PROFILE)")
       ->type_name("NAME|FILE")
       ->group(kCommonGroup);
-  command.add_option("-X", "A setting of the profile; may be given again")
+  command.add_option("-X", "Override a setting of the profile; can be repeated")
       ->each([this](const std::string& set) { sets_.push_back(set); })
       ->type_name("KEY=VALUE")
       ->expected(1)
       ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)
       ->group(kCommonGroup);
-  command.add_option("--timeout", timeout_, "How long to try before giving up (default 30s)")
+  command
+      .add_option("--timeout", timeout_,
+                  "Time limit for each operation, including retries (default 30s)")
       ->type_name("TIME")
       ->group(kCommonGroup);
 }
 
 void Context::add_json_option(CLI::App& command) {
-  command.add_flag("--json", json_, "Print JSON, for programs")->group(kCommonGroup);
+  command.add_flag("--json", json_, "Print the result as JSON")->group(kCommonGroup);
 }
 
 Cluster& Context::cluster() {
@@ -85,20 +92,20 @@ Cluster& Context::cluster() {
   }
   auto timeout = parse_duration(timeout_);
   if (!timeout || timeout->count() == 0 || *timeout > std::chrono::hours(24)) {
-    throw usage_failure(fmt::format("--timeout {}: not a time up to a day", timeout_),
+    throw usage_failure(fmt::format("--timeout {} is not a duration between 1ms and 1d", timeout_),
                         "write it as 500ms, 10s or 5m");
   }
-  cluster_ = std::make_unique<Cluster>(
-      Cluster::Options{.bootstrap = std::move(*addresses),
-                       .timeout = *timeout,
-                       .security = security_of(profile, stderr_is_terminal_)});
+  Security security = security_of(profile, stderr_is_terminal_);
+  if (client_id_) security.client_id = *client_id_;
+  cluster_ = std::make_unique<Cluster>(Cluster::Options{
+      .bootstrap = std::move(*addresses), .timeout = *timeout, .security = std::move(security)});
   return *cluster_;
 }
 
 void Context::add_controllers_option(CLI::App& command) {
   command
       .add_option("--controllers", controllers_,
-                  "Controllers to ask when no broker answers (MOLDAU_CONTROLLERS)")
+                  "Controllers to contact when no broker answers (default: MOLDAU_CONTROLLERS)")
       ->type_name("HOST:PORT,...")
       ->group(kCommonGroup);
 }
@@ -120,8 +127,8 @@ Admin& Context::admin() {
 }
 
 void Context::print(std::string_view text) {
-  if (std::fwrite(text.data(), 1, text.size(), stdout) == text.size()) return;
-  throw Failure(fmt::format("cannot write to the standard output: {}", std::strerror(errno)));
+  if (!stdout_is_terminal_) return print_unescaped(text);
+  print_unescaped(color_ ? escape_except_bold(text) : escape_for_terminal(text));
 }
 
 void Context::print_json(const Json& json) {
@@ -134,9 +141,16 @@ void Context::flush() {
   throw Failure(fmt::format("cannot write to the standard output: {}", std::strerror(errno)));
 }
 
+void Context::require_reader() const {
+  pollfd entry{.fd = STDOUT_FILENO, .events = 0, .revents = 0};
+  if (poll(&entry, 1, 0) <= 0 || (entry.revents & POLLERR) == 0) return;
+  std::raise(SIGPIPE);
+  throw Failure(fmt::format("cannot write to the standard output: {}", std::strerror(EPIPE)));
+}
+
 void Context::remark(std::string_view text) {
   std::fflush(stdout);
-  fmt::print(stderr, "{}\n", text);
+  fmt::print(stderr, "{}\n", escape_for_terminal(text));
 }
 
 base::WallMs Context::now() {
@@ -148,12 +162,14 @@ base::WallMs Context::now() {
 void Context::confirm(bool yes, std::string_view question, std::string_view refusal) const {
   if (yes) return;
   if (!isatty(STDIN_FILENO) || !stderr_is_terminal_) {
-    throw usage_failure(std::string(refusal), "nobody is here to ask: add --yes to do it");
+    throw usage_failure(std::string(refusal),
+                        "there is no terminal to ask on; add --yes to confirm");
   }
-  fmt::print(stderr, "{} [y/N] ", question);
+  fmt::print(stderr, "{} [y/N] ", escape_for_terminal(question));
   std::string answer;
   std::getline(std::cin, answer);
-  if (answer != "y" && answer != "Y" && answer != "yes") throw Failure("nothing was done");
+  if (answer != "y" && answer != "Y" && answer != "yes")
+    throw Failure("the command was cancelled, and nothing was changed");
 }
 
 std::string joined(const std::vector<std::string>& parts, std::string_view separator) {

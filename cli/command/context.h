@@ -32,6 +32,9 @@ class Context {
   // As if --timeout was given.
   void set_timeout(std::string timeout) { timeout_ = std::move(timeout); }
 
+  // Before the first request.
+  void set_client_id(std::string id) { client_id_ = std::move(id); }
+
   // --controllers.
   void add_controllers_option(CLI::App& command);
 
@@ -54,6 +57,9 @@ class Context {
   void print(std::string_view text);
   void print_json(const Json& json);
   void flush();
+  // Acts as a write would if whoever read stdout has gone: for commands that may have nothing to
+  // write.
+  void require_reader() const;
   // One line to stderr: what people should know but programs need not read.
   void remark(std::string_view text);
 
@@ -73,6 +79,7 @@ class Context {
   std::string connection_words_;
   std::vector<std::string> sets_;
   std::string timeout_ = "30s";
+  std::optional<std::string> client_id_;
   bool json_ = false;
   bool color_ = false;
   bool error_color_ = false;
@@ -107,6 +114,8 @@ void add_completion_command(CLI::App& root, Context& context);
 void add_top_command(CLI::App& root, Context& context);
 void add_topic_list_command(CLI::App& topic, Context& context);
 void add_topic_copy_command(CLI::App& topic, Context& context);
+void add_delete_records_command(CLI::App& topic, Context& context);
+void add_delete_offsets_command(CLI::App& group, Context& context);
 void add_import_command(CLI::App& config, Context& context);
 
 // With * and ? as in a shell. No patterns: every name.
@@ -115,6 +124,8 @@ bool matches_any(const std::vector<std::string>& patterns, const std::string& na
 // Names of all topics but the cluster's own, and of all groups. Throw Failure.
 std::vector<std::string> topic_names(Context& context);
 std::vector<std::string> group_names(Context& context);
+// Of the users that have a password. Throws Failure.
+std::vector<std::string> user_names(Context& context);
 
 // "a, b, c".
 std::string joined(const std::vector<std::string>& parts, std::string_view separator = ", ");

@@ -6,7 +6,9 @@
 #include <optional>
 
 #include "cli/text/encode.h"
+#include "cli/text/table.h"
 #include "cli/text/when.h"
+#include "common/base/base64.h"
 
 namespace cli {
 namespace {
@@ -115,7 +117,7 @@ void put_bytes(Json& object, const std::string& name,
   } else if (is_utf8(*bytes)) {
     object[name] = *bytes;
   } else {
-    object[name + "_base64"] = to_base64(*bytes);
+    object[name + "_base64"] = base::to_base64(*bytes);
   }
 }
 
@@ -154,10 +156,14 @@ std::expected<MessageFormat, std::string> MessageFormat::parse(std::string_view 
   return out;
 }
 
-void MessageFormat::append(const Message& message, std::string& out) const {
+void MessageFormat::append(const Message& message, std::string& out, bool for_terminal) const {
   for (const Piece& piece : pieces_) {
     out += piece.literal;
+    const std::size_t start = out.size();
     append_field(piece.letter, message, out);
+    if (for_terminal)
+      out.replace(start, std::string::npos,
+                  escape_for_terminal(std::string_view(out).substr(start)));
   }
 }
 

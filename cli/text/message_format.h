@@ -19,7 +19,8 @@ class MessageFormat {
   // The error says what is wrong and where.
   static std::expected<MessageFormat, std::string> parse(std::string_view format);
 
-  void append(const Message& message, std::string& out) const;
+  // `for_terminal` escapes control characters in the record, but not those of the format.
+  void append(const Message& message, std::string& out, bool for_terminal = false) const;
 
  private:
   struct Piece {

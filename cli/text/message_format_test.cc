@@ -69,5 +69,13 @@ TEST(MessageFormat, JsonLine) {
                  "\n");
 }
 
+// Goal: a record cannot steer a terminal, but the format can. Method: ESC in both, and U+009B.
+TEST(MessageFormat, EscapesRecordsForATerminal) {
+  const Message record{.value = "\x1b[2J\xC2\x9B\xC3\xA9\t\r"};
+  std::string out;
+  MessageFormat::parse("\\x1b[1m%V %v")->append(record, out, true);
+  EXPECT_EQ(out, "\x1b[1m10 \\x1b[2J\\u009b\xC3\xA9\t\\x0d\n");
+}
+
 }  // namespace
 }  // namespace cli

@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "common/host/utf8.h"
+
 namespace cli {
 
 std::size_t display_width(std::string_view text) {
@@ -14,17 +16,43 @@ std::size_t display_width(std::string_view text) {
 std::string escape_control(std::string_view text) {
   std::string out;
   out.reserve(text.size());
-  for (char c : text) {
-    auto code = static_cast<unsigned char>(c);
-    if (c == '\n') {
-      out += "\\n";
-    } else if (c == '\t') {
-      out += "\\t";
-    } else if (code < 0x20 || code == 0x7F) {
-      out += fmt::format("\\x{:02x}", code);
+  for (const char c : escape_for_terminal(text)) {
+    if (c == '\n' || c == '\t' || c == 0x7F) {
+      out += c == '\n' ? "\\n" : c == '\t' ? "\\t" : "\\x7f";
     } else {
       out += c;
     }
+  }
+  return out;
+}
+
+std::string quoted_names(const std::vector<std::string>& names) {
+  constexpr std::size_t kNamesMax = 12;
+  constexpr std::size_t kBytesMax = 60;
+  std::string out;
+  for (std::size_t i = 0; i < std::min(names.size(), kNamesMax); ++i) {
+    out += fmt::format("{}\"{}{}\"", i == 0 ? "" : ", ",
+                       escape_control(std::string_view(names[i]).substr(0, kBytesMax)),
+                       names[i].size() > kBytesMax ? "..." : "");
+  }
+  if (names.size() > kNamesMax) out += fmt::format(" and {} more", names.size() - kNamesMax);
+  return names.empty() ? "none" : out;
+}
+
+std::string escape_for_terminal(std::string_view text) {
+  std::string out;
+  out.reserve(text.size());
+  while (!text.empty()) {
+    const auto code = static_cast<unsigned char>(text[0]);
+    const std::size_t size = host::utf8_sequence(text);
+    if (const auto control = host::control_at(text); control && size == 2) {
+      out += fmt::format("\\u{:04x}", *control);  // this form is valid in JSON too
+    } else if (size == 0 || (code < 0x20 && code != '\n' && code != '\t')) {
+      out += fmt::format("\\x{:02x}", code);
+    } else {
+      out += text.substr(0, size);
+    }
+    text.remove_prefix(size == 0 ? 1 : size);
   }
   return out;
 }
@@ -37,6 +65,13 @@ void Table::add(std::vector<std::string> cells) {
   cells.resize(columns_.size());
   for (std::string& cell : cells) cell = escape_control(cell);
   rows_.push_back(std::move(cells));
+}
+
+void Table::remove_column(std::string_view title) {
+  const auto column = std::ranges::find(columns_, title, &Column::title);
+  if (column == columns_.end()) return;
+  for (auto& row : rows_) row.erase(row.begin() + (column - columns_.begin()));
+  columns_.erase(column);
 }
 
 std::string Table::draw(bool color) const {

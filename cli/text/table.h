@@ -19,6 +19,7 @@ class Table {
 
   // One cell per column; a shorter row is filled with empty cells.
   void add(std::vector<std::string> cells);
+  void remove_column(std::string_view title);
   bool empty() const { return rows_.empty(); }
 
   // The whole table, each line ended by '\n'. Control characters in cells are shown escaped, so
@@ -44,6 +45,11 @@ class Facts {
 std::size_t display_width(std::string_view text);
 // Control characters as \n, \t or \xNN; everything else as it is.
 std::string escape_control(std::string_view text);
+
+// For messages: "a", "b" and 3 more. The list and each name are cut short.
+std::string quoted_names(const std::vector<std::string>& names);
+// For records on a terminal: newlines and tabs stay, and what could steer the terminal is escaped.
+std::string escape_for_terminal(std::string_view text);
 
 std::string bold(std::string_view text, bool color);
 

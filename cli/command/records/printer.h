@@ -20,15 +20,15 @@ class Printer {
   // Throws a usage Failure.
   Printer(const PrintOptions& options, Context& context);
 
-  // False when it was the last one wanted.
+  // Returns false if this was the last record that was asked for.
   bool show(const Message& message);
   bool enough() const { return left_ == 0; }
 
  private:
   Context& context_;
-  std::optional<MessageFormat> text_;  // neither: JSON
+  std::optional<MessageFormat> text_;  // Without this and csv_, records are printed as JSON.
   std::optional<CsvWriter> csv_;
-  std::int64_t left_;  // negative: no limit
+  std::int64_t left_;  // A negative count means no limit.
   std::string line_;
 };
 
