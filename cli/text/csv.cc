@@ -3,17 +3,19 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <nlohmann/json.hpp>
+#include <utility>
 
 #include "cli/text/encode.h"
 #include "cli/text/json_members.h"
+#include "cli/text/table.h"
 #include "cli/text/when.h"
 
 namespace cli {
 namespace {
 
-constexpr std::size_t kCellBytesMax = 64 << 20;
+constexpr std::size_t kRowBytesMax = 64 << 20;
 
+// Returns the most frequent delimiter outside of quotes, or 0 if there is none.
 char delimiter_of(std::string_view header) {
   std::string outside;
   bool is_quoted = false;
@@ -21,8 +23,43 @@ char delimiter_of(std::string_view header) {
     is_quoted = is_quoted != (c == '"');
     if (!is_quoted) outside += c;
   }
-  return std::ranges::max({',', ';', '\t'}, {},
-                          [&](char c) { return std::ranges::count(outside, c); });
+  const char most = std::ranges::max({',', ';', '\t'}, {},
+                                     [&](char c) { return std::ranges::count(outside, c); });
+  return outside.contains(most) ? most : '\0';
+}
+
+// Whether a space follows every delimiter that has a name behind it, as in "id, name".
+bool has_padding(std::string_view header, char delimiter) {
+  header = header.substr(0, header.find_last_not_of(delimiter) + 1);
+  bool is_quoted = false;
+  bool has_one = false;
+  for (std::size_t at = 0; at < header.size(); ++at) {
+    is_quoted = is_quoted != (header[at] == '"');
+    if (is_quoted || header[at] != delimiter) continue;
+    if (!header.substr(at + 1).starts_with(' ')) return false;
+    has_one = true;
+  }
+  return has_one;
+}
+
+bool is_empty_cell(std::string_view cell) {
+  return cell.find_first_not_of(" \t") == std::string_view::npos;
+}
+
+void append_json_string(std::string_view text, std::string& out) {
+  constexpr std::string_view kSpecial = "\"\\\b\f\n\r\t";
+  constexpr std::string_view kLetters = "\"\\bfnrt";
+  out += '"';
+  for (const char c : text) {
+    if (static_cast<unsigned char>(c) >= 0x20 && c != '"' && c != '\\') {
+      out += c;
+    } else if (const std::size_t known = kSpecial.find(c); known != std::string_view::npos) {
+      out += {'\\', kLetters[known]};
+    } else {
+      out += fmt::format("\\u{:04x}", int{c});
+    }
+  }
+  out += '"';
 }
 
 void append_row(const std::vector<std::string>& cells, std::string& out) {
@@ -38,83 +75,150 @@ void append_row(const std::vector<std::string>& cells, std::string& out) {
 
 }  // namespace
 
-void CsvReader::split(std::string_view line) {
+std::expected<void, std::string> CsvReader::split(std::string_view line) {
   if (is_quoted_) {
     cells_.back() += '\n';
   } else {
     cells_.assign(1, "");
+    row_bytes_ = 0;
   }
+  row_bytes_ += line.size() + 1;
+  if (row_bytes_ > kRowBytesMax) {
+    is_quoted_ = false;
+    return std::unexpected("the row is larger than 64 MiB; a closing quote may be missing");
+  }
+  bool is_at_start = !is_quoted_;  // The next character starts a cell.
   for (std::size_t at = 0; at < line.size(); ++at) {
+    if (is_at_start && is_padded_ && line[at] == ' ') continue;
+    is_at_start = false;
     if (is_quoted_ && line.substr(at).starts_with("\"\"")) {
       cells_.back() += line[at++];
     } else if (line[at] == '"' && (is_quoted_ || cells_.back().empty())) {
       is_quoted_ = !is_quoted_;
     } else if (line[at] == delimiter_ && !is_quoted_) {
+      if (cells_.size() == kCsvColumnsMax)
+        return std::unexpected(fmt::format("the row has more than {} columns", kCsvColumnsMax));
       cells_.emplace_back();
+      is_at_start = true;
     } else {
       cells_.back() += line[at];
     }
   }
+  return {};
 }
 
-std::expected<std::string, std::string> CsvReader::add(std::string_view line) {
-  if (line.empty() && !is_quoted_) return "";
-  if (!is_utf8(line))
-    return std::unexpected("not UTF-8; if it is from Windows: iconv -f windows-1252 -t utf-8");
-  if (delimiter_ == 0) {
-    const bool says_it = line.starts_with("sep=") && line.size() == 5;  // as Excel has it
-    delimiter_ = says_it ? line.back() : delimiter_of(line);
-    if (says_it) return "";
+std::expected<void, std::string> CsvReader::take_header() {
+  std::set<std::string> seen;
+  for (std::size_t i = 0; i < cells_.size(); ++i) {
+    std::string& name = cells_[i];
+    name.erase(name.find_last_not_of(" \t") + 1).erase(0, name.find_first_not_of(" \t"));
+    if (name.empty()) continue;
+    if (!seen.insert(name).second)
+      return std::unexpected("the header has two columns named " + quoted_names({name}));
+    named_end_ = i + 1;
   }
-  split(line);
-  if (cells_.back().size() > kCellBytesMax) return std::unexpected("a quote is not closed");
-  if (is_quoted_) return "";
-  if (names_.empty()) {
-    names_ = cells_;
-    if (std::set(names_.begin(), names_.end()).size() < names_.size())
-      return std::unexpected("the header has a name twice");
-    if (line.contains('\r'))
-      return std::unexpected(R"(lines end with CR alone; convert them: tr '\r' '\n')");
-    return "";
+  names_ = cells_;
+  return {};
+}
+
+std::expected<void, std::string> CsvReader::check_row(std::string_view line) const {
+  const std::string_view advice = named_end_ <= 1 ? kTitleAdvice : "";
+  if (cells_.size() < named_end_ || cells_.size() > names_.size()) {
+    return std::unexpected(fmt::format("the header has {} column{}, but this row has {}{}",
+                                       names_.size(), names_.size() == 1 ? "" : "s", cells_.size(),
+                                       advice));
   }
-  if (cells_.size() != names_.size())
+  // A title without delimiters above a table with semicolons would make each row one cell.
+  if (names_.size() == 1 && !cells_[0].contains('\n') && delimiter_of(line) != '\0' &&
+      is_first_row_) {
     return std::unexpected(
-        fmt::format("the header has {} cells, this row {}", names_.size(), cells_.size()));
-  nlohmann::ordered_json object;
-  for (std::size_t i = 0; i < names_.size(); ++i) object[names_[i]] = cells_[i];
-  return object.dump();
+        fmt::format("the header has 1 column, but this row seems to have more; if it is one value, "
+                    "put it in quotes{}",
+                    advice));
+  }
+  for (std::size_t i = 0; i < cells_.size(); ++i) {
+    if (names_[i].empty() && !is_empty_cell(cells_[i])) {
+      return std::unexpected(
+          fmt::format("column {} has a value, but the header gives it no name{}", i + 1, advice));
+    }
+  }
+  return {};
 }
 
-std::string CsvWriter::append(const Message& message, std::string& out) {
+std::expected<bool, std::string> CsvReader::add(std::string_view line) {
+  if (!is_quoted_ && line.find_first_not_of(" ,;\t") == std::string_view::npos) return false;
+  if (delimiter_ == 0 && line.starts_with("sep=") && line.size() == 5 &&
+      is_utf8(line)) {  // Excel writes such a line.
+    delimiter_ = line.back();
+    return false;
+  }
+  if (names_.empty() && !is_quoted_) {
+    if (line.contains('\r'))
+      return std::unexpected(R"(the lines end with CR alone; convert them with `tr '\r' '\n'`)");
+    if (delimiter_ == 0) delimiter_ = delimiter_of(line);
+    if (delimiter_ == 0) delimiter_ = ',';
+    is_padded_ = has_padding(line, delimiter_);
+  }
+  if (const auto parted = split(line); !parted) return std::unexpected(parted.error());
+  if (is_quoted_) return false;
+  // The whole row is refused, whichever of its lines has the bytes.
+  const bool is_one_line = row_bytes_ == line.size() + 1;
+  if (is_one_line ? !is_utf8(line) : !std::ranges::all_of(cells_, is_utf8))
+    return std::unexpected(std::string(kNotUtf8));
+  // A single empty value is written as "", and is a row.
+  if (cells_.size() > 1 && std::ranges::all_of(cells_, is_empty_cell)) return false;
+  const bool is_header = names_.empty();
+  const auto checked = is_header ? take_header() : check_row(line);
+  is_first_row_ = is_header;
+  if (!checked) return std::unexpected(checked.error());
+  return !is_header;
+}
+
+std::string CsvReader::object() const {
+  std::string out = "{";
+  for (std::size_t i = 0; i < named_end_; ++i) {
+    if (names_[i].empty()) continue;
+    if (out.size() > 1) out += ',';
+    append_json_string(names_[i], out);
+    out += ':';
+    append_json_string(cells_[i], out);
+  }
+  return out + '}';
+}
+
+std::optional<std::string> CsvWriter::append(const Message& message, std::string& out) {
   const std::string value(message.value.value_or(""));
   const JsonMembers members = json_members(value).value_or(JsonMembers{{"@value", value}});
-  const JsonMembers around{{"@key", std::string(message.key.value_or(""))},
-                           {"@value", value},
-                           {"@topic", std::string(message.topic)},
-                           {"@partition", std::to_string(message.partition)},
-                           {"@offset", std::to_string(message.offset)},
-                           {"@timestamp", format_when(message.timestamp)}};
-  std::string misfit;
+  const JsonMembers metadata{{"@key", std::string(message.key.value_or(""))},
+                             {"@value", value},
+                             {"@topic", std::string(message.topic)},
+                             {"@partition", std::to_string(message.partition)},
+                             {"@offset", std::to_string(message.offset)},
+                             {"@timestamp", format_when(message.timestamp)}};
+  std::optional<std::string> mismatch;
   for (const auto& [name, content] : members) {
     if (are_chosen_ || std::ranges::count(columns_, name) > 0) continue;
     if (has_header_) {
-      misfit = "has " + name + ", which the first had not: name all in --columns";
+      mismatch = "has the field " + name +
+                 ", which the first record did not have; list all fields in --columns";
     } else {
       columns_.push_back(name);
     }
   }
-  if (!std::exchange(has_header_, true)) append_row(columns_, out);
+  if (!has_header_) append_row(columns_, out);
+  has_header_ = true;
   std::vector<std::string> cells;
   for (const std::string& name : columns_) {
-    const auto* found =
-        member_called(member_called(members, name) != nullptr ? members : around, name);
-    if (found == nullptr && are_chosen_) misfit = "has no " + name;
+    const auto* found = member_called(members, name);
+    if (found == nullptr) found = member_called(metadata, name);
+    if (found == nullptr && are_chosen_) mismatch = "has no field " + name;
     cells.push_back(found == nullptr ? "" : found->value_or(""));
   }
   append_row(cells, out);
-  if (misfit.empty() || std::exchange(has_warned_, true)) return "";
+  if (!mismatch || has_warned_) return std::nullopt;
+  has_warned_ = true;
   return fmt::format("the record at offset {} of {}-{} {}", message.offset, message.topic,
-                     message.partition, misfit);
+                     message.partition, *mismatch);
 }
 
 }  // namespace cli
