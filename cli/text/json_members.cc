@@ -33,7 +33,8 @@ std::optional<JsonMembers> json_members(std::string_view text) {
       if (!members.empty()) members.back().second = content_of(std::exchange(typed, ""));
     } else if (c > ' ') {
       typed += c;
-      depth += c == '{' || c == '[' ? 1 : c == '}' || c == ']' ? -1 : 0;
+      if (c == '{' || c == '[') ++depth;
+      if (c == '}' || c == ']') --depth;
     }
   }
   return members;
@@ -41,8 +42,22 @@ std::optional<JsonMembers> json_members(std::string_view text) {
 
 const std::optional<std::string>* member_called(const JsonMembers& members, std::string_view name) {
   const std::optional<std::string>* last = nullptr;
-  for (const auto& each : members) last = each.first == name ? &each.second : last;
+  for (const auto& each : members) {
+    if (each.first == name) last = &each.second;
+  }
   return last;
+}
+
+std::optional<std::optional<std::string>> member_at(const JsonMembers& members,
+                                                    std::string_view path) {
+  if (const auto* whole = member_called(members, path)) return std::make_optional(*whole);
+  for (std::size_t dot = path.find('.'); dot != std::string_view::npos;
+       dot = path.find('.', dot + 1)) {
+    const auto* outer = member_called(members, path.substr(0, dot));
+    const auto inner = outer != nullptr && *outer ? json_members(**outer) : std::nullopt;
+    if (auto found = inner ? member_at(*inner, path.substr(dot + 1)) : std::nullopt) return found;
+  }
+  return std::nullopt;
 }
 
 }  // namespace cli

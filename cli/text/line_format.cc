@@ -5,7 +5,11 @@
 #include <nlohmann/json.hpp>
 
 #include "cli/text/encode.h"
+#include "cli/text/json_error.h"
 #include "cli/text/json_members.h"
+#include "cli/text/table.h"
+#include "cli/text/when.h"
+#include "common/base/base64.h"
 
 namespace cli {
 namespace {
@@ -21,7 +25,8 @@ MaybeBytes bytes_of(const Json& json) {
 
 std::expected<MaybeBytes, std::string> decoded(const std::string& name, const Json& json) {
   if (json.is_null()) return MaybeBytes();
-  auto bytes = json.is_string() ? from_base64(json.get_ref<const std::string&>()) : std::nullopt;
+  auto bytes =
+      json.is_string() ? base::from_base64(json.get_ref<const std::string&>()) : std::nullopt;
   if (!bytes) return std::unexpected(fmt::format("\"{}\" is not base64", name));
   return MaybeBytes(std::move(*bytes));
 }
@@ -42,7 +47,7 @@ std::expected<void, std::string> add_header(const Json& json, Outgoing& record) 
       if (name == "key_base64") key = bytes->value_or("");
       if (name == "value_base64") value = std::move(*bytes);
     } else {
-      return std::unexpected(fmt::format("unknown field \"{}\" in a header", name));
+      return std::unexpected(fmt::format("a header has the unknown field \"{}\"", name));
     }
   }
   record.headers.emplace_back(std::move(key), std::move(value));
@@ -84,25 +89,33 @@ std::expected<void, std::string> add_field(const std::string& name, const Json& 
     if (name == "timestamp") {
       if (number >= 0) record.timestamp = number;
     } else if (number < 0 || number > INT32_MAX) {
-      return std::unexpected(fmt::format("{} is not a partition", number));
+      return std::unexpected(fmt::format("{} is not a partition number", number));
     } else {
       record.partition = static_cast<std::int32_t>(number);
     }
   } else if (name != "topic" && name != "offset" && name != "timestamp_type") {
-    return std::unexpected(fmt::format("unknown field \"{}\"", name));
+    return std::unexpected(
+        fmt::format("the field \"{}\" is unknown; to send each line as the value, omit --format "
+                    "and take the key with --key-field",
+                    name));
   }
   return {};
 }
 
 std::expected<Outgoing, std::string> parse_json(std::string_view line, const LineFormat& format) {
   Json json = Json::parse(line, nullptr, /*allow_exceptions=*/false);
-  if (json.is_discarded()) return std::unexpected("not JSON");
   const auto members = json_members(line);
-  if (!members) return std::unexpected("not a JSON object");
+  if (json.is_discarded() || !members) return std::unexpected(why_no_json_object(line));
   Outgoing record = format.defaults;
   for (const auto& [name, field] : json.items()) {
     if (auto added = add_field(name, field, *member_called(*members, name), record); !added)
       return std::unexpected(added.error());
+  }
+  // What consume printed has a timestamp_type, and is always in milliseconds.
+  const auto time = json.find("timestamp");
+  if (time != json.end() && time->get<std::int64_t>() >= 0 && !format.raw_timestamps &&
+      !json.contains("timestamp_type")) {
+    record.timestamp = epoch_number_as_ms(time->get<std::int64_t>());
   }
   return record;
 }
@@ -114,9 +127,14 @@ std::expected<Outgoing, std::string> parse_line(std::string_view line, const Lin
   Outgoing record = format.defaults;
   if (!format.key_field.empty()) {
     const auto members = json_members(line);
-    if (!members) return std::unexpected("not a JSON object");
-    const auto* key = member_called(*members, format.key_field);
-    if (key == nullptr) return std::unexpected("it has no field " + format.key_field);
+    if (!members) return std::unexpected(why_no_json_object(line));
+    const auto key = member_at(*members, format.key_field);
+    if (!key) {
+      std::vector<std::string> names;
+      for (const auto& each : *members) names.push_back(each.first);
+      return std::unexpected(fmt::format("the object has no field \"{}\"; its fields are {}",
+                                         format.key_field, quoted_names(names)));
+    }
     record.key = *key;
   }
   std::size_t split =

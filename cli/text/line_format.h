@@ -20,12 +20,14 @@ struct LineFormat {
   Outgoing defaults;
   // The line is a JSON object and the value; this member of it is the key. Empty: no such thing.
   std::string key_field;
+  // A "timestamp" of ten digits is milliseconds too, not seconds.
+  bool raw_timestamps = false;
 };
 
 // The record of one line (without its newline). The error says what is wrong with the line.
 //
 // JSON: an object with any of key, value, key_base64, value_base64, headers (an array of {key,
-// value} or an object), partition, timestamp; what else consume prints is passed over, other names
+// value} or an object), partition, timestamp; what else consume prints is ignored, other names
 // are refused. A value or key that is not a string is sent as its JSON text; null is null.
 std::expected<Outgoing, std::string> parse_line(std::string_view line, const LineFormat& format);
 

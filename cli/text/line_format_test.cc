@@ -82,13 +82,61 @@ TEST(LineFormat, JsonValuesThatAreNoStrings) {
   EXPECT_EQ(parse_line(R"({"value":null})", format)->value, std::nullopt);
 }
 
+// Goal: a time in seconds does not become 1970, where retention would delete the record. Method:
+// ten digits as typed, as consume prints them, and with raw timestamps.
+TEST(LineFormat, TenDigitsAreSeconds) {
+  const LineFormat format{.json = true};
+  EXPECT_EQ(parse_line(R"({"timestamp":1798223854})", format)->timestamp, 1'798'223'854'000);
+  EXPECT_EQ(parse_line(R"({"timestamp":1798223854001})", format)->timestamp, 1'798'223'854'001);
+  EXPECT_EQ(
+      parse_line(R"({"timestamp":1798223854,"timestamp_type":"CreateTime"})", format)->timestamp,
+      1'798'223'854);
+  EXPECT_EQ(
+      parse_line(R"({"timestamp":1798223854})", {.json = true, .raw_timestamps = true})->timestamp,
+      1'798'223'854);
+}
+
+// Goal: the key may be in a nested object, and a name with a dot still wins. Method: both, and
+// neither.
+TEST(LineFormat, KeyFieldFollowsDots) {
+  const LineFormat format{.key_field = "user.id"};
+  EXPECT_EQ(parse_line(R"({"user":{"name":"a","id":7}})", format)->key, "7");
+  EXPECT_EQ(parse_line(R"({"user":{"id":7},"user.id":"flat"})", format)->key, "flat");
+  EXPECT_EQ(parse_line(R"({"user":{"id":null}})", format)->key, std::nullopt);
+  EXPECT_EQ(parse_line(R"({"user":7,"ID":1})", format).error(),
+            R"(the object has no field "user.id"; its fields are "user", "ID")");
+}
+
+// Goal: what people mistake for JSON Lines is named. Method: one line of each kind.
+TEST(LineFormat, NamesWhatIsWrongWithJson) {
+  const std::pair<const char*, const char*> cases[] = {
+      {"[", "JSON array"},
+      {R"([{"id":1}])", "JSON array"},
+      {R"({"id":NaN})", "column 7 has NaN or Infinity"},
+      {R"({"id":-Infinity})", "NaN or Infinity"},
+      {"// export", "comment"},
+      {R"({"id":1} # one)", "comment"},
+      {R"({"id":1, })", "trailing comma"},
+      {R"({"id":1},)", "a comma follows the object"},
+      {"{'id':1}", "double quotes"},
+      {"{", "ends before the object does"},
+      {"7", "not an object"},
+      {"{\"id\":\"\xE9\"}", "not UTF-8"},
+      {R"({"id":1}{"id":2})", "column 9"}};
+  for (const auto& [line, why] : cases) {
+    const std::string error = parse_line(line, {.key_field = "id"}).error();
+    EXPECT_TRUE(error.contains(why)) << line << ": " << error;
+  }
+}
+
 // Goal: a wrong line is refused with its reason. Method: one line for each reason.
 TEST(LineFormat, WrongLinesSayWhy) {
   LineFormat format{.json = true};
-  EXPECT_EQ(parse_line("nonsense", format).error(), "not JSON");
-  EXPECT_EQ(parse_line("[1]", format).error(), "not a JSON object");
-  EXPECT_EQ(parse_line(R"({"vlaue":1})", format).error(), "unknown field \"vlaue\"");
-  EXPECT_EQ(parse_line(R"({"partition":-1})", format).error(), "-1 is not a partition");
+  EXPECT_EQ(parse_line("nonsense", format).error(), "the line is not valid JSON at column 2");
+  EXPECT_TRUE(parse_line("[1]", format).error().contains("JSON array"));
+  EXPECT_TRUE(
+      parse_line(R"({"vlaue":1})", format).error().starts_with("the field \"vlaue\" is unknown"));
+  EXPECT_EQ(parse_line(R"({"partition":-1})", format).error(), "-1 is not a partition number");
   EXPECT_EQ(parse_line(R"({"partition":"1"})", format).error(), "\"partition\" is not an integer");
   EXPECT_EQ(parse_line(R"({"value_base64":"!"})", format).error(),
             "\"value_base64\" is not base64");

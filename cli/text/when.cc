@@ -107,8 +107,7 @@ std::optional<base::WallMs> parse_calendar(std::string_view text) {
 std::optional<base::WallMs> parse_when(std::string_view text, base::WallMs now) {
   if (text == "now") return now;
   if (!text.empty() && text.find_first_not_of("0123456789") == std::string_view::npos) {
-    // Ten digits are seconds from 2001 to 2286, or milliseconds of early 1970.
-    return parse_integer(std::string(text) + (text.size() == 10 ? "000" : ""));
+    return parse_integer(text).transform(epoch_number_as_ms);
   }
   std::string_view ago = text.starts_with('-') ? text.substr(1) : text;
   if (auto duration = parse_duration(ago);

@@ -2,6 +2,7 @@
 // tells the time.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -18,6 +19,12 @@ namespace cli {
 //   now, 15m, 2h, 7d         now, or that long before now (also with a leading '-')
 // Nothing when it is none of these.
 std::optional<base::WallMs> parse_when(std::string_view text, base::WallMs now);
+
+// Milliseconds for a bare number: ten digits are seconds from 2001 to 2286, since as milliseconds
+// they would be in early 1970.
+constexpr base::WallMs epoch_number_as_ms(std::int64_t number) {
+  return number >= 1'000'000'000 && number <= 9'999'999'999 ? number * 1000 : number;
+}
 
 // 2026-01-01T12:30:05.250Z; "-" for a negative time (Kafka's "no timestamp").
 std::string format_when(base::WallMs at);
