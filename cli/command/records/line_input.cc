@@ -1,4 +1,4 @@
-#include "cli/command/line_input.h"
+#include "cli/command/records/line_input.h"
 
 #include <fmt/format.h>
 #include <poll.h>
@@ -43,13 +43,14 @@ LineInput::State LineInput::next(std::string& line, std::optional<std::chrono::m
     if (ready == 0) return State::kNothingYet;
     if (ready < 0) {
       if (errno == EINTR) continue;
-      throw Failure(fmt::format("cannot read the standard input: {}", std::strerror(errno)));
+      throw Failure(fmt::format("cannot read the input: {}", std::strerror(errno)));
     }
     buffer_.erase(0, start_);
     scanned_ -= start_;
     start_ = 0;
     if (buffer_.size() > kLineMax) {
-      throw Failure(fmt::format("line {} of the input is over {} bytes", number_ + 1, kLineMax));
+      throw Failure(
+          fmt::format("line {} of the input is longer than {} MiB", number_ + 1, kLineMax >> 20));
     }
     std::size_t before = buffer_.size();
     buffer_.resize(before + kReadSize);
@@ -62,7 +63,7 @@ LineInput::State LineInput::next(std::string& line, std::optional<std::chrono::m
       decoder_.add(fresh, end_, buffer_);
     }
     if (count < 0 && errno != EINTR && errno != EAGAIN) {
-      throw Failure(fmt::format("cannot read the standard input: {}", std::strerror(errno)));
+      throw Failure(fmt::format("cannot read the input: {}", std::strerror(errno)));
     }
   }
 }

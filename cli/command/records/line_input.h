@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-#include "common/config/text_file.h"
+#include "common/config/load/text_file.h"
 
 namespace cli {
 

@@ -1,4 +1,4 @@
-#include "cli/command/line_input.h"
+#include "cli/command/records/line_input.h"
 
 #include <gtest/gtest.h>
 #include <unistd.h>

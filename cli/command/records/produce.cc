@@ -1,6 +1,5 @@
-// moldau produce: lines of the standard input become records.
+// moldau produce: lines of a file or of the standard input become records.
 #include <fmt/format.h>
-#include <unistd.h>
 
 #include <map>
 
@@ -8,9 +7,8 @@
 #include "cli/client/producer.h"
 #include "cli/command/context.h"
 #include "cli/command/leaf.h"
-#include "cli/command/line_input.h"
-#include "cli/command/suggest.h"
-#include "cli/text/csv.h"
+#include "cli/command/records/produce_input.h"
+#include "cli/command/topics/topic_lookup.h"
 #include "cli/text/line_format.h"
 #include "cli/text/message_format.h"
 #include "cli/text/quantity.h"
@@ -21,6 +19,10 @@ namespace {
 
 struct ProduceOptions {
   std::string topic;
+  std::string file;
+  std::string resume = "1";
+  std::uint64_t skip_lines = 0;
+  bool raw = false;
   std::string key;
   bool has_key = false;
   std::string key_delimiter;
@@ -39,26 +41,32 @@ struct ProduceOptions {
 LineFormat line_format_of(const ProduceOptions& options) {
   LineFormat format;
   format.json = options.format == "json";
-  format.key_delimiter = unescaped(options.key_delimiter);
+  format.key_delimiter = options.raw ? options.key_delimiter : unescaped(options.key_delimiter);
+  format.raw_timestamps = options.raw;
   format.key_field = options.key_field;
   if (!options.key_delimiter.empty() && (options.format == "csv" || !options.key_field.empty()))
-    throw usage_failure("--key-delimiter is for lines of text", "--key-field names a column");
+    throw usage_failure("--key-delimiter applies only to lines of text",
+                        "use --key-field to take the key from a field or a column");
   if (format.json && !options.key_field.empty())
-    throw usage_failure("--key-field and --format json both say what the key is",
-                        "leave --format out");
+    throw usage_failure("--key-field cannot be combined with --format json",
+                        "omit --format to send each line as the value");
   format.empty_is_null = options.empty_is_null;
   if (options.has_key) format.defaults.key = options.key;
   if (options.partition >= 0) format.defaults.partition = options.partition;
   for (const std::string& header : options.headers) {
     auto pair = parse_pair(header);
-    if (!pair) throw usage_failure(fmt::format("--header {}: not NAME=VALUE", header));
+    if (!pair)
+      throw usage_failure(fmt::format("--header {} is not of the form NAME=VALUE", header),
+                          "put TOPIC and FILE before --header");
     format.defaults.headers.emplace_back(pair->first, pair->second);
   }
   if (!options.timestamp.empty()) {
     auto when = parse_when(options.timestamp, Context::now());
+    if (when && options.raw) when = parse_integer(options.timestamp).value_or(*when);
     if (!when) {
-      throw usage_failure(fmt::format("--timestamp {}: not a time", options.timestamp),
-                          "for example 2026-01-31T12:00:00Z, 15m (ago) or milliseconds since 1970");
+      throw usage_failure(fmt::format("--timestamp {} is not a time", options.timestamp),
+                          "write it as 2026-01-31T12:00:00Z, as 15m (ago), or as seconds or "
+                          "milliseconds since 1970");
     }
     format.defaults.timestamp = *when;
   }
@@ -104,11 +112,9 @@ class Report {
                            {"records", records_},
                            {"partitions", std::move(partitions)}});
     } else if (context_.stderr_is_terminal()) {
-      context_.remark(fmt::format("{} to {}", counted(records_, "record"), options_.topic));
+      context_.remark(fmt::format("sent {} to {}", counted(records_, "record"), options_.topic));
     }
   }
-
-  std::int64_t records() const { return records_; }
 
  private:
   const ProduceOptions& options_;
@@ -117,100 +123,107 @@ class Report {
   std::map<std::int32_t, std::pair<std::int64_t, std::int64_t>> offsets_;
 };
 
-// How long a record waits for company when the input pauses.
-constexpr std::chrono::milliseconds kLinger{5};
-
-// Reads on while lines are there; sends when it would have to wait for one.
-void pump(LineInput& input, const LineFormat& format, CsvReader* csv, Producer& producer,
-          Context& context) {
-  std::string line;
-  Deadline linger = Deadline::in(kLinger);
-  while (true) {
-    auto state =
-        producer.empty() ? input.next(line, std::nullopt) : input.next(line, linger.left());
-    if (state == LineInput::State::kEnd) break;
-    if (state == LineInput::State::kNothingYet) {
-      producer.flush();
-      context.flush();
-      continue;
-    }
-    const auto row = csv != nullptr ? csv->add(line) : std::exchange(line, "");
-    if (row && row->empty() && (format.json || csv != nullptr || !format.key_field.empty()))
-      continue;
-    auto record = row ? parse_line(*row, format) : std::unexpected(row.error());
-    if (!record) {
-      producer.flush();
-      throw Failure(fmt::format("line {} of the input: {}", input.number(), record.error()),
-                    record.error().starts_with("unknown field")
-                        ? "to send each line as it is, leave --format out; --key-field NAME takes "
-                          "the key from it"
-                        : "");
-    }
-    if (producer.empty()) linger = Deadline::in(kLinger);
-    producer.add(std::move(*record), Context::now(), input.number());
-  }
-  producer.flush();
-  producer.drain();
-  if (csv != nullptr && csv->is_within_quotes()) throw Failure("the input ends within quotes");
-}
-
 // A typo must not become a topic unnoticed.
 void tell_of_new_topic(const ProduceOptions& options, Context& context) {
   const auto known = context.cluster().metadata(std::vector{options.topic});
   if (known.topics.empty() ||
       known.topics.front().error_code != wire::ErrorCode::kUnknownTopicOrPartition)
     return;
-  const auto near = nearest(options.topic, topic_names(context));
-  const std::string meant = near ? "; did you mean " + *near + "?" : "";
-  if (options.no_create) throw Failure("there is no topic " + options.topic + meant);
-  context.cluster().topic(options.topic, true);
+  const std::string meant = did_you_mean(options.topic, topic_names(context));
+  if (options.no_create) throw Failure("topic " + options.topic + " does not exist" + meant);
+  Cluster& cluster = context.cluster();
+  // The user may describe the topic, or the answer above would have been another.
+  if (const auto created = cluster.try_topic(options.topic, true, cluster.deadline());
+      !created && created.error().code == wire::ErrorCode::kTopicAuthorizationFailed) {
+    throw Failure("topic " + options.topic +
+                      " does not exist, and the user lacks the Create permission for it "
+                      "(TOPIC_AUTHORIZATION_FAILED)" +
+                      meant,
+                  "create the topic first, or grant the permission with `moldau acl allow USER "
+                  "--create --topic " +
+                      options.topic + "`");
+  }
+  cluster.topic(options.topic, true);
   context.remark("created topic " + options.topic + meant);
 }
 
+ProduceInput input_of(const ProduceOptions& options) {
+  if (options.raw && options.format == "csv")
+    throw usage_failure("--raw cannot be combined with --format csv");
+  const auto resume = ResumePoint::parse(options.resume);
+  if (!resume)
+    throw usage_failure(fmt::format("--resume {} is not a position", options.resume),
+                        "use a line number, or the position that the failed command printed");
+  using enum LineInput::Form;
+  const auto form = options.format == "whole"                ? kWhole
+                    : options.raw || options.format == "raw" ? kBytes
+                                                             : kText;
+  return {options.file,
+          form,
+          {line_format_of(options), options.format == "csv", options.skip_lines},
+          *resume};
+}
+
 void produce(const ProduceOptions& options, Context& context) {
-  LineFormat format = line_format_of(options);
+  ProduceInput input = input_of(options);
   auto codec = record::codec_from_name(options.compression);
-  if (!codec) throw usage_failure(fmt::format("--compression {}: unknown", options.compression));
+  if (!codec)
+    throw usage_failure(fmt::format("--compression {} is not a known codec", options.compression));
   Producer::Options settings{.codec = *codec};
   settings.acks = options.acks == "all" ? std::int16_t{-1} : options.acks == "1" ? 1 : 0;
-  settings.too_large = [&context](std::uint64_t line, const Trouble& trouble) {
-    context.remark(fmt::format("error: line {} is left out: {}", line, trouble.what));
+  settings.too_large = [&context](std::uint64_t line, const ClientError& error) {
+    context.remark(fmt::format("error: line {} was skipped: {}", line, error.what));
     context.end_with(static_cast<int>(Exit::kFailure));
   };
+  input.check();
+  if (options.file.ends_with(".csv") && options.format == "text" && !options.raw) {
+    context.remark(
+        "note: each line is sent as text, including the header; --format csv sends rows as JSON "
+        "objects");
+  }
   tell_of_new_topic(options, context);
   catch_interrupts();
   Report report(options, context);
   Producer producer(context.cluster(), options.topic, settings,
                     [&](const Delivery& delivery) { report.add(delivery); });
-  if (isatty(STDIN_FILENO) && context.stderr_is_terminal()) {
-    context.remark("one record a line; Ctrl-D ends");
-  }
-  using enum LineInput::Form;
-  LineInput input(STDIN_FILENO, options.format == "raw"     ? kBytes
-                                : options.format == "whole" ? kWhole
-                                                            : kText);
-  CsvReader csv;
-  try {
-    pump(input, format, options.format == "csv" ? &csv : nullptr, producer, context);
-  } catch (const Interrupted&) {
-    // Ctrl-C at the prompt: what was typed before is sent already.
-    if (!producer.empty()) throw;
-  } catch (const Failure& failure) {
-    throw Failure(fmt::format("{}; {} acknowledged before", failure.message(),
-                              counted(report.records(), "record")),
-                  failure.hint(), failure.exit());
-  }
+  if (input.is_terminal() && context.stderr_is_terminal())
+    context.remark("Type one record per line, and press Ctrl-D to finish.");
+  input.send(producer, context);
   report.finish();
+}
+
+void add_input_options(CLI::App& command, ProduceOptions& options) {
+  command.add_option("FILE", options.file, "The file to read (default: the standard input)");
+  command
+      .add_option("-f,--format", options.format,
+                  "text: each line is a value; raw: the same, byte for byte; json: each line is a "
+                  "record as `consume -f json` prints it; csv: each row becomes a JSON object; "
+                  "whole: the whole input is one value")
+      ->check(CLI::IsMember({"text", "raw", "json", "csv", "whole"}));
+  command.add_flag("--raw", options.raw,
+                   "Convert nothing: keep a byte order mark, UTF-16 and the CR of CRLF, take "
+                   "--key-delimiter literally, and read every numeric timestamp as milliseconds");
+  command
+      .add_option("--skip-lines", options.skip_lines,
+                  "Ignore the first N lines, such as a title above a CSV header")
+      ->type_name("N")
+      ->check(CLI::NonNegativeNumber);
+  command
+      .add_option("--resume", options.resume,
+                  "Continue at this line, or at the position that a failed run printed; a CSV "
+                  "header is still read")
+      ->type_name("POSITION");
 }
 
 }  // namespace
 
 void add_produce_command(CLI::App& root, Context& context) {
   auto options = std::make_shared<ProduceOptions>();
-  CLI::App* command =
-      add_leaf(root, context, "produce", "Send lines of the input as records", options,
-               [](ProduceOptions& set, Context& run_context) { produce(set, run_context); });
-  command->add_option("TOPIC", options->topic, "Where to")->required();
+  CLI::App* command = add_leaf(
+      root, context, "produce", "Send the lines of a file or of the standard input as records",
+      options, [](ProduceOptions& set, Context& run_context) { produce(set, run_context); });
+  command->add_option("TOPIC", options->topic, "The topic to write to")->required();
+  add_input_options(*command, *options);
   auto raw = options.get();
   command
       ->add_option_function<std::string>(
@@ -219,43 +232,43 @@ void add_produce_command(CLI::App& root, Context& context) {
             raw->key = key;
             raw->has_key = true;
           },
-          "Key of every record")
+          "Use this key for every record")
       ->type_name("KEY");
   command
       ->add_option("-K,--key-delimiter", options->key_delimiter,
-                   "Each line is a key, this, and a value")
+                   "Split each line into key and value at this text")
       ->type_name("TEXT");
   command
       ->add_option("--key-field", options->key_field,
-                   "The key is this field of each JSON object, or this column")
+                   "Take the key from this CSV column or JSON field; user.id is a nested field")
       ->type_name("NAME");
-  command->add_flag("--no-create", options->no_create, "Fail if there is no such topic");
-  add_repeatable(*command, "-H,--header", options->headers, "Header of every record", "NAME=VALUE");
-  command->add_option("-z,--compression", options->compression, "Codec of the batches")
+  command->add_flag("--no-create", options->no_create, "Fail if the topic does not exist");
+  add_repeatable(*command, "-H,--header", options->headers, "Add this header to every record",
+                 "NAME=VALUE");
+  command->add_option("-z,--compression", options->compression, "Compress batches with this codec")
       ->check(CLI::IsMember({"none", "gzip", "snappy", "lz4", "zstd"}));
   command
       ->add_option("-a,--acks", options->acks,
-                   "Who has the record before it counts: nobody, the leader, all in sync")
+                   "Wait for no replica, the leader, or all in-sync replicas (default)")
       ->check(CLI::IsMember({"0", "1", "all"}));
   command
       ->add_option("-p,--partition", options->partition,
-                   "Partition of every record (default: by key, else any)")
+                   "Write every record to this partition (default: chosen by the key)")
       ->type_name("N")
       ->check(CLI::Range(0, INT32_MAX));
-  command->add_option("--timestamp", options->timestamp, "Time of every record (default: now)")
-      ->type_name("TIME");
   command
-      ->add_option("-f,--format", options->format,
-                   "text: a line is a value; raw: the same, byte for byte; json: as `consume -f "
-                   "json` prints; csv: a row is a JSON object; whole: all is one value")
-      ->check(CLI::IsMember({"text", "raw", "json", "csv", "whole"}));
+      ->add_option("--timestamp", options->timestamp,
+                   "Use this timestamp for every record (default: now)")
+      ->type_name("TIME");
+
   command->add_flag("-Z,--empty-as-null", options->empty_is_null,
-                    "An empty value is null (deletes the key of a compacted topic)");
+                    "Send empty keys and values as null; a null value is a tombstone");
   command->add_flag("-v,--verbose", options->verbose,
-                    "Print topic, partition and offset of each record");
+                    "Print the topic, partition and offset of each record");
   command->footer(
       "Examples:\n"
       "  echo hello | moldau produce greetings\n"
+      "  moldau produce orders orders.csv -f csv --key-field id\n"
       "  printf 'k1:v1\\nk2:v2\\n' | moldau produce orders -K : -H source=shell -z zstd -v");
 }
 

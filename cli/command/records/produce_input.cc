@@ -1,0 +1,152 @@
+#include "cli/command/records/produce_input.h"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+
+namespace cli {
+namespace {
+
+// A record waits this long for others to join its batch when the input pauses.
+constexpr std::chrono::milliseconds kLinger{5};
+constexpr const char* kNothingSent = "no records were sent";
+
+std::string both_hints(const std::string& first, const std::string& second) {
+  return first.empty() || second.empty() ? first + second : first + "\nhint: " + second;
+}
+
+}  // namespace
+
+ProduceInput::ProduceInput(const std::string& path, LineInput::Form form,
+                           RecordReader::Options reading, ResumePoint resume)
+    : form_(form), reading_(std::move(reading)), resume_(std::move(resume)) {
+  reading_.first_line = resume_.line;
+  if (!path.empty() && path != "-") {
+    name_ = path;
+    descriptor_ = open(path.c_str(), O_RDONLY | O_CLOEXEC);
+    if (descriptor_ < 0)
+      throw Failure(fmt::format("cannot read {}: {}", path, std::strerror(errno)));
+    is_owned_ = true;
+  }
+  struct stat facts{};
+  is_file_ = fstat(descriptor_, &facts) == 0 && S_ISREG(facts.st_mode);
+  if (S_ISDIR(facts.st_mode)) {
+    if (is_owned_) close(descriptor_);
+    throw Failure(fmt::format("cannot read {}: it is a directory", name_));
+  }
+}
+
+ProduceInput::~ProduceInput() {
+  if (is_owned_) close(descriptor_);
+}
+
+bool ProduceInput::is_terminal() const { return isatty(descriptor_) != 0; }
+
+Failure ProduceInput::wrong_line(std::uint64_t line, const std::string& why,
+                                 std::string hint) const {
+  return Failure(fmt::format("line {} of {}: {}", line, name_, why), std::move(hint));
+}
+
+void ProduceInput::check() {
+  RecordReader reader(reading_);
+  const off_t start = is_file_ && reader.is_structured() ? lseek(descriptor_, 0, SEEK_CUR) : -1;
+  if (start < 0) return;
+  LineInput lines(descriptor_, form_);
+  for (std::string line; lines.next(line, std::nullopt) == LineInput::State::kLine;) {
+    const auto record = reader.add(line);
+    if (!record) throw wrong_line(reader.line(), record.error(), kNothingSent);
+    if (*record) highest_partition_ = std::max(highest_partition_, (*record)->partition);
+  }
+  if (const auto finished = reader.finish(); !finished)
+    throw wrong_line(reader.line(), finished.error(), kNothingSent);
+  if (lseek(descriptor_, start, SEEK_SET) < 0) {
+    throw Failure(fmt::format("cannot read {} again: {}", name_, std::strerror(errno)));
+  }
+}
+
+// Sends all that came before the line, so that it is the one place to resume at.
+Failure ProduceInput::stop_at(std::uint64_t line, const std::string& why, Producer& producer) {
+  next_line_ = line;
+  producer.flush();
+  producer.drain();
+  is_line_wrong_ = true;
+  return wrong_line(line, why, "");
+}
+
+// Reads while lines are available, and sends when it would have to wait for one.
+void ProduceInput::pump(RecordReader& reader, Producer& producer, Context& context) {
+  LineInput lines(descriptor_, form_);
+  std::string line;
+  Deadline linger = Deadline::in(kLinger);
+  while (true) {
+    const auto state =
+        producer.empty() ? lines.next(line, std::nullopt) : lines.next(line, linger.left());
+    if (state == LineInput::State::kEnd) break;
+    if (state == LineInput::State::kNothingYet) {
+      producer.flush();
+      context.flush();
+      continue;
+    }
+    auto record = reader.add(line);
+    if (!record) throw stop_at(reader.line(), record.error(), producer);
+    const bool is_due =
+        *record && (resume_.sent_through.empty() ||
+                    !resume_.was_sent(reader.line(), producer.partition_of(**record)));
+    if (is_due && (*record)->partition.value_or(0) >= producer.partition_count()) {
+      producer.flush();
+      producer.check_partition(*(*record)->partition);
+    }
+    next_line_ = reader.next_line();
+    if (!is_due) continue;
+    if (producer.empty()) linger = Deadline::in(kLinger);
+    producer.add(std::move(**record), Context::now(), reader.line());
+  }
+  if (const auto finished = reader.finish(); !finished)
+    throw stop_at(reader.line(), finished.error(), producer);
+  producer.flush();
+  producer.drain();
+}
+
+std::string ProduceInput::resume_advice(const Producer& producer) const {
+  const auto count = static_cast<std::int64_t>(producer.delivered());
+  const bool is_unsure = !producer.empty();  // The last request may have been written.
+  if (count == 0) return is_unsure ? "no records were acknowledged" : kNothingSent;
+  const std::string done =
+      fmt::format("{} {} acknowledged", counted(count, "record"), count == 1 ? "was" : "were");
+  if (is_terminal()) return done;
+  ResumePoint point = producer.progress(next_line_);
+  point.merge(resume_);
+  std::string advice =
+      fmt::format("{}. To send the rest, repeat the command on the same input with --resume {}",
+                  done, point.to_string());
+  if (is_line_wrong_) {
+    ++point.line;
+    advice += fmt::format(" after correcting the line, or with --resume {} to skip it",
+                          point.to_string());
+  }
+  return advice +
+         (is_unsure ? " (records whose acknowledgement was lost are then written twice)" : "");
+}
+
+void ProduceInput::send(Producer& producer, Context& context) {
+  RecordReader reader(reading_);
+  try {
+    if (highest_partition_) producer.check_partition(*highest_partition_);
+    pump(reader, producer, context);
+  } catch (const Interrupted&) {
+    // After Ctrl-C at the prompt, all that was typed has been sent.
+    if (!is_file_ && producer.empty()) return;
+    context.remark("interrupted: " + resume_advice(producer));
+    throw;
+  } catch (const Failure& failure) {
+    throw Failure(failure.message(), both_hints(failure.hint(), resume_advice(producer)),
+                  failure.exit());
+  }
+}
+
+}  // namespace cli

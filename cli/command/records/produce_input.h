@@ -1,0 +1,51 @@
+// Feeds the input of `moldau produce` to a producer. A file is checked before anything is sent, and
+// every error that stops the sending says where to resume.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "cli/client/producer.h"
+#include "cli/command/context.h"
+#include "cli/command/records/line_input.h"
+#include "cli/text/record_reader.h"
+#include "cli/text/resume_point.h"
+
+namespace cli {
+
+// All methods throw Failure.
+class ProduceInput {
+ public:
+  // `path` is empty or "-" for the standard input.
+  ProduceInput(const std::string& path, LineInput::Form form, RecordReader::Options reading,
+               ResumePoint resume);
+  ~ProduceInput();
+  ProduceInput(const ProduceInput&) = delete;
+  ProduceInput& operator=(const ProduceInput&) = delete;
+
+  bool is_terminal() const;
+  // Reads a file through once, if its format can have invalid lines. A pipe cannot be read twice.
+  void check();
+  // Also throws Interrupted, unless only the wait for more input was interrupted.
+  void send(Producer& producer, Context& context);
+
+ private:
+  void pump(RecordReader& reader, Producer& producer, Context& context);
+  Failure wrong_line(std::uint64_t line, const std::string& why, std::string hint) const;
+  Failure stop_at(std::uint64_t line, const std::string& why, Producer& producer);
+  std::string resume_advice(const Producer& producer) const;
+
+  std::string name_ = "the input";
+  int descriptor_ = 0;
+  bool is_owned_ = false;
+  bool is_file_ = false;
+  LineInput::Form form_;
+  RecordReader::Options reading_;
+  ResumePoint resume_;
+  std::optional<std::int32_t> highest_partition_;  // No checked record names a higher one.
+  std::uint64_t next_line_ = 1;                    // The producer has not been given this line yet.
+  bool is_line_wrong_ = false;                     // The line next_line_ is invalid.
+};
+
+}  // namespace cli
