@@ -7,7 +7,8 @@
 #include "cli/client/admin.h"
 #include "cli/command/admin_options.h"
 #include "cli/command/leaf.h"
-#include "cli/command/partition_move.h"
+#include "cli/command/topics/partition_move.h"
+#include "cli/command/topics/topic_lookup.h"
 #include "cli/text/table.h"
 #include "proto/methods.h"
 
@@ -79,12 +80,13 @@ View look(const ListOptions& options, Context& context) {
                {"LEADER", true},
                {"EPOCH", true},
                {"REPLICAS"},
-               {"IN SYNC"},
-               {"MOVING"}});
+               {"ISR"},
+               {"REASSIGNMENT"}});
   View view{.text = {}, .json = Json::array()};
   for (auto& topic : metadata.topics) {
     const std::string name = topic.name.value_or("");
     if (topic.error_code != wire::ErrorCode::kNone) {
+      require_topic(context, name);
       throw Failure(refusal("topic " + name, topic.error_code).what);
     }
     if (topic.is_internal && !options.internal && options.topics.empty()) continue;
@@ -109,7 +111,7 @@ View look(const ListOptions& options, Context& context) {
            {"removing", move ? ids(move->removing()) : std::vector<std::int32_t>{}}});
     }
   }
-  view.text = table.empty() ? "none\n" : table.draw(context.color());
+  view.text = table.empty() ? "no partitions match\n" : table.draw(context.color());
   return view;
 }
 
@@ -121,12 +123,12 @@ void add_list(CLI::App& partition, Context& context) {
   auto list = std::make_shared<ListOptions>();
   CLI::App* command = add_leaf(partition, context, "list", "List partitions and their replicas",
                                list, list_partitions);
-  command->add_option("TOPIC", list->topics, "Only of these topics");
+  command->add_option("TOPIC", list->topics, "List only these topics");
   command->add_flag("--under-replicated", list->under_replicated,
-                    "Only those with replicas that are not in sync");
-  command->add_flag("--offline", list->offline, "Only those without a leader");
-  command->add_flag("--moving", list->moving, "Only those on the move to other brokers");
-  command->add_flag("--internal", list->internal, "The cluster's own topics too");
+                    "List partitions with replicas that are out of sync");
+  command->add_flag("--offline", list->offline, "List partitions without a leader");
+  command->add_flag("--moving", list->moving, "List partitions that are being reassigned");
+  command->add_flag("--internal", list->internal, "Include internal topics");
   add_admin_options(*command, context);
   add_watch_option(*command, list->watch);
 }
@@ -135,44 +137,46 @@ void add_list(CLI::App& partition, Context& context) {
 
 void add_partition_commands(CLI::App& root, Context& context) {
   CLI::App* partition =
-      root.add_subcommand("partition", "List, move and recover partitions, elect leaders");
+      root.add_subcommand("partition", "List, reassign and recover partitions, and elect leaders");
   partition->require_subcommand(1);
   add_list(*partition, context);
 
   auto move = std::make_shared<MoveOptions>();
   CLI::App* command = add_leaf(*partition, context, "move",
-                               "Move replicas to other brokers, and wait", move, move_partitions);
+                               "Reassign replicas to other brokers, and wait until that is done",
+                               move, move_partitions);
   command->add_option("TOPIC", move->topic, "The topic")->required();
-  command->add_option("PARTITION", move->partition, "Only this partition (default: all of them)");
+  command->add_option("PARTITION", move->partition, "The partition (default: all)");
   command
-      ->add_option("--to", move->to, "The brokers that shall hold it, the preferred leader first")
+      ->add_option("--to", move->to,
+                   "The brokers for the replicas, with the preferred leader first")
       ->type_name("ID,...")
       ->delimiter(',');
-  command->add_flag("--cancel", move->cancel, "Go back to where the replicas were");
-  command->add_flag("--no-wait", move->no_wait, "Only begin");
-  command->add_flag("-y,--yes", move->yes, "Do not ask when fewer replicas are left");
+  command->add_flag("--cancel", move->cancel, "Cancel the reassignment in progress");
+  command->add_flag("--no-wait", move->no_wait, "Start the reassignment and return");
+  command->add_flag("-y,--yes", move->yes, "Do not ask before reducing the number of replicas");
   add_admin_options(*command, context);
 
   auto elect = std::make_shared<ElectOptions>();
-  command = add_leaf(*partition, context, "elect",
-                     "Give the leadership back to the preferred replicas", elect, elect_leaders);
-  command->add_option("TOPIC", elect->topic, "Only of this topic (default: all)");
-  command->add_option("PARTITION", elect->partitions, "Only these partitions");
+  command = add_leaf(*partition, context, "elect", "Elect the preferred replicas as leaders", elect,
+                     elect_leaders);
+  command->add_option("TOPIC", elect->topic, "The topic (default: all)");
+  command->add_option("PARTITION", elect->partitions, "The partitions (default: all)");
   command->add_flag("--unclean", elect->unclean,
-                    "Elect even a replica that lacks records, where no other runs");
-  command->add_flag("-y,--yes", elect->yes, "Do not ask");
+                    "Elect an out-of-sync replica if no other is running; records can be lost");
+  command->add_flag("-y,--yes", elect->yes, "Do not ask for confirmation");
   add_admin_options(*command, context);
 
   auto recover = std::make_shared<ElectOptions>();
   recover->unclean = true;
   command =
       add_leaf(*partition, context, "recover",
-               "Bring partitions back whose last replica is lost or damaged, with what is left",
+               "Bring partitions online whose last replica is lost or damaged; records can be lost",
                recover, recover_partitions);
   command->add_option("TOPIC", recover->topic, "The topic")->required();
   command->add_option("PARTITION", recover->partitions,
-                      "Only these partitions (default: all without a leader)");
-  command->add_flag("-y,--yes", recover->yes, "Do not ask");
+                      "The partitions (default: all without a leader)");
+  command->add_flag("-y,--yes", recover->yes, "Do not ask for confirmation");
   add_admin_options(*command, context);
 }
 

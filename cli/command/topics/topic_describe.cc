@@ -1,4 +1,4 @@
-#include "cli/command/topic_describe.h"
+#include "cli/command/topics/topic_describe.h"
 
 #include <fmt/format.h>
 
@@ -6,7 +6,8 @@
 #include <set>
 
 #include "cli/client/offsets.h"
-#include "cli/command/config_change.h"
+#include "cli/command/cluster/config_change.h"
+#include "cli/command/topics/topic_lookup.h"
 #include "cli/text/quantity.h"
 #include "cli/text/table.h"
 #include "common/wire/msg/describe_log_dirs_request.h"
@@ -67,7 +68,7 @@ TopicFacts gather(const DescribeTopicOptions& options, Cluster& cluster,
   std::string name = topic.name.value_or("");
   if (topic.error_code != wire::ErrorCode::kNone &&
       topic.error_code != wire::ErrorCode::kLeaderNotAvailable) {
-    Trouble trouble = refusal("topic " + name, topic.error_code);
+    ClientError trouble = refusal("topic " + name, topic.error_code);
     throw Failure(trouble.what, trouble.hint);
   }
   TopicFacts facts;
@@ -143,8 +144,8 @@ std::string topic_text(const TopicFacts& facts, bool color) {
                {"EPOCH", true},
                {"REPLICAS"},
                {"ISR"},
-               {"START", true},
-               {"END", true},
+               {"LOG-START-OFFSET", true},
+               {"HIGH-WATERMARK", true},
                {"SIZE", true}});
   for (const PartitionFacts& partition : facts.partitions) {
     const MetadataPartition& metadata = partition.metadata;
@@ -195,6 +196,7 @@ void describe_topics(const DescribeTopicOptions& options, Context& context) {
     auto topic = std::ranges::find(
         metadata.topics, name, [](const MetadataTopic& entry) { return entry.name.value_or(""); });
     if (topic == metadata.topics.end()) continue;
+    if (topic->error_code != wire::ErrorCode::kNone) require_topic(context, name);
     TopicFacts facts = gather(options, context.cluster(), *topic);
     if (context.json()) {
       json.push_back(topic_json(facts));

@@ -4,7 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include "cli/command/leaf.h"
-#include "cli/command/topic_describe.h"
+#include "cli/command/topics/topic_describe.h"
 #include "cli/text/quantity.h"
 #include "cli/text/table.h"
 
@@ -22,7 +22,7 @@ void list_topics(const TopicListOptions& options, Context& context) {
   std::map<std::string, std::int64_t> sizes;
   std::vector<Table::Column> columns{{"NAME"}, {"PARTITIONS", true}, {"REPLICAS", true}};
   if (options.size) {
-    columns.push_back({"ON ALL DISKS", true});
+    columns.push_back({"TOTAL-SIZE", true});
     for (const auto& broker : metadata.brokers) {
       for (const auto& [where, size] : replica_sizes(context.cluster(), broker.node_id))
         sizes[where.first] += size;
@@ -53,8 +53,8 @@ void list_topics(const TopicListOptions& options, Context& context) {
   }
   if (context.json()) return context.print_json(json);
   if (!table.empty()) return context.print(table.draw(context.color()));
-  context.remark(options.patterns.empty() ? "no topics yet: make one with `moldau topic create`"
-                                          : "no topic is like " + joined(options.patterns));
+  context.remark(options.patterns.empty() ? "there are no topics; `moldau topic create` creates one"
+                                          : "no topic matches " + joined(options.patterns));
 }
 
 }  // namespace
@@ -62,9 +62,10 @@ void list_topics(const TopicListOptions& options, Context& context) {
 void add_topic_list_command(CLI::App& topic, Context& context) {
   auto options = std::make_shared<TopicListOptions>();
   CLI::App* list = add_leaf(topic, context, "list", "List topics", options, list_topics);
-  list->add_option("PATTERN", options->patterns, "Only names like this, as 'orders-*'");
-  list->add_flag("-i,--internal", options->internal, "Also the cluster's own topics");
-  list->add_flag("-s,--size", options->size, "With the bytes of all replicas, the largest first");
+  list->add_option("PATTERN", options->patterns, "List only names that match, such as 'orders-*'");
+  list->add_flag("-i,--internal", options->internal, "Include internal topics");
+  list->add_flag("-s,--size", options->size,
+                 "Show the size of all replicas together, largest first");
 }
 
 }  // namespace cli

@@ -1,0 +1,46 @@
+#include "cli/command/topics/topic_lookup.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "cli/command/suggest.h"
+#include "cli/text/table.h"
+
+namespace cli {
+
+std::string did_you_mean(const std::string& name, const std::vector<std::string>& known) {
+  const auto near = nearest(name, known);
+  return near ? "; did you mean " + escape_control(*near) + "?" : "";
+}
+
+void require_topic(Context& context, const std::string& name) {
+  const auto known = context.cluster().metadata(std::vector{name});
+  if (known.topics.empty() ||
+      known.topics.front().error_code != wire::ErrorCode::kUnknownTopicOrPartition)
+    return;
+  const ClientError error = refusal("topic " + name, known.topics.front().error_code);
+  throw Failure(error.what + did_you_mean(name, topic_names(context)), error.hint);
+}
+
+TopicInfo find_topic(Context& context, const std::string& name) {
+  require_topic(context, name);
+  return context.cluster().topic(name);
+}
+
+std::vector<std::int32_t> partitions_in(const TopicInfo& topic,
+                                        const std::vector<std::int32_t>& wanted) {
+  const auto count = static_cast<std::int32_t>(topic.partitions.size());
+  std::vector<std::int32_t> all = wanted;
+  for (std::int32_t i = 0; wanted.empty() && i < count; ++i) all.push_back(i);
+  std::ranges::sort(all);
+  all.erase(std::ranges::unique(all).begin(), all.end());
+  for (const std::int32_t partition : all) {
+    if (partition >= 0 && partition < count) continue;
+    throw Failure(fmt::format("topic {} has no partition {}", topic.name, partition),
+                  fmt::format("its partitions are 0 to {}", count - 1));
+  }
+  return all;
+}
+
+}  // namespace cli

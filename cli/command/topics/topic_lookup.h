@@ -1,0 +1,23 @@
+// Looks up the topic names that users type, and suggests another for a name that does not exist.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "cli/command/context.h"
+
+namespace cli {
+
+// Returns a text such as "; did you mean orders?", or an empty one if no name is similar.
+std::string did_you_mean(const std::string& name, const std::vector<std::string>& known);
+
+// Throws Failure if the cluster says that there is no such topic.
+void require_topic(Context& context, const std::string& name);
+// Does what Cluster::topic() does, with that suggestion in its error.
+TopicInfo find_topic(Context& context, const std::string& name);
+// Returns `wanted` if the topic has them all, or all of its partitions if `wanted` is empty. Throws
+// Failure.
+std::vector<std::int32_t> partitions_in(const TopicInfo& topic,
+                                        const std::vector<std::int32_t>& wanted);
+
+}  // namespace cli
