@@ -10,7 +10,9 @@
 #include "cli/client/offsets.h"
 #include "cli/command/context.h"
 #include "cli/command/leaf.h"
-#include "cli/command/printer.h"
+#include "cli/command/records/printer.h"
+#include "cli/command/records/topic_selection.h"
+#include "cli/command/topics/topic_lookup.h"
 #include "cli/text/message_format.h"
 #include "cli/text/offset_spec.h"
 #include "cli/text/when.h"
@@ -27,6 +29,7 @@ struct ConsumeOptions : PrintOptions {
   std::string to;
   std::vector<std::int32_t> partitions;
   std::string group;
+  bool regex = false;
   bool no_commit = false;
   bool exit_at_end = false;
   std::string isolation = "committed";
@@ -41,8 +44,9 @@ struct Span {
 base::WallMs time_of(const std::string& option, const std::string& text) {
   auto when = parse_when(text, Context::now());
   if (when) return *when;
-  throw usage_failure(fmt::format("{} {}: not a time", option, text),
-                      "for example 2026-01-31T12:00:00Z, 15m (ago) or milliseconds since 1970");
+  throw usage_failure(
+      fmt::format("{} {} is not a time", option, text),
+      "write it as 2026-01-31T12:00:00Z, as 15m (ago), or as seconds or milliseconds since 1970");
 }
 
 // A time, or one of the words of --offset.
@@ -60,28 +64,28 @@ Span span_of(const ConsumeOptions& options) {
   for (const std::string& text : options.offsets) {
     auto spec = parse_offset_spec(text, Context::now());
     if (!spec) {
-      throw usage_failure(fmt::format("--offset {}: not an offset", text),
-                          "beginning, end, stored, N, -N, s@TIME or e@TIME");
+      throw usage_failure(fmt::format("--offset {} is neither an offset nor a time", text),
+                          "use beginning, end, stored, N, -N, s@TIME or e@TIME");
     }
     if (spec->kind == OffsetSpec::Kind::kUntil) {
       span.until = spec->value;
     } else if (span.start) {
-      throw usage_failure("--offset: two places to start from");
+      throw usage_failure("--offset gives two start positions");
     } else {
       span.start = *spec;
     }
   }
   if (!options.from.empty()) {
-    if (span.start) throw usage_failure("--from and --offset both say where to start");
+    if (span.start) throw usage_failure("--from and --offset both give a start position");
     span.start = place_of(options.from);
   }
   if (!options.to.empty()) {
-    if (span.until) throw usage_failure("--to and --offset e@ both say where to stop");
+    if (span.until) throw usage_failure("--to and --offset e@ both give an end position");
     span.until = time_of("--to", options.to);
   }
   bool stored = span.start && span.start->kind == OffsetSpec::Kind::kStored;
   if (stored && options.group.empty()) {
-    throw usage_failure("--offset stored: whose?", "add --group");
+    throw usage_failure("--offset stored needs a consumer group", "add --group");
   }
   return span;
 }
@@ -159,20 +163,6 @@ class Planner {
   Span span_;
 };
 
-std::vector<std::int32_t> partitions_of(const ConsumeOptions& options, const TopicInfo& topic) {
-  std::vector<std::int32_t> all;
-  for (std::size_t i = 0; i < topic.partitions.size(); ++i) {
-    all.push_back(static_cast<std::int32_t>(i));
-  }
-  if (options.partitions.empty()) return all;
-  for (std::int32_t partition : options.partitions) {
-    if (partition >= 0 && static_cast<std::size_t>(partition) < all.size()) continue;
-    throw Failure(fmt::format("topic {} has no partition {}", topic.name, partition),
-                  fmt::format("its partitions are 0 to {}", all.size() - 1));
-  }
-  return options.partitions;
-}
-
 Fetcher make_fetcher(const ConsumeOptions& options, Context& context, milliseconds long_poll) {
   return Fetcher(context.cluster(),
                  {.read_committed = options.isolation == "committed", .long_poll = long_poll},
@@ -180,15 +170,21 @@ Fetcher make_fetcher(const ConsumeOptions& options, Context& context, millisecon
 }
 
 // Without a group: all partitions, from where the options say.
-void consume_alone(const ConsumeOptions& options, const Span& span, Printer& printer,
-                   Context& context) {
+void consume_alone(const ConsumeOptions& options, const Span& span, TopicSelection& selection,
+                   Printer& printer, Context& context) {
   Fetcher fetcher = make_fetcher(options, context, milliseconds(500));
-  Planner planner(context.cluster(), options, span);
-  for (const std::string& name : options.topics) {
-    TopicInfo topic = context.cluster().topic(name);
-    planner.assign(fetcher, topic, partitions_of(options, topic), {});
-  }
+  const auto assign = [&](const std::vector<std::string>& names, const Span& from) {
+    for (const std::string& name : names) {
+      const TopicInfo topic = find_topic(context, name);
+      Planner(context.cluster(), options, from)
+          .assign(fetcher, topic, partitions_in(topic, options.partitions), {});
+    }
+  };
+  assign(selection.topics(), span);
   while (!fetcher.finished() && !printer.enough()) {
+    context.require_reader();
+    // All records of a topic that is created meanwhile are new.
+    if (!options.exit_at_end && !span.until) assign(selection.find_new(), {});
     fetcher.poll(milliseconds(1000), [&](const Message& message) { return printer.show(message); });
     context.flush();
   }
@@ -197,14 +193,16 @@ void consume_alone(const ConsumeOptions& options, const Span& span, Printer& pri
 // As a member of a group: the partitions that it is given, from the committed offsets on.
 class GroupConsumer {
  public:
-  GroupConsumer(const ConsumeOptions& options, const Span& span, Printer& printer, Context& context)
+  GroupConsumer(const ConsumeOptions& options, const Span& span, TopicSelection& selection,
+                Printer& printer, Context& context)
       : options_(options),
         span_(span),
+        selection_(selection),
         printer_(printer),
         context_(context),
         fetcher_(make_fetcher(options, context, milliseconds(250))),
         planner_(context.cluster(), options, span),
-        member_(context.cluster(), options.group, options.topics) {}
+        member_(context.cluster(), options.group, selection.topics()) {}
 
   void run() {
     try {
@@ -214,7 +212,6 @@ class GroupConsumer {
     } catch (const Interrupted&) {
       store();
     }
-    member_.leave();
   }
 
  private:
@@ -231,12 +228,15 @@ class GroupConsumer {
   }
 
   void step() {
+    context_.require_reader();
     fetcher_.poll(milliseconds(250),
                   [&](const Message& message) { return printer_.show(message); });
     context_.flush();
     shown_ = fetcher_.positions();
     if (next_commit_.passed() && !store()) return join();
-    if (!member_.beat()) {
+    const bool has_new_topics = !bounded_ && !selection_.find_new().empty();
+    if (has_new_topics) member_.subscribe(selection_.topics());
+    if (has_new_topics || !member_.beat()) {
       store();
       join();
     }
@@ -256,6 +256,7 @@ class GroupConsumer {
   static constexpr milliseconds kCommitInterval{5000};
   const ConsumeOptions& options_;
   Span span_;
+  TopicSelection& selection_;
   Printer& printer_;
   Context& context_;
   Fetcher fetcher_;
@@ -272,14 +273,17 @@ void consume(const ConsumeOptions& options, Context& context) {
   Printer printer(options, context);
   if (printer.enough()) return;
   if (!options.group.empty() && !options.partitions.empty()) {
-    throw usage_failure("--group and --partition: a group deals out the partitions itself");
+    throw usage_failure(
+        "--partition cannot be combined with --group, because the group assigns the partitions");
   }
   catch_interrupts();
   try {
+    TopicSelection selection(context, options.topics, options.regex);
     if (options.group.empty()) {
-      consume_alone(options, span, printer, context);
+      consume_alone(options, span, selection, printer, context);
     } else {
-      GroupConsumer(options, span, printer, context).run();
+      const DelayedSigpipe until_the_group_is_left;
+      GroupConsumer(options, span, selection, printer, context).run();
     }
   } catch (const Interrupted&) {
     // Ctrl-C is how one stops; what was read is printed.
@@ -291,39 +295,44 @@ void consume(const ConsumeOptions& options, Context& context) {
 void add_consume_command(CLI::App& root, Context& context) {
   auto options = std::make_shared<ConsumeOptions>();
   CLI::App* command =
-      add_leaf(root, context, "consume", "Print records of topics", options, consume);
-  command->add_option("TOPIC", options->topics, "Topics to read")->required();
+      add_leaf(root, context, "consume", "Print the records of topics", options, consume);
+  command
+      ->add_option("TOPIC", options->topics,
+                   "The topics to read, as names or as patterns such as 'orders-*'")
+      ->required();
+  command->add_flag("-r,--regex", options->regex, "Treat each TOPIC as a regular expression");
   add_repeatable(*command, "-o,--offset", options->offsets,
-                 "Where to start: beginning (default), end, stored, N, -N (the last N), s@TIME; "
-                 "e@TIME: where to stop",
+                 "Start at beginning (default), end, stored, offset N, the last N records (-N) or "
+                 "s@TIME; stop at e@TIME",
                  "WHERE");
   command->add_option("--from", options->from, "Start at this time, at the beginning or at the end")
       ->type_name("TIME");
   command->add_option("--to", options->to, "Stop at this time")->type_name("TIME");
-  add_repeatable(*command, "-p,--partition", options->partitions, "Only this partition", "N");
+  add_repeatable(*command, "-p,--partition", options->partitions, "Read only this partition", "N");
   command
       ->add_option("-g,--group", options->group,
-                   "Join this group: share the partitions, go on from what it committed")
+                   "Join this consumer group, and continue from its committed offsets")
       ->type_name("GROUP");
-  command->add_flag("--no-commit", options->no_commit, "Leave the group's offsets as they are");
-  command->add_option("-n,--count", options->count, "End after so many records")
+  command->add_flag("--no-commit", options->no_commit, "Do not commit offsets");
+  command->add_option("-n,--count", options->count, "Exit after N records")
       ->type_name("N")
       ->check(CLI::Range(std::int64_t{0}, INT64_MAX));
   command->add_flag("-e,--exit-at-end", options->exit_at_end,
-                    "End at what is the end of the topic now");
+                    "Exit at the current end of each partition");
   command
       ->add_option("-f,--format", options->format,
-                   "text (default), json, csv, or a format in the letters below")
+                   "Print text (default), json, csv, or a format string with the fields below")
       ->type_name("FORMAT");
-  add_repeatable(
-      *command, "--columns", options->columns,
-      "Of csv: fields of the values, @key, @value, @topic, @partition, @offset, @timestamp", "A,B")
+  add_repeatable(*command, "--columns", options->columns,
+                 "The CSV columns: fields of the value, @key, @value, @topic, @partition, @offset "
+                 "or @timestamp",
+                 "A,B")
       ->delimiter(',');
   command->add_flag("--keys", options->keys, "Print the key and a tab before the value");
   command->add_flag("--headers", options->headers, "Print the headers and a tab before the rest");
   command
       ->add_option("--isolation", options->isolation,
-                   "Also what open and aborted transactions wrote, or not")
+                   "The isolation level; uncommitted includes open and aborted transactions")
       ->check(CLI::IsMember({"committed", "uncommitted"}));
   command->footer(
       "Formats: %t topic, %p partition, %o offset, %k key, %v value, %h headers, %T timestamp in\n"
