@@ -6,9 +6,10 @@
 #include "cli/client/fetcher.h"
 #include "cli/client/offsets.h"
 #include "cli/client/producer.h"
-#include "cli/command/config_change.h"
+#include "cli/command/cluster/config_change.h"
 #include "cli/command/leaf.h"
 #include "cli/command/progress.h"
+#include "cli/command/topics/topic_lookup.h"
 #include "common/wire/msg/create_topics_request.h"
 #include "common/wire/msg/create_topics_response.h"
 
@@ -20,9 +21,23 @@ struct CopyOptions {
   std::string to;
 };
 
-// With the partitions, replicas and own configs of the other, unless it is there.
-void create_like(Cluster& cluster, const TopicInfo& from, const std::string& name) {
-  if (cluster.try_topic(name, false, cluster.deadline())) return;
+constexpr const char* kTimestampType = "message.timestamp.type";
+
+// Also returns false if the user may not read the topic's configs.
+bool stamps_append_time(Cluster& cluster, const std::string& topic) {
+  try {
+    const auto found =
+        read_configs(cluster, {ConfigResource::Kind::kTopic, topic}, {kTimestampType}, false);
+    return !found.empty() && found.front().value == "LogAppendTime";
+  } catch (const Failure&) {
+    return false;
+  }
+}
+
+// Creates a topic with the partition count, replication factor and config overrides of `from`,
+// except that it keeps the timestamps of the records that it receives.
+void create_like(Context& context, const TopicInfo& from, const std::string& name) {
+  Cluster& cluster = context.cluster();
   wire::CreateTopicsRequest request;
   request.timeout_ms = cluster.timeout_ms();
   auto& topic = request.topics.emplace_back();
@@ -32,12 +47,23 @@ void create_like(Cluster& cluster, const TopicInfo& from, const std::string& nam
       cluster.metadata(std::vector{from.name}).topics.at(0).partitions.at(0).replica_nodes.size());
   const ConfigResource source{ConfigResource::Kind::kTopic, from.name};
   for (const auto& each : read_configs(cluster, source, {}, false)) {
-    if (is_own_config(source, each.config_source))
+    if (is_own_config(source, each.config_source) && each.name != kTimestampType &&
+        each.name != "message.timestamp.before.max.ms")
       topic.configs.push_back({.name = each.name, .value = each.value});
+    if (each.name == "message.timestamp.before.max.ms" && is_own_config(source, each.config_source))
+      context.remark(
+          fmt::format("note: {} is not copied, because it would reject old records", each.name));
+    if (each.name != kTimestampType) continue;
+    if (each.value == "LogAppendTime")
+      context.remark(fmt::format(
+          "note: topic {} gets {}=CreateTime, so that the records keep their timestamps", name,
+          kTimestampType));
+    if (each.value == "LogAppendTime" || is_own_config(source, each.config_source))
+      topic.configs.push_back({.name = each.name, .value = "CreateTime"});
   }
   cluster.call<wire::CreateTopicsResponse>(
       Target::controller(), request,
-      [&](const wire::CreateTopicsResponse& answer) -> std::optional<Trouble> {
+      [&](const wire::CreateTopicsResponse& answer) -> std::optional<ClientError> {
         for (const auto& each : answer.topics) {
           if (each.error_code != wire::ErrorCode::kNone &&
               each.error_code != wire::ErrorCode::kTopicAlreadyExists)
@@ -47,7 +73,7 @@ void create_like(Cluster& cluster, const TopicInfo& from, const std::string& nam
       });
 }
 
-// Returns the sum of the ends.
+// Returns the sum of the offsets at which the copy stops.
 std::int64_t assign_all(Cluster& cluster, const TopicInfo& topic, Fetcher& fetcher) {
   const auto offsets = [&](std::int64_t when) {
     std::vector<OffsetQuery> queries(topic.partitions.size());
@@ -69,8 +95,14 @@ void copy_topic(const CopyOptions& options, Context& context) {
   if (options.from == options.to)
     throw usage_failure("topic " + options.to + " cannot be copied into itself");
   Cluster& cluster = context.cluster();
-  const TopicInfo from = cluster.topic(options.from);
-  create_like(cluster, from, options.to);
+  const TopicInfo from = find_topic(context, options.from);
+  if (!cluster.try_topic(options.to, false, cluster.deadline())) {
+    create_like(context, from, options.to);
+  } else if (stamps_append_time(cluster, options.to)) {
+    context.remark(
+        fmt::format("warning: topic {} has {}=LogAppendTime, so the copies get the current time",
+                    options.to, kTimestampType));
+  }
   const auto partitions =
       static_cast<std::int32_t>(cluster.topic(options.to, true).partitions.size());
   Producer producer(cluster, options.to, {.codec = record::Codec::kLz4}, [](const Delivery&) {});
@@ -78,7 +110,7 @@ void copy_topic(const CopyOptions& options, Context& context) {
                   [&](const std::string& text) { context.remark("warning: " + text); });
   const std::int64_t end = assign_all(cluster, from, fetcher);
   const auto send = [&](const Message& message) {
-    Outgoing record{std::nullopt, message.timestamp};
+    Outgoing record{.timestamp = message.timestamp};
     if (partitions == std::ssize(from.partitions) || !message.key)
       record.partition = message.partition % partitions;
     record.key = message.key;
@@ -108,11 +140,13 @@ void add_topic_copy_command(CLI::App& topic, Context& context) {
   auto options = std::make_shared<CopyOptions>();
   CLI::App* copy = add_leaf(topic, context, "copy", "Append the records of a topic to another",
                             options, copy_topic);
-  copy->add_option("TOPIC", options->from, "What to copy, up to its present end")->required();
-  copy->add_option("TO", options->to, "Made like the first if it is missing")->required();
+  copy->add_option("TOPIC", options->from, "The topic to copy, up to its current end")->required();
+  copy->add_option("TO", options->to,
+                   "The destination; if it does not exist, it is created like the source")
+      ->required();
   copy->footer(
-      "Keys, headers and times stay. So does the partition, if both have as many; else the key "
-      "decides.");
+      "Records keep their keys, headers and timestamps, unless the destination uses "
+      "LogAppendTime.\nThey keep their partition if both topics have the same partition count.");
 }
 
 }  // namespace cli
