@@ -1,9 +1,10 @@
 // moldau config get | set | delete.
 #include <fmt/format.h>
 
-#include "cli/command/config_change.h"
+#include "cli/command/cluster/config_change.h"
 #include "cli/command/context.h"
 #include "cli/command/leaf.h"
+#include "cli/command/topics/topic_lookup.h"
 #include "cli/text/quantity.h"
 #include "cli/text/table.h"
 
@@ -61,6 +62,7 @@ Json to_json(const Config& config) {
 
 void get_configs(const GetOptions& options, Context& context) {
   ConfigResource resource = resource_of(options.resource);
+  if (resource.kind == ConfigResource::Kind::kTopic) require_topic(context, resource.name);
   auto configs = read_configs(context.cluster(), resource, options.keys, options.docs);
   if (options.own) {
     std::erase_if(configs, [&](const Config& config) {
@@ -70,7 +72,7 @@ void get_configs(const GetOptions& options, Context& context) {
   for (const std::string& key : options.keys) {
     if (std::ranges::find(configs, key, &Config::name) == configs.end() && !options.own) {
       throw Failure(fmt::format("{} has no config {}", resource.to_string(), key),
-                    "see the names with `moldau config get` without any");
+                    "omit the names to see all configs");
     }
   }
   if (context.json()) {
@@ -79,7 +81,7 @@ void get_configs(const GetOptions& options, Context& context) {
     return context.print_json(json);
   }
   if (configs.empty()) {
-    return context.remark(fmt::format("{}: nothing is set", resource.to_string()));
+    return context.remark(fmt::format("{} has no configs of its own", resource.to_string()));
   }
   std::vector<Table::Column> columns{{"NAME"}, {"SOURCE"}, {"VALUE"}};
   if (options.docs) columns.push_back({"DOCUMENTATION"});
@@ -111,16 +113,17 @@ void report(const ConfigResource& resource, const std::vector<ConfigChange>& cha
 
 void apply(const ConfigResource& resource, const std::vector<ConfigChange>& changes, bool dry_run,
            Context& context) {
+  if (resource.kind == ConfigResource::Kind::kTopic) require_topic(context, resource.name);
   change_configs(context.cluster(), resource, changes, dry_run);
   report(resource, changes, dry_run, context);
 }
 
 void set_configs(const SetOptions& options, Context& context) {
-  std::vector<ConfigChange> changes;
-  for (const auto& [name, value] : parse_config_pairs(options.pairs)) {
-    changes.push_back({name, value});
-  }
-  apply(resource_of(options.resource), changes, options.dry_run, context);
+  const auto changes = parse_config_changes(options.pairs);
+  const ConfigResource resource = resource_of(options.resource);
+  apply(resource, changes, options.dry_run, context);
+  if (resource.kind != ConfigResource::Kind::kTopic) return;
+  note_topic_configs(context, changes, replication_factor_of(context.cluster(), resource.name));
 }
 
 void delete_configs(const DeleteOptions& options, Context& context) {
@@ -135,40 +138,42 @@ void add_resource(CLI::App& command, ResourceOptions& resource) {
       ->check(CLI::IsMember({"topic", "broker", "group"}))
       ->type_name("");
   command
-      .add_option("RESOURCE", resource.name,
-                  "Name of the topic or group; id of the broker, or \"default\" for all brokers")
+      .add_option(
+          "RESOURCE", resource.name,
+          "The name of the topic or group, the ID of the broker, or \"default\" for all brokers")
       ->required();
 }
 
 }  // namespace
 
 void add_config_commands(CLI::App& root, Context& context) {
-  CLI::App* config = root.add_subcommand("config", "Show and change configs of topics and brokers");
+  CLI::App* config =
+      root.add_subcommand("config", "Show and change the configs of topics, brokers and groups");
   config->require_subcommand(1);
   add_import_command(*config, context);
 
   auto get = std::make_shared<GetOptions>();
-  CLI::App* command = add_leaf(*config, context, "get", "Show configs with where each comes from",
+  CLI::App* command = add_leaf(*config, context, "get", "Show configs and the source of each value",
                                get, get_configs);
   add_resource(*command, get->resource);
-  command->add_option("KEY", get->keys, "Only these configs");
-  command->add_flag("--own", get->own, "Only what is set on the resource itself");
-  command->add_flag("--docs", get->docs, "Also what each config means");
+  command->add_option("KEY", get->keys, "Show only these configs");
+  command->add_flag("--own", get->own, "Show only what is set on the resource itself");
+  command->add_flag("--docs", get->docs, "Include the documentation of each config");
   command->footer("Example: moldau config get topic orders retention.ms");
 
   auto set = std::make_shared<SetOptions>();
   command = add_leaf(*config, context, "set", "Set configs", set, set_configs);
   add_resource(*command, set->resource);
-  command->add_option("NAME=VALUE", set->pairs, "What to set")->required();
-  command->add_flag("--dry-run", set->dry_run, "Only ask whether it would work");
+  command->add_option("NAME=VALUE", set->pairs, "The configs to set")->required();
+  command->add_flag("--dry-run", set->dry_run, "Validate the change without applying it");
   command->footer("Example: moldau config set topic orders retention.ms=86400000");
 
   auto remove = std::make_shared<DeleteOptions>();
-  command = add_leaf(*config, context, "delete", "Set configs back to their defaults", remove,
+  command = add_leaf(*config, context, "delete", "Reset configs to their defaults", remove,
                      delete_configs);
   add_resource(*command, remove->resource);
-  command->add_option("KEY", remove->keys, "What to set back")->required();
-  command->add_flag("--dry-run", remove->dry_run, "Only ask whether it would work");
+  command->add_option("KEY", remove->keys, "The configs to reset")->required();
+  command->add_flag("--dry-run", remove->dry_run, "Validate the change without applying it");
 }
 
 }  // namespace cli

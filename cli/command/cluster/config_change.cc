@@ -1,12 +1,14 @@
-#include "cli/command/config_change.h"
+#include "cli/command/cluster/config_change.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <array>
 
+#include "cli/command/context.h"
+#include "cli/text/config_notes.h"
 #include "cli/text/quantity.h"
-#include "common/config/units.h"
+#include "common/config/load/units.h"
 #include "common/wire/msg/describe_configs_request.h"
 #include "common/wire/msg/incremental_alter_configs_request.h"
 #include "common/wire/msg/incremental_alter_configs_response.h"
@@ -23,8 +25,8 @@ Target target_of(const ConfigResource& resource) {
     if (auto id = parse_integer(resource.name); id && *id >= 0 && *id <= INT32_MAX) {
       return Target::broker_id(static_cast<std::int32_t>(*id));
     }
-    throw usage_failure(fmt::format("'{}' is not a broker id", resource.name),
-                        "see the ids with `moldau cluster info`");
+    throw usage_failure(fmt::format("'{}' is not a broker ID", resource.name),
+                        "`moldau broker list` shows the IDs");
   }
   if (resource.kind == ConfigResource::Kind::kGroup) return Target::coordinator(resource.name);
   return Target::any();
@@ -50,12 +52,34 @@ std::vector<std::pair<std::string, std::string>> parse_config_pairs(
   for (const std::string& text : texts) {
     auto pair = parse_pair(text);
     if (!pair) {
-      throw usage_failure(fmt::format("'{}' is not NAME=VALUE", text),
-                          "for example retention.ms=86400000");
+      throw usage_failure(fmt::format("'{}' is not of the form NAME=VALUE", text),
+                          "an example is retention.ms=7d");
     }
     pairs.emplace_back(pair->first, config::without_unit(pair->first, pair->second));
   }
   return pairs;
+}
+
+std::vector<ConfigChange> parse_config_changes(const std::vector<std::string>& texts) {
+  std::vector<ConfigChange> changes;
+  for (const auto& [name, value] : parse_config_pairs(texts)) changes.push_back({name, value});
+  return changes;
+}
+
+void note_topic_configs(Context& context, const std::vector<ConfigChange>& changes,
+                        std::size_t replicas) {
+  for (const ConfigChange& each : changes) {
+    if (!each.value) continue;
+    if (const auto note = topic_config_note(each.name, *each.value, replicas))
+      context.remark("note: " + *note);
+  }
+}
+
+std::size_t replication_factor_of(Cluster& cluster, const std::string& topic) {
+  const auto topics = cluster.metadata(std::vector{topic}).topics;
+  return topics.empty() || topics[0].partitions.empty()
+             ? 0
+             : topics[0].partitions[0].replica_nodes.size();
 }
 
 void change_configs(Cluster& cluster, const ConfigResource& resource,
@@ -72,7 +96,7 @@ void change_configs(Cluster& cluster, const ConfigResource& resource,
   }
   cluster.call<wire::IncrementalAlterConfigsResponse>(
       target_of(resource), request,
-      [&](const wire::IncrementalAlterConfigsResponse& answer) -> std::optional<Trouble> {
+      [&](const wire::IncrementalAlterConfigsResponse& answer) -> std::optional<ClientError> {
         for (const auto& result : answer.responses) {
           if (result.error_code == wire::ErrorCode::kNone) continue;
           return refusal(resource.to_string(), result.error_code, result.error_message);
@@ -94,9 +118,10 @@ std::vector<wire::DescribeConfigsResponse::DescribeConfigsResourceResult> read_c
   if (!names.empty()) entry.configuration_keys = names;
   auto response = cluster.call<wire::DescribeConfigsResponse>(
       target_of(resource), request,
-      [&](const wire::DescribeConfigsResponse& answer) -> std::optional<Trouble> {
+      [&](const wire::DescribeConfigsResponse& answer) -> std::optional<ClientError> {
         if (answer.results.empty()) {
-          return Trouble{resource.to_string() + ": no answer about it", {}, true};
+          return ClientError{
+              resource.to_string() + " is missing from the broker's response", {}, true};
         }
         const auto& result = answer.results.front();
         if (result.error_code == wire::ErrorCode::kNone) return std::nullopt;

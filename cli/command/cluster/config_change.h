@@ -11,6 +11,8 @@
 
 namespace cli {
 
+class Context;
+
 struct ConfigResource {
   // Kafka's numbers.
   enum class Kind : std::int8_t { kTopic = 2, kBroker = 4, kGroup = 32 };
@@ -29,6 +31,16 @@ struct ConfigChange {
 // NAME=VALUE each. Throws a usage Failure.
 std::vector<std::pair<std::string, std::string>> parse_config_pairs(
     const std::vector<std::string>& texts);
+
+// Prints a note for each config of a topic that is unlikely to do what was meant. `replicas` is its
+// replication factor; 0 when that is not known.
+void note_topic_configs(Context& context, const std::vector<ConfigChange>& changes,
+                        std::size_t replicas);
+// 0 when the cluster does not say.
+std::size_t replication_factor_of(Cluster& cluster, const std::string& topic);
+
+// NAME=VALUE each. Throws a usage Failure.
+std::vector<ConfigChange> parse_config_changes(const std::vector<std::string>& texts);
 
 // All at once or none. Throws Failure.
 void change_configs(Cluster& cluster, const ConfigResource& resource,
