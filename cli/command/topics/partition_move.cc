@@ -1,4 +1,4 @@
-#include "cli/command/partition_move.h"
+#include "cli/command/topics/partition_move.h"
 
 #include <fmt/format.h>
 #include <unistd.h>
@@ -9,6 +9,7 @@
 #include "cli/client/interrupt.h"
 #include "cli/command/progress.h"
 #include "cli/command/refusals.h"
+#include "cli/command/topics/topic_lookup.h"
 #include "proto/methods.h"
 
 namespace cli {
@@ -68,36 +69,40 @@ void ask_about_fewer(const MoveOptions& options, Context& context) {
       if (each.replica_nodes.size() <= options.to.size() ||
           options.partition.value_or(each.partition_index) != each.partition_index)
         continue;
-      context.remark(fmt::format("warning: {} has {} replicas, and --to leaves it {}",
+      context.remark(fmt::format("warning: {} has {} replicas, and --to reduces them to {}",
                                  name_of(options.topic, each.partition_index),
                                  each.replica_nodes.size(), options.to.size()));
-      return context.confirm(isatty(STDIN_FILENO) == 0 || !context.stderr_is_terminal(), "Go on?",
-                             "");
+      return context.confirm(isatty(STDIN_FILENO) == 0 || !context.stderr_is_terminal(),
+                             "Continue?", "");
     }
   }
 }
 
 int request_moves(const MoveOptions& options, Context& context) {
-  proto::AlterPartitionReassignmentsRequest request;
-  auto* topic = request.add_topics();
-  topic->set_name(options.topic);
-  const auto add = [&](std::int32_t partition, const std::vector<std::int32_t>& brokers) {
-    auto* each = topic->add_partitions();
-    each->set_partition(partition);
-    for (const std::int32_t id : brokers) each->mutable_replicas()->add_ids(id);
-  };
+  Reassignment plan;
   if (options.partition) {
-    add(*options.partition, options.to);
+    plan[*options.partition] = options.to;
   } else {
-    const auto count =
-        static_cast<std::int32_t>(context.cluster().topic(options.topic).partitions.size());
-    for (std::int32_t i = 0; i < count; ++i) add(i, rotated(options.to, i));
+    for (const std::int32_t each : partitions_in(find_topic(context, options.topic), {}))
+      plan[each] = rotated(options.to, each);
   }
-  alter(context, request);
-  return topic->partitions_size();
+  start_moves(context, options.topic, plan);
+  return static_cast<int>(plan.size());
 }
 
 }  // namespace
+
+void start_moves(Context& context, const std::string& topic, const Reassignment& plan) {
+  proto::AlterPartitionReassignmentsRequest request;
+  auto* asked = request.add_topics();
+  asked->set_name(topic);
+  for (const auto& [partition, brokers] : plan) {
+    auto* each = asked->add_partitions();
+    each->set_partition(partition);
+    for (const std::int32_t id : brokers) each->mutable_replicas()->add_ids(id);
+  }
+  alter(context, request);
+}
 
 proto::ListPartitionReassignmentsReply moves_under_way(Context& context, const std::string& topic) {
   proto::ListPartitionReassignmentsRequest request;
@@ -143,7 +148,7 @@ int cancel_moves(Context& context, const std::string& topic,
 
 void move_partitions(const MoveOptions& options, Context& context) {
   if (options.cancel == !options.to.empty()) {
-    throw usage_failure("partition move: say where to with --to, or --cancel");
+    throw usage_failure("partition move needs either --to or --cancel");
   }
   int count = 0;
   if (options.cancel) {
@@ -159,7 +164,8 @@ void move_partitions(const MoveOptions& options, Context& context) {
   if (context.json()) {
     return context.print_json({{"topic", options.topic}, {"moves", count}, {"state", done}});
   }
-  context.print(fmt::format("{}: {} {}\n", options.topic, counted(count, "move"), done));
+  context.print(fmt::format("{}: {} {}\n", options.topic, counted(count, "reassignment"),
+                            done == "began" ? "started" : done));
 }
 
 namespace {
@@ -202,14 +208,14 @@ Election hold_election(const ElectOptions& options, Context& context) {
 
 void elect_leaders(const ElectOptions& options, Context& context) {
   if (options.unclean && options.topic.empty()) {
-    throw usage_failure("partition elect --unclean: of which topic?");
+    throw usage_failure("partition elect --unclean needs a topic");
   }
   if (options.unclean) {
     context.confirm(options.yes,
-                    fmt::format("Elect any replica of {} that runs, and lose what only the others "
-                                "hold?",
+                    fmt::format("Elect any running replica of {}, and lose the records that only "
+                                "the other replicas have?",
                                 options.topic),
-                    "an unclean election loses records");
+                    "an unclean election can lose records, and needs confirmation");
   }
   const Election election = hold_election(options, context);
   if (context.json()) {
@@ -225,8 +231,9 @@ void elect_leaders(const ElectOptions& options, Context& context) {
 void recover_partitions(const ElectOptions& options, Context& context) {
   context.confirm(
       options.yes,
-      fmt::format("Let {} go on with what can be read, and lose the rest?", options.topic),
-      "what cannot be read is lost");
+      fmt::format("Bring {} online with the records that can be read, and lose the rest?",
+                  options.topic),
+      "recovery loses the records that cannot be read, and needs confirmation");
   const Election election = hold_election(options, context);
   if (context.json()) {
     context.print_json({{"recovered", election.elected}});

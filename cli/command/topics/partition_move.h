@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -30,6 +31,9 @@ void move_partitions(const MoveOptions& options, Context& context);
 void elect_leaders(const ElectOptions& options, Context& context);
 // Gives partitions that nobody can lead a leader all the same, with what is left of them.
 void recover_partitions(const ElectOptions& options, Context& context);
+
+using Reassignment = std::map<std::int32_t, std::vector<std::int32_t>>;  // replicas by partition
+void start_moves(Context& context, const std::string& topic, const Reassignment& plan);
 
 // Moves that are under way, of one topic or (empty) of all.
 proto::ListPartitionReassignmentsReply moves_under_way(Context& context, const std::string& topic);

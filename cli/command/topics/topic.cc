@@ -6,11 +6,13 @@
 
 #include "cli/client/interrupt.h"
 #include "cli/client/offsets.h"
-#include "cli/command/config_change.h"
+#include "cli/command/cluster/config_change.h"
 #include "cli/command/context.h"
 #include "cli/command/leaf.h"
 #include "cli/command/refusals.h"
-#include "cli/command/topic_describe.h"
+#include "cli/command/topics/topic_describe.h"
+#include "cli/command/topics/topic_lookup.h"
+#include "cli/command/topics/topic_replication.h"
 #include "cli/text/quantity.h"
 #include "cli/text/table.h"
 #include "common/wire/msg/create_partitions_request.h"
@@ -72,10 +74,10 @@ void create_topics(const CreateOptions& options, Context& context) {
   bool counts_left_out = options.partitions < 0 || options.replication_factor < 0;
   auto response = cluster.call<wire::CreateTopicsResponse>(
       Target::controller(), create_request(options, cluster),
-      [](const wire::CreateTopicsResponse& answer) -> std::optional<Trouble> {
+      [](const wire::CreateTopicsResponse& answer) -> std::optional<ClientError> {
         for (const auto& topic : answer.topics) {
           if (topic.error_code == ErrorCode::kNotController) {
-            return refusal("topic " + topic.name, topic.error_code);
+            return refusal("topic " + topic.name, topic.error_code, topic.error_message);
           }
         }
         return std::nullopt;
@@ -84,6 +86,7 @@ void create_topics(const CreateOptions& options, Context& context) {
   Json json = Json::array();
   std::string text;
   Refusals refusals;
+  std::optional<std::size_t> replicas;  // of the topics that are new
   for (const auto& topic : response.topics) {
     bool existed = topic.error_code == ErrorCode::kTopicAlreadyExists && options.if_not_exists;
     if (topic.error_code != ErrorCode::kNone && !existed) {
@@ -92,7 +95,7 @@ void create_topics(const CreateOptions& options, Context& context) {
     }
     Json entry{{"name", topic.name}, {"created", !existed && !options.dry_run}};
     if (existed) {
-      text += fmt::format("topic {} exists already\n", topic.name);
+      text += fmt::format("topic {} already exists\n", topic.name);
     } else {
       text += fmt::format("{} topic {}", options.dry_run ? "would create" : "created", topic.name);
       if (topic.num_partitions >= 0) {
@@ -102,6 +105,7 @@ void create_topics(const CreateOptions& options, Context& context) {
         entry["replication_factor"] = topic.replication_factor;
       }
       text += '\n';
+      replicas = static_cast<std::size_t>(std::max<int>(topic.replication_factor, 0));
       if (!topic.topic_id.is_zero()) entry["topic_id"] = topic.topic_id.to_string();
       if (!options.dry_run) await_visible(cluster, topic.name);
     }
@@ -112,6 +116,7 @@ void create_topics(const CreateOptions& options, Context& context) {
   } else {
     context.print(text);
   }
+  if (replicas) note_topic_configs(context, parse_config_changes(options.configs), *replicas);
   refusals.throw_if_any();
 }
 
@@ -122,6 +127,7 @@ struct AlterOptions {
   std::int32_t partitions = -1;
   std::vector<std::string> configs;
   std::vector<std::string> delete_configs;
+  ReplicationOptions replication;
   bool dry_run = false;
 };
 
@@ -134,7 +140,7 @@ void grow_topic(const AlterOptions& options, Context& context) {
       {.name = options.name, .count = options.partitions, .assignments = std::nullopt});
   cluster.call<wire::CreatePartitionsResponse>(
       Target::controller(), request,
-      [&](const wire::CreatePartitionsResponse& answer) -> std::optional<Trouble> {
+      [&](const wire::CreatePartitionsResponse& answer) -> std::optional<ClientError> {
         for (const auto& topic : answer.results) {
           if (topic.error_code == ErrorCode::kNone) continue;
           return refusal("topic " + topic.name, topic.error_code, topic.error_message);
@@ -144,19 +150,24 @@ void grow_topic(const AlterOptions& options, Context& context) {
 }
 
 void alter_topic(const AlterOptions& options, Context& context) {
-  std::vector<ConfigChange> changes;
-  for (const auto& [key, value] : parse_config_pairs(options.configs)) {
-    changes.push_back({key, value});
-  }
+  std::vector<ConfigChange> changes = parse_config_changes(options.configs);
   for (const std::string& key : options.delete_configs) changes.push_back({key, std::nullopt});
-  if (options.partitions < 0 && changes.empty()) {
-    throw usage_failure(fmt::format("topic {}: nothing to change", options.name),
-                        "give --partitions, --config or --delete-config");
+  const std::size_t factor = options.replication.factor;
+  if (options.partitions < 0 && changes.empty() && factor == 0) {
+    throw usage_failure(fmt::format("no change to topic {} was given", options.name),
+                        "add --partitions, --replication-factor, --config or --delete-config");
   }
+  require_topic(context, options.name);
+  // First, because new partitions get as many replicas as the old ones have.
+  if (factor > 0)
+    change_replication_factor(context, options.name, options.replication, options.dry_run);
   if (options.partitions >= 0) grow_topic(options, context);
   if (!changes.empty()) {
     change_configs(context.cluster(), {ConfigResource::Kind::kTopic, options.name}, changes,
                    options.dry_run);
+    note_topic_configs(
+        context, changes,
+        factor > 0 ? factor : replication_factor_of(context.cluster(), options.name));
   }
   if (context.json()) {
     return context.print_json({{"name", options.name}, {"altered", !options.dry_run}});
@@ -181,7 +192,10 @@ std::vector<std::string> existing(const DeleteOptions& options, Context& context
   for (const auto& topic : metadata.topics) {
     std::string name = topic.name.value_or("");
     if (topic.error_code == ErrorCode::kUnknownTopicOrPartition) {
-      if (!options.if_exists) refusals.add(refusal("topic " + name, topic.error_code));
+      if (options.if_exists) continue;
+      ClientError trouble = refusal("topic " + name, topic.error_code);
+      trouble.what += did_you_mean(name, topic_names(context));
+      refusals.add(trouble);
     } else {
       names.push_back(name);
       partitions += static_cast<std::int64_t>(topic.partitions.size());
@@ -202,7 +216,7 @@ void delete_topics(const DeleteOptions& options, Context& context) {
     refusals.throw_if_any();
   } else {
     context.confirm(options.yes, fmt::format("Delete {}?", what),
-                    fmt::format("not deleting {}", what));
+                    fmt::format("deleting {} needs confirmation", what));
   }
   Json json = Json::array();
   std::string text;
@@ -213,10 +227,11 @@ void delete_topics(const DeleteOptions& options, Context& context) {
     for (const std::string& name : names) request.topics.emplace_back().name = name;
     auto response = cluster.call<wire::DeleteTopicsResponse>(
         Target::controller(), request,
-        [](const wire::DeleteTopicsResponse& answer) -> std::optional<Trouble> {
+        [](const wire::DeleteTopicsResponse& answer) -> std::optional<ClientError> {
           for (const auto& topic : answer.responses) {
             if (topic.error_code == ErrorCode::kNotController) {
-              return refusal("topic " + topic.name.value_or(""), topic.error_code);
+              return refusal("topic " + topic.name.value_or(""), topic.error_code,
+                             topic.error_message);
             }
           }
           return std::nullopt;
@@ -249,18 +264,21 @@ void delete_topics(const DeleteOptions& options, Context& context) {
 void add_create(CLI::App& topic, Context& context) {
   auto options = std::make_shared<CreateOptions>();
   CLI::App* create = add_leaf(topic, context, "create", "Create topics", options, create_topics);
-  create->add_option("NAME", options->names, "Names of the topics")->required();
-  create->add_option("-p,--partitions", options->partitions, "Partitions (default: the broker's)")
+  create->add_option("NAME", options->names, "The names of the topics")->required();
+  create
+      ->add_option("-p,--partitions", options->partitions,
+                   "The number of partitions (default: num.partitions)")
       ->type_name("N")
       ->check(CLI::Range(1, 1'000'000));
   create
       ->add_option("-r,--replication-factor", options->replication_factor,
-                   "Replicas of each partition (default: the broker's)")
+                   "The number of replicas of each partition (default: default.replication.factor)")
       ->type_name("N")
       ->check(CLI::Range(1, 32767));
-  add_repeatable(*create, "-c,--config", options->configs, "A topic config", "NAME=VALUE");
-  create->add_flag("--if-not-exists", options->if_not_exists, "Accept topics that exist already");
-  create->add_flag("--dry-run", options->dry_run, "Only ask whether it would work");
+  add_repeatable(*create, "-c,--config", options->configs, "Set a topic config", "NAME=VALUE");
+  create->add_flag("--if-not-exists", options->if_not_exists,
+                   "Do not fail if a topic already exists");
+  create->add_flag("--dry-run", options->dry_run, "Validate the change without applying it");
   create->footer(
       "Example: moldau topic create orders -p 6 -r 3 -c retention.ms=86400000 -c "
       "cleanup.policy=compact");
@@ -271,37 +289,54 @@ void add_describe(CLI::App& topic, Context& context) {
   CLI::App* describe = add_leaf(topic, context, "describe",
                                 "Show partitions, leaders, replicas, offsets, sizes and configs",
                                 options, describe_topics);
-  describe->add_option("TOPIC", options->names, "Topics to describe")->required();
-  describe->add_flag("--all-configs", options->all_configs, "Also configs that have their default");
+  describe->add_option("TOPIC", options->names, "The topics to describe")->required();
+  describe->add_flag("--all-configs", options->all_configs,
+                     "Include configs that have their default value");
   describe->add_flag("--under-replicated-partitions", options->under_replicated,
-                     "Only partitions with a replica out of sync");
+                     "Show only partitions with a replica that is out of sync");
   describe->add_flag("--unavailable-partitions", options->unavailable,
-                     "Only partitions without a leader");
+                     "Show only partitions without a leader");
 }
 
 void add_alter(CLI::App& topic, Context& context) {
   auto options = std::make_shared<AlterOptions>();
-  CLI::App* alter =
-      add_leaf(topic, context, "alter", "Add partitions, change configs", options, alter_topic);
-  alter->add_option("TOPIC", options->name, "Topic to change")->required();
+  CLI::App* alter = add_leaf(topic, context, "alter",
+                             "Change the partition count, the replication factor or configs",
+                             options, alter_topic);
+  alter->add_option("TOPIC", options->name, "The topic to change")->required();
   alter
-      ->add_option("-p,--partitions", options->partitions,
-                   "New number of partitions, more than now (keys move to other partitions)")
+      ->add_option(
+          "-p,--partitions", options->partitions,
+          "Increase the number of partitions to N; this changes which partition a key goes to")
       ->type_name("N")
       ->check(CLI::Range(1, 1'000'000));
+  CLI::Option* factor =
+      alter
+          ->add_option(
+              "-r,--replication-factor", options->replication.factor,
+              "Add or remove replicas until each partition has N, and wait until that is done")
+          ->type_name("N")
+          ->check(CLI::Range(1, 32767));
+  alter
+      ->add_flag("--no-wait", options->replication.no_wait,
+                 "Start copying the new replicas and return")
+      ->needs(factor)
+      ->excludes("--partitions");
+  alter->add_flag("-y,--yes", options->replication.yes,
+                  "Do not ask before reducing the replication factor");
   add_repeatable(*alter, "-c,--config", options->configs, "Set a config", "NAME=VALUE");
   add_repeatable(*alter, "--delete-config", options->delete_configs,
-                 "Set a config back to its default", "NAME");
-  alter->add_flag("--dry-run", options->dry_run, "Only ask whether it would work");
+                 "Reset a config to its default", "NAME");
+  alter->add_flag("--dry-run", options->dry_run, "Validate the change without applying it");
 }
 
 void add_delete(CLI::App& topic, Context& context) {
   auto options = std::make_shared<DeleteOptions>();
   CLI::App* remove = add_leaf(topic, context, "delete", "Delete topics with all their records",
                               options, delete_topics);
-  remove->add_option("TOPIC", options->names, "Topics to delete")->required();
-  remove->add_flag("--if-exists", options->if_exists, "Accept topics that do not exist");
-  remove->add_flag("-y,--yes", options->yes, "Do not ask");
+  remove->add_option("TOPIC", options->names, "The topics to delete")->required();
+  remove->add_flag("--if-exists", options->if_exists, "Do not fail if a topic does not exist");
+  remove->add_flag("-y,--yes", options->yes, "Do not ask for confirmation");
 }
 
 }  // namespace
@@ -323,6 +358,7 @@ void add_topic_commands(CLI::App& root, Context& context) {
   add_describe(*topic, context);
   add_alter(*topic, context);
   add_topic_copy_command(*topic, context);
+  add_delete_records_command(*topic, context);
   add_delete(*topic, context);
 }
 

@@ -1,0 +1,152 @@
+// moldau topic delete-records: advances the log start offset of partitions.
+#include <fmt/format.h>
+
+#include <map>
+#include <nlohmann/json.hpp>
+
+#include "cli/client/offsets.h"
+#include "cli/command/leaf.h"
+#include "cli/command/topics/topic_lookup.h"
+#include "cli/text/table.h"
+#include "common/wire/msg/delete_records_request.h"
+#include "common/wire/msg/delete_records_response.h"
+
+namespace cli {
+namespace {
+
+struct DeleteRecordsOptions {
+  std::string topic;
+  std::string before;
+  std::vector<std::int32_t> partitions;
+  bool dry_run = false;
+  bool yes = false;
+};
+
+using NewStarts = std::map<std::int32_t, std::int64_t>;  // The key is the partition.
+
+// Asks each leader once, and removes from `left` what is done.
+Try<bool> try_delete_records(Cluster& cluster, const std::string& name, NewStarts& left,
+                             Deadline until) {
+  const auto topic = cluster.try_topic(name, false, until);
+  if (!topic) return std::unexpected(topic.error());
+  std::map<std::int32_t, wire::DeleteRecordsRequest::DeleteRecordsTopic> by_leader;
+  for (const auto& [partition, offset] : left) {
+    auto& asked = by_leader[topic->partitions.at(static_cast<std::size_t>(partition)).leader];
+    asked.name = name;
+    asked.partitions.push_back({partition, offset});
+  }
+  for (const auto& [leader, asked] : by_leader) {
+    const auto subject = [&name](std::int32_t partition) {
+      return fmt::format("partition {}-{}", name, partition);
+    };
+    if (leader < 0)
+      return std::unexpected(refusal(subject(asked.partitions[0].partition_index),
+                                     wire::ErrorCode::kLeaderNotAvailable));
+    const auto connection = cluster.connect(Target::broker_id(leader), until);
+    if (!connection) return std::unexpected(connection.error());
+    const wire::DeleteRecordsRequest request{{asked}, Cluster::leave_time_to_answer(until.left())};
+    const auto reply = Cluster::exchange<wire::DeleteRecordsResponse>(**connection, request, until);
+    if (!reply) return std::unexpected(reply.error());
+    for (const auto& answered : reply->body.topics) {
+      for (const auto& each : answered.partitions) {
+        if (each.error_code == wire::ErrorCode::kNone) {
+          left.erase(each.partition_index);
+          continue;
+        }
+        ClientError error = refusal(subject(each.partition_index), each.error_code);
+        if (each.error_code == wire::ErrorCode::kPolicyViolation)
+          error.hint = "records can be deleted only if cleanup.policy includes delete";
+        return std::unexpected(std::move(error));
+      }
+    }
+  }
+  if (left.empty()) return true;
+  return std::unexpected(
+      ClientError{"a partition of topic " + name + " is missing from the broker's response"});
+}
+
+OffsetSpec deletion_bound(const std::string& text) {
+  const auto spec = parse_offset_spec(text, Context::now());
+  if (spec && spec->kind != OffsetSpec::Kind::kStored && spec->kind != OffsetSpec::Kind::kUntil)
+    return *spec;
+  throw usage_failure(
+      fmt::format("--before {} is neither an offset nor a time", text),
+      "use an offset, end, -N to keep the last N records, a date, or an age such as 7d");
+}
+
+void delete_records(const DeleteRecordsOptions& options, Context& context) {
+  const OffsetSpec spec = deletion_bound(options.before);
+  Cluster& cluster = context.cluster();
+  const TopicInfo topic = find_topic(context, options.topic);
+  const auto partitions = partitions_in(topic, options.partitions);
+  const auto found = resolve_offsets(cluster, topic, partitions, spec);
+  Table table({{"PARTITION", true},
+               {"LOG-START-OFFSET", true},
+               {"NEW-START-OFFSET", true},
+               {"HIGH-WATERMARK", true}});
+  Json rows = Json::array();
+  NewStarts starts;
+  std::int64_t count = 0;
+  for (std::size_t i = 0; i < found.size(); ++i) {
+    const ResolvedOffset& each = found[i];
+    // Such a number may be a time, or meant for another partition; it must not delete everything.
+    if (spec.kind == OffsetSpec::Kind::kAbsolute && spec.value > each.high_watermark) {
+      throw Failure(
+          fmt::format(
+              "partition {}-{} ends at offset {}, before offset {}; no records were deleted",
+              topic.name, partitions[i], each.high_watermark, spec.value),
+          "select partitions with -p, delete all records with --before end, or write a time as "
+          "s@TIME");
+    }
+    if (each.offset > each.log_start) starts[partitions[i]] = each.offset;
+    count += each.offset - each.log_start;
+    table.add({std::to_string(partitions[i]), std::to_string(each.log_start),
+               std::to_string(each.offset), std::to_string(each.high_watermark)});
+    rows.push_back({{"partition", partitions[i]},
+                    {"start_offset", each.log_start},
+                    {"new_start_offset", each.offset},
+                    {"end_offset", each.high_watermark}});
+  }
+  if (!context.json()) context.print(table.draw(context.color()));
+  const std::string what =
+      fmt::format("up to {} of topic {}", counted(count, "record"), topic.name);
+  const bool deletes = !options.dry_run && !starts.empty();
+  if (deletes) {
+    context.flush();
+    context.confirm(options.yes, "Delete " + what + "?",
+                    "deleting " + what + " needs confirmation");
+    cluster.retry(cluster.deadline(), [&](Deadline until) {
+      return try_delete_records(cluster, topic.name, starts, until);
+    });
+  }
+  if (context.json())
+    return context.print_json(
+        {{"topic", topic.name}, {"deleted", deletes}, {"partitions", std::move(rows)}});
+  context.print(count == 0 ? "there are no records to delete\n"
+                           : (deletes ? "deleted " : "would delete ") + what + "\n");
+}
+
+}  // namespace
+
+void add_delete_records_command(CLI::App& topic, Context& context) {
+  auto options = std::make_shared<DeleteRecordsOptions>();
+  CLI::App* command = add_leaf(topic, context, "delete-records",
+                               "Delete the oldest records of a topic", options, delete_records);
+  command->add_option("TOPIC", options->topic, "The topic")->required();
+  command
+      ->add_option(
+          "--before", options->before,
+          "Delete the records before this offset or time; end deletes all, and -N keeps the last N")
+      ->type_name("WHERE")
+      ->required();
+  add_repeatable(*command, "-p,--partition", options->partitions, "Delete only in this partition",
+                 "N")
+      ->delimiter(',')
+      ->allow_extra_args(false);
+  command->add_flag("--dry-run", options->dry_run,
+                    "Show what would be deleted, and delete nothing");
+  command->add_flag("-y,--yes", options->yes, "Do not ask for confirmation");
+  command->footer("Example: moldau topic delete-records orders --before 7d");
+}
+
+}  // namespace cli
