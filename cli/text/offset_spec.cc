@@ -19,7 +19,11 @@ std::optional<OffsetSpec> parse_offset_spec(std::string_view text, base::WallMs 
   }
   bool from_end = text.starts_with('-');
   auto number = parse_integer(from_end ? text.substr(1) : text);
-  if (!number || *number < 0) return std::nullopt;
+  if (!number) {
+    const auto when = parse_when(text, now);
+    return when ? std::optional(OffsetSpec{Kind::kTimestamp, *when}) : std::nullopt;
+  }
+  if (*number < 0) return std::nullopt;
   return OffsetSpec{from_end ? Kind::kFromEnd : Kind::kAbsolute, *number};
 }
 

@@ -16,7 +16,7 @@ struct OffsetSpec {
     kStored,     // stored, committed: the group's
     kAbsolute,   // N
     kFromEnd,    // -N: that many before the end
-    kTimestamp,  // s@WHEN: the first record not older
+    kTimestamp,  // s@WHEN, or a WHEN that is no number: the first record not older
     kUntil,      // e@WHEN: stop before the first record not older
   };
   Kind kind = Kind::kBeginning;

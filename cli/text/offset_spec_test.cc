@@ -21,6 +21,14 @@ TEST(OffsetSpec, ReadsKcatsWords) {
   EXPECT_EQ(parse_offset_spec("s@1h", 4'000'000), at(Kind::kTimestamp, 400'000));
 }
 
+// Goal: a time needs no s@, and a number stays an offset. Method: a duration, a date, ten digits.
+TEST(OffsetSpec, ReadsTimesWithoutPrefix) {
+  EXPECT_EQ(parse_offset_spec("1h", 4'000'000), (OffsetSpec{Kind::kTimestamp, 400'000}));
+  EXPECT_EQ(parse_offset_spec("2026-01-01T00:00:00.000", 0),
+            (OffsetSpec{Kind::kTimestamp, 1'767'225'600'000}));
+  EXPECT_EQ(parse_offset_spec("1767225600", 0), (OffsetSpec{Kind::kAbsolute, 1'767'225'600}));
+}
+
 // Goal: anything else is refused. Method: near misses.
 TEST(OffsetSpec, RefusesOtherText) {
   for (const char* text : {"", "-", "--5", "5x", "s@", "x@5", "begin", "99999999999999999999"}) {

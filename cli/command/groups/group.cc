@@ -6,8 +6,8 @@
 #include "cli/client/group_offsets.h"
 #include "cli/client/offsets.h"
 #include "cli/command/context.h"
-#include "cli/command/group_describe.h"
-#include "cli/command/group_seek.h"
+#include "cli/command/groups/group_describe.h"
+#include "cli/command/groups/group_seek.h"
 #include "cli/command/leaf.h"
 #include "cli/command/refusals.h"
 #include "cli/text/quantity.h"
@@ -46,7 +46,7 @@ std::vector<ListedGroup> all_groups(Cluster& cluster, const ListOptions& options
   for (const auto& broker : metadata.brokers) {
     auto response = cluster.call<wire::ListGroupsResponse>(
         Target::broker_id(broker.node_id), request,
-        [&](const wire::ListGroupsResponse& answer) -> std::optional<Trouble> {
+        [&](const wire::ListGroupsResponse& answer) -> std::optional<ClientError> {
           if (answer.error_code == wire::ErrorCode::kNone) return std::nullopt;
           return refusal(fmt::format("groups of broker {}", broker.node_id), answer.error_code);
         },
@@ -112,7 +112,7 @@ void list_groups(const ListOptions& options, Context& context) {
     table.add(row);
   }
   if (context.json()) return context.print_json(json);
-  if (table.empty()) return context.remark("no groups");
+  if (table.empty()) return context.remark("no consumer groups match");
   context.print(table.draw(context.color()));
 }
 
@@ -121,7 +121,7 @@ void delete_groups(const DeleteOptions& options, Context& context) {
       fmt::format("{} {} with {} committed offsets", options.names.size() == 1 ? "group" : "groups",
                   joined(options.names), options.names.size() == 1 ? "its" : "their");
   context.confirm(options.yes, fmt::format("Delete {}?", what),
-                  fmt::format("not deleting {}", what));
+                  fmt::format("deleting {} needs confirmation", what));
   Refusals refusals;
   Json json = Json::array();
   std::string text;
@@ -130,10 +130,11 @@ void delete_groups(const DeleteOptions& options, Context& context) {
     request.groups_names = {name};
     auto response = context.cluster().call<wire::DeleteGroupsResponse>(
         Target::coordinator(name), request,
-        [&](const wire::DeleteGroupsResponse& answer) -> std::optional<Trouble> {
-          if (answer.results.empty()) return Trouble{"group " + name + ": no answer about it"};
+        [&](const wire::DeleteGroupsResponse& answer) -> std::optional<ClientError> {
+          if (answer.results.empty())
+            return ClientError{"group " + name + " is missing from the broker's response"};
           const auto& result = answer.results.front();
-          Trouble trouble = refusal("group " + name, result.error_code, result.error_message);
+          ClientError trouble = refusal("group " + name, result.error_code, result.error_message);
           // What will not change by asking again is told with the other groups' results.
           if (result.error_code == wire::ErrorCode::kNone || !trouble.retriable)
             return std::nullopt;
@@ -144,7 +145,7 @@ void delete_groups(const DeleteOptions& options, Context& context) {
       refusals.add(refusal("group " + name, result.error_code, result.error_message));
       continue;
     }
-    text += fmt::format("deleted group {}\n", name);
+    text += fmt::format("deleted group {}\n", escape_control(name));
     json.push_back({{"group", name}, {"deleted", true}});
   }
   if (context.json()) {
@@ -166,36 +167,50 @@ std::vector<std::string> group_names(Context& context) {
 }
 
 void add_group_commands(CLI::App& root, Context& context) {
-  CLI::App* group = root.add_subcommand("group", "List, describe, move and delete consumer groups");
+  CLI::App* group = root.add_subcommand(
+      "group", "List, describe and delete consumer groups, and reset their offsets");
   group->require_subcommand(1);
 
   auto list = std::make_shared<ListOptions>();
   CLI::App* command = add_leaf(*group, context, "list", "List consumer groups", list, list_groups);
-  add_repeatable(*command, "--state", list->states, "Only groups in this state", "STATE");
-  command->add_option("PATTERN", list->patterns, "Only names like this, as 'billing-*'");
-  command->add_flag("-l,--lag", list->lag, "With the records that each has yet to read");
+  add_repeatable(*command, "--state", list->states, "List only groups in this state", "STATE");
+  command->add_option("PATTERN", list->patterns, "List only names that match, such as 'billing-*'");
+  command->add_flag("-l,--lag", list->lag, "Show the total lag of each group");
 
   auto describe = std::make_shared<DescribeGroupOptions>();
   command = add_leaf(*group, context, "describe", "Show offsets, lag and members", describe,
                      describe_groups);
-  command->add_option("GROUP", describe->names, "Names of the groups")->required();
+  command->add_option("GROUP", describe->names, "The groups")->required();
   command->add_flag("-m,--members", describe->members, "Show the members instead of the offsets");
+  command->add_flag("--wide", describe->wide,
+                    "Also show the group, consumer ID and host in each row");
 
   auto seek = std::make_shared<SeekGroupOptions>();
-  command = add_leaf(*group, context, "seek", "Move what a group without members reads next", seek,
-                     seek_group);
-  command->add_option("GROUP", seek->group, "Name of the group")->required();
-  command->add_option("--to", seek->to, "beginning, end, N, -N or s@TIME")
-      ->type_name("WHERE")
-      ->required();
-  add_repeatable(*command, "--topic", seek->topics, "Only this topic, or TOPIC:PARTITION", "TOPIC");
-  command->add_flag("--execute", seek->execute, "Do it; else only show it");
+  command = add_leaf(*group, context, "seek",
+                     "Reset the offsets of a group that has no active members", seek, seek_group);
+  command->add_option("GROUP", seek->group, "The group")->required();
+  command
+      ->add_option(
+          "--to", seek->to,
+          "Reset to beginning, end, an offset, -N (N before the end), a date, or an age such as 2h")
+      ->type_name("WHERE");
+  command
+      ->add_option("--shift-by", seek->shift_by,
+                   "Add N to each committed offset; N may be negative")
+      ->type_name("N")
+      ->excludes("--to");
+  add_repeatable(*command, "--topic", seek->topics, "Reset only this topic, or TOPIC:PARTITION",
+                 "TOPIC");
+  command->add_flag("--execute", seek->execute,
+                    "Commit the new offsets; without it they are only shown");
+  add_delete_offsets_command(*group, context);
 
   auto remove = std::make_shared<DeleteOptions>();
-  command = add_leaf(*group, context, "delete", "Delete groups without members, with their offsets",
-                     remove, delete_groups);
-  command->add_option("GROUP", remove->names, "Names of the groups")->required();
-  command->add_flag("-y,--yes", remove->yes, "Do not ask");
+  command = add_leaf(*group, context, "delete",
+                     "Delete groups that have no active members, and their offsets", remove,
+                     delete_groups);
+  command->add_option("GROUP", remove->names, "The groups")->required();
+  command->add_flag("-y,--yes", remove->yes, "Do not ask for confirmation");
 }
 
 }  // namespace cli

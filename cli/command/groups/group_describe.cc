@@ -1,12 +1,14 @@
-#include "cli/command/group_describe.h"
+#include "cli/command/groups/group_describe.h"
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <map>
 
+#include "cli/client/group_member.h"
 #include "cli/client/group_offsets.h"
 #include "cli/client/offsets.h"
-#include "cli/client/range_assignor.h"
+#include "cli/command/topics/topic_lookup.h"
 #include "cli/text/quantity.h"
 #include "cli/text/table.h"
 #include "common/wire/msg/consumer_group_describe_request.h"
@@ -52,6 +54,11 @@ struct GroupFacts {
     for (const auto& [where, partition] : partitions) total += partition.lag().value_or(0);
     return total;
   }
+  // Partitions with a committed offset whose leader did not tell their end.
+  std::int64_t unknown_lags() const {
+    return std::ranges::count_if(
+        partitions, [](const auto& each) { return each.second.committed && !each.second.end; });
+  }
 };
 
 Assignment decode_assignment(const base::Bytes& bytes) {
@@ -77,9 +84,9 @@ std::optional<GroupFacts> describe_classic(Cluster& cluster, const std::string& 
   request.groups = {name};
   auto response = cluster.call<wire::DescribeGroupsResponse>(
       Target::coordinator(name), request,
-      [&](const wire::DescribeGroupsResponse& answer) -> std::optional<Trouble> {
+      [&](const wire::DescribeGroupsResponse& answer) -> std::optional<ClientError> {
         if (answer.groups.empty())
-          return Trouble{"group " + name + ": no answer about it", {}, true};
+          return ClientError{"group " + name + " is missing from the broker's response", {}, true};
         const auto& group = answer.groups.front();
         if (group.error_code == ErrorCode::kNone || is_absent(group)) return std::nullopt;
         return refusal("group " + name, group.error_code, group.error_message);
@@ -111,9 +118,9 @@ std::optional<GroupFacts> describe_consumer(Cluster& cluster, const std::string&
   }
   auto response = cluster.call<wire::ConsumerGroupDescribeResponse>(
       target, request,
-      [&](const wire::ConsumerGroupDescribeResponse& answer) -> std::optional<Trouble> {
+      [&](const wire::ConsumerGroupDescribeResponse& answer) -> std::optional<ClientError> {
         if (answer.groups.empty())
-          return Trouble{"group " + name + ": no answer about it", {}, true};
+          return ClientError{"group " + name + " is missing from the broker's response", {}, true};
         const auto& group = answer.groups.front();
         if (group.error_code == ErrorCode::kNone ||
             group.error_code == ErrorCode::kGroupIdNotFound) {
@@ -157,11 +164,13 @@ void fill_ends(Cluster& cluster, GroupFacts& facts) {
   }
 }
 
-GroupFacts gather(Cluster& cluster, const std::string& name) {
+GroupFacts gather(Context& context, const std::string& name) {
+  Cluster& cluster = context.cluster();
   auto found = describe_classic(cluster, name);
   if (!found) found = describe_consumer(cluster, name);
   if (!found) {
-    throw Failure(fmt::format("group {} does not exist", name),
+    throw Failure(fmt::format("group {} does not exist{}", escape_control(name),
+                              did_you_mean(name, group_names(context))),
                   std::string(hint_for(ErrorCode::kGroupIdNotFound)));
   }
   GroupFacts facts = std::move(*found);
@@ -210,6 +219,7 @@ Json group_json(const GroupFacts& facts) {
           {"assignor", facts.assignor},
           {"coordinator", facts.coordinator ? Json(*facts.coordinator) : Json(nullptr)},
           {"total_lag", facts.total_lag()},
+          {"partitions_with_unknown_lag", facts.unknown_lags()},
           {"members", std::move(members)},
           {"partitions", std::move(partitions)}};
 }
@@ -258,7 +268,13 @@ Table member_table(const GroupFacts& facts) {
   return table;
 }
 
-std::string group_text(const GroupFacts& facts, bool members, bool color) {
+std::string total_lag_text(const GroupFacts& facts) {
+  if (facts.unknown_lags() == 0) return human_count(facts.total_lag());
+  return fmt::format("at least {} (unknown for {})", human_count(facts.total_lag()),
+                     counted(facts.unknown_lags(), "unavailable partition"));
+}
+
+std::string group_text(const GroupFacts& facts, const DescribeGroupOptions& options, bool color) {
   Facts head;
   head.add("Group", facts.name);
   head.add("Type", facts.type);
@@ -266,8 +282,13 @@ std::string group_text(const GroupFacts& facts, bool members, bool color) {
   if (!facts.assignor.empty()) head.add("Assignor", facts.assignor);
   if (facts.coordinator) head.add("Coordinator", fmt::format("broker {}", *facts.coordinator));
   head.add("Members", human_count(static_cast<std::int64_t>(facts.members.size())));
-  head.add("Total lag", human_count(facts.total_lag()));
-  Table table = members ? member_table(facts) : partition_table(facts);
+  head.add("Total lag", total_lag_text(facts));
+  Table table = options.members ? member_table(facts) : partition_table(facts);
+  if (!options.wide) {
+    table.remove_column("GROUP");
+    table.remove_column("CONSUMER-ID");
+    if (!options.members) table.remove_column("HOST");
+  }
   return head.draw(color) + (table.empty() ? "" : "\n" + table.draw(color));
 }
 
@@ -277,12 +298,12 @@ void describe_groups(const DescribeGroupOptions& options, Context& context) {
   Json json = Json::array();
   std::string text;
   for (const std::string& name : options.names) {
-    GroupFacts facts = gather(context.cluster(), name);
+    GroupFacts facts = gather(context, name);
     if (context.json()) {
       json.push_back(group_json(facts));
     } else {
       if (!text.empty()) text += '\n';
-      text += group_text(facts, options.members, context.color());
+      text += group_text(facts, options, context.color());
     }
   }
   if (context.json()) return context.print_json(json);

@@ -11,6 +11,7 @@ namespace cli {
 struct DescribeGroupOptions {
   std::vector<std::string> names;
   bool members = false;
+  bool wide = false;
 };
 
 void describe_groups(const DescribeGroupOptions& options, Context& context);

@@ -1,4 +1,4 @@
-#include "cli/command/group_seek.h"
+#include "cli/command/groups/group_seek.h"
 
 #include <fmt/format.h>
 
@@ -7,6 +7,7 @@
 
 #include "cli/client/group_offsets.h"
 #include "cli/client/offsets.h"
+#include "cli/command/topics/topic_lookup.h"
 #include "cli/text/offset_spec.h"
 #include "cli/text/quantity.h"
 #include "cli/text/table.h"
@@ -24,31 +25,21 @@ OffsetSpec parse_target(const std::string& text) {
   const auto spec = parse_offset_spec(text, Context::now());
   using enum OffsetSpec::Kind;
   if (!spec || spec->kind == kStored || spec->kind == kUntil) {
-    throw usage_failure(fmt::format("--to {}: not a place in a log", text),
-                        "one of beginning, end, N, -N (that many before the end), s@TIME");
+    throw usage_failure(
+        fmt::format("--to {} is neither an offset nor a time", text),
+        "use beginning, end, an offset, -N (N before the end), a date, or an age such as 2h");
   }
   return *spec;
 }
 
-// Splits TOPIC:PARTITION; a topic's name has no colon.
-std::pair<std::string, std::optional<std::int32_t>> parse_place(const std::string& text) {
-  const std::size_t colon = text.find(':');
-  if (colon == std::string::npos) return {text, std::nullopt};
-  const auto number = parse_integer(std::string_view(text).substr(colon + 1));
-  if (!number || *number < 0 || *number > INT32_MAX) {
-    throw usage_failure(fmt::format("--topic {}: not TOPIC:PARTITION", text));
-  }
-  return {text.substr(0, colon), static_cast<std::int32_t>(*number)};
-}
-
 // Which partitions are to move, by topic.
 std::map<std::string, std::vector<std::int32_t>> choose(
-    Cluster& cluster, const SeekGroupOptions& options,
+    Context& context, const SeekGroupOptions& options,
     const std::map<TopicPartition, CommittedOffset>& committed) {
   std::map<std::string, std::vector<std::int32_t>> chosen;
   for (const std::string& text : options.topics) {
-    const auto [name, only] = parse_place(text);
-    const auto count = static_cast<std::int32_t>(cluster.topic(name).partitions.size());
+    const auto [name, only] = parse_topic_partition(text);
+    const auto count = static_cast<std::int32_t>(find_topic(context, name).partitions.size());
     if (only && *only >= count) {
       throw Failure(fmt::format("topic {} has no partition {}", name, *only));
     }
@@ -61,49 +52,29 @@ std::map<std::string, std::vector<std::int32_t>> choose(
   return chosen;
 }
 
-std::vector<std::int64_t> ask_for(Cluster& cluster, const TopicInfo& topic,
-                                  const std::vector<std::int32_t>& partitions,
-                                  std::int64_t timestamp, std::int64_t otherwise) {
-  std::vector<OffsetQuery> queries;
-  for (std::int32_t partition : partitions) queries.push_back({partition, timestamp});
-  std::vector<std::int64_t> offsets;
-  for (const auto& offset : list_offsets(cluster, topic, queries, false)) {
-    offsets.push_back(offset.value_or(otherwise));
-  }
-  return offsets;
+// Within the log, as Kafka's tool has it.
+std::int64_t shifted(const ResolvedOffset& log, std::int64_t from, std::int64_t by) {
+  return from + std::clamp(by, log.log_start - from, log.high_watermark - from);
 }
 
-// Where `spec` is in each of the partitions; never outside of the log.
-std::vector<std::int64_t> places(Cluster& cluster, const TopicInfo& topic,
-                                 const std::vector<std::int32_t>& partitions,
-                                 const OffsetSpec& spec) {
-  const auto starts = ask_for(cluster, topic, partitions, kEarliest, 0);
-  const auto ends = ask_for(cluster, topic, partitions, kLatest, 0);
-  std::vector<std::int64_t> found = starts;
-  using enum OffsetSpec::Kind;
-  if (spec.kind == kTimestamp) {
-    found = ask_for(cluster, topic, partitions, spec.value, INT64_MAX);
-  }
-  for (std::size_t i = 0; i < found.size(); ++i) {
-    if (spec.kind == kEnd) found[i] = ends[i];
-    if (spec.kind == kAbsolute) found[i] = spec.value;
-    if (spec.kind == kFromEnd) found[i] = ends[i] - spec.value;
-    found[i] = std::max(starts[i], std::min(found[i], ends[i]));
-  }
-  return found;
-}
-
-Moves plan(Cluster& cluster, const SeekGroupOptions& options, const OffsetSpec& spec) {
+Moves plan(Context& context, const SeekGroupOptions& options, const OffsetSpec& spec) {
+  Cluster& cluster = context.cluster();
   const auto committed = fetch_committed(cluster, options.group, true);
   Moves moves;
-  for (const auto& [name, partitions] : choose(cluster, options, committed)) {
-    const auto to = places(cluster, cluster.topic(name), partitions, spec);
+  for (const auto& [name, partitions] : choose(context, options, committed)) {
+    const auto found = resolve_offsets(cluster, cluster.topic(name), partitions, spec);
     for (std::size_t i = 0; i < partitions.size(); ++i) {
       const TopicPartition where{name, partitions[i]};
-      const auto held = committed.find(where);
-      moves[where] = {
-          .from = held == committed.end() ? std::nullopt : std::optional(held->second.offset),
-          .to = to[i]};
+      Move& move = moves[where] = {.to = found[i].offset};
+      if (const auto held = committed.find(where); held != committed.end())
+        move.from = held->second.offset;
+      if (!options.shift_by) continue;
+      if (!move.from) {
+        throw Failure(fmt::format("group {} has no committed offset to shift in partition {}-{}",
+                                  options.group, name, partitions[i]),
+                      "use --to, or select partitions with --topic TOPIC:PARTITION");
+      }
+      move.to = shifted(found[i], *move.from, *options.shift_by);
     }
   }
   return moves;
@@ -116,7 +87,7 @@ void commit(Cluster& cluster, const std::string& group, const Moves& moves) {
     auto trouble = commit_offsets(cluster, {.group = group, .member_id = ""}, offsets, until);
     if (!trouble) return true;
     if (trouble->code == wire::ErrorCode::kUnknownMemberId) {
-      trouble->hint = "the group has members: stop its consumers first";
+      trouble->hint = "the group has active members; stop its consumers first";
     }
     return std::unexpected(std::move(*trouble));
   });
@@ -124,13 +95,26 @@ void commit(Cluster& cluster, const std::string& group, const Moves& moves) {
 
 }  // namespace
 
+// A topic's name has no colon.
+std::pair<std::string, std::optional<std::int32_t>> parse_topic_partition(const std::string& text) {
+  const std::size_t colon = text.find(':');
+  if (colon == std::string::npos) return {text, std::nullopt};
+  const auto number = parse_integer(std::string_view(text).substr(colon + 1));
+  if (!number || *number < 0 || *number > INT32_MAX) {
+    throw usage_failure(fmt::format("--topic {} is not of the form TOPIC:PARTITION", text));
+  }
+  return {text.substr(0, colon), static_cast<std::int32_t>(*number)};
+}
+
 void seek_group(const SeekGroupOptions& options, Context& context) {
-  const OffsetSpec spec = parse_target(options.to);
+  if (options.to.empty() && !options.shift_by)
+    throw usage_failure("group seek needs either --to or --shift-by");
+  const OffsetSpec spec = options.shift_by ? OffsetSpec() : parse_target(options.to);
   Cluster& cluster = context.cluster();
-  const Moves moves = plan(cluster, options, spec);
+  const Moves moves = plan(context, options, spec);
   if (moves.empty()) {
     throw Failure(fmt::format("group {} has committed nothing", options.group),
-                  "name topics with --topic");
+                  "name its topics with --topic");
   }
   if (options.execute) commit(cluster, options.group, moves);
   Table table({{"TOPIC"}, {"PARTITION", true}, {"CURRENT-OFFSET", true}, {"NEW-OFFSET", true}});
@@ -149,7 +133,8 @@ void seek_group(const SeekGroupOptions& options, Context& context) {
                                {"partitions", std::move(partitions)}});
   }
   context.print(table.draw(context.color()));
-  if (!options.execute) context.remark("nothing was changed: --execute does it");
+  if (!options.execute)
+    context.remark("this was a dry run; add --execute to commit the new offsets");
 }
 
 }  // namespace cli
