@@ -4,8 +4,8 @@
 
 #include <charconv>
 
-#include "common/config/properties.h"
-#include "common/config/text_file.h"
+#include "common/config/load/properties.h"
+#include "common/config/load/text_file.h"
 
 namespace cli {
 

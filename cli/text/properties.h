@@ -1,4 +1,5 @@
-// Files of key=value, as Java's and librdkafka's clients have them, with [sections]. Pure.
+// Reads and writes files of key=value, as Java's and librdkafka's clients have them, with
+// [sections]. This code is pure.
 #pragma once
 
 #include <expected>
@@ -9,11 +10,12 @@
 namespace cli {
 
 using Properties = std::map<std::string, std::string, std::less<>>;
-using Sections = std::map<std::string, Properties, std::less<>>;  // "": before the first
+// The section "" has the keys before the first title.
+using Sections = std::map<std::string, Properties, std::less<>>;
 
-// The error names a line, never what is in it.
+// The error names a line, but never its content.
 std::expected<Sections, std::string> parse_properties(std::string_view text);
-// A value as Java reads it back.
+// Escapes a value so that Java reads it back unchanged.
 std::string as_property(std::string_view value);
 
 }  // namespace cli

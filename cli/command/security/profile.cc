@@ -1,20 +1,24 @@
-#include "cli/command/profile.h"
+#include "cli/command/security/profile.h"
 
 #include <fmt/format.h>
 #include <openssl/evp.h>
 #include <unistd.h>
 
 #include <CLI/CLI.hpp>
+#include <filesystem>
 #include <nlohmann/json.hpp>
 
 #include "cli/command/context.h"
+#include "cli/command/leaf.h"
 #include "cli/command/suggest.h"
 #include "cli/text/quantity.h"
 #include "cli/text/table.h"
 #include "common/auth/jaas.h"
+#include "common/base/text.h"
 #include "common/config/def.h"
+#include "common/config/load/text_file.h"
 #include "common/host/secret_file.h"
-#include "common/host/tls_context.h"
+#include "common/host/tls/tls_context.h"
 
 namespace cli {
 namespace {
@@ -38,16 +42,39 @@ constexpr std::pair<std::string_view, std::string Tls::*> kTlsKeys[] = {
     {"ssl.truststore.location", &Tls::truststore},
     {"ssl.truststore.password", &Tls::truststore_password}};
 
-// Keys for other clients are passed over in a file, but none that is about security.
+// The files of Java clients have these keys. They are for brokers, or tune what has no counterpart
+// here, so nothing is less secure without them.
+bool has_no_effect(std::string_view key) {
+  constexpr std::string_view kStarts[] = {"sasl.enabled.mechanisms",
+                                          "sasl.kerberos.",
+                                          "sasl.login.connect.timeout.ms",
+                                          "sasl.login.read.timeout.ms",
+                                          "sasl.login.refresh.",
+                                          "sasl.login.retry.",
+                                          "sasl.mechanism.controller.protocol",
+                                          "sasl.mechanism.inter.broker.protocol",
+                                          "ssl.client.auth",
+                                          "ssl.keymanager.algorithm",
+                                          "ssl.principal.mapping.rules",
+                                          "ssl.provider",
+                                          "ssl.secure.random.implementation",
+                                          "ssl.trustmanager.algorithm"};
+  return std::ranges::any_of(kStarts, [&](std::string_view each) {
+    return each.ends_with('.') ? key.starts_with(each) : key == each;
+  });
+}
+
+// A file may have keys for other clients. They are ignored, unless they concern security.
 void check_key(const std::string& key, const std::string& where) {
   std::vector<std::string> known{
       "bootstrap.servers",   "moldau.controllers", "moldau.node.tls.location",
       "security.protocol",   "sasl.mechanism",     "sasl.mechanisms",
       "sasl.username",       "sasl.password",      "sasl.password.file",
       "sasl.token.file",     "sasl.jaas.config",   "ssl.keystore.type",
-      "ssl.truststore.type", "ssl.protocol",       "ssl.enabled.protocols"};
+      "ssl.truststore.type", "ssl.protocol",       "ssl.enabled.protocols",
+      "ssl.cipher.suites"};
   for (const auto& each : kTlsKeys) known.emplace_back(each.first);
-  if (std::ranges::count(known, key) > 0) return;
+  if (std::ranges::count(known, key) > 0 || has_no_effect(key)) return;
   const auto near = nearest(key, known);
   if (!near && where != "-X" && !key.starts_with("ssl.") && !key.starts_with("sasl.")) return;
   throw usage_failure(fmt::format("{}: unknown key {}", where, key.substr(0, key.find(' '))),
@@ -76,47 +103,42 @@ std::string value_in(const Properties& profile, std::string_view key,
   return at == profile.end() ? otherwise : at->second;
 }
 
-std::string in_capitals(std::string text) {
-  for (char& each : text) each = static_cast<char>(std::toupper(static_cast<unsigned char>(each)));
-  return text;
-}
-
-// A login goes over TLS unless it is said otherwise.
+// Authentication uses TLS unless security.protocol says otherwise.
 std::string protocol_in(const Properties& profile) {
   const auto has = [&](std::string_view start) {
     return std::ranges::any_of(profile,
                                [&](const auto& each) { return each.first.starts_with(start); });
   };
-  return in_capitals(value_in(profile, "security.protocol",
-                              has("sasl.")  ? "SASL_SSL"
-                              : has("ssl.") ? "SSL"
-                                            : "PLAINTEXT"));
+  return base::to_upper(value_in(profile, "security.protocol",
+                                 has("sasl.")  ? "SASL_SSL"
+                                 : has("ssl.") ? "SSL"
+                                               : "PLAINTEXT"));
 }
 
-std::string login_part(const Properties& profile, const std::string& part) {
+std::string sasl_value(const Properties& profile, const std::string& part) {
   const auto jaas = auth::parse_jaas(value_in(profile, "sasl.jaas.config", "Module required;"));
   if (!jaas)
-    throw usage_failure("sasl.jaas.config cannot be read",
+    throw usage_failure("sasl.jaas.config cannot be parsed",
                         R"(its form is: Module required username="..." password="...";)");
   return value_in(profile, "sasl." + part, value_in(*jaas, part));
 }
 
-void read_login(const Properties& profile, bool may_ask, Security& to) {
+void read_sasl(const Properties& profile, bool may_ask, Security& to) {
   to.token_file = value_in(profile, "sasl.token.file");
   const std::string mechanism =
       value_in(profile, "sasl.mechanism", to.token_file.empty() ? "SCRAM-SHA-512" : "OAUTHBEARER");
-  to.mechanism = auth::mechanism_named(in_capitals(mechanism));
+  to.mechanism = auth::mechanism_named(base::to_upper(mechanism));
   if (!to.mechanism)
     throw usage_failure("sasl.mechanism " + mechanism + " is not known",
-                        "it is SCRAM-SHA-512, SCRAM-SHA-256, PLAIN or OAUTHBEARER");
+                        "use SCRAM-SHA-512, SCRAM-SHA-256, PLAIN or OAUTHBEARER");
   if (to.mechanism == auth::Mechanism::kOauthBearer) {
     if (to.token_file.empty()) throw usage_failure("OAUTHBEARER needs sasl.token.file");
     return;
   }
-  to.user = login_part(profile, "username");
+  to.user = sasl_value(profile, "username");
   if (to.user.empty()) throw usage_failure(mechanism + " needs sasl.username");
   const char* given = std::getenv("MOLDAU_PASSWORD");
-  to.password = given != nullptr && *given != '\0' ? given : login_part(profile, "password");
+  to.password = given != nullptr && *given != '\0' ? given : sasl_value(profile, "password");
   if (profile.contains("sasl.password.file")) {
     const auto read = host::read_secret(value_in(profile, "sasl.password.file"));
     if (!read) throw usage_failure("sasl.password.file: " + read.error());
@@ -126,7 +148,7 @@ void read_login(const Properties& profile, bool may_ask, Security& to) {
     to.password = ask_secret("Password of " + to.user + ": ").value_or("");
   if (to.password.empty())
     throw usage_failure("the password of " + to.user + " is missing",
-                        "give -X sasl.password.file=FILE, or MOLDAU_PASSWORD");
+                        "pass -X sasl.password.file=FILE, or set MOLDAU_PASSWORD");
 }
 
 void list_profiles(Context& context) {
@@ -136,14 +158,15 @@ void list_profiles(Context& context) {
        access(profiles_file().c_str(), F_OK) == 0 ? read_sections(profiles_file()) : Sections()) {
     if (title.empty()) continue;
     const std::vector row{title, value_in(profile, "bootstrap.servers"), protocol_in(profile),
-                          login_part(profile, "username")};
+                          sasl_value(profile, "username")};
     table.add(row);
     all.push_back(
         {{"profile", row[0]}, {"brokers", row[1]}, {"protocol", row[2]}, {"user", row[3]}});
   }
   if (context.json()) return context.print_json(all);
   if (table.empty())
-    return context.remark("no profiles in " + profiles_file() + ": see `moldau profile --help`");
+    return context.remark("there are no profiles in " + profiles_file() +
+                          "; `moldau profile create` creates one");
   context.print(table.draw(context.color()));
 }
 
@@ -155,6 +178,85 @@ void put_setting(Properties& to, const std::string& key, const std::string& valu
     }
   }
   to[key == "sasl.mechanisms" ? "sasl.mechanism" : key] = value;
+}
+
+struct NewProfile {
+  std::string name;
+  std::string brokers;
+  std::string from;
+  std::vector<std::string> sets;
+};
+
+// Paths become absolute, because the profile is used from any directory.
+Properties settings_of(const NewProfile& wanted) {
+  Properties settings = load_profile(
+      wanted.from.empty() ? "" : std::filesystem::absolute(wanted.from).string(), wanted.sets);
+  if (!wanted.brokers.empty()) settings["bootstrap.servers"] = wanted.brokers;
+  if (!settings.contains("bootstrap.servers"))
+    throw usage_failure("the profile has no bootstrap servers", "add -b HOST:PORT");
+  if (const auto addresses = parse_addresses(settings["bootstrap.servers"]); !addresses)
+    throw usage_failure("bootstrap.servers: " + addresses.error());
+  for (auto& [key, value] : settings) {
+    if (value.empty() || (!key.ends_with(".location") && !key.ends_with(".file"))) continue;
+    value = std::filesystem::absolute(value).lexically_normal().string();
+  }
+  return settings;
+}
+
+// Appends a section, so that the comments and the order of the file stay.
+void create_profile(const NewProfile& wanted, Context& context) {
+  const auto is_plain = [](unsigned char c) {
+    return std::isalnum(c) != 0 || c == '-' || c == '_';
+  };
+  if (wanted.name.empty() || !std::ranges::all_of(wanted.name, is_plain))
+    throw usage_failure("a profile name consists of letters, digits, '-' and '_'");
+  const Properties settings = settings_of(wanted);
+  std::error_code error;
+  std::filesystem::create_directories(std::filesystem::path(profiles_file()).parent_path(), error);
+  const std::filesystem::path path =
+      std::filesystem::weakly_canonical(profiles_file(), error);  // It may be a symbolic link.
+  if (error) throw Failure("cannot write " + profiles_file() + ": " + error.message());
+  std::string text;
+  if (access(path.c_str(), F_OK) == 0) {
+    if (read_sections(path).contains(wanted.name))
+      throw Failure("profile " + wanted.name + " already exists", "edit it in " + profiles_file());
+    const auto before = host::read_small_file(path);
+    if (!before) throw Failure(before.error());
+    text = config::decoded_text(*before) + "\n";
+  }
+  text += "[" + wanted.name + "]\n";
+  for (const auto& [key, value] : settings) {
+    text += key + "=";
+    for (const char c : as_property(value))
+      text += c == '\n' ? "\\n" : c == '\r' ? "\\r" : std::string(1, c);
+    text += '\n';
+  }
+  if (auto back = parse_properties(text); !back || (*back)[wanted.name] != settings)
+    throw Failure("the settings cannot be stored as properties",
+                  "write the profile into " + profiles_file() + " with an editor");
+  if (const auto written = host::write_secret(path, text); !written) throw Failure(written.error());
+  if (context.json()) return context.print_json({{"profile", wanted.name}, {"created", true}});
+  context.print(
+      fmt::format("created profile {0} in {1}; use it with --profile {0} or MOLDAU_PROFILE={0}\n",
+                  wanted.name, profiles_file()));
+}
+
+void add_create_profile(CLI::App& profile, Context& context) {
+  auto wanted = std::make_shared<NewProfile>();
+  CLI::App* command =
+      profile.add_subcommand("create", "Save a cluster's address and credentials under a name");
+  command->add_option("NAME", wanted->name, "The name of the profile")->required();
+  command->add_option("-b,--brokers", wanted->brokers, "The bootstrap servers, separated by commas")
+      ->type_name("HOST:PORT,...");
+  command->add_option("--from", wanted->from, "Copy the settings of this client properties file")
+      ->type_name("FILE");
+  add_repeatable(*command, "-X", wanted->sets, "A setting other than a secret", "KEY=VALUE")
+      ->allow_extra_args(false);
+  context.add_json_option(*command);
+  command->footer(
+      "Example: moldau profile create prod -b kafka.example:9092 -X ssl.ca.location=ca.crt -X "
+      "sasl.username=alice");
+  command->callback([wanted, &context] { create_profile(*wanted, context); });
 }
 
 }  // namespace
@@ -184,11 +286,11 @@ Properties load_profile(const std::string& profile, const std::vector<std::strin
     check_key(key, "-X");
     if (key.ends_with(".password") || key == "sasl.jaas.config" || key == "ssl.key.pem" ||
         key == "ssl.keystore.key") {
-      throw usage_failure("-X " + key + ": everybody can see a command line",
+      throw usage_failure("-X " + key + " is refused, because other users can see a command line",
                           "put it into a profile, or use sasl.password.file or MOLDAU_PASSWORD");
     }
     if (key == "sasl.username" &&
-        pair->second != login_part(all, "username")) {  // the password is another's
+        pair->second != sasl_value(all, "username")) {  // The password belongs to another user.
       all.erase("sasl.password");
       all.erase("sasl.jaas.config");
     }
@@ -203,17 +305,18 @@ Security security_of(const Properties& profile, bool may_ask) {
   if (protocol != "PLAINTEXT" && protocol != "SSL" && protocol != "SASL_PLAINTEXT" &&
       protocol != "SASL_SSL") {
     throw usage_failure("security.protocol " + protocol + " is not known",
-                        "it is PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL");
+                        "use PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL");
   }
   if (protocol.ends_with("SSL")) {
-    Tls tls{.protocols = config::split_list(value_in(profile, "ssl.enabled.protocols"))};
+    Tls tls{.protocols = config::split_list(value_in(profile, "ssl.enabled.protocols")),
+            .cipher_suites = config::split_list(value_in(profile, "ssl.cipher.suites"))};
     for (const auto& [key, member] : kTlsKeys) tls.*member = value_in(profile, key, tls.*member);
     if (tls.endpoint_identification == "none") tls.endpoint_identification.clear();
     const auto made = host::TlsContext::make(std::move(tls), host::TlsContext::Side::kClient);
     if (!made) throw usage_failure(made.error());
     security.tls = *made;
   }
-  if (protocol.starts_with("SASL")) read_login(profile, may_ask, security);
+  if (protocol.starts_with("SASL")) read_sasl(profile, may_ask, security);
   return security;
 }
 
@@ -226,9 +329,10 @@ std::optional<std::string> ask_secret(const std::string& question) {
 }
 
 void add_profile_commands(CLI::App& root, Context& context) {
-  CLI::App* profile = root.add_subcommand("profile", "Clusters and how to get into them");
+  CLI::App* profile =
+      root.add_subcommand("profile", "Save and list the addresses and credentials of clusters");
   profile->require_subcommand(1);
-  profile->footer("Write them into " + profiles_file() + R"(, and choose one with --profile:
+  profile->footer("Profiles are stored in " + profiles_file() + R"(. Select one with --profile:
 
   [prod]
   bootstrap.servers=kafka.example:9092
@@ -238,9 +342,10 @@ void add_profile_commands(CLI::App& root, Context& context) {
   sasl.username=alice
 
 The password comes from sasl.password.file, MOLDAU_PASSWORD, sasl.password or the terminal.
-A token: sasl.token.file. A certificate: ssl.keystore.location (PEM, PKCS12 or a folder).
---profile also takes a file of properties for Java's clients or librdkafka.)");
-  CLI::App* list = profile->add_subcommand("list", "Show the profiles, without their secrets");
+For OAuth, set sasl.token.file. For mutual TLS, set ssl.keystore.location (PEM, PKCS12, JKS or a directory).
+--profile also takes the properties file of a Java or librdkafka client.)");
+  add_create_profile(*profile, context);
+  CLI::App* list = profile->add_subcommand("list", "List the profiles, without their secrets");
   context.add_json_option(*list);
   list->callback([&context] { list_profiles(context); });
 }

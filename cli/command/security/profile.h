@@ -1,5 +1,5 @@
-// Profiles: where a cluster is and how to get in, under the keys of Java's and librdkafka's
-// clients. All throw Failure.
+// A profile has a cluster's address and the credentials for it, under the keys of the Java and
+// librdkafka clients. All functions throw Failure.
 #pragma once
 
 #include <string>
@@ -10,11 +10,12 @@
 
 namespace cli {
 
-// `profile`: a name in the file of profiles, a file of its own, or empty. `sets` are those of -X.
+// `profile` is a name in the file of profiles, the path of a properties file, or empty. `sets` are
+// the values of -X.
 Properties load_profile(const std::string& profile, const std::vector<std::string>& sets);
 // Asks on the terminal for a password that is needed and not there, if `may_ask`.
 Security security_of(const Properties& profile, bool may_ask);
-// Without showing it. Nothing where there is no terminal.
+// Reads a secret from the terminal without echo. Returns nothing if there is no terminal.
 std::optional<std::string> ask_secret(const std::string& question);
 
 }  // namespace cli
