@@ -5,9 +5,10 @@
 #include <nlohmann/json.hpp>
 
 #include "cli/command/leaf.h"
-#include "cli/command/profile.h"
 #include "cli/command/refusals.h"
+#include "cli/command/security/profile.h"
 #include "cli/text/table.h"
+#include "common/auth/shared_password.h"
 #include "common/host/entropy.h"
 #include "common/host/secret_file.h"
 #include "common/wire/msg/alter_user_scram_credentials_request.h"
@@ -27,12 +28,12 @@ struct UserOptions {
   bool yes = false;
 };
 
-// Their mechanisms, by name.
+// Returns the SCRAM mechanisms of each user.
 std::map<std::string, std::vector<auth::Mechanism>> all_users(Context& context) {
-  const auto told = context.cluster().call<wire::DescribeUserScramCredentialsResponse>(
+  const auto response = context.cluster().call<wire::DescribeUserScramCredentialsResponse>(
       Target::any(), wire::DescribeUserScramCredentialsRequest(), whole_refusal("users"));
   std::map<std::string, std::vector<auth::Mechanism>> users;
-  for (const auto& user : told.results) {
+  for (const auto& user : response.results) {
     for (const auto& each : user.credential_infos)
       users[user.user].push_back(static_cast<auth::Mechanism>(each.mechanism));
   }
@@ -55,7 +56,8 @@ void list_users(const UserOptions&, Context& context) {
     all.push_back({{"user", user}, {"mechanisms", names}});
   }
   if (context.json()) return context.print_json(all);
-  if (table.empty()) return context.remark("no users: `moldau user create NAME` makes one");
+  if (table.empty())
+    return context.remark("there are no users; `moldau user create NAME` creates one");
   context.print(table.draw(context.color()));
 }
 
@@ -64,35 +66,39 @@ std::string new_password(const UserOptions& options) {
     const bool is_piped = options.password_file.empty() || options.password_file == "-";
     const auto read = host::read_secret(is_piped ? "/dev/stdin" : options.password_file);
     if (!read)
-      throw usage_failure("the password: " + read.error(), "pipe it in, or give --password-file");
+      throw usage_failure("the password cannot be read: " + read.error(),
+                          "pass it on the standard input, or with --password-file");
     return *read;
   }
   std::string password = ask_secret("New password of " + options.name + ": ").value_or("");
   if (password.empty()) throw usage_failure("no password was given");
-  if (ask_secret("Once more: ") != password) throw usage_failure("the two passwords differ");
+  if (ask_secret("Repeat the password: ") != password)
+    throw usage_failure("the two passwords differ");
   return password;
 }
 
 void set_password(const UserOptions& options, Context& context, bool is_new) {
   if (all_users(context).contains(options.name) == is_new) {
     throw Failure(
-        fmt::format("user {} {}", options.name, is_new ? "exists already" : "does not exist"),
+        fmt::format("user {} {}", options.name, is_new ? "already exists" : "does not exist"),
         is_new ? "`moldau user password` changes the password" : "see `moldau user list`");
   }
   const std::string password = new_password(options);
   const auto bytes = [](const std::string& text) {
     return base::Bytes(base::as_bytes(text).begin(), base::as_bytes(text).end());
   };
+  // The order matters, because the first change revokes the old password for both mechanisms.
   for (const auto mechanism : {auth::Mechanism::kScramSha512, auth::Mechanism::kScramSha256}) {
-    const auth::Credential credential{mechanism, options.iterations,
-                                      auth::word_from(host::system_secret())};
+    const auth::Credential credential{
+        mechanism, options.iterations,
+        auth::as_own_salt(auth::base36_digest(host::system_secret()))};
     alter_user(context, options.name,
                {.upsertions = {{options.name, std::to_underlying(mechanism), options.iterations,
                                 bytes(credential.salt), bytes(credential.salted(password))}}});
   }
   if (context.json()) return context.print_json({{"user", options.name}, {"created", is_new}});
-  context.print(
-      fmt::format("{} user {}\n", is_new ? "created" : "changed the password of", options.name));
+  context.print(fmt::format("{} user {}\n", is_new ? "created" : "changed the password of",
+                            escape_control(options.name)));
 }
 
 void delete_user(const UserOptions& options, Context& context) {
@@ -100,39 +106,50 @@ void delete_user(const UserOptions& options, Context& context) {
   if (mechanisms.empty())
     throw Failure(fmt::format("user {} does not exist", options.name), "see `moldau user list`");
   context.confirm(options.yes, fmt::format("Delete user {}?", options.name),
-                  "not deleting user " + options.name);
+                  "deleting user " + options.name + " needs confirmation");
   for (const auth::Mechanism each : mechanisms)
     alter_user(context, options.name, {.deletions = {{options.name, std::to_underlying(each)}}});
   if (context.json()) return context.print_json({{"user", options.name}, {"deleted", true}});
-  context.print(fmt::format("deleted user {}\n", options.name));
-  context.remark(
-      fmt::format("open connections keep their rights until: moldau acl remove {}", options.name));
+  context.print(fmt::format("deleted user {}\n", escape_control(options.name)));
+  context.remark(fmt::format(
+      "note: open connections keep their permissions until you run `moldau acl remove {}`",
+      options.name));
 }
 
 }  // namespace
 
+std::vector<std::string> user_names(Context& context) {
+  std::vector<std::string> names;
+  for (const auto& each : all_users(context)) names.push_back(each.first);
+  return names;
+}
+
 void add_user_commands(CLI::App& root, Context& context) {
-  CLI::App* user = root.add_subcommand("user", "Who can log in with a password");
+  CLI::App* user =
+      root.add_subcommand("user", "Manage the users that authenticate with a password");
   user->require_subcommand(1);
   auto options = std::make_shared<UserOptions>();
-  add_leaf(*user, context, "list", "Show the users", options, list_users);
+  add_leaf(*user, context, "list", "List the users", options, list_users);
   for (const bool is_new : {true, false}) {
     CLI::App* command = add_leaf(
         *user, context, is_new ? "create" : "password",
-        is_new ? "Make a user, for SCRAM and PLAIN" : "Change a user's password", options,
+        is_new ? "Create a user for SASL/SCRAM and SASL/PLAIN" : "Change a user's password",
+        options,
         [is_new](const UserOptions& given, Context& in) { set_password(given, in, is_new); });
     command->add_option("NAME", options->name, "The user")->required();
     command
         ->add_option("--password-file", options->password_file,
-                     "Read the password from here, not from the standard input")
+                     "Read the password from this file instead of the standard input")
         ->type_name("FILE");
-    command->add_option("--iterations", options->iterations, "Rounds of hashing (default 4096)")
+    command
+        ->add_option("--iterations", options->iterations,
+                     "The SCRAM iteration count (default 4096)")
         ->check(CLI::Range(auth::kIterationsMin, auth::kIterationsMax));
   }
   CLI::App* command =
-      add_leaf(*user, context, "delete", "Delete a user's password", options, delete_user);
+      add_leaf(*user, context, "delete", "Delete a user's credentials", options, delete_user);
   command->add_option("NAME", options->name, "The user")->required();
-  command->add_flag("-y,--yes", options->yes, "Do not ask");
+  command->add_flag("-y,--yes", options->yes, "Do not ask for confirmation");
 }
 
 }  // namespace cli
