@@ -3,38 +3,22 @@
 
 #include "cli/client/admin.h"
 #include "cli/command/admin_options.h"
-#include "cli/command/broker_drain.h"
-#include "cli/command/cluster_facts.h"
+#include "cli/command/cluster/broker_drain.h"
+#include "cli/command/cluster/cluster_facts.h"
 #include "cli/command/leaf.h"
 #include "cli/text/quantity.h"
 #include "cli/text/table.h"
-#include "proto/methods.h"
 
 namespace cli {
 namespace {
-
-constexpr std::chrono::milliseconds kPatience{3000};
 
 struct ListOptions {
   WatchOptions watch;
 };
 
-// What only the controller knows. Another Kafka does without.
-void add_draining(Context& context, ClusterFacts& facts) {
-  auto health = context.admin().try_call<proto::ClusterHealthReply>(
-      proto::methods::kClusterHealth, proto::ClusterHealthRequest(), "cluster", kPatience);
-  if (!health) return;
-  for (const auto& finding : health->findings()) {
-    auto broker = facts.brokers.find(finding.broker_id());
-    if (broker == facts.brokers.end()) continue;
-    if (finding.kind() == proto::FINDING_KIND_BROKER_DRAINING) broker->second.draining = true;
-    if (finding.kind() == proto::FINDING_KIND_BROKER_FENCED) broker->second.fenced = true;
-  }
-}
-
 View look(Context& context) {
   ClusterFacts facts = gather_facts(context.cluster());
-  add_draining(context, facts);
+  add_draining(context.admin(), facts);
   Table table({{"BROKER", true},
                {"ADDRESS"},
                {"RACK"},
@@ -67,45 +51,51 @@ void list_brokers(const ListOptions& options, Context& context) {
 
 template <class Options>
 void add_id(CLI::App& command, Options& options) {
-  command.add_option("BROKER", options.id, "Its id")->required()->check(CLI::NonNegativeNumber);
+  command.add_option("BROKER", options.id, "The ID of the broker")
+      ->required()
+      ->check(CLI::NonNegativeNumber);
 }
 
 }  // namespace
 
 void add_broker_commands(CLI::App& root, Context& context) {
-  CLI::App* broker = root.add_subcommand("broker", "List brokers, take them out of service");
+  CLI::App* broker = root.add_subcommand("broker", "List, drain and remove brokers");
   broker->require_subcommand(1);
 
   auto list = std::make_shared<ListOptions>();
   CLI::App* command =
-      add_leaf(*broker, context, "list", "List the brokers and what they hold", list, list_brokers);
+      add_leaf(*broker, context, "list",
+               "List the brokers with their state, leaders, replicas and size", list, list_brokers);
   add_admin_options(*command, context);
   add_watch_option(*command, list->watch);
 
   auto drain = std::make_shared<DrainOptions>();
-  command = add_leaf(*broker, context, "drain", "Move everything away from a broker, and wait",
-                     drain, drain_broker);
+  command =
+      add_leaf(*broker, context, "drain",
+               "Move all replicas off a broker, and wait until that is done", drain, drain_broker);
   add_id(*command, *drain);
-  command->add_flag("--no-wait", drain->no_wait, "Only begin; the same command watches it later");
+  command->add_flag("--no-wait", drain->no_wait,
+                    "Start the drain and return; repeat the command to see its progress");
   add_admin_options(*command, context);
 
   auto resume = std::make_shared<BrokerOptions>();
-  command = add_leaf(*broker, context, "resume", "End a drain: the broker serves again", resume,
-                     resume_broker);
+  command =
+      add_leaf(*broker, context, "resume",
+               "Stop draining a broker, so that it takes replicas again", resume, resume_broker);
   add_id(*command, *resume);
   add_admin_options(*command, context);
 
   auto remove = std::make_shared<BrokerOptions>();
-  command = add_leaf(*broker, context, "remove", "Forget a broker that is drained and stopped",
+  command = add_leaf(*broker, context, "remove", "Unregister a broker that is drained and stopped",
                      remove, remove_broker);
   add_id(*command, *remove);
-  command->add_flag("-y,--yes", remove->yes, "Do not ask");
+  command->add_flag("-y,--yes", remove->yes, "Do not ask for confirmation");
   add_admin_options(*command, context);
 
   auto may = std::make_shared<BrokerOptions>();
   command = add_leaf(*broker, context, "may-restart",
-                     "Say whether a broker may be away for a while without harm; exit code 0 or 1",
-                     may, may_restart_broker);
+                     "Check that a broker can be restarted safely; exit with status 1 if not", may,
+                     may_restart_broker);
   add_id(*command, *may);
   add_admin_options(*command, context);
 }

@@ -1,13 +1,17 @@
-#include "cli/command/broker_drain.h"
+#include "cli/command/cluster/broker_drain.h"
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <map>
+#include <tuple>
+
 #include "cli/client/admin.h"
 #include "cli/client/interrupt.h"
-#include "cli/command/cluster_facts.h"
-#include "cli/command/copying.h"
-#include "cli/command/partition_move.h"
+#include "cli/command/cluster/cluster_facts.h"
+#include "cli/command/cluster/copying.h"
 #include "cli/command/progress.h"
+#include "cli/command/topics/partition_move.h"
 #include "cli/text/table.h"
 #include "cli/text/wrap.h"
 #include "proto/methods.h"
@@ -27,7 +31,7 @@ proto::DrainBrokerReply ask(Context& context, std::int32_t id) {
 }
 
 std::string note_of(const proto::DrainBrokerReply& reply) {
-  std::string note = fmt::format("{} on the move", reply.moving());
+  std::string note = fmt::format("{} being reassigned", reply.moving());
   for (const std::string& obstacle : reply.obstacles())
     note += "; " + obstacle.substr(0, obstacle.find(':'));
   return note;
@@ -76,6 +80,33 @@ proto::DrainBrokerReply watch(Context& context, std::int32_t id, proto::DrainBro
   return reply;
 }
 
+// One paragraph for each reason, with its partitions. Those that would be offline come first.
+std::string restart_reasons_text(const proto::MayRestartReply& reply) {
+  constexpr std::size_t kNamesMax = 12;
+  constexpr int kReasonsMax = 100;  // that the controller returns
+  std::map<std::pair<bool, std::string>, std::vector<std::string>> by_reason;
+  for (const auto& each : reply.reasons()) {
+    by_reason[{!each.message().contains("offline"), each.message()}].push_back(
+        fmt::format("{}-{}", each.topic(), each.partition()));
+  }
+  std::string text;
+  for (auto& [reason, names] : by_reason) {
+    const std::size_t count = names.size();
+    // An application's topics matter more to the reader than the internal ones.
+    std::ranges::sort(names, {}, [](const std::string& name) {
+      return std::tuple(name.starts_with("__"), name.substr(0, name.rfind('-')), name.size(), name);
+    });
+    names.resize(std::min(count, kNamesMax));
+    text += fmt::format("  {}{}: {}\n", reply.reasons_size() >= kReasonsMax ? "at least " : "",
+                        counted(static_cast<std::int64_t>(count), "partition"),
+                        escape_control(reason.second));
+    text += wrap(escape_control(joined(names)) +
+                     (count > kNamesMax ? fmt::format(" and {} more", count - kNamesMax) : ""),
+                 96, "    ");
+  }
+  return text;
+}
+
 }  // namespace
 
 void drain_broker(const DrainOptions& options, Context& context) {
@@ -96,10 +127,10 @@ void drain_broker(const DrainOptions& options, Context& context) {
                                      copying.empty() ? "" : "; ", copying));
   }
   context.print(
-      fmt::format("{} is drained: nothing is on it, and nothing new comes\n", title(options.id)));
+      fmt::format("{} is drained: it has no replicas and takes no new ones\n", title(options.id)));
   context.remark(
-      fmt::format("hint: back with `moldau broker resume {0}`; for good: stop it, then `moldau "
-                  "broker remove {0}`",
+      fmt::format("hint: to use it again, run `moldau broker resume {0}`; to remove it, stop it "
+                  "and run `moldau broker remove {0}`",
                   options.id));
 }
 
@@ -109,14 +140,14 @@ void resume_broker(const BrokerOptions& options, Context& context) {
   context.admin().call<proto::ResumeBrokerReply>(proto::methods::kResumeBroker, request,
                                                  title(options.id));
   if (context.json()) return context.print_json({{"broker", options.id}, {"draining", false}});
-  context.print(
-      fmt::format("{} is in service; what has moved away stays where it is\n", title(options.id)));
-  context.remark("hint: `moldau balance start` gives it its share");
+  context.print(fmt::format("{} takes replicas again; those that were moved stay where they are\n",
+                            title(options.id)));
+  context.remark("hint: `moldau balance start` moves replicas back to it");
 }
 
 void remove_broker(const BrokerOptions& options, Context& context) {
-  context.confirm(options.yes, fmt::format("Forget {} for good?", title(options.id)),
-                  fmt::format("not removing {}", title(options.id)));
+  context.confirm(options.yes, fmt::format("Unregister {} permanently?", title(options.id)),
+                  fmt::format("removing {} needs confirmation", title(options.id)));
   proto::UnregisterBrokerRequest request;
   request.set_broker_id(options.id);
   context.admin().call<proto::UnregisterBrokerReply>(proto::methods::kUnregisterBroker, request,
@@ -132,16 +163,16 @@ void may_restart_broker(const BrokerOptions& options, Context& context) {
                                                                   request, title(options.id));
   context.end_with(static_cast<int>(reply.yes() ? Exit::kOk : Exit::kFailure));
   Json reasons = Json::array();
-  std::string text = fmt::format("{} {} be restarted now\n", title(options.id),
-                                 reply.yes() ? "may" : "should NOT");
   for (const auto& reason : reply.reasons()) {
-    const std::string where = fmt::format("{}-{}", reason.topic(), reason.partition());
     reasons.push_back({{"topic", reason.topic()},
                        {"partition", reason.partition()},
                        {"message", reason.message()}});
-    text += fmt::format("  {}: {}\n", escape_control(where), reason.message());
   }
-  if (!context.json()) return context.print(text);
+  if (!context.json()) {
+    return context.print(fmt::format("{} {} be restarted now\n{}", title(options.id),
+                                     reply.yes() ? "may" : "should NOT",
+                                     restart_reasons_text(reply)));
+  }
   context.print_json({{"broker", options.id}, {"may_restart", reply.yes()}, {"reasons", reasons}});
 }
 

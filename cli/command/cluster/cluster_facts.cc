@@ -1,8 +1,10 @@
-#include "cli/command/cluster_facts.h"
+#include "cli/command/cluster/cluster_facts.h"
 
-#include "cli/command/topic_describe.h"
+#include "cli/client/admin.h"
+#include "cli/command/topics/topic_describe.h"
 #include "common/wire/msg/describe_cluster_request.h"
 #include "common/wire/msg/describe_cluster_response.h"
+#include "proto/methods.h"
 
 namespace cli {
 namespace {
@@ -50,15 +52,7 @@ void add_fenced(Cluster& cluster, ClusterFacts& facts) {
   }
 }
 
-}  // namespace
-
-std::string BrokerFacts::state() const {
-  if (fenced) return draining ? "fenced, draining" : "fenced";
-  return draining ? "draining" : "up";
-}
-
-ClusterFacts gather_facts(Cluster& cluster) {
-  auto metadata = cluster.metadata(std::nullopt);
+ClusterFacts facts_of_brokers(Cluster& cluster, const wire::MetadataResponse& metadata) {
   ClusterFacts facts;
   facts.id = metadata.cluster_id.value_or("");
   facts.controller = metadata.controller_id;
@@ -67,6 +61,36 @@ ClusterFacts gather_facts(Cluster& cluster) {
         .id = broker.node_id, .host = broker.host, .port = broker.port, .rack = broker.rack};
   }
   add_fenced(cluster, facts);
+  return facts;
+}
+
+}  // namespace
+
+std::map<std::int32_t, BrokerFacts> registered_brokers(Cluster& cluster) {
+  return facts_of_brokers(cluster, cluster.metadata(std::vector<std::string>())).brokers;
+}
+
+void add_draining(Admin& admin, ClusterFacts& facts) {
+  constexpr std::chrono::milliseconds kTimeout{3000};
+  auto health = admin.try_call<proto::ClusterHealthReply>(
+      proto::methods::kClusterHealth, proto::ClusterHealthRequest(), "cluster", kTimeout);
+  if (!health) return;
+  for (const auto& finding : health->findings()) {
+    auto broker = facts.brokers.find(finding.broker_id());
+    if (broker == facts.brokers.end()) continue;
+    if (finding.kind() == proto::FINDING_KIND_BROKER_DRAINING) broker->second.draining = true;
+    if (finding.kind() == proto::FINDING_KIND_BROKER_FENCED) broker->second.fenced = true;
+  }
+}
+
+std::string BrokerFacts::state() const {
+  if (fenced) return draining ? "fenced, draining" : "fenced";
+  return draining ? "draining" : "up";
+}
+
+ClusterFacts gather_facts(Cluster& cluster) {
+  auto metadata = cluster.metadata(std::nullopt);
+  ClusterFacts facts = facts_of_brokers(cluster, metadata);
   count_partitions(metadata, facts);
   for (auto& [id, broker] : facts.brokers) {
     if (broker.fenced) continue;

@@ -10,6 +10,8 @@
 
 namespace cli {
 
+class Admin;
+
 struct BrokerFacts {
   std::int32_t id = 0;
   std::string host;
@@ -38,5 +40,9 @@ struct ClusterFacts {
 
 // Asks one broker for the cluster, and each that is up for its sizes. Throws Failure.
 ClusterFacts gather_facts(Cluster& cluster);
+// Only the brokers' addresses, and whether they are fenced. Throws Failure.
+std::map<std::int32_t, BrokerFacts> registered_brokers(Cluster& cluster);
+// Adds what only the controller knows. Another Kafka does without.
+void add_draining(Admin& admin, ClusterFacts& facts);
 
 }  // namespace cli

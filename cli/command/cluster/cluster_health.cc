@@ -1,10 +1,11 @@
-#include "cli/command/cluster_health.h"
+#include "cli/command/cluster/cluster_health.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 
 #include "cli/client/admin.h"
+#include "cli/command/missing_permission.h"
 #include "cli/text/table.h"
 #include "cli/text/wrap.h"
 #include "proto/methods.h"
@@ -66,6 +67,12 @@ std::string kind_of(proto::FindingKind kind) {
       return "directory-full";
     case proto::FINDING_KIND_RELOCATING:
       return "coordinators-moving";
+    case proto::FINDING_KIND_COORDINATOR_FAILED:
+      return "coordinator-failed";
+    case proto::FINDING_KIND_REPLICA_DIVERGED:
+      return "replica-diverged";
+    case proto::FINDING_KIND_STRAY_REPLICAS:
+      return "stray-replicas";
     default:
       return "other";
   }
@@ -73,15 +80,18 @@ std::string kind_of(proto::FindingKind kind) {
 
 bool is_bad(proto::FindingKind kind) {
   return kind != proto::FINDING_KIND_BROKER_DRAINING && kind != proto::FINDING_KIND_REASSIGNING &&
-         kind != proto::FINDING_KIND_LEADER_NOT_PREFERRED;
+         kind != proto::FINDING_KIND_LEADER_NOT_PREFERRED &&
+         kind != proto::FINDING_KIND_STRAY_REPLICAS;
 }
 
 // None of them loses records.
 std::string command_for(const Finding& finding) {
+  if (finding.kind == "stray-replicas") return "";  // the broker deletes them by itself
   const std::map<std::string_view, const char*> by_kind{
       {"offline", "partition list --offline"},
       {"under-min-isr", "partition list --under-replicated"},
       {"under-replicated", "partition list --under-replicated"},
+      {"replica-diverged", "partition list --under-replicated"},
       {"moving", "balance status"},
       {"broker-draining", "balance status"},
       {"leader-not-preferred", "partition elect"},
@@ -100,7 +110,9 @@ void take(const proto::ClusterHealthReply& reply, Health& health) {
   health.brokers = reply.brokers();
   health.brokers_live = reply.brokers_live();
   health.partitions = reply.partitions();
-  for (const auto& told : reply.findings()) {
+  auto all = reply.findings();
+  all.MergeFrom(reply.notices());
+  for (const auto& told : all) {
     Finding finding{.kind = kind_of(told.kind()),
                     .bad = is_bad(told.kind()),
                     .message = told.message(),
@@ -118,11 +130,12 @@ void take(const proto::DescribeQuorumReply& quorum, Health& health) {
   for (const auto& each : quorum.observers()) {
     if (each.host().empty() || (each.last_contact_ms() >= 0 && each.last_contact_ms() <= kSilentMs))
       continue;
-    health.add({.kind = "controller-not-joining",
-                .message = fmt::format("Controller {} is to join, but nobody answers at {}:{}. "
-                                       "Start it there, or give it up:",
-                                       each.id(), each.host(), each.port()),
-                .command = fmt::format("quorum remove {}", each.id())});
+    health.add(
+        {.kind = "controller-not-joining",
+         .message = fmt::format(
+             "Controller {} was added, but does not answer at {}:{}. Start it there, or remove it:",
+             each.id(), each.host(), each.port()),
+         .command = fmt::format("quorum remove {}", each.id())});
   }
   health.controllers = quorum.voters_size();
   health.controllers_live = 0;
@@ -134,23 +147,28 @@ void take(const proto::DescribeQuorumReply& quorum, Health& health) {
       continue;
     }
     const std::string since = voter.last_contact_ms() < 0
-                                  ? "since this leader was elected"
+                                  ? "since the current leader was elected"
                                   : fmt::format("for {} s", (voter.last_contact_ms() + 500) / 1000);
-    health.add({.kind = "controller-away",
-                .message = fmt::format("Controller {} has not been heard of {}. Start it, or look "
-                                       "at its disk and its network: without a majority of the "
-                                       "controllers nothing can be changed.",
-                                       voter.id(), since)});
+    health.add(
+        {.kind = "controller-away",
+         .message = fmt::format(
+             "Controller {} has not answered {}. Start it, or check its disk and its network. "
+             "Without a majority of the controllers, the metadata cannot be changed.",
+             voter.id(), since)});
   }
 }
 
 // No controller answers: what a broker still knows.
-void take_metadata(Context& context, const Trouble& trouble, Health& health) {
+void take_metadata(Context& context, const ClientError& error, Health& health) {
+  // Without a leader, the error has the state of each controller.
+  const std::size_t states = error.what.find(kNoControllerLeads);
+  const std::string why = states == std::string::npos
+                              ? "The controllers do not answer: " + error.what
+                              : "N" + error.what.substr(states + 1);
   health.add({.kind = "no-controller",
-              .message = fmt::format("No controller leads at present: {}. Topics cannot be "
-                                     "changed and no leader can be elected until a majority of "
-                                     "the controllers runs.",
-                                     trouble.what)});
+              .message = why +
+                         ". Topics cannot be changed and partition leaders cannot be elected until "
+                         "a majority of the controllers is running. Start those that are down."});
   const auto metadata = context.cluster().metadata(std::nullopt);
   Finding offline{.kind = "offline", .count = 0};
   Finding under{.kind = "under-replicated", .count = 0};
@@ -166,10 +184,11 @@ void take_metadata(Context& context, const Trouble& trouble, Health& health) {
           fmt::format("{}-{}", topic.name.value_or("?"), partition.partition_index));
     }
   }
-  offline.message = fmt::format("{} had no leader when a controller was last heard of.",
+  offline.message = fmt::format("{} had no leader when the broker last heard from a controller.",
                                 counted(offline.count, "partition"));
-  under.message = fmt::format("{} had replicas out of sync when a controller was last heard of.",
-                              counted(under.count, "partition"));
+  under.message =
+      fmt::format("{} had replicas out of sync when the broker last heard from a controller.",
+                  counted(under.count, "partition"));
   for (Finding* each : {&offline, &under}) {
     if (each->count > 0) health.add(std::move(*each));
   }
@@ -181,8 +200,9 @@ Health examine(Context& context) {
   auto told = admin.try_call<proto::ClusterHealthReply>(
       proto::methods::kClusterHealth, proto::ClusterHealthRequest(), "cluster", kPatience);
   if (!told) {
-    // Nobody at all answers: that is a failure of the command, like everywhere.
-    if (told.error().code == wire::ErrorCode::kNone) {
+    name_missing_permission(told.error(), "checking the cluster's health", "Describe");
+    // Nobody answers, or this user may not ask: that says nothing about the cluster's health.
+    if (told.error().code == wire::ErrorCode::kNone || !told.error().retriable) {
       throw Failure(told.error().what, told.error().hint);
     }
     take_metadata(context, told.error(), health);
@@ -212,6 +232,13 @@ std::string named(const Finding& finding) {
   return text;
 }
 
+// The kinds are fixed for programs. Those that are not the usual term are shown with it.
+std::string heading_of(const Finding& finding) {
+  if (finding.kind == "broker-away") return "broker-away (down or fenced)";
+  if (finding.kind == "controller-away") return "controller-away (down)";
+  return finding.kind == "moving" ? "moving (reassignment in progress)" : finding.kind;
+}
+
 std::string health_text(const Health& health, bool color, const std::string& where) {
   std::string text =
       fmt::format("{}: {}, {}, {}\n", bold(health.healthy ? "healthy" : "NOT healthy", color),
@@ -220,10 +247,11 @@ std::string health_text(const Health& health, bool color, const std::string& whe
                   health.partitions ? counted(*health.partitions, "partition")
                                     : std::string("partitions unknown"));
   for (const Finding& finding : health.findings) {
-    text += fmt::format("\n{}\n", bold(finding.kind, color && finding.bad));
+    text += fmt::format("\n{}\n", bold(heading_of(finding), color && finding.bad));
     text += wrap(escape_control(finding.message), kWidth, "  ");
     if (!finding.partitions.empty()) text += wrap(escape_control(named(finding)), kWidth, "  ");
-    text += "    " + command_for(finding) + where + "\n";
+    if (const std::string command = command_for(finding); !command.empty())
+      text += "    " + command + where + "\n";
   }
   return text;
 }
