@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 
 #include "cli/client/interrupt.h"
+#include "cli/command/cluster/quit_key.h"
+#include "cli/command/output.h"
 
 namespace cli {
 namespace {
@@ -14,7 +16,8 @@ View look_or_tell(const std::function<View()>& look) {
   try {
     return look();
   } catch (const Failure& failure) {
-    return {.text = fmt::format("error: {}\n", failure.message()),
+    return {.text = fmt::format("error: {}\n", failure.message()) +
+                    (failure.hint().empty() ? "" : "hint: " + failure.hint() + "\n"),
             .json = {{"error", failure.message()}}};
   }
 }
@@ -26,7 +29,8 @@ void add_admin_options(CLI::App& command, Context& context) {
 }
 
 void add_watch_option(CLI::App& command, WatchOptions& options) {
-  command.add_flag("-w,--watch", options.watch, "Look again every second, until Ctrl-C");
+  command.add_flag("-w,--watch", options.watch,
+                   "Refresh every second, until q or Ctrl-C is pressed");
 }
 
 void show(Context& context, const WatchOptions& options, const std::function<View()>& look) {
@@ -35,18 +39,21 @@ void show(Context& context, const WatchOptions& options, const std::function<Vie
     if (context.json()) return context.print_json(view.json);
     return context.print(view.text);
   }
+  context.cluster();  // may ask for a password, which needs the terminal as it is
   catch_interrupts();
+  const QuitKey quit;
   while (!interrupted()) {
     const View view = look_or_tell(look);
     if (context.json()) {
       context.print(view.json.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n");
     } else if (context.stdout_is_terminal()) {
-      context.print(fmt::format("{}{}", kClear, view.text));
+      print_unescaped(kClear);
+      context.print(view.text);
     } else {
       context.print(view.text + "\n");
     }
     context.flush();
-    pause_for(kEvery);
+    if (quit.pressed_within(kEvery)) return;
   }
 }
 

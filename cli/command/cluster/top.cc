@@ -1,14 +1,21 @@
 // moldau top.
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <cmath>
+#include <map>
 #include <nlohmann/json.hpp>
+#include <utility>
 
 #include "cli/client/interrupt.h"
 #include "cli/command/admin_options.h"
+#include "cli/command/cluster/cluster_facts.h"
+#include "cli/command/cluster/top_rates.h"
 #include "cli/command/leaf.h"
 #include "cli/command/progress.h"
 #include "cli/text/quantity.h"
 #include "cli/text/table.h"
+#include "common/base/text.h"
 #include "common/wire/msg/describe_log_dirs_request.h"
 #include "common/wire/msg/describe_log_dirs_response.h"
 #include "common/wire/msg/moldau_admin_request.h"
@@ -19,25 +26,19 @@
 namespace cli {
 namespace {
 
-constexpr std::chrono::milliseconds kBrokerPatience{2000};
+constexpr std::chrono::milliseconds kBrokerTimeout{2000};
 
 struct TopOptions {
+  bool all = false;
   bool once = false;
   std::size_t rows = 10;
 };
 
-// Bytes in, bytes out, and records or requests; by the first cells of their row.
-using Flows = std::map<std::vector<std::string>, std::array<double, 3>>;
-
 struct Sample {
-  struct Disk {
-    std::int64_t logs = 0;
-    std::int64_t free = 0;
-  };
   Deadline::Clock::time_point at = Deadline::Clock::now();
-  Flows topics;
-  Flows clients;
-  std::map<std::string, Disk> disks;
+  TrafficByRow topics;
+  TrafficByRow clients;
+  std::map<std::string, DiskUsage> disks;
 
   double seconds_since(const Sample& other) const {
     return std::chrono::duration<double>(at - other.at).count();
@@ -45,25 +46,28 @@ struct Sample {
 };
 
 Try<Sample> sample_of(Cluster& cluster, std::int32_t broker) {
-  const Deadline until = Deadline::in(kBrokerPatience);
+  const Deadline until = Deadline::in(kBrokerTimeout);
   const auto connection = cluster.connect(Target::broker_id(broker), until);
   if (!connection) return std::unexpected(connection.error());
   wire::MoldauAdminRequest request;
   request.method = proto::methods::kTraffic;
-  const auto told = Cluster::exchange<wire::MoldauAdminResponse>(**connection, request, until);
-  if (!told) return std::unexpected(told.error());
+  const auto response = Cluster::exchange<wire::MoldauAdminResponse>(**connection, request, until);
+  if (!response) return std::unexpected(response.error());
   proto::TrafficReply traffic;
-  if (told->body.error_code != wire::ErrorCode::kNone ||
-      !traffic.ParseFromString(std::string(base::as_text(told->body.payload))))
-    return std::unexpected(
-        refusal(fmt::format("broker {}", broker), told->body.error_code, told->body.error_message));
+  if (response->body.error_code != wire::ErrorCode::kNone ||
+      !traffic.ParseFromString(std::string(base::as_text(response->body.payload))))
+    return std::unexpected(refusal(fmt::format("broker {}", broker), response->body.error_code,
+                                   response->body.error_message));
   Sample out;
   for (const auto& each : traffic.topics())
-    out.topics[{each.name()}] = {double(each.bytes_in()), double(each.bytes_out()),
-                                 double(each.records_in())};
+    out.topics[{each.name()}] = {.bytes_in = double(each.bytes_in()),
+                                 .bytes_out = double(each.bytes_out()),
+                                 .operations = double(each.records_in())};
   for (const auto& each : traffic.clients())
     out.clients[{each.client_id(), each.user(), each.host()}] = {
-        double(each.bytes_in()), double(each.bytes_out()), double(each.requests())};
+        .bytes_in = double(each.bytes_in()),
+        .bytes_out = double(each.bytes_out()),
+        .operations = double(each.requests())};
   wire::DescribeLogDirsRequest all;
   all.topics.reset();
   const auto directories =
@@ -71,25 +75,13 @@ Try<Sample> sample_of(Cluster& cluster, std::int32_t broker) {
   if (!directories) return std::unexpected(directories.error());
   for (const auto& each : directories->body.results) {
     if (each.usable_bytes < 0) continue;
-    Sample::Disk& disk = out.disks[each.log_dir] = {0, each.usable_bytes};
+    DiskUsage disk{.free_bytes = each.usable_bytes};
     for (const auto& topic : each.topics) {
-      for (const auto& partition : topic.partitions) disk.logs += partition.partition_size;
+      for (const auto& partition : topic.partitions) disk.log_bytes += partition.partition_size;
     }
+    out.disks[each.log_dir] = disk;
   }
   return out;
-}
-
-// Returns their sum.
-std::array<double, 3> add_rates(const Flows& now, Flows before, double seconds, Flows& rates) {
-  std::array<double, 3> sum{};
-  for (const auto& [who, counts] : now) {
-    for (std::size_t i = 0; i < sum.size(); ++i) {
-      const double rate = std::max(0.0, counts[i] - before[who][i]) / seconds;
-      rates[who][i] += rate;
-      sum[i] += rate;
-    }
-  }
-  return sum;
 }
 
 std::string per_second(double bytes) { return human_bytes(std::llround(bytes)) + "/s"; }
@@ -98,31 +90,35 @@ class Top {
  public:
   Top(const TopOptions& options, Context& context) : options_(options), context_(context) {}
 
-  View look() {
-    View view{"", {{"brokers", Json::array()}, {"troubles", Json::array()}}};
+  View refresh() {
+    View view{"",
+              {{"brokers", Json::array()}, {"down", Json::array()}, {"troubles", Json::array()}}};
     Table brokers({{"BROKER"},
+                   {"STATE"},
                    {"IN", true},
                    {"OUT", true},
-                   {"LOGS", true},
+                   {"SIZE", true},
                    {"FREE", true},
-                   {"FULL IN", true}});
-    Flows topics;
-    Flows clients;
-    auto all = context_.cluster().metadata(std::vector<std::string>()).brokers;
-    std::ranges::sort(all, {}, [](const auto& each) { return each.node_id; });
-    for (const auto& each : all) {
-      const auto now = sample_of(context_.cluster(), each.node_id);
+                   {"FULL-IN", true}});
+    TrafficByRow topics;
+    TrafficByRow clients;
+    for (const auto& [id, broker] : registered_brokers(context_.cluster())) {
+      const Try<Sample> now =
+          broker.fenced ? Try<Sample>(std::unexpect,
+                                      ClientError{fmt::format("broker {} is down or fenced", id)})
+                        : sample_of(context_.cluster(), id);
       if (!now) {
-        view.text += escape_control(now.error().what) + "\n";
-        view.json["troubles"].push_back(now.error().what);
+        add_failed(id, now.error(), brokers, view);
         continue;
       }
-      const Sample before = std::exchange(last_[each.node_id], *now);
-      if (first_.try_emplace(each.node_id, *now).second) continue;
+      const Sample before = std::exchange(last_[id], *now);
+      if (first_.try_emplace(id, *now).second) {
+        brokers.add({std::to_string(id), "up", "-", "-", "-", "-", "-"});
+        continue;
+      }
       add_rates(now->clients, before.clients, now->seconds_since(before), clients);
-      add_broker(each.node_id,
-                 add_rates(now->topics, before.topics, now->seconds_since(before), topics), brokers,
-                 view);
+      add_broker(id, add_rates(now->topics, before.topics, now->seconds_since(before), topics),
+                 brokers, view);
     }
     context_.end_with(static_cast<int>(view.text.empty() ? Exit::kOk : Exit::kFailure));
     view.text += brokers.draw(context_.color());
@@ -132,55 +128,70 @@ class Top {
   }
 
  private:
-  void add_broker(std::int32_t id, const std::array<double, 3>& rates, Table& table, View& view) {
-    Sample::Disk all{0, last_[id].disks.empty() ? 0 : INT64_MAX};
+  static void add_failed(std::int32_t id, const ClientError& error, Table& table, View& view) {
+    if (error.code == wire::ErrorCode::kClusterAuthorizationFailed)
+      throw Failure(error.what, error.hint);
+    const bool is_down = error.code == wire::ErrorCode::kNone;
+    table.add({std::to_string(id), is_down ? "down" : "error", "-", "-", "-", "-", "-"});
+    view.text += escape_control(error.what) + "\n";
+    view.json["troubles"].push_back(error.what);
+    if (is_down) view.json["down"].push_back(id);
+  }
+
+  void add_broker(std::int32_t id, const Traffic& rates, Table& table, View& view) {
+    const Sample& last = last_[id];
+    Sample& first = first_[id];
+    DiskUsage all{.free_bytes = last.disks.empty() ? 0 : INT64_MAX};
     double days = INFINITY;
-    for (const auto& [path, disk] : last_[id].disks) {
-      all = {all.logs + disk.logs, std::min(all.free, disk.free)};
-      const auto grown =
-          double(disk.logs - first_[id].disks.try_emplace(path, disk).first->second.logs);
-      if (grown > 0)
-        days = std::min(days,
-                        double(disk.free) / grown * last_[id].seconds_since(first_[id]) / 86'400);
+    for (const auto& [path, disk] : last.disks) {
+      all.log_bytes += disk.log_bytes;
+      all.free_bytes = std::min(all.free_bytes, disk.free_bytes);
+      first.disks.try_emplace(path, disk);
+      days = std::min(days, days_until_full(disk, first.disks.at(path), last.seconds_since(first)));
     }
     const std::string full =
         days > 3650 ? "-"
         : days >= 2 ? counted(std::llround(days), "day")
                     : human_duration(std::chrono::seconds(std::llround(days * 86'400)));
-    table.add({std::to_string(id), per_second(rates[0]), per_second(rates[1]),
-               human_bytes(all.logs), human_bytes(all.free), full});
+    table.add({std::to_string(id), "up", per_second(rates.bytes_in), per_second(rates.bytes_out),
+               human_bytes(all.log_bytes), human_bytes(all.free_bytes), full});
     view.json["brokers"].push_back({{"broker", id},
-                                    {"bytes_in_per_second", rates[0]},
-                                    {"bytes_out_per_second", rates[1]},
-                                    {"bytes", all.logs},
-                                    {"free_bytes", all.free},
+                                    {"bytes_in_per_second", rates.bytes_in},
+                                    {"bytes_out_per_second", rates.bytes_out},
+                                    {"bytes", all.log_bytes},
+                                    {"free_bytes", all.free_bytes},
                                     {"days_until_full", days}});
   }
 
   void add_busiest(const std::vector<std::string>& names, const std::string& counted_thing,
-                   const Flows& rates, View& view) const {
+                   const TrafficByRow& rates, View& view) const {
     std::vector<Table::Column> columns(names.begin(), names.end());
     columns.insert(columns.end(), {{"in", true}, {"out", true}, {counted_thing, true}});
-    for (Table::Column& each : columns)
-      std::ranges::transform(each.title, each.title.begin(),
-                             [](char c) { return static_cast<char>(std::toupper(c)); });
-    std::multimap<double, const Flows::value_type*> by_bytes;
-    for (const auto& each : rates) by_bytes.emplace(-each.second[0] - each.second[1], &each);
+    for (Table::Column& each : columns) each.title = base::to_upper(each.title);
+    std::multimap<double, const TrafficByRow::value_type*> by_bytes;
+    for (const auto& each : rates)
+      by_bytes.emplace(-each.second.bytes_in - each.second.bytes_out, &each);
     Table table(columns);
     Json& json = view.json[names.front() + "s"] = Json::array();
+    std::size_t shown = 0;
     for (const auto& [bytes, each] : by_bytes) {
-      if (json.size() == options_.rows) break;
       auto [cells, rate] = std::pair(each->first, each->second);
-      Json& row = json.emplace_back();
-      for (std::size_t i = 0; i < names.size(); ++i) row[names[i]] = cells[i];
-      row.update({{"bytes_in_per_second", rate[0]},
-                  {"bytes_out_per_second", rate[1]},
-                  {counted_thing + "_per_second", rate[2]}});
-      cells.insert(cells.end(), {per_second(rate[0]), per_second(rate[1]),
-                                 human_count(std::llround(rate[2])) + "/s"});
+      if (json.size() < options_.rows) {
+        Json& row = json.emplace_back();
+        for (std::size_t i = 0; i < names.size(); ++i) row[names[i]] = cells[i];
+        row.update({{"bytes_in_per_second", rate.bytes_in},
+                    {"bytes_out_per_second", rate.bytes_out},
+                    {counted_thing + "_per_second", rate.operations}});
+      }
+      const bool is_hidden =
+          bytes == 0 || (names.front() == "client" && is_internal_client(cells[0]));
+      if ((is_hidden && !options_.all) || shown++ >= options_.rows) continue;
+      cells.insert(cells.end(), {per_second(rate.bytes_in), per_second(rate.bytes_out),
+                                 human_count(std::llround(rate.operations)) + "/s"});
       table.add(cells);
     }
-    view.text += "\n" + table.draw(context_.color());
+    view.text += "\n" + (table.empty() ? "No " + names.front() + " is active.\n"
+                                       : table.draw(context_.color()));
   }
 
   const TopOptions& options_;
@@ -190,25 +201,27 @@ class Top {
 };
 
 void show_top(const TopOptions& options, Context& context) {
+  context.set_client_id(kTopClientId);
   Top top(options, context);
-  top.look();
+  top.refresh();
   pause_for(std::chrono::milliseconds(1000));
   show(context, {.watch = !options.once && context.stdout_is_terminal()},
-       [&] { return top.look(); });
+       [&] { return top.refresh(); });
 }
 
 }  // namespace
 
 void add_top_command(CLI::App& root, Context& context) {
   auto options = std::make_shared<TopOptions>();
-  CLI::App* top =
-      add_leaf(root, context, "top", "Watch the busiest topics and clients, and the disks", options,
-               show_top);
-  top->add_flag("--once", options->once, "Look at one second and end, as it does in a pipe");
-  top->add_option("-n,--rows", options->rows, "Of topics and of clients (default 10)")
+  CLI::App* top = add_leaf(root, context, "top",
+                           "Watch the brokers, their disks, and the busiest topics and clients",
+                           options, show_top);
+  top->add_flag("--once", options->once, "Measure for one second and exit; the default in a pipe");
+  top->add_flag("-a,--all", options->all, "Include idle topics, and idle and internal clients");
+  top->add_option("-n,--rows", options->rows, "Show this many topics and clients (default 10)")
       ->type_name("N");
   top->footer(
-      "FULL IN goes by how the logs have grown since top began. It does not foresee retention.");
+      "Press q to quit. FULL-IN extrapolates the growth since top started, and ignores retention.");
 }
 
 }  // namespace cli
