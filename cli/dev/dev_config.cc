@@ -23,7 +23,7 @@ std::expected<config::BrokerConfig, std::string> load_dev_config(const DevOption
   unless_given("node.id", "1");
   const config::BrokerLayers layers{.given = &*given};
   if (const DevSecurity security(layers.value("moldau.data.dir").value_or("."));
-      options.secure || security.was_locked()) {
+      options.secure || security.was_secured()) {
     security.add_settings(base::NodeRole::kBroker,
                           config::number<std::int32_t>(given->at("node.id").value), *given);
   }
@@ -56,9 +56,10 @@ std::expected<config::GivenValues, std::string> load_cluster_config(const DevOpt
        {"advertised.listeners", "controller.quorum.voters", "inter.broker.listener.name", "log.dir",
         "log.dirs", "moldau.data.dir", "moldau.grpc.listen", "moldau.http.listen", "node.id"}) {
     if (!given || !given->contains(key)) continue;
-    std::fprintf(stderr,
-                 "note: %s: %s is passed over: each node gets its own, by --data-dir and --port\n",
-                 given->at(key).origin.c_str(), key);
+    std::fprintf(
+        stderr,
+        "note: %s: %s is ignored: each node gets its own value from --data-dir and --port\n",
+        given->at(key).origin.c_str(), key);
   }
   return given;
 }

@@ -1,7 +1,7 @@
 #include "cli/dev/dev_files.h"
 
 #include "cli/dev/dev_texts.h"
-#include "cli/dev/local_authority.h"
+#include "cli/dev/local_ca.h"
 
 namespace cli {
 
@@ -14,24 +14,24 @@ void write_member_files(const DevOptions& options, const DevMembers& members,
   const DevSecurity security(options.data_dir);
   for (const DevMember& member : members) {
     config::GivenValues own = given;
-    if (options.secure || security.was_locked()) {
+    if (options.secure || security.was_secured()) {
       const auto role =
           member.role == DevRole::kBroker ? base::NodeRole::kBroker : base::NodeRole::kController;
       security.add_settings(role, member.id, own);
-      security.make_secrets(role, member.id, own);
+      security.create_secrets(role, member.id, own);
     }
     write_file(config_file(options.data_dir, member),
                config_text(member, members, own, options.data_dir));
   }
 }
 
-DevSecurity::Lines invite_clients(const DevOptions& options, const DevMembers& members,
-                                  config::GivenValues given) {
+DevSecurity::Lines write_client_files(const DevOptions& options, const DevMembers& members,
+                                      config::GivenValues given) {
   const DevSecurity security(options.data_dir);
-  if ((!options.secure && !security.was_locked()) || texts::addresses(members).empty()) return {};
+  if ((!options.secure && !security.was_secured()) || texts::addresses(members).empty()) return {};
   security.add_settings(base::NodeRole::kBroker, 1, given);
-  return security.invite(given, texts::addresses(members),
-                         "127.0.0.1:" + std::to_string(members.front().http));
+  return security.write_client_files(given, texts::addresses(members),
+                                     "127.0.0.1:" + std::to_string(members.front().http));
 }
 
 }  // namespace cli

@@ -1,4 +1,4 @@
-// The files of a dev cluster's members. Throw Failure.
+// Writes the files of a dev cluster's nodes. The functions throw Failure.
 #pragma once
 
 #include "cli/dev/dev_node.h"
@@ -8,11 +8,11 @@
 namespace cli {
 
 std::string config_file(const std::string& directory, const DevMember& member);
-// Their configurations, and in a locked cluster their secrets.
+// Writes the nodes' configurations and, in a secured cluster, their secrets.
 void write_member_files(const DevOptions& options, const DevMembers& members,
                         const config::GivenValues& given);
-// When all are ready: the clients' files of a locked cluster.
-DevSecurity::Lines invite_clients(const DevOptions& options, const DevMembers& members,
-                                  config::GivenValues given);
+// Writes the clients' files of a secured cluster. Call it once all nodes are ready.
+DevSecurity::Lines write_client_files(const DevOptions& options, const DevMembers& members,
+                                      config::GivenValues given);
 
 }  // namespace cli

@@ -3,12 +3,14 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <filesystem>
 
-#include "cli/dev/local_authority.h"
+#include "cli/dev/local_ca.h"
 #include "cli/failure.h"
 #include "cli/text/properties.h"
 #include "common/auth/scram.h"
+#include "common/config/http_tls.h"
 #include "common/host/entropy.h"
 #include "common/host/secret_file.h"
 
@@ -42,13 +44,22 @@ std::string for_jaas(const std::string& text) {
   return as_property(quoted + "\"");
 }
 
+// Returns the arguments with which curl reaches the HTTP port.
+std::string for_curl(const config::GivenValues& given, const std::string& http) {
+  const auto tls = config::http_tls(given);
+  if (!tls) return "http://" + http;
+  const std::string ca = std::filesystem::absolute(tls->keystore + "/ca.crt");
+  return (access(ca.c_str(), R_OK) == 0 ? "--cacert " + for_shell(ca) + " " : "") + "https://" +
+         http;
+}
+
 }  // namespace
 
 DevSecurity::DevSecurity(const std::string& data_dir)
     : secrets_(std::filesystem::absolute(data_dir + "/secrets").lexically_normal()),
       clients_(std::filesystem::absolute(data_dir + "/clients").lexically_normal()) {}
 
-bool DevSecurity::was_locked() const { return access((secrets_ + "/locked").c_str(), F_OK) == 0; }
+bool DevSecurity::was_secured() const { return access((secrets_ + "/locked").c_str(), F_OK) == 0; }
 
 std::string DevSecurity::folder_of(const base::NodeIdentity& node) const {
   return secrets_ + "/" + node.path();
@@ -67,9 +78,9 @@ void DevSecurity::add_settings(base::NodeRole role, std::int32_t id,
   const auto listeners = config::parse_listeners(setting(given, "listeners"),
                                                  setting(given, "listener.security.protocol.map"));
   if (listeners && !listeners->empty() && listeners->front().protocol != "SASL_SSL") {
-    throw Failure(
-        "listeners: with --secure the first one is SASL_SSL, not " + listeners->front().protocol,
-        "the files for clients are made for it", Exit::kBadConfig);
+    throw Failure("listeners: with --secure the first listener must be SASL_SSL, not " +
+                      listeners->front().protocol,
+                  "the generated client configurations use SASL_SSL", Exit::kBadConfig);
   }
   unless_given("ssl.keystore.location", own);
   unless_given("authorizer.class.name", "moldau");
@@ -78,30 +89,32 @@ void DevSecurity::add_settings(base::NodeRole role, std::int32_t id,
       (super_users.empty() ? "User:" : ";User:") + setting(given, "moldau.first.user.name");
 }
 
-void DevSecurity::make_secrets(base::NodeRole role, std::int32_t id,
-                               const config::GivenValues& given) const {
+void DevSecurity::create_secrets(base::NodeRole role, std::int32_t id,
+                                 const config::GivenValues& given) const {
   for (const char* file : {"/admin.password", "/metrics.token"}) {
     if (access((secrets_ + file).c_str(), F_OK) != 0)
-      write_file(secrets_ + file, auth::word_from(host::system_secret()) + "\n");
+      write_file(secrets_ + file, auth::base36_digest(host::system_secret()) + "\n");
   }
   const base::NodeIdentity node{"dev", role, id};
-  LocalOrder order{secrets_ + "/ca",
-                   folder_of(node),
-                   node.path(),
-                   {node.uri(), "localhost", "127.0.0.1", "::1"}};
+  LocalCertificateRequest request{.ca = secrets_ + "/ca",
+                                  .to = folder_of(node),
+                                  .common_name = node.path(),
+                                  .names = {node.uri(), "localhost", "127.0.0.1", "::1"}};
   for (const char* key : {"listeners", "advertised.listeners"}) {
     for (const std::string& each : config::split_list(setting(given, key))) {
       const auto address = config::parse_host_port(each.substr(each.find("://") + 3));
-      if (address && !address->host.empty() && std::ranges::count(order.names, address->host) == 0)
-        order.names.push_back(address->host);
+      if (address && !address->host.empty() &&
+          std::ranges::count(request.names, address->host) == 0)
+        request.names.push_back(address->host);
     }
   }
-  issue_locally(order);
+  issue_locally(request);
 }
 
-DevSecurity::Lines DevSecurity::invite(const config::GivenValues& given, const std::string& brokers,
-                                       const std::string& http) const {
-  make_secrets(base::NodeRole::kOperator, -1, {});
+DevSecurity::Lines DevSecurity::write_client_files(const config::GivenValues& given,
+                                                   const std::string& brokers,
+                                                   const std::string& http) const {
+  create_secrets(base::NodeRole::kOperator, -1, {});
   const std::string ca = clients_ + "/ca.crt";
   const std::string user = setting(given, "moldau.first.user.name");
   const std::string password = secret_in(setting(given, kPasswordKey));
@@ -119,17 +132,25 @@ DevSecurity::Lines DevSecurity::invite(const config::GivenValues& given, const s
   write_file(clients_ + "/librdkafka.properties", librdkafka);
   write_file(clients_ + "/moldau.properties",
              librdkafka + "moldau.node.tls.location=" + folder_of({}) + "\n");
+  // Java needs the key and its certificate in one file.
+  const std::string keystore = clients_ + "/operator.pem";
+  write_file(keystore, secret_in(folder_of({}) + "/tls.key") + "\n" +
+                           secret_in(folder_of({}) + "/tls.crt") + "\n");
+  write_file(clients_ + "/java-controller.properties",
+             fmt::format("security.protocol=SSL\nssl.keystore.type=PEM\nssl.keystore.location={}\n"
+                         "ssl.truststore.type=PEM\nssl.truststore.location={}\n",
+                         as_property(keystore), as_property(ca)));
   write_file(secrets_ + "/locked",
              "While this file is here, `moldau dev` runs as with --secure.\n");
   return {
-      "  export MOLDAU_PROFILE=" + for_shell(clients_ + "/moldau.properties") + "\n",
-      fmt::format(
-          "It is locked: TLS, logins, ACLs. User {} may do everything. With other tools:\n\n"
+      .profile = "  export MOLDAU_PROFILE=" + for_shell(clients_ + "/moldau.properties") + "\n",
+      .others = fmt::format(
+          "TLS, SASL authentication and ACLs are enabled. {} is a super user. For other tools:\n\n"
           "  kcat -F {} -L\n  kafka-topics.sh --bootstrap-server {} --command-config {} --list\n"
-          "  sed 's/^/Authorization: Bearer /' {} | curl -H @- http://{}/metrics\n\n",
+          "  sed 's/^/Authorization: Bearer /' {} | curl -H @- {}/metrics\n\n",
           user, for_shell(clients_ + "/librdkafka.properties"),
           brokers.substr(0, brokers.find(',')), for_shell(clients_ + "/java.properties"),
-          for_shell(setting(given, kTokenKey)), http)};
+          for_shell(setting(given, kTokenKey)), for_curl(given, http))};
 }
 
 }  // namespace cli

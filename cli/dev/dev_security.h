@@ -1,6 +1,6 @@
-// What `moldau dev --secure` adds. In its data directory, secrets/ has the authority, the nodes'
-// certificates, the password of admin and the token for metrics; clients/ has what clients need.
-// What writes throws Failure.
+// Creates the settings and files of `moldau dev --secure`. In the data directory, secrets/ has the
+// CA, the nodes' certificates, the password of admin and the token for metrics, and clients/ has
+// what clients need. The methods that write files throw Failure.
 #pragma once
 
 #include <string>
@@ -13,21 +13,21 @@ namespace cli {
 class DevSecurity {
  public:
   explicit DevSecurity(const std::string& data_dir);
-  // What ran locked once stays so.
-  bool was_locked() const;
+  // Whether the data directory has run with --secure before. It then stays secured.
+  bool was_secured() const;
 
-  // Settings of one node, where they are not given.
+  // Adds the security settings of one node, unless they are given.
   void add_settings(base::NodeRole role, std::int32_t id, config::GivenValues& given) const;
-  // The authority and the password stay; the node's certificate is renewed.
-  void make_secrets(base::NodeRole role, std::int32_t id, const config::GivenValues& given) const;
-  // Writes the clients' files. Returns lines to paste: the first for `moldau`, the second for
-  // others.
+  // Renews the node's certificate. An existing CA, password and token are kept.
+  void create_secrets(base::NodeRole role, std::int32_t id, const config::GivenValues& given) const;
+  // write_client_files() returns these lines for the user to paste: `profile` for `moldau`, and
+  // `others` for other tools.
   struct Lines {
     std::string profile;
     std::string others;
   };
-  Lines invite(const config::GivenValues& given, const std::string& brokers,
-               const std::string& http) const;
+  Lines write_client_files(const config::GivenValues& given, const std::string& brokers,
+                           const std::string& http) const;
 
  private:
   std::string folder_of(const base::NodeIdentity& node) const;

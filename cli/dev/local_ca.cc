@@ -1,4 +1,4 @@
-#include "cli/dev/local_authority.h"
+#include "cli/dev/local_ca.h"
 
 #include <openssl/x509v3.h>
 
@@ -6,16 +6,16 @@
 
 #include "cli/failure.h"
 #include "common/auth/scram.h"
-#include "common/host/authority.h"
 #include "common/host/entropy.h"
 #include "common/host/secret_file.h"
 #include "common/host/system_clock.h"
+#include "common/host/tls/ca.h"
 
 namespace cli {
 namespace {
 
 constexpr base::WallMs kDayMs = 86'400'000;
-constexpr int kAuthorityDays = 3650;
+constexpr int kCaDays = 3650;
 
 bool is_there(const std::string& path) {
   std::error_code ignored;
@@ -48,34 +48,32 @@ bool can_sign(const host::KeyStore& store) {
 }  // namespace
 
 void write_file(const std::string& path, const std::string& text, bool is_public) {
-  std::error_code told_by_the_write;
-  std::filesystem::create_directories(std::filesystem::path(path).parent_path(), told_by_the_write);
+  std::error_code ignored;
+  std::filesystem::create_directories(std::filesystem::path(path).parent_path(), ignored);
   if (const auto written = host::write_secret(path, text, is_public); !written)
     throw Failure(written.error());
 }
 
-void issue_locally(const LocalOrder& order) {
+void issue_locally(const LocalCertificateRequest& request) {
   const base::WallMs now = host::SystemClock().wall_ms();
-  const base::WallMs from = now - kDayMs;  // clocks differ
-  if (!is_there(order.authority + "/tls.crt") && !is_there(order.authority + "/tls.key")) {
-    const std::string name =
-        "Moldau authority " + auth::word_from(host::system_secret()).substr(0, 8);
-    write_pair(order.authority,
-               host::issue({name, {}, from, now + kAuthorityDays * kDayMs, true}, nullptr));
+  const base::WallMs from = now - kDayMs;  // Clocks differ.
+  if (!is_there(request.ca + "/tls.crt") && !is_there(request.ca + "/tls.key")) {
+    const std::string name = "Moldau CA " + auth::base36_digest(host::system_secret()).substr(0, 8);
+    write_pair(request.ca, host::issue({name, {}, from, now + kCaDays * kDayMs, true}, nullptr));
   }
-  const host::KeyStore authority = read_pair(order.authority);
-  if (!can_sign(authority)) throw Failure(order.authority + " holds no authority");
+  const host::KeyStore ca = read_pair(request.ca);
+  if (!can_sign(ca)) throw Failure(request.ca + " does not hold a CA");
   const host::KeyStore before =
-      is_there(order.to + "/tls.crt") ? read_pair(order.to) : host::KeyStore();
+      is_there(request.to + "/tls.crt") ? read_pair(request.to) : host::KeyStore();
   if (before.key && can_sign(before))
-    throw Failure(order.to + " holds an authority", "give the certificate a folder of its own");
-  write_pair(order.to,
-             host::issue({order.common_name, order.names, from, now + order.days * kDayMs},
-                         &authority, before.key ? before.key : host::new_key()));
-  // Other authorities stay trusted: one may be taking over from another.
-  const std::string trusted = host::read_small_file(order.to + "/ca.crt").value_or("");
-  const std::string own = host::to_pem({nullptr, authority.certificates});
-  if (!trusted.contains(own)) write_file(order.to + "/ca.crt", own + trusted, true);
+    throw Failure(request.to + " holds a CA", "give the certificate a directory of its own");
+  write_pair(request.to,
+             host::issue({request.common_name, request.names, from, now + request.days * kDayMs},
+                         &ca, before.key ? before.key : host::new_key()));
+  // Other CAs stay trusted, because a rotation may be in progress.
+  const std::string trusted = host::read_small_file(request.to + "/ca.crt").value_or("");
+  const std::string own = host::to_pem({nullptr, ca.certificates});
+  if (!trusted.contains(own)) write_file(request.to + "/ca.crt", own + trusted, true);
 }
 
 }  // namespace cli
