@@ -17,10 +17,11 @@
 #include "cli/dev/control_socket.h"
 #include "cli/dev/dev_config.h"
 #include "cli/dev/dev_files.h"
+#include "cli/dev/dev_space.h"
 #include "cli/dev/dev_texts.h"
 #include "cli/dev/local_ports.h"
+#include "common/host/disk/posix_disk.h"
 #include "common/host/node_exit.h"
-#include "common/host/posix_disk.h"
 
 namespace cli {
 namespace {
@@ -78,6 +79,7 @@ class DevCluster {
     given_ = std::move(*given);
     if (int code = take_directory(); code != 0) return code;
     if (int code = plan(); code != 0) return code;
+    const DevFilesReserve space(disk_, options_.data_dir);
     if (int code = write_files(); code != 0) return code;
     auto socket = ControlSocket::listen(options_.data_dir);
     if (!socket) return fail(socket.error());
@@ -101,7 +103,7 @@ class DevCluster {
     lock_ = std::move(*lock);
     if (!disk_.exists(directory + "/metadata")) return 0;
     return fail(fmt::format("{} holds the data of a single node: give the cluster another "
-                            "--data-dir, or leave --brokers and --controllers away",
+                            "--data-dir, or omit --brokers and --controllers",
                             directory),
                 host::kExitBadConfig);
   }
@@ -127,8 +129,8 @@ class DevCluster {
     write_member_files(options_, members_, given_);
     for (const DevMember& member : members_) {
       if (!disk_.exists(own_directory() + "/" + member.program())) {
-        return fail(
-            fmt::format("{} is not in {}, beside this program", member.program(), own_directory()));
+        return fail(fmt::format("{} was not found in {}, the directory of this program",
+                                member.program(), own_directory()));
       }
     }
     return save();
@@ -154,7 +156,7 @@ class DevCluster {
     for (std::uint16_t port : {member.kafka, member.internal, member.http, member.grpc}) {
       if (port != 0 && !is_free(port)) {
         return std::unexpected(
-            fmt::format("port {} of {} is taken by another process", port, member.title()));
+            fmt::format("port {} of {} is in use by another process", port, member.title()));
       }
     }
     std::vector<std::string> arguments{own_directory() + "/" + member.program(), "--config",
@@ -214,7 +216,7 @@ class DevCluster {
       const auto i = static_cast<std::size_t>(found - members_.begin());
       if (WIFSTOPPED(status) || WIFCONTINUED(status)) {
         children_[i].paused = WIFSTOPPED(status);
-        say(fmt::format("{} {}", found->title(), WIFSTOPPED(status) ? "is paused" : "goes on"));
+        say(fmt::format("{} {}", found->title(), WIFSTOPPED(status) ? "is paused" : "has resumed"));
       } else {
         on_end(i, status);
       }
@@ -228,13 +230,13 @@ class DevCluster {
     children_[i] = {};
     save();
     if (was.start_again && !ending_) {
-      say(fmt::format("{} has ended and starts again", member.title()));
+      say(fmt::format("{} has exited and is restarting", member.title()));
       if (auto started = start(i); !started) say(started.error());
       return;
     }
     const bool clean = WIFEXITED(status) && WEXITSTATUS(status) == 0;
     if (ending_ && (clean || was.asked_to_end)) return;
-    if (clean) return say(fmt::format("{} has ended", member.title()));
+    if (clean) return say(fmt::format("{} has exited", member.title()));
     say(texts::of_death(member, status, options_.data_dir));
     if (greeted_) return;
     if (WIFEXITED(status) && WEXITSTATUS(status) == host::kExitBadConfig)
@@ -264,8 +266,9 @@ class DevCluster {
 
   void greet() {
     if (std::exchange(greeted_, true)) return;
+    const DevFilesReserve space(disk_, options_.data_dir);
     fmt::print("{}", texts::greeting(members_, options_.data_dir,
-                                     invite_clients(options_, members_, given_)));
+                                     write_client_files(options_, members_, given_), given_));
     std::fflush(stdout);
   }
 
@@ -284,17 +287,17 @@ class DevCluster {
     for (std::size_t i = 0; i < members_.size(); ++i) {
       if (request == "restart " + members_[i].title()) return restart(i);
     }
-    return "there is no " + request;
+    return "the request names no node of this cluster: " + request;
   }
 
   std::string restart(std::size_t i) {
-    if (ending_) return "the cluster is ending";
+    if (ending_) return "the cluster is shutting down";
     if (members_[i].process) {
       children_[i].start_again = true;
       ask_to_end(i);
       return "ok";
     }
-    say(fmt::format("{} starts again", members_[i].title()));
+    say(fmt::format("{} is restarting", members_[i].title()));
     auto started = start(i);
     return started ? "ok" : started.error();
   }
@@ -312,7 +315,7 @@ class DevCluster {
   void kill_the_late() {
     for (std::size_t i = 0; i < members_.size(); ++i) {
       if (!children_[i].asked_to_end || !children_[i].kill_at.passed()) continue;
-      say(fmt::format("{} has not ended in {} s: killed", members_[i].title(),
+      say(fmt::format("{} did not exit within {} s and is being killed", members_[i].title(),
                       kEndPatience.count() / 1000));
       kill(members_[i].process->pid, SIGKILL);
       children_[i].kill_at = Deadline::in(kNever);
@@ -323,7 +326,7 @@ class DevCluster {
     if (ending_) return;
     ending_ = true;
     exit_code_ = code;
-    if (greeted_ && code == 0) say("ending: brokers first, then controllers");
+    if (greeted_ && code == 0) say("shutting down the brokers first, then the controllers");
   }
 
   // Brokers hand their leaderships over while there are controllers.

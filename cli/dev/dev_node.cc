@@ -10,18 +10,21 @@
 #include "broker/shell/real_broker.h"
 #include "cli/dev/dev_config.h"
 #include "cli/dev/dev_security.h"
+#include "cli/dev/dev_space.h"
+#include "cli/dev/dev_texts.h"
 #include "cli/dev/local_ports.h"
 #include "cli/failure.h"
 #include "common/host/console_diag.h"
 #include "common/host/crash_report.h"
 #include "common/host/descriptor_limit.h"
 #include "common/host/entropy.h"
-#include "common/host/local_rpc.h"
 #include "common/host/node_exit.h"
-#include "common/host/signals.h"
+#include "common/host/reactor/signals.h"
+#include "common/host/rpc/local_rpc.h"
 #include "common/host/system_clock.h"
 #include "controller/controller.h"
 #include "controller/shell/controller_config.h"
+#include "controller/shell/controller_metrics.h"
 
 namespace cli {
 namespace {
@@ -38,17 +41,18 @@ class DevNode {
 
   int run(bool secure) {
     if (int code = lock_directory(); code != 0) return code;
-    if (const DevSecurity security(config_.data_dir); secure || security.was_locked()) {
+    if (const DevSecurity security(config_.data_dir); secure || security.was_secured()) {
       security_ = security;
-      security.make_secrets(base::NodeRole::kBroker, config_.node_id.value_or(1), config_.given);
+      const DevFilesReserve space(broker_.disk(), config_.data_dir);
+      security.create_secrets(base::NodeRole::kBroker, config_.node_id.value_or(1), config_.given);
     }
-    if (const std::string trouble = controller::shell::check_files(config_); !trouble.empty())
-      return fail(trouble, host::kExitBadConfig);
+    if (const auto checked = controller::shell::check_files(config_); !checked)
+      return fail(checked.error(), host::kExitBadConfig);
     host::Signals signals(reactor(), [this](int number) { on_signal(number); });
-    if (const std::string trouble = broker_.load_keys(); !trouble.empty())
-      return fail(trouble, host::kExitBadConfig);
-    if (const std::string trouble = broker_.open(); !trouble.empty())
-      return fail(trouble + about_taken_port(trouble));
+    if (const auto loaded = broker_.load_keys(); !loaded)
+      return fail(loaded.error(), host::kExitBadConfig);
+    if (const auto opened = broker_.open(); !opened)
+      return fail(opened.error() + about_taken_port(opened.error()));
     reactor().post([this] { start_controller(); });
     ended_.wait();
     broker_.close();
@@ -64,12 +68,12 @@ class DevNode {
   }
   int fail(const io::IoError& error) { return fail(error.what, host::exit_code_for(error)); }
 
-  std::string about_taken_port(const std::string& trouble) const {
+  std::string about_taken_port(const std::string& error) const {
     const auto hint = [&](std::uint16_t port, const char* flag) {
       const bool is_it =
-          trouble.contains(":" + std::to_string(port) + ": " + std::strerror(EADDRINUSE));
-      return is_it ? "\nhint: " + holder_of(port) + " has it; end that, or choose another with " +
-                         flag
+          error.contains(":" + std::to_string(port) + ": " + std::strerror(EADDRINUSE));
+      return is_it ? "\nhint: " + holder_of(port) +
+                         " is using this port; stop it, or choose another port with " + flag
                    : "";
     };
     std::string text = hint(config_.http_listen.port, "--http-port");
@@ -100,6 +104,8 @@ class DevNode {
         controller::shell::controller_config(config_));
     controller_->start(config_.data_dir, [this](io::IoResult<void> started) {
       if (!started) return end(fail(started.error()));
+      controller::shell::add_controller_metrics(broker_.pages().metrics(), reactor(), *controller_,
+                                                config_);
       start_broker();
     });
   }
@@ -113,7 +119,7 @@ class DevNode {
           say_hello();
         },
         [this](const std::string& why) {
-          end(fail("the controller refuses this broker: " + why));
+          end(fail("the controller rejected this broker: " + why));
         });
   }
 
@@ -126,20 +132,23 @@ class DevNode {
         address.port == kDefaultPort || security_ ? "" : " --brokers " + brokers;
     DevSecurity::Lines lines;
     try {
-      if (security_)
-        lines = security_->invite(config_.given, brokers, broker_.http_address().to_string());
+      if (security_) {
+        const DevFilesReserve space(broker_.disk(), config_.data_dir);
+        lines = security_->write_client_files(config_.given, brokers,
+                                              broker_.http_address().to_string());
+      }
     } catch (const Failure& failure) {
       return end(fail(failure.message()));
     }
     std::printf(
-        "moldau is listening on %s   (data in %s, health and metrics on http://%s)\n"
+        "moldau is listening on %s   (data in %s, health and metrics on %s://%s)\n"
         "\n"
         "%s  moldau topic create hello%s\n"
         "  echo 'it flows' | moldau produce hello%s\n"
         "  moldau consume hello -o beginning -e%s\n"
         "\n"
-        "%sCtrl-C ends it.\n",
-        address.to_string().c_str(), config_.data_dir.c_str(),
+        "%sPress Ctrl-C to stop the node.\n",
+        address.to_string().c_str(), config_.data_dir.c_str(), texts::http_scheme(config_.given),
         broker_.http_address().to_string().c_str(), lines.profile.c_str(), flag.c_str(),
         flag.c_str(), flag.c_str(), lines.others.c_str());
     std::fflush(stdout);

@@ -12,6 +12,7 @@
 
 #include "cli/dev/dev_config.h"
 #include "cli/text/table.h"
+#include "common/config/http_tls.h"
 
 namespace cli::texts {
 namespace {
@@ -32,7 +33,7 @@ std::string cause_of(int status) {
   if (WIFSIGNALED(status)) {
     return fmt::format("killed by signal {} ({})", WTERMSIG(status), strsignal(WTERMSIG(status)));
   }
-  return fmt::format("exit code {}", WEXITSTATUS(status));
+  return fmt::format("exit status {}", WEXITSTATUS(status));
 }
 
 std::string counted_members(const DevMembers& members, DevRole role) {
@@ -66,13 +67,18 @@ std::string addresses(const DevMembers& members) {
   return brokers;
 }
 
+const char* http_scheme(const config::GivenValues& given) {
+  return config::http_tls(given) ? "https" : "http";
+}
+
 std::string greeting(const DevMembers& members, const std::string& directory,
-                     const DevSecurity::Lines& locked) {
+                     const DevSecurity::Lines& locked, const config::GivenValues& given) {
   Table table({{"NODE"}, {"CLIENTS"}, {"HEALTH AND METRICS"}, {"PID", true}});
   for (const DevMember& each : members) {
     if (!each.process) continue;
     table.add({each.title(), each.kafka == 0 ? "-" : fmt::format("127.0.0.1:{}", each.kafka),
-               fmt::format("http://127.0.0.1:{}", each.http), std::to_string(each.process->pid)});
+               fmt::format("{}://127.0.0.1:{}", http_scheme(given), each.http),
+               std::to_string(each.process->pid)});
   }
   const std::string first = locked.profile.empty()
                                 ? "  export MOLDAU_BROKERS=" + addresses(members) + "\n"
@@ -90,7 +96,7 @@ std::string greeting(const DevMembers& members, const std::string& directory,
       "  moldau dev kill broker 2{}\n"
       "  moldau dev restart broker 2{}\n"
       "\n"
-      "{}Ctrl-C ends all.\n",
+      "{}Press Ctrl-C to stop the cluster.\n",
       members.front().kafka, counted_members(members, DevRole::kBroker),
       counted_members(members, DevRole::kController), directory, table.draw(false), first, where,
       where, locked.others);
@@ -113,9 +119,9 @@ std::string end_of_file(const std::string& path, int lines) {
 
 std::string of_death(const DevMember& member, int status, const std::string& directory) {
   const std::string tail = end_of_file(member.log, kLinesOfLog);
-  return fmt::format("{} died: {}\n{}  {}{}\n  it stays down until: moldau dev restart {}{}",
+  return fmt::format("{} died: {}\n{}  {}{}\n  To start it again, run: moldau dev restart {}{}",
                      member.title(), cause_of(status), tail,
-                     tail.empty() ? "its log is " : "that was the end of ", member.log,
+                     tail.empty() ? "Its log is " : "These are the last lines of ", member.log,
                      member.title(), directory_flag(directory));
 }
 

@@ -11,9 +11,12 @@ namespace cli::texts {
 // "12:34:56", local time.
 std::string time_of_day();
 
+// "http" or "https", for the nodes' HTTP ports.
+const char* http_scheme(const config::GivenValues& given);
+
 // When all are ready: where to connect, and what to try.
 std::string greeting(const DevMembers& members, const std::string& directory,
-                     const DevSecurity::Lines& locked);
+                     const DevSecurity::Lines& locked, const config::GivenValues& given);
 // Of the brokers that run, with commas between.
 std::string addresses(const DevMembers& members);
 

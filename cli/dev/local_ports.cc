@@ -4,7 +4,6 @@
 #include <fmt/format.h>
 #include <glob.h>
 #include <netinet/in.h>
-#include <poll.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -13,7 +12,7 @@
 #include <fstream>
 #include <sstream>
 
-#include "cli/client/deadline.h"
+#include "common/host/http/http_client.h"
 
 namespace cli {
 namespace {
@@ -41,36 +40,10 @@ class Socket {
   Socket(const Socket&) = delete;
   Socket& operator=(const Socket&) = delete;
   int get() const { return descriptor_; }
-  bool wait(short events, const Deadline& until) const {
-    pollfd wanted{.fd = descriptor_, .events = events, .revents = 0};
-    return poll(&wanted, 1, static_cast<int>(until.left().count())) > 0;
-  }
 
  private:
   int descriptor_;
 };
-
-// The whole answer, or nothing.
-std::string get(std::uint16_t port, std::string_view request, const Deadline& until) {
-  const Socket socket(SOCK_NONBLOCK);
-  const sockaddr_in address = loopback(port);
-  const auto* raw = reinterpret_cast<const sockaddr*>(&address);
-  if (connect(socket.get(), raw, sizeof address) != 0 && errno != EINPROGRESS) return "";
-  if (!socket.wait(POLLOUT, until)) return "";
-  if (send(socket.get(), request.data(), request.size(), MSG_NOSIGNAL) !=
-      static_cast<ssize_t>(request.size())) {
-    return "";
-  }
-  std::string answer;
-  char part[4096];
-  while (answer.size() < kAnswerBytesMax && socket.wait(POLLIN, until)) {
-    const ssize_t size = recv(socket.get(), part, sizeof part, 0);
-    if (size == 0) return answer;
-    if (size < 0) return "";
-    answer.append(part, static_cast<std::size_t>(size));
-  }
-  return "";
-}
 
 }  // namespace
 
@@ -98,15 +71,16 @@ std::uint16_t PortPicker::pick(std::uint16_t preferred) {
 }
 
 Readiness ask_readiness(std::uint16_t http_port, std::chrono::milliseconds patience) {
-  const std::string answer =
-      get(http_port, "GET /readyz HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n",
-          Deadline::in(patience));
-  if (answer.starts_with("HTTP/1.1 200")) return {.ready = true};
-  const auto head_end = answer.find("\r\n\r\n");
-  if (head_end == std::string::npos) return {};
-  // "partitions: 3 of 10 open", a line for each check that fails.
-  const auto body = head_end + 4;
-  return {.ready = false, .why_not = answer.substr(body, answer.find('\n', body) - body)};
+  const auto response =
+      host::make_http_client()->send({.url = fmt::format("http://127.0.0.1:{}/readyz", http_port),
+                                      .timeout = patience,
+                                      .connect_timeout = patience,
+                                      .idle_timeout = patience,
+                                      .response_bytes_max = kAnswerBytesMax});
+  if (!response) return {};
+  if (response->status == 200) return {.ready = true};
+  // The body has a line for each failed check, as in "partitions: 3 of 10 partitions are open".
+  return {.ready = false, .why_not = response->body.substr(0, response->body.find('\n'))};
 }
 
 std::string holder_of(std::uint16_t port) {
