@@ -1,4 +1,4 @@
-#include "cli/command/dev_control.h"
+#include "cli/command/dev/dev_control.h"
 
 #include <fmt/format.h>
 
@@ -7,6 +7,7 @@
 #include <filesystem>
 
 #include "cli/client/interrupt.h"
+#include "cli/command/dev/dev_logs.h"
 #include "cli/dev/control_socket.h"
 #include "cli/dev/dev_list.h"
 #include "cli/dev/dev_texts.h"
@@ -28,6 +29,7 @@ struct ControlOptions {
   std::optional<std::int32_t> id;
   std::string timeout = "60s";
   bool no_wait = false;
+  DevLogOptions logs;
 
   bool everybody() const { return role.empty(); }
 };
@@ -36,8 +38,9 @@ DevMembers read(const ControlOptions& options) {
   auto members = read_members(options.data_dir);
   if (!members) throw Failure(members.error());
   if (*members) return std::move(**members);
-  throw Failure(fmt::format("no cluster in {}", options.data_dir),
-                "start one with `moldau dev --brokers 3 --controllers 3`, or say --data-dir");
+  throw Failure(fmt::format("there is no cluster in {}", options.data_dir),
+                "start one with `moldau dev --brokers 3 --controllers 3`, or pass its --data-dir. "
+                "A single node logs to its own terminal");
 }
 
 // Who is meant, in the order of dev.json.
@@ -63,13 +66,13 @@ DevMember look_again(const ControlOptions& options, const DevMember& member) {
   for (DevMember& each : read(options)) {
     if (each.is(member.role, member.id)) return std::move(each);
   }
-  throw Failure(fmt::format("{} has gone from {}/dev.json", member.title(), options.data_dir));
+  throw Failure(fmt::format("{} is missing from {}/dev.json", member.title(), options.data_dir));
 }
 
 Deadline deadline_of(const ControlOptions& options) {
   const auto timeout = parse_duration(options.timeout);
   if (timeout) return Deadline::in(*timeout);
-  throw usage_failure(fmt::format("--timeout {}: not a time", options.timeout),
+  throw usage_failure(fmt::format("--timeout {} is not a duration", options.timeout),
                       "write it as 500ms, 10s or 5m");
 }
 
@@ -83,8 +86,8 @@ void pause_or_give_up(const Deadline& until, const std::string& what, const DevM
 void wait_for_end(const ControlOptions& options, const DevMember& member) {
   const Deadline until = deadline_of(options);
   while (member.process && !has_ended(*member.process)) {
-    pause_or_give_up(until, fmt::format("{} has not ended in {}", member.title(), options.timeout),
-                     member);
+    pause_or_give_up(
+        until, fmt::format("{} did not exit within {}", member.title(), options.timeout), member);
   }
 }
 
@@ -119,7 +122,7 @@ void stop(const ControlOptions& options, Context& context) {
   for (const DevMember& member : members) {
     if (!options.no_wait) wait_for_end(options, member);
   }
-  context.print("the cluster has ended\n");
+  context.print("the cluster has stopped\n");
 }
 
 // ---- restart
@@ -133,12 +136,12 @@ void wait_until_ready(const ControlOptions& options, const DevMember& before) {
     if (fresh && ask_readiness(now.http, kProbePatience).ready) return;
     seen = seen || fresh;
     if (seen && !fresh) {
-      throw Failure(fmt::format("{} ended again\n{}", now.title(), texts::end_of_file(now.log, 5)),
+      throw Failure(fmt::format("{} exited again\n{}", now.title(), texts::end_of_file(now.log, 5)),
                     fmt::format("see {}", now.log));
     }
     pause_or_give_up(
-        until, fmt::format("{} runs, but is not ready after {}", now.title(), options.timeout),
-        now);
+        until,
+        fmt::format("{} is running, but is not ready after {}", now.title(), options.timeout), now);
   }
 }
 
@@ -157,7 +160,7 @@ void restart(const ControlOptions& options, Context& context) {
     const DevMember now = look_again(options, member);
     context.print(fmt::format(
         "{} {}\n", member.title(),
-        options.no_wait ? "restarts"
+        options.no_wait ? "is restarting"
                         : fmt::format("is ready (pid {})", now.process ? now.process->pid : 0)));
     context.flush();
   }
@@ -192,15 +195,24 @@ CLI::App* add_control(CLI::App& dev, Context& context, const std::string& word,
                       const std::string& about, Run run) {
   auto options = std::make_shared<ControlOptions>();
   CLI::App* command = dev.add_subcommand(word, about);
-  command->add_option("ROLE", options->role, "Only these (default: all)")
+  command
+      ->add_option("ROLE", options->role, "Select only brokers or controllers (default: all nodes)")
       ->check(CLI::IsMember({"broker", "controller"}));
-  command->add_option("ID", options->id, "Only this one");
-  command->add_option("--data-dir", options->data_dir, "Where the cluster's data is")
+  command->add_option("ID", options->id, "Select only the node with this ID");
+  command->add_option("--data-dir", options->data_dir, "The cluster's data directory")
       ->type_name("DIR");
   if (word == "stop" || word == "kill" || word == "restart") {
     command->add_option("--timeout", options->timeout, "How long to wait (default 60s)")
         ->type_name("TIME");
-    command->add_flag("--no-wait", options->no_wait, "Do not wait until it has happened");
+    command->add_flag("--no-wait", options->no_wait, "Return without waiting");
+  }
+  if (word == "logs") {
+    command
+        ->add_option("-n,--tail", options->logs.lines,
+                     "Print the last N lines of each node (default 20)")
+        ->type_name("N")
+        ->check(CLI::NonNegativeNumber);
+    command->add_flag("-f,--follow", options->logs.follow, "Keep printing new lines until Ctrl-C");
   }
   command->callback([options, run = std::move(run), &context] {
     options->data_dir = std::filesystem::absolute(options->data_dir).lexically_normal();
@@ -218,13 +230,17 @@ Run signal_run(int number, std::string_view done) {
 }  // namespace
 
 void add_dev_control_commands(CLI::App& dev, Context& context) {
-  add_control(dev, context, "list", "Show the processes of a cluster that runs here", list);
-  add_control(dev, context, "stop", "End a node, or all of the cluster, cleanly (SIGTERM)", stop);
-  add_control(dev, context, "kill", "End a node at once (SIGKILL)", signal_run(SIGKILL, "killed"));
-  add_control(dev, context, "pause", "Freeze a node (SIGSTOP)", signal_run(SIGSTOP, "paused"));
-  add_control(dev, context, "resume", "Let a frozen node go on (SIGCONT)",
-              signal_run(SIGCONT, "goes on"));
-  add_control(dev, context, "restart", "Start a node again; wait until it is ready", restart);
+  add_control(dev, context, "list", "List the nodes of the local cluster", list);
+  add_control(dev, context, "logs", "Print the logs of the nodes",
+              [](const ControlOptions& options, Context& in) {
+                show_dev_logs(chosen(options), options.logs, in);
+              });
+  add_control(dev, context, "stop", "Shut down a node or the whole cluster (SIGTERM)", stop);
+  add_control(dev, context, "kill", "Kill a node (SIGKILL)", signal_run(SIGKILL, "killed"));
+  add_control(dev, context, "pause", "Pause a node (SIGSTOP)", signal_run(SIGSTOP, "paused"));
+  add_control(dev, context, "resume", "Resume a paused node (SIGCONT)",
+              signal_run(SIGCONT, "resumed"));
+  add_control(dev, context, "restart", "Restart a node, and wait until it is ready", restart);
 }
 
 }  // namespace cli
