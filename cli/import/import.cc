@@ -1,31 +1,34 @@
 #include "cli/import/import.h"
 
+#include <algorithm>
+
 #include "cli/failure.h"
 #include "cli/import/forms.h"
-#include "common/config/text_file.h"
-#include "common/config/yaml_config.h"
+#include "common/config/load/text_file.h"
+#include "common/config/load/yaml_check.h"
+#include "common/config/load/yaml_config.h"
 
 namespace cli {
 namespace {
 
-// Aliases can make a small file endless.
+// YAML aliases can expand a small file without bound.
 constexpr int kNodesMax = 1'000'000;
 constexpr int kNestingMax = 64;
 
-// Without aliases and merge keys, so that parts can be changed on their own.
-Yaml spelled_out(const Yaml& from, int depth, int& left) {
+// Returns a copy without aliases and merge keys, so that parts can be changed on their own.
+Yaml without_aliases(const Yaml& from, int depth, int& left) {
   if (--left < 0 || depth > kNestingMax)
-    throw YAML::Exception(from.Mark(), "it is too large, or refers to itself");
+    throw YAML::Exception(from.Mark(), "the document is too large, or refers to itself");
   if (from.IsScalar()) return from.Tag() == "!" ? quoted_text(from.Scalar()) : Yaml(from.Scalar());
   Yaml out(from.Type());
   for (const auto& each : from) {
     if (from.IsSequence()) {
-      out.push_back(spelled_out(each, depth + 1, left));
+      out.push_back(without_aliases(each, depth + 1, left));
     } else {
-      out[each.first.Scalar()] = spelled_out(each.second, depth + 1, left);
+      out[each.first.Scalar()] = without_aliases(each.second, depth + 1, left);
     }
   }
-  const Yaml merged = take_out(out, "<<");
+  const Yaml merged = extract_at(out, "<<");
   for (const Yaml& other :
        merged.IsSequence() ? merged.as<std::vector<Yaml>>() : std::vector<Yaml>(1, merged)) {
     for (const auto& each : other) {
@@ -51,62 +54,57 @@ void emit(const Yaml& node, YAML::Emitter& out) {
   }
 }
 
-Yaml import_properties(const ImportFile& file, Notes& notes) {
-  using enum config::Program;
-  std::vector<config::Loaded> tries;
-  for (const auto program : {kBoth, kBroker, kController})
-    tries.push_back(config::read_settings(
-        {.file_name = file.name, .file_text = file.text, .program = program}));
-  const auto best = std::ranges::min_element(
-      tries, {}, [](const config::Loaded& each) { return each.errors.size(); });
-  if (best->values.empty() && !best->errors.empty()) throw Failure(best->errors.front());
-  notes = best->notes;
-  for (const std::string& each : best->errors) notes.push_back("left out: " + each);
-  Yaml out(YAML::NodeType::Map);
-  for (const auto& [key, given] : best->values) out[key] = given.value;
-  if (best == tries.begin() + 1 && tries[2].errors.size() == best->errors.size())
-    out["process.roles"] = "broker,controller";
-  if (const auto all = config::BrokerConfig::from(best->values); !all)
-    notes.push_back("to be mended: " + all.error().message);
-  return out;
-}
-
-std::vector<Yaml> converted(const std::vector<ImportFile>& files, Notes& notes) {
+std::vector<Yaml> converted(const std::vector<ImportFile>& files, const ReadHostFile& read,
+                            Imported& out) {
   std::vector<Yaml> documents;
   for (const ImportFile& file : files) {
-    const std::string text = config::decoded_text(file.text);
+    const std::string text = config::with_line_feeds(config::decoded_text(file.text));
     if (config::is_properties(file.name, text)) {
       if (files.size() > 1)
         throw usage_failure(file.name + ": properties are imported one file at a time");
-      return {import_properties(file, notes)};
+      return {import_properties(file, out)};
     }
     try {
+      config::require_finite_yaml(text);
       for (int left = kNodesMax; const Yaml& each : YAML::LoadAll(text)) {
-        const Yaml document = spelled_out(each, 0, left);
+        const Yaml document = without_aliases(each, 0, left);
         for (const Yaml& item : yaml_at(document, "items"))
-          documents.push_back(item);  // as kubectl prints several
+          documents.push_back(item);  // kubectl prints several resources as a list.
         if (document.IsMap() && !document["items"]) documents.push_back(document);
       }
     } catch (const YAML::Exception& error) {
       throw Failure(file.name + ":" + std::to_string(error.mark.line + 1) + ": " + error.msg);
     }
   }
-  if (documents.size() == 1 && yaml_at(documents[0], "services").IsMap())
-    return {import_compose(documents[0], notes)};
-  return import_strimzi(documents, notes);
+  if (documents.size() == 1 && yaml_at(documents[0], "services").IsMap()) {
+    const std::string folder = files[0].name.substr(0, files[0].name.rfind('/') + 1);
+    const auto read_beside = [&](const std::string& path) {
+      return read(path.starts_with('/') ? path : folder + path);
+    };
+    return {import_compose(documents[0], read_beside, out)};
+  }
+  return import_strimzi(documents, out);
 }
 
 }  // namespace
 
+void Report::add(std::vector<std::string>& lines, const std::string& text) const {
+  // A subject's lines are together, and there may be many subjects.
+  for (auto at = lines.rbegin(); at != lines.rend() && at->starts_with(prefix_); ++at) {
+    if (*at == prefix_ + text) return;
+  }
+  lines.push_back(prefix_ + text);
+}
+
 Yaml yaml_at(const Yaml& from, const std::string& path) {
   const std::size_t slash = path.find('/');
   if (!from.IsMap()) return {};
-  if (from[path]) return from[path];  // labels have slashes
+  if (from[path]) return from[path];  // The keys of labels contain slashes.
   if (slash == std::string::npos || !from[path.substr(0, slash)]) return {};
   return yaml_at(from[path.substr(0, slash)], path.substr(slash + 1));
 }
 
-Yaml take_out(const Yaml& from, const std::string& path) {
+Yaml extract_at(const Yaml& from, const std::string& path) {
   const std::size_t slash = path.rfind('/');
   const Yaml found = yaml_at(from, path);
   Yaml parent = slash == std::string::npos ? from : yaml_at(from, path.substr(0, slash));
@@ -114,12 +112,17 @@ Yaml take_out(const Yaml& from, const std::string& path) {
   return found;
 }
 
-void put_in(Yaml into, const std::string& path, const Yaml& value) {
+void put_at(Yaml into, const std::string& path, const Yaml& value) {
   if (value.IsNull()) return;
   const std::size_t slash = path.find('/');
   if (slash != std::string::npos)
-    return put_in(into[path.substr(0, slash)], path.substr(slash + 1), value);
+    return put_at(into[path.substr(0, slash)], path.substr(slash + 1), value);
   into[path] = YAML::Clone(value);
+}
+
+void move_fields(const Yaml& from, const Yaml& to,
+                 std::initializer_list<std::pair<const char*, const char*>> paths) {
+  for (const auto& [theirs, ours] : paths) put_at(to, ours, extract_at(from, theirs));
 }
 
 Yaml quoted_text(const std::string& text) {
@@ -128,21 +131,21 @@ Yaml quoted_text(const std::string& text) {
   return out;
 }
 
-Imported import_files(const std::vector<ImportFile>& files) {
+Imported import_files(const std::vector<ImportFile>& files, const ReadHostFile& read) {
   Imported out;
   try {
-    for (const Yaml& each : converted(files, out.notes)) {
+    for (const Yaml& each : converted(files, read, out)) {
       YAML::Emitter text;
       emit(each, text);
       out.yaml.append(out.yaml.empty() ? "" : "---\n").append(text.c_str()).append("\n");
     }
   } catch (const YAML::Exception& error) {
-    throw Failure("a field is not of the type that its manual says: " + error.msg);
+    throw Failure("a field has the wrong type: " + error.msg);
   }
   if (out.yaml.empty())
     throw Failure("there is nothing to import",
-                  "it takes server.properties, a compose file, or Strimzi's Kafka, KafkaNodePool, "
-                  "KafkaTopic and KafkaUser");
+                  "the command takes server.properties, a compose file, or Strimzi's Kafka, "
+                  "KafkaNodePool, KafkaTopic and KafkaUser");
   return out;
 }
 

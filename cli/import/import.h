@@ -1,7 +1,9 @@
-// Turns what was written for Apache Kafka into ours: server.properties, compose files, Strimzi's
-// manifests. Pure.
+// Converts configurations of Apache Kafka into Moldau's: server.properties, compose files,
+// Strimzi's manifests. This code is pure.
 #pragma once
 
+#include <expected>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -14,10 +16,16 @@ struct ImportFile {
 
 struct Imported {
   std::string yaml;
-  std::vector<std::string> notes;  // what was left out or changed, and why
+  std::vector<std::string> notes;  // They say what was left out or changed, and why.
+  // These say why the result does not start as it is. A security setting that cannot be converted
+  // is such a problem, and is never just left out.
+  std::vector<std::string> problems;
 };
 
+// Reads a file that a compose file refers to, such as its env_file or a mounted JAAS file.
+using ReadHostFile = std::function<std::expected<std::string, std::string>(const std::string&)>;
+
 // Manifests may be spread over several files. Throws Failure.
-Imported import_files(const std::vector<ImportFile>& files);
+Imported import_files(const std::vector<ImportFile>& files, const ReadHostFile& read);
 
 }  // namespace cli
