@@ -1,2 +1,9 @@
 find_package(yaml-cpp REQUIRED)
-moldau_library(cli_import SOURCES compose.cc import.cc strimzi.cc DEPS config yaml-cpp)
+moldau_library(cli_import
+  SOURCES compose.cc compose_command.cc compose_node.cc compose_service.cc import.cc node_settings.cc properties.cc
+    strimzi.cc strimzi_listeners.cc
+  DEPS config yaml-cpp)
+moldau_test(cli_import_test
+  SOURCES compose_service_test.cc compose_test.cc import_test.cc node_settings_test.cc properties_test.cc
+    strimzi_test.cc
+  DEPS cli_import operator_types)

@@ -1,262 +1,269 @@
-// Strimzi's resources as Cluster, Topic and User. What is understood is taken out of them, and the
-// rest is told.
+// Converts Strimzi's resources to Cluster, Topic and User. Each converted field is removed from its
+// source, and the remaining fields are reported as skipped.
 #include <algorithm>
+#include <map>
 
 #include "cli/import/forms.h"
+#include "cli/import/node_settings.h"
 #include "common/config/def.h"
-#include "common/config/from_kafka.h"
+#include "common/config/load/from_kafka.h"
 
 namespace cli {
 namespace {
 
 std::string cluster_label(const Yaml& document) {
-  return word_at(document, "metadata/labels/strimzi.io/cluster");
+  return scalar_at(document, "metadata/labels/strimzi.io/cluster");
 }
-Yaml empty_map() { return Yaml(YAML::NodeType::Map); }
 
-void carry(const Yaml& from, const Yaml& to,
-           std::initializer_list<std::pair<const char*, const char*>> paths) {
-  for (const auto& [theirs, ours] : paths) put_in(to, ours, take_out(from, theirs));
+// Strimzi's Pods, PVCs, Services and Secrets begin with the cluster's name, as Moldau's do. Under
+// another name both clusters can run in one namespace.
+std::string name_beside(std::string name) {
+  constexpr std::string_view kSuffix = "-moldau";
+  constexpr std::size_t kClusterNameMax = 30;
+  if (name.empty()) return name;
+  std::ranges::replace(name, '.', '-');
+  if (name[0] < 'a' || name[0] > 'z') name.insert(0, "k");
+  return name.substr(0, kClusterNameMax - kSuffix.size()).append(kSuffix);
 }
 
 class Strimzi {
  public:
-  Strimzi(const std::vector<Yaml>& documents, Notes& notes)
-      : documents_(documents), notes_(notes) {}
+  Strimzi(const std::vector<Yaml>& documents, Imported& out) : documents_(documents), out_(out) {}
 
   std::vector<Yaml> convert() {
     std::vector<Yaml> all;
     for (const Yaml& each : documents_) {
-      const std::string kind = begin(each);
+      const std::string kind = enter(each);
       if (kind != "Kafka" && kind != "KafkaTopic" && kind != "KafkaUser") continue;
       Yaml out = all.emplace_back(empty_map());
       out["apiVersion"] = "moldau.dev/v1";
       out["kind"] = kind == "Kafka" ? "Cluster" : kind.substr(5);
       for (const char* field : {"metadata/name", "metadata/namespace"})
-        put_in(out, field, yaml_at(each, field));
+        put_at(out, field, yaml_at(each, field));
       out["spec"] = empty_map();
-      if (kind != "Kafka") out["spec"]["clusterRef"]["name"] = cluster_label(each);
-      if (kind != "Kafka" && cluster_label(each).empty())
-        note("it lacks the label strimzi.io/cluster: fill in spec.clusterRef.name");
-      (this->*(kind == "Kafka"        ? &Strimzi::cluster
-               : kind == "KafkaTopic" ? &Strimzi::topic
-                                      : &Strimzi::user))(each, out["spec"]);
+      if (kind == "Kafka") {
+        out["metadata"]["name"] = name_beside(scalar_at(each, "metadata/name"));
+        cluster(each, out["spec"]);
+        continue;
+      }
+      out["spec"]["clusterRef"]["name"] = name_beside(cluster_label(each));
+      if (cluster_label(each).empty())
+        report().problem("the label strimzi.io/cluster is missing; fill in spec.clusterRef.name");
+      if (kind == "KafkaTopic") {
+        topic(each, out["spec"]);
+      } else {
+        user(each, out["spec"]);
+      }
     }
     for (const Yaml& each : documents_) {
-      const std::string kind = begin(each);
+      const std::string kind = enter(each);
       if (kind == "KafkaNodePool" && !yaml_at(each, "spec/roles").IsNull()) {
-        note("left out: give its Kafka too");
+        note("skipped: import it together with its Kafka resource");
       } else if (kind == "Kafka" || kind == "KafkaTopic" || kind == "KafkaUser" ||
                  kind == "KafkaNodePool") {
-        tell_rest(yaml_at(each, "spec"), "spec");
+        note_skipped_fields(yaml_at(each, "spec"), "spec");
       } else {
-        note("left out: Moldau has no such resource");
+        note("skipped: Moldau has no such resource");
       }
     }
     return all;
   }
 
  private:
-  std::string begin(const Yaml& document) {
-    title_ = word_at(document, "kind") + " " + word_at(document, "metadata/name");
-    return word_at(document, "kind");
+  std::string enter(const Yaml& document) {
+    title_ = scalar_at(document, "kind") + " " + scalar_at(document, "metadata/name");
+    return scalar_at(document, "kind");
   }
-  void note(const std::string& text) { notes_.push_back(title_ + ": " + text); }
+  Report report() const { return {out_, title_}; }
+  void note(const std::string& text) const { report().note(text); }
 
-  void tell_rest(const Yaml& rest, const std::string& path) {
+  void note_skipped_fields(const Yaml& rest, const std::string& path) {
     const std::map<std::string, const char*> needless{
-        {"jvmOptions", "there is no Java"},
-        {"zookeeper", "there are controllers instead"},
-        {"entityOperator", "the one operator keeps Topics and Users"},
-        {"cruiseControl", "the controllers balance"},
-        {"kafkaExporter", "brokers tell the lag"},
-        {"version", "it is Kafka's"},
-        {"metadataVersion", "it is Kafka's"},
+        {"jvmOptions", "Moldau does not use a JVM"},
+        {"zookeeper", "Moldau uses controllers instead"},
+        {"entityOperator", "the Moldau operator reconciles Topics and Users itself"},
+        {"cruiseControl", "the controllers balance the cluster"},
+        {"kafkaExporter", "the brokers export consumer lag"},
+        {"version", "it applies only to Apache Kafka"},
+        {"metadataVersion", "it applies only to Apache Kafka"},
         {"deleteClaim", "see spec.deletionPolicy"}};
     const auto why = needless.find(path.substr(path.rfind('.') + 1));
     if (why != needless.end() || rest.IsScalar())
-      return note("left out: " + path + ": " +
-                  (why == needless.end() ? "no field has the same meaning" : why->second));
+      return note("skipped " + path + ": " +
+                  (why == needless.end() ? "Moldau has no equivalent field" : why->second));
     for (int i = 0; const auto& each : rest) {
-      rest.IsMap() ? tell_rest(each.second, path + "." + each.first.Scalar())
-                   : tell_rest(each, path + "[" + std::to_string(i++) + "]");
+      if (rest.IsMap()) {
+        note_skipped_fields(each.second, path + "." + each.first.Scalar());
+      } else {
+        note_skipped_fields(each, path + "[" + std::to_string(i++) + "]");
+      }
     }
   }
 
   void configs(const Yaml& from, config::Resource resource, Yaml to) {
+    const bool is_brokers = resource == config::Resource::kBroker;
     for (const auto& each : from) {
       const std::string key = each.first.Scalar();
-      const auto good = config::validate(resource, {{key, each.second.Scalar()}});
-      if (good) {
-        to["config"][key] = quoted_text(each.second.Scalar());
+      std::string value = each.second.Scalar();
+      if (const auto other = config::replacement_of(key, value)) {
+        value = other->value;
+        note(key + " was changed to " + value + ", because " + other->reason);
+      }
+      const config::Def* def = config::find(resource, key);
+      const auto good = config::validate(resource, {{key, value}});
+      const bool is_harmless =
+          config::classify_foreign_key(key, value) == config::Foreign::kHarmless;
+      if (is_harmless && (!good || (is_brokers && def->effect != config::Effect::kEffective))) {
+        note("skipped: " + key + " is not needed in Moldau");
+      } else if (good) {
+        to["config"][key] = quoted_text(value);
+      } else if (is_brokers && is_essential(key)) {
+        to["config"][key] = quoted_text(value);
+        report().problem(good.error().message);
       } else {
-        const bool is_harmless =
-            config::judge_foreign(key, each.second.Scalar()) == config::Foreign::kHarmless;
-        note("left out: " + (is_harmless ? key + " is not needed here" : good.error().message));
+        note("skipped: " + good.error().message);
       }
     }
   }
 
   void topic(const Yaml& from, Yaml to) {
-    carry(from, to,
-          {{"spec/topicName", "topicName"},
-           {"spec/partitions", "partitions"},
-           {"spec/replicas", "replicationFactor"}});
-    configs(take_out(from, "spec/config"), config::Resource::kTopic, to);
+    move_fields(from, to,
+                {{"spec/topicName", "topicName"},
+                 {"spec/partitions", "partitions"},
+                 {"spec/replicas", "replicationFactor"}});
+    configs(extract_at(from, "spec/config"), config::Resource::kTopic, to);
   }
 
   void user(const Yaml& from, Yaml to) {
-    const std::string type = take_out(from, "spec/authentication/type").Scalar();
+    const std::string type = extract_at(from, "spec/authentication/type").Scalar();
     to["authentication"]["type"] = type == "tls" || type == "scram-sha-512" ? type : "external";
-    if (type == "tls-external") to["username"] = "CN=" + word_at(from, "metadata/name");
-    if (!yaml_at(from, "spec/authentication/password").IsNull())
-      note("label the Secret of its password moldau.dev/shared=true");
-    carry(from, to,
-          {{"spec/authentication/password", "authentication/password"}, {"spec/quotas", "quotas"}});
-    if (take_out(from, "spec/authorization/type").IsNull())
-      note("it may do nothing until it has spec.rights");
+    if (type == "tls-external") to["username"] = "CN=" + scalar_at(from, "metadata/name");
+    const bool has_password = !yaml_at(from, "spec/authentication/password").IsNull();
+    if (has_password)
+      note("add the label moldau.dev/shared=true to the Secret that has its password");
+    if (type == "tls" || type == "scram-sha-512") {
+      const std::string secret = scalar_at(from, "metadata/name") + "-moldau";
+      to["secretName"] = secret;
+      if (!has_password) note("the user gets new credentials, in the Secret " + secret);
+    }
+    move_fields(
+        from, to,
+        {{"spec/authentication/password", "authentication/password"}, {"spec/quotas", "quotas"}});
+    if (extract_at(from, "spec/authorization/type").IsNull())
+      note("the user has no ACLs; add them in spec.acls if the Cluster requires them");
     for (const Yaml& acl : yaml_at(from, "spec/authorization/acls")) {
-      const std::string resource = take_out(acl, "resource/type").Scalar();
-      const std::string name = take_out(acl, "resource/name").Scalar();
-      const bool is_prefix = take_out(acl, "resource/patternType").Scalar() == "prefix";
+      const std::string resource = extract_at(acl, "resource/type").Scalar();
+      const std::string name = extract_at(acl, "resource/name").Scalar();
+      const bool is_prefix = extract_at(acl, "resource/patternType").Scalar() == "prefix";
       if (!is_prefix && name.size() > 1 && name.ends_with('*')) {
-        note("left out: the rule for the literal name " + name + ", which would be a prefix here");
-        continue;
+        // As a prefix it covers more, which is safe only for a deny rule.
+        if (scalar_at(acl, "type") != "deny") {
+          note("skipped the ACL for the literal name " + name + ", which would be a prefix here");
+          continue;
+        }
+        note("the deny rule for the literal name " + name + " applies to it as a prefix");
       }
       Yaml rule = empty_map();
       rule[resource] =
           resource == "cluster" ? Yaml(true) : quoted_text(name + (is_prefix ? "*" : ""));
-      carry(acl, rule, {{"operations", "operations"}, {"host", "host"}});
-      if (const Yaml one = take_out(acl, "operation"); one.IsScalar())
+      move_fields(acl, rule, {{"operations", "operations"}, {"host", "host"}});
+      if (const Yaml one = extract_at(acl, "operation"); one.IsScalar())
         rule["operations"].push_back(one);
-      to["rights"][take_out(acl, "type").Scalar() == "deny" ? "deny" : "allow"].push_back(rule);
+      // spec.acls takes no deny rules: older CRDs would drop them.
+      const bool denies = extract_at(acl, "type").Scalar() == "deny";
+      if (denies) {
+        to["rights"]["deny"].push_back(rule);
+      } else {
+        to["acls"]["allow"].push_back(rule);
+      }
     }
   }
 
-  static Yaml pool(const Yaml& from) {
+  static void storage(const Yaml& from, Yaml to, bool has_brokers) {
+    const Yaml listed = yaml_at(from, "volumes");
+    auto volumes = listed.size() > 0 ? listed.as<std::vector<Yaml>>() : std::vector<Yaml>(1, from);
+    if (!has_brokers) volumes.resize(1);
+    for (std::size_t i = 0; i < volumes.size(); ++i) {
+      if (scalar_at(volumes[i], "type") == "ephemeral") continue;
+      if (i == 0) {
+        move_fields(volumes[i], to, {{"size", "storage/size"}, {"class", "storage/class"}});
+      } else {
+        Yaml more = empty_map();
+        more["name"] = "disk" + yaml_at(volumes[i], "id").as<std::string>(std::to_string(i));
+        move_fields(volumes[i], more, {{"size", "size"}, {"class", "class"}});
+        to["storage"]["additionalVolumes"].push_back(more);
+      }
+      for (const char* each : {"type", "id", "kraftMetadata"}) extract_at(volumes[i], each);
+    }
+    if (listed.size() > 0) extract_at(from, "type");
+  }
+
+  static Yaml pool(const Yaml& from, bool has_brokers) {
     const Yaml to = empty_map();
-    carry(from, to,
-          {{"replicas", "replicas"},
-           {"resources", "resources"},
-           {"template/pod/metadata/labels", "template/labels"},
-           {"template/pod/metadata/annotations", "template/annotations"},
-           {"template/pod/securityContext", "template/pod/securityContext"}});
+    move_fields(from, to,
+                {{"replicas", "replicas"},
+                 {"resources", "resources"},
+                 {"template/pod/metadata/labels", "template/labels"},
+                 {"template/pod/metadata/annotations", "template/annotations"},
+                 {"template/pod/securityContext", "template/pod/securityContext"}});
     for (const std::string each :
          {"affinity", "tolerations", "topologySpreadConstraints", "priorityClassName",
           "imagePullSecrets", "terminationGracePeriodSeconds"})
-      put_in(to, "template/" + each, take_out(from, "template/pod/" + each));
-    const Yaml volumes = yaml_at(from, "storage/volumes");
-    const Yaml volume = volumes.size() > 0 ? volumes[0] : yaml_at(from, "storage");
-    if (word_at(volume, "type") == "ephemeral") return to;
-    carry(volume, to, {{"size", "storage/size"}, {"class", "storage/class"}});
-    for (const char* each : {"type", "id", "kraftMetadata"}) take_out(volume, each);
-    take_out(from, "storage/type");
+      put_at(to, "template/" + each, extract_at(from, "template/pod/" + each));
+    storage(yaml_at(from, "storage"), to, has_brokers);
     return to;
   }
 
   void pools(const Yaml& cluster, Yaml to) {
     int controllers = 0;
     for (const Yaml& each : documents_) {
-      if (word_at(each, "kind") != "KafkaNodePool" ||
-          cluster_label(each) != word_at(cluster, "metadata/name") ||
-          word_at(each, "metadata/namespace") != word_at(cluster, "metadata/namespace"))
+      if (scalar_at(each, "kind") != "KafkaNodePool" ||
+          cluster_label(each) != scalar_at(cluster, "metadata/name") ||
+          scalar_at(each, "metadata/namespace") != scalar_at(cluster, "metadata/namespace"))
         continue;
-      const std::string roles = YAML::Dump(take_out(each, "spec/roles"));
-      Yaml nodes = pool(yaml_at(each, "spec"));
+      const std::string roles = YAML::Dump(extract_at(each, "spec/roles"));
+      Yaml nodes = pool(yaml_at(each, "spec"), roles.contains("broker"));
       if (roles.contains("controller")) controllers += yaml_at(nodes, "replicas").as<int>(0);
       if (!roles.contains("broker") || yaml_at(to, "brokers").IsNull()) {
         to[roles.contains("broker") ? "brokers" : "controllers"] = nodes;
         continue;
       }
-      nodes["name"] = word_at(each, "metadata/name");
+      const std::string name = scalar_at(each, "metadata/name");
+      const bool fits = name.size() <= 16 && name != "broker" && name != "controller";
+      const std::size_t number = yaml_at(to, "brokerPools").size() + 1;
+      nodes["name"] = fits ? name : "pool-" + std::to_string(number);
+      if (!fits) note("the node pool " + name + " is named " + scalar_at(nodes, "name"));
       to["brokerPools"].push_back(nodes);
     }
-    if (yaml_at(to, "brokers").IsNull()) to["brokers"] = pool(yaml_at(cluster, "spec/kafka"));
-    if (controllers > 0) to["controllers"]["replicas"] = std::min(controllers | 1, 5);
-    if (controllers > 0 && std::min(controllers | 1, 5) != controllers)
-      note("a quorum has 1, 3 or 5 controllers");
-  }
-
-  Yaml listener(const Yaml& from, bool is_locked) {
-    Yaml to = empty_map();
-    carry(from, to,
-          {{"name", "name"},
-           {"port", "port"},
-           {"networkPolicyPeers", "networkPolicyPeers"},
-           {"configuration/loadBalancerSourceRanges", "loadBalancerSourceRanges"},
-           {"configuration/externalTrafficPolicy", "externalTrafficPolicy"},
-           {"configuration/bootstrap/nodePort", "nodePort"},
-           {"configuration/bootstrap/host", "bootstrapHost"},
-           {"configuration/bootstrap/annotations", "bootstrapAnnotations"},
-           {"configuration/hostTemplate", "advertisedHost"},
-           {"configuration/advertisedHostTemplate", "advertisedHost"}});
-    const std::string name = word_at(to, "name");
-    if (name == "internal") to["name"] = "client";
-    if (word_at(to, "port") == "9094") {
-      to["port"] = 9194;
-      note("listener " + name + " has port 9194: 9094 is the controllers'");
-    }
-    const std::string type = take_out(from, "type").Scalar();
-    to["type"] = type == "nodeport"       ? "nodePort"
-                 : type == "loadbalancer" ? "loadBalancer"
-                 : type == "route"        ? "route"
-                 : type == "ingress"      ? "tlsRoute"
-                                          : "internal";
-    if (type == "route" || type == "ingress")
-      note("listener " + name +
-           " needs bootstrapHost and advertisedHost, a tlsRoute also its gateway");
-    const bool has_tls = take_out(from, "tls").Scalar() == "true";
-    if (!is_locked) return to;
-    if (!has_tls) to["tls"] = false;
-    const std::string way = take_out(from, "authentication/type").Scalar();
-    to["authentication"] = way == "tls" || way == "oauth" ? way : "scram";
-    if (way.empty() || way == "custom")
-      note("listener " + name +
-           " asks for a password here; spec.security.plainClients: Allow lets plain clients in");
-    if (way == "oauth") note("listener " + name + " needs oauth.audience");
-    carry(from, to,
-          {{"authentication/jwksEndpointUri", "oauth/jwksUrl"},
-           {"authentication/validIssuerUri", "oauth/issuer"},
-           {"configuration/brokerCertChainAndKey/secretName", "certificate/secretName"},
-           {"configuration/bootstrap/alternativeNames", "alternativeNames"}});
-    return to;
+    if (yaml_at(to, "brokers").IsNull()) to["brokers"] = pool(yaml_at(cluster, "spec/kafka"), true);
+    if (controllers <= 0) return;
+    const int voters = quorum_size_for(controllers);
+    to["controllers"]["replicas"] = voters;
+    if (voters != controllers) note("a quorum has 1, 3 or 5 controllers");
   }
 
   void cluster(const Yaml& from, Yaml to) {
     const Yaml kafka = yaml_at(from, "spec/kafka");
-    bool is_locked = !take_out(kafka, "authorization/type").IsNull();
-    for (const Yaml& each : yaml_at(kafka, "listeners"))
-      is_locked = is_locked || word_at(each, "tls") == "true" || each["authentication"];
-    to["security"]["enabled"] = is_locked;
+    const std::string name = name_beside(scalar_at(from, "metadata/name"));
+    note("the Cluster is named " + name +
+         ", so that it can run beside the original; clients connect to " + name + "-bootstrap");
+    to["security"]["enabled"] = false;
     pools(from, to);
-    std::vector<Yaml> listeners;
-    for (const Yaml& each : yaml_at(kafka, "listeners"))
-      listeners.push_back(listener(each, is_locked));
-    for (const bool inside : {true, false}) {
-      if (!inside && yaml_at(to, "listeners").IsNull())
-        to["listeners"].push_back(YAML::Load("{name: client, port: 9192}"));
-      for (const Yaml& each : listeners) {
-        if ((word_at(each, "type") == "internal") == inside) to["listeners"].push_back(each);
-      }
-    }
-    carry(kafka, to, {{"rack/topologyKey", "rack/topologyKey"}});
-    if (!take_out(kafka, "metricsConfig").IsNull()) to["metrics"]["kafkaNames"] = true;
-    configs(take_out(kafka, "config"), config::Resource::kBroker, to);
-    std::string super_users;
-    for (const Yaml& each : take_out(kafka, "authorization/superUsers"))
-      super_users += (super_users.empty() ? "User:" : ";User:") + each.Scalar();
-    if (!super_users.empty()) to["config"]["super.users"] = super_users;
+    import_strimzi_listeners(kafka, to, report());
+    move_fields(kafka, to, {{"rack/topologyKey", "rack/topologyKey"}});
+    if (!extract_at(kafka, "metricsConfig").IsNull()) to["metrics"]["kafkaNames"] = true;
+    configs(extract_at(kafka, "config"), config::Resource::kBroker, to);
   }
 
   const std::vector<Yaml>& documents_;
-  Notes& notes_;
+  Imported& out_;
   std::string title_;
 };
 
 }  // namespace
 
-std::vector<Yaml> import_strimzi(const std::vector<Yaml>& documents, Notes& notes) {
-  return Strimzi(documents, notes).convert();
+std::vector<Yaml> import_strimzi(const std::vector<Yaml>& documents, Imported& out) {
+  return Strimzi(documents, out).convert();
 }
 
 }  // namespace cli
