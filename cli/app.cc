@@ -7,16 +7,22 @@
 #include <cstdio>
 
 #include "cli/command/context.h"
+#include "cli/command/dev/container.h"
 #include "cli/command/help.h"
 #include "cli/command/suggest.h"
 #include "cli/command/version.h"
 #include "cli/failure.h"
-#include "cli/text/habits.h"
+#include "cli/text/aliases.h"
+#include "cli/text/table.h"
+#include "common/base/version.h"
 
 namespace cli {
 namespace {
 
 void add_commands(CLI::App& root, Context& context) {
+  root.require_subcommand(1);
+  context.add_connection_options(root);
+  context.add_json_option(root);
   add_dev_command(root, context);
   add_topic_commands(root, context);
   add_produce_command(root, context);
@@ -34,6 +40,7 @@ void add_commands(CLI::App& root, Context& context) {
   add_acl_commands(root, context);
   add_quota_commands(root, context);
   add_cert_commands(root, context);
+  add_container_commands(root, context);
   add_profile_commands(root, context);
   add_log_commands(root, context);
   add_completion_command(root, context);
@@ -61,8 +68,8 @@ std::string command_path(const CLI::App& root) {
 void tell_error(const Context& context, std::string_view what, std::string_view hint) {
   std::fflush(stdout);
   std::string_view label = context.error_color() ? "\x1b[1;31merror:\x1b[0m" : "error:";
-  fmt::print(stderr, "{} {}\n", label, what);
-  if (!hint.empty()) fmt::print(stderr, "hint: {}\n", hint);
+  fmt::print(stderr, "{} {}\n", label, escape_for_terminal(what));
+  if (!hint.empty()) fmt::print(stderr, "hint: {}\n", escape_for_terminal(hint));
 }
 
 // What a word that fits nowhere may have been meant to be.
@@ -88,6 +95,22 @@ std::string unknown_word(const CLI::App& at, const std::string& word) {
   return what;
 }
 
+// What to run in place of a command line of another tool. It is given whole only if it parses.
+std::string equivalent_of(std::vector<std::string> ours) {
+  Context context;
+  CLI::App root("", "moldau");
+  add_commands(root, context);
+  // This runs before the callback of any command, so that none of them runs.
+  root.parse_complete_callback([] { throw CLI::Success(); });
+  try {
+    root.parse(std::vector(ours.rbegin(), ours.rend()));
+  } catch (const CLI::ParseError& end) {
+    if (end.get_exit_code() != 0) return fmt::format("see `{} --help`", command_path(root));
+  }
+  std::ranges::transform(ours, ours.begin(), shell_word);
+  return "the equivalent command is: moldau " + joined(ours, " ");
+}
+
 int tell_misuse(const CLI::App& root, const Context& context, const CLI::ParseError& error,
                 const std::vector<std::string>& words) {
   const CLI::App& at = deepest(root);
@@ -100,15 +123,13 @@ int tell_misuse(const CLI::App& root, const Context& context, const CLI::ParseEr
         std::ranges::find_if(left, [](const auto& word) { return word.starts_with('-'); });
     what = unknown_word(at, option == left.end() || which_command ? left.front() : *option);
   } else if (which_command) {
-    what = "which command?";
+    what = "a command is required";
   }
   std::string path = command_path(root);
-  auto ours = in_our_words(words);
-  const bool is_habit = joined(ours, "=") != joined(words, "=");
-  std::ranges::transform(ours, ours.begin(), shell_word);
+  const auto ours = expand_aliases(words);
+  const bool is_alias = joined(ours, "=") != joined(words, "=");
   tell_error(context, fmt::format("{}: {}", path, what),
-             is_habit ? "here that is: moldau " + joined(ours, " ")
-                      : fmt::format("see `{} --help`", path));
+             is_alias ? equivalent_of(ours) : fmt::format("see `{} --help`", path));
   return static_cast<int>(Exit::kUsage);
 }
 
@@ -136,11 +157,8 @@ int tell_failure(Context& context, const Failure& failure) {
 int run(int argc, char** argv) {
   Context context;
   CLI::App root("Moldau: event streaming for every Kafka client.", "moldau");
-  root.require_subcommand(1);
-  root.set_version_flag("--version", "moldau " + version());
+  root.set_version_flag("--version", base::version_line("moldau"));
   root.formatter(help_formatter());
-  context.add_connection_options(root);
-  context.add_json_option(root);
   add_commands(root, context);
   const std::vector<std::string> words = with_short_forms({argv + 1, argv + argc});
   try {
@@ -157,8 +175,8 @@ int run(int argc, char** argv) {
     std::fflush(stdout);
     return 130;  // as shells count a command ended by Ctrl-C
   } catch (const std::exception& error) {
-    return tell_failure(
-        context, Failure(fmt::format("unexpected: {}", error.what()), "this is a bug of moldau"));
+    return tell_failure(context, Failure(fmt::format("unexpected error: {}", error.what()),
+                                         "this is a bug in moldau"));
   }
 }
 

@@ -1,24 +1,24 @@
-#include "cli/text/habits.h"
+#include "cli/text/aliases.h"
 
 #include <algorithm>
 
-#include "common/auth/split.h"
+#include "common/base/text.h"
 
 namespace cli {
 namespace {
 
 using Words = std::vector<std::string>;
 
-// Within a command that begins with `where`, these words become those.
-struct Habit {
-  std::string_view where;
-  std::string_view theirs;
-  std::string_view ours;
+// In a command line that begins with `command`, the words `foreign` become the words `native`.
+struct Alias {
+  std::string_view command;
+  std::string_view foreign;
+  std::string_view native;
 };
 
-// These name the command: wherever they stand, they replace its beginning. The first that fit are
-// taken, in turn.
-constexpr Habit kCommands[] = {{"topics", "", "topic"},
+// These aliases select the command: wherever their words appear, they replace the beginning of the
+// line. They are applied in this order.
+constexpr Alias kCommands[] = {{"topics", "", "topic"},
                                {"consumer-groups", "", "group"},
                                {"groups", "", "group"},
                                {"configs", "", "config"},
@@ -50,6 +50,11 @@ constexpr Habit kCommands[] = {{"topics", "", "topic"},
                                {"lag", "", "group list --lag"},
                                {"topic alter-config", "", "topic alter"},
                                {"topic rm", "", "topic delete"},
+                               {"topic trim-prefix", "", "topic delete-records"},
+                               {"topic trim", "", "topic delete-records"},
+                               {"delete-records", "", "topic delete-records"},
+                               {"group offset-delete", "", "group delete-offsets"},
+                               {"group", "--delete-offsets", "group delete-offsets"},
                                {"broker decommission", "", "broker drain"},
                                {"broker recommission", "", "broker resume"},
                                {"quorum", "describe", "quorum status"},
@@ -73,7 +78,7 @@ constexpr Habit kCommands[] = {{"topics", "", "topic"},
                                {"", "-L", "topic list"},
                                {"topic list", "-t", "topic describe"}};
 
-constexpr Habit kOptions[] = {
+constexpr Alias kOptions[] = {
     {"", "--bootstrap-server", "-b"},
     {"", "--bootstrap-servers", "-b"},
     {"", "--broker-list", "-b"},
@@ -86,6 +91,12 @@ constexpr Habit kOptions[] = {
     {"topic", "--replicas", "-r"},
     {"topic", "--topic-config", "-c"},
     {"topic", "--set", "-c"},
+    {"topic delete-records", "--offset", "--before"},
+    {"topic delete-records", "-o", "--before"},
+    {"topic delete-records", "--partitions", "-p"},
+    {"topic delete-records", "--no-confirm", "--yes"},
+    {"consume", "--include", "--regex"},
+    {"consume", "--whitelist", "--regex"},
     {"consume", "--topic", ""},
     {"consume", "-t", ""},
     {"consume", "--from-beginning", "--from beginning"},
@@ -110,6 +121,8 @@ constexpr Habit kOptions[] = {
     {"group", "--to-earliest", "--to beginning"},
     {"group", "--to-latest", "--to end"},
     {"group", "--to-offset", "--to"},
+    {"group", "--to-datetime", "--to"},
+    {"group", "--to-current", "--shift-by 0"},
     {"group", "--all-topics", ""},
     {"group seek", "--dry-run", ""},
     {"config", "--alter", ""},
@@ -119,7 +132,7 @@ constexpr Habit kOptions[] = {
     {"config", "--entity-default", "default"},
     {"config", "--topic", "topic"},
     {"acl", "--allow-principal", ""},
-    {"acl", "--producer", "--produce"},
+    {"acl", "--producer", "--produce --create"},
     {"acl", "--consumer", "--consume"},
     {"quorum", "--status", ""},
     {"log", "--files", ""},
@@ -127,27 +140,40 @@ constexpr Habit kOptions[] = {
 
 Words words_of(std::string_view text) {
   if (text.empty()) return {};
-  const auto parts = auth::split(text, ' ');
+  const auto parts = base::split(text, ' ');
   return {parts.begin(), parts.end()};
 }
 
-void follow(const Habit& habit, bool names_command, Words& words) {
-  const Words where = words_of(habit.where);
-  const Words theirs = words_of(habit.theirs);
-  const Words ours = words_of(habit.ours);
-  if (std::ranges::mismatch(where, words).in1 != where.end()) return;
-  for (bool again = true; again; again = !names_command) {
-    const auto found = std::ranges::search(words, theirs);
-    if (found.empty() && !theirs.empty()) return;
-    auto at = words.erase(found.begin(), found.end());
-    if (names_command) at = words.erase(words.begin(), words.begin() + std::ssize(where));
-    words.insert(at, ours.begin(), ours.end());
+bool starts_with_command(const Words& words, const Alias& alias) {
+  const Words command = words_of(alias.command);
+  return std::ranges::mismatch(command, words).in1 == command.end();
+}
+
+void replace_command(const Alias& alias, Words& words) {
+  if (!starts_with_command(words, alias)) return;
+  const Words foreign = words_of(alias.foreign);
+  const Words native = words_of(alias.native);
+  const auto found = std::ranges::search(words, foreign);
+  if (found.empty() && !foreign.empty()) return;
+  words.erase(found.begin(), found.end());
+  words.erase(words.begin(), words.begin() + std::ssize(words_of(alias.command)));
+  words.insert(words.begin(), native.begin(), native.end());
+}
+
+void replace_options(const Alias& alias, Words& words) {
+  if (!starts_with_command(words, alias)) return;
+  const Words foreign = words_of(alias.foreign);
+  const Words native = words_of(alias.native);
+  while (true) {
+    const auto found = std::ranges::search(words, foreign);
+    if (found.empty()) return;
+    words.insert(words.erase(found.begin(), found.end()), native.begin(), native.end());
   }
 }
 
 }  // namespace
 
-std::vector<std::string> in_our_words(std::vector<std::string> words) {
+std::vector<std::string> expand_aliases(std::vector<std::string> words) {
   if (!words.empty() && (words[0] == "kcat" || words[0] == "kafkacat" || words[0] == "rpk"))
     words.erase(words.begin());
   if (words.empty()) return words;
@@ -163,8 +189,8 @@ std::vector<std::string> in_our_words(std::vector<std::string> words) {
   if (all[0].starts_with('-') && std::ranges::count(all, "-G") > 0 &&
       std::ranges::count(all, "-C") == 0)
     all.emplace_back("-C");
-  for (const Habit& each : kCommands) follow(each, true, all);
-  for (const Habit& each : kOptions) follow(each, false, all);
+  for (const Alias& each : kCommands) replace_command(each, all);
+  for (const Alias& each : kOptions) replace_options(each, all);
   return all;
 }
 
