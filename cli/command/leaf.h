@@ -25,7 +25,7 @@ CLI::App* add_leaf(CLI::App& parent, Context& context, const std::string& name,
 template <class Value>
 CLI::Option* add_repeatable(CLI::App& command, const std::string& names, Value& to,
                             const std::string& about, const std::string& type) {
-  return command.add_option(names, to, about + "; may be given again")
+  return command.add_option(names, to, about + "; can be repeated")
       ->type_name(type)
       ->expected(1)
       ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);

@@ -21,24 +21,25 @@ void dump(const LogOptions& options, Context& context) {
     problems += dump_path(path, wanted, [&](std::string_view line) { context.print(line); });
   }
   if (problems == 0) return;
-  throw Failure(
-      fmt::format("{} found", counted(problems, "problem")),
-      "a broker mends the end of its last segment when it starts; anything else is damage",
-      Exit::kCorrupt);
+  throw Failure(fmt::format("{} found", counted(problems, "problem")),
+                "a broker truncates an incomplete end of its last segment when it starts; any "
+                "other problem is corruption",
+                Exit::kCorrupt);
 }
 
 }  // namespace
 
 void add_log_commands(CLI::App& root, Context& context) {
-  CLI::App* log = root.add_subcommand("log", "Look into the files of partitions");
+  CLI::App* log = root.add_subcommand("log", "Inspect the files of partitions");
   log->require_subcommand(1);
   auto options = std::make_shared<LogOptions>();
-  CLI::App* command =
-      log->add_subcommand("dump", "Show segments, indexes, epochs and snapshots, without a broker");
+  CLI::App* command = log->add_subcommand(
+      "dump", "Print segments, indexes, leader epochs and snapshots, without a broker");
   context.add_json_option(*command);
-  command->add_option("PATH", options->paths, "Files, or directories of partitions")->required();
-  command->add_flag("-r,--records", options->records, "Also every record");
-  command->add_flag("-s,--summary", options->summary, "Only one line for each file");
+  command->add_option("PATH", options->paths, "The files or partition directories to read")
+      ->required();
+  command->add_flag("-r,--records", options->records, "Also print every record");
+  command->add_flag("-s,--summary", options->summary, "Print only one line for each file");
   command->footer(
       "Examples:\n"
       "  moldau log dump data/orders-0 --summary\n"

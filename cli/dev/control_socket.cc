@@ -101,15 +101,15 @@ std::expected<std::string, std::string> ask_foreground(const std::string& direct
   const sockaddr_un address = address_in(folder);
   if (folder.get() < 0 || socket.get() < 0 ||
       connect(socket.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0) {
-    return std::unexpected(fmt::format("no `moldau dev` runs a cluster in {}", directory));
+    return std::unexpected(fmt::format("`moldau dev` is not running a cluster in {}", directory));
   }
   set_patience(socket.get());
   if (!send_line(socket.get(), request)) {
-    return std::unexpected(fmt::format("the `moldau dev` in {} has gone", directory));
+    return std::unexpected(fmt::format("`moldau dev` in {} has exited", directory));
   }
   auto answer = read_line(socket.get());
   if (answer) return std::move(*answer);
-  return std::unexpected(fmt::format("the `moldau dev` in {} does not answer", directory));
+  return std::unexpected(fmt::format("`moldau dev` in {} does not answer", directory));
 }
 
 }  // namespace cli

@@ -79,7 +79,7 @@ std::expected<DevMembers, std::string> parse_members(std::string_view text) {
   try {
     DevMembers members;
     const Json list = Json::parse(text);
-    if (!list.is_array()) return std::unexpected("not a list");
+    if (!list.is_array()) return std::unexpected("the file does not hold a JSON array");
     for (const Json& each : list) members.push_back(member_of(each));
     return members;
   } catch (const std::exception& error) {

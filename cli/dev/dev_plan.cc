@@ -28,15 +28,16 @@ std::optional<std::string> refusal(const DevShape& shape, const DevMembers& befo
                                    const std::string& directory) {
   const int brokers = brokers_wanted(shape, before);
   if (brokers < 1 || brokers > kBrokersMax) {
-    return fmt::format("--brokers {}: 1 to {} fit on one machine", brokers, kBrokersMax);
+    return fmt::format("--brokers {}: the number must be between 1 and {}", brokers, kBrokersMax);
   }
   const int controllers = controllers_wanted(shape, before);
   if (controllers != 1 && controllers != 3 && controllers != 5) {
-    return fmt::format("--controllers {}: a quorum has 1, 3 or 5", controllers);
+    return fmt::format("--controllers {}: the number must be 1, 3 or 5", controllers);
   }
   const int known = count(before, DevRole::kController);
   if (known != 0 && known != controllers) {
-    return fmt::format("--controllers {}: the cluster in {} has {}", controllers, directory, known);
+    return fmt::format("--controllers {}: the cluster in {} was created with {}", controllers,
+                       directory, known);
   }
   return std::nullopt;
 }
@@ -78,8 +79,8 @@ std::optional<std::string> take_wanted_ports(const DevShape& shape, DevMember& f
     port = pick(*wanted);
     return port == *wanted;
   };
-  if (!take(shape.port, first.kafka)) return fmt::format("port {} is taken", *shape.port);
-  if (!take(shape.http_port, first.http)) return fmt::format("port {} is taken", *shape.http_port);
+  if (!take(shape.port, first.kafka)) return fmt::format("port {} is in use", *shape.port);
+  if (!take(shape.http_port, first.http)) return fmt::format("port {} is in use", *shape.http_port);
   return std::nullopt;
 }
 

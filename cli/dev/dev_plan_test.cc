@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "common/config/yaml_config.h"
+#include "common/config/load/yaml_config.h"
 
 namespace cli {
 namespace {
@@ -77,12 +77,13 @@ TEST(DevPlan, RefusesWhatCannotBe) {
     auto members = plan_members(shape, before, "/d", ports);
     return members ? "" : members.error();
   };
-  EXPECT_EQ(error({.brokers = 0}), "--brokers 0: 1 to 16 fit on one machine");
-  EXPECT_EQ(error({.controllers = 2}), "--controllers 2: a quorum has 1, 3 or 5");
+  EXPECT_EQ(error({.brokers = 0}), "--brokers 0: the number must be between 1 and 16");
+  EXPECT_EQ(error({.controllers = 2}), "--controllers 2: the number must be 1, 3 or 5");
   const auto before = plan({.brokers = 3, .controllers = 3});
-  EXPECT_EQ(error({.controllers = 1}, before), "--controllers 1: the cluster in /d has 3");
-  EXPECT_EQ(error({.brokers = 3, .port = 7000}, before, {.taken = 7000}), "port 7000 is taken");
-  EXPECT_EQ(error({.brokers = 3, .port = 7000}, {}, {.taken = 7000}), "port 7000 is taken");
+  EXPECT_EQ(error({.controllers = 1}, before),
+            "--controllers 1: the cluster in /d was created with 3");
+  EXPECT_EQ(error({.brokers = 3, .port = 7000}, before, {.taken = 7000}), "port 7000 is in use");
+  EXPECT_EQ(error({.brokers = 3, .port = 7000}, {}, {.taken = 7000}), "port 7000 is in use");
 }
 
 // Goal: a broker's file can be read and makes it that broker, whatever the user gave. Method: read

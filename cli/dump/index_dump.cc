@@ -22,7 +22,8 @@ constexpr std::size_t kTransactionEntrySize = 34;  // version, producer, first, 
 void check_tail(base::BytesView bytes, std::size_t entry_size, EntryWriter& writer) {
   std::size_t extra = bytes.size() % entry_size;
   if (extra != 0) {
-    writer.problem(bytes.size() - extra, fmt::format("{} bytes are no whole entry", extra));
+    writer.problem(bytes.size() - extra,
+                   fmt::format("the last {} bytes are not a complete entry", extra));
   }
 }
 
@@ -30,14 +31,15 @@ void check_tail(base::BytesView bytes, std::size_t entry_size, EntryWriter& writ
 std::string misplaced(base::BytesView segment, std::int32_t position, std::int64_t offset) {
   if (segment.empty()) return {};
   if (position < 0 || static_cast<std::size_t>(position) >= segment.size()) {
-    return fmt::format("offset {} leads to byte {}, behind the segment's end", offset, position);
+    return fmt::format("offset {} points to byte {}, beyond the end of the segment", offset,
+                       position);
   }
   auto batch = record::BatchView::parse(segment.subspan(static_cast<std::size_t>(position)));
   if (!batch || !batch->crc_ok()) {
-    return fmt::format("offset {} leads to byte {}, where no batch starts", offset, position);
+    return fmt::format("offset {} points to byte {}, where no batch starts", offset, position);
   }
   if (batch->base_offset().value() > offset) {
-    return fmt::format("offset {} leads to byte {}, where the batch starts at offset {}", offset,
+    return fmt::format("offset {} points to byte {}, where the batch starts at offset {}", offset,
                        position, batch->base_offset().value());
   }
   return {};

@@ -97,7 +97,7 @@ std::int64_t dump_epochs(const std::string& name, base::BytesView bytes, const D
     } else if (line_number == 2) {
       declared = first.value_or(-1);
     } else if (!first || !second) {
-      writer.problem(position, "not an epoch and an offset");
+      writer.problem(position, "the line is not an epoch and an offset");
     } else {
       if (!options.summary) writer.entry("entry", {{"epoch", *first}, {"startOffset", *second}});
       ++count;
@@ -139,8 +139,8 @@ std::int64_t dump_path(const std::string& path, const DumpOptions& options, cons
   std::error_code error;
   if (!fs::is_directory(path, error)) {
     if (!error && !is_known(path)) {
-      throw Failure(fmt::format("{}: what kind of file is that?", path),
-                    "known are .log, .index, .timeindex, .txnindex, .snapshot and "
+      throw Failure(fmt::format("{} is not a known kind of file", path),
+                    "the known kinds are .log, .index, .timeindex, .txnindex, .snapshot and "
                     "leader-epoch-checkpoint");
     }
     return dump_file(path, options, out);
@@ -151,8 +151,8 @@ std::int64_t dump_path(const std::string& path, const DumpOptions& options, cons
   }
   if (error) throw Failure(fmt::format("cannot read {}: {}", path, error.message()));
   if (files.empty()) {
-    throw Failure(fmt::format("{}: no files of a partition are there", path),
-                  "give the directory of one partition, such as data/orders-0");
+    throw Failure(fmt::format("{} contains no partition files", path),
+                  "pass the directory of one partition, such as data/orders-0");
   }
   std::ranges::sort(files);
   std::int64_t problems = 0;

@@ -4,10 +4,10 @@
 #include "cli/client/admin.h"
 #include "cli/client/interrupt.h"
 #include "cli/command/admin_options.h"
-#include "cli/command/copying.h"
+#include "cli/command/cluster/copying.h"
 #include "cli/command/leaf.h"
-#include "cli/command/partition_move.h"
 #include "cli/command/progress.h"
+#include "cli/command/topics/partition_move.h"
 #include "cli/text/table.h"
 #include "proto/methods.h"
 
@@ -66,7 +66,7 @@ bool is_balanced(const proto::RebalanceReply& planned, int under_way) {
 std::string state_of(const proto::RebalanceReply& planned, int under_way) {
   if (is_balanced(planned, under_way) && planned.waits_for().empty()) return "balanced";
   if (!planned.balancing()) return "not balanced";
-  return planned.waits_for().empty() ? "balancing" : "balancing, waits";
+  return planned.waits_for().empty() ? "balancing" : "balancing, but waiting";
 }
 
 View look(Context& context) {
@@ -74,14 +74,14 @@ View look(Context& context) {
   const int under_way = count_under_way(context);
   View view;
   view.text =
-      fmt::format("{}: {} under way, {}{} to make\n",
+      fmt::format("{}: {} under way, {}{} planned\n",
                   bold(state_of(planned, under_way), context.color()), counted(under_way, "move"),
                   planned.moves_size() >= kPlannedMax ? "at least " : "", planned.moves_size());
   if (const std::string copying = human_copying(planned.progress()); !copying.empty()) {
     view.text += copying + "\n";
   }
   if (!planned.waits_for().empty()) {
-    view.text += fmt::format("nothing is begun while this lasts: {}\n", planned.waits_for());
+    view.text += fmt::format("no new move starts for this reason: {}\n", planned.waits_for());
   }
   Json list = Json::array();
   Moves shown;
@@ -119,52 +119,55 @@ void start_balance(const StartOptions& options, Context& context) {
     while (seen.balancing()) {
       seen = rebalance(context, Wish::kLook);
       const std::string why =
-          seen.waits_for().empty() ? "" : fmt::format("waits: {}", seen.waits_for());
+          seen.waits_for().empty() ? "" : fmt::format("waiting: {}", seen.waits_for());
       progress.update(count_under_way(context) + seen.moves_size(), why,
                       human_copying(seen.progress()));
       if (!seen.balancing()) break;
       pause_for(kStepEvery);
       if (!interrupted()) continue;
-      context.remark("hint: it goes on; `moldau balance pause` ends it");
+      context.remark("hint: balancing continues; `moldau balance pause` stops it");
       throw Interrupted{};
     }
   }
   if (context.json()) {
     return context.print_json({{"balancing", seen.balancing()}, {"waited", !options.no_wait}});
   }
-  if (!anything) return context.print("nothing to move: the cluster is balanced\n");
-  context.print(options.no_wait ? "begun\n" : "balanced\n");
+  if (!anything) return context.print("the cluster is already balanced\n");
+  context.print(options.no_wait ? "started balancing\n" : "the cluster is balanced\n");
 }
 
 void pause_balance(const PauseOptions&, Context& context) {
   rebalance(context, Wish::kPause);
   const int cancelled = cancel_moves(context, "", std::nullopt);
   if (context.json()) return context.print_json({{"cancelled", cancelled}});
-  if (cancelled == 0) return context.print("nothing was on the move\n");
-  context.print(
-      fmt::format("{} undone; `moldau balance start` begins again\n", counted(cancelled, "move")));
+  if (cancelled == 0) return context.print("no reassignment was in progress\n");
+  context.print(fmt::format("cancelled {}; `moldau balance start` resumes balancing\n",
+                            counted(cancelled, "reassignment")));
 }
 
 }  // namespace
 
 void add_balance_commands(CLI::App& root, Context& context) {
   CLI::App* balance =
-      root.add_subcommand("balance", "Even out replicas, leaders and bytes over the brokers");
+      root.add_subcommand("balance", "Balance replicas, leaders and data across the brokers");
   balance->require_subcommand(1);
 
   auto status = std::make_shared<StatusOptions>();
-  CLI::App* command = add_leaf(*balance, context, "status", "Show what is uneven and what moves",
-                               status, show_status);
+  CLI::App* command =
+      add_leaf(*balance, context, "status",
+               "Show the reassignments that are planned and in progress", status, show_status);
   add_admin_options(*command, context);
   add_watch_option(*command, status->watch);
 
   auto start = std::make_shared<StartOptions>();
   command = add_leaf(*balance, context, "start",
-                     "Move replicas, a few at a time, until all is even", start, start_balance);
-  command->add_flag("--no-wait", start->no_wait, "Only begin");
+                     "Reassign replicas, a few at a time, until the cluster is balanced", start,
+                     start_balance);
+  command->add_flag("--no-wait", start->no_wait, "Start balancing and return");
   add_admin_options(*command, context);
 
-  command = add_leaf(*balance, context, "pause", "Begin no further move, and undo those under way",
+  command = add_leaf(*balance, context, "pause",
+                     "Stop balancing, and cancel the reassignments in progress",
                      std::make_shared<PauseOptions>(), pause_balance);
   add_admin_options(*command, context);
 }

@@ -1,9 +1,9 @@
 // moldau cluster info|health|upgrade.
 #include <fmt/format.h>
 
-#include "cli/command/cluster_facts.h"
-#include "cli/command/cluster_health.h"
-#include "cli/command/cluster_upgrade.h"
+#include "cli/command/cluster/cluster_facts.h"
+#include "cli/command/cluster/cluster_health.h"
+#include "cli/command/cluster/cluster_upgrade.h"
 #include "cli/command/context.h"
 #include "cli/command/leaf.h"
 #include "cli/text/quantity.h"
@@ -68,15 +68,17 @@ void show_info(const InfoOptions&, Context& context) {
 }  // namespace
 
 void add_cluster_commands(CLI::App& root, Context& context) {
-  CLI::App* cluster = root.add_subcommand("cluster", "Show the brokers and the cluster's health");
+  CLI::App* cluster =
+      root.add_subcommand("cluster", "Show the cluster and its health, and finalize upgrades");
   cluster->require_subcommand(1);
-  add_leaf(*cluster, context, "info", "Show the brokers, the partitions and their health",
+  add_leaf(*cluster, context, "info", "Show the cluster ID, the brokers and partition counts",
            std::make_shared<InfoOptions>(), show_info);
 
   auto health = std::make_shared<HealthOptions>();
-  CLI::App* command = add_leaf(
-      *cluster, context, "health",
-      "Say what is wrong and what to do; exit code 0 when nothing is, else 1", health, show_health);
+  CLI::App* command =
+      add_leaf(*cluster, context, "health",
+               "Show what is wrong and what to do; exit with status 1 if the cluster is unhealthy",
+               health, show_health);
   add_admin_options(*command, context);
   add_watch_option(*command, health->watch);
   add_upgrade_commands(*cluster, context);

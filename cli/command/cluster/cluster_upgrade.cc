@@ -1,4 +1,4 @@
-#include "cli/command/cluster_upgrade.h"
+#include "cli/command/cluster/cluster_upgrade.h"
 
 #include <fmt/format.h>
 
@@ -17,16 +17,17 @@ struct FinalizeOptions {
 };
 struct StatusOptions {};
 
-struct Level {
-  std::int16_t now = 1;     // the first release says neither
-  std::int16_t newest = 1;  // that the brokers' release knows
-  std::string obstacle;     // why the newest cannot be finalized yet
+struct FeatureVersion {
+  std::int16_t finalized = 1;           // The first release reports neither version.
+  std::int16_t newest = 1;              // The brokers' release supports this one.
+  std::optional<std::string> obstacle;  // It says why the newest cannot be finalized yet.
 };
 
-std::optional<Trouble> trouble_of(const wire::UpdateFeaturesResponse& answer) {
-  // The first release says only that, and not who it is.
+std::optional<ClientError> error_of(const wire::UpdateFeaturesResponse& answer) {
+  // The first release sends only this text, which does not name the controller.
   if (answer.error_message.value_or("").ends_with("does not support this feature.")) {
-    return refusal("the cluster", answer.error_code, "the leading controller knows levels up to 1");
+    return refusal("the cluster", answer.error_code,
+                   "the leading controller supports only feature version 1");
   }
   if (answer.error_code != wire::ErrorCode::kNone) {
     return refusal("the cluster", answer.error_code, answer.error_message);
@@ -38,83 +39,91 @@ std::optional<Trouble> trouble_of(const wire::UpdateFeaturesResponse& answer) {
   return std::nullopt;
 }
 
-wire::UpdateFeaturesRequest request_for(std::int16_t level, bool validate_only) {
+wire::UpdateFeaturesRequest request_for(std::int16_t version, bool validate_only) {
   wire::UpdateFeaturesRequest request;
   request.validate_only = validate_only;
-  request.feature_updates.push_back({.feature = kFeature, .max_version_level = level});
+  request.feature_updates.push_back({.feature = kFeature, .max_version_level = version});
   return request;
 }
 
-Level find_level(Cluster& cluster) {
-  Level level = cluster.retry(cluster.deadline(), [&](Deadline until) -> Try<Level> {
-    auto connection = cluster.connect(Target::any(), until);
-    if (!connection) return std::unexpected(connection.error());
-    const wire::ApiVersionsResponse& told = (*connection)->capabilities();
-    Level found;
-    for (const auto& each : told.supported_features) {
-      if (each.name == kFeature) found.newest = each.max_version;
-    }
-    for (const auto& each : told.finalized_features) {
-      if (each.name == kFeature) found.now = each.max_version_level;
-    }
-    return found;
-  });
-  if (level.newest <= level.now) return level;
+FeatureVersion find_feature_version(Cluster& cluster) {
+  FeatureVersion version =
+      cluster.retry(cluster.deadline(), [&](Deadline until) -> Try<FeatureVersion> {
+        auto connection = cluster.connect(Target::any(), until);
+        if (!connection) return std::unexpected(connection.error());
+        const wire::ApiVersionsResponse& response = (*connection)->capabilities();
+        FeatureVersion found;
+        for (const auto& each : response.supported_features) {
+          if (each.name == kFeature) found.newest = each.max_version;
+        }
+        for (const auto& each : response.finalized_features) {
+          if (each.name == kFeature) found.finalized = each.max_version_level;
+        }
+        return found;
+      });
+  if (version.newest <= version.finalized) return version;
   cluster.call<wire::UpdateFeaturesResponse>(
-      Target::any(), request_for(level.newest, true),
-      [&](const wire::UpdateFeaturesResponse& answer) -> std::optional<Trouble> {
-        if (const auto trouble = trouble_of(answer)) level.obstacle = trouble->what;
+      Target::any(), request_for(version.newest, true),
+      [&](const wire::UpdateFeaturesResponse& answer) -> std::optional<ClientError> {
+        if (const auto error = error_of(answer)) version.obstacle = error->what;
         return std::nullopt;
       });
-  return level;
+  return version;
 }
 
 void show_status(const StatusOptions&, Context& context) {
-  const Level level = find_level(context.cluster());
+  const FeatureVersion version = find_feature_version(context.cluster());
   if (context.json()) {
     return context.print_json(
-        {{"level", level.now},
-         {"newest", level.newest},
-         {"obstacle", level.obstacle.empty() ? Json(nullptr) : Json(level.obstacle)}});
+        {{"level", version.finalized},
+         {"feature_version", version.finalized},
+         {"newest", version.newest},
+         {"obstacle", version.obstacle ? Json(*version.obstacle) : Json(nullptr)}});
   }
   Facts facts;
-  facts.add("Level", std::to_string(level.now));
-  facts.add("Newest", std::to_string(level.newest));
-  facts.add("Next", level.newest <= level.now ? "nothing to finalize"
-                    : level.obstacle.empty()  ? "`moldau cluster upgrade finalize`"
-                                              : level.obstacle);
+  facts.add("Feature version", std::to_string(version.finalized));
+  facts.add("Newest supported", std::to_string(version.newest));
+  facts.add("Next step", version.newest <= version.finalized
+                             ? "there is nothing to finalize"
+                             : version.obstacle.value_or("`moldau cluster upgrade finalize`"));
   context.print(facts.draw(context.color()));
 }
 
 void finalize(const FinalizeOptions& options, Context& context) {
-  const Level level = find_level(context.cluster());
-  if (level.newest <= level.now) {
-    if (context.json()) return context.print_json({{"level", level.now}});
-    return context.print(fmt::format("level {} is the newest already\n", level.now));
+  const FeatureVersion version = find_feature_version(context.cluster());
+  if (version.newest <= version.finalized) {
+    if (context.json())
+      return context.print_json(
+          {{"level", version.finalized}, {"feature_version", version.finalized}});
+    return context.print(
+        fmt::format("feature version {} is already the newest\n", version.finalized));
   }
   context.confirm(
       options.yes,
-      fmt::format("Finalize level {}? Earlier releases cannot run here after that.", level.newest),
-      "finalizing ends the way back to earlier releases");
+      fmt::format("Finalize feature version {}? The cluster cannot be downgraded afterwards.",
+                  version.newest),
+      "finalizing rules out a downgrade, and needs confirmation");
   context.cluster().call<wire::UpdateFeaturesResponse>(
-      Target::any(), request_for(level.newest, false), trouble_of);
-  if (context.json()) return context.print_json({{"level", level.newest}});
-  context.print(fmt::format("level {} is finalized\n", level.newest));
+      Target::any(), request_for(version.newest, false), error_of);
+  if (context.json())
+    return context.print_json({{"level", version.newest}, {"feature_version", version.newest}});
+  context.print(fmt::format("feature version {} is finalized\n", version.newest));
 }
 
 }  // namespace
 
 void add_upgrade_commands(CLI::App& cluster, Context& context) {
-  CLI::App* upgrade = cluster.add_subcommand(
-      "upgrade", "Show or finalize the level that says which releases can run here");
+  CLI::App* upgrade =
+      cluster.add_subcommand("upgrade", "Show or finalize the cluster's feature version");
   upgrade->require_subcommand(1);
-  add_leaf(*upgrade, context, "status", "Show the level, the newest, and what keeps it back",
+  add_leaf(*upgrade, context, "status",
+           "Show the feature version, and what prevents finalizing a newer one",
            std::make_shared<StatusOptions>(), show_status);
   auto options = std::make_shared<FinalizeOptions>();
-  CLI::App* command =
-      add_leaf(*upgrade, context, "finalize",
-               "Use what the newest release brought; there is no way back", options, finalize);
-  command->add_flag("-y,--yes", options->yes, "Do not ask");
+  CLI::App* command = add_leaf(
+      *upgrade, context, "finalize",
+      "Enable the features of the newest release; this rules out a downgrade", options, finalize);
+  command->add_flag("-y,--yes", options->yes, "Do not ask for confirmation");
 }
 
 }  // namespace cli

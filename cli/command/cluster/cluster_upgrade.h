@@ -1,5 +1,5 @@
-// moldau cluster upgrade status|finalize: the level of moldau.version, which says what the cluster
-// stores and so which releases can run in it.
+// `moldau cluster upgrade` shows and finalizes the feature version. That version decides what the
+// cluster stores, and so which releases can run in it.
 #pragma once
 
 #include "cli/command/context.h"

@@ -1,4 +1,4 @@
-#include "cli/command/copying.h"
+#include "cli/command/cluster/copying.h"
 
 #include <gtest/gtest.h>
 

@@ -6,7 +6,7 @@
 #include <filesystem>
 
 #include "cli/command/context.h"
-#include "cli/command/dev_control.h"
+#include "cli/command/dev/dev_control.h"
 #include "cli/dev/dev_cluster.h"
 #include "cli/dev/dev_node.h"
 #include "cli/dev/dev_texts.h"
@@ -35,10 +35,10 @@ int run(DevChoice& choice) {
     return run_dev_cluster(options, choice.shape);
   }
   if (!options.data_dir.empty() && std::filesystem::exists(options.data_dir + "/dev.json")) {
-    throw Failure(fmt::format("{} holds the data of a cluster", options.data_dir),
-                  "start it with --brokers and --controllers, or give a single node another "
-                  "--data-dir",
-                  Exit::kBadConfig);
+    throw Failure(
+        fmt::format("{} contains the data of a cluster, not of a single node", options.data_dir),
+        "start it with --brokers and --controllers, or give a single node another --data-dir",
+        Exit::kBadConfig);
   }
   return run_dev(options);
 }
@@ -46,43 +46,44 @@ int run(DevChoice& choice) {
 void add_place_options(CLI::App& command, DevChoice& choice) {
   command
       .add_option("--brokers", choice.shape.brokers,
-                  "Run a cluster of that many brokers, a process each")
+                  "Run a cluster with N brokers, each in its own process")
       ->type_name("N");
   command
       .add_option("--controllers", choice.shape.controllers,
-                  "Run a cluster of that many controllers: 1, 3 or 5")
+                  "Run a cluster with N controllers: 1, 3 or 5")
       ->type_name("N");
   command
       .add_option("--data-dir", choice.node.data_dir,
-                  fmt::format("Where the data is (default {}, of a cluster {})",
+                  fmt::format("The data directory (default {}, or {} for a cluster)",
                               texts::default_data_dir(), texts::default_cluster_dir()))
       ->type_name("DIR");
   command
       .add_option("--port", choice.node.port,
-                  "Port for clients, of broker 1 (default 9092; 0 picks one)")
+                  "The client port of broker 1 (default 9092; 0 picks a free port)")
       ->type_name("PORT");
   command
       .add_option("--http-port", choice.node.http_port,
-                  "Port for health and metrics, of broker 1 (default 9644; 0 picks one)")
+                  "The health and metrics port of broker 1 (default 9644; 0 picks a free port)")
       ->type_name("PORT");
 }
 
 void add_config_options(CLI::App& command, DevOptions& options) {
   command.add_flag("--secure", options.secure,
-                   "Lock it: TLS, a user admin, ACLs. Files for clients go to DIR/clients");
+                   "Enable TLS, authentication and ACLs, and create the user admin. Client "
+                   "configuration is written to DIR/clients");
   command
       .add_option("--config", options.config_file,
-                  "The configuration, as YAML or server.properties")
+                  "The configuration file, as YAML or server.properties")
       ->type_name("FILE");
-  command.add_option("--set", options.sets, "A configuration value; may be given again")
+  command.add_option("--set", options.sets, "Set a configuration value; can be repeated")
       ->type_name("NAME=VALUE")
       ->expected(1)
       ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
-  command.add_option("--log-level", options.log_level, "What is worth a line (default info)")
+  command.add_option("--log-level", options.log_level, "The log level (default info)")
       ->check(CLI::IsMember({"debug", "info", "warn", "error"}));
   command
       .add_option("--log-format", options.log_format,
-                  "How lines look (default: text on a terminal and for a cluster, else json)")
+                  "The log format (default: text on a terminal and for a cluster, otherwise json)")
       ->check(CLI::IsMember({"text", "json"}));
 }
 
@@ -94,10 +95,9 @@ void add_dev_command(CLI::App& root, Context& context) {
   add_place_options(*command, *choice);
   add_config_options(*command, choice->node);
   command->footer(
-      "One node is a broker and a controller in one process. With --brokers or --controllers it "
-      "is\n"
-      "a cluster of real processes, which end with this one.\n"
-      "What is given here wins over the environment (MOLDAU_..., KAFKA_...), that over the file.\n"
+      "By default, one process acts as broker and controller. With --brokers or --controllers,\n"
+      "each node is a separate process, and all of them exit with this command.\n"
+      "Options override the environment (MOLDAU_..., KAFKA_...), which overrides the file.\n"
       "Examples: moldau dev --data-dir /tmp/try --set num.partitions=6\n"
       "          moldau dev --brokers 3 --controllers 3");
   add_dev_control_commands(*command, context);

@@ -46,14 +46,14 @@ std::vector<Listed> all_transactions(Cluster& cluster, const TxnListOptions& opt
   for (const auto& broker : metadata.brokers) {
     auto response = cluster.call<wire::ListTransactionsResponse>(
         Target::broker_id(broker.node_id), request,
-        [&](const wire::ListTransactionsResponse& answer) -> std::optional<Trouble> {
+        [&](const wire::ListTransactionsResponse& answer) -> std::optional<ClientError> {
           if (answer.error_code == ErrorCode::kNone) return std::nullopt;
           return refusal(fmt::format("transactions of broker {}", broker.node_id),
                          answer.error_code);
         });
     if (!response.unknown_state_filters.empty()) {
-      throw usage_failure("no such state: " + joined(response.unknown_state_filters),
-                          "states are Empty, Ongoing, PrepareCommit, PrepareAbort, "
+      throw usage_failure("unknown transaction state: " + joined(response.unknown_state_filters),
+                          "the states are Empty, Ongoing, PrepareCommit, PrepareAbort, "
                           "CompleteCommit, CompleteAbort");
     }
     for (auto& facts : response.transaction_states) {
@@ -76,7 +76,7 @@ void list_transactions(const TxnListOptions& options, Context& context) {
                     {"coordinator", one.coordinator}});
   }
   if (context.json()) return context.print_json(json);
-  if (table.empty()) return context.remark("no transactional ids");
+  if (table.empty()) return context.remark("no transactional IDs match");
   context.print(table.draw(context.color()));
 }
 
@@ -86,8 +86,9 @@ Transaction describe(Cluster& cluster, const std::string& id) {
   const std::string subject = "transactional id " + id;
   auto response = cluster.call<wire::DescribeTransactionsResponse>(
       Target::transaction(id), request,
-      [&](const wire::DescribeTransactionsResponse& answer) -> std::optional<Trouble> {
-        if (answer.transaction_states.empty()) return Trouble{subject + ": no answer about it"};
+      [&](const wire::DescribeTransactionsResponse& answer) -> std::optional<ClientError> {
+        if (answer.transaction_states.empty())
+          return ClientError{subject + " is missing from the broker's response"};
         const ErrorCode error = answer.transaction_states.front().error_code;
         if (error == ErrorCode::kNone) return std::nullopt;
         return refusal(subject, error);
@@ -118,7 +119,7 @@ Json txn_json(const Transaction& transaction) {
 
 std::string txn_text(const Transaction& transaction, bool color) {
   Facts facts;
-  facts.add("Transactional id", transaction.transactional_id);
+  facts.add("Transactional ID", transaction.transactional_id);
   facts.add("State", transaction.transaction_state);
   facts.add("Producer",
             fmt::format("{} epoch {}", transaction.producer_id, transaction.producer_epoch));
@@ -149,7 +150,7 @@ void fence(Cluster& cluster, const Transaction& open) {
   request.transaction_timeout_ms = open.transaction_timeout_ms;
   cluster.call<wire::InitProducerIdResponse>(
       Target::transaction(open.transactional_id), request,
-      [&](const wire::InitProducerIdResponse& answer) -> std::optional<Trouble> {
+      [&](const wire::InitProducerIdResponse& answer) -> std::optional<ClientError> {
         if (answer.error_code == ErrorCode::kNone) return std::nullopt;
         return refusal("transactional id " + open.transactional_id, answer.error_code);
       });
@@ -160,7 +161,7 @@ void abort_transactions(const AbortOptions& options, Context& context) {
       fmt::format("the open {} of {}", options.ids.size() == 1 ? "transaction" : "transactions",
                   joined(options.ids));
   context.confirm(options.yes, fmt::format("Abort {} and fence the producer?", what),
-                  fmt::format("not aborting {}", what));
+                  fmt::format("aborting {} needs confirmation", what));
   Refusals refusals;
   Json json = Json::array();
   std::string text;
@@ -169,11 +170,11 @@ void abort_transactions(const AbortOptions& options, Context& context) {
     if (found.transaction_state != "Ongoing") {
       refusals.add({.what = fmt::format("transactional id {}: no transaction is open (state {})",
                                         id, found.transaction_state),
-                    .hint = "see which are with `moldau txn list --state Ongoing`"});
+                    .hint = "`moldau txn list --state Ongoing` shows the open transactions"});
       continue;
     }
     fence(context.cluster(), found);
-    text += fmt::format("aborted the transaction of {}\n", id);
+    text += fmt::format("aborted the transaction of {}\n", escape_control(id));
     json.push_back({{"transactional_id", id}, {"aborted", true}});
   }
   if (context.json()) {
@@ -192,19 +193,20 @@ void add_txn_commands(CLI::App& root, Context& context) {
 
   auto list = std::make_shared<TxnListOptions>();
   CLI::App* command =
-      add_leaf(*txn, context, "list", "List transactional ids", list, list_transactions);
-  add_repeatable(*command, "--state", list->states, "Only those in this state", "STATE");
+      add_leaf(*txn, context, "list", "List transactional IDs", list, list_transactions);
+  add_repeatable(*command, "--state", list->states, "List only those in this state", "STATE");
 
   auto names = std::make_shared<NamesOptions>();
-  command = add_leaf(*txn, context, "describe", "Show state, producer and partitions", names,
-                     describe_transactions);
-  command->add_option("ID", names->ids, "Transactional ids")->required();
+  command =
+      add_leaf(*txn, context, "describe", "Show the state, producer and partitions of transactions",
+               names, describe_transactions);
+  command->add_option("ID", names->ids, "The transactional IDs")->required();
 
   auto abort = std::make_shared<AbortOptions>();
   command = add_leaf(*txn, context, "abort", "Abort open transactions and fence their producers",
                      abort, abort_transactions);
-  command->add_option("ID", abort->ids, "Transactional ids")->required();
-  command->add_flag("-y,--yes", abort->yes, "Do not ask");
+  command->add_option("ID", abort->ids, "The transactional IDs")->required();
+  command->add_flag("-y,--yes", abort->yes, "Do not ask for confirmation");
 }
 
 }  // namespace cli
