@@ -8,21 +8,33 @@ add_subdirectory(dump)
 add_subdirectory(import)
 add_subdirectory(ask)
 
-moldau_library(cli SOURCES
-  app.cc command/acl.cc command/cert.cc command/profile.cc command/quota.cc command/user.cc
-  command/admin_options.cc command/balance.cc command/broker.cc command/broker_drain.cc
-  command/cluster.cc command/cluster_facts.cc command/cluster_health.cc command/cluster_upgrade.cc command/completion.cc command/config.cc command/config_change.cc
-  command/consume.cc command/context.cc command/copying.cc command/dev.cc command/dev_control.cc command/group.cc command/group_describe.cc
-  command/group_seek.cc command/txn.cc
-  command/config_import.cc command/help.cc command/top.cc command/topic_copy.cc command/topic_list.cc
-  command/line_input.cc command/log.cc command/partition.cc command/partition_move.cc
-  command/printer.cc command/produce.cc command/progress.cc command/quorum.cc command/suggest.cc command/topic.cc
-  command/topic_describe.cc command/version.cc
-  DEPS cli_text cli_client cli_dev cli_dev_node cli_dump cli_import CLI11::CLI11 fmt::fmt nlohmann_json::nlohmann_json)
-target_compile_definitions(cli PRIVATE MOLDAU_VERSION="${PROJECT_VERSION}")
+moldau_library(cli
+  SOURCES app.cc command/admin_options.cc command/completion.cc command/context.cc command/help.cc command/log.cc
+    command/output.cc command/progress.cc command/suggest.cc command/version.cc command/cluster/balance.cc
+    command/cluster/broker.cc command/cluster/broker_drain.cc command/cluster/cluster.cc
+    command/cluster/cluster_facts.cc command/cluster/cluster_health.cc command/cluster/cluster_upgrade.cc
+    command/cluster/config.cc command/cluster/config_change.cc command/cluster/config_import.cc
+    command/cluster/copying.cc command/cluster/quit_key.cc command/cluster/quorum.cc command/cluster/top.cc
+    command/cluster/top_rates.cc command/dev/container.cc command/dev/dev.cc command/dev/dev_control.cc
+    command/dev/dev_logs.cc command/groups/group.cc command/groups/group_delete_offsets.cc
+    command/groups/group_describe.cc command/groups/group_seek.cc command/groups/txn.cc command/records/consume.cc
+    command/records/line_input.cc command/records/printer.cc command/records/produce.cc
+    command/records/produce_input.cc command/records/topic_copy.cc command/records/topic_selection.cc
+    command/security/acl.cc command/security/acl_checks.cc command/security/acl_options.cc
+    command/security/acl_output.cc command/security/cert.cc command/security/profile.cc command/security/quota.cc
+    command/security/quota_setting.cc command/security/user.cc command/topics/partition.cc
+    command/topics/partition_move.cc command/topics/topic.cc command/topics/topic_delete_records.cc
+    command/topics/topic_describe.cc command/topics/topic_list.cc command/topics/topic_lookup.cc
+    command/topics/topic_replication.cc
+  DEPS cli_text cli_client cli_dev cli_dev_node cli_dump cli_import meta CLI11::CLI11 fmt::fmt
+    nlohmann_json::nlohmann_json)
 
 add_executable(moldau main.cc)
 target_link_libraries(moldau PRIVATE cli host_allocator)
 
-moldau_test(cli_test SOURCES command/completion_test.cc command/copying_test.cc command/line_input_test.cc command/progress_test.cc
-  command/suggest_test.cc DEPS cli)
+moldau_test(cli_test
+  SOURCES command/completion_test.cc command/output_test.cc command/progress_test.cc command/suggest_test.cc
+    command/cluster/copying_test.cc command/cluster/top_rates_test.cc command/records/line_input_test.cc
+    command/security/acl_checks_test.cc command/security/acl_options_test.cc command/security/profile_test.cc
+    command/security/quota_setting_test.cc command/topics/topic_lookup_test.cc
+  DEPS cli)

@@ -11,9 +11,9 @@
 #include <vector>
 
 #include "common/control/quorum_client.h"
-#include "common/host/grpc_rpc.h"
-#include "common/host/reactor_pool.h"
-#include "common/host/tls_context.h"
+#include "common/host/reactor/reactor_pool.h"
+#include "common/host/rpc/grpc_rpc.h"
+#include "common/host/tls/tls_context.h"
 
 namespace {
 
@@ -65,7 +65,7 @@ io::IoResult<std::string> ask(const std::vector<io::Address>& controllers,
     quorum->call(method, std::move(request), timeout,
                  [&](io::IoResult<std::string> told) { promise.set_value(std::move(told)); });
   });
-  io::IoResult<std::string> result = io::io_failure(ETIMEDOUT, "no answer in time");
+  io::IoResult<std::string> result = io::io_failure(ETIMEDOUT, "the request timed out");
   if (answer.wait_for(timeout + kGrace) == std::future_status::ready) result = answer.get();
   std::promise<void> gone;
   pool[0].post([&] {

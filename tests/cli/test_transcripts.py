@@ -13,35 +13,37 @@ import argparse
 import os
 import re
 import shutil
-import signal
 import subprocess
 import sys
 import tempfile
 from pathlib import Path
 
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+from harness.checks import check
+from harness.node import DEV_CLIENT_PORTS
+from harness.ports import free_port
+from harness.process import kill_sessions, spawn
+from harness.suite import Suite
+
 HERE = Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE.parent / "client"), str(HERE.parent / "cluster")]
-from harness.suite import Suite, check  # noqa: E402
-from test_dev import lasting_port  # noqa: E402
 
 SOON = 'soon() { until eval "$@" >/dev/null 2>&1; do ((SECONDS < 40)) || return; sleep 0.1; done; }\n'
 
 
 def matches(wanted, got):
-    """Blanks that only align do not count."""
+    """Compares output with a transcript, ignoring the spaces that only align columns."""
     wanted, got = (re.sub(" +", " ", text.strip()) for text in (wanted, got))
     return re.fullmatch(".*".join(map(re.escape, wanted.split("..."))), got, re.S)
 
 
 def stop(running):
-    while running:
-        process = running.pop()
-        process.kill()
-        process.wait()
+    kill_sessions(running)
+    running.clear()
 
 
 def play(path, binaries):
-    ports = {f"P{number}": str(lasting_port()) for number in range(1, 7)}
+    # A cluster's other brokers take the ports after $P1.
+    ports = {f"P{number}": str(free_port(DEV_CLIENT_PORTS if number == 1 else 1)) for number in range(1, 7)}
     steps = re.findall(r"^([$&]) (.*)\n((?:(?![$&#] ).*\n)*)", path.read_text(), re.M)
     running, wrong = [], []
     with tempfile.TemporaryDirectory(prefix="moldau-cli-") as folder, open(f"{folder}/log", "a") as log:
@@ -58,15 +60,13 @@ def play(path, binaries):
                 if (sign, command) == ("&", "stop"):
                     stop(running)
                 elif sign == "&":
-                    running.append(subprocess.Popen(["bash", "-c", f"exec env {command}"], stdout=log, **how))
+                    running.append(spawn(["bash", "-c", f"exec env {command}"], stdout=log, **how))
                 else:
                     done = subprocess.run(
                         ["timeout", "60", "bash", "-c", SOON + command], stdout=subprocess.PIPE, **how
                     )
                     got = done.stdout.decode(errors="replace") + (f"[{done.returncode}]\n" if done.returncode else "")
-                    for name, port in ports.items():
-                        got = re.sub(rf"\b{port}\b", f"${name}", got)
-                    if not matches(wanted, got):
+                    if not matches(re.sub(r"\$(P\d)", lambda name: ports[name[1]], wanted), got):
                         wrong.append(f"$ {command}\n{got}")
         finally:
             stop(running)
@@ -79,18 +79,11 @@ def main():
     parser.add_argument("--binaries", default="build/release/bin", type=os.path.abspath)
     parser.add_argument("--only")
     arguments = parser.parse_args()
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
-    suite = Suite(arguments.only, True, os.path.abspath("build/test-logs/cli"))
-    suite.run_all(
-        [
-            (f"cli: {path.stem}", lambda path=path: play(path, arguments.binaries))
-            for path in sorted(HERE.glob("*.txt"))
-        ],
-        3,
-    )
-    print(suite.summary())
-    sys.exit(suite.failed != 0)
+    with Suite("cli", arguments.only) as suite:
+        paths = sorted(HERE.glob("*.txt"))
+        suite.run_all([(f"cli: {path.stem}", lambda path=path: play(path, arguments.binaries)) for path in paths], 3)
+    return suite.finish()
 
 
 if __name__ == "__main__":
-    main()
+    sys.exit(main())
