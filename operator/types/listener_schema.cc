@@ -1,5 +1,5 @@
-// The schema of spec.listeners. Rules name the field by its full path: what an API server says is
-// all that a person sees.
+// The schema of spec.listeners. Rules name the field by its full path, because the API server's
+// message is all that a person sees.
 #include "operator/types/cluster_parts.h"
 
 namespace kube {
@@ -11,36 +11,45 @@ Json host_name(std::string_view about) {
   return text(about, {{"maxLength", 253}, {"pattern", "^[A-Za-z0-9.:*-]+$"}});
 }
 
-Json ways_in() {
+Json security_fields() {
   const Json filled = {{"minLength", 1}, {"maxLength", 1024}};
-  return object(
+  const Json certificate = object(
+      "Your own server certificate for this listener, for example from cert-manager.",
+      {{"secretName",
+        object_name(
+            "The name of a Secret with tls.crt and tls.key. If it has the label "
+            "moldau.dev/shared=true, the operator copies its ca.crt into the Secrets of Users.")},
+       {"ca", text("The PEM certificate of the issuing CA, which Users get instead of the "
+                   "Secret's ca.crt. Leave it unset for a public CA.",
+                   {{"maxLength", 32768}})}},
+      {"secretName"});
+  const Json out = object(
       "",
       {{"authentication",
-        text("How clients of a locked cluster say who they are; scram when not given.",
-             {{"enum", {"scram", "tls", "serviceAccount", "oauth"}}})},
-       {"tls", boolean("false: logins without TLS, as under a mesh that encrypts.")},
-       {"certificate",
-        object(
-            "A certificate of one's own, as cert-manager keeps it.",
-            {{"secretName",
-              object_name("A Secret with tls.crt and tls.key. Only brokers read it.")},
-             {"authority",
-              text("Who signs it, as PEM, for the Secrets of Users. Not given: a public authority.",
-                   {{"maxLength", 32768}})}},
-            {"secretName"})},
-       {"clientAuthority",
-        object("Who signs the certificates of clients, instead of the cluster's authority.",
-               {{"secretName", object_name("A Secret with ca.crt.")}}, {"secretName"})},
-       {"alternativeNames", list("More names and addresses for the brokers' certificates.",
-                                 host_name(""), {{"maxItems", 32}})},
-       {"oauth", object("Whose tokens are taken.",
-                        {{"jwksUrl", text("Where its keys are.",
+        text("How clients of a secured cluster authenticate. The default is "
+             "scram. Both mtls and tls mean client certificates. With none, clients "
+             "do not authenticate and have the principal User:ANONYMOUS, which "
+             "has only the permissions that ACLs give it.",
+             {{"enum", {"scram", "mtls", "tls", "serviceAccount", "oauth", "none"}}})},
+       {"tls", boolean("If false, clients authenticate without TLS, for example behind a service "
+                       "mesh that encrypts. The default is true.")},
+       {"certificate", with_older_name(certificate, "ca", "authority")},
+       {"clientCA",
+        object("The CA that client certificates are verified against, instead of the cluster's CA. "
+               "It requires authentication: mtls.",
+               {{"secretName", object_name("The name of a Secret with ca.crt.")}}, {"secretName"})},
+       {"alternativeNames",
+        list("Additional DNS names and IP addresses (SANs) for the brokers' certificates.",
+             host_name(""), {{"maxItems", 32}})},
+       {"oauth", object("The OAuth 2.0 identity provider whose tokens are accepted.",
+                        {{"jwksUrl", text("The URL of the provider's JSON Web Key Set.",
                                           {{"pattern", "^https?://.+$"}, {"maxLength", 1024}})},
-                         {"issuer", text("The claim iss.", filled)},
-                         {"audience", text("The claim aud.", filled)}},
+                         {"issuer", text("The expected iss claim.", filled)},
+                         {"audience", text("The expected aud claim.", filled)}},
                         {"jwksUrl", "issuer", "audience"})},
-       {"networkPolicyPeers",
-        foreign_list("Who may connect, as `from` of a NetworkPolicy. Not given: everybody.")}});
+       {"networkPolicyPeers", foreign_list("The peers that may connect, as in `from` of a "
+                                           "NetworkPolicy. If unset, all may connect.")}});
+  return with_older_name(out, "clientCA", "clientAuthority");
 }
 
 Json service_fields() {
@@ -48,75 +57,90 @@ Json service_fields() {
     return map(about, text("", {{"maxLength", 4096}}), {{"maxProperties", 32}});
   };
   return object(
-      "", {{"bootstrapHost", host_name("The name at which clients begin.")},
-           {"labels", notes("Of the Services and routes.")},
-           {"bootstrapAnnotations", notes("Of the Service and route at which clients begin.")},
-           {"brokerAnnotations",
-            notes("Of each broker's Service and route, with {nodeId} for its number.")},
-           {"loadBalancerSourceRanges",
-            list("As in a Service.", text("", {{"maxLength", 64}}), {{"maxItems", 256}})},
-           {"loadBalancerClass", text("As in a Service.", {{"maxLength", 253}})},
-           {"externalTrafficPolicy", text("As in a Service. Local keeps the addresses of clients.",
-                                          {{"enum", Json::array({"Cluster", "Local"})}})},
-           {"nodePort",
-            integer("The machines' port at which clients begin; each broker adds its number.",
-                    {{"minimum", 1}, {"maximum", 65000}})},
-           {"nodeAddress",
-            text("Which address of its machine a broker tells; InternalIP when not given.",
-                 {{"enum", Json::array({"InternalIP", "ExternalIP"})}})},
-           {"gateway", object("The Gateway of a tlsRoute. It must pass TLS through.",
-                              {{"name", object_name("Its name.")},
-                               {"namespace", object_name("Its namespace, if another.")},
-                               {"sectionName", object_name("One of its listeners.")},
-                               {"routeVersion", choice("The version of TLSRoute that is installed.",
-                                                       {"v1", "v1alpha2"}, "v1")}},
-                              {"name"})}});
+      "",
+      {{"bootstrapHost", host_name("The host name that clients bootstrap from.")},
+       {"labels", notes("Additional labels for the Services and routes.")},
+       {"bootstrapAnnotations", notes("Annotations for the bootstrap Service and route.")},
+       {"brokerAnnotations", notes("Annotations for each broker's Service and route. {nodeId} is "
+                                   "replaced by the broker ID.")},
+       {"loadBalancerSourceRanges", list("The Services' loadBalancerSourceRanges.",
+                                         text("", {{"maxLength", 64}}), {{"maxItems", 256}})},
+       {"loadBalancerClass", text("The Services' loadBalancerClass.", {{"maxLength", 253}})},
+       {"externalTrafficPolicy",
+        text("The Services' externalTrafficPolicy. Local preserves client IP addresses.",
+             {{"enum", Json::array({"Cluster", "Local"})}})},
+       {"nodePort",
+        integer("The node port of the bootstrap Service. Each broker uses this port plus its ID.",
+                {{"minimum", 1}, {"maximum", 65000}})},
+       {"nodeAddress",
+        text("Which address of its Kubernetes Node a broker advertises. The default is InternalIP.",
+             {{"enum", Json::array({"InternalIP", "ExternalIP"})}})},
+       {"gateway",
+        object("The Gateway of a tlsRoute listener. It must use TLS passthrough.",
+               {{"name", object_name("The name of the Gateway.")},
+                {"namespace",
+                 object_name("The namespace of the Gateway, if it is not the Cluster's.")},
+                {"sectionName", object_name("The Gateway listener to attach to.")},
+                {"routeVersion",
+                 choice("The installed API version of TLSRoute.", {"v1", "v1alpha2"}, "v1")}},
+               {"name"})}});
 }
 
 Json listener() {
   Json out = object(
       "",
-      {{"name", text("Its name.", {{"pattern", "^[a-z][a-z0-9]*$"}, {"maxLength", 12}})},
-       {"port", integer("Where the brokers listen.", {{"minimum", 1024}, {"maximum", 32767}})},
-       {"type", choice("internal: from within the Kubernetes cluster. nodePort, loadBalancer: from "
-                       "outside, with a Service for each broker. route: by OpenShift's router. "
-                       "tlsRoute: by a Gateway.",
+      {{"name",
+        text("The name of the listener.", {{"pattern", "^[a-z][a-z0-9]*$"}, {"maxLength", 12}})},
+       {"port",
+        integer("The port that the brokers listen on.", {{"minimum", 1024}, {"maximum", 32767}})},
+       {"type", choice("How the listener is exposed: inside Kubernetes only (internal), by a "
+                       "Service per broker (nodePort, loadBalancer), by OpenShift Routes (route) "
+                       "or by a Gateway (tlsRoute).",
                        {"internal", "nodePort", "loadBalancer", "route", "tlsRoute"}, "internal")},
-       {"advertisedHost",
-        text("What clients are told, with {nodeId} for the broker's number, instead of the address "
-             "that Kubernetes gives. Not of internal listeners.",
-             {{"maxLength", 253}, {"pattern", R"(^[A-Za-z0-9.{}-]+$)"}})},
-       {"advertisedPort", integer("What clients are told for broker 0; each broker adds its "
-                                  "number, except behind routes (443 by default). Not of internal "
-                                  "listeners.",
+       {"advertisedName",
+        text(
+            "The DNS name that an internal listener advertises: POD.NAMESPACE.svc (Service), whose "
+            "address survives restarts, or POD.CLUSTER-brokers.NAMESPACE.svc (Pod). The default "
+            "is Service, or Pod if the listener has its own certificate.",
+            {{"enum", Json::array({"Service", "Pod"})}})},
+       {"advertisedHost", text("The host that brokers advertise instead of the address that "
+                               "Kubernetes assigns. {nodeId} is replaced by the broker ID.",
+                               {{"maxLength", 253}, {"pattern", R"(^[A-Za-z0-9.{}-]+$)"}})},
+       {"advertisedPort", integer("Each broker advertises this port plus its ID. With route and "
+                                  "tlsRoute, all brokers advertise this port itself (default 443).",
                                   {{"minimum", 1}, {"maximum", 65000}})},
-       {"annotations", map("Of the Services, for load balancers.", text("", {{"maxLength", 4096}}),
-                           {{"maxProperties", 32}})}},
+       {"annotations", map("Annotations for the Services, for example for a load balancer.",
+                           text("", {{"maxLength", 4096}}), {{"maxProperties", 32}})}},
       {"name", "port"});
-  overlay(out, ways_in());
+  overlay(out, security_fields());
   overlay(out, service_fields());
-  out = with_rule(out, "!(self.port in [9091, 9094, 9644])",
-                  "spec.listeners[].port: 9091, 9094 and 9644 are used by the cluster itself");
+  out = with_rule(
+      out, "!has(self.clientCA) || (has(self.authentication) && self.authentication == 'mtls')",
+      "spec.listeners[].clientCA: clientCA requires authentication: mtls");
+  out = with_rule(
+      out, "!(self.port in [9091, 9094, 9644])",
+      "spec.listeners[].port: ports 9091, 9094 and 9644 are reserved for the cluster itself");
   out = with_rule(out, "!(self.name in ['internal', 'controller', 'http'])",
-                  "spec.listeners[].name: internal, controller and http are taken");
+                  "spec.listeners[].name: the names internal, controller and http are reserved");
   return with_rule(out,
                    "self.type != 'internal' || (!has(self.advertisedHost) && "
                    "!has(self.advertisedPort))",
-                   "spec.listeners[].advertisedHost, advertisedPort: not of internal listeners");
+                   "spec.listeners[].advertisedHost, advertisedPort: an internal listener cannot "
+                   "set advertisedHost or advertisedPort");
 }
 
 }  // namespace
 
 Json listeners_schema() {
   Json out = keyed_list(
-      "Where clients connect. The first one is that of the Service "
-      "<name>-bootstrap.",
+      "The listeners that clients connect to. The Service <name>-bootstrap points to the first "
+      "one.",
       "name", listener(),
       {{"minItems", 1},
        {"maxItems", 6},
        {"default", Json::array({{{"name", "client"}, {"port", 9092}, {"type", "internal"}}})}});
   out = with_rule(out, "self.all(a, self.exists_one(b, b.port == a.port))",
-                  "spec.listeners[].port: two listeners have the same");
+                  "spec.listeners[].port: each listener must have a different port");
   return with_rule(out, "self[0].type == 'internal'",
                    "spec.listeners[0].type: the first listener must be internal");
 }

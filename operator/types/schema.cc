@@ -107,6 +107,13 @@ Json scalar(std::string_view about) {
   return out;
 }
 
+Json with_older_name(Json parent, std::string_view usual, std::string_view older) {
+  Json field = object_at(parent, {"properties", usual});
+  field["description"] = "The older name of " + std::string(usual) + ".";
+  parent["properties"][std::string(older)] = std::move(field);
+  return parent;
+}
+
 Json with_rule(Json schema, std::string_view rule, std::string_view message) {
   schema["x-kubernetes-validations"].push_back({{"rule", rule}, {"message", message}});
   return schema;

@@ -51,6 +51,9 @@ Json foreign_list(std::string_view about);
 // A number, a text or a truth.
 Json scalar(std::string_view about);
 
+// Gives the field `usual` of an object a second name, `older`, with the same schema.
+Json with_older_name(Json parent, std::string_view usual, std::string_view older);
+
 // Adds a CEL rule to a schema.
 Json with_rule(Json schema, std::string_view rule, std::string_view message);
 

@@ -25,21 +25,21 @@ TEST(Schema, SaysWhatIsWrongAndWhere) {
             "");
   EXPECT_EQ(said(R"({"count":0})"), "spec.count: must be at least 1, not 0");
   EXPECT_EQ(said(R"({"count":10})"), "spec.count: must be at most 9, not 10");
-  EXPECT_EQ(said(R"({"count":"3"})"), "spec.count: must be a whole number, not \"3\"");
-  EXPECT_EQ(said(R"({"cuont":3})"), "spec.cuont: there is no such field");
+  EXPECT_EQ(said(R"({"count":"3"})"), "spec.count: must be an integer, not \"3\"");
+  EXPECT_EQ(said(R"({"cuont":3})"), "spec.cuont: unknown field");
   EXPECT_EQ(said(R"({"on":1,"more":[]})"),
             "spec.more: must be an object, not []; spec.on: must be true or false, not 1");
-  EXPECT_EQ(said(R"({"items":[{}]})"), "spec.items[0].name: must be given");
+  EXPECT_EQ(said(R"({"items":[{}]})"), "spec.items[0].name: is required");
   EXPECT_EQ(said(R"({"items":[{"name":"x"},{"name":"x"}]})"),
-            "spec.items[1].name: \"x\" is there twice");
+            "spec.items[1].name: \"x\" is a duplicate");
   EXPECT_EQ(said(R"({"items":[{"name":"x","kind":"c"}]})"),
             "spec.items[0].kind: must be one of a, b, not \"c\"");
   EXPECT_EQ(said(R"({"items":[{"name":"x","size":"2 Gi"}]})"),
-            "spec.items[0].size: must be an amount such as \"500m\", \"2Gi\" or 4, not \"2 Gi\"");
+            "spec.items[0].size: must be a quantity such as \"500m\", \"2Gi\" or 4, not \"2 Gi\"");
   EXPECT_EQ(said(R"({"items":[{"name":"toolong"}]})"),
             "spec.items[0].name: is longer than 5 characters");
   EXPECT_EQ(said(R"({"more":{"a":{}}})"),
-            "spec.more.a: must be a text, a number, true or false, not {}");
+            "spec.more.a: must be a string, a number or a boolean, not {}");
 }
 
 // What is left out is filled in, at any depth; what is given stays.

@@ -3,53 +3,77 @@
 
 namespace kube {
 
+namespace {
+
+Json ca_schema() {
+  using namespace schema;
+  Json out = object(
+      "The CA that signs node and user certificates.",
+      {{"secretName",
+        object_name(
+            "To use your own CA, name a Secret with tls.crt, tls.key, the root certificate in "
+            "ca.crt, and the label moldau.dev/shared=true. If unset, the operator creates a CA.")},
+       {"lifetime", span("The validity of the next CA certificate that the operator creates; the "
+                         "default is 3650d. The CA is rotated after two thirds of it.",
+                         "3650d")},
+       {"overlap", span("How long a replaced CA stays trusted; the default is 365d. Clients must "
+                        "load the new CA certificate within this time.",
+                        "365d")}});
+  out["default"] = Json::object();
+  return out;
+}
+
+}  // namespace
+
 Json security_schema() {
   using namespace schema;
-  return object(
-      "Locks the cluster: TLS between all parts and to clients, logins, and rights by User. "
-      "Without it everybody may do everything.",
-      {{"enabled", boolean("Whether it is locked. A cluster that runs changes in three rolls.",
+  Json out = object(
+      "Secures the cluster with TLS, authentication and ACLs. Without it, every client that can "
+      "connect has full access.",
+      {{"enabled", boolean("Whether security is enabled. Changing this on a running cluster takes "
+                           "three rolling restarts. Only an explicit false disables security; "
+                           "removing spec.security does not.",
                            {{"default", true}})},
        {"plainClients",
-        choice("Clients without a login, who may do everything. UntilMoved: a cluster that was "
-               "open takes them until none has come for plainClientsQuiet; a new one never does.",
+        choice("Whether unauthenticated plaintext clients are accepted; they have full access. "
+               "With UntilMoved, a previously unsecured cluster accepts them until none has been "
+               "seen for plainClientsQuiet, and a new cluster never does.",
                {"UntilMoved", "Allow", "Refuse"}, "UntilMoved")},
-       {"plainClientsQuiet", span("How long no broker must have seen one.", "1h")},
+       {"plainClientsQuiet",
+        span("How long no plaintext client must be seen before UntilMoved starts to refuse them.",
+             "1h")},
        {"certificateLifetime",
-        span("Of nodes and users. They are renewed after two thirds.", "365d")},
-       {"authority",
-        object("Who signs the certificates.",
-               {{"secretName",
-                 object_name("One's own: a Secret with tls.crt, tls.key, its root in ca.crt, and "
-                             "the label moldau.dev/shared. Not given: the operator makes one.")},
-                {"lifetime",
-                 span("Of the next that the operator makes. It is replaced after two thirds.",
-                      "3650d")},
-                {"overlap", span("How long one that was replaced stays trusted: the time that "
-                                 "clients have to restart.",
-                                 "365d")}},
-               {}, {{"default", Json::object()}})},
+        span("The validity of node and user certificates. They are renewed after two thirds of it.",
+             "365d")},
+       {"ca", ca_schema()},
        {"userNamespaces",
-        keyed_list(
-            "Other namespaces whose Users are let in.", "name",
-            object(
-                "",
-                {{"name", text("Its name, or * for all.", {{"minLength", 1}, {"maxLength", 63}})},
-                 {"prefix", text("Its Users get rights only to names that begin so; {namespace} is "
-                                 "its name. Not given: they may give themselves every right.",
-                                 {{"maxLength", 200}})}},
-                {"name"}),
-            {{"maxItems", 500}})}});
+        keyed_list("Other namespaces whose User resources may refer to this Cluster.", "name",
+                   object("",
+                          {{"name", text("The name of the namespace, or * for all.",
+                                         {{"minLength", 1}, {"maxLength", 63}})},
+                           {"prefix", text("Its Users get ACLs only for resource names with this "
+                                           "prefix. {namespace} is replaced by the namespace. If "
+                                           "unset, they can grant themselves any permission.",
+                                           {{"maxLength", 200}})}},
+                          {"name"}),
+                   {{"maxItems", 500}})}});
+  out = with_older_name(std::move(out), "ca", "authority");
+  // Defaults under both names would hide which value the user has set.
+  Json& ca = out["properties"]["ca"];
+  ca.erase("default");
+  for (Json& field : ca["properties"]) field.erase("default");
+  return out;
 }
 
 Json network_policy_schema() {
   using namespace schema;
   return object(
-      "A NetworkPolicy that leaves 9091 and 9094 to the nodes and the operator. It allows the "
-      "listeners' ports, also where another policy does not.",
-      {{"enabled", boolean("Not given: once the cluster is locked, or when peers are named.")},
-       {"metricsPeers",
-        foreign_list("Who may read 9644, as `from` of a NetworkPolicy. Not given: everybody.")}});
+      "A NetworkPolicy that restricts ports 9091 and 9094 to the nodes and the operator. It opens "
+      "the listeners' ports, even if another policy does not.",
+      {{"enabled", boolean("Whether the operator creates the policy. If unset, it does so once the "
+                           "cluster is secured or any peers are listed.")},
+       {"metricsPeers", foreign_list("The peers that may connect to port 9644, as in `from` of a "
+                                     "NetworkPolicy. If unset, all may connect.")}});
 }
 
 }  // namespace kube

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "operator/types/secret_template.h"
+
 namespace kube {
 namespace {
 
@@ -12,21 +14,25 @@ bool is_guest(const Json& user) {
   return cluster_of_user(user).first != text_at(user, {"metadata", "namespace"});
 }
 
-class RightsReader {
+class AclReader {
  public:
-  RightsReader(const Json& rights, const std::string& user, UserSpec& to,
-               std::vector<Problem>& problems)
-      : rights_(rights), principal_("User:" + user), to_(to), problems_(problems) {}
+  AclReader(const Json& spec, const std::string& field, const std::string& user, UserSpec& to,
+            std::vector<Problem>& problems)
+      : acls_(object_at(spec, {field})),
+        path_("spec." + field + "."),
+        principal_("User:" + user),
+        to_(to),
+        problems_(problems) {}
 
   void read() {
-    purpose("produce", Resource::kTopic, {Operation::kWrite, Operation::kCreate});
-    purpose("consume", Resource::kTopic, {Operation::kRead});
-    purpose("groups", Resource::kGroup, {Operation::kRead});
-    purpose("transactionalIds", Resource::kTransactionalId, {Operation::kWrite});
-    for (const Json& each : list_at(rights_, {"allow"}))
+    read_shorthand("produce", Resource::kTopic, {Operation::kWrite, Operation::kCreate});
+    read_shorthand("consume", Resource::kTopic, {Operation::kRead});
+    read_shorthand("groups", Resource::kGroup, {Operation::kRead});
+    read_shorthand("transactionalIds", Resource::kTransactionalId, {Operation::kWrite});
+    for (const Json& each : list_at(acls_, {"allow"}))
       rule("allow", each, auth::Permission::kAllow);
-    for (const Json& each : list_at(rights_, {"deny"})) rule("deny", each, auth::Permission::kDeny);
-    if (!flag_at(rights_, {"admin"})) return;
+    for (const Json& each : list_at(acls_, {"deny"})) rule("deny", each, auth::Permission::kDeny);
+    if (!flag_at(acls_, {"admin"})) return;
     for (const auto& [field, resource] : kNamed)
       add("admin", {.resource = resource, .name = "*", .operation = Operation::kAll});
   }
@@ -38,8 +44,9 @@ class RightsReader {
       {"transactionalId", Resource::kTransactionalId},
       {"cluster", Resource::kCluster}};
 
-  void purpose(const char* field, Resource resource, std::initializer_list<Operation> operations) {
-    for (const Json& name : list_at(rights_, {field})) {
+  void read_shorthand(const char* field, Resource resource,
+                      std::initializer_list<Operation> operations) {
+    for (const Json& name : list_at(acls_, {field})) {
       for (const Operation each : operations)
         add(field, {.resource = resource, .name = name, .operation = each});
     }
@@ -48,7 +55,7 @@ class RightsReader {
   void rule(const std::string& field, const Json& from, auth::Permission permission) {
     auth::Acl acl{.host = text_at(from, {"host"}, "*"), .permission = permission};
     if (acl.host != "*" && !auth::canonical_address(acl.host))
-      return complain(field, acl.host + " is no address");
+      return add_problem(field, acl.host + " is not an IP address");
     int named = 0;
     for (const auto& [key, resource] : kNamed) {
       if (!from.contains(key) || !flag_at(from, {key}, true)) continue;
@@ -57,7 +64,8 @@ class RightsReader {
       acl.name = text_at(from, {key});
     }
     if (named != 1)
-      return complain(field, "each names one of topic, group, transactionalId and cluster");
+      return add_problem(
+          field, "each rule must set exactly one of topic, group, transactionalId and cluster");
     for (const Json& each : list_at(from, {"operations"})) {
       for (auto code = std::to_underlying(Operation::kAll);
            code <= std::to_underlying(Operation::kIdempotentWrite); ++code) {
@@ -74,38 +82,43 @@ class RightsReader {
       acl.name.pop_back();
       acl.pattern = auth::Pattern::kPrefixed;
     }
-    if (const auto why = acl.why_invalid()) return complain(field, *why);
+    if (const auto why = acl.why_invalid()) return add_problem(field, *why);
     to_.acls.insert(std::move(acl));
   }
 
-  void complain(const std::string& field, const std::string& why) {
-    problems_.push_back({"spec.rights." + field, why});
+  void add_problem(const std::string& field, const std::string& why) {
+    problems_.push_back({path_ + field, why});
   }
 
-  const Json& rights_;
+  const Json& acls_;
+  const std::string path_;
   const std::string principal_;
   UserSpec& to_;
   std::vector<Problem>& problems_;
 };
 
-void look_at_name(const Json& resource, const UserSpec& spec, std::vector<Problem>& out) {
+void check_identity(const Json& resource, const UserSpec& spec, std::vector<Problem>& out) {
   using enum UserSpec::Type;
   const std::string name = user_name(resource);
   if (find(resource, {"spec", "username"}) != nullptr &&
       (is_guest(resource) || spec.type == kServiceAccount))
-    out.push_back(
-        {"spec.username", "only in the Cluster's namespace, and not of a ServiceAccount"});
+    out.push_back({"spec.username",
+                   "can be set only in the Cluster's namespace, and not with type serviceAccount"});
+  if (name == kMarkerUser) out.push_back({"spec.username", name + " is reserved for the operator"});
+  if (spec.type == kExternal && find(resource, {"spec", "secretTemplate"}) != nullptr)
+    out.push_back({"spec.secretTemplate", "cannot be set for type external, which has no Secret"});
   if (spec.type == kExternal && is_guest(resource))
-    out.push_back({"spec.authentication.type", "external only in the Cluster's namespace"});
+    out.push_back(
+        {"spec.authentication.type", "type external is allowed only in the Cluster's namespace"});
   if (spec.type == kTls &&
       (name.size() > 64 + 3 || name.find_first_of(",=+<>#;\"\\ ", 3) != std::string::npos))
-    out.push_back(
-        {"spec.username", name + " has more than 64 characters, or signs that a subject escapes"});
+    out.push_back({"spec.username", name + " is longer than 64 characters, or contains a space or "
+                                           "a special character of certificate subjects"});
   if (spec.type != kScram && !spec.password_secret.empty())
-    out.push_back({"spec.authentication.password", "needs type scram-sha-512"});
+    out.push_back({"spec.authentication.password", "requires type scram-sha-512"});
   if (spec.type != kServiceAccount &&
       find(resource, {"spec", "authentication", "serviceAccountName"}) != nullptr)
-    out.push_back({"spec.authentication.serviceAccountName", "needs type serviceAccount"});
+    out.push_back({"spec.authentication.serviceAccountName", "requires type serviceAccount"});
 }
 
 }  // namespace
@@ -119,11 +132,12 @@ std::pair<std::string, std::string> cluster_of_user(const Json& resource) {
 std::string user_name(const Json& resource) {
   const std::string name_space = text_at(resource, {"metadata", "namespace"});
   const std::string own = text_at(resource, {"metadata", "name"});
-  const Json& way = object_at(resource, {"spec", "authentication"});
-  if (text_at(way, {"type"}) == "serviceAccount")
-    return "system:serviceaccount:" + name_space + ":" + text_at(way, {"serviceAccountName"}, own);
-  // No name of a resource has an underscore.
-  return (text_at(way, {"type"}) == "tls" ? "CN=" : "") +
+  const Json& authentication = object_at(resource, {"spec", "authentication"});
+  if (text_at(authentication, {"type"}) == "serviceAccount")
+    return "system:serviceaccount:" + name_space + ":" +
+           text_at(authentication, {"serviceAccountName"}, own);
+  // No resource name has an underscore, so the combined name is unambiguous.
+  return (text_at(authentication, {"type"}) == "tls" ? "CN=" : "") +
          (is_guest(resource) ? name_space + "_" + own
                              : text_at(resource, {"spec", "username"}, own));
 }
@@ -134,16 +148,18 @@ std::expected<UserSpec, std::vector<Problem>> user_spec(const Json& resource) {
   auto problems = check(fields, spec, "spec");
   if (!problems.empty()) return std::unexpected(std::move(problems));
   UserSpec out;
-  const Json& way = object_at(spec, {"authentication"});
-  const std::string type = text_at(way, {"type"});
+  const Json& authentication = object_at(spec, {"authentication"});
+  const std::string type = text_at(authentication, {"type"});
   if (type == "tls") out.type = UserSpec::Type::kTls;
   if (type == "serviceAccount") out.type = UserSpec::Type::kServiceAccount;
   if (type == "external") out.type = UserSpec::Type::kExternal;
   out.secret = text_at(spec, {"secretName"}, text_at(resource, {"metadata", "name"}));
+  out.secret_template = object_at(spec, {"secretTemplate"});
+  check_secret_template(out.secret_template, "spec.secretTemplate", problems);
   out.listener = text_at(spec, {"listener"});
-  out.password_secret = text_at(way, {"password", "valueFrom", "secretKeyRef", "name"});
-  out.password_key = text_at(way, {"password", "valueFrom", "secretKeyRef", "key"});
-  out.overlap_ms = schema::span_ms(text_at(way, {"passwordOverlap"}));
+  out.password_secret = text_at(authentication, {"password", "valueFrom", "secretKeyRef", "name"});
+  out.password_key = text_at(authentication, {"password", "valueFrom", "secretKeyRef", "key"});
+  out.overlap_ms = schema::span_ms(text_at(authentication, {"passwordOverlap"}));
   using enum auth::QuotaKind;
   for (const auto& [field, kind] : {std::pair("producerByteRate", kProduce),
                                     {"consumerByteRate", kFetch},
@@ -151,8 +167,11 @@ std::expected<UserSpec, std::vector<Problem>> user_spec(const Json& resource) {
                                     {"controllerMutationRate", kMutation}}) {
     if (const Json* value = find(spec, {"quotas", field})) out.quotas[kind] = value->get<double>();
   }
-  look_at_name(resource, out, problems);
-  RightsReader(object_at(spec, {"rights"}), user_name(resource), out, problems).read();
+  check_identity(resource, out, problems);
+  if (find(spec, {"acls", "deny"}) != nullptr)
+    problems.push_back({"spec.acls.deny", "put deny rules in spec.rights.deny"});
+  for (const char* field : {"acls", "rights"})
+    AclReader(spec, field, user_name(resource), out, problems).read();
   if (!problems.empty()) return std::unexpected(std::move(problems));
   return out;
 }

@@ -1,10 +1,11 @@
-// The custom resource User: its schema, and its spec as a value. Pure.
+// Defines the schema of the custom resource User, and reads its spec. This code is pure.
 #pragma once
 
 #include <expected>
 #include <map>
 #include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "common/auth/acl.h"
@@ -13,27 +14,31 @@
 
 namespace kube {
 
+// The principal whose ACLs record which users the operator manages (plan/users/user_marker.h).
+inline constexpr std::string_view kMarkerUser = "moldau.dev/managed-users";
+
 struct UserSpec {
   enum class Type : std::uint8_t { kScram, kTls, kServiceAccount, kExternal };
   Type type = Type::kScram;
   std::string secret;
-  std::string listener;         // empty: the first that fits
-  std::string password_secret;  // empty: the operator makes a password
+  Json secret_template = Json::object();
+  std::string listener;         // If it is empty, the first suitable listener is used.
+  std::string password_secret;  // If it is empty, the operator generates a password.
   std::string password_key;
   std::int64_t overlap_ms = 0;
   std::set<auth::Acl> acls;
   std::map<auth::QuotaKind, double> quotas;
 };
 
-// OpenAPI v3 of the whole resource, without apiVersion, kind and metadata.
+// Returns the OpenAPI v3 schema of the whole resource, without apiVersion, kind and metadata.
 const Json& user_schema();
 std::expected<UserSpec, std::vector<Problem>> user_spec(const Json& resource);
 
-// These hold for a spec that is not valid too, and never change.
-// The namespace and the name of its Cluster.
+// The next two functions also work for an invalid spec, and their results never change. This one
+// returns the namespace and the name of the User's Cluster.
 std::pair<std::string, std::string> cluster_of_user(const Json& resource);
-// As brokers know it. From another namespace it has that one's name in it, so that nobody there can
-// take over a user of others.
+// Returns the user name that brokers know. The name of a User in another namespace includes that
+// namespace, so that nobody there can take over someone else's user.
 std::string user_name(const Json& resource);
 
 }  // namespace kube
