@@ -6,10 +6,15 @@
 #include <utility>
 
 #include "common/config/def.h"
+#include "operator/types/secret_template.h"
+#include "operator/types/spellings.h"
 #include "operator/types/topic.h"
 
 namespace kube {
 namespace {
+
+// The CRD has no default for it, because operators of earlier releases would refuse the field.
+constexpr std::int64_t kMinReadySeconds = 5;
 
 NodePool pool_of(const Json& from, std::string name) {
   NodePool out;
@@ -18,6 +23,11 @@ NodePool pool_of(const Json& from, std::string name) {
   out.resources = object_at(from, {"resources"});
   out.storage_size = text_at(from, {"storage", "size"});
   if (const Json* named = find(from, {"storage", "class"})) out.storage_class = *named;
+  for (const Json& each : list_at(from, {"storage", "additionalVolumes"})) {
+    VolumeSpec& volume = out.additional_volumes[text_at(each, {"name"})];
+    volume = {text_at(each, {"size"}, out.storage_size), out.storage_class};
+    if (const Json* named = find(each, {"class"})) volume.storage_class = *named;
+  }
   out.pod = object_at(from, {"template"});
   for (const char* part : {"labels", "annotations"})
     out.claim[part] = object_at(from, {"storage", part});
@@ -35,6 +45,9 @@ ListenerSpec listener_of(const Json& from) {
   if (type == "tlsRoute") out.type = ListenerSpec::Type::kTlsRoute;
   out.authentication = text_at(from, {"authentication"}, out.authentication);
   out.tls = flag_at(from, {"tls"}, true);
+  // A certificate that the operator does not issue may contain only the names of the Pods.
+  out.advertises_pod =
+      text_at(from, {"advertisedName"}, from.contains("certificate") ? "Pod" : "Service") == "Pod";
   out.fields = from;
   out.advertised_host = text_at(from, {"advertisedHost"});
   out.advertised_port = static_cast<std::int32_t>(number_at(from, {"advertisedPort"}));
@@ -88,9 +101,9 @@ SecuritySpec security_of(const Json* given) {
   if (plain == "Refuse") out.plain_clients = SecuritySpec::PlainClients::kRefuse;
   out.quiet_ms = schema::span_ms(text_at(from, {"plainClientsQuiet"}));
   out.certificate_ms = schema::span_ms(text_at(from, {"certificateLifetime"}));
-  out.authority_ms = schema::span_ms(text_at(from, {"authority", "lifetime"}));
+  out.ca_lifetime_ms = schema::span_ms(text_at(from, {"authority", "lifetime"}));
   out.overlap_ms = schema::span_ms(text_at(from, {"authority", "overlap"}));
-  out.authority_secret = text_at(from, {"authority", "secretName"});
+  out.own_ca_secret = text_at(from, {"authority", "secretName"});
   for (const Json& each : list_at(from, {"userNamespaces"}))
     out.user_namespaces[text_at(each, {"name"})] = text_at(each, {"prefix"});
   return out;
@@ -111,10 +124,14 @@ ClusterSpec spec_of(const Json& from) {
   add_metrics(object_at(from, {"metrics"}), out);
   out.security = security_of(find(from, {"security"}));
   out.network_policy = object_at(from, {"networkPolicy"});
+  out.topic_namespaces = list_at(from, {"topicNamespaces"});
+  out.ca_secret_template = object_at(from, {"caSecretTemplate"});
+  out.node_services = flag_at(from, {"nodeServices"}, true);
   out.ip_family_policy = text_at(from, {"ipFamilyPolicy"});
   out.follows_operator = flag_at(from, {"updatePolicy", "followOperator"}, true);
   out.paused = flag_at(from, {"updatePolicy", "paused"});
   out.max_unavailable = static_cast<int>(number_at(from, {"updatePolicy", "maxUnavailable"}, 1));
+  out.min_ready_seconds = number_at(from, {"updatePolicy", "minReadySeconds"}, kMinReadySeconds);
   out.finalizes = text_at(from, {"updatePolicy", "finalize"}) != "Manual";
   out.finalize_after_seconds = number_at(from, {"updatePolicy", "finalizeAfterSeconds"});
   out.window = window_of(object_at(from, {"updatePolicy"}));
@@ -148,11 +165,17 @@ void look_at_config(const ClusterSpec& spec, std::vector<Problem>& out) {
                        key.starts_with("ssl.truststore.") ||
                        key.ends_with("moldau.former.protocol") || key == "authorizer.class.name";
     if (std::ranges::count(kOwnConfigs, key) > 0 || (locks && spec.security.enabled)) {
-      out.push_back({field, "follows from the rest of the spec, and cannot be set here"});
+      out.push_back(
+          {field, "cannot be set here, because the operator derives it from the rest of the spec"});
     } else if (def == nullptr) {
+      const auto known = config::validate(config::Resource::kBroker, {{key, value}});
+      if (!known && known.error().kind == config::ErrorKind::kNoEffect) {
+        out.push_back({field, known.error().message});
+        continue;
+      }
       const auto meant = config::did_you_mean(config::Resource::kBroker, key);
-      out.push_back({field, "there is no such config" +
-                                (meant ? "; did you mean " + std::string(*meant) + "?" : "")});
+      out.push_back(
+          {field, "unknown config" + (meant ? "; did you mean " + std::string(*meant) + "?" : "")});
     } else if (const auto parsed = config::parse_value(*def, value); !parsed) {
       out.push_back({field, parsed.error().message});
     }
@@ -163,44 +186,45 @@ void look_at_listener(const ListenerSpec& listener, const std::string& at,
                       std::vector<Problem>& out) {
   const bool internal = listener.type == ListenerSpec::Type::kInternal;
   if (listener.port == 9091 || listener.port == 9094 || listener.port == 9644) {
-    out.push_back({at + ".port", "9091, 9094 and 9644 are used by the cluster itself"});
+    out.push_back({at + ".port", "ports 9091, 9094 and 9644 are reserved for the cluster itself"});
   }
   if (listener.name == "internal" || listener.name == "controller" || listener.name == "http") {
-    out.push_back({at + ".name", "internal, controller and http are taken"});
+    out.push_back({at + ".name", "the names internal, controller and http are reserved"});
   }
   if (internal && !listener.advertised_host.empty()) {
-    out.push_back({at + ".advertisedHost", "not of an internal listener"});
+    out.push_back({at + ".advertisedHost", "cannot be set on an internal listener"});
   }
   if (internal && listener.advertised_port != 0) {
-    out.push_back({at + ".advertisedPort", "not of an internal listener"});
+    out.push_back({at + ".advertisedPort", "cannot be set on an internal listener"});
   }
 }
 
 // No field is passed over: one that does nothing here would promise what is not so.
-void look_at_fields(const ListenerSpec& listener, bool locked, const std::string& at,
+void look_at_fields(const ListenerSpec& listener, bool is_secured, const std::string& at,
                     std::vector<Problem>& out) {
   using enum ListenerSpec::Type;
   const auto only = [&](bool fits, schema::Names fields, const char* what) {
     for (const std::string_view each : fields) {
       if (!fits && listener.fields.contains(each))
-        out.push_back({at + "." + std::string(each), std::string("needs ") + what});
+        out.push_back({at + "." + std::string(each), std::string("requires ") + what});
     }
   };
   const auto needs = [&](bool applies, schema::Names fields) {
     for (const std::string_view each : fields) {
       if (applies && !listener.fields.contains(each))
-        out.push_back({at + "." + std::string(each), "must be given"});
+        out.push_back({at + "." + std::string(each), "is required"});
     }
   };
-  only(locked, {"authentication", "tls", "certificate", "alternativeNames"}, "spec.security");
+  only(is_secured, {"authentication", "tls", "certificate", "alternativeNames"}, "spec.security");
   only(listener.tls, {"certificate"}, "TLS");
   only(listener.tls || listener.authentication != "tls", {"authentication"}, "TLS");
-  only(!listener.is_routed() || (locked && listener.tls), {"type"}, "spec.security and TLS");
+  only(!listener.is_routed() || (is_secured && listener.tls), {"type"}, "spec.security and TLS");
   only(listener.authentication == "oauth", {"oauth"}, "authentication: oauth");
-  only(listener.authentication == "tls", {"clientAuthority"}, "authentication: tls");
+  only(listener.authentication == "tls", {"clientAuthority"}, "authentication: mtls");
+  only(listener.type == kInternal, {"advertisedName"}, "type internal");
   only(listener.type != kInternal,
        {"bootstrapHost", "brokerAnnotations", "bootstrapAnnotations", "labels"},
-       "another type than internal");
+       "a listener type other than internal");
   only(listener.type == kNodePort || listener.type == kLoadBalancer,
        {"nodePort", "externalTrafficPolicy"}, "type nodePort or loadBalancer");
   only(listener.type == kLoadBalancer, {"loadBalancerSourceRanges", "loadBalancerClass"},
@@ -208,7 +232,7 @@ void look_at_fields(const ListenerSpec& listener, bool locked, const std::string
   only(listener.type == kNodePort, {"nodeAddress"}, "type nodePort");
   only(listener.type == kTlsRoute, {"gateway"}, "type tlsRoute");
   only(!listener.is_routed() || listener.advertised_host.contains("{nodeId}"), {"advertisedHost"},
-       "{nodeId}: routes go by the name");
+       "{nodeId}, because routes select the broker by host name");
   needs(listener.is_routed(), {"advertisedHost", "bootstrapHost"});
   needs(listener.type == kTlsRoute, {"gateway"});
   needs(listener.authentication == "oauth", {"oauth"});
@@ -228,8 +252,9 @@ std::vector<Problem> contradictions(const ClusterSpec& spec, const std::string& 
     look_at_listener(each, at, out);
     look_at_fields(each, spec.security.enabled, at, out);
     if (each.is_routed() && !routes.emplace(each.advertised_host, each.advertised_port).second)
-      out.push_back({at + ".advertisedHost", "another listener has it"});
-    if (!ports.insert(each.port).second) out.push_back({at + ".port", "another listener has it"});
+      out.push_back({at + ".advertisedHost", "another listener already uses this host"});
+    if (!ports.insert(each.port).second)
+      out.push_back({at + ".port", "another listener already uses this port"});
     if (i == 0 && each.type != ListenerSpec::Type::kInternal) {
       out.push_back({at + ".type", "the first listener must be internal"});
     }
@@ -237,11 +262,12 @@ std::vector<Problem> contradictions(const ClusterSpec& spec, const std::string& 
   for (std::size_t i = 1; i < spec.pools.size(); ++i) {
     if (spec.pools[i].name != "broker" && spec.pools[i].name != "controller") continue;
     out.push_back({"spec.brokerPools[" + std::to_string(i - 1) + "].name",
-                   "broker and controller are taken"});
+                   "the names broker and controller are reserved"});
   }
-  if (std::min(spec.security.certificate_ms, spec.security.authority_ms) < 60'000)
-    out.push_back({"spec.security", "a lifetime must be at least 1m"});
+  if (std::min(spec.security.certificate_ms, spec.security.ca_lifetime_ms) < 60'000)
+    out.push_back({"spec.security", "certificate and CA lifetimes must be at least 1m"});
   look_at_config(spec, out);
+  check_secret_template(spec.ca_secret_template, "spec.caSecretTemplate", out);
   return out;
 }
 
@@ -250,8 +276,11 @@ std::vector<Problem> contradictions(const ClusterSpec& spec, const std::string& 
 std::expected<ClusterSpec, std::vector<Problem>> cluster_spec(const Json& resource) {
   const Json& schema = object_at(cluster_schema(), {"properties", "spec"});
   const Json* given = find(resource, {"spec"});
-  const Json spec = with_defaults(schema, given ? *given : Json::object());
+  Json spec = with_defaults(schema, given ? *given : Json::object());
   if (auto problems = check(schema, spec, "spec"); !problems.empty()) {
+    return std::unexpected(std::move(problems));
+  }
+  if (auto problems = unify_spellings(spec); !problems.empty()) {
     return std::unexpected(std::move(problems));
   }
   ClusterSpec out = spec_of(spec);

@@ -1,4 +1,4 @@
-// The custom resource Cluster: its schema, and its spec as a value. Pure.
+// The custom resource Cluster: its schema, and its spec as a value. This code is pure.
 #pragma once
 
 #include <cstdint>
@@ -14,6 +14,12 @@ namespace kube {
 
 enum class DeletionPolicy : std::uint8_t { kRetain, kDelete };
 
+// One of storage.additionalVolumes, with what it inherits filled in.
+struct VolumeSpec {
+  std::string size;
+  std::optional<std::string> storage_class;
+};
+
 // Nodes that are alike: a pool of brokers, or the controllers.
 struct NodePool {
   std::string name;  // "broker", "controller", or of spec.brokerPools
@@ -21,8 +27,9 @@ struct NodePool {
   Json resources = Json::object();  // requests, limits
   std::string storage_size;         // "10Gi"
   std::optional<std::string> storage_class;
-  Json claim = Json::object();  // labels, annotations
-  Json pod = Json::object();    // spec....template: labels, annotations, affinity, ...
+  std::map<std::string, VolumeSpec> additional_volumes;  // by name; only brokers have them
+  Json claim = Json::object();                           // labels, annotations
+  Json pod = Json::object();  // spec....template: labels, annotations, affinity, ...
 };
 
 struct ListenerSpec {
@@ -34,12 +41,14 @@ struct ListenerSpec {
   std::string advertised_host;
   std::int32_t advertised_port = 0;  // of broker 0, plus the broker's number; 0: what it says
   Json annotations = Json::object();
-  std::string authentication = "scram";  // of a locked cluster, as is `tls`
+  std::string authentication = "scram";  // of a secured cluster, as is `tls`
   bool tls = true;
+  bool advertises_pod = false;   // an internal one: the Pod's name, even if it has a Service
   Json fields = Json::object();  // all, as in the spec
 
   bool is_routed() const { return type == Type::kRoute || type == Type::kTlsRoute; }
   std::string protocol() const {
+    if (authentication == "none") return tls ? "SSL" : "PLAINTEXT";
     return authentication == "tls" ? "SSL" : tls ? "SASL_SSL" : "SASL_PLAINTEXT";
   }
 };
@@ -50,9 +59,9 @@ struct SecuritySpec {
   PlainClients plain_clients = PlainClients::kUntilMoved;
   std::int64_t quiet_ms = 0;
   std::int64_t certificate_ms = 0;
-  std::int64_t authority_ms = 0;
+  std::int64_t ca_lifetime_ms = 0;
   std::int64_t overlap_ms = 0;
-  std::string authority_secret;  // empty: the operator makes one
+  std::string own_ca_secret;  // empty: the operator makes one
   std::map<std::string, std::string>
       user_namespaces;  // or "*", with the prefix of what they may name
 };
@@ -73,13 +82,17 @@ struct ClusterSpec {
   std::map<std::string, std::string> config;  // by Kafka's names
   bool paused = false;                        // no restarts
   int max_unavailable = 1;                    // brokers away at once for a restart
+  std::int64_t min_ready_seconds = 0;         // of a broker, before the next one restarts
   std::optional<MaintenanceWindow> window;
-  bool finalizes = true;                    // a new level, once all nodes know it
+  bool finalizes = true;                    // a new feature version, once all nodes know it
   std::int64_t finalize_after_seconds = 0;  // and have been ready for so long
   bool follows_operator = true;
   SecuritySpec security;
   Json network_policy = Json::object();
-  std::string ip_family_policy;  // empty: not given
+  Json topic_namespaces = Json::array();     // read by topic_grant.h
+  Json ca_secret_template = Json::object();  // labels, annotations
+  bool node_services = true;                 // nodes are addressed by a Service each
+  std::string ip_family_policy;              // empty: not given
   DeletionPolicy deletion_policy = DeletionPolicy::kRetain;
 };
 

@@ -1,4 +1,4 @@
-// Parts of the schema of Cluster. Internal to this folder.
+// These are parts of the schema of Cluster. Only this folder uses them.
 #pragma once
 
 #include "operator/types/schema.h"

@@ -1,69 +1,95 @@
 // The schema of Cluster.
 #include "operator/types/cluster.h"
 #include "operator/types/cluster_parts.h"
+#include "operator/types/secret_template.h"
 #include "operator/types/status_schema.h"
+#include "operator/types/topic_grant.h"
 
 namespace kube {
 namespace {
 
 using namespace schema;
 
-constexpr std::string_view kSize = R"(^[1-9][0-9]*([KMGTPE]i?|k)?$)";
+constexpr std::string_view kSize =
+    R"(^([1-9][0-9]*([KMGTPE]i?|k)?|([1-9][0-9]*\.[0-9]+|0?\.0*[1-9][0-9]*)([KMGTPE]i|[kMGTPE]))$)";
 
 Json storage() {
   return object(
       "The persistent volume of each node.",
       {{"size",
-        text("How large, as \"10Gi\". Volumes grow where the class allows it, and never shrink.",
+        text("The size of each PVC, such as \"10Gi\" or \"1.5Ti\". PVCs are expanded if the "
+             "StorageClass allows it, and never shrink.",
              {{"pattern", kSize}, {"maxLength", 20}, {"default", "10Gi"}})},
-       {"class", text("The StorageClass of new volumes; the default one when not given.",
+       {"class", text("The StorageClass of new PVCs. If unset, the default StorageClass is used.",
                       {{"maxLength", 253}, {"minLength", 1}})},
-       {"labels", map("More labels of the claims.", text("", {{"maxLength", 63}}))},
-       {"annotations", map("More annotations of the claims.", text("", {{"maxLength", 4096}}))}},
+       {"labels", map("Additional labels for the PVCs.", text("", {{"maxLength", 63}}))},
+       {"annotations",
+        map("Additional annotations for the PVCs.", text("", {{"maxLength", 4096}}))}},
       {}, {{"default", Json::object()}});
 }
 
+Json broker_storage() {
+  const Json volume =
+      object("",
+             {{"name", text("The name of the volume. Its PVC is named data-POD-NAME.",
+                            {{"pattern", "^[a-z][a-z0-9]*$"}, {"maxLength", 12}})},
+              {"size", text("The size of the PVC. If unset, storage.size applies.",
+                            {{"pattern", kSize}, {"maxLength", 20}})},
+              {"class", text("The StorageClass of new PVCs. If unset, storage.class applies.",
+                             {{"maxLength", 253}, {"minLength", 1}})}},
+             {"name"});
+  Json out = storage();
+  out["properties"]["additionalVolumes"] = keyed_list(
+      "Further volumes of each broker, each of which is a log directory. Adding one causes a "
+      "rolling restart. One that you remove from this list stays in use until you delete its PVC.",
+      "name", volume, {{"maxItems", 15}});
+  return out;
+}
+
 Json resources() {
-  return object("Processor and memory of each node.",
-                {{"requests", map("What the scheduler sets aside.", quantity(""))},
-                 {"limits", map("What it may use at most.", quantity(""))}});
+  return object("The CPU and memory of each node.",
+                {{"requests", map("The resource requests, as in a container.", quantity(""))},
+                 {"limits", map("The resource limits, as in a container.", quantity(""))}});
 }
 
 Json pod_template() {
   const Json labels = text("", {{"maxLength", 4096}});
   return object(
-      "More of the Pods, under Kubernetes' names. A change restarts them, one by one.",
-      {{"labels", map("More labels. Those of the operator win.", labels)},
-       {"annotations", map("More annotations.", text("", {{"maxLength", 65536}}))},
-       {"nodeSelector", map("Labels that a Node must have.", labels)},
-       {"affinity", foreign_object("As in a Pod. When not given, nodes prefer different hosts.")},
-       {"tolerations", foreign_list("As in a Pod.")},
-       {"topologySpreadConstraints", foreign_list("As in a Pod.")},
+      "Additional settings for the Pods. A change causes a rolling restart.",
+      {{"labels",
+        map("Additional Pod labels. They cannot override the operator's labels.", labels)},
+       {"annotations", map("Additional Pod annotations.", text("", {{"maxLength", 65536}}))},
+       {"nodeSelector", map("The Pods' nodeSelector.", labels)},
+       {"affinity",
+        foreign_object(
+            "The Pods' affinity. If unset, the Pods prefer different Kubernetes Nodes.")},
+       {"tolerations", foreign_list("The Pods' tolerations.")},
+       {"topologySpreadConstraints", foreign_list("The Pods' topology spread constraints.")},
        {"imagePullSecrets",
-        keyed_list("Secrets to pull the image with.", "name",
+        keyed_list("The Secrets used to pull the image.", "name",
                    object("", {{"name", text("", {{"maxLength", 253}})}}, {"name"}))},
-       {"priorityClassName", text("As in a Pod.", {{"maxLength", 253}})},
-       {"pod", foreign_object("Laid over the Pod's spec: securityContext, volumes, more "
-                              "containers. Lists of named items are merged by name.")},
+       {"priorityClassName", text("The Pods' PriorityClass.", {{"maxLength", 253}})},
+       {"pod", foreign_object("Fields to merge into the Pod spec, such as securityContext, volumes "
+                              "or sidecar containers. Lists of named items are merged by name.")},
        {"container",
-        foreign_object("Laid over the node's container in the same way: env, volumeMounts.")},
+        foreign_object("Fields to merge into the Moldau container, such as env or volumeMounts.")},
        {"terminationGracePeriodSeconds",
-        integer("How long a node may take to hand over its leaderships and end.",
+        integer("How long a node may take for a controlled shutdown.",
                 {{"minimum", 5}, {"maximum", 3600}, {"default", 60}})}},
       {}, {{"default", Json::object()}});
 }
 
 Json broker_fields() {
-  return object("", {{"replicas", integer("How many brokers.",
+  return object("", {{"replicas", integer("The number of brokers.",
                                           {{"minimum", 1}, {"maximum", 200}, {"default", 3}})},
                      {"resources", resources()},
-                     {"storage", storage()},
+                     {"storage", broker_storage()},
                      {"template", pod_template()}});
 }
 
 Json brokers() {
   Json out = broker_fields();
-  out["description"] = "The brokers, as a pool named broker.";
+  out["description"] = "The default pool of brokers, which is named broker.";
   out["default"] = Json::object();
   return out;
 }
@@ -71,19 +97,19 @@ Json brokers() {
 Json broker_pools() {
   Json pool = broker_fields();
   pool["properties"]["name"] =
-      text("The pool's name, part of its Pods' names.",
+      text("The name of the pool. It becomes part of its Pods' names.",
            {{"pattern", "^[a-z]([a-z0-9-]*[a-z0-9])?$"}, {"maxLength", 16}});
   pool["required"] = Json::array({"name"});
   pool = with_rule(pool, "!(self.name in ['broker', 'controller'])",
-                   "spec.brokerPools[].name: broker and controller are taken");
-  return keyed_list("More pools of brokers, with other resources or storage.", "name",
+                   "spec.brokerPools[].name: the names broker and controller are reserved");
+  return keyed_list("Additional pools of brokers, each with its own resources and storage.", "name",
                     std::move(pool), {{"maxItems", 8}});
 }
 
 Json controllers() {
   return object(
-      "The controllers: the quorum that holds the metadata.",
-      {{"replicas", integer("How many: 1, 3 or 5.", {{"enum", {1, 3, 5}}, {"default", 3}})},
+      "The controllers, which form the quorum that stores the cluster's metadata.",
+      {{"replicas", integer("The number of controllers.", {{"enum", {1, 3, 5}}, {"default", 3}})},
        {"resources", resources()},
        {"storage", storage()},
        {"template", pod_template()}},
@@ -92,129 +118,162 @@ Json controllers() {
 
 Json update_policy() {
   return object(
-      "When Pods may be restarted for a change. Lost Pods come back in any case.",
-      {{"paused", boolean("No restarts while true.", {{"default", false}})},
-       {"followOperator", boolean("false: without version and image, nodes keep the image that "
-                                  "they have when the operator is updated.",
-                                  {{"default", true}})},
-       {"maxUnavailable",
-        integer("How many brokers may be away at once for a restart: never two of one rack, and "
-                "each only when the controllers say that no partition suffers. Controllers go one "
-                "at a time.",
-                {{"minimum", 1}, {"maximum", 50}, {"default", 1}})},
-       {"finalize",
-        choice("Who finalizes the level of a new release, after which earlier releases cannot run "
-               "here. Automatic: the operator. Manual: `moldau cluster upgrade finalize`.",
-               {"Automatic", "Manual"}, "Automatic")},
-       {"finalizeAfterSeconds", integer("How long every node must have been ready with the new "
-                                        "release before the operator finalizes.",
+      "Controls when the operator restarts Pods to apply a change. Lost Pods are always recreated.",
+      {{"paused", boolean("If true, the operator does not restart Pods.", {{"default", false}})},
+       {"followOperator",
+        boolean("If true, and version and image are unset, the nodes are upgraded whenever the "
+                "operator is. If false, they keep their image.",
+                {{"default", true}})},
+       {"maxUnavailable", integer("How many brokers may restart at once. They must be in different "
+                                  "racks, and the controllers must confirm that each restart is "
+                                  "safe for all partitions. Controllers restart one at a time.",
+                                  {{"minimum", 1}, {"maximum", 50}, {"default", 1}})},
+       {"minReadySeconds",
+        integer("How long a restarted broker must be ready before the next one restarts, so that "
+                "all clients can reach it before it takes over leaderships. The default is 5.",
+                {{"minimum", 0}, {"maximum", 3600}})},
+       {"finalize", choice("How the feature version is finalized after an upgrade, which rules out "
+                           "a downgrade. With Automatic the operator does it; with Manual you run "
+                           "`moldau cluster upgrade finalize`.",
+                           {"Automatic", "Manual"}, "Automatic")},
+       {"finalizeAfterSeconds", integer("How long all nodes must be ready on the new release "
+                                        "before the operator finalizes its feature version.",
                                         {{"minimum", 0}, {"maximum", 2592000}, {"default", 300}})},
        {"maintenanceWindow",
-        object("Restarts begin only then.",
-               {{"days", list("Days of the week; every day when not given.",
-                              text("", {{"enum",
-                                         {"Sunday", "Monday", "Tuesday", "Wednesday", "Thursday",
-                                          "Friday", "Saturday"}}}),
-                              {{"maxItems", 7}, {"x-kubernetes-list-type", "set"}})},
-                {"start", text("Time of the day, UTC, as \"22:30\".",
-                               {{"pattern", "^([01][0-9]|2[0-3]):[0-5][0-9]$"}, {"maxLength", 5}})},
-                {"minutes", integer("How long.", {{"minimum", 10}, {"maximum", 1440}})}},
-               {"start", "minutes"})}},
+        object(
+            "If set, restarts begin only within this window.",
+            {{"days",
+              list("The days of the week on which the window opens. If unset, it opens every day.",
+                   text("", {{"enum",
+                              {"Sunday", "Monday", "Tuesday", "Wednesday", "Thursday", "Friday",
+                               "Saturday"}}}),
+                   {{"maxItems", 7}, {"x-kubernetes-list-type", "set"}})},
+             {"start", text("The start time in UTC, such as \"22:30\".",
+                            {{"pattern", "^([01][0-9]|2[0-3]):[0-5][0-9]$"}, {"maxLength", 5}})},
+             {"minutes", integer("The length of the window in minutes.",
+                                 {{"minimum", 10}, {"maximum", 1440}})}},
+            {"start", "minutes"})}},
       {}, {{"default", Json::object()}});
 }
 
 Json metrics() {
   return object(
-      "What /metrics of the nodes, on port 9644, is to say and to whom. A change restarts them, "
-      "one "
-      "by one.",
+      "Settings for the nodes' /metrics endpoint on port 9644. A change causes a rolling restart.",
       {{"kafkaNames",
-        boolean("Also by the names of Kafka's JMX exporter, for boards and alerts that "
-                "know those: moldau.metrics.kafka.names of spec.config.",
+        boolean("If true, metrics are also exported under the names that Kafka's JMX exporter "
+                "uses, for existing dashboards and alerts. It sets moldau.metrics.kafka.names.",
                 {{"default", false}})},
-       {"scrapeAnnotations",
-        boolean("Pods bear prometheus.io/scrape, port and path, for a Prometheus that looks for "
-                "these instead of PodMonitors.",
-                {{"default", false}})}},
+       {"scrapeAnnotations", boolean("If true, Pods get the prometheus.io/scrape, port and path "
+                                     "annotations, for a Prometheus that does not use PodMonitors.",
+                                     {{"default", false}})}},
       {}, {{"default", Json::object()}});
 }
 
 Json spec() {
   return object(
-      "What is wanted.",
-      {{"version", text("The version to run: the tag of the operator's image for nodes. Without it "
-                        "and without image, nodes run the operator's own version and are updated "
-                        "with it.",
+      "The desired state of the cluster.",
+      {{"version", text("The Moldau version to run, used as the tag of the default image. If "
+                        "version and image are unset, the nodes run the operator's version.",
                         {{"pattern", "^[A-Za-z0-9_][A-Za-z0-9_.-]*$"}, {"maxLength", 64}})},
-       {"image", text("The image to run, instead of the operator's for that version.",
+       {"image", text("The container image to run. It overrides version.",
                       {{"minLength", 1}, {"maxLength", 512}})},
        {"brokers", brokers()},
        {"brokerPools", broker_pools()},
        {"controllers", controllers()},
-       {"rack", object("Spreads replicas over racks.",
-                       {{"topologyKey", text("The label of Nodes that is a broker's rack.",
-                                             {{"minLength", 1}, {"maxLength", 317}})}},
-                       {"topologyKey"})},
+       {"rack",
+        object("Enables rack awareness: replicas are spread over racks or zones.",
+               {{"topologyKey", text("The Kubernetes Node label whose value becomes broker.rack.",
+                                     {{"minLength", 1}, {"maxLength", 317}})}},
+               {"topologyKey"})},
        {"listeners", listeners_schema()},
        {"security", security_schema()},
        {"networkPolicy", network_policy_schema()},
-       {"ipFamilyPolicy", text("Of all Services.",
+       {"topicNamespaces", topic_namespaces_schema()},
+       {"caSecretTemplate", secret_template_schema("the Secret NAME-cluster-ca-cert")},
+       {"nodeServices",
+        boolean("If true, which is the default, each broker and controller is addressed through a "
+                "Service of its own, whose IP address survives restarts. If false, they are "
+                "addressed by their Pods' names. A change causes a rolling restart.")},
+       {"ipFamilyPolicy", text("The ipFamilyPolicy of all Services.",
                                {{"enum", {"SingleStack", "PreferDualStack", "RequireDualStack"}}})},
-       {"config", map("Configs of all brokers, by Kafka's names. What can change while brokers run "
-                      "does; the rest restarts them, one by one.",
+       {"config", map("Broker configs, by their Kafka names. Dynamic configs are applied to "
+                      "running brokers; others cause a rolling restart.",
                       scalar(""), {{"maxProperties", 200}})},
        {"metrics", metrics()},
        {"updatePolicy", update_policy()},
        {"deletionPolicy",
-        choice("Retain keeps the volumes of nodes that go, and of a Cluster that is deleted: "
-               "applied again it finds its data. Delete deletes them.",
+        choice("What happens to PVCs after a scale-down or when the Cluster is deleted. Retain "
+               "keeps them, so a recreated Cluster finds its data. Delete deletes them.",
                {"Retain", "Delete"}, "Retain")}},
       {}, {{"default", Json::object()}});
 }
 
 Json counts(std::string_view about) {
-  return object(about, {{"replicas", integer("How many there are.")},
-                        {"ready", integer("How many are ready.")},
-                        {"updated", integer("How many run what is wanted.")}});
+  return object(about, {{"replicas", integer("The number of nodes.")},
+                        {"ready", integer("The number of ready nodes.")},
+                        {"updated", integer("The number of nodes that run the current spec.")}});
+}
+
+Json security_status() {
+  const Json out = object(
+      "The state of the certificates of a secured cluster.",
+      {{"caExpires", text("When the current CA certificate expires.")},
+       {"certificatesExpire", text("The earliest expiry of a node certificate.")},
+       {"trustedCAs", integer("The number of trusted CAs. It is above one during a CA rotation.")},
+       {"revision", text("A hash that changes when the Secrets of Users need an update.")}});
+  return with_older_name(with_older_name(out, "caExpires", "authorityExpires"), "trustedCAs",
+                         "authorities");
+}
+
+Json image_status() {
+  const Json image =
+      object("",
+             {{"image", text("The container image.")},
+              {"featureVersion", integer("The highest feature version that it supports.")}},
+             {"image"});
+  return keyed_list("The images that were tried most recently.", "image",
+                    with_older_name(image, "featureVersion", "level"));
 }
 
 Json status() {
-  return status_schema(
-      {{"clusterId", text("The cluster's identity, kept on its volumes.")},
-       {"version", text("What all nodes run; empty while they differ.")},
-       {"image", text("The image that is wanted.")},
-       {"level",
-        integer("The finalized level of moldau.version: an image must know it to run here.")},
-       {"imageLevels",
-        keyed_list("The images that were tried here last, with the newest level that each knows.",
-                   "image", object("", {{"image", text("")}, {"level", integer("")}}, {"image"}))},
-       {"security",
-        object("Of a locked cluster.",
-               {{"authorityExpires", text("When the authority that signs ends.")},
-                {"certificatesExpire", text("When the first certificate of a node ends.")},
-                {"authorities", integer("How many are trusted: more than one around a change.")},
-                {"revision", text("Changes when the Secrets of Users must.")}})},
-       {"bootstrapServers", text("For clients within the Kubernetes cluster.")},
+  const Json out = status_schema(
+      {{"clusterId", text("The Kafka cluster ID.")},
+       {"version", text("The version that all nodes run. It is empty while they differ.")},
+       {"image", text("The desired container image.")},
+       {"featureVersion",
+        integer("The finalized feature version (moldau.version). An image must support it "
+                "to run in this cluster.")},
+       {"images", image_status()},
+       {"security", security_status()},
+       {"bootstrapServers", text("The bootstrap address for clients inside Kubernetes.")},
        {"listeners",
-        keyed_list("Where clients connect.", "name",
+        keyed_list("The address of each listener.", "name",
                    object("",
-                          {{"name", text("")},
-                           {"bootstrapServers", text("For clients of this listener.")}},
+                          {{"name", text("The name of the listener.")},
+                           {"bootstrapServers", text("The bootstrap address of this listener.")}},
                           {"name"}))},
-       {"brokers", counts("The brokers of all pools.")},
-       {"controllers", counts("The controllers.")},
-       {"replicas", integer("Brokers of spec.brokers, for the scale subresource.")},
-       {"brokersReady", text("As \"3/3\".")},
-       {"controllersReady", text("As \"3/3\".")},
-       {"labelSelector", text("Of the Pods of spec.brokers, for the scale subresource.")},
-       {"activeController", integer("The controller that leads.")}});
+       {"brokers", counts("Broker counts over all pools.")},
+       {"controllers", counts("Controller counts.")},
+       {"replicas", integer("The number of brokers in spec.brokers, for the scale subresource.")},
+       {"brokersReady", text("Ready and total brokers, such as \"3/3\".")},
+       {"controllersReady", text("Ready and total controllers, such as \"3/3\".")},
+       {"labelSelector", text("Selects the Pods of spec.brokers, for the scale subresource.")},
+       {"activeController", integer("The ID of the active controller.")}});
+  return with_older_name(with_older_name(out, "featureVersion", "level"), "images", "imageLevels");
 }
 
 Json make() {
-  Json out = object("A Moldau cluster: brokers and controllers that Kafka clients talk to.",
-                    {{"spec", spec()}, {"status", status()}});
+  Json out =
+      object("A Cluster is a set of Moldau brokers and controllers that serves Kafka clients.",
+             {{"spec", spec()}, {"status", status()}});
+  // Only a new Cluster has no status, so one that already has such a name can still be edited.
+  // Kubernetes 1.29 does not have optionalOldSelf.
+  out = with_rule(out, "has(self.status) || self.metadata.name.matches('^[a-z]')",
+                  "metadata.name: must start with a letter, because Service names are derived "
+                  "from it");
   return with_rule(out, "self.metadata.name.size() <= 30 && !self.metadata.name.contains('.')",
-                   "metadata.name: at most 30 characters, without dots: Pods are named after it");
+                   "metadata.name: must have at most 30 characters and no dots, because Pod names "
+                   "are derived from it");
 }
 
 }  // namespace

@@ -69,19 +69,53 @@ TEST(ClusterSpec, RefusesContradictions) {
   EXPECT_EQ(said(R"({"controllers": {"replicas": 2}})"),
             "spec.controllers.replicas: must be one of 1, 3, 5, not 2");
   EXPECT_EQ(said(R"({"listeners": [{"name":"a","port":9092},{"name":"b","port":9092}]})"),
-            "spec.listeners[1].port: another listener has it");
-  EXPECT_EQ(said(R"({"listeners": [{"name":"a","port":9094}]})"),
-            "spec.listeners[0].port: 9091, 9094 and 9644 are used by the cluster itself");
+            "spec.listeners[1].port: another listener already uses this port");
+  EXPECT_EQ(
+      said(R"({"listeners": [{"name":"a","port":9094}]})"),
+      "spec.listeners[0].port: ports 9091, 9094 and 9644 are reserved for the cluster itself");
   EXPECT_EQ(said(R"({"listeners": [{"name":"a","port":9092,"type":"nodePort"}]})"),
             "spec.listeners[0].type: the first listener must be internal");
   EXPECT_EQ(said(R"({"brokerPools": [{"name":"controller"}]})"),
-            "spec.brokerPools[0].name: broker and controller are taken");
-  EXPECT_THAT(said(R"({"config": {"log.retention.ours": 1}})"),
-              testing::StartsWith("spec.config.log.retention.ours: there is no such config; did "
-                                  "you mean log.retention.hours?"));
+            "spec.brokerPools[0].name: the names broker and controller are reserved");
+  EXPECT_THAT(
+      said(R"({"config": {"log.retention.ours": 1}})"),
+      testing::StartsWith(
+          "spec.config.log.retention.ours: unknown config; did you mean log.retention.hours?"));
   EXPECT_THAT(said(R"({"config": {"node.id": 1}})"), testing::StartsWith("spec.config.node.id: "));
   EXPECT_THAT(said(R"({"config": {"num.partitions": "many"}})"),
               testing::StartsWith("spec.config.num.partitions: "));
+}
+
+TEST(ClusterSpec, TakesFractionalSizes) {
+  const auto problem = [](const std::string& size) {
+    return said(R"({"brokers": {"storage": {"size": ")" + size + R"("}}})");
+  };
+  for (const char* each : {"1.5Ti", "0.5Gi", ".25T", "2.0G", "10Gi", "1000000"})
+    EXPECT_EQ(problem(each), "") << each;
+  for (const char* each : {"0", "0.0Gi", "1.5", "1.Gi", "-1Gi", "1.5m", "1.5 Ti"})
+    EXPECT_THAT(problem(each), testing::StartsWith("spec.brokers.storage.size: ")) << each;
+}
+
+TEST(ClusterSpec, AdditionalVolumesInheritSizeAndClass) {
+  const auto spec = cluster_spec(resource(R"({"brokers": {"storage": {"size": "1Ti", "class": "a",
+    "additionalVolumes": [{"name": "same"}, {"name": "other", "size": "2Ti", "class": "b"}]}}})"));
+  ASSERT_TRUE(spec) << describe(spec.error());
+  const auto& volumes = spec->pools[0].additional_volumes;
+  EXPECT_EQ(volumes.at("same").size, "1Ti");
+  EXPECT_EQ(volumes.at("same").storage_class, "a");
+  EXPECT_EQ(volumes.at("other").size, "2Ti");
+  EXPECT_EQ(volumes.at("other").storage_class, "b");
+  EXPECT_EQ(said(R"({"controllers": {"storage": {"additionalVolumes": []}}})"),
+            "spec.controllers.storage.additionalVolumes: unknown field");
+}
+
+TEST(ClusterSpec, ListenersMayDoWithoutAuthentication) {
+  const auto spec = cluster_spec(resource(R"({"security": {}, "listeners": [
+    {"name": "plain", "port": 9092, "authentication": "none", "tls": false},
+    {"name": "tls", "port": 9093, "authentication": "none"}]})"));
+  ASSERT_TRUE(spec) << describe(spec.error());
+  EXPECT_EQ(spec->listeners[0].protocol(), "PLAINTEXT");
+  EXPECT_EQ(spec->listeners[1].protocol(), "SSL");
 }
 
 // Every field in turn gets a value that no field takes; the message names the field.
