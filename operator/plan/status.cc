@@ -11,10 +11,17 @@ namespace kube {
 namespace {
 
 // These end only when somebody changes something.
-constexpr std::string_view kStalling[] = {reason::kInvalidSpec,          reason::kDowngradeRefused,
-                                          reason::kControllersLost,      reason::kConflict,
-                                          reason::kPartitionDecrease,    reason::kTopicVanished,
-                                          reason::kTopicIdentityChanged, reason::kVolumeDeleted};
+constexpr std::string_view kStalling[] = {reason::kInvalidSpec,
+                                          reason::kDowngradeRefused,
+                                          reason::kControllersLost,
+                                          reason::kConflict,
+                                          reason::kPartitionDecrease,
+                                          reason::kTopicVanished,
+                                          reason::kTopicIdentityChanged,
+                                          reason::kVolumeDeleted,
+                                          reason::kNameTaken,
+                                          reason::kPodRejected,
+                                          reason::kFieldsMissing};
 
 std::vector<Condition> with_kstatus(std::vector<Condition> all) {
   Condition reconciling{condition::kReconciling, false, reason::kAsWanted};

@@ -26,8 +26,8 @@ bool has_type(const Json& value, std::string_view type) {
 }
 
 std::string called(std::string_view type) {
-  if (type == "string") return "a text";
-  if (type == "integer") return "a whole number";
+  if (type == "string") return "a string";
+  if (type == "integer") return "an integer";
   if (type == "boolean") return "true or false";
   if (type == "array") return "a list";
   return "an object";
@@ -40,7 +40,7 @@ class Check {
     const std::string type = text_at(schema, {"type"});
     if (type.empty()) {
       if (value.is_object() || value.is_array() || value.is_null()) {
-        say(path, "must be a text, a number, true or false, not " + shown(value));
+        say(path, "must be a string, a number or a boolean, not " + shown(value));
       }
       return;
     }
@@ -64,7 +64,7 @@ class Check {
   void look_at_amount(const Json& schema, const Json& value, const std::string& path) {
     const bool right = value.is_number_unsigned() ||
                        (value.is_string() && matches(text_at(schema, {"pattern"}), value));
-    if (!right) say(path, "must be an amount such as \"500m\", \"2Gi\" or 4, not " + shown(value));
+    if (!right) say(path, "must be a quantity such as \"500m\", \"2Gi\" or 4, not " + shown(value));
   }
 
   void look_at_choice(const Json& allowed, const Json& value, const std::string& path) {
@@ -102,13 +102,13 @@ class Check {
     if (size < number_at(schema, {"minLength"})) return say(path, "must not be empty");
     const std::string pattern = text_at(schema, {"pattern"});
     if (pattern.empty() || matches(pattern, value)) return;
-    say(path, "must look like " + pattern + ", not " + shown(value));
+    say(path, "must match the pattern " + pattern + ", not " + shown(value));
   }
 
   void look_at_object(const Json& schema, const Json& value, const std::string& path) {
     for (const Json& name : list_at(schema, {"required"})) {
       if (!value.contains(name.get<std::string>())) {
-        say(path + "." + name.get<std::string>(), "must be given");
+        say(path + "." + name.get<std::string>(), "is required");
       }
     }
     const Json& fields = object_at(schema, {"properties"});
@@ -121,7 +121,7 @@ class Check {
       } else if (others) {
         look(*others, each, at);
       } else if (!flag_at(schema, {"x-kubernetes-preserve-unknown-fields"})) {
-        say(at, "there is no such field");
+        say(at, "unknown field");
       }
     }
   }
@@ -130,8 +130,8 @@ class Check {
     const auto size = static_cast<std::int64_t>(value.size());
     const std::int64_t least = number_at(schema, {"minItems"});
     const std::int64_t most = number_at(schema, {"maxItems"}, 10'000);
-    if (size < least) say(path, "must have at least " + std::to_string(least));
-    if (size > most) return say(path, "must have at most " + std::to_string(most));
+    if (size < least) say(path, "must have at least " + std::to_string(least) + " items");
+    if (size > most) return say(path, "must have at most " + std::to_string(most) + " items");
     std::string key;
     for (const Json& each : list_at(schema, {"x-kubernetes-list-map-keys"})) {
       key = each.get<std::string>();
@@ -142,7 +142,7 @@ class Check {
       look(object_at(schema, {"items"}), value[i], at);
       if (key.empty() || !value[i].is_object()) continue;
       const std::string name = text_at(value[i], {key});
-      if (!seen.insert(name).second) say(at + "." + key, "\"" + name + "\" is there twice");
+      if (!seen.insert(name).second) say(at + "." + key, "\"" + name + "\" is a duplicate");
     }
   }
 

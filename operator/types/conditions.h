@@ -15,7 +15,8 @@ inline constexpr std::string_view kProgressing = "Progressing";
 inline constexpr std::string_view kDegraded = "Degraded";
 inline constexpr std::string_view kUpgradeBlocked = "UpgradeBlocked";
 inline constexpr std::string_view kStable = "Stable";
-inline constexpr std::string_view kLocked = "Locked";  // of a Cluster
+inline constexpr std::string_view kSecured = "Secured";  // of a Cluster
+inline constexpr std::string_view kLocked = "Locked";    // the older name of Secured
 // They follow from the others, for Flux and whoever else goes by kstatus.
 inline constexpr std::string_view kReconciling = "Reconciling";
 inline constexpr std::string_view kStalled = "Stalled";
@@ -59,6 +60,11 @@ inline constexpr std::string_view kAuthorityChanging = "AuthorityChanging";
 inline constexpr std::string_view kAuthorityEnding = "AuthorityEnding";
 inline constexpr std::string_view kSecretRefused = "SecretRefused";
 inline constexpr std::string_view kVolumeDeleted = "VolumeDeleted";
+inline constexpr std::string_view kVolumeInUse = "VolumeInUse";
+inline constexpr std::string_view kNameTaken = "NameTaken";
+inline constexpr std::string_view kPodRejected = "PodRejected";
+inline constexpr std::string_view kFieldsMissing = "FieldsMissing";
+inline constexpr std::string_view kReconciliationPaused = "ReconciliationPaused";
 // Of a Topic.
 inline constexpr std::string_view kClusterNotFound = "ClusterNotFound";
 inline constexpr std::string_view kClusterUnreachable = "ClusterUnreachable";
@@ -70,6 +76,7 @@ inline constexpr std::string_view kTooFewBrokers = "TooFewBrokers";
 inline constexpr std::string_view kReassigning = "Reassigning";
 inline constexpr std::string_view kCreating = "Creating";
 inline constexpr std::string_view kDeleting = "Deleting";
+inline constexpr std::string_view kLimitExceeded = "LimitExceeded";
 // Of a User.
 inline constexpr std::string_view kNotAllowed = "NotAllowed";
 inline constexpr std::string_view kNoListener = "NoListener";

@@ -8,25 +8,29 @@ Json status_schema(schema::Fields more) {
   using namespace schema;
   Json condition = object(
       "",
-      {{"type", text("Ready, Progressing, Degraded, UpgradeBlocked, Stable, Reconciling, Stalled; "
-                     "of a Cluster also Locked.")},
-       {"status", text("", {{"enum", {"True", "False", "Unknown"}}})},
-       {"reason", text("One word of a documented list.")},
-       {"message", text("For people.", {{"maxLength", 32768}})},
+      {{"type", text("One of Ready, Progressing, Degraded, UpgradeBlocked, Stable, Reconciling and "
+                     "Stalled. A Cluster also has Secured, and Locked with the same meaning.")},
+       {"status", text("Whether the condition holds.", {{"enum", {"True", "False", "Unknown"}}})},
+       {"reason", text("A machine-readable reason for the status.")},
+       {"message", text("A human-readable explanation.", {{"maxLength", 32768}})},
        {"observedGeneration",
-        {{"type", "integer"}, {"format", "int64"}, {"description", "Of which spec it speaks."}}},
+        {{"type", "integer"},
+         {"format", "int64"},
+         {"description", "The metadata.generation that this condition describes."}}},
        {"lastTransitionTime",
         {{"type", "string"},
          {"format", "date-time"},
-         {"description", "When status changed last."}}}},
+         {"description", "When the status last changed."}}}},
       {"type", "status", "reason", "message", "lastTransitionTime"});
   Json out = object(
-      "What there is. Written by the operator, which never reads it to learn what exists.",
+      "The observed state, which the operator writes.",
       {{"observedGeneration",
-        {{"type", "integer"}, {"format", "int64"}, {"description", "Of which spec it speaks."}}},
-       {"message", text("What matters most, in one line.", {{"maxLength", 32768}})},
-       {"conditions",
-        keyed_list("How it is. All of them are always there.", "type", std::move(condition))}},
+        {{"type", "integer"},
+         {"format", "int64"},
+         {"description", "The metadata.generation that this status describes."}}},
+       {"message", text("A one-line summary of the conditions.", {{"maxLength", 32768}})},
+       {"conditions", keyed_list("The conditions of the resource. Every type is always present.",
+                                 "type", std::move(condition))}},
       {}, {{"default", {{"conditions", first_conditions()}}}});
   for (const auto& [name, field] : more) out["properties"][std::string(name)] = field;
   return out;
