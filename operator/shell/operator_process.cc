@@ -11,14 +11,14 @@
 
 #include "common/base/mutex.h"
 #include "common/host/entropy.h"
-#include "common/host/reactor_pool.h"
-#include "common/host/signals.h"
+#include "common/host/reactor/reactor_pool.h"
+#include "common/host/reactor/signals.h"
 #include "operator/node/lease.h"
 #include "operator/node/loop.h"
 #include "operator/shell/kube_http.h"
 #include "operator/shell/node_clients.h"
 #include "operator/shell/operator_pages.h"
-#include "operator/shell/real_notary.h"
+#include "operator/shell/real_issuer.h"
 
 namespace kube {
 namespace {
@@ -54,7 +54,8 @@ class Process {
     pool_.start();
     const auto http = pages_.start(options_.http);
     if (!http) {
-      std::fprintf(stderr, "moldau-operator: http port: %s\n", http.error().what.c_str());
+      std::fprintf(stderr, "moldau-operator: cannot listen on the HTTP port: %s\n",
+                   http.error().what.c_str());
       std::fflush(nullptr);
       std::_Exit(1);
     }
@@ -91,7 +92,7 @@ class Process {
     if (!options_.image.empty()) out.settings.image = options_.image;
     out.settings.name_space = options_.own_namespace;
     out.settings.assigned_ids = options_.assigned_ids;
-    out.settings.notary = &real_notary();
+    out.settings.issuer = &real_issuer();
     out.instance = options_.identity;
     return out;
   }
@@ -149,7 +150,7 @@ class Process {
     lease_ = std::make_unique<Lease>(
         pool_[0], lease_api_, clock_, diag_, random_.split("lease"), std::move(lease),
         [this] { act(); },
-        [this] { diag_.warn("operator", "waits until it has the Lease again"); });
+        [this] { diag_.warn("operator", "lost leadership; waiting to acquire the Lease again"); });
   }
   bool leading() const { return acting_ && (!lease_ || lease_->leading()); }
   void begin() {
@@ -163,7 +164,7 @@ class Process {
   void on_signal(int number) {
     if (number == SIGHUP) return;
     if (std::exchange(stopping_, true)) std::_Exit(1);  // asked twice: at once
-    diag_.info("operator", "ending");
+    diag_.info("operator", "shutting down");
     pool_[0].timers().set(end_limit_, pool_[0].now() + kEndTimeout);
     loop_.stop([this] {
       if (!lease_) return ended();

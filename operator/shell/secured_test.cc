@@ -2,12 +2,12 @@
 #include <gmock/gmock.h>
 
 #include "common/base/random.h"
-#include "common/host/authority.h"
-#include "operator/plan/record.h"
+#include "common/host/tls/ca.h"
+#include "operator/plan/cluster/saved_state.h"
 #include "operator/plan/secret.h"
 #include "operator/plan/test_run.h"
-#include "operator/plan/user.h"
-#include "operator/shell/real_notary.h"
+#include "operator/plan/users/user.h"
+#include "operator/shell/real_issuer.h"
 
 namespace kube {
 namespace {
@@ -16,10 +16,10 @@ using testing::HasSubstr;
 
 constexpr base::WallMs kDay = 86'400'000;
 
-class Locked : public testing::Test {
+class Secured : public testing::Test {
  protected:
-  Locked() {
-    world.settings.notary = &real_notary();
+  Secured() {
+    world.settings.issuer = &real_issuer();
     world.cluster["spec"] = Json::parse(
         R"({"security": {}, "brokers": {"replicas": 2}, "controllers": {"replicas": 1}})");
   }
@@ -58,7 +58,7 @@ class Locked : public testing::Test {
       if (files.empty() || random.chance(1, 6)) files = secret(pod + "-tls");
       if (files.empty()) continue;
       world.reports[(*world.pod(pod))["metadata"]["uid"]] = {
-          auth::word_from(files["tls.crt"] + files["ca.crt"]), quiet_seconds};
+          auth::base36_digest(files["tls.crt"] + files["ca.crt"]), quiet_seconds};
     }
     return differs;
   }
@@ -92,11 +92,11 @@ class Locked : public testing::Test {
 
   // Returns the reason of Ready.
   std::string settle_user(bool dies_before_the_secret = false) {
-    user.cluster = world.cluster;
-    user.record = *world.at("ConfigMap/demo-state");
-    user.authority = world.secrets["demo-authority"];
+    user.cluster = world.observe().resource;  // with the generation that an edit gives it
+    user.saved = *world.at("ConfigMap/demo-state");
+    user.ca_secret = world.secrets["demo-authority"];
     for (int round = 0; round < 4; ++round) {
-      for (const Action& each : plan_user(user, real_notary(), world.now).actions) {
+      for (const Action& each : plan_user(user, real_issuer(), world.now).actions) {
         if (const auto* it = std::get_if<AlterUser>(&each)) user.user = it->to;
         if (const auto* it = std::get_if<PatchStatus>(&each)) user.resource["status"] = it->status;
         if (const auto* it = std::get_if<PatchFinalizers>(&each))
@@ -121,8 +121,8 @@ class Locked : public testing::Test {
 };
 
 // Goal: years pass without care and without a restart. Method: a client that restarts twice a year.
-TEST_F(Locked, RenewsAndRotatesByItself) {
-  security()["authority"]["lifetime"] = "700d";
+TEST_F(Secured, RenewsAndRotatesByItself) {
+  security()["ca"]["lifetime"] = "700d";
   settle();
   EXPECT_EQ(world.condition("Locked"), "True AsWanted");
   std::set<std::string> keys;
@@ -139,7 +139,7 @@ TEST_F(Locked, RenewsAndRotatesByItself) {
 
 // Goal: a client outlasts two changes, and without an overlap the old key ends with no harm to
 // nodes.
-TEST_F(Locked, ChangesItsKeyWhenAsked) {
+TEST_F(Secured, ChangesItsKeyWhenAsked) {
   settle();
   SecretData first = secret("demo-broker-1-tls");
   for (const char* each : {"1", "2"}) {
@@ -154,8 +154,21 @@ TEST_F(Locked, ChangesItsKeyWhenAsked) {
   EXPECT_FALSE(takes(mounted["demo-broker-2"]["ca.crt"], first["tls.crt"]));
 }
 
+// Goal: the status has each fact under both of its names, and its schema knows them all: the API
+// server refuses a status with an unknown field.
+TEST_F(Secured, ReportsUnderBothNames) {
+  settle();
+  const Json& status = world.cluster["status"];
+  EXPECT_EQ(
+      describe(check(object_at(cluster_schema(), {"properties", "status"}), status, "status")), "");
+  EXPECT_EQ(world.condition("Secured"), "True AsWanted");
+  EXPECT_EQ(number_at(status, {"security", "trustedCAs"}), 1);
+  EXPECT_EQ(text_at(status, {"security", "caExpires"}, "none"),
+            text_at(status, {"security", "authorityExpires"}));
+}
+
 // Goal: it needs no valid certificate to make new ones.
-TEST_F(Locked, RecoversFromTheEndOfEverything) {
+TEST_F(Secured, RecoversFromTheEndOfEverything) {
   settle();
   world.now += 5000 * kDay;
   settle();
@@ -164,7 +177,7 @@ TEST_F(Locked, RecoversFromTheEndOfEverything) {
 }
 
 // Goal: one's own authority takes over, and its root signs no users.
-TEST_F(Locked, MovesToAnAuthorityOfOnesOwn) {
+TEST_F(Secured, MovesToAnAuthorityOfOnesOwn) {
   settle();
   const std::string client = secret("demo-cluster-ca-cert")["ca.crt"];
   const auto root = host::issue({"root", {}, 0, world.now + 900 * kDay, true}, nullptr);
@@ -184,9 +197,9 @@ TEST_F(Locked, MovesToAnAuthorityOfOnesOwn) {
   EXPECT_EQ(mounted["demo-broker-1"]["clients.crt"], own["tls.crt"]);
 }
 
-// Goal: nodes are never two steps apart, plain clients are waited for, and a new door is never
-// open.
-TEST_F(Locked, ComesFromOpenAndGoesBack) {
+// Goal: nodes are never two steps apart, plain clients are waited for, and a new listener is
+// never unsecured.
+TEST_F(Secured, ComesFromOpenAndGoesBack) {
   security()["enabled"] = false;
   settle();
   EXPECT_EQ(world.condition("Locked"), "False Open");
@@ -195,7 +208,7 @@ TEST_F(Locked, ComesFromOpenAndGoesBack) {
     std::set<int> steps;
     for (const std::string& name : world.pods()) {
       const std::string text = world.pod(name)->dump();
-      steps.insert(std::to_underlying(lock_of(*world.pod(name))));
+      steps.insert(std::to_underlying(security_phase_of(*world.pod(name))));
       ASSERT_EQ(text.contains("OUT://"), text.contains("OUT:SASL_SSL"));
       ASSERT_FALSE(text.contains("out.moldau.former"));
     }
@@ -206,6 +219,7 @@ TEST_F(Locked, ComesFromOpenAndGoesBack) {
       {"name": "out", "port": 9095, "type": "route", "bootstrapHost": "b.example", "advertisedHost": "b{nodeId}.example"}])");
   settle(watch);
   EXPECT_EQ(world.condition("Locked"), "False PlainClients");
+  EXPECT_EQ(world.condition("Secured"), "False PlainClients");
   EXPECT_FALSE(world.at("NetworkPolicy/demo-moldau"));
   EXPECT_EQ((*world.at("Route/demo-broker-2-out"))["spec"]["host"], "b2.example");
   quiet_seconds = 4000;
@@ -213,7 +227,7 @@ TEST_F(Locked, ComesFromOpenAndGoesBack) {
   EXPECT_EQ(world.condition("Locked"), "True AsWanted");
   EXPECT_TRUE(world.at("NetworkPolicy/demo-moldau"));
   EXPECT_EQ(world.restarted.size(), 9U);
-  world.cluster["spec"].erase("security");
+  security()["enabled"] = false;
   world.cluster["spec"].erase("listeners");
   settle(watch);
   EXPECT_EQ(world.condition("Locked"), "False Open");
@@ -221,7 +235,7 @@ TEST_F(Locked, ComesFromOpenAndGoesBack) {
 
 // Goal: the password that applications have counts, however often the operator dies within a
 // change.
-TEST_F(Locked, ChangesAPasswordWithBothValid) {
+TEST_F(Secured, ChangesAPasswordWithBothValid) {
   settle();
   add_user("ns", "{}");
   EXPECT_EQ(settle_user(), "Ready");
@@ -238,7 +252,7 @@ TEST_F(Locked, ChangesAPasswordWithBothValid) {
 }
 
 // Goal: a User neither copies nor overwrites what is not meant for it.
-TEST_F(Locked, LeavesSecretsOfOthersAlone) {
+TEST_F(Secured, LeavesSecretsOfOthersAlone) {
   settle();
   add_user(
       "ns",
@@ -257,7 +271,7 @@ TEST_F(Locked, LeavesSecretsOfOthersAlone) {
 }
 
 // Goal: another namespace has what the Cluster allows, for as long as it does.
-TEST_F(Locked, KeepsGuestsWithinTheirPrefix) {
+TEST_F(Secured, KeepsGuestsWithinTheirPrefix) {
   settle();
   add_user("pay", R"({"rights": {"consume": ["pay.*", "pay*", "*"], "admin": true}})");
   EXPECT_EQ(settle_user(), "NotAllowed");
