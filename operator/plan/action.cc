@@ -14,10 +14,11 @@ struct Words {
     return "write Secret " + text_at(it.object, {"metadata", "name"});
   }
   std::string operator()(const AnnotatePod& it) const { return "annotate " + called(it.pod); }
+  std::string operator()(const AnnotateVolume& it) const { return "annotate " + called(it.volume); }
   std::string operator()(const AlterUser& it) const { return "alter user " + it.user; }
   std::string operator()(const PatchStatus&) const { return "write the status"; }
   std::string operator()(const PatchFinalizers&) const { return "write the finalizers"; }
-  std::string operator()(const EmitEvent& it) const { return "tell of " + it.reason; }
+  std::string operator()(const EmitEvent& it) const { return "record event " + it.reason; }
   std::string operator()(const DrainBroker& it) const { return broker("drain", it.broker); }
   std::string operator()(const ResumeBroker& it) const { return broker("resume", it.broker); }
   std::string operator()(const UnregisterBroker& it) const {
@@ -27,9 +28,9 @@ struct Words {
   std::string operator()(const RemoveVoter& it) const {
     return "remove voter " + number(it.controller);
   }
-  std::string operator()(const EvenOut&) const { return "even out replicas"; }
-  std::string operator()(const FinalizeLevel& it) const {
-    return "finalize level " + number(it.level);
+  std::string operator()(const EvenOut&) const { return "rebalance replicas"; }
+  std::string operator()(const FinalizeFeatureVersion& it) const {
+    return "finalize feature version " + number(it.feature_version);
   }
   std::string operator()(const AlterClusterConfigs&) const {
     return "alter configs of all brokers";

@@ -33,7 +33,8 @@ struct ObjectName {
 // Earlier actions of the plan, as describe() calls them. When one fails, this one is left out.
 using Needs = std::vector<std::string>;
 
-// Server-side apply of the whole object as we want it, with force, as kFieldManager.
+// Server-side apply of the whole object as we want it, as kFieldManager. It fails if a foreign
+// object has that name.
 struct ApplyObject {
   Json object;
   Needs needs;
@@ -46,6 +47,7 @@ struct DeleteObject {
   std::string uid;
   std::string resource_version;
   Needs needs;
+  Json replacement;  // of a Pod; unless null, it must pass a dry run first
   friend bool operator==(const DeleteObject&, const DeleteObject&) = default;
 };
 // Created; with a resource version it is a merge patch of that very version. So no Secret is
@@ -60,6 +62,12 @@ struct AnnotatePod {
   ObjectName pod;
   Json annotations;
   friend bool operator==(const AnnotatePod&, const AnnotatePod&) = default;
+};
+// The same for a PVC. These annotations are not lost when an earlier release applies the PVC.
+struct AnnotateVolume {
+  ObjectName volume;
+  Json annotations;
+  friend bool operator==(const AnnotateVolume&, const AnnotateVolume&) = default;
 };
 
 // The resource's status as a whole: server-side apply of {apiVersion, kind, metadata, status} to
@@ -118,9 +126,9 @@ struct EvenOut {
   friend bool operator==(const EvenOut&, const EvenOut&) = default;
 };
 // UpdateFeatures of moldau.version.
-struct FinalizeLevel {
-  std::int32_t level = 0;
-  friend bool operator==(const FinalizeLevel&, const FinalizeLevel&) = default;
+struct FinalizeFeatureVersion {
+  std::int32_t feature_version = 0;
+  friend bool operator==(const FinalizeFeatureVersion&, const FinalizeFeatureVersion&) = default;
 };
 // IncrementalAlterConfigs: a value sets, no value resets.
 using ConfigChanges = std::map<std::string, std::optional<std::string>>;
@@ -168,11 +176,11 @@ struct AlterUser {
   friend bool operator==(const AlterUser&, const AlterUser&) = default;
 };
 
-using Action =
-    std::variant<ApplyObject, DeleteObject, PatchStatus, PatchFinalizers, EmitEvent, DrainBroker,
-                 ResumeBroker, UnregisterBroker, AddVoter, RemoveVoter, EvenOut, FinalizeLevel,
-                 AlterClusterConfigs, AlterTopicConfigs, CreateTopic, CreatePartitions, Reassign,
-                 DeleteTopic, WriteSecret, AnnotatePod, AlterUser>;
+using Action = std::variant<ApplyObject, DeleteObject, PatchStatus, PatchFinalizers, EmitEvent,
+                            DrainBroker, ResumeBroker, UnregisterBroker, AddVoter, RemoveVoter,
+                            EvenOut, FinalizeFeatureVersion, AlterClusterConfigs, AlterTopicConfigs,
+                            CreateTopic, CreatePartitions, Reassign, DeleteTopic, WriteSecret,
+                            AnnotatePod, AnnotateVolume, AlterUser>;
 
 // What the action is and what it concerns, for logs: "apply Pod demo-broker-1".
 std::string describe(const Action& action);

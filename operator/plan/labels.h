@@ -28,14 +28,23 @@ inline constexpr const char* kFounders = "moldau.dev/founders";
 inline constexpr const char* kEvenOut = "moldau.dev/even-out";
 // On Pods: the hash of what a restart would be needed for.
 inline constexpr const char* kRevision = "moldau.dev/revision";
-// On Pods: how far the node is locked (record.h). Absent: open.
-inline constexpr const char* kLock = "moldau.dev/lock";
+// On Pods: the node's security phase (saved_state.h). Without it, the node is unsecured.
+inline constexpr const char* kSecurityPhase = "moldau.dev/lock";
 // On Pods: the fingerprint of their Secret. A change makes the kubelet mount it at once.
 inline constexpr const char* kCertificates = "moldau.dev/certificates";
-// Put by people: each new value renews a Cluster's authority, a User's password or certificate.
+// Put by people: each new value renews a Cluster's CA, a User's password or certificate.
 inline constexpr const char* kRenew = "moldau.dev/renew";
 // On Secrets: "Cluster/demo", "User/billing". No other resource writes them.
 inline constexpr const char* kMadeFor = "moldau.dev/made-for";
+// On the controllers' volumes: a copy of the saved state (saved_state.h), which outlives the
+// Cluster.
+inline constexpr const char* kSavedState = "moldau.dev/record";
+// Put by people on a Pod: "true" asks for a safe restart.
+inline constexpr const char* kRestart = "moldau.dev/restart";
+// Put by people on a Cluster: with "true" the operator writes nothing but the status.
+inline constexpr const char* kPause = "moldau.dev/pause-reconciliation";
+// Put by people on a Cluster: the brokers that a scale-down removes first, such as "2,5".
+inline constexpr const char* kRemoveBrokers = "moldau.dev/remove-brokers";
 }  // namespace annotation
 
 namespace port {

@@ -1,4 +1,4 @@
-// The operator and the world of test_world.h, taking turns.
+// Runs the operator and the world of test_world.h in turns.
 #pragma once
 
 #include "operator/plan/test_world.h"
@@ -7,7 +7,7 @@ namespace kube::test {
 
 inline constexpr int kStepsMax = 400;
 
-// How many actions of a plan are done before the operator is killed: all, or the first `left`.
+// The operator is killed after the first `left` actions of a plan, or never if `left` is negative.
 struct Life {
   int left = -1;
 };
@@ -23,7 +23,7 @@ void run(World& world, Life life, Watch watch) {
       world.act(action);
       watch();
     }
-    life.left = -1;  // another one takes over
+    life.left = -1;  // Another operator takes over.
     const bool moved = world.step();
     watch();
     if (!moved && plan.actions.empty()) return;
@@ -45,7 +45,24 @@ inline World installed(Json spec = Json::object()) {
   return world;
 }
 
-// Never two of a kind away at once.
+// Deletes the Cluster, which leaves only the PVCs, and applies one of the same name.
+inline void apply_again(World& world, Json spec) {
+  std::erase_if(world.objects,
+                [](const auto& each) { return !each.first.starts_with("PersistentVolumeClaim/"); });
+  for (auto& [id, broker] : world.brokers) broker.fenced = true;
+  world.cluster = World(std::move(spec)).cluster;
+  world.cluster["metadata"]["uid"] = "u-again";
+}
+
+// Leaves the PVCs as earlier releases wrote them.
+inline void remove_copies(World& world) {
+  for (auto& [key, object] : world.objects) {
+    if (key.starts_with("PersistentVolumeClaim/"))
+      object["metadata"]["annotations"].erase(annotation::kSavedState);
+  }
+}
+
+// Checks that at most one broker and one controller are unready at a time.
 inline auto one_at_a_time(World& world) {
   return [&world] {
     EXPECT_LE(world.not_ready("broker"), 1);
