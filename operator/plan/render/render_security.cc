@@ -1,20 +1,21 @@
-// What locks a Pod. The settings are arguments, not lines of its file: the file changes before the
-// Pod does, and a container that starts again meanwhile must find what fits its mounts.
+// Adds the security settings and mounts to a Pod. The settings are arguments instead of lines in
+// its configuration file, because the file changes before the Pod does. A container that restarts
+// in between must find settings that match its mounts.
 #include "operator/plan/labels.h"
-#include "operator/plan/render.h"
+#include "operator/plan/render/render.h"
 
 namespace kube {
 namespace {
 
-class PodLock {
+class PodSecurity {
  public:
-  explicit PodLock(Json& pod) : spec_(pod["spec"]) {}
+  explicit PodSecurity(Json& pod) : spec_(pod["spec"]) {}
 
   void set(const std::string& key, const std::string& value) {
     spec_["containers"][0]["args"].push_back("--set=" + key + "=" + value);
   }
 
-  // Returns the folder.
+  // Returns the directory at which the volume is mounted.
   std::string mount(const std::string& name, Json source) {
     std::string folder = "/run/moldau/" + name;
     source["name"] = name;
@@ -26,7 +27,8 @@ class PodLock {
 
   void add(const Names& names, const ListenerSpec& listener) {
     const std::string own = "listener.name." + listener.name + ".";
-    // Optional: a broker says what it lacks, a kubelet would only wait.
+    // The mounts are optional, because a broker reports what it lacks, while a kubelet would only
+    // wait.
     if (const Json* name = find(listener.fields, {"certificate", "secretName"}))
       set(own + "ssl.keystore.location",
           mount("tls-" + listener.name, {{"secret", {{"secretName", *name}, {"optional", true}}}}));
@@ -44,7 +46,7 @@ class PodLock {
     set(own + "sasl.oauthbearer.expected.audience", text_at(oauth, {"audience"}, names.uri()));
     if (!oauth.empty())
       return set(own + "sasl.oauthbearer.expected.issuer", text_at(oauth, {"issuer"}));
-    // Every platform calls its issuer otherwise, and only that one has these keys.
+    // The issuer's name differs between platforms, and only that issuer has these keys.
     set(own + "sasl.oauthbearer.allow.unverified.issuer", "true");
     const Json sources =
         Json::array({{{"serviceAccountToken", {{"path", "token"}}}},
@@ -60,29 +62,33 @@ class PodLock {
   Json& spec_;
 };
 
-}  // namespace
-
-bool takes_plain_clients(const ListenerSpec& listener, const Record& record) {
-  return record.lock != Lock::kRequires && (listener.type == ListenerSpec::Type::kInternal ||
-                                            record.open_listeners.contains(listener.name));
+const char* node_tls_mode(SecurityPhase phase) {
+  if (phase == SecurityPhase::kAcceptsTls) return "accept";
+  return phase == SecurityPhase::kUsesTls ? "use" : "require";
 }
 
-void lock_pod(const Names& names, const ClusterSpec& spec, const Node& node, const Record& record,
-              Json& pod) {
-  pod["metadata"]["annotations"][annotation::kLock] =
-      std::to_string(std::to_underlying(record.lock));
-  PodLock to(pod);
+}  // namespace
+
+bool takes_plain_clients(const ListenerSpec& listener, const SavedState& saved) {
+  return saved.phase != SecurityPhase::kRequiresTls &&
+         (listener.type == ListenerSpec::Type::kInternal ||
+          saved.open_listeners.contains(listener.name));
+}
+
+void secure_pod(const Names& names, const ClusterSpec& spec, const Node& node,
+                const SavedState& saved, Json& pod) {
+  pod["metadata"]["annotations"][annotation::kSecurityPhase] =
+      std::to_string(std::to_underlying(saved.phase));
+  PodSecurity to(pod);
   const std::string folder =
       to.mount("tls", {{"secret", {{"secretName", Names::tls(node.pod_name)}}}});
   to.set("moldau.node.tls.location", folder);
-  to.set("moldau.node.tls.mode", record.lock == Lock::kAccepts ? "accept"
-                                 : record.lock == Lock::kUses  ? "use"
-                                                               : "require");
+  to.set("moldau.node.tls.mode", node_tls_mode(saved.phase));
   if (node.role == Role::kController) return;
   to.set("authorizer.class.name", "moldau");
   to.set("ssl.keystore.location", folder);
   to.set("ssl.truststore.location", folder + "/clients.crt");
-  if (record.lock != Lock::kRequires) {
+  if (saved.phase != SecurityPhase::kRequiresTls) {
     const auto others = spec.config.find("super.users");
     to.set("super.users",
            "User:ANONYMOUS" + (others == spec.config.end() ? "" : ";" + others->second));
@@ -90,7 +96,7 @@ void lock_pod(const Names& names, const ClusterSpec& spec, const Node& node, con
   std::string protocols = "INTERNAL:PLAINTEXT";
   for (const ListenerSpec& each : spec.listeners) {
     protocols += "," + config_name(each) + ":" + each.protocol();
-    if (takes_plain_clients(each, record))
+    if (takes_plain_clients(each, saved) && each.protocol() != "PLAINTEXT")
       to.set("listener.name." + each.name + ".moldau.former.protocol", "PLAINTEXT");
     to.add(names, each);
   }
