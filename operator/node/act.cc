@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "operator/node/kube_checks.h"
 #include "operator/node/lease.h"
 #include "operator/plan/labels.h"
+#include "operator/plan/ownership.h"
 
 namespace kube {
 namespace {
@@ -42,6 +44,13 @@ std::map<std::string, std::string> essence(const std::vector<const Json*>& pods)
                            (is_being_deleted(*pod) ? " going" : "");
   }
   return out;
+}
+
+std::map<std::string, std::string> essence(const std::vector<JsonPtr>& pods) {
+  std::vector<const Json*> plain;
+  plain.reserve(pods.size());
+  for (const JsonPtr& each : pods) plain.push_back(each.get());
+  return essence(plain);
 }
 
 Json reference(const Json& object) {
@@ -83,7 +92,7 @@ io::Task<Outcome> Actor::carry_out(Plan plan, JsonPtr resource, std::shared_ptr<
                            std::holds_alternative<WriteSecret>(action);
     auto result = co_await act(std::move(action), resource, control);
     if (!result) {
-      seams_.diag.warn("act", "failed",
+      seams_.diag.warn("act", "action failed",
                        {{"resource", meta_namespace(*resource) + "/" + meta_name(*resource)},
                         {"action", what},
                         {"error", result.error()}});
@@ -95,7 +104,7 @@ io::Task<Outcome> Actor::carry_out(Plan plan, JsonPtr resource, std::shared_ptr<
       ++out.changes;
       out.has_advanced = out.has_advanced || is_object;
       seams_.diag.info(
-          "act", "done",
+          "act", "action completed",
           {{"resource", meta_namespace(*resource) + "/" + meta_name(*resource)}, {"action", what}});
     }
     if (*result == Step::kOutdated) {
@@ -108,9 +117,13 @@ io::Task<Outcome> Actor::carry_out(Plan plan, JsonPtr resource, std::shared_ptr<
 
 io::Task<Actor::Result> Actor::act(Action action, JsonPtr resource,
                                    std::shared_ptr<Control> control) {
-  if (auto* each = std::get_if<ApplyObject>(&action)) co_return co_await apply(std::move(*each));
+  if (auto* each = std::get_if<ApplyObject>(&action))
+    co_return co_await apply(std::move(*each), resource);
   if (auto* each = std::get_if<WriteSecret>(&action)) co_return co_await write(std::move(*each));
-  if (auto* each = std::get_if<AnnotatePod>(&action)) co_return co_await annotate(std::move(*each));
+  if (auto* each = std::get_if<AnnotatePod>(&action))
+    co_return co_await annotate(each->pod, each->annotations);
+  if (auto* each = std::get_if<AnnotateVolume>(&action))
+    co_return co_await annotate(each->volume, each->annotations);
   if (auto* each = std::get_if<DeleteObject>(&action)) {
     co_return co_await remove(std::move(*each), resource);
   }
@@ -123,7 +136,7 @@ io::Task<Actor::Result> Actor::act(Action action, JsonPtr resource,
   if (auto* each = std::get_if<EmitEvent>(&action)) {
     co_return co_await emit(std::move(*each), resource);
   }
-  if (!control) co_return std::unexpected("no controller answers");
+  if (!control) co_return std::unexpected("no controller is reachable");
   ++stats_.orders;
   const auto result = co_await control->order(std::move(action));
   if (!result) co_return std::unexpected(result.error());
@@ -131,13 +144,21 @@ io::Task<Actor::Result> Actor::act(Action action, JsonPtr resource,
 }
 
 void Actor::remember(const Kind& kind, Json object) {
-  if (Store* store = caches_.of(kind)) store->put(std::move(object));
+  if (Store* store = caches_.of(kind)) store->put_written(std::move(object));
 }
 
-io::Task<Actor::Result> Actor::apply(ApplyObject action) {
+// While the response was on its way, the watch may have cached a new object of that name.
+void Actor::forget(const Kind& kind, const std::string& ns, const std::string& name,
+                   const std::string& uid) {
+  Store* store = caches_.of(kind);
+  const JsonPtr held = store != nullptr ? store->find(ns, name) : nullptr;
+  if (held && (uid.empty() || meta_uid(*held) == uid)) store->erase(ns, name);
+}
+
+io::Task<Actor::Result> Actor::apply(ApplyObject action, JsonPtr resource) {
   const Kind* kind =
       kind_named(text_at(action.object, {"kind"}), text_at(action.object, {"apiVersion"}));
-  if (!kind) co_return std::unexpected("a kind that the operator does not know");
+  if (!kind) co_return std::unexpected("the operator does not support this kind");
   ApiCall request;
   request.verb = Verb::kApply;
   request.kind = kind;
@@ -145,10 +166,19 @@ io::Task<Actor::Result> Actor::apply(ApplyObject action) {
   request.name = meta_name(action.object);
   const Store* store = caches_.of(*kind);
   const JsonPtr before = store ? store->find(request.ns, request.name) : nullptr;
+  const auto there = co_await find_object(seams_.api, *kind, request.ns, request.name);
+  if (!there && there.error().is_not_found())
+    co_return std::unexpected("the Kubernetes API server does not serve this kind in " +
+                              kind->api_version());
+  if (!there) co_return std::unexpected(there.error().to_string());
+  if (!there->is_null() && !is_ours(Names(*resource), *there))
+    co_return std::unexpected("the name belongs to an object that the operator did not create");
+  if (!seams_.may_write()) co_return Step::kOutdated;
   request.body = std::move(action.object);
+  // Either way, an object that somebody creates at this very moment is not taken over.
+  request.force = !there->is_null();
+  if (request.force) request.body["metadata"]["uid"] = meta_uid(*there);
   auto after = co_await call(seams_.api, std::move(request));
-  if (!after && after.error().is_not_found() && after.error().reason.empty())
-    co_return std::unexpected("this Kubernetes has no such kind in " + kind->api_version());
   if (!after) co_return std::unexpected(after.error().to_string());
   ++stats_.applied;
   const bool same = before && meta_version(*before) == meta_version(*after);
@@ -175,17 +205,21 @@ io::Task<Actor::Result> Actor::write(WriteSecret action) {
   co_return Step::kDone;
 }
 
-io::Task<Actor::Result> Actor::annotate(AnnotatePod action) {
-  ApiCall request{Verb::kMergePatch, &kPods, action.pod.name_space, action.pod.name};
-  request.body["metadata"]["annotations"] = std::move(action.annotations);
+io::Task<Actor::Result> Actor::annotate(ObjectName object, Json annotations) {
+  const Kind& kind = object.kind == kPods.name ? kPods : kVolumeClaims;
+  const JsonPtr seen = caches_.of(kind)->find(object.name_space, object.name);
+  if (!seen) co_return Step::kNothing;
+  ApiCall request{Verb::kMergePatch, &kind, object.name_space, object.name};
+  request.body["metadata"] = {{"uid", meta_uid(*seen)}, {"annotations", std::move(annotations)}};
   auto after = co_await call(seams_.api, std::move(request));
   if (!after && after.error().is_not_found()) co_return Step::kNothing;
   if (!after) co_return std::unexpected(after.error().to_string());
   ++stats_.applied;
   // A Pod that has changed meanwhile must not pass for one that the plan saw.
-  const JsonPtr before = caches_.pods.find(action.pod.name_space, action.pod.name);
-  const bool same = before && essence({before.get()}) == essence({&*after});
-  if (same) remember(kPods, std::move(*after));
+  const JsonPtr before = caches_.of(kind)->find(object.name_space, object.name);
+  const bool same = &kind != &kPods || (before && essence(std::vector{before}) ==
+                                                      essence(std::vector{&std::as_const(*after)}));
+  if (same) remember(kind, std::move(*after));
   co_return same ? Step::kDone : Step::kOutdated;
 }
 
@@ -201,16 +235,23 @@ io::Task<std::expected<bool, std::string>> Actor::pods_as_seen(std::string ns,
   if (!listed) co_return std::unexpected(listed.error().to_string());
   std::vector<const Json*> now;
   for (const Json& each : list_at(*listed, {"items"})) now.push_back(&each);
-  const auto held = caches_.pods.of(cluster_index(ns, cluster));
-  std::vector<const Json*> seen;
-  for (const JsonPtr& each : held) seen.push_back(each.get());
-  co_return essence(now) == essence(seen);
+  co_return essence(now) == essence(caches_.pods.of(cluster_index(ns, cluster)));
 }
 
 io::Task<Actor::Result> Actor::remove(DeleteObject action, JsonPtr resource) {
   const Kind* kind = kind_named(action.object.kind, action.object.api_version);
-  if (!kind) co_return std::unexpected("a kind that the operator does not know");
+  if (!kind) co_return std::unexpected("the operator does not support this kind");
   const std::string ns = action.object.name_space;
+  if (!action.replacement.is_null()) {
+    const JsonPtr present = caches_.pods.find(ns, action.object.name);
+    if (!present) co_return Step::kOutdated;
+    const std::string index = cluster_index(ns, meta_name(*resource));
+    const auto before = essence(caches_.pods.of(index));
+    const auto tried = co_await try_pod(seams_.api, std::move(action.replacement), *present);
+    if (!tried)
+      co_return std::unexpected("its replacement failed a dry run: " + tried.error().to_string());
+    if (before != essence(caches_.pods.of(index))) co_return Step::kOutdated;
+  }
   if (kind->name == kPods.name || kind->name == kVolumeClaims.name) {
     const auto same = co_await pods_as_seen(ns, meta_name(*resource));
     if (!same) co_return std::unexpected(same.error());
@@ -226,10 +267,9 @@ io::Task<Actor::Result> Actor::remove(DeleteObject action, JsonPtr resource) {
   request.resource_version = action.resource_version;
   auto after = co_await call(seams_.api, std::move(request));
   if (kind == &kSecrets) secrets_.forget(ns, action.object.name);
-  Store* store = caches_.of(*kind);
   if (!after) {
     if (after.error().is_not_found()) {
-      if (store) store->erase(ns, action.object.name);
+      forget(*kind, ns, action.object.name, action.uid);
       co_return Step::kNothing;
     }
     if (after.error().is_conflict()) co_return Step::kOutdated;
@@ -239,15 +279,15 @@ io::Task<Actor::Result> Actor::remove(DeleteObject action, JsonPtr resource) {
   // The object, which goes later, or a Status when it is gone.
   if (text_at(*after, {"kind"}) == kind->name && is_being_deleted(*after)) {
     remember(*kind, std::move(*after));
-  } else if (store) {
-    store->erase(ns, action.object.name);
+  } else {
+    forget(*kind, ns, action.object.name, action.uid);
   }
   co_return Step::kDone;
 }
 
 io::Task<Actor::Result> Actor::patch_status(PatchStatus action, JsonPtr resource) {
   const Kind* kind = kind_named(text_at(*resource, {"kind"}));
-  if (!kind) co_return std::unexpected("a resource of no known kind");
+  if (!kind) co_return std::unexpected("the resource has an unknown kind");
   ApiCall request;
   request.verb = Verb::kApply;
   request.kind = kind;
@@ -278,7 +318,7 @@ io::Task<Actor::Result> Actor::patch_status(PatchStatus action, JsonPtr resource
 
 io::Task<Actor::Result> Actor::patch_finalizers(PatchFinalizers action, JsonPtr resource) {
   const Kind* kind = kind_named(text_at(*resource, {"kind"}));
-  if (!kind) co_return std::unexpected("a resource of no known kind");
+  if (!kind) co_return std::unexpected("the resource has an unknown kind");
   ApiCall request;
   request.verb = Verb::kMergePatch;
   request.kind = kind;
@@ -295,9 +335,8 @@ io::Task<Actor::Result> Actor::patch_finalizers(PatchFinalizers action, JsonPtr 
     co_return std::unexpected(after.error().to_string());
   }
   ++stats_.finalizers;
-  const bool gone = is_being_deleted(*after) && action.finalizers.empty();
-  if (Store* store = caches_.of(*kind); store && gone) {
-    store->erase(meta_namespace(*resource), meta_name(*resource));
+  if (is_being_deleted(*after) && action.finalizers.empty()) {
+    forget(*kind, meta_namespace(*resource), meta_name(*resource), meta_uid(*resource));
   } else {
     remember(*kind, std::move(*after));
   }
@@ -349,7 +388,7 @@ io::Task<Actor::Result> Actor::emit(EmitEvent action, JsonPtr resource) {
   if (after) {
     ++stats_.events;
   } else {
-    seams_.diag.warn("act", "event not written",
+    seams_.diag.warn("act", "failed to record an Event",
                      {{"reason", action.reason}, {"error", after.error().to_string()}});
   }
   co_return Step::kNothing;

@@ -1,7 +1,8 @@
 // Carries out a plan: its actions in order, without those that a failure rules out. What was
 // written is in the caches at once. Nothing is written unless may_write() says so at that moment;
 // before a Pod or a volume is deleted, the Pods of its cluster are read from the API server, past
-// the caches, and must be as the plan saw them. One executor.
+// the caches, and must be as the plan saw them. Before an object is applied, it is read too, and
+// left alone if it is foreign. One executor.
 #pragma once
 
 #include <cstdint>
@@ -63,9 +64,9 @@ class Actor {
   using Result = std::expected<Step, std::string>;
 
   io::Task<Result> act(Action action, JsonPtr resource, std::shared_ptr<Control> control);
-  io::Task<Result> apply(ApplyObject action);
+  io::Task<Result> apply(ApplyObject action, JsonPtr resource);
   io::Task<Result> write(WriteSecret action);
-  io::Task<Result> annotate(AnnotatePod action);
+  io::Task<Result> annotate(ObjectName object, Json annotations);
   io::Task<Result> remove(DeleteObject action, JsonPtr resource);
   io::Task<Result> patch_status(PatchStatus action, JsonPtr resource);
   io::Task<Result> patch_finalizers(PatchFinalizers action, JsonPtr resource);
@@ -73,6 +74,8 @@ class Actor {
   io::Task<std::expected<bool, std::string>> pods_as_seen(std::string ns, std::string cluster);
   bool told_lately(const std::string& what);
   void remember(const Kind& kind, Json object);
+  void forget(const Kind& kind, const std::string& ns, const std::string& name,
+              const std::string& uid);
 
   const Seams seams_;
   Caches& caches_;

@@ -16,7 +16,7 @@ const Kind* kind_named(std::string_view name, std::string_view api_version) {
 }
 
 std::string ApiError::to_string() const {
-  if (status == 0) return "no answer from the API server: " + message;
+  if (status == 0) return "no response from the API server: " + message;
   std::string text = std::to_string(status);
   if (!reason.empty()) text += " " + reason;
   return message.empty() ? text : text + ": " + message;

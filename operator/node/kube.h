@@ -81,14 +81,17 @@ enum class Verb : std::uint8_t {
   kList,
   kPeek,  // a get as the dry run of an empty patch, which admission policies see (secrets.h)
   kCreate,
-  kApply,       // server-side apply, forced, as kFieldManager (operator/plan/action.h)
+  kTry,         // the dry run of a create
+  kTryApply,    // the dry run of an apply
+  kApply,       // server-side apply, as kFieldManager (operator/plan/action.h)
   kMergePatch,  // with metadata.resourceVersion in the body it is refused (409) when that is old
   kReplace,     // needs metadata.resourceVersion in the body
   kDelete,
 };
 
 constexpr bool is_write(Verb verb) {
-  return verb != Verb::kGet && verb != Verb::kList && verb != Verb::kPeek;
+  return verb != Verb::kGet && verb != Verb::kList && verb != Verb::kPeek && verb != Verb::kTry &&
+         verb != Verb::kTryApply;
 }
 
 struct ApiCall {
@@ -105,6 +108,10 @@ struct ApiCall {
   // Of a delete: refused (409) unless they are the object's. Empty: not asked.
   std::string uid;
   std::string resource_version;
+  // Of a list: only the object of this name. Empty: all.
+  std::string only_name;
+  // Of an apply. Without it, a field that another writer set differently is a conflict (409).
+  bool force = true;
 };
 
 struct WatchEvent {

@@ -1,6 +1,7 @@
 #include "operator/node/test_kube.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 namespace kube {
@@ -60,8 +61,10 @@ const char* word_of(Verb verb) {
       return "get";
     case Verb::kList:
       return "list";
+    case Verb::kTry:
     case Verb::kCreate:
       return "create";
+    case Verb::kTryApply:
     case Verb::kApply:
       return "apply";
     case Verb::kMergePatch:
@@ -88,6 +91,9 @@ ApiResult<Json> TestServer::serve(const ApiCall& call) {
       if (auto error = refuse(call)) return std::unexpected(std::move(*error));
     }
   }
+  if (reject_pod && call.kind == &kPods && call.body.contains("spec")) {
+    if (auto error = reject_pod(call.body)) return std::unexpected(std::move(*error));
+  }
   switch (call.verb) {
     case Verb::kPeek:
     case Verb::kGet: {
@@ -97,8 +103,11 @@ ApiResult<Json> TestServer::serve(const ApiCall& call) {
     }
     case Verb::kList:
       return list(call);
+    case Verb::kTry:
     case Verb::kCreate:
       return post(call);
+    case Verb::kTryApply:
+      return call.body;
     case Verb::kApply:
       return apply(call);
     case Verb::kMergePatch:
@@ -118,6 +127,7 @@ ApiResult<Json> TestServer::list(const ApiCall& call) {
   std::string more;
   for (const auto& [name, held] : objects(*call.kind)) {
     if (!call.ns.empty() && call.kind->namespaced && name.first != call.ns) continue;
+    if (!call.only_name.empty() && name.second != call.only_name) continue;
     if (!selected(held.object, call.label_selector) || at++ < skip) continue;
     if (call.limit > 0 && items.size() == static_cast<std::size_t>(call.limit)) {
       more = std::to_string(skip + items.size());
@@ -173,6 +183,7 @@ ApiResult<Json> TestServer::post(const ApiCall& call) {
   }
   const Name name{call.ns, meta_name(call.body)};
   if (objects(*call.kind).contains(name)) return refused(409, "AlreadyExists", name.second);
+  if (call.verb == Verb::kTry) return call.body;
   Json object = make(*call.kind, call.ns, call.body);
   const Name given{call.ns, meta_name(object)};
   return store(*call.kind, given, std::move(object));
@@ -188,6 +199,8 @@ ApiResult<Json> TestServer::apply(const ApiCall& call) {
   if (!uid.empty() && (at == all.end() || uid != meta_uid(at->second.object))) {
     return refused(409, "Conflict", "uid");
   }
+  if (!call.force && at != all.end() && at->second.applied.is_null())
+    return refused(409, "Conflict", "another manager has set these fields");
   Json want = without(call.body, {"apiVersion", "kind"});
   if (want.contains("metadata")) want["metadata"].erase("uid");
   Json next = at != all.end() ? at->second.object : make(*call.kind, call.ns, Json::object());
@@ -276,16 +289,26 @@ const Json* TestServer::find(const Kind& kind, const std::string& ns,
 
 std::vector<Json> TestServer::all(const Kind& kind) const {
   std::vector<Json> out;
-  const auto all = objects_.find(std::string(kind.plural));
-  if (all == objects_.end()) return out;
-  for (const auto& [name, held] : all->second) out.push_back(held.object);
+  for (const Json* each : view(kind)) out.push_back(*each);
   return out;
 }
 
-std::optional<std::vector<TestServer::Happened>> TestServer::since(std::uint64_t since) const {
+std::vector<const Json*> TestServer::view(const Kind& kind) const {
+  std::vector<const Json*> out;
+  const auto all = objects_.find(std::string(kind.plural));
+  if (all == objects_.end()) return out;
+  for (const auto& [name, held] : all->second) out.push_back(&held.object);
+  return out;
+}
+
+std::optional<std::vector<TestServer::Happened>> TestServer::since(const Kind& kind,
+                                                                   std::uint64_t since) const {
   if (since < oldest_) return std::nullopt;
   const auto from = std::ranges::upper_bound(history_, since, {}, &Happened::version);
-  return std::vector<Happened>(from, history_.end());
+  std::vector<Happened> out;
+  std::copy_if(from, history_.end(), std::back_inserter(out),
+               [&](const Happened& each) { return each.kind == &kind; });
+  return out;
 }
 
 // ---- one operator's way there
@@ -317,10 +340,7 @@ TestApi::TestApi(sim::World& world, sim::SimExecutor& executor, TestServer& serv
 }
 
 void TestApi::call(ApiCall call, Reply reply) {
-  if (is_write(call.verb) && writes_left_) {
-    if (*writes_left_ == 0) dead_ = true;
-    if (*writes_left_ > 0) --*writes_left_;
-  }
+  if (is_write(call.verb) && !dead_ && dies_before_write) dead_ = dies_before_write();
   ApiResult<Json> result = refused(0, "", "cannot connect");
   if (!away_ && !dead_) result = server_.serve(call);
   world_.after(latency, [this, reply = std::move(reply), result = std::move(result)]() mutable {
@@ -351,14 +371,13 @@ void TestApi::deliver() {
       end(ApiError{0, "", "cannot connect"});
       continue;
     }
-    const auto news = server_.since(follower->version);
+    const auto news = server_.since(*follower->request.kind, follower->version);
     if (!news) {
       end(ApiError{410, "Expired", "too old resource version"});
       continue;
     }
+    follower->version = server_.version();
     for (const auto& each : *news) {
-      follower->version = each.version;
-      if (each.kind != follower->request.kind) continue;
       const std::string& ns = follower->request.ns;
       if (!ns.empty() && meta_namespace(each.object) != ns) continue;
       if (!selected(each.object, follower->request.label_selector)) continue;

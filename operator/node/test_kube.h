@@ -28,6 +28,8 @@ class TestServer {
   void remove(const Kind& kind, const std::string& ns, const std::string& name);  // at once
   const Json* find(const Kind& kind, const std::string& ns, const std::string& name) const;
   std::vector<Json> all(const Kind& kind) const;
+  // The same without copies. A pointer is valid until its object is removed.
+  std::vector<const Json*> view(const Kind& kind) const;
   // Events before now cannot be had any more.
   void compact() { oldest_ = version_; }
 
@@ -38,6 +40,8 @@ class TestServer {
   std::vector<std::string> log;  // "apply Pod demo-broker-0"
   // Called before a write is carried out; an answer refuses it.
   std::function<std::optional<ApiError>(const ApiCall&)> refuse;
+  // Validation and admission of a new Pod, in a dry run too; an answer rejects it.
+  std::function<std::optional<ApiError>(const Json&)> reject_pod;
 
   struct Happened {
     std::uint64_t version;
@@ -45,8 +49,8 @@ class TestServer {
     WatchEvent::Type type;
     Json object;
   };
-  // What happened after `since`; nothing when that is compacted.
-  std::optional<std::vector<Happened>> since(std::uint64_t since) const;
+  // What happened to that kind after `since`; nothing when that is compacted.
+  std::optional<std::vector<Happened>> since(const Kind& kind, std::uint64_t since) const;
 
  private:
   using Name = std::pair<std::string, std::string>;
@@ -87,7 +91,9 @@ class TestApi final : public Api {
   // The server cannot be reached: calls get no answer, watches end.
   void cut(bool away);
   // The process dies before its `after`th write from now: from then on nothing reaches the server.
-  void kill_before_write(std::uint64_t after) { writes_left_ = after; }
+  void kill_before_write(std::uint64_t after) {
+    dies_before_write = [after]() mutable { return after-- == 0; };
+  }
   bool dead() const { return dead_; }
   // Nobody follows it any more.
   void rest() { pulse_.cancel(); }
@@ -96,6 +102,8 @@ class TestApi final : public Api {
 
   base::Duration latency = std::chrono::milliseconds(2);
   std::uint64_t watches_opened = 0;
+  // It is asked before each write. True means that the process dies there.
+  std::function<bool()> dies_before_write;
 
   class Follower;
 
@@ -109,7 +117,6 @@ class TestApi final : public Api {
   base::Timer pulse_;
   bool away_ = false;
   bool dead_ = false;
-  std::optional<std::uint64_t> writes_left_;
 };
 
 }  // namespace kube

@@ -23,9 +23,9 @@ struct Failure {
 };
 
 struct SecretSeen {
-  Json object;              // null: there is none, or it cannot be read
-  std::string refusal;      // why it cannot
-  bool is_passing = false;  // the API server did not answer
+  Json object;                // null: there is none, or it cannot be read
+  std::string refusal;        // why it cannot
+  bool is_transient = false;  // the API server did not answer
 };
 
 // What a node says at /security.
@@ -86,8 +86,8 @@ struct ControlSeen {
   std::vector<BrokerSeen> brokers;  // registered, by id
   std::vector<FindingSeen> findings;
   bool healthy = false;
-  std::int32_t level = 1;        // of moldau.version, finalized
-  std::int32_t level_known = 1;  // the newest that every member knows; 0: one is away
+  std::int32_t feature_version = 1;            // of moldau.version, finalized
+  std::int32_t supported_feature_version = 1;  // the newest that every member knows; 0: one is away
   std::map<std::string, std::string> cluster_configs;  // dynamic, of all brokers (BROKER, name "")
   // Answers to ClusterQuestions; what was not asked is absent.
   std::map<std::int32_t, MayRestart> may_restart;
@@ -100,6 +100,9 @@ struct ClusterQuestions {
   std::set<std::int32_t> may_restart;  // Admin/MayRestart of each
   std::set<std::int32_t> drains;       // Admin/DrainBroker of each: it drains already
   bool even_out = false;               // Admin/Rebalance without execute
+  // These two are for the API server.
+  std::vector<Json> new_objects;  // is the name of each free?
+  std::vector<Json> new_pods;     // does each pass a dry run?
   friend bool operator==(const ClusterQuestions&, const ClusterQuestions&) = default;
 };
 
@@ -107,7 +110,7 @@ struct ClusterQuestions {
 
 struct ClusterHave {
   Json resource;  // the Cluster, as the API server has it
-  // All of its namespace with the label moldau.dev/cluster=<its name>, but Secrets. Kind and
+  // What the operator created for a Cluster of this name (ownership.h), except Secrets. Kind and
   // apiVersion are set.
   std::vector<Json> objects;
   // Nothing when no active controller answered; then control_error says why.
@@ -121,6 +124,9 @@ struct ClusterHave {
   std::map<std::string, NodeReport> reports;  // by the Pod's uid; of those that answered lately
   bool may_keep_policies = true;  // rights written for an earlier release do not allow it
   std::vector<Failure> failures;
+  // The API server's answers to ClusterQuestions.
+  std::set<std::string> taken;                       // "Kind/name" of foreign objects
+  std::map<std::string, std::string> rejected_pods;  // by name, with the cause
 };
 
 // ---- all about one Topic
@@ -137,7 +143,7 @@ struct TopicSeen {
   std::vector<PartitionSeen> partitions;
   std::map<std::string, std::string> configs;  // its overrides
 };
-// Another Topic in the namespace with the same clusterRef and the same name of the topic.
+// Another resource that stands for the same topic or user of the same Cluster.
 struct Rival {
   std::string name;
   std::string uid;
@@ -159,6 +165,11 @@ struct TopicHave {
   std::vector<BrokerSeen> brokers;  // registered
   std::vector<Rival> rivals;        // that have no deletion timestamp
   std::vector<Failure> failures;
+  std::int64_t brokers_wanted = 0;  // by the Cluster's spec, in all pools
+  Json grant;  // the entry of spec.topicNamespaces for the Topic's namespace; null: none
+  // The partition count of each topic under the grant's prefix. It is read only before a topic is
+  // created or grows under a limit.
+  std::map<std::string, std::int32_t> granted_topics;
 };
 
 // ---- all about one User
@@ -167,18 +178,20 @@ struct UserSeen {
   std::set<auth::Acl> acls;
   std::map<auth::Mechanism, auth::Credential> credentials;
   std::map<auth::QuotaKind, double> quotas;
+  std::set<auth::Acl> markers;  // they record that a User manages it (user_marker.h)
   friend bool operator==(const UserSeen&, const UserSeen&) = default;
 };
 
 struct UserHave {
   Json resource;
   Json cluster;                  // null: there is none, or it is being deleted
-  Json record;                   // the Cluster's (record.h); null: none yet
+  Json saved;                    // the Cluster's (saved_state.h); null: none yet
   std::optional<UserSeen> user;  // nothing: no controller answered, and control_error says why
   std::string control_error;
-  SecretSeen authority;
+  SecretSeen ca_secret;
   SecretSeen secret;
-  SecretSeen password;  // of one's own
+  SecretSeen password;              // of one's own
+  SecretSeen listener_certificate;  // the listener's certificate.secretName
   std::vector<Rival> rivals;
   std::vector<Failure> failures;
 };

@@ -6,16 +6,18 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <functional>
 #include <map>
 #include <set>
 #include <string>
 #include <vector>
 
 #include "common/base/level.h"
-#include "operator/plan/cluster.h"
+#include "operator/plan/cluster/cluster.h"
+#include "operator/plan/cluster/nodes.h"
+#include "operator/plan/cluster/saved_state.h"
 #include "operator/plan/labels.h"
 #include "operator/plan/names.h"
-#include "operator/plan/nodes.h"
 #include "operator/plan/status.h"
 
 namespace kube::test {
@@ -33,6 +35,10 @@ class World {
   // ---- what is there
 
   ClusterHave observe() {
+    if (spec_ != cluster["spec"] && generation_ == cluster["metadata"]["generation"])
+      cluster["metadata"]["generation"] = number_at(generation_, {}) + 1;
+    spec_ = cluster["spec"];
+    generation_ = cluster["metadata"]["generation"];
     ClusterHave have;
     have.resource = cluster;
     for (const auto& [key, object] : objects) have.objects.push_back(object);
@@ -41,26 +47,17 @@ class World {
     have.reports = reports;
     have.node_racks = node_racks;
     have.control_error = "nobody leads";
-    if (leader() == 0) return have;
-    ControlSeen control;
-    control.cluster_id = "cluster-id";
-    control.leader_id = leader();
-    for (const std::int32_t id : voters) control.voters.push_back({id, 0, 0});
-    for (const auto& [id, broker] : brokers) control.brokers.push_back(broker);
-    control.cluster_configs = configs;
-    control.healthy = true;
-    control.level = level;
-    control.level_known = base::kLevelMax;
-    for (const std::string& name : pods()) {
-      control.level_known =
-          std::min(control.level_known, is_ready(name) ? level_of(*pod(name)) : 0);
-    }
-    if (under_replicated) {
-      control.findings.push_back({FindingSeen::Kind::kUnderReplicated, 1, -1, "1 partition lags."});
-    }
-    control.findings.insert(control.findings.end(), findings.begin(), findings.end());
-    have.control = std::move(control);
+    if (leader() != 0) have.control = control_seen();
     const ClusterQuestions asked = cluster_questions(have, settings);
+    questions += asked == ClusterQuestions{} ? 0 : 1;
+    for (const Json& each : asked.new_objects) {
+      const std::string key = name_of(each).kind + "/" + name_of(each).name;
+      if (foreign.contains(key)) have.taken.insert(key);
+    }
+    for (const Json& each : asked.new_pods) {
+      if (rejects && rejects(each)) have.rejected_pods[name_of(each).name] = "it is invalid";
+    }
+    if (!have.control) return have;
     for (const std::int32_t id : asked.may_restart) {
       have.control->may_restart[id] = {may_restart(id), {"orders-0 would be offline"}};
     }
@@ -68,9 +65,32 @@ class World {
       have.control->drains[id] = {brokers[id].replicas, 0, 0, {}};
     }
     if (asked.even_out) have.control->even_out_moves = moves();
-    questions += asked == ClusterQuestions{} ? 0 : 1;
     return have;
   }
+
+  ControlSeen control_seen() {
+    ControlSeen control;
+    control.cluster_id = "cluster-id";
+    control.leader_id = leader();
+    for (const std::int32_t id : voters) control.voters.push_back({id, 0, 0});
+    for (const auto& [id, broker] : brokers) control.brokers.push_back(broker);
+    control.cluster_configs = configs;
+    control.healthy = true;
+    control.feature_version = feature_version;
+    control.supported_feature_version = base::kLevelMax;
+    for (const std::string& name : pods()) {
+      control.supported_feature_version = std::min(
+          control.supported_feature_version, is_ready(name) ? feature_version_of(*pod(name)) : 0);
+    }
+    if (under_replicated) {
+      control.findings.push_back({FindingSeen::Kind::kUnderReplicated, 1, -1, "1 partition lags."});
+    }
+    control.findings.insert(control.findings.end(), findings.begin(), findings.end());
+    return control;
+  }
+
+  // Another CRD changes the spec, which does not raise the generation.
+  void prune_to(const Json& spec) { spec_ = cluster["spec"] = spec; }
 
   Plan plan() { return plan_cluster(observe(), settings, now); }
 
@@ -136,8 +156,9 @@ class World {
         moved = true;
       }
     }
-    now += 1000;
-    return moved;
+    const bool waits = condition_of(cluster, "Progressing").dump().contains("minReadySeconds");
+    now += waits ? 5000 : 1000;
+    return moved || waits;
   }
 
   Json cluster;
@@ -148,7 +169,9 @@ class World {
   std::map<std::int32_t, BrokerSeen> brokers;
   std::map<std::string, std::string> configs;
   std::set<std::string> broken_images;
-  std::int32_t level = base::kLevelMax;  // images named "first..." know only the first
+  std::set<std::string> foreign;                   // "Kind/name" of others' objects
+  std::function<bool(const Json&)> rejects;        // a new Pod
+  std::int32_t feature_version = base::kLevelMax;  // images named "first..." know only the first
   std::map<std::string, std::string> node_racks;
   bool under_replicated = false;
   std::vector<FindingSeen> findings;  // more of them
@@ -163,7 +186,7 @@ class World {
   std::vector<std::string> done;  // describe() of each action but statuses and events
 
  private:
-  static int level_of(const Json& pod) {
+  static int feature_version_of(const Json& pod) {
     return image_of(pod).starts_with("first") ? 1 : base::kLevelMax;
   }
 
@@ -209,10 +232,7 @@ class World {
     if (!voters.empty()) return;
     std::set<std::int32_t> founders;
     for (const auto& [key, object] : objects) {
-      if (!key.starts_with("PersistentVolumeClaim/demo-controller") &&
-          !key.starts_with("PersistentVolumeClaim/data-demo-controller")) {
-        continue;
-      }
+      if (!key.starts_with("PersistentVolumeClaim/data-demo-controller")) continue;
       const std::string text = text_at(object, {"metadata", "annotations", annotation::kFounders});
       for (const char c : text) {
         if (c != ',') founders.insert(c - '0');
@@ -241,7 +261,7 @@ class World {
                             {{"reason", "ImagePullBackOff"}, {"message", "no such image"}}}}}}})}};
       return false;
     }
-    if (level_of(pod) < level) {
+    if (feature_version_of(pod) < feature_version) {
       Json& container = pod["status"]["containerStatuses"][0];
       container["state"]["waiting"]["reason"] = "CrashLoopBackOff";
       container["lastState"]["terminated"]["message"] =
@@ -250,6 +270,11 @@ class World {
     }
     const std::string id = text_at(pod, {"metadata", "labels", label::kNodeId});
     const bool broker = text_at(pod, {"metadata", "labels", label::kComponent}) == "broker";
+    if (broker && feature_version < base::kUsersLevel &&
+        security_phase_of(pod) != SecurityPhase::kUnsecured) {
+      pod["status"]["containerStatuses"][0]["state"]["waiting"]["reason"] = "CrashLoopBackOff";
+      return false;
+    }
     if (text_at(pod, {"status", "phase"}) != "Running") {
       pod["status"] = {
           {"phase", "Running"},
@@ -278,6 +303,8 @@ class World {
     note(it);
     const std::string key =
         text_at(it.object, {"kind"}) + "/" + text_at(it.object, {"metadata", "name"});
+    EXPECT_FALSE(foreign.contains(key)) << key;
+    if (key.starts_with("Pod/") && rejects && rejects(it.object)) return;
     Json& there = objects[key];
     const Json before = there;
     if (there.is_null()) {
@@ -289,6 +316,8 @@ class World {
       there = it.object;
       there["metadata"]["uid"] = uid;
       if (!status.is_null()) there["status"] = status;
+      if (const Json* copy = find(before, {"metadata", "annotations", annotation::kSavedState}))
+        there["metadata"]["annotations"][annotation::kSavedState] = *copy;
     }
     if (there != before) ++writes;
   }
@@ -306,6 +335,10 @@ class World {
   }
   void carry_out(const AnnotatePod& it) {
     (*pod(it.pod.name))["metadata"]["annotations"].update(it.annotations);
+  }
+  void carry_out(const AnnotateVolume& it) {
+    (*at("PersistentVolumeClaim/" + it.volume.name))["metadata"]["annotations"].update(
+        it.annotations);
   }
   void carry_out(const PatchStatus& it) {
     cluster["status"] = it.status;
@@ -338,7 +371,7 @@ class World {
     note(it);
     for (auto& [id, broker] : brokers) broker.replicas += broker.replicas == 0 ? 1 : 0;
   }
-  void carry_out(const FinalizeLevel& it) { level = it.level; }
+  void carry_out(const FinalizeFeatureVersion& it) { feature_version = it.feature_version; }
   void carry_out(const AlterClusterConfigs& it) {
     note(it);
     for (const auto& [key, value] : it.changes) {
@@ -354,6 +387,8 @@ class World {
   void note(const Action& action) { done.push_back(describe(action)); }
 
   int uids_ = 0;
+  Json spec_;  // as it was last observed
+  Json generation_;
 
  public:
   int first_load = 2;  // replicas that a new broker gets at once

@@ -29,6 +29,7 @@ class Query {
 void form_list(const ApiCall& call, HttpForm& form) {
   Query query;
   if (!call.label_selector.empty()) query.add("labelSelector", call.label_selector);
+  if (!call.only_name.empty()) query.add("fieldSelector", "metadata.name=" + call.only_name);
   if (call.limit > 0) query.add("limit", std::to_string(call.limit));
   if (!call.continue_token.empty()) query.add("continue", call.continue_token);
   form.method = "GET";
@@ -90,9 +91,16 @@ HttpForm form_of(const ApiCall& call) {
     case Verb::kCreate:
       body("POST", "application/json");
       break;
+    case Verb::kTry:
+      body("POST", "application/json");
+      form.target += "?dryRun=All&fieldValidation=Strict";
+      break;
+    case Verb::kTryApply:
     case Verb::kApply:
       body("PATCH", "application/apply-patch+yaml");
-      form.target += std::string("?fieldManager=") + kFieldManager + "&force=true";
+      form.target +=
+          std::string("?fieldManager=") + kFieldManager + (call.force ? "&force=true" : "");
+      if (call.verb == Verb::kTryApply) form.target += "&dryRun=All";
       break;
     case Verb::kMergePatch:
       body("PATCH", "application/merge-patch+json");
