@@ -1,4 +1,4 @@
-#include "operator/plan/draft.h"
+#include "operator/plan/cluster/draft.h"
 
 #include <algorithm>
 #include <utility>
@@ -14,38 +14,48 @@ constexpr std::size_t kNoteMax = 1'000;  // the API server drops longer ones
 constexpr std::int64_t kCaughtUpMs = 5'000;
 
 std::string image_for(const ClusterSpec& spec, const OperatorSettings& settings,
-                      const Record& record) {
+                      const SavedState& saved) {
   if (!spec.image.empty()) return spec.image;
   if (spec.version.empty())
-    return spec.follows_operator || record.image.empty() ? settings.image : record.image;
+    return spec.follows_operator || saved.image.empty() ? settings.image : saved.image;
   const auto [repository, tag] = split_image(settings.image);
   // A digest is that of one version, and the operator's goes with its next update.
   return repository + ":" + spec.version;
 }
 
-// A listener for the outside that came with spec.security is never open.
-ClusterSpec as_far_as_locked(ClusterSpec spec, const Record& record) {
-  if (!spec.security.enabled || record.lock != Lock::kOpen) return spec;
-  std::erase_if(spec.listeners,
-                [&](const ListenerSpec& each) { return !takes_plain_clients(each, record); });
-  return spec;
+// A node whose Service cannot get its name is addressed like one whose Service was refused.
+Names names_of(const ClusterHave& have, const ClusterSpec& spec) {
+  if (have.taken.empty()) return {have, spec};
+  ClusterHave refused = have;
+  for (std::string key : have.taken) {
+    std::ranges::replace(key, '/', ' ');
+    refused.failures.push_back({"apply " + key, ""});
+  }
+  return {refused, spec};
 }
 
 }  // namespace
+
+ClusterSpec without_secured_listeners(ClusterSpec spec, const SavedState& saved) {
+  if (!spec.security.enabled || saved.phase != SecurityPhase::kUnsecured) return spec;
+  std::erase_if(spec.listeners,
+                [&](const ListenerSpec& each) { return !takes_plain_clients(each, saved); });
+  return spec;
+}
 
 Draft::Draft(const ClusterHave& seen, const OperatorSettings& given, ClusterSpec wanted,
              base::WallMs wall)
     : have(seen),
       control(seen.control ? &*seen.control : nullptr),
       now(wall),
-      names(seen.resource),
+      names(names_of(seen, wanted)),
       settings(given),
-      record(Record::of(seen, wanted)),
-      spec(as_far_as_locked(std::move(wanted), record)),
-      levels(seen),
-      wanted_image(image_for(spec, settings, record)),
-      image(levels.image_instead_of(wanted_image)),
-      config(split_config(levels.allowed(spec.config))) {
+      saved(SavedState::of(seen, wanted)),
+      spec(without_secured_listeners(std::move(wanted), saved)),
+      feature_versions(seen),
+      wanted_image(image_for(spec, settings, saved)),
+      image(feature_versions.image_instead_of(wanted_image)),
+      config(split_config(feature_versions.allowed(spec.config))) {
   for (const NodePool& each : spec.pools) pools[each.name] = each;
   pools[spec.controllers.name] = spec.controllers;
   for (Node& each : nodes_of(names, seen.objects)) {
@@ -97,8 +107,14 @@ int Draft::count(Role role) const {
       nodes, [&](const DraftNode& each) { return each.role == role && each.lives(); }));
 }
 
-std::optional<NodePlan> Draft::node_plan(const DraftNode& node, const ClusterSpec* other) {
-  NodePlan out{&pools.at(node.pool), image, "", config.at_start, &record, settings.assigned_ids};
+std::optional<NodePlan> Draft::node_plan(const DraftNode& node, const ClusterSpec* other,
+                                         const NodePool* other_pool) {
+  NodePlan out{other_pool != nullptr ? other_pool : &pools.at(node.pool),
+               image,
+               "",
+               config.at_start,
+               &saved,
+               settings.assigned_ids};
   if (node.role == Role::kController) return out;
   std::string waiting;
   auto advertised =

@@ -1,5 +1,5 @@
 // A plan for a Cluster in the making: what is known, what was decided so far, and the steps that
-// decide. Internal to this folder; a Draft lives for one call of plan_cluster. Pure.
+// decide. Internal to this folder; a Draft lives for one call of plan_cluster. This code is pure.
 #pragma once
 
 #include <map>
@@ -8,10 +8,10 @@
 #include <string_view>
 #include <vector>
 
-#include "operator/plan/cluster.h"
-#include "operator/plan/levels.h"
-#include "operator/plan/nodes.h"
-#include "operator/plan/render.h"
+#include "operator/plan/cluster/cluster.h"
+#include "operator/plan/cluster/feature_versions.h"
+#include "operator/plan/cluster/nodes.h"
+#include "operator/plan/render/render.h"
 #include "operator/plan/status.h"
 #include "operator/types/cluster.h"
 #include "operator/types/conditions.h"
@@ -24,11 +24,22 @@ struct Note {
   std::string message;
 };
 
+// What a node's Pod and configuration file are rendered from.
+struct PodSource {
+  ClusterSpec spec;
+  NodePlan plan;
+};
+
 // A node as it is, and as its volume is to be marked after this plan.
 struct DraftNode : Node {
   VolumeMarks marks;
   bool lacks_certificate = false;  // so no Pod is made or restarted
-  bool restarts = false;           // by this plan
+  bool awaits_feature_version =
+      false;                 // so no Pod is created: its volume may be too old for security
+  bool restarts = false;     // by this plan
+  bool is_current = false;   // its Pod has the wanted revision
+  bool is_rejected = false;  // Kubernetes rejects the wanted Pods of its pool
+  std::optional<PodSource> fallback;  // the last spec that worked, while the wanted one does not
   // From marks: what this plan wants it to be.
   bool stays() const { return marks.state == NodeState::kMember; }
   bool lives() const { return marks.state != NodeState::kRetired; }
@@ -40,16 +51,19 @@ struct Draft {
 
   const ClusterHave& have;
   const ControlSeen* control;  // null: no active controller answers
-  const base::WallMs now;
+  const base::WallMs now;      // 0: the draft only collects questions
   const Names names;
   const OperatorSettings& settings;
-  const Record record;
+  const SavedState saved;
   const ClusterSpec spec;
-  std::string problems;  // of the resource's spec: then `spec` is the last good one
-  const Levels levels;
+  std::string problems;                // of the resource's spec: then `spec` is the last good one
+  Json fields;                         // `spec` as it is written
+  std::optional<ClusterSpec> working;  // the last spec that worked, once a fallback needs it
+  SavedState working_state;            // It has the security phase of `working`.
+  const FeatureVersions feature_versions;
   const std::string wanted_image;
   const std::string image;                // the wanted one, unless that is too old
-  const SplitConfig config;               // without what the level does not allow yet
+  const SplitConfig config;               // It lacks what the feature version does not allow yet.
   std::map<std::string, NodePool> pools;  // by name; with those that only nodes are left of
   std::vector<DraftNode> nodes;           // by role and id; with those that this plan makes
 
@@ -60,10 +74,12 @@ struct Draft {
   std::vector<Note> degraded;  // what a person should look at
   int outdated = 0;            // Pods that do not run what is wanted
   std::set<std::string> kept;  // "Kind/name" of what is wanted
-  Condition locked{condition::kLocked};
+  Condition secured{condition::kLocked};
   Json security;  // of the status; null: not known
   bool wants_reports = false;
 
+  // Questions are asked as if every wait were over.
+  bool has_come(base::WallMs time) const { return now == 0 || now >= time; }
   const BrokerSeen* broker_seen(std::int32_t id) const;
   bool is_voter(std::int32_t id) const;
   bool finds(FindingSeen::Kind kind) const;
@@ -72,7 +88,8 @@ struct Draft {
   std::vector<DraftNode*> live(Role role);
   int count(Role role) const;  // that live
   // Nothing while a Service has no address yet; then says so in `progress`.
-  std::optional<NodePlan> node_plan(const DraftNode& node, const ClusterSpec* other = nullptr);
+  std::optional<NodePlan> node_plan(const DraftNode& node, const ClusterSpec* other = nullptr,
+                                    const NodePool* other_pool = nullptr);
 
   void event(EmitEvent::Type type, std::string_view reason, std::string action, std::string note,
              const Json* related = nullptr);
@@ -87,17 +104,24 @@ struct Draft {
   bool lags(const VoterSeen& voter) const;
 };
 
+// Leaves out the external listeners that came with spec.security while the cluster is still
+// unsecured, so that they never accept plaintext clients.
+ClusterSpec without_secured_listeners(ClusterSpec spec, const SavedState& saved);
+
 // The steps, in this order. Each reads what is there and adds to the draft.
 void decide_brokers(Draft& draft);      // who comes, who is to drain, who is retired
 void decide_controllers(Draft& draft);  // who founds, who joins, who leaves
-void lock(Draft& draft);                // the record, and the next step toward spec.security
-void keep_certificates(Draft& draft);   // the authority, and the Secrets that follow from it
-void keep_up(Draft& draft);             // Services, volumes, configurations, Pods that must exist
-void change_online(Draft& draft);       // configs that need no restart
-void even_out(Draft& draft);            // replicas onto brokers that came later
-void roll(Draft& draft);                // at most one restart in a plan
-void finalize(Draft& draft);      // the level of a new release, once all have run it for a while
-void keep_budgets(Draft& draft);  // who may be evicted; before all other actions
+void check_change(Draft& draft);        // which Pods run the spec, and whether Kubernetes admits it
+void advance_security(Draft& draft);    // the saved state, and the next security phase
+void reconcile_certificates(Draft& draft);  // the CA, and the Secrets that follow from it
+void fall_back(Draft& draft);               // who goes by the last spec that worked
+void keep_up(Draft& draft);        // Services, volumes, configurations, Pods that must exist
+void change_online(Draft& draft);  // configs that need no restart
+void even_out(Draft& draft);       // replicas onto brokers that came later
+void roll(Draft& draft);           // at most one restart in a plan
+void finalize(Draft& draft);       // a new feature version, once all have run it
+void reconcile_disruption_budgets(Draft& draft);  // who may be evicted; before all other actions
+void skip_foreign_objects(Draft& draft);  // drops the actions that need a name which is taken
 // The status that follows from all that, and events about what became worse.
 Json status_of(Draft& draft);
 // The status of a resource whose spec is not valid.

@@ -1,49 +1,17 @@
-// What must be there all the time: Services, routes, the policy, volumes, configurations, Pods. And
-// nothing else of ours.
+// What must be there all the time: Services and volumes, which have steps of their own, and the
+// nodes' configurations and Pods. And nothing else of ours.
 #include <algorithm>
+#include <utility>
 
-#include "operator/plan/draft.h"
+#include "operator/plan/cluster/check_change.h"
+#include "operator/plan/cluster/draft.h"
+#include "operator/plan/cluster/services.h"
+#include "operator/plan/cluster/volumes.h"
 #include "operator/plan/labels.h"
 #include "operator/types/conditions.h"
 
 namespace kube {
 namespace {
-
-std::string making_of_volume(const Node& node) {
-  return "apply PersistentVolumeClaim " + Names::volume(node.pod_name);
-}
-
-void keep_volume(Draft& draft, const DraftNode& node) {
-  // A retired node's volume is only marked, and one that is going is let go.
-  if (is_ending(node.volume) || (node.volume == nullptr && !node.lives())) return;
-  const NodePool& pool = draft.pools.at(node.pool);
-  if (node.volume == nullptr) {
-    Needs needs;
-    if (node.role == Role::kBroker && !draft.is_established()) {
-      for (const DraftNode* each : draft.live(Role::kController))
-        needs.push_back(making_of_volume(*each));
-    }
-    draft.actions.emplace_back(ApplyObject{
-        render_volume(draft.names, draft.spec, node, pool, node.marks), std::move(needs)});
-    return;
-  }
-  // Marks first and alone: growing may be refused.
-  NodePool as_it_is = pool;
-  as_it_is.storage_size = "1";
-  for (const NodePool* each : {&std::as_const(as_it_is), &pool}) {
-    Json want = render_volume(draft.names, draft.spec, node, *each, node.marks);
-    if (!volume_differs(draft.names, want, *node.volume)) continue;
-    draft.actions.emplace_back(ApplyObject{std::move(want)});
-    break;
-  }
-  if (!node.lives()) return;
-  const auto asked = amount_of(text_at(*node.volume, {"spec", "resources", "requests", "storage"}));
-  const auto given = amount_of(text_at(*node.volume, {"status", "capacity", "storage"}));
-  if (asked && given && *given < *asked && given < amount_of(pool.storage_size)) {
-    draft.progress.push_back(
-        {reason::kVolumeResizing, "Volume " + Names::volume(node.pod_name) + " grows."});
-  }
-}
 
 // controller.quorum.voters of a node. One that is to join an existing quorum is not in its own.
 std::string voters_for(Draft& draft, const DraftNode& node) {
@@ -75,8 +43,9 @@ void keep_config(Draft& draft, const ClusterSpec& spec, const DraftNode& node,
   if (plan.advertised.contains(kNodeIp) && address.empty()) {
     if (node.pod == nullptr && node.config != nullptr)
       draft.remove(*node.config, false);  // it is another machine's
-    draft.progress.push_back({reason::kWaitingForAddress,
-                              "No ExternalIP is known of the machine of " + node.pod_name + "."});
+    draft.progress.push_back(
+        {reason::kWaitingForAddress,
+         "No ExternalIP is known for the Kubernetes Node of Pod " + node.pod_name + "."});
     return;
   }
   const auto rack = rack_of(draft, node);
@@ -93,16 +62,19 @@ void keep_config(Draft& draft, const ClusterSpec& spec, const DraftNode& node,
 
 void keep_pod(Draft& draft, const ClusterSpec& spec, const DraftNode& node, const NodePlan& plan) {
   switch (phase_of(node)) {
-    case PodPhase::kAbsent:
-      if (is_ending(node.volume) || node.lacks_certificate) return;
+    case PodPhase::kAbsent: {
+      if (is_ending(node.volume) || node.lacks_certificate || node.awaits_feature_version) return;
+      Needs needs = service_creations(draft);
+      needs.push_back("apply ConfigMap " + Names::config(node.pod_name));
+      if (node.volume == nullptr) needs.push_back(volume_creation(node));
       draft.actions.emplace_back(
-          ApplyObject{render_pod(draft.names, spec, node, plan),
-                      {"apply ConfigMap " + Names::config(node.pod_name),
-                       node.volume == nullptr ? making_of_volume(node) : ""}});
+          ApplyObject{render_pod(draft.names, spec, node, plan), std::move(needs)});
       return;
+    }
     case PodPhase::kEnded:
       draft.event(EmitEvent::Type::kWarning, reason::kPodNotReady, "Replace",
-                  node.pod_name + " has ended and is made anew. " + complaint_of(node), node.pod);
+                  node.pod_name + " has terminated and is being recreated. " + complaint_of(node),
+                  node.pod);
       return draft.remove(*node.pod, false);
     case PodPhase::kEnding:
     case PodPhase::kStuck:
@@ -114,11 +86,7 @@ void keep_pod(Draft& draft, const ClusterSpec& spec, const DraftNode& node, cons
 
 // A broker that has run comes back without a listener that gets no address.
 void heal_without_address(Draft& draft, const DraftNode& node) {
-  ClusterSpec rest = draft.spec;
-  std::erase_if(rest.listeners, [&](const ListenerSpec& each) {
-    const auto [host, number] = broker_address(draft.names, each, node, draft.have.objects);
-    return host.empty() || number == 0;
-  });
+  const ClusterSpec rest = with_addressed_listeners(draft, node, draft.spec);
   const auto plan = draft.node_plan(node, &rest);
   if (!plan) return;
   if (!is_running(node)) keep_config(draft, rest, node, *plan);
@@ -132,6 +100,10 @@ void keep_node(Draft& draft, const DraftNode& node) {
     if (node.pod != nullptr) draft.kept.insert("ConfigMap/" + Names::config(node.pod_name));
     return;
   }
+  if (node.fallback) {
+    keep_config(draft, node.fallback->spec, node, node.fallback->plan);
+    return keep_pod(draft, node.fallback->spec, node, node.fallback->plan);
+  }
   const auto plan = draft.node_plan(node);
   if (!plan) {
     draft.kept.insert("ConfigMap/" + Names::config(node.pod_name));
@@ -140,6 +112,13 @@ void keep_node(Draft& draft, const DraftNode& node) {
   }
   keep_config(draft, draft.spec, node, *plan);
   keep_pod(draft, draft.spec, node, *plan);
+}
+
+bool changes_existing(const Draft& draft, const Action& action) {
+  const auto* apply = std::get_if<ApplyObject>(&action);
+  if (apply == nullptr) return false;
+  const ObjectName called = name_of(apply->object);
+  return object_called(draft.have.objects, called.kind, called.name) != nullptr;
 }
 
 void remove_rest(Draft& draft) {
@@ -156,28 +135,22 @@ void remove_rest(Draft& draft) {
 
 void keep_up(Draft& draft) {
   draft.kept.insert("ConfigMap/" + draft.names.online_config());
-  std::vector<Node> brokers;
-  for (const DraftNode* each : draft.live(Role::kBroker)) brokers.push_back(*each);
-  for (Json& each : render_services(draft.names, draft.spec, brokers)) {
-    draft.keep(std::move(each));
+  // The Pods keep their listeners while a change is rejected, so the ways to them stay as they are.
+  const bool is_rejected = std::ranges::any_of(
+      draft.nodes, [](const DraftNode& each) { return each.is_rejected && each.fallback; });
+  std::vector<Action> earlier = std::exchange(draft.actions, {});
+  reconcile_services(draft);
+  for (Action& each : draft.actions) {
+    if (!is_rejected || !changes_existing(draft, each)) earlier.push_back(std::move(each));
   }
-  // Policies add up. Beside an open cluster ours would let in whom somebody's own keeps out.
-  const bool by_default =
-      names_peers(draft.spec) || (draft.locked.is_true && draft.have.may_keep_policies);
-  if (flag_at(draft.spec.network_policy, {"enabled"}, by_default))
-    draft.keep(render_policy(draft.names, draft.spec, draft.settings.name_space));
-  // Controllers first: brokers' volumes without controllers' are a cluster that lost its identity.
-  for (const Role role : {Role::kController, Role::kBroker}) {
-    for (const DraftNode& each : draft.nodes) {
-      if (each.role == role) keep_volume(draft, each);
-    }
-  }
+  draft.actions = std::move(earlier);
+  reconcile_volumes(draft);
   for (const Role role : {Role::kController, Role::kBroker}) {
     for (const DraftNode& each : draft.nodes) {
       if (each.role == role) keep_node(draft, each);
     }
   }
-  remove_rest(draft);
+  if (!is_rejected) remove_rest(draft);
 }
 
 }  // namespace kube
