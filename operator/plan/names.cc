@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "operator/plan/labels.h"
+#include "operator/plan/secret.h"
 #include "operator/types/crd.h"
 
 namespace kube {
@@ -12,6 +13,41 @@ Names::Names(const Json& cluster)
       name_space_(text_at(cluster, {"metadata", "namespace"})),
       uid_(text_at(cluster, {"metadata", "uid"})) {}
 
+// A node that has run without a Service moves only once the Service exists, and none waits for a
+// Service that Kubernetes has refused. A node whose Service was deleted keeps the name, because the
+// Service is about to be created again.
+Names::Names(const ClusterHave& have, const ClusterSpec& spec) : Names(have.resource) {
+  node_services_ = spec.node_services;
+  constexpr std::string_view kApply = "apply Service ";
+  for (const Failure& each : have.failures) {
+    if (each.action.starts_with(kApply)) without_service_.insert(each.action.substr(kApply.size()));
+  }
+  for (const Json& each : have.objects) {
+    if (text_at(each, {"kind"}) == "Pod" &&
+        find(each, {"metadata", "annotations", kServiceAnnotation}) == nullptr) {
+      without_service_.insert(text_at(each, {"metadata", "name"}));
+    }
+  }
+  for (const Json& each : have.objects) {
+    const Json& labels = object_at(each, {"metadata", "labels"});
+    if (text_at(each, {"kind"}) != "Service" ||
+        text_at(labels, {label::kManagedBy}) != kFieldManager)
+      continue;
+    const std::string pod_name = text_at(each, {"metadata", "name"});
+    without_service_.erase(pod_name);
+    // Clients would refuse a broker that advertises a name which its certificate lacks.
+    const auto secret = have.secrets.find(tls(pod_name));
+    if (text_at(labels, {label::kComponent}) != kube::name(Role::kBroker) ||
+        secret == have.secrets.end() || secret->second.object.is_null()) {
+      continue;
+    }
+    if (text_at(secret->second.object, {"metadata", "annotations", kServiceNames}) !=
+        service_names_mark(pod_name, data_of(secret->second)["tls.crt"])) {
+      without_service_.insert(pod_name);
+    }
+  }
+}
+
 std::string Names::pod(std::string_view pool, std::int32_t id) const {
   return cluster_ + "-" + std::string(pool) + "-" + std::to_string(id);
 }
@@ -20,8 +56,21 @@ std::string Names::address(const std::string& service) const {
   return service + "." + name_space_ + ".svc";
 }
 
-std::string Names::address(Role role, const std::string& pod) const {
+std::string Names::pod_address(Role role, const std::string& pod) const {
   return pod + "." + address(role == Role::kBroker ? brokers() : controllers());
+}
+
+std::string Names::service_names_mark(const std::string& pod,
+                                      const std::string& certificate) const {
+  return hash_of(address(pod) + certificate);
+}
+
+bool Names::has_service(const std::string& pod) const {
+  return node_services_ && !without_service_.contains(pod);
+}
+
+std::string Names::address(Role role, const std::string& pod) const {
+  return has_service(pod) ? address(pod) : pod_address(role, pod);
 }
 
 Json Names::owner() const {

@@ -2,9 +2,12 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
 #include <string>
 
 #include "operator/plan/action.h"
+#include "operator/plan/observed.h"
+#include "operator/types/cluster.h"
 #include "operator/types/json.h"
 
 namespace kube {
@@ -14,9 +17,18 @@ inline constexpr std::string_view name(Role role) {
   return role == Role::kBroker ? "broker" : "controller";
 }
 
+// On a broker's additional PVCs: the name in storage.additionalVolumes.
+inline constexpr const char* kVolumeLabel = "moldau.dev/volume";
+// On Pods: the Service by which the node is addressed. Absent: by the Pod's own name.
+inline constexpr const char* kServiceAnnotation = "moldau.dev/service";
+// On a broker's Secret: says that its certificate has the names of the broker's Service.
+inline constexpr const char* kServiceNames = "moldau.dev/service-names";
+
 class Names {
  public:
   explicit Names(const Json& cluster);
+  // Also finds out which nodes cannot be addressed by a Service of their own.
+  Names(const ClusterHave& have, const ClusterSpec& spec);
 
   const std::string& cluster() const { return cluster_; }
   const std::string& uid() const { return uid_; }
@@ -26,8 +38,8 @@ class Names {
   std::string controllers() const { return cluster_ + "-controllers"; }
   std::string bootstrap() const { return cluster_ + "-bootstrap"; }
   std::string online_config() const { return cluster_ + "-online-config"; }
-  std::string record() const { return cluster_ + "-state"; }
-  std::string authority() const { return cluster_ + "-authority"; }
+  std::string saved_state() const { return cluster_ + "-state"; }
+  std::string ca_secret() const { return cluster_ + "-authority"; }
   std::string trust() const { return cluster_ + "-cluster-ca-cert"; }  // as Strimzi calls it
   std::string operator_tls() const { return cluster_ + "-operator-tls"; }
   static std::string tls(const std::string& pod) { return pod + "-tls"; }
@@ -35,10 +47,20 @@ class Names {
   std::string uri() const { return "moldau://" + cluster_ + "." + name_space_; }
   std::string pod(std::string_view pool, std::int32_t id) const;
   static std::string volume(const std::string& pod) { return "data-" + pod; }
+  static std::string volume(const std::string& pod, const std::string& additional) {
+    return volume(pod) + "-" + additional;
+  }
   static std::string config(const std::string& pod) { return pod + "-config"; }
 
-  // The name in DNS of a Service, or of a Pod behind a headless one.
+  // The name in DNS of a Service.
   std::string address(const std::string& service) const;
+  // The name in DNS of a Pod behind a headless Service. Its IP address changes with each restart.
+  std::string pod_address(Role role, const std::string& pod) const;
+  // Whether the node is addressed by the Service that is named like its Pod.
+  bool has_service(const std::string& pod) const;
+  // The value of kServiceNames for that certificate.
+  std::string service_names_mark(const std::string& pod, const std::string& certificate) const;
+  // The name by which others reach the node.
   std::string address(Role role, const std::string& pod) const;
 
   // An object with its metadata: name, labels of all that is owned, and `owned`: goes with the
@@ -59,6 +81,8 @@ class Names {
   std::string cluster_;
   std::string name_space_;
   std::string uid_;
+  bool node_services_ = true;
+  std::set<std::string> without_service_;  // names of Pods
 };
 
 // For messages and deletions.

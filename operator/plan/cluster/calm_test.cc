@@ -99,15 +99,15 @@ TEST(Template, IsLaidOverThePod) {
   const Json& spec = (*world.pod("demo-broker-1"))["spec"];
   EXPECT_TRUE(is_within({{"runAsUser", 7}, {"runAsNonRoot", true}}, spec["securityContext"]));
   EXPECT_EQ(spec["volumes"].size(), 4U);
-  EXPECT_EQ(spec["containers"][0]["env"].size(), 3U);
+  EXPECT_EQ(spec["containers"][0]["env"].size(), 4U);
 }
 
-// Goal: nothing looks locked that is not.
+// Goal: an unsecured cluster never looks secured.
 TEST(WrongSpec, IsALoginWithoutSecurity) {
   World world = installed(
       Json::parse(R"({"listeners": [{"name": "a", "port": 9092, "authentication": "tls"}]})"));
   EXPECT_EQ(world.cluster["status"]["message"],
-            "spec.listeners[0].authentication: needs spec.security");
+            "spec.listeners[0].authentication: requires spec.security");
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-#include "operator/plan/cluster.h"
+#include "operator/plan/cluster/cluster.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -65,14 +65,13 @@ TEST(PlanCluster, NodesAreToldWhoTheyAre) {
   World world = installed();
   const Json& file = (*world.at("ConfigMap/demo-broker-2-config"))["data"]["broker.yaml"];
   EXPECT_THAT(file.get<std::string>(), HasSubstr("node.id: \"2\"\n"));
-  EXPECT_THAT(file.get<std::string>(),
-              HasSubstr("controller.quorum.voters: "
-                        "\"1@demo-controller-1.demo-controllers.ns.svc:9094,"));
+  EXPECT_THAT(file.get<std::string>(), HasSubstr("controller.quorum.voters: "
+                                                 "\"1@demo-controller-1.ns.svc:9094,"));
   const Json& environment = (*world.pod("demo-broker-2"))["spec"]["containers"][0]["env"];
   EXPECT_EQ(environment[1]["name"], "MOLDAU_ADVERTISED__LISTENERS");
   EXPECT_EQ(environment[1]["value"],
-            "INTERNAL://demo-broker-2.demo-brokers.ns.svc:9091,"
-            "CLIENT://demo-broker-2.demo-brokers.ns.svc:9092");
+            "INTERNAL://demo-broker-2.ns.svc:9091,"
+            "CLIENT://demo-broker-2.ns.svc:9092");
 }
 
 // Another image: all Pods, one at a time, brokers first, the active controller last.

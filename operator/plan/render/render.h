@@ -1,5 +1,5 @@
 // The objects of a cluster as they are wanted: from a spec to Kubernetes' JSON. Everything here is
-// fit for Pod security `restricted`. Pure.
+// fit for Pod security `restricted`. This code is pure.
 #pragma once
 
 #include <cstdint>
@@ -11,9 +11,9 @@
 #include <utility>
 #include <vector>
 
+#include "operator/plan/cluster/nodes.h"
+#include "operator/plan/cluster/saved_state.h"
 #include "operator/plan/names.h"
-#include "operator/plan/nodes.h"
-#include "operator/plan/record.h"
 #include "operator/types/cluster.h"
 
 namespace kube {
@@ -42,6 +42,8 @@ Json render_budget(const Names& names, Role role, int count);
 
 // ---- of a node
 
+// The Service that is named like the node's Pod, and whose IP address survives restarts.
+Json render_node_service(const Names& names, const ClusterSpec& spec, const Node& node);
 // Name of the Service of one broker for a listener from outside.
 std::string listener_service(const std::string& pod_name, const ListenerSpec& listener);
 
@@ -77,7 +79,7 @@ struct NodePlan {
   std::string image;
   std::string advertised;                     // of a broker
   std::map<std::string, std::string> config;  // that takes a restart
-  const Record* record = nullptr;
+  const SavedState* saved = nullptr;
   bool assigned_ids = false;
 };
 // Changes when, and only when, a restart is needed.
@@ -85,17 +87,19 @@ std::string revision(const Node& node, const ClusterSpec& spec, const NodePlan& 
 Json render_pod(const Names& names, const ClusterSpec& spec, const Node& node,
                 const NodePlan& plan);
 
-// While a cluster is on its way to being locked.
-bool takes_plain_clients(const ListenerSpec& listener, const Record& record);
-// Adds the mounts and the settings of its step.
-void lock_pod(const Names& names, const ClusterSpec& spec, const Node& node, const Record& record,
-              Json& pod);
+// Whether the listener accepts plaintext clients while security is being enabled.
+bool takes_plain_clients(const ListenerSpec& listener, const SavedState& saved);
+// Adds the mounts and the settings of the security phase.
+void secure_pod(const Names& names, const ClusterSpec& spec, const Node& node,
+                const SavedState& saved, Json& pod);
 // The config `listeners`.
 std::string render_listeners(const ClusterSpec& spec);
+// The log directory on a broker's first volume.
+inline constexpr const char* kFirstLogDirectory = "/var/lib/moldau/logs";
 // The node's configuration file. `voters`: text of controller.quorum.voters.
 Json render_config(const Names& names, const ClusterSpec& spec, const Node& node,
                    const NodePlan& plan, const std::string& voters, const std::string& rack);
-// "1@demo-controller-1.demo-controllers.ns.svc:9094,..."
+// "1@demo-controller-1.ns.svc:9094,..."
 std::string render_voters(const Names& names, const std::set<std::int32_t>& controllers);
 
 struct VolumeMarks {
@@ -107,10 +111,14 @@ VolumeMarks marks_of(const Node& node);
 // A new volume, or what is there with other marks and, when the pool wants it, larger.
 Json render_volume(const Names& names, const ClusterSpec& spec, const Node& node,
                    const NodePool& pool, const VolumeMarks& marks);
+// The same for the additional volume `name` of a broker.
+Json render_additional_volume(const Names& names, const ClusterSpec& spec, const Node& node,
+                              const NodePool& pool, const std::string& name,
+                              const VolumeSpec& volume, NodeState state);
 // Whether an existing volume must be changed to be that.
 bool volume_differs(const Names& names, const Json& want, const Json& have);
 
-// Bytes of "10Gi"; nothing when it is not an amount.
+// Bytes of "10Gi", rounded to a whole number; nothing when it is not an amount.
 std::optional<double> amount_of(const std::string& quantity);
 
 }  // namespace kube

@@ -1,14 +1,18 @@
 // Pods, and when one must be made anew.
 #include <algorithm>
 
-#include "common/config/yaml_config.h"
+#include "common/config/load/yaml_config.h"
 #include "operator/plan/labels.h"
-#include "operator/plan/render.h"
+#include "operator/plan/render/render.h"
 
 namespace kube {
 namespace {
 
 constexpr std::int64_t kUser = 10001;
+
+// A stopped broker keeps its Pod's network for so long, until kube-proxy has learned that the Pod
+// is deselected (render_services.cc). It is not a config key, which earlier images would refuse.
+constexpr const char* kExitDelayMs = "2000";
 
 Json security() {
   return {{"allowPrivilegeEscalation", false},
@@ -78,7 +82,8 @@ Json container(const ClusterSpec& spec, const Node& node, const NodePlan& plan) 
     const Json address = {{"fieldRef", {{"apiVersion", "v1"}, {"fieldPath", "status.hostIP"}}}};
     out["env"] = Json::array({{{"name", "HOST_IP"}, {"valueFrom", address}},
                               {{"name", config::environment_name("advertised.listeners")},
-                               {"value", with_brackets(plan.advertised)}}});
+                               {"value", with_brackets(plan.advertised)}},
+                              {{"name", "BROKER_EXIT_DELAY_MS"}, {"value", kExitDelayMs}}});
     if (plan.advertised.contains(kNodeIp)) {
       const Json key = {
           {"configMapKeyRef", {{"name", Names::config(node.pod_name)}, {"key", kNodeIpKey}}}};
@@ -93,6 +98,23 @@ Json volumes(const Node& node) {
       {{{"name", "data"}, {"persistentVolumeClaim", {{"claimName", Names::volume(node.pod_name)}}}},
        {{"name", "config"}, {"configMap", {{"name", Names::config(node.pod_name)}}}},
        {{"name", "tmp"}, {"emptyDir", {{"sizeLimit", "64Mi"}}}}});
+}
+
+// log.dirs is an argument and not a line of the file, which changes before the Pod's mounts do.
+void add_additional_volumes(const Node& node, const NodePool& pool, Json& inside) {
+  const std::set<std::string> more = mounted_volumes(node, pool);
+  if (more.empty()) return;
+  Json& broker = inside["containers"][0];
+  std::string argument = std::string("--set=log.dirs=") + kFirstLogDirectory;
+  for (const std::string& each : more) {
+    const std::string folder = "/var/lib/moldau-volumes/" + each;
+    inside["volumes"].push_back(
+        {{"name", "data-" + each},
+         {"persistentVolumeClaim", {{"claimName", Names::volume(node.pod_name, each)}}}});
+    broker["volumeMounts"].push_back({{"name", "data-" + each}, {"mountPath", folder}});
+    argument += "," + folder + "/logs";
+  }
+  broker["args"].push_back(argument);
 }
 
 // Different hosts where there are enough.
@@ -126,15 +148,17 @@ std::string revision(const Node& node, const ClusterSpec& spec, const NodePlan& 
     from["advertised"] = plan.advertised;
     for (const ListenerSpec& each : spec.listeners) from["ports"].push_back(each.port);
   }
+  if (const auto more = mounted_volumes(node, *plan.pool); !more.empty()) from["volumes"] = more;
+  if (!spec.node_services) from["nodeServices"] = false;
   if (!spec.rack_topology_key.empty()) from["rack"] = spec.rack_topology_key;
-  if (plan.record->lock == Lock::kOpen) return hash_of(from);
-  from["lock"] = std::to_underlying(plan.record->lock);
+  if (plan.saved->phase == SecurityPhase::kUnsecured) return hash_of(from);
+  from["lock"] = std::to_underlying(plan.saved->phase);
   if (node.role == Role::kController) return hash_of(from);
   for (const ListenerSpec& each : spec.listeners) {
-    from["logins"].push_back(
-        {each.authentication, each.tls, takes_plain_clients(each, *plan.record),
-         object_at(each.fields, {"oauth"}), text_at(each.fields, {"certificate", "secretName"}),
-         text_at(each.fields, {"clientAuthority", "secretName"})});
+    from["logins"].push_back({each.authentication, each.tls, takes_plain_clients(each, *plan.saved),
+                              object_at(each.fields, {"oauth"}),
+                              text_at(each.fields, {"certificate", "secretName"}),
+                              text_at(each.fields, {"clientAuthority", "secretName"})});
   }
   return hash_of(from);
 }
@@ -150,7 +174,9 @@ Json render_pod(const Names& names, const ClusterSpec& spec, const Node& node,
   out["metadata"]["labels"] = std::move(labels);
   Json annotations = object_at(more, {"annotations"});
   annotations.emplace("cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes", "tmp");
-  annotations.erase(annotation::kLock);
+  annotations.erase(annotation::kSecurityPhase);
+  annotations.erase(kServiceAnnotation);
+  if (names.has_service(node.pod_name)) annotations[kServiceAnnotation] = node.pod_name;
   annotations[annotation::kRevision] = revision(node, spec, plan);
   out["metadata"]["annotations"] = std::move(annotations);
   const bool broker = node.role == Role::kBroker;
@@ -171,8 +197,10 @@ Json render_pod(const Names& names, const ClusterSpec& spec, const Node& node,
     if (const Json* given = find(more, {field})) inside[field] = *given;
   }
   add_racks(names, spec, node.role, inside);
+  add_additional_volumes(node, *plan.pool, inside);
   out["spec"] = std::move(inside);
-  if (plan.record->lock != Lock::kOpen) lock_pod(names, spec, node, *plan.record, out);
+  if (plan.saved->phase != SecurityPhase::kUnsecured)
+    secure_pod(names, spec, node, *plan.saved, out);
   overlay(out["spec"]["containers"][0], object_at(more, {"container"}));
   overlay(out["spec"], object_at(more, {"pod"}));
   return out;

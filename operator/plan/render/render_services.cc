@@ -1,10 +1,11 @@
 // Services and disruption budgets.
 #include <algorithm>
+#include <set>
 #include <tuple>
 #include <utility>
 
 #include "operator/plan/labels.h"
-#include "operator/plan/render.h"
+#include "operator/plan/render/render.h"
 
 namespace kube {
 namespace {
@@ -42,9 +43,34 @@ std::string with_node_id(std::string text, std::int32_t id) {
   return text;
 }
 
-// Of a broker, or with id 0 where clients begin.
+// Nodes reach each other before they are ready. Kubernetes then keeps a terminating Pod as an
+// endpoint until its network is gone, and a client that connects in the last moment gets no answer
+// for 30 s. A terminating broker is therefore deselected, so that new connections are refused.
+void select_node(const Node& node, Json& spec) {
+  spec["selector"][label::kNodeId] = std::to_string(node.id);
+  spec["publishNotReadyAddresses"] = true;
+  if (node.role == Role::kBroker && is_ending(node.pod))
+    spec["selector"]["moldau.dev/awaiting-new-pod"] = "true";  // no Pod has this label
+}
+
+// With those of the running Pod, which advertises them until it is restarted.
+std::set<int> broker_ports(const ClusterSpec& spec, const Node& broker) {
+  std::set<int> out{port::kInternal};
+  for (const ListenerSpec& each : spec.listeners) out.insert(each.port);
+  if (broker.pod == nullptr) return out;
+  for (const Json& container : list_at(*broker.pod, {"spec", "containers"})) {
+    if (text_at(container, {"name"}) != name(Role::kBroker)) continue;
+    for (const Json& each : list_at(container, {"ports"}))
+      out.insert(static_cast<int>(number_at(each, {"containerPort"}, port::kInternal)));
+  }
+  out.erase(port::kHttp);
+  return out;
+}
+
+// Of a broker, or without one where clients begin.
 void add_outside(const Names& names, const ListenerSpec& listener, const std::string& name,
-                 std::int32_t id, std::vector<Json>& all) {
+                 const Node* broker, std::vector<Json>& all) {
+  const std::int32_t id = broker == nullptr ? 0 : broker->id;
   const Json& fields = listener.fields;
   Json out = names.object("v1", "Service", name, Role::kBroker);
   for (const auto& [key, value] : object_at(fields, {"labels"}).items())
@@ -65,10 +91,7 @@ void add_outside(const Names& names, const ListenerSpec& listener, const std::st
   }
   if (fields.contains("nodePort"))
     spec["ports"][0]["nodePort"] = number_at(fields, {"nodePort"}) + id;
-  if (id != 0) {
-    spec["selector"][label::kNodeId] = std::to_string(id);
-    spec["publishNotReadyAddresses"] = true;
-  }
+  if (broker != nullptr) select_node(*broker, spec);
   all.push_back(out);
   if (listener.is_routed())
     all.push_back(render_route(
@@ -81,6 +104,21 @@ std::string outside_service(const Names& names, const ListenerSpec& listener) {
 }
 
 }  // namespace
+
+Json render_node_service(const Names& names, const ClusterSpec& spec, const Node& node) {
+  Json out = names.object("v1", "Service", node.pod_name, node.role);
+  out["metadata"]["labels"][label::kPool] = node.pool;
+  out["metadata"]["labels"][label::kNodeId] = std::to_string(node.id);
+  Json& inside = out["spec"] = {{"type", "ClusterIP"}, {"selector", names.selector(node.role)}};
+  select_node(node, inside);
+  const std::set<int> ports =
+      node.role == Role::kBroker ? broker_ports(spec, node) : std::set<int>{port::kController};
+  // Service meshes read the protocol from the start of the name.
+  for (const int each : ports)
+    inside["ports"].push_back(port_of("tcp-" + std::to_string(each), each));
+  if (!spec.ip_family_policy.empty()) inside["ipFamilyPolicy"] = spec.ip_family_policy;
+  return out;
+}
 
 std::string listener_service(const std::string& pod_name, const ListenerSpec& listener) {
   return pod_name + "-" + listener.name;
@@ -98,9 +136,9 @@ std::vector<Json> render_services(const Names& names, const ClusterSpec& spec,
   out.push_back(bootstrap(names, spec));
   for (const ListenerSpec& listener : spec.listeners) {
     if (listener.type == ListenerSpec::Type::kInternal) continue;
-    add_outside(names, listener, outside_service(names, listener), 0, out);
+    add_outside(names, listener, outside_service(names, listener), nullptr, out);
     for (const Node& node : brokers)
-      add_outside(names, listener, listener_service(node.pod_name, listener), node.id, out);
+      add_outside(names, listener, listener_service(node.pod_name, listener), &node, out);
   }
   for (Json& each : out) {
     if (!spec.ip_family_policy.empty() && each["kind"] == "Service")
@@ -156,8 +194,11 @@ std::pair<std::string, std::int64_t> broker_address(const Names& names,
                                                     const ListenerSpec& listener,
                                                     const Node& broker,
                                                     const std::vector<Json>& objects) {
-  if (listener.type == ListenerSpec::Type::kInternal)
-    return {names.address(Role::kBroker, broker.pod_name), listener.port};
+  if (listener.type == ListenerSpec::Type::kInternal) {
+    return {listener.advertises_pod ? names.pod_address(Role::kBroker, broker.pod_name)
+                                    : names.address(Role::kBroker, broker.pod_name),
+            listener.port};
+  }
   auto [host, number] = given_address(
       listener, object_called(objects, "Service", listener_service(broker.pod_name, listener)));
   if (!listener.advertised_host.empty()) host = with_node_id(listener.advertised_host, broker.id);
