@@ -1,8 +1,8 @@
-// Disruption budgets follow health. A Pod is ready before its replicas are in sync; but only the
-// operator makes it, and closes the budget first.
+// The PodDisruptionBudgets follow the cluster's health. A Pod becomes ready before its replicas are
+// in sync. That is safe because only the operator creates Pods, and it tightens the budget first.
 #include <algorithm>
 
-#include "operator/plan/draft.h"
+#include "operator/plan/cluster/draft.h"
 
 namespace kube {
 namespace {
@@ -10,7 +10,8 @@ namespace {
 bool can_spare_one(Draft& draft, Role role) {
   if (draft.control == nullptr) return false;
   for (const DraftNode* each : draft.live(role)) {
-    if (phase_of(*each) != PodPhase::kReady || each->restarts || is_ending(each->volume))
+    if (phase_of(*each) != PodPhase::kReady || each->restarts ||
+        deleted_volume(*each, draft.pools.at(each->pool)) != nullptr)
       return false;
     const BrokerSeen* seen = draft.broker_seen(each->id);
     if (role == Role::kBroker && (seen == nullptr || seen->fenced)) return false;
@@ -22,7 +23,7 @@ bool can_spare_one(Draft& draft, Role role) {
 
 }  // namespace
 
-void keep_budgets(Draft& draft) {
+void reconcile_disruption_budgets(Draft& draft) {
   const auto others = std::ssize(draft.actions);
   for (const Role role : {Role::kController, Role::kBroker})
     draft.keep(

@@ -1,4 +1,4 @@
-#include "operator/plan/nodes.h"
+#include "operator/plan/cluster/nodes.h"
 
 #include <algorithm>
 #include <charconv>
@@ -90,24 +90,78 @@ std::string_view name(NodeState state) {
   return "";
 }
 
+std::optional<Node> identity_of(const Json& object) {
+  const auto id = number_of(label_of(object, label::kNodeId));
+  const std::string component = label_of(object, label::kComponent);
+  Node out;
+  out.pool = label_of(object, label::kPool);
+  if (!id || out.pool.empty() || (component != "broker" && component != "controller"))
+    return std::nullopt;
+  out.role = component == "broker" ? Role::kBroker : Role::kController;
+  out.id = *id;
+  return out;
+}
+
+std::string additional_name(const Names& names, const Json& object) {
+  std::string name = label_of(object, kVolumeLabel);
+  if (name.empty() || text_at(object, {"kind"}) != "PersistentVolumeClaim") return "";
+  const auto node = identity_of(object);
+  if (!node || name_of(object).name != Names::volume(names.pod(node->pool, node->id), name))
+    return "";
+  return name;
+}
+
+void find_additional_volumes(const Names& names, const std::vector<Json>& objects, Node& node) {
+  for (const Json& each : objects) {
+    const std::string name = additional_name(names, each);
+    if (!name.empty() && name_of(each).name == Names::volume(node.pod_name, name))
+      node.additional_volumes[name] = &each;
+  }
+}
+
+bool may_hold_data(const Json& volume) {
+  return !text_at(volume, {"spec", "volumeName"}).empty() ||
+         find(volume, {"status", "capacity"}) != nullptr ||
+         find(volume, {"spec", "dataSource"}) != nullptr ||
+         find(volume, {"spec", "dataSourceRef"}) != nullptr;
+}
+
+std::set<std::string> mounted_volumes(const Node& node, const NodePool& pool) {
+  std::set<std::string> out;
+  for (const auto& [name, wanted] : pool.additional_volumes) {
+    if (node.state == NodeState::kMember || node.additional_volumes.contains(name))
+      out.insert(name);
+  }
+  for (const auto& [name, volume] : node.additional_volumes) {
+    if (!is_ending(volume) && may_hold_data(*volume)) out.insert(name);
+  }
+  return out;
+}
+
+const Json* deleted_volume(const Node& node, const NodePool& pool) {
+  if (is_ending(node.volume)) return node.volume;
+  for (const auto& [name, volume] : node.additional_volumes) {
+    if (is_ending(volume) && pool.additional_volumes.contains(name) && may_hold_data(*volume))
+      return volume;
+  }
+  return nullptr;
+}
+
 std::vector<Node> nodes_of(const Names& names, const std::vector<Json>& objects) {
   std::map<std::pair<Role, std::int32_t>, Node> found;
   for (const Json& each : objects) {
     const std::string kind = text_at(each, {"kind"});
     if (kind != "PersistentVolumeClaim" && kind != "Pod") continue;
-    const auto id = number_of(label_of(each, label::kNodeId));
-    const std::string component = label_of(each, label::kComponent);
-    const std::string pool = label_of(each, label::kPool);
-    if (!id || pool.empty() || (component != "broker" && component != "controller")) continue;
-    const Role role = component == "broker" ? Role::kBroker : Role::kController;
-    const std::string pod_name = names.pod(pool, *id);
+    const auto who = identity_of(each);
+    if (!who) continue;
+    const std::string pod_name = names.pod(who->pool, who->id);
     const std::string expected = kind == "Pod" ? pod_name : Names::volume(pod_name);
     if (text_at(each, {"metadata", "name"}) != expected) continue;
-    Node& node = found[{role, *id}];
+    Node& node = found[{who->role, who->id}];
     if (!node.pod_name.empty() && node.pod_name != pod_name) continue;  // not two with one id
-    node.role = role;
-    node.pool = pool;
-    node.id = *id;
+    node.role = who->role;
+    node.pool = who->pool;
+    node.id = who->id;
     node.pod_name = pod_name;
     if (kind == "Pod") {
       node.pod = &each;
@@ -119,6 +173,12 @@ std::vector<Node> nodes_of(const Names& names, const std::vector<Json>& objects)
   std::vector<Node> out;
   for (auto& [key, node] : found) out.push_back(std::move(node));
   for (const Json& each : objects) {
+    if (const std::string more = additional_name(names, each); !more.empty()) {
+      const std::string called = name_of(each).name;
+      for (Node& node : out) {
+        if (Names::volume(node.pod_name, more) == called) node.additional_volumes[more] = &each;
+      }
+    }
     if (text_at(each, {"kind"}) != "ConfigMap") continue;
     const std::string called = text_at(each, {"metadata", "name"});
     const auto node = std::ranges::find_if(

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -30,6 +31,8 @@ struct Node {
   const Json* volume = nullptr;
   const Json* pod = nullptr;
   const Json* config = nullptr;
+  std::map<std::string, const Json*>
+      additional_volumes;  // by their names in storage.additionalVolumes
 
   bool is_member() const { return state != NodeState::kRetired; }
 };
@@ -45,6 +48,20 @@ enum class PodPhase : std::uint8_t {
 
 // Brokers first, by id; then controllers, by id.
 std::vector<Node> nodes_of(const Names& names, const std::vector<Json>& objects);
+
+// The role, pool and ID in the labels of a Pod, a PVC or a Service; nothing if one is missing.
+std::optional<Node> identity_of(const Json& object);
+
+// The name in storage.additionalVolumes of a PVC; empty for any other object.
+std::string additional_name(const Names& names, const Json& object);
+void find_additional_volumes(const Names& names, const std::vector<Json>& objects, Node& node);
+// False for a PVC that has never been bound and is not being restored.
+bool may_hold_data(const Json& volume);
+// The additional volumes of the node's next Pod: those that its pool lists, and those that may
+// hold replicas, until a person deletes their PVCs.
+std::set<std::string> mounted_volumes(const Node& node, const NodePool& pool);
+// A PVC that was deleted although the node's next Pod needs it; null if there is none.
+const Json* deleted_volume(const Node& node, const NodePool& pool);
 
 PodPhase phase_of(const Node& node);
 // Why a Pod is stuck or not ready, in Kubernetes' words: "ImagePullBackOff: ...".

@@ -1,7 +1,7 @@
 // Configuration files: Kafka's keys, one a line.
 #include "common/config/def.h"
 #include "operator/plan/labels.h"
-#include "operator/plan/render.h"
+#include "operator/plan/render/render.h"
 
 namespace kube {
 namespace {
@@ -16,7 +16,7 @@ void add_broker_lines(const ClusterSpec& spec, Lines& lines) {
   lines["listeners"] = render_listeners(spec);
   lines["listener.security.protocol.map"] = protocols;
   lines["inter.broker.listener.name"] = "INTERNAL";
-  lines["log.dirs"] = "/var/lib/moldau/logs";
+  lines["log.dirs"] = kFirstLogDirectory;
 }
 
 void add_controller_lines(Lines& lines) {

@@ -1,8 +1,9 @@
 // Persistent volume claims: the identity of a node, and what must outlive everything else.
 #include <charconv>
+#include <cmath>
 
 #include "operator/plan/labels.h"
-#include "operator/plan/render.h"
+#include "operator/plan/render/render.h"
 
 namespace kube {
 namespace {
@@ -28,14 +29,14 @@ std::optional<double> amount_of(const std::string& quantity) {
   if (error != std::errc()) return std::nullopt;
   const std::string_view unit(at, static_cast<std::size_t>(end - at));
   if (unit.empty()) return number;
-  if (unit == "k") return number * 1e3;
-  if (unit == "m") return number / 1e3;
+  if (unit == "k") return std::round(number * 1e3);
+  if (unit == "m") return std::round(number / 1e3);  // as Kubernetes stores "1.1Ti"
   constexpr std::string_view kUnits = "KMGTPE";
   const std::size_t which = kUnits.find(unit.front());
   if (which == std::string_view::npos || unit.size() > 2) return std::nullopt;
   if (unit.size() == 2 && unit[1] != 'i') return std::nullopt;
   for (std::size_t i = 0; i <= which; ++i) number *= unit.size() == 2 ? 1024 : 1000;
-  return number;
+  return std::round(number);
 }
 
 VolumeMarks marks_of(const Node& node) {
@@ -79,6 +80,21 @@ Json render_volume(const Names& names, const ClusterSpec& spec, const Node& node
   }
   out["spec"]["accessModes"] = std::move(modes);
   out["spec"]["resources"]["requests"]["storage"] = size;
+  return out;
+}
+
+Json render_additional_volume(const Names& names, const ClusterSpec& spec, const Node& node,
+                              const NodePool& pool, const std::string& name,
+                              const VolumeSpec& volume, NodeState state) {
+  Node holder = node;
+  const auto there = node.additional_volumes.find(name);
+  holder.volume = there == node.additional_volumes.end() ? nullptr : there->second;
+  NodePool sized = pool;
+  sized.storage_size = volume.size;
+  sized.storage_class = volume.storage_class;
+  Json out = render_volume(names, spec, holder, sized, {state, {}, false});
+  out["metadata"]["name"] = Names::volume(node.pod_name, name);
+  out["metadata"]["labels"][kVolumeLabel] = name;
   return out;
 }
 
