@@ -7,64 +7,31 @@
 #include <algorithm>
 #include <chrono>
 
-#include "operator/plan/draft.h"
+#include "common/base/level.h"
+#include "operator/plan/cluster/check_change.h"
+#include "operator/plan/cluster/draft.h"
+#include "operator/plan/cluster/pod_health.h"
+#include "operator/plan/cluster/restart_cause.h"
 #include "operator/plan/status.h"
 #include "operator/types/conditions.h"
 
 namespace kube {
 namespace {
 
-// A Pod that waits for its volume or its image for so long is no news yet.
-constexpr base::WallMs kPatienceMs = 20'000;
-
-// One that is not ready for so long is: it recovers a large log, or its machine is gone.
-constexpr base::WallMs kSilenceMs = 120'000;
-
-bool is_young(const Json& pod, base::WallMs now) {
-  const auto made = parse_timestamp(text_at(pod, {"metadata", "creationTimestamp"}));
-  return made && now >= *made && now < *made + kPatienceMs;
-}
-
-// When the Pod was ready last, was made, or should have ended; nothing when it does not say.
-std::optional<base::WallMs> away_since(const Json& pod) {
-  if (is_ending(&pod)) {
-    return parse_timestamp(text_at(pod, {"metadata", "deletionTimestamp"}));
-  }
-  for (const Json& each : list_at(pod, {"status", "conditions"})) {
-    if (text_at(each, {"type"}) != "Ready") continue;
-    return parse_timestamp(text_at(each, {"lastTransitionTime"}));
-  }
-  return parse_timestamp(text_at(pod, {"metadata", "creationTimestamp"}));
-}
-
-bool is_silent(const Draft& draft, const Node& node) {
-  const auto since = node.pod == nullptr ? std::nullopt : away_since(*node.pod);
-  return since && draft.now >= *since + kSilenceMs;
-}
+// A time that is further in the future comes from a wrong clock, and is not waited for.
+constexpr base::WallMs kSkewMs = 60'000;
 
 void tell_of_absence(Draft& draft, const Node& node) {
   const auto since = away_since(*node.pod);
-  if (!since || draft.now < *since + kSilenceMs) return;
-  std::string message = node.pod_name + " is not ready since " + timestamp(*since);
+  if (!since || !is_silent(node, draft.now)) return;
+  std::string message = node.pod_name + " has not been ready since " + timestamp(*since);
   const std::string machine = text_at(*node.pod, {"spec", "nodeName"});
-  if (is_ending(node.pod)) message += ": it should have ended. Is " + machine + " still there?";
+  if (is_ending(node.pod))
+    message += ": it is stuck terminating. Check that the Kubernetes Node " + machine +
+               " is still running";
   const std::string why = complaint_of(node);
   if (!why.empty()) message += ": " + why;
   draft.degraded.push_back({reason::kPodNotReady, message});
-}
-
-bool is_outdated(Draft& draft, const DraftNode& node) {
-  if (!node.stays() || node.pod == nullptr || is_ending(node.pod)) return false;
-  if (!draft.names.owns(*node.pod)) return true;
-  const auto plan = draft.node_plan(node);
-  if (!plan) return false;  // its address is not known yet
-  if (revision_of(*node.pod) != revision(node, draft.spec, *plan)) return true;
-  if (draft.spec.rack_topology_key.empty() || node.role == Role::kController) return false;
-  // It was moved to another rack: it says so when it registers anew.
-  const BrokerSeen* seen = draft.broker_seen(node.id);
-  const auto rack = draft.have.node_racks.find(text_at(*node.pod, {"spec", "nodeName"}));
-  return seen != nullptr && !seen->fenced && rack != draft.have.node_racks.end() &&
-         seen->rack != rack->second;
 }
 
 bool is_open(const std::optional<MaintenanceWindow>& window, base::WallMs now) {
@@ -82,12 +49,21 @@ bool is_open(const std::optional<MaintenanceWindow>& window, base::WallMs now) {
   return false;
 }
 
-void restart(Draft& draft, const DraftNode& node, const std::string& why) {
-  if (node.lacks_certificate && is_running(node)) return;
+// False if the Pod has to stay, because it would get no replacement.
+bool restart(Draft& draft, const DraftNode& node, const std::string& why) {
+  if (node.lacks_certificate && is_running(node)) return false;
+  auto replacement = replacement_of(draft, node);
+  if (!replacement) return false;
   for (DraftNode& each : draft.nodes) each.restarts = &each == &node;
   draft.event(EmitEvent::Type::kNormal, reason::kRolling, "Restart", node.pod_name + ": " + why,
               node.pod);
   draft.remove(*node.pod, true, {"apply ConfigMap " + Names::config(node.pod_name)});
+  std::get<DeleteObject>(draft.actions.back()).replacement = std::move(*replacement);
+  return true;
+}
+
+void restart(Draft& draft, const DraftNode& node) {
+  restart(draft, node, std::string(explain(restart_cause(draft, node))));
 }
 
 // Brokers that are on their way back from a restart, or on their way there.
@@ -104,7 +80,7 @@ std::optional<Away> look_around(Draft& draft) {
     if (phase == PodPhase::kStarting || phase == PodPhase::kEnding) tell_of_absence(draft, each);
     const bool passes =
         phase == PodPhase::kStarting || phase == PodPhase::kEnding || phase == PodPhase::kAbsent;
-    if (passes && each.role == Role::kBroker && !is_silent(draft, each)) {
+    if (passes && each.role == Role::kBroker && !is_silent(each, draft.now)) {
       away.push_back(&each);
     } else {
       disturbed = true;
@@ -141,7 +117,7 @@ bool is_known(Draft& draft, Away& away) {
     if (!fenced) continue;
     away.push_back(&each);
     if (std::ssize(away) < draft.spec.max_unavailable) continue;
-    draft.progress.push_back({reason::kRolling, called + " is not back yet."});
+    draft.progress.push_back({reason::kRolling, called + " has not rejoined the cluster yet."});
     return false;
   }
   return true;
@@ -166,15 +142,36 @@ bool is_allowed(Draft& draft, Away& away) {
   return true;
 }
 
+// kube-proxy and clients need a moment to reach a restarted broker before it takes over
+// leaderships.
+bool have_others_settled(Draft& draft, const DraftNode& node) {
+  for (const DraftNode* each : draft.live(Role::kBroker)) {
+    if (each == &node || phase_of(*each) != PodPhase::kReady) continue;
+    const auto since = parse_timestamp(
+        text_at(condition_of(*each->pod, condition::kReady), {"lastTransitionTime"}));
+    if (!since || *since > draft.now + kSkewMs) continue;
+    if (draft.has_come(*since + draft.spec.min_ready_seconds * base::WallMs{1000})) continue;
+    draft.progress.insert(
+        draft.progress.begin(),
+        {reason::kRolling, "The next restart waits until " + each->pod_name +
+                               " has been ready for spec.updatePolicy.minReadySeconds."});
+    return false;
+  }
+  return true;
+}
+
 // The first of them that may go. While others are away it is no news that one may not.
 void roll_brokers(Draft& draft, const Away& candidates, bool alone) {
   for (const DraftNode* each : candidates) {
     draft.questions.may_restart.insert(each->id);
     const auto answer = draft.control->may_restart.find(each->id);
     if (answer == draft.control->may_restart.end()) continue;
-    if (answer->second.yes) return restart(draft, *each, "restarts for what has changed.");
+    if (answer->second.yes) {
+      if (have_others_settled(draft, *each)) restart(draft, *each);
+      return;
+    }
     if (!alone) continue;
-    std::string why = "Broker " + std::to_string(each->id) + " may not restart now";
+    std::string why = "Broker " + std::to_string(each->id) + " cannot be restarted safely";
     if (!answer->second.reasons.empty()) why += ": " + answer->second.reasons.front();
     draft.blocked.push_back({reason::kMayNotRestart, why});
   }
@@ -210,9 +207,13 @@ Away candidates_of(const Draft& draft, const Away& outdated, const Away& away) {
 
 bool would_lose_a_volume(Draft& draft) {
   for (const DraftNode& each : draft.nodes) {
-    if (!each.lives() || each.pod == nullptr || !is_ending(each.volume)) continue;
-    draft.degraded.push_back({reason::kVolumeDeleted, "Claim " + Names::volume(each.pod_name) +
-                                                          " was deleted, and goes with its Pod."});
+    if (!each.lives() || each.pod == nullptr) continue;
+    const Json* volume = deleted_volume(each, draft.pools.at(each.pool));
+    if (volume == nullptr) continue;
+    draft.degraded.push_back(
+        {reason::kVolumeDeleted,
+         "PVC " + name_of(*volume).name +
+             " was deleted. It will be removed as soon as its Pod is deleted."});
     if (draft.outdated > 0) draft.blocked.push_back(draft.degraded.back());
     return true;
   }
@@ -226,7 +227,60 @@ void roll_controller(Draft& draft, const DraftNode& node) {
                              "Controller " + std::to_string(each.id) + " has not caught up."});
     return;
   }
-  restart(draft, node, "restarts for what has changed.");
+  restart(draft, node);
+}
+
+// It is so many steps of security away from the other nodes that it cannot talk to them.
+bool is_left_behind(const Draft& draft, const DraftNode& node) {
+  return draft.saved.phase == SecurityPhase::kUnsecured &&
+         security_phase_of(*node.pod) >= SecurityPhase::kUsesTls &&
+         (!draft.spec.security.enabled || draft.feature_versions.finalized() < base::kUsersLevel);
+}
+
+// It does not serve and is not about to, so replacing it makes nothing worse.
+bool is_unrecoverable(Draft& draft, const DraftNode& node) {
+  const PodPhase phase = phase_of(node);
+  const bool is_late = phase == PodPhase::kStarting && is_silent(node, draft.now);
+  if (phase != PodPhase::kStuck && !is_late) return false;
+  if (restart_cause(draft, node) == RestartCause::kRequest) return true;
+  if (node.fallback &&
+      revision_of(*node.pod) == revision(node, node.fallback->spec, node.fallback->plan))
+    return false;
+  // One that waits for a mount does not say so. One that runs may be recovering its logs.
+  return phase == PodPhase::kStuck || text_at(*node.pod, {"status", "phase"}) == "Pending" ||
+         (!node.is_current && is_unproven(draft, *node.pod));
+}
+
+bool replace_unrecoverable(Draft& draft, const Away& outdated) {
+  for (const DraftNode* each : outdated) {
+    if (draft.spec.paused && restart_cause(draft, *each) != RestartCause::kRequest) continue;
+    if (is_left_behind(draft, *each) &&
+        restart(draft, *each, "the Pod is being replaced by an unsecured one."))
+      return true;
+    if (is_unrecoverable(draft, *each) &&
+        restart(draft, *each, "the Pod is stuck and is being replaced. " + complaint_of(*each)))
+      return true;
+  }
+  return false;
+}
+
+// Those that nothing postpones. A restart that a person asks for is never postponed.
+Away due_of(Draft& draft, const Away& outdated) {
+  Away requested = outdated;
+  std::erase_if(requested, [&](const DraftNode* each) {
+    return restart_cause(draft, *each) != RestartCause::kRequest;
+  });
+  if (requested == outdated) return outdated;
+  if (draft.spec.paused) {
+    draft.blocked.push_back(
+        {reason::kPaused, "Restarts are paused, because spec.updatePolicy.paused is true."});
+  } else if (!is_open(draft.spec.window, draft.now)) {
+    draft.blocked.push_back(
+        {reason::kOutsideWindow, "Restarts are waiting for the maintenance window."});
+  } else if (std::ranges::none_of(draft.nodes, &DraftNode::is_rejected)) {
+    return outdated;
+  }
+  return requested;
 }
 
 }  // namespace
@@ -234,41 +288,25 @@ void roll_controller(Draft& draft, const DraftNode& node) {
 void roll(Draft& draft) {
   Away outdated;
   for (const DraftNode& each : draft.nodes) {
-    if (is_outdated(draft, each)) outdated.push_back(&each);
+    if (restart_cause(draft, each) != RestartCause::kNone) outdated.push_back(&each);
   }
   draft.outdated = static_cast<int>(outdated.size());
   if (draft.outdated > 0) {
-    draft.progress.push_back({reason::kRolling, std::to_string(draft.outdated) +
-                                                    " Pods do not run yet what is wanted."});
+    draft.progress.push_back(
+        {reason::kRolling, std::to_string(draft.outdated) + " Pods still need a restart."});
   }
-  if (would_lose_a_volume(draft)) return;
-  if (draft.outdated > 0 && draft.spec.paused) {
-    look_around(draft);
-    draft.blocked.push_back({reason::kPaused, "spec.updatePolicy.paused is true."});
-    return;
-  }
-  for (const DraftNode* each : outdated) {
-    // One that waits for a mount does not say so.
-    const bool never_began =
-        text_at(*each->pod, {"status", "phase"}) == "Pending" && is_silent(draft, *each);
-    if (phase_of(*each) != PodPhase::kStuck && !never_began) continue;
-    return restart(draft, *each, "is stuck and replaced. " + complaint_of(*each));
-  }
+  if (would_lose_a_volume(draft) || replace_unrecoverable(draft, outdated)) return;
   auto away = look_around(draft);
-  if (!away || outdated.empty()) return;
-  if (!is_open(draft.spec.window, draft.now)) {
-    draft.blocked.push_back({reason::kOutsideWindow, "The maintenance window is closed."});
-    return;
-  }
-  if (!is_allowed(draft, *away)) return;
+  const Away due = due_of(draft, outdated);
+  if (!away || due.empty() || !is_allowed(draft, *away)) return;
   if (!away->empty() && !is_proven(draft, outdated)) return;  // the first one goes alone
-  if (outdated.front()->role == Role::kBroker) {              // they stand before controllers
-    return roll_brokers(draft, candidates_of(draft, outdated, *away), away->empty());
+  if (due.front()->role == Role::kBroker) {                   // they stand before controllers
+    return roll_brokers(draft, candidates_of(draft, due, *away), away->empty());
   }
   if (!away->empty()) return;
   const auto next = std::ranges::find_if(
-      outdated, [&](const DraftNode* each) { return each->id != draft.control->leader_id; });
-  roll_controller(draft, next == outdated.end() ? *outdated.front() : **next);
+      due, [&](const DraftNode* each) { return each->id != draft.control->leader_id; });
+  roll_controller(draft, next == due.end() ? *due.front() : **next);
 }
 
 }  // namespace kube

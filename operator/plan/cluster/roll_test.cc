@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "operator/plan/nodes.h"
+#include "operator/plan/cluster/nodes.h"
 #include "operator/plan/test_run.h"
 
 namespace kube {
@@ -47,6 +47,17 @@ TEST(PlanRoll, MoreAtOnceNeedTheControllersYesEach) {
   run(world, {}, one_at_a_time(world));  // any two have a partition in common
   EXPECT_EQ(world.restarted.size(), 9U);
   EXPECT_EQ(world.condition("Stable"), "True AsWanted");
+}
+
+// Goal: a restarted broker gets minReadySeconds before the next one goes.
+TEST(PlanRoll, LetsARestartedBrokerSettle) {
+  World world = installed({{"updatePolicy", {{"minReadySeconds", 30}}}});
+  world.cluster["spec"]["image"] = "moldau:2";
+  std::vector<base::WallMs> times;
+  run(world, {}, [&] { times.resize(world.restarted.size(), world.now); });
+  ASSERT_EQ(times.size(), 6U);
+  EXPECT_GE(times[1] - times[0], 30'000);
+  EXPECT_GE(times[2] - times[1], 30'000);
 }
 
 // The first of a roll goes alone: what it cannot run costs one broker, not several.
