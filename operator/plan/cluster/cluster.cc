@@ -1,10 +1,11 @@
-#include "operator/plan/cluster.h"
+#include "operator/plan/cluster/cluster.h"
 
 #include <algorithm>
 #include <iterator>
+#include <ranges>
 #include <utility>
 
-#include "operator/plan/draft.h"
+#include "operator/plan/cluster/draft.h"
 #include "operator/plan/labels.h"
 #include "operator/types/conditions.h"
 
@@ -13,27 +14,73 @@ namespace {
 
 constexpr std::chrono::milliseconds kSoon{1'000};
 constexpr std::chrono::milliseconds kBetweenReports{5'000};
-constexpr std::chrono::milliseconds kAtRest{30'000};  // health is not watched
+constexpr std::chrono::milliseconds kAtRest{30'000};  // Health is polled, not watched.
+constexpr std::size_t kMissingFieldsShown = 8;
+
+bool is_paused(const Json& cluster) {
+  return text_at(cluster, {"metadata", "annotations", annotation::kPause}) == "true";
+}
+
+// Retain holds even while the operator does nothing else: what the Cluster owns is deleted with it.
+void release_retained(const ClusterHave& have, std::vector<Action>& actions) {
+  if (text_at(have.resource, {"spec", "deletionPolicy"}) == "Delete") return;
+  const Names names(have.resource);
+  for (const Json& each : have.objects) {
+    const ObjectName called = name_of(each);
+    if (called.kind != "PersistentVolumeClaim" || !names.owns(each) || is_ending(&each)) continue;
+    Json want = names.object("v1", called.kind, called.name, false);
+    for (const char* part : {"labels", "annotations"})
+      want["metadata"][part].update(object_at(each, {"metadata", part}));
+    want["metadata"]["annotations"].erase(annotation::kSavedState);
+    for (const char* part : {"accessModes", "resources", "storageClassName"}) {
+      if (const Json* value = find(each, {"spec", part})) want["spec"][part] = *value;
+    }
+    actions.emplace_back(ApplyObject{std::move(want)});
+  }
+  const auto seen = have.secrets.find(names.ca_secret());
+  if (seen == have.secrets.end() || !names.owns(seen->second.object)) return;
+  Json patch = names.object("v1", "Secret", names.ca_secret(), false);
+  patch["metadata"]["ownerReferences"] = Json::array();
+  patch["metadata"]["resourceVersion"] =
+      text_at(seen->second.object, {"metadata", "resourceVersion"});
+  actions.emplace_back(WriteSecret{std::move(patch)});
+}
+
+void report_missing_fields(Draft& draft, const std::vector<std::string>& missing) {
+  if (missing.empty()) return;
+  std::string message = "The operator keeps the last values of fields that the spec has lost:";
+  for (const std::string& each : missing | std::views::take(kMissingFieldsShown))
+    message.append(" ").append(each).append(",");
+  message.back() = '.';
+  message += " Apply the complete manifest again.";
+  if (std::ranges::count(missing, "spec.security") > 0 && draft.spec.security.enabled)
+    message += " To disable security, set spec.security.enabled to false.";
+  draft.degraded.push_back({reason::kFieldsMissing, std::move(message)});
+}
 
 void decide(Draft& draft) {
   decide_controllers(draft);
   decide_brokers(draft);
-  lock(draft);
-  keep_certificates(draft);
+  check_change(draft);
+  advance_security(draft);
+  reconcile_certificates(draft);
+  fall_back(draft);
   keep_up(draft);
   change_online(draft);
   even_out(draft);
   roll(draft);
   finalize(draft);
-  keep_budgets(draft);
+  reconcile_disruption_budgets(draft);
+  skip_foreign_objects(draft);
 }
 
-// No certificate ends between two looks.
+// Returns the time until the next reconcile, which is short enough that no certificate expires in
+// between.
 std::chrono::milliseconds rest_of(const Draft& draft) {
   const SecuritySpec& security = draft.spec.security;
   return std::min(
       draft.wants_reports ? kBetweenReports : kAtRest,
-      std::chrono::milliseconds(std::min(security.certificate_ms, security.authority_ms) / 20));
+      std::chrono::milliseconds(std::min(security.certificate_ms, security.ca_lifetime_ms) / 20));
 }
 
 bool is_at_rest(const Draft& draft) {
@@ -43,38 +90,55 @@ bool is_at_rest(const Draft& draft) {
 }  // namespace
 
 ClusterQuestions cluster_questions(const ClusterHave& have, const OperatorSettings& settings) {
-  auto spec = spec_in_force(have).spec;
-  if (!spec || is_ending(&have.resource)) return {};
-  spec->window.reset();  // it is no question whether it is open
+  auto [spec, problems, fields, missing] = spec_in_force(have);
+  if (!spec || is_ending(&have.resource) || is_paused(have.resource)) return {};
+  spec->window.reset();  // The questions are asked as if the window were open.
   OperatorSettings asking = settings;
-  asking.notary = nullptr;
+  asking.issuer = nullptr;
   Draft draft(have, asking, std::move(*spec), 0);
+  draft.fields = std::move(fields);
   decide(draft);
   return draft.questions;
 }
 
 Plan plan_cluster(const ClusterHave& have, const OperatorSettings& settings, base::WallMs now) {
   Plan plan;
-  // All that is owned goes with it; volumes stay unless deletionPolicy says otherwise.
+  // Kubernetes deletes all that the Cluster owns. PVCs stay unless deletionPolicy says otherwise.
   if (is_ending(&have.resource)) return plan;
-  auto [spec, problems] = spec_in_force(have);
+  auto [spec, problems, fields, missing] = spec_in_force(have);
   if (!spec) {
     Json status = status_of_invalid(have.resource, problems, now);
     if (status != object_at(have.resource, {"status"})) {
       plan.actions.push_back(PatchStatus{std::move(status)});
     }
+    release_retained(have, plan.actions);
+    plan.goes_on = true;
     return plan;
   }
   Draft draft(have, settings, std::move(*spec), now);
   draft.problems = problems;
+  draft.fields = std::move(fields);
   decide(draft);
+  report_missing_fields(draft, missing);
+  const bool paused = is_paused(have.resource);
+  if (paused) {
+    draft.progress.clear();
+    draft.blocked = {{reason::kReconciliationPaused,
+                      "Reconciliation is paused by the annotation " +
+                          std::string(annotation::kPause) +
+                          ". Lost Pods are not recreated and certificates are not renewed."}};
+  }
   Json status = status_of(draft);
-  // First what is known: a step that fails for ever must not keep anybody from reading why.
+  if (paused) {
+    draft.actions.clear();
+    release_retained(have, draft.actions);
+  }
+  // The status is written first, so that a step that keeps failing cannot hide the reason.
   if (status != object_at(have.resource, {"status"})) {
     plan.actions.push_back(PatchStatus{std::move(status)});
   }
   std::ranges::move(draft.actions, std::back_inserter(plan.actions));
-  plan.look_again = is_at_rest(draft) ? rest_of(draft) : kSoon;
+  plan.look_again = is_at_rest(draft) || paused ? rest_of(draft) : kSoon;
   plan.goes_on = true;
   plan.wants_reports = draft.wants_reports;
   return plan;
@@ -91,24 +155,25 @@ std::vector<ControllerAddress> controller_addresses(const std::vector<Json>& obj
     if (id.empty() || id.size() > 9 || id.find_first_not_of("0123456789") != std::string::npos) {
       continue;
     }
-    out.push_back(
-        {std::stoi(id),
-         text_at(each, {"spec", "hostname"}) + "." + text_at(each, {"spec", "subdomain"}) + "." +
-             text_at(each, {"metadata", "namespace"}) + ".svc",
-         text_at(each, {"status", "podIP"}), port::kController, lock_of(each) >= Lock::kUses});
+    out.push_back({std::stoi(id),
+                   text_at(each, {"spec", "hostname"}) + "." +
+                       text_at(each, {"spec", "subdomain"}) + "." +
+                       text_at(each, {"metadata", "namespace"}) + ".svc",
+                   text_at(each, {"status", "podIP"}), port::kController,
+                   security_phase_of(each) >= SecurityPhase::kUsesTls});
   }
   return out;
 }
 
 ClusterLookups cluster_lookups(const ClusterHave& have) {
   const auto spec = spec_in_force(have).spec;
-  if (!spec) return {};
+  if (!spec) return {.secrets = {Names(have.resource).ca_secret()}};
   ClusterLookups out{{}, spec->rack_topology_key, tells(*spec, kNodeIp)};
-  if (Record::of(have, *spec).lock == Lock::kOpen) return out;
   const Names names(have.resource);
-  out.secrets = {names.authority(), names.trust(), names.operator_tls()};
-  if (!spec->security.authority_secret.empty())
-    out.secrets.push_back(spec->security.authority_secret);
+  if (needs_ca_as_evidence(have)) out.secrets = {names.ca_secret()};
+  if (SavedState::of(have, *spec).phase == SecurityPhase::kUnsecured) return out;
+  out.secrets = {names.ca_secret(), names.trust(), names.operator_tls()};
+  if (!spec->security.own_ca_secret.empty()) out.secrets.push_back(spec->security.own_ca_secret);
   for (const Node& each : nodes_of(names, have.objects))
     out.secrets.push_back(Names::tls(each.pod_name));
   return out;

@@ -1,6 +1,7 @@
 // Plans for a Cluster: from what is wanted (its spec) and what there is to the next steps. Pure and
 // without memory: whatever a step needs to know later lies on what it made (labels and annotations
-// of volumes and Pods), so the operator may be killed between any two. Rules: docs/operator.md.
+// of volumes and Pods), so the operator may be killed between any two. Rules:
+// docs/internals/operator.md.
 #pragma once
 
 #include <cstdint>
@@ -9,8 +10,8 @@
 
 #include "common/base/time.h"
 #include "operator/plan/action.h"
-#include "operator/plan/notary.h"
 #include "operator/plan/observed.h"
+#include "operator/plan/security/certificate_issuer.h"
 
 namespace kube {
 
@@ -18,11 +19,11 @@ struct OperatorSettings {
   std::string image = "localhost/moldau:dev";  // of nodes whose Cluster names none
   std::string name_space;                      // the operator's own; empty: not known
   bool assigned_ids = false;                   // the platform gives Pods their user and group
-  const Notary* notary = nullptr;              // null: certificates are not looked at
+  const CertificateIssuer* issuer = nullptr;   // null: certificates are not looked at
 };
 
-// What to ask the active controller before the plan is made. `have.control` may be filled without
-// the answers, or empty.
+// What to ask the active controller and the API server before the plan is made. `have.control` may
+// be filled without the answers, or empty.
 ClusterQuestions cluster_questions(const ClusterHave& have, const OperatorSettings& settings);
 
 // `now` is for conditions and maintenance windows only. A spec that is not valid makes a plan that

@@ -3,7 +3,7 @@
 #include <ranges>
 #include <set>
 
-#include "operator/plan/draft.h"
+#include "operator/plan/cluster/draft.h"
 #include "operator/plan/labels.h"
 #include "operator/plan/status.h"
 #include "operator/types/conditions.h"
@@ -22,8 +22,7 @@ Counts counts_of(Draft& draft, Role role) {
   for (const DraftNode* each : draft.live(role)) {
     ++out.replicas;
     if (phase_of(*each) == PodPhase::kReady) ++out.ready;
-    const auto plan = each->pod != nullptr ? draft.node_plan(*each) : std::nullopt;
-    if (plan && revision_of(*each->pod) == revision(*each, draft.spec, *plan)) ++out.updated;
+    if (each->is_current) ++out.updated;
   }
   return out;
 }
@@ -86,7 +85,7 @@ bool is_outage(const Draft& draft, const FindingSeen& finding) {
 void examine(Draft& draft, bool busy) {
   if (draft.control == nullptr && draft.is_established()) {
     draft.degraded.push_back({reason::kControllersUnreachable,
-                              "No active controller answers: " + draft.have.control_error});
+                              "No active controller is reachable: " + draft.have.control_error});
   }
   if (draft.control == nullptr) return;
   for (const FindingSeen& each : draft.control->findings) {
@@ -106,7 +105,7 @@ Condition ready(const Draft& draft, const Counts& brokers, const Counts& control
       of(brokers) + " brokers and " + of(controllers) + " controllers are ready.";
   if (draft.control == nullptr) {
     if (draft.is_established()) out.reason = reason::kControllersUnreachable;
-    out.message = counted + " No active controller answers.";
+    out.message = counted + " No active controller is reachable.";
     return out;
   }
   const auto bad = std::ranges::find_if(
@@ -116,6 +115,9 @@ Condition ready(const Draft& draft, const Counts& brokers, const Counts& control
     out.message = bad->message;
     return out;
   }
+  // A cluster that has to start unsecured does not invite clients before they can authenticate.
+  if (!was && draft.spec.security.enabled && draft.saved.phase < SecurityPhase::kUsesTls)
+    return {condition::kReady, false, draft.secured.reason, draft.secured.message};
   // Some may be away for a restart; a cluster that starts is not ready before all are there.
   const int may_miss = draft.spec.max_unavailable;
   out.is_true =
@@ -160,7 +162,7 @@ std::string volumes_that_stay(const Draft& draft) {
     if (amount_of(size) > amount_of(pool.storage_size) ||
         pool.storage_class.value_or(storage_class) != storage_class)
       return Names::volume(each.pod_name) +
-             " keeps its size and class: only new volumes get the spec's.";
+             " keeps its size and StorageClass; the values in the spec apply only to new PVCs.";
   }
   return "";
 }
@@ -177,7 +179,8 @@ void put_what_was_told(const Draft& draft, Json& out) {
     }
   }
   const Json* security = draft.security.is_null() ? find(before, {"security"}) : &draft.security;
-  if (security != nullptr && draft.record.lock != Lock::kOpen) out["security"] = *security;
+  if (security != nullptr && draft.saved.phase != SecurityPhase::kUnsecured)
+    out["security"] = *security;
 }
 
 // What matters most, for `kubectl get`.
@@ -194,10 +197,8 @@ std::string headline(const std::vector<Condition>& all) {
 }  // namespace
 
 Json status_of(Draft& draft) {
-  const std::size_t told = draft.progress.size();
   const Counts brokers = counts_of(draft, Role::kBroker);
   const Counts controllers = counts_of(draft, Role::kController);
-  draft.progress.resize(told);  // of addresses that are awaited was spoken already
   const bool all_ready =
       brokers.ready == brokers.replicas && controllers.ready == controllers.replicas;
   if (!all_ready && draft.progress.empty()) {
@@ -214,14 +215,16 @@ Json status_of(Draft& draft) {
   const bool stable = all[0].is_true && !all[1].is_true && !all[2].is_true && !all[3].is_true;
   all.push_back({condition::kStable, stable, stable ? reason::kAsWanted : reason::kChanging,
                  volumes_that_stay(draft)});
-  all.push_back(draft.locked);
+  all.push_back(draft.secured);
+  all.push_back(
+      {condition::kSecured, draft.secured.is_true, draft.secured.reason, draft.secured.message});
   if (!draft.problems.empty()) all[0].reason = reason::kInvalidSpec;
   tell(draft, all[2]);
   tell(draft, all[3]);
   const Json& was = condition_of(draft.have.resource, condition::kStable);
   if (stable && text_at(was, {"status"}) == "False") {
     draft.event(EmitEvent::Type::kNormal, reason::kAsWanted, std::string(condition::kStable),
-                "All is as wanted.");
+                "The cluster matches its spec.");
   }
   const Json& resource = draft.have.resource;
   Json out = {{"observedGeneration", number_at(resource, {"metadata", "generation"})},
@@ -241,7 +244,7 @@ Json status_of(Draft& draft) {
               {"replicas", std::ranges::count_if(draft.nodes, [](const DraftNode& each) {
                  return each.role == Role::kBroker && each.pool == "broker" && each.lives();
                })}};
-  draft.levels.put(out);
+  draft.feature_versions.put(out);
   put_what_was_told(draft, out);
   return out;
 }

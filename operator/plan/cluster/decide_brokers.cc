@@ -1,8 +1,12 @@
 // Which brokers there are to be. More: the lowest id that is free, first one whose volume was kept.
-// Fewer: the highest ids drain first, and only then go.
+// Fewer: those that a person chose, or else the highest ids, drain first, and only then go.
 #include <algorithm>
+#include <charconv>
+#include <ranges>
+#include <tuple>
 
-#include "operator/plan/draft.h"
+#include "operator/plan/cluster/draft.h"
+#include "operator/plan/labels.h"
 #include "operator/types/conditions.h"
 
 namespace kube {
@@ -10,24 +14,51 @@ namespace {
 
 std::string called(const DraftNode& node) { return "Broker " + std::to_string(node.id); }
 
-void add_broker(Draft& draft, const std::string& pool) {
-  const auto kept = std::ranges::find_if(draft.nodes, [&](const DraftNode& each) {
-    return each.role == Role::kBroker && each.pool == pool && !each.lives() &&
-           !is_ending(each.volume);
-  });
-  if (kept != draft.nodes.end()) {
-    // By way of draining: it is taken back there, should the controller still drain it.
-    kept->marks.state = NodeState::kDraining;
-    return;
+// The IDs in moldau.dev/remove-brokers; nothing if it cannot be read.
+std::optional<std::set<std::int32_t>> chosen_to_leave(const Json& cluster) {
+  std::string text = text_at(cluster, {"metadata", "annotations", annotation::kRemoveBrokers});
+  std::ranges::replace(text, ',', ' ');
+  std::set<std::int32_t> out;
+  for (const auto part : std::views::split(text, ' ')) {
+    const std::string_view word(part);
+    if (word.empty()) continue;
+    std::int32_t id = 0;
+    const auto [end, error] = std::from_chars(word.data(), word.data() + word.size(), id);
+    if (error != std::errc() || end != word.data() + word.size() || id < 1) return std::nullopt;
+    out.insert(id);
   }
+  return out;
+}
+
+// A broker that still has replicas but has lost its PVC and its Pod; 0: there is none. It returns
+// before a gap that a scale-down left is filled.
+std::int32_t lost_broker(const Draft& draft, const std::set<std::int32_t>& taken) {
+  if (draft.control == nullptr) return 0;
+  for (const BrokerSeen& each : draft.control->brokers) {
+    if (each.replicas > 0 && !taken.contains(each.id)) return each.id;
+  }
+  return 0;
+}
+
+void add_broker(Draft& draft, const std::string& pool) {
   std::set<std::int32_t> taken;
   for (const DraftNode& each : draft.nodes) {
     if (each.role == Role::kBroker) taken.insert(each.id);
   }
+  const std::int32_t lost = lost_broker(draft, taken);
+  const auto kept = std::ranges::find_if(draft.nodes, [&](const DraftNode& each) {
+    return each.role == Role::kBroker && each.pool == pool && !each.lives() &&
+           !is_ending(each.volume);
+  });
+  if (lost == 0 && kept != draft.nodes.end()) {
+    // By way of draining: it is taken back there, should the controller still drain it.
+    kept->marks.state = NodeState::kDraining;
+    return;
+  }
   DraftNode node;
   node.role = Role::kBroker;
   node.pool = pool;
-  node.id = 1;
+  node.id = std::max(lost, 1);
   while (taken.contains(node.id)) ++node.id;
   node.pod_name = draft.names.pod(pool, node.id);
   node.marks.even_out = draft.is_established();
@@ -43,7 +74,8 @@ void take_back(Draft& draft, DraftNode& node) {
   const BrokerSeen* seen = draft.broker_seen(node.id);
   if (seen != nullptr && seen->draining) {
     draft.actions.push_back(ResumeBroker{node.id});
-    draft.progress.push_back({reason::kScalingUp, called(node) + " is taken back."});
+    draft.progress.push_back(
+        {reason::kScalingUp, called(node) + " is being kept, and its drain is cancelled."});
     return;
   }
   node.marks.state = NodeState::kMember;
@@ -53,9 +85,10 @@ void take_back(Draft& draft, DraftNode& node) {
 void let_drain(Draft& draft, DraftNode& node) {
   const bool begins = node.marks.state == NodeState::kMember;
   node.marks.state = NodeState::kDraining;
-  std::string message = called(node) + " drains";
+  std::string message = called(node) + " is being drained";
   if (draft.control == nullptr) {
-    draft.progress.push_back({reason::kDraining, message + ": no active controller answers."});
+    draft.progress.push_back(
+        {reason::kDraining, message + ", but no active controller is reachable."});
     return;
   }
   if (begins) {
@@ -65,7 +98,8 @@ void let_drain(Draft& draft, DraftNode& node) {
   const BrokerSeen* seen = draft.broker_seen(node.id);
   if (seen == nullptr || (seen->draining && seen->replicas == 0)) {
     node.marks.state = NodeState::kRetired;
-    draft.progress.push_back({reason::kDraining, called(node) + " is drained and goes."});
+    draft.progress.push_back(
+        {reason::kDraining, called(node) + " is drained and will be removed."});
     return;
   }
   if (!seen->draining) {
@@ -85,7 +119,8 @@ void let_drain(Draft& draft, DraftNode& node) {
 void let_go(Draft& draft, DraftNode& node) {
   if (draft.control == nullptr) {
     if (node.pod != nullptr) {
-      draft.progress.push_back({reason::kDraining, called(node) + " is to go."});
+      draft.progress.push_back(
+          {reason::kDraining, called(node) + " will be removed once a controller is reachable."});
     }
     return;
   }
@@ -102,7 +137,7 @@ void let_go(Draft& draft, DraftNode& node) {
     if (draft.spec.deletion_policy != DeletionPolicy::kDelete || node.volume == nullptr) return;
     if (!is_ending(node.volume)) draft.remove(*node.volume, false);
   }
-  draft.progress.push_back({reason::kDraining, called(node) + " is removed."});
+  draft.progress.push_back({reason::kDraining, called(node) + " is being removed."});
 }
 
 void decide_pool(Draft& draft, const NodePool& pool) {
@@ -112,28 +147,39 @@ void decide_pool(Draft& draft, const NodePool& pool) {
     if (each.lives()) members.push_back(&each);
   }
   const auto wanted = static_cast<std::size_t>(pool.replicas);
+  const auto chosen = chosen_to_leave(draft.have.resource);
+  // The last ones leave. A drain that has begun continues, unless another broker is chosen.
+  std::ranges::sort(members, {}, [&](const DraftNode* each) {
+    return std::tuple(chosen && chosen->contains(each->id), !each->stays(), each->id);
+  });
   for (std::size_t i = 0; i < members.size(); ++i) {
     DraftNode& node = *members[i];
     if (i >= wanted) {
-      let_drain(draft, node);
+      if (chosen || !node.stays()) let_drain(draft, node);
     } else if (node.marks.state == NodeState::kDraining) {
       take_back(draft, node);
     }
   }
   if (members.size() >= wanted) return;
   if (draft.is_established() && draft.control == nullptr) {
-    draft.progress.push_back(
-        {reason::kControllersUnreachable, "More brokers wait for an active controller to answer."});
+    draft.progress.push_back({reason::kControllersUnreachable,
+                              "Brokers cannot be added until an active controller is reachable."});
     return;
   }
   for (std::size_t i = members.size(); i < wanted; ++i) add_broker(draft, pool.name);
   draft.progress.push_back({draft.is_established() ? reason::kScalingUp : reason::kStarting,
-                            "Brokers are added to pool " + pool.name + "."});
+                            "Brokers are being added to pool " + pool.name + "."});
 }
 
 }  // namespace
 
 void decide_brokers(Draft& draft) {
+  if (!chosen_to_leave(draft.have.resource)) {
+    draft.degraded.push_back(
+        {reason::kInvalidSpec,
+         "The annotation " + std::string(annotation::kRemoveBrokers) +
+             " must list broker IDs, such as 2,5. Until it does, no broker is removed."});
+  }
   for (const NodePool& each : draft.spec.pools) decide_pool(draft, each);
   for (const auto& [name, pool] : draft.pools) {
     const bool wanted = name == draft.spec.controllers.name ||

@@ -3,7 +3,7 @@
 // RemoveVoter, and nobody can found a second quorum.
 #include <algorithm>
 
-#include "operator/plan/draft.h"
+#include "operator/plan/cluster/draft.h"
 #include "operator/plan/labels.h"
 #include "operator/types/conditions.h"
 
@@ -36,7 +36,7 @@ void found(Draft& draft, const std::set<std::int32_t>& founders) {
   for (const std::int32_t id : founders) {
     if (controller_called(draft, id) == nullptr) add_controller(draft, id, founders);
   }
-  draft.progress.push_back({reason::kStarting, "The controllers found their quorum."});
+  draft.progress.push_back({reason::kStarting, "The controllers are forming their quorum."});
 }
 
 // Of controllers whose volumes are gone while brokers' are there: a new quorum would know nothing
@@ -48,8 +48,8 @@ bool lost_all(Draft& draft) {
   if (!brokers) return false;
   draft.degraded.push_back(
       {reason::kControllersLost,
-       "There are volumes of brokers but none of controllers. Restore these, or delete those of "
-       "the brokers to begin with an empty cluster."});
+       "The brokers' PVCs exist, but the controllers' PVCs are missing. Restore the controllers' "
+       "PVCs, or delete the brokers' PVCs to start an empty cluster."});
   return true;
 }
 
@@ -81,17 +81,25 @@ void grow(Draft& draft) {
     add_controller(draft, id, {});
   }
   draft.event(EmitEvent::Type::kNormal, reason::kQuorumChanging, "AddController",
-              called(id) + " is added to the quorum.");
+              called(id) + " is being added to the quorum.");
 }
 
 void shrink(Draft& draft) {
   const auto members = draft.live(Role::kController);
   const bool leaving = std::ranges::any_of(
       members, [](const DraftNode* each) { return each->marks.state == NodeState::kDraining; });
-  if (leaving || !is_settled(draft)) return;
-  members.back()->marks.state = NodeState::kDraining;
+  if (leaving) return;
+  // One that never joined leaves first, so that a growth which is stuck can be undone.
+  const auto outsider = std::ranges::find_if(
+      members, [&](const DraftNode* each) { return !draft.is_voter(each->id); });
+  DraftNode& node = outsider != members.end() ? **outsider : *members.back();
+  const bool others_ready = std::ranges::all_of(members, [&](const DraftNode* each) {
+    return each == &node || phase_of(*each) == PodPhase::kReady;
+  });
+  if (outsider == members.end() && !others_ready) return;
+  node.marks.state = NodeState::kDraining;
   draft.event(EmitEvent::Type::kNormal, reason::kQuorumChanging, "RemoveController",
-              called(members.back()->id) + " is to leave the quorum.", members.back()->pod);
+              called(node.id) + " is being removed from the quorum.", node.pod);
 }
 
 void change_votes(Draft& draft, std::size_t wanted) {
@@ -126,7 +134,7 @@ void change_votes(Draft& draft, std::size_t wanted) {
 void let_go(Draft& draft, const DraftNode& node) {
   if (node.pod != nullptr) {
     if (!is_ending(node.pod)) draft.remove(*node.pod, false);
-    draft.progress.push_back({reason::kQuorumChanging, called(node.id) + " is removed."});
+    draft.progress.push_back({reason::kQuorumChanging, called(node.id) + " is being removed."});
   } else if (draft.spec.deletion_policy == DeletionPolicy::kDelete && node.volume != nullptr &&
              !is_ending(node.volume)) {
     draft.remove(*node.volume, false);
@@ -151,9 +159,10 @@ void keep_quorum(Draft& draft) {
                           [&](const DraftNode* each) { return draft.is_voter(each->id); })) {
     return;
   }
-  draft.progress.push_back({reason::kQuorumChanging,
-                            "The quorum goes from " + std::to_string(draft.control->voters.size()) +
-                                " to " + std::to_string(wanted) + " controllers."});
+  draft.progress.push_back(
+      {reason::kQuorumChanging, "The quorum is changing from " +
+                                    std::to_string(draft.control->voters.size()) + " to " +
+                                    std::to_string(wanted) + " controllers."});
 }
 
 }  // namespace
