@@ -30,11 +30,14 @@ void hand_out(Waiting& waiting, const std::map<std::string, ControlResult>& said
   for (auto& each : waiting) {
     const auto at = said.find(named(each.item));
     each.answer(at != said.end() ? at->second
-                                 : ControlResult(std::unexpected("the controller left it out")));
+                                 : ControlResult(std::unexpected(
+                                       "the controller's response does not include it")));
   }
 }
 
-io::Task<ControlResult> none_of_its() { co_return std::unexpected("no order for a controller"); }
+io::Task<ControlResult> none_of_its() {
+  co_return std::unexpected("this action is not a controller request");
+}
 
 constexpr auto kTopicOf = [](const auto& item) { return item.topic; };
 
@@ -107,11 +110,11 @@ io::Task<ControlResult> Control::carry_out(EvenOut) {
   co_return reply ? verdict(reply->error()) : std::unexpected(reply.error());
 }
 
-io::Task<ControlResult> Control::carry_out(FinalizeLevel order) {
+io::Task<ControlResult> Control::carry_out(FinalizeFeatureVersion order) {
   proto::UpdateFeaturesRequest request;
   auto* feature = request.add_features();
   feature->set_name(std::string(base::kLevelFeature));
-  feature->set_level(order.level);
+  feature->set_level(order.feature_version);
   feature->set_upgrade_type(1);
   const auto reply = co_await ask<proto::UpdateFeaturesReply>(proto::methods::kUpdateFeatures,
                                                               request, kOrderTimeout);
@@ -169,6 +172,7 @@ io::Task<ControlResult> Control::carry_out(CreatePartitions order) {
       [&](auto resume) { partitions_.add(std::move(order), std::move(resume)); });
 }
 io::Task<ControlResult> Control::carry_out(DeleteTopic order) {
+  reserved_.erase(order.topic);
   co_return co_await io::Callback<ControlResult>(
       [&](auto resume) { deletes_.add(std::move(order), std::move(resume)); });
 }

@@ -1,28 +1,29 @@
-#include "operator/plan/levels.h"
+#include "operator/plan/cluster/feature_versions.h"
 
 #include <algorithm>
 #include <charconv>
 #include <set>
 
 #include "common/config/def.h"
-#include "operator/plan/nodes.h"
+#include "operator/plan/cluster/nodes.h"
 
 namespace kube {
 namespace {
 
 constexpr std::size_t kImagesKept = 8;
 
-// A broker that the controller turned away ends with its words (controller/cluster/levels.cc).
-std::optional<std::int64_t> level_in_last_words(const Json& pod) {
+// A broker that is too old for the cluster exits with the controller's message, which names the
+// newest feature version of that broker.
+std::optional<std::int64_t> feature_version_in_exit_message(const Json& pod) {
   for (const Json& container : list_at(pod, {"status", "containerStatuses"})) {
     for (const char* state : {"state", "lastState"}) {
       const std::string words = text_at(container, {state, "terminated", "message"});
       const std::size_t at = words.rfind(base::kTooOldWords);
       if (at == std::string::npos) continue;
-      std::int32_t level = 0;
+      std::int32_t feature_version = 0;
       std::from_chars(words.data() + at + base::kTooOldWords.size(), words.data() + words.size(),
-                      level);
-      if (level > 0) return level;
+                      feature_version);
+      if (feature_version > 0) return feature_version;
     }
   }
   return std::nullopt;
@@ -30,8 +31,8 @@ std::optional<std::int64_t> level_in_last_words(const Json& pod) {
 
 }  // namespace
 
-Levels::Levels(const ClusterHave& have)
-    : finalized_(have.control ? have.control->level
+FeatureVersions::FeatureVersions(const ClusterHave& have)
+    : finalized_(have.control ? have.control->feature_version
                               : number_at(have.resource, {"status", "level"})) {
   for (const Json& each : list_at(have.resource, {"status", "imageLevels"})) {
     images_.push_back({text_at(each, {"image"}), number_at(each, {"level"})});
@@ -45,37 +46,39 @@ Levels::Levels(const ClusterHave& have)
       continue;
     }
     all_ready = false;
-    const auto level = node.pod == nullptr ? std::nullopt : level_in_last_words(*node.pod);
-    if (level) learn(image_of(*node.pod), *level);
+    const auto feature_version =
+        node.pod == nullptr ? std::nullopt : feature_version_in_exit_message(*node.pod);
+    if (feature_version) learn(image_of(*node.pod), *feature_version);
   }
-  if (have.control && all_ready && running.size() == 1 && have.control->level_known > 0) {
-    learn(*running.begin(), have.control->level_known);
+  if (have.control && all_ready && running.size() == 1 &&
+      have.control->supported_feature_version > 0) {
+    learn(*running.begin(), have.control->supported_feature_version);
   }
 }
 
-void Levels::learn(const std::string& image, std::int64_t level) {
+void FeatureVersions::learn(const std::string& image, std::int64_t feature_version) {
   std::erase_if(images_, [&](const Known& each) { return each.image == image; });
-  images_.insert(images_.begin(), {image, level});
+  images_.insert(images_.begin(), {image, feature_version});
   if (images_.size() > kImagesKept) images_.resize(kImagesKept);
 }
 
-std::int64_t Levels::finalized() const {
+std::int64_t FeatureVersions::finalized() const {
   return std::max<std::int64_t>(finalized_, base::kFirstLevel);
 }
 
-std::optional<std::int64_t> Levels::of_image(const std::string& image) const {
+std::optional<std::int64_t> FeatureVersions::of_image(const std::string& image) const {
   const auto found = std::ranges::find(images_, image, &Known::image);
-  return found == images_.end() ? std::nullopt : std::optional(found->level);
+  return found == images_.end() ? std::nullopt : std::optional(found->feature_version);
 }
 
-std::string Levels::image_instead_of(const std::string& wanted) const {
+std::string FeatureVersions::image_instead_of(const std::string& wanted) const {
   if (of_image(wanted).value_or(finalized()) >= finalized()) return wanted;
-  const auto good =
-      std::ranges::find_if(images_, [&](const Known& each) { return each.level >= finalized(); });
+  const auto good = std::ranges::find_if(
+      images_, [&](const Known& each) { return each.feature_version >= finalized(); });
   return good == images_.end() ? wanted : good->image;
 }
 
-std::map<std::string, std::string> Levels::allowed(
+std::map<std::string, std::string> FeatureVersions::allowed(
     std::map<std::string, std::string> config) const {
   std::erase_if(config, [&](const auto& each) {
     return config::level_of(config::Resource::kBroker, each.first, each.second) > finalized();
@@ -83,10 +86,15 @@ std::map<std::string, std::string> Levels::allowed(
   return config;
 }
 
-void Levels::put(Json& status) const {
-  if (finalized_ > 0) status["level"] = finalized_;
-  for (const Known& each : images_)
-    status["imageLevels"].push_back({{"image", each.image}, {"level", each.level}});
+void FeatureVersions::put(Json& status) const {
+  if (finalized_ > 0) status["featureVersion"] = status["level"] = finalized_;
+  for (const Known& each : images_) {
+    const Json image = {{"image", each.image},
+                        {"featureVersion", each.feature_version},
+                        {"level", each.feature_version}};
+    status["images"].push_back(image);
+    status["imageLevels"].push_back(image);
+  }
 }
 
 }  // namespace kube

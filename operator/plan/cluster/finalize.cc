@@ -1,15 +1,16 @@
-// The last step of an upgrade: when every node has run the new release for a while and all is well,
-// its level is finalized. Also says what the level keeps from happening.
+// The last step of an upgrade finalizes the new release's feature version, once every node has run
+// it for a while and the cluster is healthy. This step also reports what the finalized feature
+// version prevents.
 #include <algorithm>
 
-#include "operator/plan/draft.h"
+#include "operator/plan/cluster/draft.h"
 #include "operator/plan/status.h"
 #include "operator/types/conditions.h"
 
 namespace kube {
 namespace {
 
-// Since when every node has been ready; nothing when one is not.
+// Returns the time since which every node has been ready, or nothing if one is not ready.
 std::optional<base::WallMs> all_ready_since(const Draft& draft) {
   base::WallMs since = 0;
   for (const DraftNode& node : draft.nodes) {
@@ -21,42 +22,46 @@ std::optional<base::WallMs> all_ready_since(const Draft& draft) {
   return since;
 }
 
-void tell_of_level(Draft& draft) {
-  const std::string level = std::to_string(draft.levels.finalized());
+void report_feature_version(Draft& draft) {
+  const std::string feature_version = std::to_string(draft.feature_versions.finalized());
   if (draft.image != draft.wanted_image) {
-    draft.blocked.insert(
-        draft.blocked.begin(),
-        {reason::kDowngradeRefused, draft.wanted_image + " knows levels up to " +
-                                        std::to_string(*draft.levels.of_image(draft.wanted_image)) +
-                                        ", and level " + level +
-                                        " is finalized. The nodes stay with " + draft.image + "."});
+    draft.blocked.insert(draft.blocked.begin(),
+                         {reason::kDowngradeRefused,
+                          draft.wanted_image + " supports feature versions up to " +
+                              std::to_string(*draft.feature_versions.of_image(draft.wanted_image)) +
+                              ", but feature version " + feature_version +
+                              " is finalized. The nodes keep running " + draft.image + "."});
   }
   if (draft.control == nullptr) return;
   for (const auto& [key, value] : draft.spec.config) {
     if (draft.config.online.contains(key) || draft.config.at_start.contains(key)) continue;
-    std::string message = "spec.config." + key + " is not set yet: it needs a later level than ";
-    draft.blocked.push_back({reason::kConfigNeedsLevel, message.append(level).append(".")});
+    std::string message = "spec.config." + key +
+                          " is not applied yet, because it requires a feature version higher than ";
+    draft.blocked.push_back(
+        {reason::kConfigNeedsLevel, message.append(feature_version).append(".")});
   }
 }
 
 }  // namespace
 
 void finalize(Draft& draft) {
-  tell_of_level(draft);
+  report_feature_version(draft);
   const ControlSeen* control = draft.control;
-  if (control == nullptr || control->level_known <= control->level) return;
+  if (control == nullptr || control->supported_feature_version <= control->feature_version) return;
   if (!draft.spec.finalizes || draft.spec.paused || !draft.progress.empty() || !control->healthy)
     return;
   const auto since = all_ready_since(draft);
   if (!since) return;
-  const std::string level = "Level " + std::to_string(control->level_known);
+  const std::string feature_version =
+      "Feature version " + std::to_string(control->supported_feature_version);
   const base::WallMs due = *since + draft.spec.finalize_after_seconds * 1000;
   draft.progress.push_back(
-      {reason::kFinalizing, level + " is finalized at " + timestamp(due) +
-                                ". Until then the earlier release can be put back."});
+      {reason::kFinalizing, feature_version + " will be finalized at " + timestamp(due) +
+                                ". Until then you can roll back to the previous release."});
   if (draft.now < due) return;
-  draft.actions.emplace_back(FinalizeLevel{control->level_known});
-  draft.event(EmitEvent::Type::kNormal, reason::kFinalizing, "Finalize", level + " is finalized.");
+  draft.actions.emplace_back(FinalizeFeatureVersion{control->supported_feature_version});
+  draft.event(EmitEvent::Type::kNormal, reason::kFinalizing, "Finalize",
+              feature_version + " is being finalized.");
 }
 
 }  // namespace kube

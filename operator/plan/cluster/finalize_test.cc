@@ -1,4 +1,4 @@
-// Levels: when a new one is finalized, and what may not happen before and after.
+// Tests when a new feature version is finalized, and what may not happen before and after.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -10,7 +10,7 @@ namespace {
 class PlanLevels : public testing::Test {
  protected:
   PlanLevels() {
-    world.level = 1;
+    world.feature_version = 1;
     want("first");
   }
   void want(const char* image) {
@@ -28,7 +28,7 @@ class PlanLevels : public testing::Test {
   test::World world;
 };
 
-// Goal: the way back is open while the new release is watched; then the level is finalized.
+// Goal: a rollback is possible while the new release is watched; then its version is finalized.
 TEST_F(PlanLevels, RollsWatchesAndFinalizes) {
   want("second");
   wait(200);
@@ -37,9 +37,11 @@ TEST_F(PlanLevels, RollsWatchesAndFinalizes) {
   wait(1000);
   EXPECT_EQ(status("version"), "first");
   want("second");
-  EXPECT_EQ(world.level, 1);
+  EXPECT_EQ(world.feature_version, 1);
   wait(300);
   EXPECT_EQ(world.cluster["status"]["level"], base::kLevelMax);
+  EXPECT_EQ(world.cluster["status"]["featureVersion"], base::kLevelMax);
+  EXPECT_EQ(world.cluster["status"]["images"][0]["featureVersion"], base::kLevelMax);
   EXPECT_EQ(world.condition("Stable"), "True AsWanted");
 }
 
@@ -47,7 +49,7 @@ TEST_F(PlanLevels, ManualLeavesItToPeople) {
   world.cluster["spec"]["updatePolicy"]["finalize"] = "Manual";
   want("second");
   wait(100'000);
-  EXPECT_EQ(world.level, 1);
+  EXPECT_EQ(world.feature_version, 1);
   EXPECT_EQ(world.condition("Stable"), "True AsWanted");
 }
 
@@ -58,9 +60,9 @@ TEST_F(PlanLevels, RefusesADowngrade) {
   wait(300);
   want("first");
   EXPECT_THAT(world.restarted, testing::IsEmpty());
-  EXPECT_EQ(status("message"), "first knows levels up to 1, and level " +
+  EXPECT_EQ(status("message"), "first supports feature versions up to 1, but feature version " +
                                    std::to_string(base::kLevelMax) +
-                                   " is finalized. The nodes stay with second.");
+                                   " is finalized. The nodes keep running second.");
   want("first-by-another-name");
   EXPECT_THAT(world.restarted, testing::ElementsAre("demo-broker-1", "demo-broker-1"));
   EXPECT_EQ(world.condition("UpgradeBlocked"), "True DowngradeRefused");
@@ -76,7 +78,8 @@ TEST_F(PlanLevels, HoldsBackConfigsOfALaterLevel) {
   want("second");
   EXPECT_FALSE(is_written());
   EXPECT_EQ(status("message"),
-            "spec.config.moldau.scrub.interval.ms is not set yet: it needs a later level than 1.");
+            "spec.config.moldau.scrub.interval.ms is not applied yet, because it requires a "
+            "feature version higher than 1.");
   wait(300);
   EXPECT_TRUE(is_written());
   EXPECT_EQ(world.condition("Stable"), "True AsWanted");
