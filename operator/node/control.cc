@@ -55,8 +55,9 @@ Control::Control(io::Executor& executor, std::shared_ptr<io::RpcClient> client)
       configs_(executor, kLinger, kGatherMost, [this](auto all) { send_configs(std::move(all)); }),
       partitions_(executor, kLinger, kGatherMost,
                   [this](auto all) { send_partitions(std::move(all)); }),
-      deletes_(executor, kLinger, kGatherMost, [this](auto all) { send_deletes(std::move(all)); }) {
-}
+      deletes_(executor, kLinger, kGatherMost, [this](auto all) { send_deletes(std::move(all)); }),
+      listings_(executor, kLinger, kGatherMost,
+                [this](auto all) { send_listing(std::move(all)); }) {}
 
 io::Task<std::expected<ControlSeen, std::string>> Control::observe() {
   ControlSeen out;
@@ -77,9 +78,9 @@ io::Task<std::expected<ControlSeen, std::string>> Control::observe() {
   for (const auto& each : cluster->brokers()) out.brokers.push_back(seen(each));
   for (const auto& each : cluster->configs()) out.cluster_configs[each.key()] = each.value();
   for (const auto& each : cluster->features()) {
-    if (each.name() == base::kLevelFeature) out.level = each.level();
+    if (each.name() == base::kLevelFeature) out.feature_version = each.level();
   }
-  if (cluster->has_level_known()) out.level_known = cluster->level_known();
+  if (cluster->has_level_known()) out.supported_feature_version = cluster->level_known();
   brokers_ = out.brokers;
   brokers_at_ = executor_.now();
   out.leader_id = quorum->leader_id();
@@ -181,7 +182,8 @@ void Control::send_describes(Waiting<std::string, Described> waiting) {
         for (auto& each : waiting) {
           const auto at = said.find(each.item);
           each.answer(at != said.end() ? at->second
-                                       : Described(std::unexpected("the controller left it out")));
+                                       : Described(std::unexpected(
+                                             "the controller's response does not include it")));
         }
       });
 }

@@ -7,9 +7,12 @@
 #include <deque>
 #include <expected>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
+#include <variant>
 #include <vector>
 
 #include "common/base/timer_wheel.h"
@@ -18,6 +21,7 @@
 #include "common/io/task.h"
 #include "operator/plan/action.h"
 #include "operator/plan/observed.h"
+#include "operator/plan/users/user_marker.h"
 
 namespace kube {
 
@@ -68,7 +72,15 @@ class Control {
   io::Task<void> answer(ClusterQuestions questions, ControlSeen& seen);
   // Nothing: there is no such topic.
   io::Task<std::expected<std::optional<TopicSeen>, std::string>> topic(std::string name);
+  // The topics with that prefix, including those that reserve() announced.
+  using PartitionCounts = std::map<std::string, std::int32_t>;
+  io::Task<std::expected<PartitionCounts, std::string>> partition_counts(std::string prefix);
+  // A plan is about to create or grow the topic. Plans that run beside it must count that.
+  void reserve(const std::string& topic, std::int32_t partitions);
+  // Its markers may be some seconds old, apart from the changes made through this Control.
   io::Task<std::expected<UserSeen, std::string>> user(std::string name);
+  // All of them, as they are at this moment.
+  io::Task<std::expected<std::vector<UserMarker>, std::string>> user_markers();
   // Cheap enough for every few seconds. `then` comes only if a replica is out of sync.
   void if_out_of_sync(std::function<void()> then);
   // Not older than a second or so: asked for every Topic.
@@ -91,7 +103,7 @@ class Control {
   io::Task<ControlResult> carry_out(AddVoter order);
   io::Task<ControlResult> carry_out(RemoveVoter order);
   io::Task<ControlResult> carry_out(EvenOut order);
-  io::Task<ControlResult> carry_out(FinalizeLevel order);
+  io::Task<ControlResult> carry_out(FinalizeFeatureVersion order);
   io::Task<ControlResult> carry_out(AlterClusterConfigs order);
   io::Task<ControlResult> carry_out(AlterTopicConfigs order);
   io::Task<ControlResult> carry_out(CreateTopic order);
@@ -99,6 +111,8 @@ class Control {
   io::Task<ControlResult> carry_out(Reassign order);
   io::Task<ControlResult> carry_out(DeleteTopic order);
   io::Task<ControlResult> carry_out(AlterUser order);
+
+  io::Task<std::expected<UserSeen, std::string>> describe_user(std::string name);
 
   using Described = std::expected<std::optional<TopicSeen>, std::string>;
   template <class Item, class Result>
@@ -108,6 +122,7 @@ class Control {
   void send_configs(Waiting<AlterTopicConfigs, ControlResult> waiting);
   void send_partitions(Waiting<CreatePartitions, ControlResult> waiting);
   void send_deletes(Waiting<DeleteTopic, ControlResult> waiting);
+  void send_listing(Waiting<std::monostate, ControlResult> waiting);
 
   io::Executor& executor_;
   const std::shared_ptr<io::RpcClient> client_;
@@ -118,6 +133,16 @@ class Control {
   Gather<AlterTopicConfigs, ControlResult> configs_;
   Gather<CreatePartitions, ControlResult> partitions_;
   Gather<DeleteTopic, ControlResult> deletes_;
+  Gather<std::monostate, ControlResult> listings_;
+  PartitionCounts counts_;
+  std::optional<base::Instant> counts_at_;
+  struct Reserved {
+    std::int32_t partitions = 0;
+    base::Instant until;
+  };
+  std::map<std::string, Reserved> reserved_;            // by topic
+  std::map<std::string, std::set<auth::Acl>> markers_;  // by user
+  std::optional<base::Instant> markers_at_;
 };
 
 }  // namespace kube

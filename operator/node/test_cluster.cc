@@ -131,7 +131,11 @@ struct TestAdmin {
     }
   }
   void operator()(const proto::DescribeTopicsRequest& in, proto::DescribeTopicsReply& out) {
-    for (const std::string& name : in.names()) {
+    std::vector<std::string> names(in.names().begin(), in.names().end());
+    for (const auto& [name, topic] : self.topics) {
+      if (in.all()) names.push_back(name);
+    }
+    for (const std::string& name : names) {
       auto* told = out.add_topics();
       told->set_name(name);
       const auto at = self.topics.find(name);

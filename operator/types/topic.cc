@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "common/config/def.h"
-#include "common/config/units.h"
+#include "common/config/load/units.h"
 
 namespace kube {
 

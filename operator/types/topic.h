@@ -14,7 +14,7 @@
 namespace kube {
 
 struct TopicSpec {
-  std::string cluster;                     // the Cluster's name, in the same namespace
+  std::string cluster;                     // the Cluster's name
   std::string name;                        // of the topic: spec.topicName, else the resource's
   std::optional<std::int32_t> partitions;  // nothing: the brokers' default, then as it is
   std::optional<std::int32_t> replication_factor;  // the same

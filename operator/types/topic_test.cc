@@ -33,12 +33,12 @@ TEST(TopicSpec, NamesTheFieldThatIsWrong) {
     return made ? "" : describe(made.error());
   };
   EXPECT_EQ(said(""), "");
-  EXPECT_EQ(describe(spec_of("{}").error()), "spec.clusterRef: must be given");
-  EXPECT_EQ(describe(spec_of(R"({"clusterRef":{}})").error()),
-            "spec.clusterRef.name: must be given");
+  EXPECT_EQ(describe(spec_of("{}").error()), "spec.clusterRef: is required");
+  EXPECT_EQ(describe(spec_of(R"({"clusterRef":{}})").error()), "spec.clusterRef.name: is required");
   EXPECT_EQ(said(R"(,"partitions":0)"), "spec.partitions: must be at least 1, not 0");
   EXPECT_EQ(said(R"(,"replicationFactor":0)"), "spec.replicationFactor: must be at least 1, not 0");
-  EXPECT_THAT(said(R"(,"topicName":"a b")"), testing::StartsWith("spec.topicName: must look like"));
+  EXPECT_THAT(said(R"(,"topicName":"a b")"),
+              testing::StartsWith("spec.topicName: must match the pattern"));
   EXPECT_THAT(said(R"(,"deletionPolicy":"delete")"),
               testing::StartsWith("spec.deletionPolicy: must be one of Retain, Delete"));
   EXPECT_THAT(said(R"(,"config":{"retention.ms":"soon"})"),

@@ -1,14 +1,15 @@
-#include "operator/plan/topic.h"
+#include "operator/plan/topics/topic.h"
 
 #include <algorithm>
 #include <set>
 #include <tuple>
 #include <utility>
 
-#include "operator/plan/nodes.h"
-#include "operator/plan/replicas.h"
+#include "operator/plan/cluster/nodes.h"
+#include "operator/plan/readiness.h"
 #include "operator/plan/status.h"
-#include "operator/plan/verdict.h"
+#include "operator/plan/topics/replicas.h"
+#include "operator/plan/topics/topic_limits.h"
 #include "operator/types/conditions.h"
 #include "operator/types/topic.h"
 
@@ -27,37 +28,59 @@ std::string known_id(const TopicHave& have) {
 class TopicPlan {
  public:
   TopicPlan(const TopicHave& have, TopicSpec spec, base::WallMs now)
-      : have_(have), spec_(std::move(spec)), now_(now) {}
+      : have_(have),
+        spec_(std::move(spec)),
+        now_(now),
+        grant_(TopicGrant::read(have.grant)),
+        not_granted_(check_topic_name(have.resource, have.grant)),
+        beyond_grant_(check_topic_spec(spec_, grant_)) {}
 
   Plan make() {
     if (is_ending(&have_.resource)) {
       end();
       return std::move(plan_);
     }
-    const bool wanted = spec_.deletion_policy == DeletionPolicy::kDelete;
-    const bool stands = older_rival(have_) == nullptr;
-    if (has_finalizer(have_.resource, kTopicFinalizer) != (wanted && stands)) {
-      plan_.actions.push_back(with_finalizer(have_.resource, kTopicFinalizer, wanted && stands));
-    }
-    const Verdict verdict = judge();
-    if (verdict.reason != reason::kReady) plan_.look_again = verdict.degraded ? kLater : kSoon;
+    if (has_finalizer(have_.resource, kTopicFinalizer) != deletes_topic())
+      plan_.actions.push_back(with_finalizer(have_.resource, kTopicFinalizer, deletes_topic()));
+    const Readiness readiness = judge();
+    // Only a change of the Topic or of the Cluster ends these, and both are watched.
+    const bool is_refused = readiness.reason == reason::kNotAllowed ||
+                            (beyond_grant_ && readiness.reason == reason::kLimitExceeded);
+    if (readiness.reason != reason::kReady && !is_refused)
+      plan_.look_again = readiness.degraded ? kLater : kSoon;
     // A topic that is made anew needs no word before: it is there in a moment.
-    const bool only_creating = verdict.reason == reason::kCreating && have_.failures.empty();
-    if (!only_creating && !keeps_quiet(verdict)) report(verdict);
+    const bool only_creating = readiness.reason == reason::kCreating && have_.failures.empty();
+    if (!only_creating && !keeps_quiet(readiness)) report(readiness);
     return std::move(plan_);
   }
 
  private:
+  // Whether the topic is its own to change.
+  bool manages_topic() const {
+    return !not_granted_ && older_rival(have_) == nullptr && !refused_adoption();
+  }
+  // A Topic that is beyond a limit from the start adopts nothing, so deleting it deletes nothing.
+  std::optional<Readiness> refused_adoption() const {
+    if (!known_id(have_).empty()) return std::nullopt;
+    if (beyond_grant_ || !have_.topic || !needs_granted_topics(have_)) return beyond_grant_;
+    return check_topic_growth(have_, spec_, grant_);
+  }
+  bool deletes_topic() const {
+    return spec_.deletion_policy == DeletionPolicy::kDelete && grant_.allows_deletion &&
+           manages_topic();
+  }
+
   // The finalizer holds the resource until the topic is deleted; it never waits for a cluster that
   // is gone, nor deletes a topic that is not its own.
   void end() {
     if (!has_finalizer(have_.resource, kTopicFinalizer)) return;
     const bool gone =
         have_.cluster == ClusterPresence::kAbsent || have_.cluster == ClusterPresence::kDeleting;
-    const bool keep = spec_.deletion_policy != DeletionPolicy::kDelete || older_rival(have_);
+    const bool keep = !deletes_topic();
     if (!gone && !keep && have_.cluster == ClusterPresence::kUnreachable) {
-      report({false, false, reason::kClusterUnreachable,
-              "The topic is to be deleted, but no controller answers: " + have_.control_error});
+      report(
+          {false, false, reason::kClusterUnreachable,
+           "The topic cannot be deleted until a controller is reachable: " + have_.control_error});
       plan_.look_again = kLater;
       return;
     }
@@ -69,23 +92,30 @@ class TopicPlan {
     plan_.actions.push_back(with_finalizer(have_.resource, kTopicFinalizer, false));
   }
 
-  Verdict judge() {
+  Readiness judge() {
     if (have_.cluster == ClusterPresence::kAbsent || have_.cluster == ClusterPresence::kDeleting) {
-      return {false, true, reason::kClusterNotFound, "There is no Cluster " + spec_.cluster + "."};
+      return cluster_not_found(have_.resource, home_of_topic(have_.resource).first, spec_.cluster,
+                               now_);
     }
+    if (not_granted_) return *not_granted_;
     if (const Rival* rival = older_rival(have_)) {
-      return {false, true, reason::kConflict,
-              "Topic " + rival->name + " is older and stands for " + spec_.name + "."};
+      return {
+          false, true, reason::kConflict,
+          "Topic " + rival->name + " is older and already manages the topic " + spec_.name + "."};
     }
+    if (beyond_grant_) return *beyond_grant_;
     if (have_.cluster == ClusterPresence::kUnreachable) {
-      return {false, false, reason::kClusterUnreachable,
-              "No controller of Cluster " + spec_.cluster + " answers: " + have_.control_error};
+      return {
+          false, false, reason::kClusterUnreachable,
+          "No controller of Cluster " + spec_.cluster + " is reachable: " + have_.control_error};
     }
     if (!have_.topic) return judge_absent();
+    if (auto refusal = refused_adoption()) return *refusal;
     if (!known_id(have_).empty() && known_id(have_) != have_.topic->id) {
       return {false, true, reason::kTopicIdentityChanged,
-              "Topic " + spec_.name + " was deleted and made anew by somebody else: it is " +
-                  have_.topic->id + ", not " + known_id(have_) + ". Nothing is changed in it."};
+              "Topic " + spec_.name +
+                  " was deleted and recreated outside the operator: its ID is " + have_.topic->id +
+                  ", not " + known_id(have_) + ". The operator does not change it."};
     }
     return judge_present(*have_.topic);
   }
@@ -98,59 +128,63 @@ class TopicPlan {
     return spec_.replication_factor &&
            static_cast<std::size_t>(*spec_.replication_factor) > brokers_there();
   }
-  Verdict of_too_few() const {
-    return {false, true, reason::kTooFewBrokers,
-            "spec.replicationFactor is " + std::to_string(*spec_.replication_factor) + ", but " +
-                std::to_string(brokers_there()) + " brokers are there."};
+  // Brokers that the Cluster's spec asks for are starting or restarting.
+  Readiness of_too_few() const {
+    return {false, have_.brokers_wanted < *spec_.replication_factor, reason::kTooFewBrokers,
+            "spec.replicationFactor is " + std::to_string(*spec_.replication_factor) +
+                ", but only " + std::to_string(brokers_there()) + " brokers are available."};
   }
 
-  Verdict judge_absent() {
+  Readiness judge_absent() {
     if (!known_id(have_).empty()) {
       return {false, true, reason::kTopicVanished,
               "Topic " + spec_.name + " (" + known_id(have_) +
-                  ") was deleted by somebody else. It is not made anew by itself."};
+                  ") was deleted outside the operator, which does not recreate it automatically."};
     }
+    if (auto refusal = check_topic_growth(have_, spec_, grant_)) return *refusal;
     if (too_few_brokers()) return of_too_few();
     plan_.actions.push_back(CreateTopic{spec_.name, spec_.partitions.value_or(-1),
                                         spec_.replication_factor.value_or(-1), spec_.config});
     return {false, false, reason::kCreating, "Topic " + spec_.name + " is being created."};
   }
 
-  Verdict judge_present(const TopicSeen& topic) {
-    Verdict out{true, false, reason::kReady, "As wanted."};
+  Readiness judge_present(const TopicSeen& topic) {
+    Readiness out{true, false, reason::kReady, "The topic matches its spec."};
     change_configs(topic, out);
     change_factor(topic, out);
     const auto there = static_cast<std::int32_t>(topic.partitions.size());
     if (!spec_.partitions || *spec_.partitions == there) return out;
     if (*spec_.partitions > there) {
+      if (auto refusal = check_topic_growth(have_, spec_, grant_)) return *refusal;
       plan_.actions.push_back(CreatePartitions{spec_.name, *spec_.partitions});
-      return {false, false, reason::kChanging, "Partitions are added."};
+      return {false, false, reason::kChanging, "Partitions are being added."};
     }
     return {false, true, reason::kPartitionDecrease,
             "spec.partitions is " + std::to_string(*spec_.partitions) + ", but topic " +
                 spec_.name + " has " + std::to_string(there) +
-                ", and records would be lost with fewer."};
+                " partitions. Partitions cannot be removed, because records would be lost."};
   }
 
-  void change_configs(const TopicSeen& topic, Verdict& out) {
+  void change_configs(const TopicSeen& topic, Readiness& out) {
     ConfigChanges changes;
     for (const auto& [key, value] : spec_.config) {
       const auto at = topic.configs.find(key);
       if (at == topic.configs.end() || at->second != value) changes[key] = value;
     }
     for (const std::string& key : keys_set()) {
-      if (!spec_.config.contains(key) && topic.configs.contains(key)) changes[key] = std::nullopt;
+      if (!spec_.config.contains(key) && topic.configs.contains(key) && grant_.allows_config(key))
+        changes[key] = std::nullopt;
     }
     if (changes.empty()) return;
     plan_.actions.push_back(AlterTopicConfigs{spec_.name, std::move(changes)});
-    out = {false, false, reason::kChanging, "Configs are changed."};
+    out = {false, false, reason::kChanging, "Topic configs are being updated."};
   }
 
-  void change_factor(const TopicSeen& topic, Verdict& out) {
+  void change_factor(const TopicSeen& topic, Readiness& out) {
     const bool moves = std::ranges::any_of(topic.partitions, [](const PartitionSeen& each) {
       return !each.adding.empty() || !each.removing.empty();
     });
-    const Verdict moving{false, false, reason::kReassigning, "Replicas are being moved."};
+    const Readiness moving{false, false, reason::kReassigning, "Replicas are being moved."};
     if (!spec_.replication_factor) return;
     const auto factor = static_cast<std::size_t>(*spec_.replication_factor);
     const bool differs = std::ranges::any_of(topic.partitions, [&](const PartitionSeen& each) {
@@ -178,17 +212,14 @@ class TopicPlan {
     return out;
   }
 
-  // That a cluster does not answer for a moment is no news for each of a thousand topics.
-  bool keeps_quiet(const Verdict& verdict) const {
-    return verdict.reason == reason::kClusterUnreachable && !known_id(have_).empty() &&
-           number_at(have_.resource, {"status", "observedGeneration"}) ==
-               number_at(have_.resource, {"metadata", "generation"});
+  bool keeps_quiet(const Readiness& readiness) const {
+    return !known_id(have_).empty() && keeps_status(have_.resource, readiness);
   }
 
-  Json status_with(const Verdict& verdict) const {
-    Json out = status_of(have_.resource, verdict, have_.failures, now_);
+  Json status_with(const Readiness& readiness) const {
+    Json out = status_of(have_.resource, readiness, have_.failures, now_);
     out["topicName"] = spec_.name;
-    if (!have_.topic || older_rival(have_)) return out;
+    if (!have_.topic || !manages_topic()) return out;
     if (known_id(have_).empty()) out["topicId"] = have_.topic->id;
     if (known_id(have_).empty() || known_id(have_) == have_.topic->id) add_facts(out);
     return out;
@@ -202,6 +233,7 @@ class TopicPlan {
       factor = std::min(factor, each.replicas.size() - each.adding.size());
     }
     out["replicationFactor"] = factor;
+    if (beyond_grant_) return;  // no config is set, so none may be reset later
     // Written before they are set, and struck out once they are reset.
     std::set<std::string> keys;
     for (const auto& [key, value] : spec_.config) keys.insert(key);
@@ -211,13 +243,16 @@ class TopicPlan {
     out["configKeys"] = keys;
   }
 
-  void report(const Verdict& verdict) {
-    add_report(have_.resource, verdict, status_with(verdict), plan_);
+  void report(const Readiness& readiness) {
+    add_report(have_.resource, readiness, status_with(readiness), plan_);
   }
 
   const TopicHave& have_;
   const TopicSpec spec_;
   const base::WallMs now_;
+  const TopicGrant grant_;  // without limits in the Cluster's own namespace
+  const std::optional<Readiness> not_granted_;
+  const std::optional<Readiness> beyond_grant_;
   Plan plan_;
 };
 
@@ -259,6 +294,16 @@ std::string topic_name(const Json& topic) {
 
 std::string cluster_of_topic(const Json& topic) {
   return text_at(topic, {"spec", "clusterRef", "name"});
+}
+
+std::pair<std::string, std::string> home_of_topic(const Json& topic) {
+  return {text_at(topic, {"spec", "clusterRef", "namespace"},
+                  text_at(topic, {"metadata", "namespace"})),
+          cluster_of_topic(topic)};
+}
+
+bool is_guest_topic(const Json& topic) {
+  return home_of_topic(topic).first != text_at(topic, {"metadata", "namespace"});
 }
 
 }  // namespace kube

@@ -1,8 +1,9 @@
 // Plans for a Topic: from what is wanted (its spec) and what there is to the next steps. Pure and
-// without memory. Rules: docs/operator.md.
+// without memory. Rules: docs/internals/operator.md.
 #pragma once
 
 #include <string>
+#include <utility>
 
 #include "common/base/time.h"
 #include "operator/plan/action.h"
@@ -20,5 +21,9 @@ Plan plan_topic(const TopicHave& have, base::WallMs now);
 // The name of the topic in the cluster: spec.topicName, or the resource's own. And of the Cluster.
 std::string topic_name(const Json& topic);
 std::string cluster_of_topic(const Json& topic);
+// The namespace and the name of its Cluster.
+std::pair<std::string, std::string> home_of_topic(const Json& topic);
+// Whether its Cluster is in another namespace.
+bool is_guest_topic(const Json& topic);
 
 }  // namespace kube

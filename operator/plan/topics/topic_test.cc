@@ -1,9 +1,12 @@
-#include "operator/plan/topic.h"
+#include "operator/plan/topics/topic.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "operator/plan/replicas.h"
+#include <tuple>
+
+#include "operator/plan/status.h"
+#include "operator/plan/topics/replicas.h"
 
 namespace kube {
 namespace {
@@ -222,6 +225,120 @@ TEST(PlanTopic, DeletesTheTopicOnlyWhenToldTo) {
     EXPECT_EQ(world.have.topic.has_value(), !wanted);
     EXPECT_TRUE(list_at(world.have.resource, {"metadata", "finalizers"}).empty());
   }
+}
+
+// Goal: waiting for a Cluster or for its brokers is progress, but not for ever and not for brokers
+// that will never come.
+TEST(PlanTopic, IsDegradedOnlyIfWaitingCannotHelp) {
+  TopicWorld world({{"replicationFactor", 5}});
+  const auto degraded = [&] {
+    world.run();
+    return text_at(condition_of(world.have.resource, "Degraded"), {"status"}) == "True";
+  };
+  world.have.brokers_wanted = 5;
+  EXPECT_FALSE(degraded());
+  world.have.brokers_wanted = 4;
+  EXPECT_TRUE(degraded());
+  world.have.cluster = ClusterPresence::kAbsent;
+  world.have.resource["metadata"]["creationTimestamp"] = timestamp(1'800'000'000'000 - 119'000);
+  EXPECT_FALSE(degraded());
+  world.have.resource["metadata"]["creationTimestamp"] = timestamp(1'800'000'000'000 - 120'000);
+  EXPECT_TRUE(degraded());
+  world.have.resource["status"]["topicId"] = "known";
+  world.have.cluster = ClusterPresence::kUnreachable;
+  EXPECT_FALSE(degraded());
+}
+
+TopicWorld guest_world(const char* spec, const char* grant) {
+  Json given = Json::parse(spec);
+  given["clusterRef"]["namespace"] = "kafka";
+  TopicWorld world(std::move(given));
+  world.have.grant = Json::parse(grant);
+  return world;
+}
+
+// Goal: each limit refuses what is just beyond it and accepts what is just within.
+TEST(PlanTopic, KeepsAnotherNamespaceWithinItsLimits) {
+  const std::tuple<const char*, const char*, const char*> cases[] = {
+      {R"({"prefix": "a."})", R"({"topicName": "a.b"})", R"({"topicName": "ab"})"},
+      {R"({"prefix": ""})", R"({"topicName": "_a"})", R"({"topicName": "__consumer_offsets"})"},
+      {R"({"maxPartitions": 3})", R"({"partitions": 3})", R"({"partitions": 4})"},
+      {R"({"maxPartitions": 3})", R"({"partitions": 1})", "{}"},
+      {R"({"minReplicationFactor": 2})", R"({"replicationFactor": 2})",
+       R"({"replicationFactor": 1})"},
+      {R"({"maxReplicationFactor": 2})", R"({"replicationFactor": 2})",
+       R"({"replicationFactor": 3})"},
+      {R"({"maxRetention": "1s"})", R"({"config": {"retention.ms": 1000}})",
+       R"({"config": {"retention.ms": 1001}})"},
+      {R"({"maxRetention": "1d"})", R"({"config": {"retention.ms": "1d"}})",
+       R"({"config": {"retention.ms": -1}})"},
+      {R"({"maxRetentionBytes": 9})", R"({"config": {"retention.bytes": 9}})", "{}"},
+      {R"({"allowedConfigs": ["segment.ms"]})", R"({"config": {"segment.ms": 60000}})",
+       R"({"config": {"retention.ms": 1}})"},
+      {R"({"allowDeletion": false})", "{}", R"({"deletionPolicy": "Delete"})"}};
+  for (const auto& [grant, within, beyond] : cases) {
+    TopicWorld good = guest_world(within, grant);
+    good.run();
+    EXPECT_EQ(good.ready(), "True Ready") << grant;
+    TopicWorld bad = guest_world(beyond, grant);
+    bad.run();
+    EXPECT_EQ(bad.ready(),
+              Json::parse(grant).contains("prefix") ? "False NotAllowed" : "False LimitExceeded")
+        << grant;
+    EXPECT_FALSE(bad.have.topic) << grant;
+  }
+}
+
+// Goal: a grant that is narrowed changes and deletes nothing, and a refused config does not become
+// the Topic's to reset.
+TEST(PlanTopic, LeavesTheTopicAloneBeyondItsGrant) {
+  for (const char* narrower : {"null", R"({"prefix": "x"})", R"({"allowDeletion": false})"}) {
+    TopicWorld world = guest_world(R"({"deletionPolicy": "Delete"})", "{}");
+    world.run();
+    world.have.topic->configs["retention.ms"] = "5";
+    world.have.grant = Json::parse(narrower);
+    world.spec()["config"]["retention.ms"] = 1;
+    TopicWorld deleted = world;
+    deleted.have.resource["metadata"]["deletionTimestamp"] = "2026-01-03T00:00:00Z";
+    deleted.run();
+    EXPECT_TRUE(deleted.have.topic) << narrower;
+    world.run();
+    world.spec().erase("config");
+    world.have.grant = Json::object();
+    world.run();
+    EXPECT_EQ(world.have.topic->configs["retention.ms"], "5") << narrower;
+  }
+}
+
+// Goal: a Topic that is refused from the start neither adopts nor deletes the topic of its name.
+TEST(PlanTopic, AdoptsNothingBeyondALimit) {
+  for (const char* grant : {R"({"maxRetention": "1d"})", R"({"maxPartitions": 3})"}) {
+    TopicWorld world = guest_world(R"({"partitions": 4, "deletionPolicy": "Delete"})", grant);
+    world.have.topic = TopicSeen{.id = "theirs", .partitions = {{}}};
+    world.run();
+    EXPECT_EQ(world.ready(), "False LimitExceeded") << grant;
+    EXPECT_EQ(find(world.have.resource, {"status", "topicId"}), nullptr) << grant;
+    EXPECT_THAT(list_at(world.have.resource, {"metadata", "finalizers"}), IsEmpty()) << grant;
+    world.have.resource["metadata"]["finalizers"] = Json::array({kTopicFinalizer});
+    world.have.resource["metadata"]["deletionTimestamp"] = "2026-01-03T00:00:00Z";
+    world.run();
+    EXPECT_TRUE(world.have.topic) << grant;
+  }
+}
+
+// Goal: a full namespace blocks only growth.
+TEST(PlanTopic, AddsNoPartitionsBeyondTheTotal) {
+  TopicWorld world = guest_world(R"({"partitions": 2})", R"({"maxPartitions": 5, "maxTopics": 1})");
+  world.run();
+  world.have.granted_topics = {{"orders", 2}, {"other", 2}};
+  world.spec()["partitions"] = 4;
+  world.spec()["config"]["retention.ms"] = 1;
+  world.run();
+  EXPECT_EQ(world.ready(), "False LimitExceeded");
+  EXPECT_EQ(world.have.topic->configs["retention.ms"], "1");
+  world.spec()["partitions"] = 3;
+  world.run();
+  EXPECT_EQ(world.have.topic->partitions.size(), 3U);
 }
 
 // A namespace that goes, in any order: the finalizer never waits for a cluster that is gone.

@@ -1,0 +1,56 @@
+// This part of Control counts topics and partitions for the limits of namespaces.
+#include <algorithm>
+#include <utility>
+
+#include "operator/node/control_calls.h"
+#include "proto/methods.h"
+
+namespace kube {
+namespace {
+
+constexpr base::Duration kCountsTtl = std::chrono::seconds(2);
+// This exceeds the time that a plan's requests can take, plus kCountsTtl.
+constexpr base::Duration kReservationTtl = std::chrono::seconds(60);
+
+}  // namespace
+
+io::Task<std::expected<Control::PartitionCounts, std::string>> Control::partition_counts(
+    std::string prefix) {
+  if (!counts_at_ || executor_.now() - *counts_at_ >= kCountsTtl) {
+    const ControlResult listed = co_await io::Callback<ControlResult>(
+        [&](auto resume) { listings_.add({}, std::move(resume)); });
+    if (!listed) co_return std::unexpected(listed.error());
+  }
+  PartitionCounts out;
+  for (auto at = counts_.lower_bound(prefix); at != counts_.end() && at->first.starts_with(prefix);
+       ++at)
+    out.insert(*at);
+  std::erase_if(reserved_, [&](const auto& each) { return each.second.until <= executor_.now(); });
+  for (const auto& [topic, each] : reserved_) {
+    if (topic.starts_with(prefix)) out[topic] = std::max(out[topic], each.partitions);
+  }
+  co_return out;
+}
+
+void Control::reserve(const std::string& topic, std::int32_t partitions) {
+  reserved_[topic] = {.partitions = partitions, .until = executor_.now() + kReservationTtl};
+}
+
+// Every caller that waits keeps this Control alive.
+void Control::send_listing(Waiting<std::monostate, ControlResult> waiting) {
+  proto::DescribeTopicsRequest request;
+  request.set_all(true);
+  ask<proto::DescribeTopicsReply>(proto::methods::kDescribeTopics, request.SerializeAsString(),
+                                  [this, waiting = std::move(waiting)](auto reply) mutable {
+                                    if (!reply) return fail_all(waiting, reply.error());
+                                    counts_.clear();
+                                    for (const auto& each : reply->topics()) {
+                                      if (!each.internal())
+                                        counts_[each.name()] = each.partitions_size();
+                                    }
+                                    counts_at_ = executor_.now();
+                                    for (auto& each : waiting) each.answer(ControlResult());
+                                  });
+}
+
+}  // namespace kube

@@ -1,0 +1,121 @@
+// This file gathers the inputs of a Topic's plan.
+#include <algorithm>
+#include <charconv>
+#include <utility>
+#include <variant>
+
+#include "operator/node/proposal.h"
+#include "operator/plan/cluster/saved_state.h"
+#include "operator/plan/names.h"
+#include "operator/plan/topics/topic.h"
+#include "operator/plan/topics/topic_limits.h"
+
+namespace kube {
+namespace {
+
+// The controller's default replication factor is the smaller of this and the live brokers.
+constexpr std::int64_t kFactorDefault = 3;
+
+constexpr std::int64_t kBrokersDefault = 3;  // This is the default of spec.brokers.replicas.
+
+std::int64_t brokers_wanted_by(const Json& cluster) {
+  std::int64_t out = number_at(cluster, {"spec", "brokers", "replicas"}, kBrokersDefault);
+  for (const Json& each : list_at(cluster, {"spec", "brokerPools"}))
+    out += number_at(each, {"replicas"}, kBrokersDefault);
+  return out;
+}
+
+// The brokers' default gives a topic as many replicas as there are brokers at that moment, up to
+// three. A topic that is created while a cluster starts or a broker is down would keep too few.
+// With a configured default the request would fail instead.
+bool lacks_brokers(const Json& cluster, const TopicHave& have) {
+  if (find(have.resource, {"spec", "replicationFactor"})) return false;
+  const Json& config = object_at(cluster, {"spec", "config"});
+  std::int64_t factor = number_at(config, {"default.replication.factor"}, kFactorDefault);
+  const std::string text = text_at(config, {"default.replication.factor"});
+  std::from_chars(text.data(), text.data() + text.size(), factor);
+  const auto live = std::ranges::count_if(
+      have.brokers, [](const BrokerSeen& each) { return !each.fenced && !each.draining; });
+  return live < std::min(have.brokers_wanted, factor);
+}
+
+// A Topic without a grant for its topic causes no conflict. Otherwise any namespace could block any
+// name.
+void add_grant_and_rivals(const Caches& caches, const Json& cluster, TopicHave& have) {
+  std::vector<JsonPtr> all = caches.same_subject(Sort::kTopic, have.resource);
+  if (is_guest_topic(have.resource) || all.size() > 1) {
+    const Names names(cluster);
+    const JsonPtr saved = caches.config_maps.find(names.name_space(), names.saved_state());
+    const auto spec = spec_in_force(cluster, saved.get()).spec;
+    const auto grant_of = [&](const Json& topic) {
+      if (!spec || !is_guest_topic(topic)) return Json();
+      return grant_entry(spec->topic_namespaces, meta_namespace(topic));
+    };
+    have.grant = grant_of(have.resource);
+    std::erase_if(all, [&](const JsonPtr& each) {
+      return check_topic_name(*each, grant_of(*each)).has_value();
+    });
+  }
+  have.rivals = rivals_of(all, have.resource);
+}
+
+void reserve_growth(const Plan& plan, Control& control) {
+  for (const Action& action : plan.actions) {
+    if (const auto* create = std::get_if<CreateTopic>(&action))
+      control.reserve(create->topic, std::max(create->partitions, 1));
+    if (const auto* grow = std::get_if<CreatePartitions>(&action))
+      control.reserve(grow->topic, grow->count);
+  }
+}
+
+io::Task<ControlResult> observe_topic(std::shared_ptr<Control> control, JsonPtr cluster,
+                                      TopicHave* have) {
+  if (!control) co_return std::unexpected("no controller Pod is running");
+  auto brokers = co_await control->brokers();
+  if (!brokers) co_return std::unexpected(brokers.error());
+  have->brokers = std::move(*brokers);
+  auto topic = co_await control->topic(topic_name(have->resource));
+  if (!topic) co_return std::unexpected(topic.error());
+  have->topic = std::move(*topic);
+  if (!have->topic && lacks_brokers(*cluster, *have))
+    co_return std::unexpected("waiting for enough live brokers to place the replicas");
+  if (needs_granted_topics(*have)) {
+    const std::string prefix = TopicGrant::read(have->grant).prefix;
+    auto counts = co_await control->partition_counts(prefix);
+    if (!counts) co_return std::unexpected(counts.error());
+    have->granted_topics = std::move(*counts);
+  }
+  co_return ControlResult();
+}
+
+}  // namespace
+
+io::Task<Proposal> propose_topic(const Sources* sources, JsonPtr resource,
+                                 std::vector<Failure> failures) {
+  const auto [ns, name] = home_of_topic(*resource);
+  Proposal out;
+  TopicHave have;
+  have.resource = *resource;
+  have.failures = std::move(failures);
+  const JsonPtr cluster = sources->caches.clusters.find(ns, name);
+  if (cluster && is_being_deleted(*cluster)) {
+    have.cluster = ClusterPresence::kDeleting;
+  } else if (cluster) {
+    have.cluster = ClusterPresence::kUnreachable;
+    have.brokers_wanted = brokers_wanted_by(*cluster);
+    add_grant_and_rivals(sources->caches, *cluster, have);
+    if (!check_topic_name(*resource, have.grant)) {
+      out.control = sources->observer.control(ns, name);
+      const ControlResult asked = co_await observe_topic(out.control, cluster, &have);
+      have.cluster = asked ? ClusterPresence::kReachable : ClusterPresence::kUnreachable;
+      if (!asked) have.control_error = asked.error();
+    }
+  }
+  // Nothing is awaited from counting the topics to the reservation, so no two plans use the same
+  // part of a limit.
+  out.plan = plan_topic(have, sources->clock.wall_ms());
+  if (out.control && needs_granted_topics(have)) reserve_growth(out.plan, *out.control);
+  co_return out;
+}
+
+}  // namespace kube

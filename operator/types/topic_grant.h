@@ -1,0 +1,45 @@
+// spec.topicNamespaces says what a Cluster allows the Topics of other namespaces. This code is
+// pure.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "operator/types/schema.h"
+
+namespace kube {
+
+// A limit without a value does not apply.
+struct TopicGrant {
+  std::string prefix;
+  std::optional<std::int64_t> topics_max;
+  std::optional<std::int64_t> partitions_max;  // It limits all topics together.
+  std::optional<std::int64_t> replication_factor_min;
+  std::optional<std::int64_t> replication_factor_max;
+  std::optional<std::int64_t> retention_ms_max;
+  std::optional<std::int64_t> retention_bytes_max;
+  std::optional<std::set<std::string>> allowed_configs;
+  bool allows_deletion = true;
+
+  // `entry` is a result of grant_entry().
+  static TopicGrant read(const Json& entry);
+  // No grant covers an internal topic.
+  bool covers(const std::string& topic) const {
+    return topic.starts_with(prefix) && !topic.starts_with("__");
+  }
+  bool allows_config(const std::string& key) const {
+    return !allowed_configs || allowed_configs->contains(key);
+  }
+};
+
+Json topic_namespaces_schema();
+
+// Returns the entry of spec.topicNamespaces that names `name_space`, or else the entry *, with
+// {namespace} replaced in its prefix. It is null if there is neither.
+Json grant_entry(const Json& entries, const std::string& name_space);
+// Returns a granted prefix with {namespace} replaced.
+std::string prefix_in(std::string prefix, const std::string& name_space);
+
+}  // namespace kube
