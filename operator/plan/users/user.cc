@@ -1,210 +1,224 @@
-#include "operator/plan/user.h"
+#include "operator/plan/users/user.h"
 
 #include <algorithm>
 
-#include "operator/plan/authority.h"
+#include "common/auth/shared_password.h"
+#include "operator/plan/cluster/nodes.h"
+#include "operator/plan/cluster/saved_state.h"
 #include "operator/plan/labels.h"
-#include "operator/plan/nodes.h"
-#include "operator/plan/record.h"
-#include "operator/plan/user_secret.h"
-#include "operator/plan/verdict.h"
+#include "operator/plan/readiness.h"
+#include "operator/plan/security/cluster_ca.h"
+#include "operator/plan/users/user_marker.h"
+#include "operator/plan/users/user_secret.h"
+#include "operator/types/topic_grant.h"
 #include "operator/types/user.h"
 
 namespace kube {
 namespace {
 
-// Secrets are not watched: one of somebody else's is looked at so often.
-constexpr std::chrono::milliseconds kSecretsEvery{15'000};
-constexpr std::chrono::milliseconds kUntilControllers{2'000};
+// Secrets are not watched, so a Secret that a user provides is polled at this interval.
+constexpr std::chrono::milliseconds kSecretPollInterval{15'000};
+constexpr std::chrono::milliseconds kRetryInterval{2'000};
 constexpr std::size_t kPasswordBytesMax = 1024;
 
 class UserPlan {
  public:
-  UserPlan(const UserHave& have, const Notary& notary, base::WallMs now)
-      : have_(have), notary_(notary), now_(now), name_(user_name(have.resource)) {}
+  UserPlan(const UserHave& have, const CertificateIssuer& issuer, base::WallMs now)
+      : have_(have),
+        issuer_(issuer),
+        now_(now),
+        marker_(UserMarker::of(have.resource)),
+        name_(marker_.user) {}
 
   Plan make() {
-    const auto verdict = judge();
-    if (!verdict) return std::move(plan_);
-    if (!verdict->ready) look_within(verdict->degraded ? kSecretsEvery : kUntilControllers);
-    // That a cluster does not answer for a moment is no news for each of its users.
-    const bool is_told = number_at(have_.resource, {"status", "observedGeneration"}) ==
-                         number_at(have_.resource, {"metadata", "generation"});
-    if (verdict->reason == reason::kClusterUnreachable && is_told) return std::move(plan_);
-    Json status = status_of(have_.resource, *verdict, have_.failures, now_);
+    const auto readiness = reconcile();
+    if (!readiness) return std::move(plan_);
+    if (!readiness->ready)
+      requeue_within(readiness->degraded ? kSecretPollInterval : kRetryInterval);
+    if (keeps_status(have_.resource, *readiness)) return std::move(plan_);
+    Json status = status_of(have_.resource, *readiness, have_.failures, now_);
     status["username"] = name_;
-    status.merge_patch(told_);
-    add_report(have_.resource, *verdict, std::move(status), plan_);
+    status.merge_patch(status_fields_);
+    add_report(have_.resource, *readiness, std::move(status), plan_);
     return std::move(plan_);
   }
 
  private:
-  static Verdict stuck(std::string_view reason, std::string message) {
-    return {false, true, reason, std::move(message)};
+  Readiness unreachable() const {
+    return Readiness::pending(reason::kClusterUnreachable,
+                              "No controller of the Cluster is reachable: " + have_.control_error);
   }
-  Verdict unreachable() const {
-    return {false, false, reason::kClusterUnreachable,
-            "No controller of its Cluster answers: " + have_.control_error};
-  }
-  void look_within(std::chrono::milliseconds span) {
+  void requeue_within(std::chrono::milliseconds span) {
     plan_.look_again = std::min(span, plan_.look_again.value_or(span));
   }
-  bool is_in() const { return has_finalizer(have_.resource, kUserFinalizer); }
+  bool has_own_finalizer() const { return has_finalizer(have_.resource, kUserFinalizer); }
 
-  // Nothing: there is nothing to say before the next plan.
-  std::optional<Verdict> judge() {
-    if (is_ending(&have_.resource)) return is_in() ? withdraw() : std::nullopt;
+  // Returns nothing if there is nothing to report before the next plan.
+  std::optional<Readiness> reconcile() {
+    if (is_ending(&have_.resource)) return has_own_finalizer() ? remove_user() : std::nullopt;
     const auto [name_space, called] = cluster_of_user(have_.resource);
-    if (have_.cluster.is_null())
-      return stuck(reason::kClusterNotFound,
-                   "There is no Cluster " + called + " in " + name_space + ".");
-    const auto cluster = spec_in_force(have_.cluster, &have_.record).spec;
-    if (!cluster || !cluster->security.enabled || have_.record.is_null() ||
-        Record::read(have_.record).lock < Lock::kUses)
-      return stuck(reason::kOpen,
-                   "Cluster " + called +
-                       " takes no logins yet: see its spec.security and its condition Locked.");
-    const auto prefix = prefix_for(cluster->security);
+    if (have_.cluster.is_null()) return cluster_not_found(have_.resource, name_space, called, now_);
+    const auto cluster = spec_in_force(have_.cluster, &have_.saved).spec;
+    if (!cluster || !cluster->security.enabled)
+      return Readiness::failed(reason::kOpen, "Cluster " + called +
+                                                  " does not have security enabled. Check its "
+                                                  "spec.security and its Secured condition.");
+    if (have_.saved.is_null() || SavedState::read(have_.saved).phase < SecurityPhase::kUsesTls)
+      return Readiness::pending(reason::kStarting, "The User is waiting for Cluster " + called +
+                                                       " to start with security enabled.");
+    const auto prefix = user_prefix(cluster->security, name_space, marker_.name_space);
     if (!prefix)
-      return is_in() ? withdraw()
-                     : stuck(reason::kNotAllowed, "spec.security.userNamespaces of Cluster " +
-                                                      called + " does not name this namespace.");
+      return has_own_finalizer() ? remove_user()
+                                 : Readiness::failed(reason::kNotAllowed,
+                                                     "spec.security.userNamespaces of Cluster " +
+                                                         called + " does not list this namespace.");
     auto spec = user_spec(have_.resource);
     if (const Rival* rival = older_among(have_.rivals, have_.resource))
-      return stuck(reason::kConflict,
-                   "User " + rival->name + " is older and stands for " + name_ + ".");
-    if (spec && !is_in()) {
+      return Readiness::failed(
+          reason::kConflict,
+          "User " + rival->name + " is older and already manages the user " + name_ + ".");
+    if (spec && !has_own_finalizer()) {
       plan_.actions.emplace_back(with_finalizer(have_.resource, kUserFinalizer, true));
-      return have_.failures.empty() ? std::nullopt : std::optional(Verdict());
+      return have_.failures.empty() ? std::nullopt : std::optional(Readiness());
     }
     wanted_ = have_.user.value_or(UserSeen());
-    std::optional<Verdict> trouble =
-        spec ? follow(*cluster, *spec) : stuck(reason::kInvalidSpec, describe(spec.error()));
-    // Rights go also while something else is wrong.
-    if (auto beyond = keep_within(*prefix); beyond && !trouble) trouble = std::move(beyond);
-    if (!have_.user) return trouble.value_or(unreachable());
-    // Before the Secret: no application gets a password that the cluster does not take.
-    if (is_in() && wanted_ != *have_.user)
-      plan_.actions.insert(plan_.actions.begin(), AlterUser{name_, *have_.user, wanted_});
-    if (trouble) return trouble;
-    return plan_.actions.empty() ? Verdict{true, false, reason::kReady, "As wanted."}
-                                 : Verdict{false, false, reason::kChanging, "It is being changed."};
+    // A deleted User of the same name may have left its password.
+    if (!marker_.has_password && has_managed_password(wanted_)) wanted_.credentials.clear();
+    wanted_.markers = {marker_.acl()};
+    std::optional<Readiness> problem =
+        spec ? apply_spec(*cluster, *spec)
+             : Readiness::failed(reason::kInvalidSpec, describe(spec.error()));
+    // ACLs beyond the prefix are removed even while something else is wrong.
+    if (auto beyond = restrict_acls(*prefix); beyond && !problem) problem = std::move(beyond);
+    if (!have_.user) return problem.value_or(unreachable());
+    // The user is changed before the Secret, so that no application gets a password that the
+    // cluster rejects.
+    if (has_own_finalizer() && wanted_ != *have_.user)
+      plan_.actions.insert(plan_.actions.begin(),
+                           AlterUser{.user = name_, .from = *have_.user, .to = wanted_});
+    if (problem) return problem;
+    return plan_.actions.empty()
+               ? Readiness::complete("The user matches its spec." + remark_)
+               : Readiness::pending(reason::kChanging, "The user is being updated.");
   }
 
-  // It never waits for a cluster that is gone, and leaves the user to a rival that stands for it.
-  std::optional<Verdict> withdraw() {
+  // The removal never waits for a cluster that is gone, and it leaves the user to an older User
+  // that manages it.
+  std::optional<Readiness> remove_user() {
     if (!have_.cluster.is_null() && older_among(have_.rivals, have_.resource) == nullptr) {
       if (!have_.user) return unreachable();
-      if (*have_.user != UserSeen()) plan_.actions.emplace_back(AlterUser{name_, *have_.user, {}});
+      if (*have_.user != UserSeen() && was_allowed())
+        plan_.actions.emplace_back(removal_of(marker_, *have_.user));
     }
     plan_.actions.emplace_back(with_finalizer(have_.resource, kUserFinalizer, false));
     return std::nullopt;
   }
 
-  // Nothing: its namespace is not let in.
-  std::optional<std::string> prefix_for(const SecuritySpec& security) const {
-    const std::string name_space = text_at(have_.resource, {"metadata", "namespace"});
-    if (name_space == cluster_of_user(have_.resource).first) return "";
-    const auto& all = security.user_namespaces;
-    const auto found = all.find(all.contains(name_space) ? name_space : "*");
-    if (found == all.end()) return std::nullopt;
-    constexpr std::string_view kPlace = "{namespace}";
-    std::string prefix = found->second;
-    if (prefix.contains(kPlace)) prefix.replace(prefix.find(kPlace), kPlace.size(), name_space);
-    return prefix;
+  // Anyone can put the finalizer on a User, so in another namespace it proves nothing. An earlier
+  // release wrote no markers, but named the Secret in the status.
+  bool was_allowed() const {
+    return marker_.name_space == cluster_of_user(have_.resource).first ||
+           have_.user->markers.contains(marker_.acl()) ||
+           !text_at(have_.resource, {"status", "secret"}).empty();
   }
 
-  std::optional<Verdict> keep_within(const std::string& prefix) {
-    std::optional<Verdict> out;
+  std::optional<Readiness> restrict_acls(const std::string& prefix) {
+    std::optional<Readiness> out;
     std::erase_if(wanted_.acls, [&](const auth::Acl& each) {
       if (prefix.empty() || each.permission == auth::Permission::kDeny ||
           (each.resource != auth::Resource::kCluster && each.name.starts_with(prefix)))
         return false;
-      out = stuck(reason::kNotAllowed, "This namespace has rights only to names that begin with " +
-                                           prefix + ", so not: " + each.to_string());
+      out = Readiness::failed(
+          reason::kNotAllowed,
+          "Users in this namespace may have ACLs only for names that start with " + prefix +
+              ". This ACL was skipped: " + each.to_string());
       return true;
     });
     return out;
   }
 
-  // What is wrong, if something is.
-  std::optional<Verdict> follow(const ClusterSpec& cluster, const UserSpec& spec) {
+  // Sets the desired ACLs, quotas and credentials, and writes the Secret. Returns the problem, if
+  // there is one.
+  std::optional<Readiness> apply_spec(const ClusterSpec& cluster, const UserSpec& spec) {
     using enum UserSpec::Type;
     wanted_.acls = spec.acls;
     wanted_.quotas = spec.quotas;
     if (spec.type == kExternal) return std::nullopt;
-    const std::string way = spec.type == kScram ? "scram"
-                            : spec.type == kTls ? "tls"
-                                                : "serviceAccount";
-    const auto listener = std::ranges::find_if(cluster.listeners, [&](const ListenerSpec& each) {
-      return each.authentication == way &&
-             (spec.listener.empty() ? !each.fields.contains("clientAuthority")
-                                    : each.name == spec.listener);
-    });
-    if (listener == cluster.listeners.end())
-      return stuck(reason::kNoListener, "Its Cluster has no listener " + spec.listener +
-                                            (spec.listener.empty() ? "" : " ") +
-                                            "with authentication: " + way + ".");
-    const auto authority = Authority::read(data_of(have_.authority), notary_);
-    if (!authority)
-      return Verdict{false, false, reason::kClusterUnreachable,
-                     "Its Cluster has no authority yet. " + have_.authority.refusal};
-    SecretDraft secret(shell(spec), have_.resource, have_.secret);
-    if (!secret.trouble().empty())
-      return stuck(reason::kSecretRefused,
-                   secret.trouble() + " A User with spec.secretName makes another.");
+    const ListenerSpec* listener = listener_for(cluster, spec);
+    if (listener == nullptr)
+      return Readiness::failed(reason::kNoListener,
+                               "The Cluster has no listener " + spec.listener +
+                                   (spec.listener.empty() ? "" : " ") +
+                                   "with authentication: " + authentication_of(spec) + ".");
+    const auto ca = ClusterCa::read(data_of(have_.ca_secret), issuer_);
+    if (!ca)
+      return Readiness::pending(reason::kClusterUnreachable,
+                                "The Cluster has no CA yet. " + have_.ca_secret.refusal);
+    SecretDraft secret(secret_metadata(spec), have_.resource, have_.secret);
+    if (const auto why = secret.why_not_writable())
+      return Readiness::failed(
+          reason::kSecretRefused,
+          *why + " Set spec.secretName in a new User to use a different Secret.");
+    ListenerTrust trust = trust_of(*listener, ca->trust(), have_.listener_certificate);
+    // An application reads its Secret once, so it is not created without the CA.
+    if (trust.is_pending && have_.secret.object.is_null())
+      return Readiness::pending(reason::kStarting, trust.remark);
+    if (trust.is_pending) trust.pem = secret.stored("ca.crt");
+    if (!trust.remark.empty()) remark_ = " " + trust.remark;
+    secret.put_template(spec.secret_template);
     const std::string renew =
         text_at(have_.resource, {"metadata", "annotations", annotation::kRenew},
-                secret.noted(annotation::kRenew));
-    secret.note(annotation::kRenew, renew);
-    std::optional<Verdict> trouble;
+                secret.annotation_of(annotation::kRenew));
+    secret.annotate(annotation::kRenew, renew);
+    std::optional<Readiness> problem;
     if (spec.type == kScram) {
-      trouble = put_password(spec, renew != secret.noted(annotation::kRenew), secret);
-      if (secret.data["password"].empty()) return trouble;
+      problem = put_password(spec, renew != secret.annotation_of(annotation::kRenew), secret);
+      if (secret.data["password"].empty()) return problem;
     } else if (spec.type == kTls) {
-      told_["certificatesExpire"] = timestamp(authority->certify(
-          secret, "user", {name_.substr(3)}, {cluster.security, notary_, now_, "", renew}));
-      secret.put_store("user", notary_);
-      look_within(std::chrono::milliseconds(cluster.security.certificate_ms / 20));
+      status_fields_["certificatesExpire"] = timestamp(
+          ca->certify(secret, "user", {.common_name = name_.substr(std::string_view("CN=").size())},
+                      {.spec = cluster.security, .issuer = issuer_, .now = now_, .renew = renew}));
+      secret.put_store("user", issuer_);
+      requeue_within(std::chrono::milliseconds(cluster.security.certificate_ms / 20));
     }
-    const std::string trust = listener->fields.contains("certificate")
-                                  ? text_at(listener->fields, {"certificate", "authority"})
-                                  : authority->trust();
-    if (!trust.empty()) secret.put_trust(trust, notary_);
+    if (!trust.pem.empty()) secret.put_trust(trust.pem, issuer_);
     add_client_settings(have_.cluster, *listener, name_, secret.data);
     if (auto change = secret.change()) plan_.actions.emplace_back(std::move(*change));
-    told_["secret"] = spec.secret;
-    return trouble;
+    status_fields_["secret"] = spec.secret;
+    return problem;
   }
 
-  Json shell(const UserSpec& spec) const {
+  Json secret_metadata(const UserSpec& spec) const {
     const Names own(have_.resource);
     Json out = own.object("v1", "Secret", spec.secret);
     out["metadata"]["ownerReferences"][0]["kind"] = "User";
-    out["metadata"]["labels"][label::kCluster] = out["metadata"]["labels"][label::kInstance] =
-        Names(have_.cluster).cluster();
+    for (const char* key : {label::kCluster, label::kInstance})
+      out["metadata"]["labels"][key] = Names(have_.cluster).cluster();
     return out;
   }
 
-  // In trouble the Secret keeps the one that it has.
-  std::optional<Verdict> put_password(const UserSpec& spec, bool renews, SecretDraft& secret) {
-    const std::string before = secret.data["password"] = secret.before("password");
+  // If there is a problem, the Secret keeps its present password.
+  std::optional<Readiness> put_password(const UserSpec& spec, bool renews, SecretDraft& secret) {
+    const std::string before = secret.stored("password");
+    secret.data["password"] = before;
     if (!have_.user) {
-      secret.note(annotation::kRenew, secret.noted(annotation::kRenew));
+      secret.annotate(annotation::kRenew, secret.annotation_of(annotation::kRenew));
       return std::nullopt;
     }
-    std::string password = before.empty() || renews ? notary_.word() : before;
+    std::string password = before.empty() || renews ? issuer_.random_password() : before;
     if (!spec.password_secret.empty()) {
-      look_within(kSecretsEvery);
-      if (auto why = why_not_shared(spec.password_secret, have_.password); !why.empty())
-        return stuck(reason::kSecretRefused, std::move(why));
+      requeue_within(kSecretPollInterval);
+      if (auto why = why_not_shared(spec.password_secret, have_.password))
+        return Readiness::failed(reason::kSecretRefused, std::move(*why));
       password = data_of(have_.password)[spec.password_key];
       password.erase(password.find_last_not_of("\r\n") + 1);
-      // Clients do not agree on the bytes of other signs.
+      // Clients do not agree on how to encode other characters.
       if (password.empty() || password.size() > kPasswordBytesMax ||
           std::ranges::any_of(password, [](char c) { return c < ' ' || c > '~'; }))
-        return stuck(reason::kSecretRefused, "Secret " + spec.password_secret + " has no key " +
-                                                 spec.password_key + " with one line of ASCII.");
+        return Readiness::failed(
+            reason::kSecretRefused,
+            "Secret " + spec.password_secret + " has no key " + spec.password_key +
+                " that holds one line of at most 1024 printable ASCII characters.");
     }
     for (const auto each : {auth::Mechanism::kScramSha256, auth::Mechanism::kScramSha512})
       set_keys(each, before, password, now_ + spec.overlap_ms);
@@ -212,12 +226,13 @@ class UserPlan {
     return std::nullopt;
   }
 
-  // The former password is the Secret's, not the cluster's: an operator that died between the two
-  // writes has left one there that nobody has.
+  // The previous password is taken from the Secret, not from the cluster. An operator that was
+  // killed between the two writes has left a password in the cluster that nobody knows.
   void set_keys(auth::Mechanism mechanism, const std::string& before, const std::string& password,
                 base::WallMs until) {
     auth::Credential& keys = wanted_.credentials[mechanism];
-    if (keys.salt.empty()) keys = {.mechanism = mechanism, .salt = notary_.word()};
+    if (keys.salt.empty())
+      keys = {.mechanism = mechanism, .salt = auth::as_own_salt(issuer_.random_password())};
     if (!before.empty() && before != password) {
       keys.set_keys(keys.salted(before));
       keys.former = {keys.stored_key, keys.server_key, until};
@@ -225,23 +240,34 @@ class UserPlan {
     keys.set_keys(keys.salted(password));
     keys.former.until_ms = std::min(keys.former.until_ms, until);
     if (before.empty() || keys.former.until_ms <= now_) keys.former = {};
-    told_["formerPasswordExpires"] =
+    status_fields_["formerPasswordExpires"] =
         keys.former.until_ms == 0 ? Json() : Json(timestamp(keys.former.until_ms));
   }
 
   const UserHave& have_;
-  const Notary& notary_;
+  const CertificateIssuer& issuer_;
   const base::WallMs now_;
+  const UserMarker marker_;
   const std::string name_;
   UserSeen wanted_;
-  Json told_ = Json::object();  // for the status; null takes a field out
+  Json status_fields_ = Json::object();  // This patches the status, so null removes a field.
+  std::string remark_;                   // It is added to the message of a ready User.
   Plan plan_;
 };
 
 }  // namespace
 
-Plan plan_user(const UserHave& have, const Notary& notary, base::WallMs now) {
-  return UserPlan(have, notary, now).make();
+Plan plan_user(const UserHave& have, const CertificateIssuer& issuer, base::WallMs now) {
+  return UserPlan(have, issuer, now).make();
+}
+
+std::optional<std::string> user_prefix(const SecuritySpec& security, const std::string& home,
+                                       const std::string& name_space) {
+  if (name_space == home) return "";
+  const auto& all = security.user_namespaces;
+  const auto found = all.find(all.contains(name_space) ? name_space : "*");
+  if (found == all.end()) return std::nullopt;
+  return prefix_in(found->second, name_space);
 }
 
 }  // namespace kube

@@ -1,15 +1,24 @@
-// Plans for a User: its password, rights and quotas in the cluster, then its Secret. Pure and
-// without memory.
+// Plans a User: first its password, ACLs and quotas in the cluster, then its Secret. This code is
+// pure and keeps no state between plans.
 #pragma once
 
+#include <optional>
+#include <string>
+
 #include "operator/plan/action.h"
-#include "operator/plan/notary.h"
+#include "operator/plan/security/certificate_issuer.h"
+#include "operator/types/cluster.h"
 
 namespace kube {
 
-// On a User that has something in the cluster, so that this goes with it.
+// A User has this finalizer while it has anything in the cluster, so that this is removed with it.
 inline constexpr const char* kUserFinalizer = "moldau.dev/user";
 
-Plan plan_user(const UserHave& have, const Notary& notary, base::WallMs now);
+Plan plan_user(const UserHave& have, const CertificateIssuer& issuer, base::WallMs now);
+
+// Returns the prefix of the names that Users of `name_space` may be granted in a Cluster of the
+// namespace `home`. Returns nothing if the Cluster does not allow them.
+std::optional<std::string> user_prefix(const SecuritySpec& security, const std::string& home,
+                                       const std::string& name_space);
 
 }  // namespace kube

@@ -1,11 +1,18 @@
-#include "operator/plan/user_secret.h"
+#include "operator/plan/users/user_secret.h"
 
+#include <algorithm>
+#include <utility>
+
+#include "operator/plan/labels.h"
 #include "operator/plan/names.h"
 
 namespace kube {
 namespace {
 
-// For Java's properties, and within JAAS' quotes.
+// A User's Secret holds the CA certificate three times, and Kubernetes limits a Secret to 1 MiB.
+constexpr std::size_t kTrustBytesMax = 262'144;
+
+// Escapes text for Java's properties files, and for quoted strings in JAAS.
 std::string backslashed(const std::string& text, std::string_view signs) {
   std::string out;
   for (const char each : text) {
@@ -18,6 +25,47 @@ std::string backslashed(const std::string& text, std::string_view signs) {
 std::string jaas_value(const std::string& text) { return '"' + backslashed(text, "\\\"") + '"'; }
 
 }  // namespace
+
+std::string authentication_of(const UserSpec& spec) {
+  using enum UserSpec::Type;
+  if (spec.type == kScram) return "scram";
+  return spec.type == kTls ? "tls" : "serviceAccount";
+}
+
+const ListenerSpec* listener_for(const ClusterSpec& cluster, const UserSpec& spec) {
+  const auto found = std::ranges::find_if(cluster.listeners, [&](const ListenerSpec& each) {
+    return each.authentication == authentication_of(spec) &&
+           (spec.listener.empty() ? !each.fields.contains("clientAuthority")
+                                  : each.name == spec.listener);
+  });
+  return found == cluster.listeners.end() ? nullptr : &*found;
+}
+
+std::string trust_secret_of(const ListenerSpec& listener) {
+  if (!text_at(listener.fields, {"certificate", "authority"}).empty()) return "";
+  return text_at(listener.fields, {"certificate", "secretName"});
+}
+
+ListenerTrust trust_of(const ListenerSpec& listener, std::string cluster_trust,
+                       const SecretSeen& seen) {
+  if (!listener.fields.contains("certificate")) return {.pem = std::move(cluster_trust)};
+  const std::string name = trust_secret_of(listener);
+  if (name.empty()) return {.pem = text_at(listener.fields, {"certificate", "authority"})};
+  const std::string called = "Secret " + name + " of listener " + listener.name;
+  if (seen.is_transient)
+    return {.is_pending = true, .remark = "The " + called + " cannot be read: " + seen.refusal};
+  if (seen.object.is_null() && seen.refusal.empty())
+    return {.is_pending = true, .remark = "The " + called + " does not exist yet."};
+  // This is not an error if the issuer is public.
+  if (why_not_shared(name, seen))
+    return {.remark = "Its Secret has no ca.crt. If the issuer is private, add the label " +
+                      std::string(label::kShared) + "=true to the " + called + "."};
+  std::string pem = data_of(seen)["ca.crt"];
+  if (pem.size() > kTrustBytesMax || pem.contains("PRIVATE KEY"))
+    return {.remark = "Its Secret has no ca.crt, because that of the " + called +
+                      " contains a private key or is larger than 256 KiB."};
+  return {.pem = std::move(pem)};
+}
 
 void add_client_settings(const Json& cluster, const ListenerSpec& listener, const std::string& user,
                          SecretData& data) {
