@@ -1,8 +1,8 @@
 #include "operator/node/caches.h"
 
+#include <array>
+
 #include "operator/plan/labels.h"
-#include "operator/plan/topic.h"
-#include "operator/types/user.h"
 
 namespace kube {
 namespace {
@@ -13,15 +13,26 @@ std::vector<std::string> by_cluster(const Json& object) {
   return {cluster_index(meta_namespace(object), cluster)};
 }
 
-std::vector<std::string> by_user(const Json& object) {
-  const auto [ns, cluster] = cluster_of_user(object);
-  return {cluster_index(ns, cluster), user_index(object)};
+std::string subject_index_of(const Dependent& kind, const Json& resource) {
+  const auto [ns, cluster] = kind.cluster_of(resource);
+  return subject_index(ns, cluster, kind.subject_of(resource));
 }
 
-std::vector<std::string> by_topic(const Json& object) {
-  const std::string ns = meta_namespace(object);
-  const std::string cluster = cluster_of_topic(object);
-  return {cluster_index(ns, cluster), topic_index(ns, cluster, topic_name(object))};
+std::vector<Store> resource_stores() {
+  std::vector<Store> out;
+  for (const ResourceKind& kind : resource_kinds()) {
+    out.emplace_back([&kind](const Json& resource) -> std::vector<std::string> {
+      if (!kind.is_dependent()) return {};
+      const auto [ns, cluster] = kind.dependent.cluster_of(resource);
+      return {cluster_index(ns, cluster), subject_index_of(kind.dependent, resource)};
+    });
+  }
+  return out;
+}
+
+std::array<const Store*, 8> owned_stores(const Caches& caches) {
+  return {&caches.pods,    &caches.volume_claims, &caches.services, &caches.config_maps,
+          &caches.budgets, &caches.policies,      &caches.routes,   &caches.tls_routes};
 }
 
 }  // namespace
@@ -30,19 +41,13 @@ std::string cluster_index(const std::string& ns, const std::string& cluster) {
   return ns + "/" + cluster;
 }
 
-std::string topic_index(const std::string& ns, const std::string& cluster,
-                        const std::string& topic) {
-  return ns + "/" + cluster + "/" + topic;
-}
-
-std::string user_index(const Json& user) {
-  const auto [ns, cluster] = cluster_of_user(user);
-  return topic_index(ns, cluster, user_name(user));
+std::string subject_index(const std::string& ns, const std::string& cluster,
+                          const std::string& subject) {
+  return ns + "/" + cluster + "/" + subject;
 }
 
 Caches::Caches()
-    : clusters([](const Json&) { return std::vector<std::string>(); }),
-      topics(by_topic),
+    : resources(resource_stores()),
       pods(by_cluster),
       volume_claims(by_cluster),
       services(by_cluster),
@@ -50,12 +55,14 @@ Caches::Caches()
       budgets(by_cluster),
       policies(by_cluster),
       routes(by_cluster),
-      tls_routes(by_cluster),
-      users(by_user) {}
+      tls_routes(by_cluster) {}
+
+std::vector<JsonPtr> Caches::same_subject(Sort sort, const Json& resource) const {
+  return of(sort).of(subject_index_of(resource_kind(sort).dependent, resource));
+}
 
 Store* Caches::of(const Kind& kind) {
-  if (kind.name == kClusters.name) return &clusters;
-  if (kind.name == kTopics.name) return &topics;
+  if (const ResourceKind* own = resource_kind(kind)) return &of(own->sort);
   if (kind.name == kPods.name) return &pods;
   if (kind.name == kVolumeClaims.name) return &volume_claims;
   if (kind.name == kServices.name) return &services;
@@ -64,18 +71,22 @@ Store* Caches::of(const Kind& kind) {
   if (kind.name == kPolicies.name) return &policies;
   if (kind.name == kRoutes.name) return &routes;
   if (kind.name == kTlsRoutes.name) return &tls_routes;
-  if (kind.name == kUsers.name) return &users;
   return nullptr;
 }
 
-std::vector<JsonPtr> Caches::owned(const std::string& ns, const std::string& cluster) const {
-  std::vector<JsonPtr> out;
+std::vector<Json> Caches::owned(const std::string& ns, const std::string& cluster) const {
+  std::vector<Json> out;
   const std::string index = cluster_index(ns, cluster);
-  for (const Store* store : {&pods, &volume_claims, &services, &config_maps, &budgets, &policies,
-                             &routes, &tls_routes}) {
-    for (JsonPtr& each : store->of(index)) out.push_back(std::move(each));
+  for (const Store* store : owned_stores(*this)) {
+    for (Json& each : store->values_of(index)) out.push_back(std::move(each));
   }
   return out;
+}
+
+std::uint64_t Caches::owned_changes() const {
+  std::uint64_t sum = 0;
+  for (const Store* store : owned_stores(*this)) sum += store->changes();
+  return sum;
 }
 
 std::string Caches::cluster_of(const Json& object) { return meta_label(object, label::kCluster); }

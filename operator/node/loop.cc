@@ -5,8 +5,6 @@
 #include <utility>
 
 #include "operator/plan/labels.h"
-#include "operator/plan/topic.h"
-#include "operator/plan/user.h"
 
 namespace kube {
 namespace {
@@ -15,6 +13,7 @@ namespace {
 constexpr base::Duration kSettle = std::chrono::milliseconds(20);
 // So long a budget may stay open after a replica has fallen out of sync.
 constexpr base::Duration kHealthEvery = std::chrono::seconds(5);
+constexpr base::Duration kSweepRetry = std::chrono::seconds(5);
 
 std::size_t digest(const Plan& plan) {
   std::size_t out = plan.actions.size();
@@ -59,10 +58,10 @@ void Operator::start() {
          {&kPods, &kVolumeClaims, &kServices, &kConfigMaps, &kDisruptionBudgets}) {
       follow(*each, ns, label::kCluster);
     }
-    follow(kClusters, ns, "");
-    follow(kTopics, ns, "");
+    for (const ResourceKind& each : resource_kinds()) {
+      if (watches(each)) follow(*each.api, ns, "", each.is_optional);
+    }
     follow(kPolicies, ns, label::kCluster, true);
-    if (config_.settings.notary != nullptr) follow(kUsers, ns, "", true);
   }
   watch_health();
 }
@@ -116,7 +115,7 @@ bool Operator::synced() const {
   return std::ranges::all_of(informers_, [](const auto& each) {
     // What is not known of routes and policies is only applied once more.
     return each->synced() || each->is_missing() ||
-           (each->scope().is_optional && each->scope().kind != &kUsers);
+           (each->scope().is_optional && resource_kind(*each->scope().kind) == nullptr);
   });
 }
 
@@ -137,34 +136,28 @@ void Operator::enqueue(Key::Sort sort, const std::string& ns, const std::string&
   }
 }
 
-void Operator::topics_of(const std::string& ns, const std::string& cluster) {
-  for (const JsonPtr& each : caches_.topics.of(cluster_index(ns, cluster))) {
-    enqueue(Key::Sort::kTopic, ns, meta_name(*each));
+void Operator::enqueue_dependents(const std::string& ns, const std::string& cluster) {
+  for (const ResourceKind& kind : resource_kinds()) {
+    for (const JsonPtr& each : caches_.of(kind.sort).of(cluster_index(ns, cluster)))
+      enqueue(kind.sort, meta_namespace(*each), meta_name(*each));
   }
-}
-
-void Operator::users_of(const std::string& ns, const std::string& cluster) {
-  for (const JsonPtr& each : caches_.users.of(cluster_index(ns, cluster)))
-    enqueue(Key::Sort::kUser, meta_namespace(*each), meta_name(*each));
 }
 
 void Operator::changed(const Kind& kind, const Json& object, bool gone) {
   const std::string ns = meta_namespace(object);
-  const std::string name = meta_name(object);
-  if (kind.name == kClusters.name) return cluster_changed(object, gone);
-  if (kind.name == kTopics.name) {
-    enqueue(Key::Sort::kTopic, ns, name);
-    // Who was second to it may be first now, and the other way round.
-    const std::string index = topic_index(ns, cluster_of_topic(object), topic_name(object));
-    for (const JsonPtr& each : caches_.topics.of(index)) {
-      if (meta_name(*each) != name) enqueue(Key::Sort::kTopic, ns, meta_name(*each));
+  if (const ResourceKind* own = resource_kind(kind)) {
+    if (!own->is_dependent()) return cluster_changed(object, gone);
+    enqueue(own->sort, ns, meta_name(object));
+    // A rival that was second to it may be first now, and the other way round.
+    for (const JsonPtr& each : caches_.same_subject(own->sort, object))
+      enqueue(own->sort, meta_namespace(*each), meta_name(*each));
+    if (!gone || own->dependent.sweep == nullptr) return;
+    // Its finalizer may have been removed by hand.
+    const auto [home, owner] = own->dependent.cluster_of(object);
+    if (const auto at = followed_.find(cluster_index(home, owner)); at != followed_.end()) {
+      at->second.sweep_at = {};
+      enqueue(Sort::kCluster, home, owner);
     }
-    return;
-  }
-  if (kind.name == kUsers.name) {
-    enqueue(Key::Sort::kUser, ns, name);
-    for (const JsonPtr& each : caches_.users.of(user_index(object)))
-      enqueue(Key::Sort::kUser, meta_namespace(*each), meta_name(*each));
     return;
   }
   const std::string cluster = Caches::cluster_of(object);
@@ -177,14 +170,11 @@ void Operator::cluster_changed(const Json& object, bool gone) {
   const std::string name = meta_name(object);
   enqueue(Key::Sort::kCluster, ns, name);
   const bool present = !gone && !is_being_deleted(object);
-  bool& was = present_[cluster_index(ns, name)];
-  if (std::exchange(was, present) != present) topics_of(ns, name);
+  if (std::exchange(followed_[cluster_index(ns, name)].is_present, present) != present)
+    enqueue_dependents(ns, name);
   if (present) follow_routes(object);
   if (gone) {
-    users_of(ns, name);
-    for_users_.erase(cluster_index(ns, name));
-    present_.erase(cluster_index(ns, name));
-    reachable_.erase(cluster_index(ns, name));
+    followed_.erase(cluster_index(ns, name));
     observer_.forget(ns, name);
   }
 }
@@ -200,10 +190,10 @@ void Operator::pump() {
   }
   const base::Instant now = seams_.executor.now();
   std::optional<base::Instant> next;
-  for (const Key::Sort sort : Key::kSorts) {
+  for (const ResourceKind& kind : resource_kinds()) {
+    const Sort sort = kind.sort;
     std::size_t& running = running_[static_cast<std::size_t>(sort)];
-    const std::size_t most = std::array{config_.clusters_at_once, config_.topics_at_once,
-                                        config_.users_at_once}[static_cast<std::size_t>(sort)];
+    const std::size_t most = kind.reconciles_max;
     while (running < most) {
       const auto key = queue_.take(sort, now);
       if (!key) break;
@@ -228,7 +218,7 @@ void Operator::pump() {
 io::Task<void> Operator::reconcile(Key key) {
   SortStats& stats = stats_[static_cast<std::size_t>(key.sort)];
   const base::Instant began = seams_.executor.now();
-  const JsonPtr resource = caches_.of(*kind_named(Key::kind_of(key.sort)))->find(key.ns, key.name);
+  const JsonPtr resource = caches_.of(key.sort).find(key.ns, key.name);
   if (!resource) {
     queue_.forget(key);
     failures_.erase(key);
@@ -236,12 +226,10 @@ io::Task<void> Operator::reconcile(Key key) {
     co_return;
   }
   stats.reconciles.add();
-  if (key.sort == Key::Sort::kCluster) {
-    co_await reconcile_cluster(key, resource);
-  } else if (key.sort == Key::Sort::kUser) {
-    co_await reconcile_user(key, resource);
+  if (resource_kind(key.sort).is_dependent()) {
+    co_await reconcile_dependent(key, resource);
   } else {
-    co_await reconcile_topic(key, resource);
+    co_await reconcile_cluster(key, resource);
   }
   stats.seconds.record(static_cast<std::uint64_t>((seams_.executor.now() - began).count()));
 }
@@ -257,37 +245,63 @@ io::Task<void> Operator::reconcile_cluster(Key key, JsonPtr resource) {
   view.have.reports = reports_.recent();
   const Informer* policies = follower_of(kPolicies, key.ns);
   view.have.may_keep_policies = policies != nullptr && !policies->is_missing();
-  const std::string for_users = hash_of({number_at(*resource, {"metadata", "generation"}),
-                                         text_at(*resource, {"status", "security", "revision"}),
-                                         list_at(*resource, {"status", "listeners"})});
   const bool answers = view.have.control.has_value();
   Plan plan = plan_cluster(view.have, config_.settings, seams_.clock.wall_ms());
   const Outcome outcome = co_await actor_.carry_out(
       plan, std::make_shared<const Json>(std::move(view.have.resource)), view.control);
-  bool& was = reachable_[cluster_index(key.ns, key.name)];
-  if (std::exchange(was, answers) != answers) topics_of(key.ns, key.name);
-  if (std::exchange(for_users_[cluster_index(key.ns, key.name)], for_users) != for_users)
-    users_of(key.ns, key.name);
   if (plan.wants_reports) {
     for (const JsonPtr& each : caches_.pods.of(cluster_index(key.ns, key.name)))
       reports_.ask(*each);
   }
   take_outcome(key, plan, outcome);
+  co_await maintain_dependents(resource, answers);
 }
 
-io::Task<void> Operator::reconcile_topic(Key key, JsonPtr resource) {
-  auto view = co_await observer_.topic(resource);
-  view.have.failures = failures_of(key);
-  Plan plan = plan_topic(view.have, seams_.clock.wall_ms());
-  const Outcome outcome = co_await actor_.carry_out(plan, resource, view.control);
-  take_outcome(key, plan, outcome);
+io::Task<void> Operator::maintain_dependents(JsonPtr cluster, bool is_reachable) {
+  if (is_being_deleted(*cluster)) co_return;
+  std::string revision = hash_of({number_at(*cluster, {"metadata", "generation"}),
+                                  text_at(*cluster, {"status", "security", "revision"}),
+                                  list_at(*cluster, {"status", "listeners"})});
+  for (const ResourceKind& kind : resource_kinds()) {
+    if (!watches(kind) || kind.dependent.poll == nullptr) continue;
+    const std::string polled = co_await kind.dependent.poll(&sources_, cluster);
+    revision += polled;
+  }
+  const auto at = followed_.find(cluster_index(meta_namespace(*cluster), meta_name(*cluster)));
+  if (at == followed_.end()) co_return;
+  Followed& followed = at->second;
+  const bool is_back = !std::exchange(followed.is_reachable, is_reachable) && is_reachable;
+  if (std::exchange(followed.revision, revision) != revision || is_back) {
+    enqueue_dependents(meta_namespace(*cluster), meta_name(*cluster));
+    followed.sweep_at = {};
+  }
+  if (!is_reachable || seams_.executor.now() < followed.sweep_at) co_return;
+  followed.sweep_at = seams_.executor.now() + config_.resync;
+  co_await sweep(cluster);
 }
 
-io::Task<void> Operator::reconcile_user(Key key, JsonPtr resource) {
-  auto view = co_await observer_.user(resource);
-  view.have.failures = failures_of(key);
-  const Plan plan = plan_user(view.have, *config_.settings.notary, seams_.clock.wall_ms());
-  take_outcome(key, plan, co_await actor_.carry_out(plan, resource, view.control));
+io::Task<void> Operator::sweep(JsonPtr cluster) {
+  const std::string ns = meta_namespace(*cluster);
+  const std::string name = meta_name(*cluster);
+  for (const ResourceKind& kind : resource_kinds()) {
+    if (!watches(kind) || kind.dependent.sweep == nullptr) continue;
+    const SweepResult swept = co_await kind.dependent.sweep(&sources_, &actor_, cluster);
+    // A resource that was created meanwhile puts back what it has lost.
+    if (swept.removed > 0) enqueue_dependents(ns, name);
+    const auto at = followed_.find(cluster_index(ns, name));
+    if (swept.is_complete || at == followed_.end()) continue;
+    const base::Instant again =
+        seams_.executor.now() + (swept.removed > 0 ? base::Duration() : kSweepRetry);
+    at->second.sweep_at = std::min(at->second.sweep_at, again);
+    queue_.add_at({Sort::kCluster, ns, name}, again);
+  }
+}
+
+io::Task<void> Operator::reconcile_dependent(Key key, JsonPtr resource) {
+  const Dependent& kind = resource_kind(key.sort).dependent;
+  const Proposal proposal = co_await kind.propose(&sources_, resource, failures_of(key));
+  const Outcome outcome = co_await actor_.carry_out(proposal.plan, resource, proposal.control);
+  take_outcome(key, proposal.plan, outcome);
 }
 
 // When the key comes again.

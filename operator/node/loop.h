@@ -22,7 +22,9 @@
 #include "operator/node/act.h"
 #include "operator/node/caches.h"
 #include "operator/node/informer.h"
+#include "operator/node/kinds.h"
 #include "operator/node/observe.h"
+#include "operator/node/proposal.h"
 #include "operator/node/queue.h"
 #include "operator/node/reports.h"
 
@@ -52,9 +54,6 @@ class Operator {
     std::vector<std::string> namespaces;  // empty: all
     OperatorSettings settings;
     std::string instance = "moldau-operator";
-    std::size_t clusters_at_once = 4;
-    std::size_t topics_at_once = 64;
-    std::size_t users_at_once = 8;
     // Everything is looked at again that often, though nothing was heard of it.
     base::Duration resync = std::chrono::minutes(5);
   };
@@ -82,18 +81,21 @@ class Operator {
   void follow(const Kind& kind, const std::string& ns, const std::string& selector,
               bool is_optional = false);
   const Informer* follower_of(const Kind& kind, const std::string& ns) const;
+  bool watches(const ResourceKind& kind) const {
+    return !kind.needs_issuer || config_.settings.issuer != nullptr;
+  }
   void follow_routes(const Json& cluster);
   void watch_health();
-  void users_of(const std::string& ns, const std::string& cluster);
   void changed(const Kind& kind, const Json& object, bool gone);
   void cluster_changed(const Json& object, bool gone);
-  void topics_of(const std::string& ns, const std::string& cluster);
+  void enqueue_dependents(const std::string& ns, const std::string& cluster);
   void enqueue(Key::Sort sort, const std::string& ns, const std::string& name);
   void pump();
   io::Task<void> reconcile(Key key);
   io::Task<void> reconcile_cluster(Key key, JsonPtr resource);
-  io::Task<void> reconcile_topic(Key key, JsonPtr resource);
-  io::Task<void> reconcile_user(Key key, JsonPtr resource);
+  io::Task<void> maintain_dependents(JsonPtr cluster, bool is_reachable);
+  io::Task<void> sweep(JsonPtr cluster);
+  io::Task<void> reconcile_dependent(Key key, JsonPtr resource);
   void take_outcome(const Key& key, const Plan& plan, const Outcome& outcome);
   std::vector<Failure> failures_of(const Key& key) const;
 
@@ -106,21 +108,28 @@ class Operator {
   Queue queue_;
   Observer observer_;
   Actor actor_;
+  const Sources sources_{seams_.executor, seams_.api, seams_.clock, seams_.diag,
+                         caches_,         secrets_,   observer_,    config_.settings};
   std::vector<std::unique_ptr<Informer>> informers_;
   base::Timer wake_;
   base::Timer health_;
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
-  std::size_t running_[Key::kSorts.size()] = {};
-  SortStats stats_[Key::kSorts.size()];
+  // Both by Sort.
+  std::vector<std::size_t> running_ = std::vector<std::size_t>(resource_kinds().size());
+  std::vector<SortStats> stats_ = std::vector<SortStats>(resource_kinds().size());
   bool stopping_ = false;
   std::function<void()> stopped_;
   // Of the last plan of a key: what failed, and a digest of what it asked for.
   std::map<Key, std::vector<Failure>> failures_;
   std::map<Key, std::size_t> last_plans_;
-  std::map<std::string, bool> reachable_;  // by cluster_index: a controller answered
-  std::map<std::string, bool> present_;    // by cluster_index: seen, and not being deleted
-  std::map<std::string, std::string>
-      for_users_;  // by cluster_index: a hash of what its Users go by
+  // What the resources that refer to a Cluster last saw of it. A change reconciles them all.
+  struct Followed {
+    bool is_present = false;    // seen, and not being deleted
+    bool is_reachable = false;  // a controller answered
+    std::string revision;       // a hash of the rest that they depend on
+    base::Instant sweep_at{};   // when to look for what deleted ones have left behind
+  };
+  std::map<std::string, Followed> followed_;  // by cluster_index
 };
 
 }  // namespace kube

@@ -12,8 +12,9 @@
 #include "common/io/executor.h"
 #include "operator/node/caches.h"
 #include "operator/node/control.h"
+#include "operator/node/kube_checks.h"
 #include "operator/node/secrets.h"
-#include "operator/plan/cluster.h"
+#include "operator/plan/cluster/cluster.h"
 #include "operator/plan/observed.h"
 #include "operator/plan/secret.h"
 
@@ -36,18 +37,6 @@ class Observer {
   // `resource` is in the caches.
   io::Task<ClusterView> cluster(JsonPtr resource);
 
-  struct TopicView {
-    TopicHave have;
-    std::shared_ptr<Control> control;
-  };
-  io::Task<TopicView> topic(JsonPtr resource);
-
-  struct UserView {
-    UserHave have;
-    std::shared_ptr<Control> control;
-  };
-  io::Task<UserView> user(JsonPtr resource);
-
   // Null: nobody to ask.
   std::shared_ptr<Control> control(const std::string& ns, const std::string& cluster) {
     return known(ns, cluster).control;
@@ -68,6 +57,7 @@ class Observer {
   };
   Known& known(const std::string& ns, const std::string& cluster);
   io::Task<void> identify(JsonPtr cluster);
+  std::vector<Json> objects_of(const Json& cluster) const;
   io::Task<void> look_up(ClusterHave& have);
   // By the name of a Node: that label, or without one its external address.
   io::Task<std::map<std::string, std::string>> machines(std::string label);
@@ -78,6 +68,7 @@ class Observer {
   Secrets& secrets_;
   const ConnectControl connect_;
   const OperatorSettings settings_;
+  ApiChecks checks_{executor_, api_};
   std::map<std::string, Known> known_;  // by cluster_index
   struct Machines {
     base::Instant at{};

@@ -4,30 +4,29 @@
 // what is there then. One thread; told the time.
 #pragma once
 
-#include <array>
 #include <compare>
 #include <cstdint>
 #include <map>
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "common/base/random.h"
 #include "common/base/time.h"
+#include "operator/node/kinds.h"
 
 namespace kube {
 
 struct Key {
-  enum class Sort : std::uint8_t { kCluster, kTopic, kUser };
-  static constexpr std::array kSorts = {Sort::kCluster, Sort::kTopic, Sort::kUser};
-  static const char* kind_of(Sort sort) {
-    return sort == Sort::kCluster ? "Cluster" : sort == Sort::kTopic ? "Topic" : "User";
-  }
+  using Sort = kube::Sort;
   Sort sort = Sort::kCluster;
   std::string ns;
   std::string name;
   friend auto operator<=>(const Key&, const Key&) = default;
-  std::string to_string() const { return std::string(kind_of(sort)) + " " + ns + "/" + name; }
+  std::string to_string() const {
+    return std::string(resource_kind(sort).api->name) + " " + ns + "/" + name;
+  }
 };
 
 class Queue {
@@ -76,7 +75,7 @@ class Queue {
   base::Random random_;
   const Backoff backoff_;
   std::uint64_t sequence_ = 0;
-  Line lines_[Key::kSorts.size()];
+  std::vector<Line> lines_ = std::vector<Line>(resource_kinds().size());
   std::map<Key, Place> places_;
   // Worked on, and when each shall come again afterwards.
   std::map<Key, std::optional<base::Instant>> working_;

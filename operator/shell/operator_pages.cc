@@ -25,20 +25,19 @@ struct Shown {
   double value;
 };
 
-void add_count(const Store& store, const char* kind, std::vector<Shown>& out) {
-  out.push_back({{{"kind", kind}}, double(store.size())});
+void add_count(const Store& store, const ResourceKind& kind, std::vector<Shown>& out) {
+  out.push_back({{{"kind", std::string(kind.api->name)}}, double(store.size())});
 }
 
-void add_days_left(const Store& store, const char* kind, std::vector<Shown>& out) {
-  if (kind == kTopics.name) return;
+void add_days_left(const Store& store, const ResourceKind& kind, std::vector<Shown>& out) {
+  if (kind.expiries_of == nullptr) return;
   store.each([&](const Json& each) {
-    const Json& told =
-        kind == kUsers.name ? object_at(each, {"status"}) : object_at(each, {"status", "security"});
+    const Json& told = kind.expiries_of(each);
     for (const auto& [field, which] :
          {std::pair("authorityExpires", "authority"), {"certificatesExpire", "leaf"}}) {
       const auto end = parse_timestamp(text_at(told, {field}));
       if (!end) continue;
-      out.push_back({{{"kind", kind},
+      out.push_back({{{"kind", std::string(kind.api->name)},
                       {"namespace", meta_namespace(each)},
                       {"name", meta_name(each)},
                       {"certificate", which}},
@@ -47,15 +46,15 @@ void add_days_left(const Store& store, const char* kind, std::vector<Shown>& out
   });
 }
 
-// The conditions of resources of one kind; of Topics only whether they are ready, as there may be
-// thousands.
-void add_conditions(const Store& store, const char* kind, std::vector<Shown>& out) {
-  const bool only_ready = kind != kClusters.name;
+// The conditions of resources of one kind; of those that refer to a Cluster only whether they are
+// ready, as there may be thousands.
+void add_conditions(const Store& store, const ResourceKind& kind, std::vector<Shown>& out) {
+  const bool only_ready = kind.is_dependent();
   store.each([&](const Json& each) {
     for (const Json& condition : list_at(each, {"status", "conditions"})) {
       const std::string type = text_at(condition, {"type"});
       if (type.empty() || (only_ready && type != "Ready")) continue;
-      out.push_back({{{"kind", kind},
+      out.push_back({{{"kind", std::string(kind.api->name)},
                       {"namespace", meta_namespace(each)},
                       {"name", meta_name(each)},
                       {"condition", type}},
@@ -77,58 +76,61 @@ T OperatorPages::ask(std::function<T()> question, T otherwise) const {
 
 void OperatorPages::add_health() {
   health_.live("reactor", [this]() -> std::string {
-    return ask<bool>([] { return true; }, false) ? "" : "it does not turn";
+    return ask<bool>([] { return true; }, false) ? "" : "the event loop is not responding";
   });
   health_.ready("api server", [this]() -> std::string {
     const std::int64_t last = parts_.steady_api.last_answer();
-    if (last == 0) return "it has not answered yet";
+    if (last == 0) return "the API server has not responded yet";
     const std::int64_t silent = steady_seconds() - last;
     return !parts_.elected || silent < kSilenceSeconds
                ? ""
-               : "no answer for " + std::to_string(silent) + " seconds";
+               : "the API server has not responded for " + std::to_string(silent) + " seconds";
   });
   health_.ready("caches", [this]() -> std::string {
     return ask<std::string>(
         [this]() -> std::string {
           if (parts_.waiting()) return "";  // another operator acts: nothing is followed
-          if (!parts_.loop.synced()) return "not complete yet: " + parts_.loop.trouble();
+          if (!parts_.loop.synced())
+            return "the caches are not synced yet: " + parts_.loop.trouble();
           return parts_.loop.trouble();
         },
-        "the reactor does not turn");
+        "the event loop is not responding");
   });
 }
 
 void OperatorPages::add_work_metrics() {
-  for (const Key::Sort sort : Key::kSorts) {
+  for (const ResourceKind& kind : resource_kinds()) {
+    const Sort sort = kind.sort;
     const SortStats& stats = parts_.loop.stats(sort);
-    const host::Metrics::Labels labels = {{"kind", Key::kind_of(sort)}};
-    metrics_.counter("moldau_operator_reconciles_total", "Looks at a resource.", labels,
+    const host::Metrics::Labels labels = {{"kind", std::string(kind.api->name)}};
+    metrics_.counter("moldau_operator_reconciles_total", "Reconciles of a resource.", labels,
                      stats.reconciles);
-    metrics_.counter("moldau_operator_reconcile_errors_total", "Looks that ended in an error.",
-                     labels, stats.failures);
+    metrics_.counter("moldau_operator_reconcile_errors_total", "Reconciles that failed.", labels,
+                     stats.failures);
     metrics_.counter("moldau_operator_reconcile_steady_total",
-                     "Looks that found nothing to be done.", labels, stats.steady);
-    metrics_.histogram("moldau_operator_reconcile_seconds", "Time of one look, with its actions.",
-                       labels, stats.seconds);
-    metrics_.gauge("moldau_operator_queue_depth", "Resources that wait to be looked at.", labels,
-                   [this, sort] {
-                     return ask<double>(
-                         [this, sort] { return double(parts_.loop.queue().waiting(sort)); }, 0);
-                   });
+                     "Reconciles that found nothing to change.", labels, stats.steady);
+    metrics_.histogram("moldau_operator_reconcile_seconds",
+                       "Duration of a reconcile, including its actions.", labels, stats.seconds);
+    metrics_.gauge(
+        "moldau_operator_queue_depth", "Resources waiting to be reconciled.", labels, [this, sort] {
+          return ask<double>([this, sort] { return double(parts_.loop.queue().waiting(sort)); }, 0);
+        });
   }
-  metrics_.gauge("moldau_operator_leader", "1 on the operator that acts.", {}, [this] {
+  metrics_.gauge("moldau_operator_leader", "1 if this operator is the elected leader.", {}, [this] {
     return ask<double>([this] { return parts_.leading() ? 1.0 : 0.0; }, 0);
   });
-  metrics_.counters("moldau_operator_actions_total", "What was done, by what it was.",
-                    [this](const host::Metrics::Emit& emit) {
-                      const auto now = ask<ActStats>([this] { return parts_.loop.acted(); }, {});
-                      emit({{"action", "apply"}}, double(now.applied));
-                      emit({{"action", "delete"}}, double(now.deleted));
-                      emit({{"action", "status"}}, double(now.statuses));
-                      emit({{"action", "finalizers"}}, double(now.finalizers));
-                      emit({{"action", "event"}}, double(now.events));
-                      emit({{"action", "order"}}, double(now.orders));
-                    });
+  metrics_.counters(
+      "moldau_operator_actions_total",
+      "Actions that the operator performed, by type; order is a request to a controller.",
+      [this](const host::Metrics::Emit& emit) {
+        const auto now = ask<ActStats>([this] { return parts_.loop.acted(); }, {});
+        emit({{"action", "apply"}}, double(now.applied));
+        emit({{"action", "delete"}}, double(now.deleted));
+        emit({{"action", "status"}}, double(now.statuses));
+        emit({{"action", "finalizers"}}, double(now.finalizers));
+        emit({{"action", "event"}}, double(now.events));
+        emit({{"action", "order"}}, double(now.orders));
+      });
 }
 
 void OperatorPages::add_api_metrics() {
@@ -138,38 +140,39 @@ void OperatorPages::add_api_metrics() {
     metrics_.counter(name, help, {},
                      host::Metrics::Value([&source] { return double(source.load()); }));
   };
-  counter("moldau_operator_api_calls_total", "Calls of the Kubernetes API.", stats.calls);
+  counter("moldau_operator_api_calls_total", "Requests to the Kubernetes API.", stats.calls);
   counter("moldau_operator_api_writes_total",
-          "Calls that neither get nor list, without the renewals of the Lease.", stats.writes);
-  counter("moldau_operator_api_failures_total", "Calls without an answer, or with a 5xx.",
-          stats.failures);
-  counter("moldau_operator_api_throttled_total", "Calls that were told to wait.", stats.throttled);
-  counter("moldau_operator_api_watches_total", "Watches opened.", stats.watches_opened);
+          "Kubernetes API requests other than get and list, excluding Lease renewals.",
+          stats.writes);
+  counter("moldau_operator_api_failures_total",
+          "Kubernetes API requests that got no response or a 5xx status.", stats.failures);
+  counter("moldau_operator_api_throttled_total", "Kubernetes API requests that were throttled.",
+          stats.throttled);
+  counter("moldau_operator_api_watches_total", "Kubernetes API watches opened.",
+          stats.watches_opened);
 }
 
 void OperatorPages::add_resource_metrics() {
-  using Add = void (*)(const Store&, const char* kind, std::vector<Shown>&);
+  using Add = void (*)(const Store&, const ResourceKind& kind, std::vector<Shown>&);
   const auto gauges = [this](const char* name, const char* help, Add add) {
     metrics_.gauges(name, help, [this, add](const host::Metrics::Emit& emit) {
       const auto gather = [this, add] {
         std::vector<Shown> out;
         const Caches& caches = parts_.loop.caches();
-        add(caches.clusters, "Cluster", out);
-        add(caches.topics, "Topic", out);
-        add(caches.users, "User", out);
+        for (const ResourceKind& kind : resource_kinds()) add(caches.of(kind.sort), kind, out);
         return out;
       };
       for (Shown& each : ask<std::vector<Shown>>(gather, {}))
         emit(std::move(each.labels), each.value);
     });
   };
-  gauges("moldau_operator_resources", "Custom resources that are followed.", add_count);
+  gauges("moldau_operator_resources", "Custom resources that the operator watches.", add_count);
   gauges("moldau_operator_resource_condition",
-         "1 when the condition of the resource is True. Of Topics and Users only Ready.",
+         "1 if the resource's condition is True. Topics and Users report only Ready.",
          add_conditions);
   gauges("moldau_operator_certificate_days_left",
-         "Until the authority of a Cluster ends, the first certificate of its nodes, or that of a "
-         "User.",
+         "Days until a certificate expires: a Cluster's CA (authority), or its earliest node "
+         "certificate or a User's certificate (leaf).",
          add_days_left);
 }
 

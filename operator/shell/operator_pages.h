@@ -8,9 +8,9 @@
 #include <string>
 
 #include "common/base/diag.h"
-#include "common/host/http_admin.h"
-#include "common/host/metrics.h"
-#include "common/host/reactor_pool.h"
+#include "common/host/http/http_admin.h"
+#include "common/host/metrics/metrics.h"
+#include "common/host/reactor/reactor_pool.h"
 #include "operator/node/lease.h"
 #include "operator/node/loop.h"
 #include "operator/shell/kube_http.h"

@@ -1,0 +1,58 @@
+#include "operator/node/kinds.h"
+
+#include <algorithm>
+#include <array>
+
+#include "operator/node/proposal.h"
+#include "operator/plan/topics/topic.h"
+#include "operator/types/user.h"
+
+namespace kube {
+namespace {
+
+const Json& status_part(const Json& resource) { return object_at(resource, {"status"}); }
+const Json& security_part(const Json& resource) {
+  return object_at(resource, {"status", "security"});
+}
+
+constexpr std::array kKinds = {
+    ResourceKind{.sort = Sort::kCluster,
+                 .api = &kClusters,
+                 .reconciles_max = 4,
+                 .expiries_of = security_part},
+    ResourceKind{.sort = Sort::kTopic,
+                 .api = &kTopics,
+                 .reconciles_max = 64,
+                 .dependent = {.cluster_of = home_of_topic,
+                               .subject_of = topic_name,
+                               .propose = propose_topic}},
+    ResourceKind{.sort = Sort::kUser,
+                 .api = &kUsers,
+                 .reconciles_max = 8,
+                 .is_optional = true,
+                 .needs_issuer = true,
+                 .dependent = {.cluster_of = cluster_of_user,
+                               .subject_of = user_name,
+                               .propose = propose_user,
+                               .poll = poll_listener_trust,
+                               .sweep = sweep_users},
+                 .expiries_of = status_part},
+};
+static_assert(std::ranges::all_of(kKinds, [](const ResourceKind& each) {
+  return &kKinds.at(std::to_underlying(each.sort)) == &each;
+}));
+
+}  // namespace
+
+std::span<const ResourceKind> resource_kinds() { return kKinds; }
+
+const ResourceKind& resource_kind(Sort sort) { return kKinds.at(std::to_underlying(sort)); }
+
+const ResourceKind* resource_kind(const Kind& api) {
+  for (const ResourceKind& each : kKinds) {
+    if (each.api->name == api.name && each.api->group == api.group) return &each;
+  }
+  return nullptr;
+}
+
+}  // namespace kube

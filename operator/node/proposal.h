@@ -1,0 +1,52 @@
+// These functions observe and plan the resources that refer to a Cluster. The table in kinds.cc
+// names them. They run on one executor.
+#pragma once
+
+#include <cstddef>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "common/base/diag.h"
+#include "common/io/clock.h"
+#include "operator/node/act.h"
+#include "operator/node/observe.h"
+
+namespace kube {
+
+// Observations come from these objects. The operator owns all of them, and outlives every
+// reconcile.
+struct Sources {
+  io::Executor& executor;
+  Api& api;
+  io::Clock& clock;
+  base::Diag& diag;
+  Caches& caches;
+  Secrets& secrets;
+  Observer& observer;
+  const OperatorSettings& settings;
+};
+
+struct Proposal {
+  Plan plan;
+  // It sends the plan's requests to the controllers, and is null if no controller is running.
+  std::shared_ptr<Control> control;
+};
+
+struct SweepResult {
+  std::size_t removed = 0;
+  bool is_complete = true;  // An incomplete sweep is repeated soon.
+};
+
+// `failures` are those of the resource's last plan.
+io::Task<Proposal> propose_topic(const Sources* sources, JsonPtr resource,
+                                 std::vector<Failure> failures);
+io::Task<Proposal> propose_user(const Sources* sources, JsonPtr resource,
+                                std::vector<Failure> failures);
+io::Task<std::string> poll_listener_trust(const Sources* sources, JsonPtr cluster);
+io::Task<SweepResult> sweep_users(const Sources* sources, Actor* actor, JsonPtr cluster);
+
+// Returns those of `all` that are neither `resource` nor being deleted.
+std::vector<Rival> rivals_of(const std::vector<JsonPtr>& all, const Json& resource);
+
+}  // namespace kube
