@@ -81,6 +81,7 @@ void Informer::listed(const std::string& version) {
   }
   seen_.clear();
   version_ = version;
+  store_.set_watched_version(scope_.ns, version_);
   backoff_.reset();
   trouble_.clear();
   synced_ = true;
@@ -112,6 +113,7 @@ void Informer::event_came(WatchEvent event) {
   trouble_.clear();
   if (std::string version = meta_version(event.object); !version.empty()) {
     version_ = std::move(version);
+    store_.set_watched_version(scope_.ns, version_);
   }
   switch (event.type) {
     case WatchEvent::Type::kBookmark:
@@ -141,7 +143,7 @@ void Informer::watch_ended(std::optional<ApiError> error) {
   ++life_;
   if (!error) return later(&Informer::watch, {});
   if (error->is_gone()) {
-    diag_.info("informer", "version too old, listing again",
+    diag_.info("informer", "the watch's resource version expired; listing again",
                {{"kind", std::string(scope_.kind->name)}, {"version", version_}});
     backoff_.reset();
     return later(&Informer::list, {});
@@ -157,7 +159,7 @@ void Informer::later(void (Informer::*what)(), const ApiError& why) {
   if (wrong) {
     pause = backoff_.next(random_);
     if (trouble_.empty()) {
-      diag_.warn("informer", "cannot follow",
+      diag_.warn("informer", "failed to list or watch resources",
                  {{"kind", std::string(scope_.kind->plural)}, {"error", why.to_string()}});
     }
     trouble_ = why.to_string();

@@ -130,6 +130,32 @@ TEST_F(InformerTest, OlderNewsChangeNothing) {
   EXPECT_EQ(text_at(*store.find("n", "a"), {"data", "x"}), "mine");
 }
 
+// Goal: a write is cached only if the informer has not passed its version, whether the informer
+// learned of the deletion from its watch or from a list.
+TEST_F(InformerTest, LateWritesDoNotReviveDeletedObjects) {
+  add("listed");
+  const Json listed = *server.find(kConfigMaps, "n", "listed");
+  server.remove(kConfigMaps, "n", "listed");
+  informer = make("n");
+  informer->start();
+  ASSERT_TRUE(settle());
+  store.put_written(listed);
+  EXPECT_EQ(store.size(), 0u);
+  add("watched");
+  Json watched = *server.find(kConfigMaps, "n", "watched");
+  server.remove(kConfigMaps, "n", "watched");
+  // The response to a deletion can have the version of the deletion itself.
+  watched["metadata"]["resourceVersion"] = std::to_string(server.version());
+  world.run_for(seconds(1));
+  store.put_written(watched);
+  EXPECT_EQ(store.size(), 0u);
+  watched["metadata"]["namespace"] = "unwatched";
+  store.put_written(watched);
+  add("new");
+  store.put_written(*server.find(kConfigMaps, "n", "new"));
+  EXPECT_EQ(store.size(), 2u);
+}
+
 // Goal: informers of two namespaces share a store and do not undo each other.
 TEST_F(InformerTest, SharesStoreByNamespace) {
   informer = make("n");

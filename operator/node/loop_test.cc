@@ -113,6 +113,37 @@ TEST_F(LoopTest, NoticesDeletionsBehindCompaction) {
   EXPECT_NE(server.find(kConfigMaps, "n", "demo-broker-1-config"), nullptr);
 }
 
+// Goal: the late response to a write does not bring a deleted object back into the cache. Method:
+// responses are slower than the watch, and the ConfigMap is deleted right after its creation.
+TEST_F(LoopTest, RecreatesAnObjectThatIsDeletedBeforeItsWriteIsAnswered) {
+  const std::string name = "demo-broker-1-config";
+  int creations = 0;
+  server.refuse = [&](const ApiCall& call) {
+    if (call.name == name && !server.find(kConfigMaps, "n", name) && ++creations == 1)
+      world.after(milliseconds(1), [&] { server.remove(kConfigMaps, "n", name); });
+    return std::optional<ApiError>();
+  };
+  apply_cluster("demo", {{"brokers", {{"replicas", 1}}}, {"controllers", {{"replicas", 1}}}});
+  start().api.latency = milliseconds(50);
+  ASSERT_TRUE(until([&] { return ready(); })) << why();
+  EXPECT_NE(server.find(kConfigMaps, "n", name), nullptr);
+  EXPECT_EQ(creations, 2);
+  server.refuse = nullptr;
+}
+
+// Goal: the late response to a deletion does not remove the object's successor from the cache.
+// Method: a Topic is created again as soon as the operator has removed its finalizer.
+TEST_F(LoopTest, KeepsAnObjectThatIsRecreatedBeforeItsDeletionIsAnswered) {
+  apply_cluster("demo", {{"brokers", {{"replicas", 1}}}, {"controllers", {{"replicas", 1}}}});
+  apply_topic("orders", {{"deletionPolicy", "Delete"}});
+  start().api.latency = milliseconds(50);
+  ASSERT_TRUE(until([&] { return is(kTopics, "orders", "Ready"); })) << why();
+  ASSERT_TRUE(server.serve({Verb::kDelete, &kTopics, "n", "orders"}));
+  ASSERT_TRUE(world.run_until([&] { return !server.find(kTopics, "n", "orders"); }, seconds(10)));
+  apply_topic("orders");
+  EXPECT_TRUE(until([&] { return is(kTopics, "orders", "Ready"); }, seconds(10)));
+}
+
 // Goal: refusals and conflicts of the API server are outlived. Method: every third write is
 // refused.
 TEST_F(LoopTest, OutlivesRefusals) {
@@ -153,8 +184,9 @@ TEST_F(LoopTest, ARefusedWriteStopsNothingElse) {
   start();
   ASSERT_TRUE(until([&] { return ready(); })) << why();
   server.refuse = [](const ApiCall& call) {
-    return call.kind == &kVolumeClaims ? std::optional(ApiError{403, "Forbidden", "cannot grow"})
-                                       : std::nullopt;
+    return call.kind == &kVolumeClaims && call.body.contains("spec")
+               ? std::optional(ApiError{403, "Forbidden", "cannot grow"})
+               : std::nullopt;
   };
   apply_cluster("demo", {{"image", "moldau:next"}, {"brokers", {{"storage", {{"size", "20Gi"}}}}}});
   ASSERT_TRUE(until([&] {

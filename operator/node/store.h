@@ -29,12 +29,22 @@ class Store {
   JsonPtr find(const std::string& ns, const std::string& name) const;
   // Sorted by namespace and name.
   std::vector<JsonPtr> of(const std::string& index_value) const;
+  // The same objects, for a caller that would otherwise copy them.
+  std::vector<Json> values_of(const std::string& index_value) const;
   // One after the other, unpacked for the call. Sorted by namespace and name.
   void each(const std::function<void(const Json&)>& look) const;
   std::size_t size() const { return objects_.size(); }
+  // The number of changes so far.
+  std::uint64_t changes() const { return changes_; }
 
   // False when the store has this version already, or a newer one.
   bool put(Json object);
+  // Stores the API server's response to a write, unless an informer has reached its version. In
+  // that case the store already has the object, a newer version of it, or knows that it was
+  // deleted.
+  void put_written(Json object);
+  // An informer has stored all changes up to `version`. An empty `ns` stands for all namespaces.
+  void set_watched_version(const std::string& ns, std::string version);
   // What was there; null when nothing was.
   JsonPtr erase(const std::string& ns, const std::string& name);
 
@@ -48,11 +58,13 @@ class Store {
     std::vector<std::string> index_values;
   };
   void unlink(const Name& name, const Entry& entry);
-  static JsonPtr unpack(const Entry& entry);
+  static Json unpack(const Entry& entry);
 
   const Index index_;
   std::map<Name, Entry> objects_;
   std::map<std::string, std::set<Name>> by_index_;
+  std::map<std::string, std::string> watched_versions_;  // by namespace
+  std::uint64_t changes_ = 0;
 };
 
 }  // namespace kube
