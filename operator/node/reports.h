@@ -1,5 +1,5 @@
-// What nodes say at /security. They are asked beside the plans, so that a dead one holds none up.
-// One executor.
+// Reports caches the /security pages of nodes. It fetches them in the background, so that a dead
+// node delays no reconcile. It runs on one executor.
 #pragma once
 
 #include <functional>
@@ -12,8 +12,8 @@
 
 namespace kube {
 
-// Fetches the page of the Pod with that address. `then` comes once, on the executor; empty: no
-// answer.
+// Fetches the page of the Pod with that address. `then` is called once, on the executor. It gets an
+// empty page if the node did not respond.
 using AskNode =
     std::function<void(const std::string& pod_ip, std::function<void(std::string)> then)>;
 
@@ -22,18 +22,18 @@ class Reports {
   Reports(io::Executor& executor, AskNode ask) : executor_(executor), ask_(std::move(ask)) {}
 
   void ask(const Json& pod);
-  // By the Pod's uid.
+  // Returns the reports that have not expired, by the Pod's UID.
   std::map<std::string, NodeReport> recent();
 
  private:
-  struct Asked {
+  struct Request {
     base::Instant at;
-    bool is_under_way = false;
+    bool is_in_flight = false;
     std::optional<NodeReport> report;
   };
   io::Executor& executor_;
   const AskNode ask_;
-  std::map<std::string, std::shared_ptr<Asked>> asked_;
+  std::map<std::string, std::shared_ptr<Request>> requests_;
 };
 
 }  // namespace kube

@@ -1,6 +1,6 @@
-// Reads Secrets by name. The operator may not get, list or watch them: no right can be limited to
-// ours, but a patch passes the admission policy that can (docs/decisions/0023-secrets.md). One
-// executor.
+// Secrets reads Secrets by name, with the dry run of an empty patch. RBAC cannot limit get, list or
+// watch to the operator's own Secrets, but an admission policy can limit a patch
+// (docs/decisions/0023-secrets.md). It runs on one executor.
 #pragma once
 
 #include <map>
@@ -16,20 +16,22 @@ class Secrets {
  public:
   Secrets(io::Executor& executor, Api& api) : executor_(executor), api_(api) {}
 
-  // Some seconds old at most. A write by an old look is refused for its resource version.
+  // The result may be some seconds old. The API server refuses a write that is based on a stale
+  // result, because of its resource version.
   io::Task<SecretSeen> read(std::string ns, std::string name);
   io::Task<SecretSeen> read_now(std::string ns, std::string name);
-  // It was written, or should have been: what is known of it, or on its way, does not count.
+  // Call this after any attempt to write the Secret. It drops the cached copy, and keeps reads that
+  // are in flight out of the cache.
   void forget(const std::string& ns, const std::string& name);
 
  private:
-  struct Known {
+  struct CacheEntry {
     base::Instant at;
     SecretSeen seen;
   };
   io::Executor& executor_;
   Api& api_;
-  std::map<std::pair<std::string, std::string>, Known> known_;
+  std::map<std::pair<std::string, std::string>, CacheEntry> cache_;
   std::uint64_t writes_ = 0;
 };
 
