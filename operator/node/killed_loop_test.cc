@@ -1,8 +1,16 @@
 // The operator is killed before each single write to the API server, in the whole loop: informers,
 // queue, plans, actions. Another process takes over with nothing but what is there.
 #include <gtest/gtest.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <cstdio>
 
 #include "operator/node/test_operator.h"
+
+#if __has_feature(address_sanitizer)
+#include <sanitizer/lsan_interface.h>
+#endif
 
 namespace kube {
 namespace {
@@ -27,46 +35,69 @@ const Story kStories[] = {
 
 class KilledLoop : public testing::TestWithParam<Story> {
  protected:
-  // Tells the story with an operator that dies before its `after`th write since the change (never,
-  // if it has fewer) and another that follows. False when the first one lived to the end.
-  bool tell(const Story& story, std::uint64_t after) {
+  // Tells the story once, and forks the test before each write since the change. In the child the
+  // operator dies there and another one follows. No child has to replay what came before.
+  void tell(const Story& story) {
     Scene scene;
     const bool installs = story.after.is_null();
-    Instance* first = nullptr;
+    Instance& first = scene.start();
     if (!installs) {
-      first = &scene.start();
       scene.apply_cluster("demo", story.before);
       scene.apply_topic("orders", {{"partitions", 6}});
       const bool there =
           scene.until([&] { return scene.ready() && scene.is(kTopics, "orders", "Ready"); });
       EXPECT_TRUE(there) << scene.why();
-    } else {
-      first = &scene.start();
     }
     scene.nodes.worst_away = 0;
-    first->api.kill_before_write(after);
+    first.api.dies_before_write = [this] { return fork_test(); };
     scene.apply_cluster("demo", installs ? story.before : story.after);
     const auto done = [&] { return scene.ready() && scene.pods() == story.pods; };
-    EXPECT_TRUE(scene.until([&] { return first->api.dead() || done(); })) << scene.why();
-    const bool killed = first->api.dead();
-    if (killed) {
-      scene.end(*first);
+    EXPECT_TRUE(scene.until([&] { return first.api.dead() || done(); })) << scene.why();
+    first.api.dies_before_write = nullptr;
+    if (first.api.dead()) {
+      scene.end(first);
       scene.start();
-      EXPECT_TRUE(scene.until(done)) << story.name << ", killed before write " << after << "\n"
+      EXPECT_TRUE(scene.until(done)) << story.name << ", killed before write " << writes << "\n"
                                      << scene.why();
     }
-    EXPECT_LE(scene.nodes.worst_away, 1U) << after;
-    return killed;
+    EXPECT_LE(scene.nodes.worst_away, 1U) << writes;
   }
+
+  // Returns true in the child. The parent waits for the child, and fails if the child did.
+  bool fork_test() {
+    if (HasFailure()) return false;
+    std::fflush(nullptr);
+    const pid_t child = fork();
+    is_child = child == 0;
+    if (is_child) return true;
+    int status = -1;
+    EXPECT_TRUE(child > 0 && waitpid(child, &status, 0) == child);
+    EXPECT_EQ(status, 0) << "killed before write " << writes;
+    ++writes;
+    return false;
+  }
+
+  // It also runs after an exception, so a child never goes on to other tests.
+  void TearDown() override {
+    if (!is_child) return;
+#if __has_feature(address_sanitizer)
+    EXPECT_EQ(__lsan_do_recoverable_leak_check(), 0);  // _exit() would skip this check.
+#endif
+    std::fflush(nullptr);
+    _exit(HasFailure() ? 1 : 0);
+  }
+
+  int writes = 0;
+  bool is_child = false;
 };
 
 // Goal: whichever write it died before, all is as wanted in the end, and never were two brokers
 // away.
 TEST_P(KilledLoop, BeforeAnyWrite) {
-  std::uint64_t writes = 0;
-  while (tell(GetParam(), writes) && !HasFailure()) ++writes;
-  EXPECT_GE(writes, 2U);
-  RecordProperty("writes", static_cast<int>(writes));
+  tell(GetParam());
+  if (is_child) return;
+  EXPECT_GE(writes, 2);
+  RecordProperty("writes", writes);
 }
 
 INSTANTIATE_TEST_SUITE_P(Stories, KilledLoop, testing::ValuesIn(kStories), [](const auto& info) {

@@ -127,7 +127,7 @@ class Scene {
     EXPECT_EQ(server.version(), version);
     EXPECT_EQ(nodes.cluster("n", "demo").changes, changes);
   }
-  std::size_t pods() const { return server.all(kPods).size(); }
+  std::size_t pods() const { return server.view(kPods).size(); }
 
   sim::World world{1};
   TestServer server;

@@ -33,7 +33,8 @@ TestCluster& TestNodes::cluster(const std::string& ns, const std::string& name) 
 
 void TestNodes::tick() {
   world_.after(kTick, [this] { tick(); });
-  for (const Json& claim : server_.all(kVolumeClaims)) {
+  for (const Json* each : server_.view(kVolumeClaims)) {
+    const Json& claim = *each;
     const std::string asked = text_at(claim, {"spec", "resources", "requests", "storage"});
     if (text_at(claim, {"status", "capacity", "storage"}) == asked) continue;
     server_.change(kVolumeClaims, meta_namespace(claim), meta_name(claim), [&](Json& object) {
@@ -41,9 +42,9 @@ void TestNodes::tick() {
     });
   }
   std::set<std::pair<std::string, std::string>> there;
-  for (const Json& pod : server_.all(kPods)) {
-    there.emplace(meta_namespace(pod), meta_name(pod));
-    tend(pod);
+  for (const Json* pod : server_.view(kPods)) {
+    there.emplace(meta_namespace(*pod), meta_name(*pod));
+    tend(*pod);
   }
   std::erase_if(running_, [&](const auto& each) { return !there.contains(each.first); });
   judge();
@@ -85,7 +86,8 @@ void TestNodes::tend(const Json& pod) {
 void TestNodes::judge() {
   std::map<std::string, std::pair<std::set<std::int32_t>, std::set<std::int32_t>>> up;
   std::set<std::string> ready;
-  for (const Json& pod : server_.all(kPods)) {
+  for (const Json* each : server_.view(kPods)) {
+    const Json& pod = *each;
     const std::string cluster = meta_namespace(pod) + "/" + meta_label(pod, label::kCluster);
     auto& [controllers, brokers] = up[cluster];
     if (!is_pod_ready(pod) || is_being_deleted(pod)) continue;
@@ -98,7 +100,8 @@ void TestNodes::judge() {
   std::size_t away = 0;
   for (const std::string& each : once_ready) away += ready.contains(each) ? 0 : 1;
   worst_away = std::max(worst_away, away);
-  for (const Json& each : server_.all(kClusters)) {
+  for (const Json* resource : server_.view(kClusters)) {
+    const Json& each = *resource;
     const std::string key = meta_namespace(each) + "/" + meta_name(each);
     cluster(meta_namespace(each), meta_name(each))
         .look(up[key].first, up[key].second,
