@@ -4,14 +4,13 @@ pkg_check_modules(cpp_httplib REQUIRED IMPORTED_TARGET cpp-httplib)
 find_package(yaml-cpp REQUIRED)
 
 moldau_library(operator_shell
-  SOURCES access.cc http_form.cc kube_connection.cc kube_http.cc operator_pages.cc operator_process.cc
-    node_clients.cc real_notary.cc
+  SOURCES access.cc http_form.cc kube_connection.cc kube_http.cc node_clients.cc operator_pages.cc operator_process.cc
+    real_issuer.cc
   DEPS operator_node host host_grpc control config)
-target_link_libraries(operator_shell PRIVATE PkgConfig::cpp_httplib OpenSSL::SSL OpenSSL::Crypto yaml-cpp)
+target_link_libraries(operator_shell PRIVATE OpenSSL::Crypto yaml-cpp)
 
 add_executable(moldau-operator main.cc)
-set_source_files_properties(main.cc PROPERTIES COMPILE_DEFINITIONS MOLDAU_VERSION="${PROJECT_VERSION}")
 target_link_libraries(moldau-operator PRIVATE operator_shell operator_types CLI11::CLI11 host_allocator)
 
-moldau_test(operator_shell_test SOURCES access_test.cc kube_http_test.cc locked_test.cc DEPS operator_shell)
+moldau_test(operator_shell_test SOURCES access_test.cc kube_http_test.cc secured_test.cc DEPS operator_shell)
 target_link_libraries(operator_shell_test PRIVATE PkgConfig::cpp_httplib OpenSSL::SSL OpenSSL::Crypto)

@@ -2,14 +2,13 @@
 // only.
 #pragma once
 
-#include <httplib.h>
-
 #include <chrono>
+#include <cstdint>
 #include <memory>
 #include <string>
 
 #include "common/base/mutex.h"
-#include "common/host/descriptor.h"
+#include "common/io/http.h"
 #include "operator/shell/access.h"
 #include "operator/shell/kube_http.h"
 
@@ -39,42 +38,34 @@ class KubeHttp::Credentials {
   std::chrono::steady_clock::time_point read_at_ MOLDAU_GUARDED_BY(mutex_);
 };
 
-// Used by one thread at a time; stop() by any.
+// One thread uses it at a time, but any thread may call stop().
 class KubeHttp::Connection {
  public:
-  Connection(Credentials& credentials, const KubeHttpOptions& options,
-             std::chrono::milliseconds read_timeout);
+  // `credentials` and `options` must exist whenever a request is made.
+  Connection(Credentials& credentials, const KubeHttpOptions& options)
+      : credentials_(credentials), options_(options) {}
 
-  struct Answer {
-    int status = 0;
-    std::string body;
-    std::string retry_after;
-  };
-  // The whole answer, or why there is none. `reused` says that the connection had been used before.
-  std::expected<Answer, std::string> exchange(const HttpForm& form, bool& reused);
-  // As it comes: `head` is given the status, `piece` the bytes; either ends it by false. The text
-  // says why it ended, empty when the server ended it in order.
-  std::string stream(const std::string& target, std::function<bool(int status)> head,
-                     std::function<bool(const char* bytes, std::size_t size)> piece);
-  // Cuts it off; what is under way fails soon.
+  // Returns the request for `form`, with the limits of a call and without the token.
+  io::HttpRequest request_of(const HttpForm& form) const;
+  // Adds the current token, and connects again if the CA has changed.
+  io::HttpResult send(io::HttpRequest request);
+  ApiError api_error(const io::HttpError& error) const;
+  // Closes the connection. A later request opens another.
+  void close();
+  // Makes the running request and all later ones fail. It does not block.
   void stop();
 
  private:
-  httplib::ClientImpl* ready();
-  std::unique_ptr<httplib::ClientImpl> build(const Credentials::View& view);
-  httplib::Request request_of(const HttpForm& form) const;
-  std::string explain(httplib::Error error) const;
+  // Returns null after stop().
+  io::HttpClient* client_for(const Credentials::View& view);
 
   Credentials& credentials_;
   const KubeHttpOptions& options_;
-  const std::chrono::milliseconds read_timeout_;
-  std::string token_;
   std::uint64_t ca_generation_ = 0;
-  host::Descriptor ca_;  // a file in memory: httplib reads certificates from files only
   base::Mutex mutex_;
-  std::unique_ptr<httplib::ClientImpl> client_;
-  bool stopped_ = false;
-  bool used_ = false;
+  // Only the thread that sends replaces it, so that thread may use it without the mutex.
+  std::unique_ptr<io::HttpClient> client_ MOLDAU_GUARDED_BY(mutex_);
+  bool stopped_ MOLDAU_GUARDED_BY(mutex_) = false;
 };
 
 }  // namespace kube

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 #include <deque>
+#include <list>
 #include <thread>
 #include <utility>
 #include <vector>
@@ -37,7 +38,7 @@ class KubeHttp::Stream : public std::enable_shared_from_this<Stream> {
       : options_(options),
         executor_(executor),
         handler_(std::move(handler)),
-        connection_(credentials, options, options.watch_idle) {}
+        connection_(credentials, options) {}
 
   // Its thread.
   void run(const std::string& target);
@@ -46,9 +47,11 @@ class KubeHttp::Stream : public std::enable_shared_from_this<Stream> {
     stopped_ = true;
     connection_.stop();
   }
+  // Any thread. Once this is true, run() is about to return.
+  bool has_ended() const { return has_ended_; }
 
  private:
-  bool take(const char* bytes, std::size_t size);
+  bool take(std::string_view fresh);
   bool take_line(std::string_view line);
   void finish(std::optional<ApiError> error);
 
@@ -57,6 +60,7 @@ class KubeHttp::Stream : public std::enable_shared_from_this<Stream> {
   const WatchHandler handler_;
   Connection connection_;
   std::atomic<bool> stopped_{false};
+  std::atomic<bool> has_ended_{false};
   std::atomic<std::size_t> posted_{0};
   int status_ = 0;
   std::string rest_;  // an event that has not come whole; or what an error says
@@ -64,31 +68,33 @@ class KubeHttp::Stream : public std::enable_shared_from_this<Stream> {
 };
 
 void KubeHttp::Stream::run(const std::string& target) {
-  const std::string why = connection_.stream(
-      target,
-      [this](int status) {
-        status_ = status;
-        return !stopped_;
-      },
-      [this](const char* bytes, std::size_t size) { return take(bytes, size); });
+  io::HttpRequest request = connection_.request_of({.method = "GET", .target = target});
+  request.idle_timeout = options_.watch_idle;
+  request.on_head = [this](const io::HttpResponse& head) {
+    status_ = head.status;
+    return !stopped_;
+  };
+  request.on_body = [this](std::string_view bytes) { return take(bytes); };
+  const io::HttpResult result = connection_.send(std::move(request));
+  connection_.close();
   if (!error_ && status_ >= 300) error_ = error_of(status_, rest_);
   // The server ends a watch when its time is up, and some cut it: either way go on from there.
   const bool began = status_ == 200;
-  if (!error_ && !why.empty() && !began) error_ = ApiError{0, "", why};
+  if (!error_ && !result && !began) error_ = connection_.api_error(result.error());
   finish(std::move(error_));
+  has_ended_ = true;
 }
 
-bool KubeHttp::Stream::take(const char* bytes, std::size_t size) {
+bool KubeHttp::Stream::take(std::string_view fresh) {
   if (stopped_) return false;
-  if (rest_.size() + size > options_.event_bytes_max) {
-    error_ = ApiError{0, "", "an event is longer than we take"};
+  if (rest_.size() + fresh.size() > options_.event_bytes_max) {
+    error_ = ApiError{0, "", "a watch event exceeds the size limit"};
     return false;
   }
   if (status_ >= 300) {
-    rest_.append(bytes, size);
+    rest_.append(fresh);
     return true;
   }
-  std::string_view fresh(bytes, size);
   for (std::size_t end = 0; (end = fresh.find('\n')) != std::string_view::npos;) {
     bool good = true;
     if (rest_.empty()) {
@@ -109,7 +115,7 @@ bool KubeHttp::Stream::take_line(std::string_view line) {
   if (line.empty()) return true;
   auto parsed = parse_object(line);
   if (!parsed || !object_at(*parsed, {"object"}).is_object()) {
-    error_ = ApiError{0, "", "an event of a watch cannot be read"};
+    error_ = ApiError{0, "", "a watch event cannot be parsed"};
     return false;
   }
   const std::string type = text_at(*parsed, {"type"});
@@ -162,7 +168,7 @@ class Held final : public Watch {
 
 // ---- calls
 
-class KubeHttp::Core : public std::enable_shared_from_this<Core> {
+class KubeHttp::Core {
  public:
   Core(Access access, KubeHttpOptions options, io::Executor& executor, std::uint64_t seed)
       : options_(std::move(options)),
@@ -172,9 +178,8 @@ class KubeHttp::Core : public std::enable_shared_from_this<Core> {
 
   void start() {
     for (std::size_t i = 0; i < options_.threads; ++i) {
-      connections_.push_back(
-          std::make_unique<Connection>(credentials_, options_, options_.call_timeout));
-      threads_.emplace_back([this, i] { work(*connections_[i]); });
+      connections_.push_back(std::make_unique<Connection>(credentials_, options_));
+      threads_.emplace_back([this, connection = connections_.back().get()] { work(*connection); });
     }
   }
   void add(ApiCall call, Reply reply);
@@ -189,6 +194,11 @@ class KubeHttp::Core : public std::enable_shared_from_this<Core> {
     ApiCall call;
     Reply reply;
   };
+  // The thread is joined before the stream is released, so it never outlives what it uses.
+  struct RunningStream {
+    std::shared_ptr<Stream> stream;
+    std::jthread thread;
+  };
   void work(Connection& connection);
   ApiResult<Json> perform(Connection& connection, const ApiCall& call);
   bool pause(milliseconds span);
@@ -202,11 +212,10 @@ class KubeHttp::Core : public std::enable_shared_from_this<Core> {
 
   base::Mutex mutex_;
   base::Condition wake_;   // there is a call, or the end
-  base::Condition ended_;  // a stream, or everything
+  base::Condition ended_;  // everything ends
   std::deque<Item> queue_;
   bool stopping_ = false;
-  std::vector<std::weak_ptr<Stream>> streams_;
-  std::size_t streams_running_ = 0;
+  std::list<RunningStream> streams_;
 };
 
 void KubeHttp::Core::add(ApiCall call, Reply reply) {
@@ -244,12 +253,12 @@ ApiResult<Json> KubeHttp::Core::perform(Connection& connection, const ApiCall& c
   for (int throttled = 0;;) {
     ++stats.calls;
     if (is_write(call.verb) && call.kind != &kLeases) ++stats.writes;
-    bool reused = false;
-    auto answer = connection.exchange(form, reused);
+    const io::HttpResult answer = connection.send(connection.request_of(form));
     if (!answer) {
-      if (reused && !is_write(call.verb) && !std::exchange(repeated, true)) continue;
+      const bool may_repeat = answer.error().on_reused_connection && !is_write(call.verb);
+      if (may_repeat && !std::exchange(repeated, true)) continue;
       ++stats.failures;
-      return std::unexpected(ApiError{0, "", answer.error()});
+      return std::unexpected(connection.api_error(answer.error()));
     }
     last_answer = std::chrono::duration_cast<std::chrono::seconds>(
                       std::chrono::steady_clock::now().time_since_epoch())
@@ -258,19 +267,20 @@ ApiResult<Json> KubeHttp::Core::perform(Connection& connection, const ApiCall& c
       credentials_.reread();
       continue;
     }
+    const std::string retry_after = answer->header("Retry-After");
     const bool told_to_wait =
-        answer->status == 429 || (answer->status == 503 && !answer->retry_after.empty());
+        answer->status == 429 || (answer->status == 503 && !retry_after.empty());
     if (told_to_wait && throttled < kThrottledMax) {
       ++throttled;
       ++stats.throttled;
-      if (pause(wait_of(answer->retry_after, options_.throttle_wait_max))) continue;
+      if (pause(wait_of(retry_after, options_.throttle_wait_max))) continue;
     }
     if (answer->status >= 500) ++stats.failures;
     if (answer->status < 200 || answer->status >= 300) {
       return std::unexpected(error_of(answer->status, answer->body));
     }
     if (auto object = parse_object(answer->body)) return std::move(*object);
-    return std::unexpected(ApiError{0, "", form.target + ": the answer is no JSON object"});
+    return std::unexpected(ApiError{0, "", form.target + ": the response is not a JSON object"});
   }
 }
 
@@ -279,39 +289,35 @@ std::unique_ptr<Watch> KubeHttp::Core::watch(const WatchRequest& request, WatchH
       random_.between(options_.watch_min.count(), options_.watch_max.count() + 1));
   const std::string target = watch_target(request, timeout);
   auto stream = std::make_shared<Stream>(credentials_, options_, executor_, std::move(handler));
+  std::list<RunningStream> ended;  // is destroyed after the lock is released
   base::Lock lock(mutex_);
+  for (auto each = streams_.begin(); each != streams_.end();) {
+    const auto current = each++;
+    if (current->stream->has_ended()) ended.splice(ended.end(), streams_, current);
+  }
   if (!stopping_) {
     ++stats.watches_opened;
-    std::erase_if(streams_, [](const auto& each) { return each.expired(); });
-    streams_.push_back(stream);
-    ++streams_running_;
-    // It holds this object: its credentials are used to the end.
-    std::thread([self = shared_from_this(), stream, target] {
-      stream->run(target);
-      base::Lock inner(self->mutex_);
-      --self->streams_running_;
-      self->ended_.notify_all();
-    }).detach();
+    streams_.push_back(
+        {.stream = stream, .thread = std::jthread(&Stream::run, stream.get(), target)});
   }
   return std::make_unique<Held<Stream>>(std::move(stream));
 }
 
 void KubeHttp::Core::stop() {
+  std::list<RunningStream> streams;
   {
     base::Lock lock(mutex_);
     if (std::exchange(stopping_, true)) return;
-    for (const auto& each : streams_) {
-      if (const auto stream = each.lock()) stream->stop();
-    }
+    streams.swap(streams_);
     wake_.notify_all();
     ended_.notify_all();
   }
+  for (const RunningStream& each : streams) each.stream->stop();
   for (const auto& each : connections_) each->stop();
   for (auto& thread : threads_) thread.join();
+  for (const auto& each : connections_) each->close();
+  streams.clear();
   base::Lock lock(mutex_);
-  // One that is still connecting notices when that is over.
-  ended_.wait_for(lock, options_.connect_timeout + milliseconds(1'000),
-                  [this] { return streams_running_ == 0; });
   queue_.clear();
 }
 

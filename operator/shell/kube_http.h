@@ -1,4 +1,4 @@
-// The Kubernetes API over HTTP: kube::Api on cpp-httplib. A few threads make calls, each with a
+// The Kubernetes API over HTTP: kube::Api on io::HttpClient. A few threads make calls, each with a
 // connection that it keeps; every watch has a thread and a connection of its own. They parse what
 // comes and post it to the executor. Bounds: bytes of an answer, bytes of one event, time of a
 // call, silence of a watch.
@@ -28,6 +28,9 @@ struct KubeHttpOptions {
   std::size_t event_bytes_max = 8 << 20;
   std::chrono::milliseconds connect_timeout{5'000};
   std::chrono::milliseconds call_timeout{20'000};  // without a byte
+  // A connection that was unused for so long is replaced. The API server closes it after 90 s,
+  // which would show only when a write fails, and writes are not repeated.
+  std::chrono::milliseconds connection_idle{30'000};
   // A watch that is silent for so long is cut: bookmarks come about once a minute.
   std::chrono::milliseconds watch_idle{150'000};
   // What the server is asked to end a watch after: random between these.

@@ -9,7 +9,7 @@
 #include <thread>
 
 #include "common/base/mutex.h"
-#include "common/host/reactor_pool.h"
+#include "common/host/reactor/reactor_pool.h"
 #include "operator/shell/test_identity.h"
 
 namespace kube {
@@ -141,6 +141,19 @@ TEST_F(KubeHttpTest, Gets) {
   EXPECT_EQ(api->stats().writes.load(), 0u);
 }
 
+// Goal: a connection is used again, unless the server may have closed it for being idle.
+TEST_F(KubeHttpTest, ReplacesIdleConnections) {
+  server.Get("/api/v1/namespaces/n/configmaps/a", [](const auto& in, auto& out) {
+    out.set_content(Json{{"port", in.remote_port}}.dump(), "application/json");
+  });
+  options.threads = 1;
+  start();
+  EXPECT_EQ(get().value(), get().value());
+  options.connection_idle = {};
+  api = std::make_unique<KubeHttp>(access, options, pool[0], 1);
+  EXPECT_NE(get().value(), get().value());
+}
+
 // Goal: a refusal is told with the server's words; an answer that is no JSON is an error.
 TEST_F(KubeHttpTest, TellsRefusals) {
   int round = 0;
@@ -157,6 +170,21 @@ TEST_F(KubeHttpTest, TellsRefusals) {
   EXPECT_TRUE(missing.error().is_not_found());
   EXPECT_EQ(missing.error().to_string(), "404 NotFound: gone");
   EXPECT_FALSE(get().has_value());
+}
+
+// Goal: checks write nothing, and a creation is not forced.
+TEST(HttpForms, OfChecksAndCreations) {
+  const auto target = [](const ApiCall& call) { return form_of(call).target; };
+  const std::string pods = "/api/v1/namespaces/n/pods";
+  EXPECT_EQ(target({Verb::kTry, &kPods, "n"}), pods + "?dryRun=All&fieldValidation=Strict");
+  EXPECT_EQ(target({Verb::kTryApply, &kPods, "n", "a"}),
+            pods + "/a?fieldManager=moldau-operator&force=true&dryRun=All");
+  ApiCall call{Verb::kApply, &kPods, "n", "a"};
+  call.force = false;
+  EXPECT_EQ(target(call), pods + "/a?fieldManager=moldau-operator");
+  call = {Verb::kList, &kPods, "n"};
+  call.only_name = "a";
+  EXPECT_EQ(target(call), pods + "?fieldSelector=metadata.name%3Da");
 }
 
 // Goal: writes go as the API wants them. Method: the server keeps what came.
@@ -252,12 +280,12 @@ TEST_F(KubeHttpTest, RefusesUnknownServer) {
   const auto result = get();
   ASSERT_FALSE(result.has_value());
   EXPECT_EQ(result.error().status, 0);
-  EXPECT_NE(result.error().message.find("not signed by the CA"), std::string::npos);
+  EXPECT_NE(result.error().message.find("not signed by the configured CA"), std::string::npos);
 }
 TEST_F(KubeHttpTest, RefusesServerOfAnotherName) {
   access.tls_server_name = "elsewhere";
   start();
-  EXPECT_NE(get().error().message.find("not for this name"), std::string::npos);
+  EXPECT_NE(get().error().message.find("not valid for this host name"), std::string::npos);
 }
 TEST_F(KubeHttpTest, KnowsServerByAnotherName) {
   access.tls_server_name = "kubernetes";
@@ -273,7 +301,7 @@ TEST_F(KubeHttpTest, BoundsAnswers) {
     out.set_content("{\"a\":\"" + std::string(2000, 'x') + "\"}", "application/json");
   });
   start();
-  EXPECT_NE(get().error().message.find("longer"), std::string::npos);
+  EXPECT_NE(get().error().message.find("size limit"), std::string::npos);
 }
 
 // Goal: nobody there is said so.

@@ -1,10 +1,10 @@
 #include "operator/shell/node_clients.h"
 
-#include <httplib.h>
-
 #include "common/control/quorum_client.h"
-#include "common/host/grpc_rpc.h"
-#include "common/host/tls_context.h"
+#include "common/host/http/http_client.h"
+#include "common/host/rpc/grpc_rpc.h"
+#include "common/host/tls/tls_context.h"
+#include "common/io/http_redirect.h"
 #include "operator/plan/labels.h"
 
 namespace kube {
@@ -13,7 +13,7 @@ namespace {
 // Answers of controllers are small, but for a description of very many topics.
 constexpr std::size_t kControlBytesMax = 16 << 20;
 constexpr std::size_t kReportBytesMax = 4096;
-constexpr std::chrono::seconds kReportPatience{1};
+constexpr std::chrono::seconds kReportWaitTimeout{1};
 
 }  // namespace
 
@@ -45,16 +45,13 @@ std::shared_ptr<io::RpcClient> controllers_client(io::Executor& executor, base::
 }
 
 std::string fetch_report(const std::string& pod_ip) {
-  httplib::Client client(pod_ip, port::kHttp);
-  client.set_connection_timeout(kReportPatience);
-  client.set_read_timeout(kReportPatience);
-  const auto until = std::chrono::steady_clock::now() + 2 * kReportPatience;
-  std::string page;
-  const auto answer = client.Get("/security", [&](const char* bytes, std::size_t size) {
-    return page.append(bytes, size).size() <= kReportBytesMax &&
-           std::chrono::steady_clock::now() < until;
-  });
-  return answer && answer->status == 200 ? page : "";
+  const io::HttpEndpoint node{.host = pod_ip, .port = port::kHttp};
+  const auto response = host::make_http_client()->send({.url = node.origin() + "/security",
+                                                        .timeout = 2 * kReportWaitTimeout,
+                                                        .connect_timeout = kReportWaitTimeout,
+                                                        .idle_timeout = kReportWaitTimeout,
+                                                        .response_bytes_max = kReportBytesMax});
+  return response && response->status == 200 ? response->body : "";
 }
 
 }  // namespace kube

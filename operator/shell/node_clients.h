@@ -1,20 +1,22 @@
-// How the operator reaches nodes: controllers by gRPC, and the page /security of each.
+// How the operator reaches nodes: it calls controllers by gRPC, and reads each node's page
+// /security.
 #pragma once
 
 #include "common/base/random.h"
 #include "common/io/executor.h"
 #include "common/io/rpc.h"
-#include "operator/plan/cluster.h"
+#include "operator/plan/cluster/cluster.h"
 #include "operator/plan/secret.h"
 
 namespace kube {
 
-// By the Pods' addresses: names come later than Pods, and go later. Null when none can be called.
+// Connects to the Pods' addresses, because DNS names lag behind Pods. Returns null if no controller
+// can be called.
 std::shared_ptr<io::RpcClient> controllers_client(io::Executor& executor, base::Random random,
                                                   const std::vector<ControllerAddress>& addresses,
                                                   SecretData identity);
 
-// Empty: no answer. Blocks for a few seconds at most.
+// Returns an empty string if the node does not answer. It blocks for two seconds at most.
 std::string fetch_report(const std::string& pod_ip);
 
 }  // namespace kube
