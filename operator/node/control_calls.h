@@ -43,7 +43,8 @@ io::Task<std::expected<Reply, std::string>> Control::ask(const char* method, Req
   });
   if (!bytes) co_return std::unexpected(bytes.error().what);
   Reply reply;
-  if (!reply.ParseFromString(*bytes)) co_return std::unexpected("the reply cannot be read");
+  if (!reply.ParseFromString(*bytes))
+    co_return std::unexpected("the controller's response cannot be parsed");
   co_return reply;
 }
 
@@ -55,7 +56,7 @@ void Control::ask(const char* method, std::string request,
                   if (!bytes) return then(std::unexpected(bytes.error().what));
                   Reply reply;
                   if (!reply.ParseFromString(*bytes)) {
-                    return then(std::unexpected("the reply cannot be read"));
+                    return then(std::unexpected("the controller's response cannot be parsed"));
                   }
                   // Nothing was tried.
                   if (const auto whole = verdict(reply.error()); !whole) {

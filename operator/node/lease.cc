@@ -71,7 +71,8 @@ void Lease::read(ApiResult<Json> result) {
   if (state_ == State::kReleased) return;
   if (!result) {
     if (!result.error().is_not_found()) {
-      diag_.warn("lease", "cannot be read", {{"error", result.error().to_string()}});
+      diag_.warn("lease", "failed to read the leader election Lease",
+                 {{"error", result.error().to_string()}});
       return step_later();
     }
     Json lease = {{"apiVersion", kLeases.api_version()},
@@ -90,7 +91,8 @@ void Lease::read(ApiResult<Json> result) {
   if (!free && state_ == State::kLeading) {
     // Somebody took what we could not renew.
     state_ = State::kWaiting;
-    diag_.error("lease", "lost to another operator", {{"holder", holder_}});
+    diag_.error("lease", "lost the leader election Lease to another operator",
+                {{"holder", holder_}});
     on_lost_();
   }
   if (!free && executor_.now() < seen_at_ + options_.duration) return step_later();
@@ -132,7 +134,8 @@ void Lease::take(Json lease, bool create) {
 void Lease::wrote(base::Instant began, ApiResult<Json> result) {
   if (state_ == State::kReleased) return;
   if (!result) {
-    diag_.warn("lease", "cannot be written", {{"error", result.error().to_string()}});
+    diag_.warn("lease", "failed to update the leader election Lease",
+               {{"error", result.error().to_string()}});
     return step_later();
   }
   lease_ = std::move(*result);
@@ -142,7 +145,7 @@ void Lease::wrote(base::Instant began, ApiResult<Json> result) {
   executor_.timers().set(deadline_, renewed_ + options_.renew_deadline);
   step_later();
   if (std::exchange(state_, State::kLeading) == State::kLeading) return;
-  diag_.info("lease", "leading",
+  diag_.info("lease", "acquired the leader election Lease",
              {{"lease", options_.ns + "/" + options_.name}, {"identity", options_.identity}});
   on_leading_();
 }
@@ -150,7 +153,7 @@ void Lease::wrote(base::Instant began, ApiResult<Json> result) {
 void Lease::check_deadline() {
   if (state_ != State::kLeading) return;
   state_ = State::kWaiting;
-  diag_.error("lease", "could not be renewed in time");
+  diag_.error("lease", "failed to renew the leader election Lease in time");
   on_lost_();
 }
 

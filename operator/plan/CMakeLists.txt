@@ -1,9 +1,19 @@
 moldau_library(operator_plan
-  SOURCES action.cc change_online.cc cluster.cc cluster_status.cc decide_brokers.cc decide_controllers.cc draft.cc
-    even_out.cc finalize.cc keep_up.cc levels.cc names.cc nodes.cc render_config.cc render_pod.cc render_services.cc render_volume.cc
-    authority.cc keep_budgets.cc keep_certificates.cc lock.cc record.cc render_doors.cc render_lock.cc replicas.cc roll.cc
-    secret.cc status.cc topic.cc user.cc user_secret.cc verdict.cc
+  SOURCES action.cc names.cc ownership.cc readiness.cc secret.cc status.cc cluster/change_online.cc
+    cluster/check_change.cc cluster/cluster.cc cluster/cluster_status.cc cluster/decide_brokers.cc
+    cluster/decide_controllers.cc cluster/disruption_budgets.cc cluster/draft.cc cluster/even_out.cc
+    cluster/feature_versions.cc cluster/finalize.cc cluster/keep_up.cc cluster/nodes.cc cluster/pod_health.cc
+    cluster/resource_quota.cc cluster/restart_cause.cc cluster/roll.cc cluster/saved_state.cc cluster/services.cc
+    cluster/volumes.cc render/render_config.cc render/render_network.cc render/render_pod.cc render/render_security.cc
+    render/render_services.cc render/render_volume.cc security/certificates.cc security/cluster_ca.cc
+    security/lost_fields.cc security/security_phase.cc topics/replicas.cc topics/topic.cc topics/topic_limits.cc
+    users/user.cc users/user_marker.cc users/user_secret.cc
   DEPS base config operator_types)
 moldau_test(operator_plan_test
-  SOURCES calm_test.cc cluster_test.cc finalize_test.cc killed_test.cc render_test.cc roll_test.cc topic_test.cc
+  SOURCES ownership_test.cc secret_test.cc cluster/calm_test.cc cluster/check_change_test.cc cluster/cluster_test.cc
+    cluster/controls_test.cc cluster/finalize_test.cc cluster/half_deleted_test.cc cluster/killed_test.cc
+    cluster/pod_health_test.cc cluster/resource_quota_test.cc cluster/restart_cause_test.cc cluster/roll_test.cc
+    cluster/saved_state_test.cc cluster/services_test.cc cluster/volumes_test.cc render/render_security_test.cc
+    render/render_test.cc security/certificates_test.cc security/cluster_ca_test.cc security/lost_fields_test.cc
+    topics/topic_limits_test.cc topics/topic_test.cc users/user_marker_test.cc users/user_test.cc
   DEPS operator_plan)

@@ -7,9 +7,10 @@
 #include <string>
 #include <vector>
 
+#include "common/base/version.h"
 #include "common/host/console_diag.h"
 #include "common/host/crash_report.h"
-#include "common/host/signals.h"
+#include "common/host/reactor/signals.h"
 #include "operator/shell/operator_process.h"
 #include "operator/types/crd.h"
 
@@ -52,38 +53,42 @@ struct Flags {
 
 void add_flags(CLI::App& app, Flags& flags) {
   app.add_option("--kubeconfig", flags.kubeconfig,
-                 "How to reach the API server (default: the Pod's account, else $KUBECONFIG, else "
+                 "The kubeconfig file (default: the Pod's ServiceAccount, then $KUBECONFIG, then "
                  "~/.kube/config)")
       ->type_name("FILE");
-  app.add_option("--context", flags.context, "Of the kubeconfig (default: its current one)");
+  app.add_option("--context", flags.context,
+                 "The kubeconfig context (default: the current context)");
   app.add_option("--namespace", flags.namespaces,
-                 "Where to look for resources, a,b (default: everywhere)")
+                 "The namespaces to watch, separated by commas (default: all)")
       ->delimiter(',')
       ->envname("MOLDAU_NAMESPACES");
   app.add_option("--image", flags.image,
-                 "Image of brokers and controllers whose Cluster names none ($MOLDAU_IMAGE)");
-  app.add_option("--http-host", flags.http_host, "Where to serve HTTP (default: every address)");
+                 "The default image for brokers and controllers (default: $MOLDAU_IMAGE)");
+  app.add_option("--http-host", flags.http_host,
+                 "The address that the HTTP server binds to (default: all addresses)");
   app.add_option("--http-port", flags.http_port,
-                 "Port of /livez, /readyz and /metrics (default 9644)");
+                 "The port of /livez, /readyz and /metrics (default: 9644)");
   app.add_flag("--assigned-ids", flags.assigned_ids,
-               "Leave the user and group of Pods to the platform, as OpenShift wants");
+               "Let the platform assign the user and group IDs of Pods, as OpenShift requires");
   app.add_flag("--die-after-action", flags.dies_after_action,
-               "For tests: be killed after the first change")
+               "For tests: kill the process after its first change")
       ->group("");
-  app.add_flag("--no-lease", flags.no_lease, "Act without asking whether another operator does");
+  app.add_flag("--no-lease", flags.no_lease, "Disable leader election");
   app.add_option("--lease-namespace", flags.lease_namespace,
-                 "Of the Lease moldau-operator (default: $POD_NAMESPACE, else the context's)");
-  app.add_option("--identity", flags.identity,
-                 "Name of this operator in the Lease (default: $POD_NAME, else host and process)");
+                 "The namespace of the leader election Lease (default: $POD_NAMESPACE, then the "
+                 "context's namespace)");
+  app.add_option(
+      "--identity", flags.identity,
+      "This operator's identity in the Lease (default: $POD_NAME, then host name and process ID)");
   app.add_option("--controllers", flags.controllers,
-                 "Where the controllers of a cluster answer, when their Pods cannot be reached: "
-                 "NAMESPACE/CLUSTER=HOST:PORT[,HOST:PORT...]; may be given again")
+                 "Controller addresses to use when the Pods are not reachable directly: "
+                 "NAMESPACE/CLUSTER=HOST:PORT[,HOST:PORT...]; can be repeated")
       ->expected(1)
       ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
-  app.add_option("--log-level", flags.level, "What is worth a line (default info)")
+  app.add_option("--log-level", flags.level, "The minimum log level (default: info)")
       ->check(CLI::IsMember({"debug", "info", "warn", "error"}));
   app.add_option("--log-format", flags.format,
-                 "How lines look (default: text on a terminal, else json)")
+                 "The log format (default: text on a terminal, otherwise json)")
       ->check(CLI::IsMember({"text", "json"}));
 }
 
@@ -126,9 +131,11 @@ int run(const Flags& flags) {
   options.http = {flags.http_host, flags.http_port};
   options.elect = !flags.no_lease;
   options.identity = flags.identity.empty() ? own_name() : flags.identity;
-  options.user_agent = "moldau-operator/" MOLDAU_VERSION;
+  options.user_agent = std::string("moldau-operator/") + base::release_version();
   for (const std::string& each : flags.controllers) {
-    if (!parse_controllers(each, options)) return refuse("--controllers " + each);
+    if (!parse_controllers(each, options))
+      return refuse("--controllers " + each +
+                    ": expected NAMESPACE/CLUSTER=HOST:PORT[,HOST:PORT...]");
   }
   host::report_crashes("moldau-operator");
   host::block_signals();
@@ -149,8 +156,9 @@ int print_crds() {
 }  // namespace
 
 int main(int argc, char** argv) {
-  CLI::App app("Brings Moldau clusters, topics and users on Kubernetes to what is wanted",
+  CLI::App app("The Kubernetes operator that manages Moldau Clusters, Topics and Users",
                "moldau-operator");
+  app.set_version_flag("--version", base::version_line("moldau-operator"));
   Flags flags;
   add_flags(app, flags);
   app.require_subcommand(0, 1);
@@ -159,7 +167,7 @@ int main(int argc, char** argv) {
   CLI11_PARSE(app, argc, argv);
   if (crd->parsed()) return print_crds();
   if (version->parsed()) {
-    std::printf("moldau-operator %s\n", MOLDAU_VERSION);
+    std::puts(base::version_line("moldau-operator").c_str());
     return 0;
   }
   return run(flags);

@@ -3,7 +3,7 @@
 // are reset, so that none is forgotten.
 #include <algorithm>
 
-#include "operator/plan/draft.h"
+#include "operator/plan/cluster/draft.h"
 
 namespace kube {
 namespace {
@@ -34,7 +34,7 @@ void change_online(Draft& draft) {
     Json record = draft.names.object("v1", "ConfigMap", draft.names.online_config(), Role::kBroker);
     record["data"] = data;
     draft.actions.push_back(ApplyObject{std::move(record)});
-    draft.progress.push_back({reason::kChanging, "Configs are changed."});
+    draft.progress.push_back({reason::kChanging, "Dynamic broker configs are being updated."});
     return;
   }
   if (!changes.empty()) draft.actions.push_back(AlterClusterConfigs{std::move(changes)});

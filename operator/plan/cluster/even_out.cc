@@ -1,7 +1,7 @@
 // Replicas onto brokers that came later. That it is still to be done stands on their volumes.
 #include <algorithm>
 
-#include "operator/plan/draft.h"
+#include "operator/plan/cluster/draft.h"
 #include "operator/types/conditions.h"
 
 namespace kube {
@@ -15,7 +15,8 @@ void even_out(Draft& draft) {
     all_there = all_there && each->stays() && seen != nullptr && !seen->fenced && !seen->draining;
   }
   if (!pending || !all_there) return;
-  draft.progress.push_back({reason::kEveningOut, "Replicas move onto new brokers."});
+  draft.progress.push_back(
+      {reason::kEveningOut, "Replicas are being rebalanced onto the new brokers."});
   if (draft.finds(FindingSeen::Kind::kReassigning)) return;
   draft.questions.even_out = true;
   const auto moves = draft.control->even_out_moves;

@@ -1,13 +1,13 @@
-// Routes from outside, and the NetworkPolicy.
+// Renders the routes of external listeners, and the NetworkPolicy.
 #include <algorithm>
 
 #include "operator/plan/labels.h"
-#include "operator/plan/render.h"
+#include "operator/plan/render/render.h"
 
 namespace kube {
 namespace {
 
-// No peers: everybody.
+// A rule without peers admits everybody.
 Json ingress_rule(int port, const Json& peers) {
   Json out = {{"ports", Json::array({{{"port", port}, {"protocol", "TCP"}}})}};
   if (!peers.empty()) out["from"] = peers;

@@ -1,4 +1,4 @@
-#include "operator/plan/render.h"
+#include "operator/plan/render/render.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

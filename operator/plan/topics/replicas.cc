@@ -1,4 +1,4 @@
-#include "operator/plan/replicas.h"
+#include "operator/plan/topics/replicas.h"
 
 #include <algorithm>
 #include <iterator>
