@@ -18,8 +18,9 @@ ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 PATH = os.path.join(ROOT, "docs/reference/crd.md")
 HEAD = """# Custom resources, field by field
 
-Made from `manifests/crds` by `charts/crd_reference.py`: do not edit. `kubectl explain cluster.moldau.dev.spec` says the
-same. How to use them: [docs/kubernetes.md](../kubernetes.md).
+This page is generated from `manifests/crds` by `charts/crd_reference.py`; `kubectl explain cluster.moldau.dev.spec` shows
+the same text. See [Moldau on Kubernetes](../operations/kubernetes.md) for how to use the resources, and
+[Condition reasons](conditions.md) for how to read their status.
 """
 LIMITS = (("minimum", "at least {}"), ("maximum", "at most {}"), ("minLength", "at least {} characters"),
           ("maxLength", "at most {} characters"), ("minItems", "at least {} items"), ("maxItems", "at most {} items"),
@@ -59,37 +60,49 @@ def remarks(field):
     return "; ".join(out)
 
 
-def row(path, field, required):
-    cells = [f"`{path}`" + (" (required)" if required else ""), type_of(field), field.get("description", ""), remarks(field)]
+def row(path, field, required, same_as):
+    about = field.get("description", "") + (f" Its fields are those of `{same_as}` above." if same_as else "")
+    limits = "" if is_older_name(field) else remarks(field)
+    cells = [f"`{path}`" + (" (required)" if required else ""), type_of(field), about + (f" ({limits})" if limits else "")]
     return "| " + " | ".join(str(cell).replace("|", "\\|").replace("\n", " ") for cell in cells) + " |"
 
 
-def rows(path, field):
+def is_older_name(field):
+    return field.get("description", "").startswith("The older name of")
+
+
+def rows(path, field, shown):
+    """Lists a group of fields only once: `shown` maps those that were listed to their path."""
     inner = field["items"] if field.get("type") == "array" else field
     here = path + "[]" if field.get("type") == "array" else path
-    for name, child in inner.get("properties", {}).items():
-        where = f"{here}.{name}" if here else name
-        yield row(where, child, name in inner.get("required", []))
-        yield from rows(where, child)
+    fields = inner.get("properties", {})
+    for name in sorted(fields, key=lambda name: (is_older_name(fields[name]), name == "brokerPools")):
+        child, where = fields[name], f"{here}.{name}"
+        below = child.get("items", child).get("properties")
+        same_as = None if is_older_name(child) else shown.get(repr(below))
+        yield row(where, child, name in inner.get("required", []), same_as)
+        if below and not same_as and not is_older_name(child):
+            shown[repr(below)] = where
+            yield from rows(where, child, shown)
 
 
-def section(crd):
+def section(crd, shown):
     names, version = crd["spec"]["names"], crd["spec"]["versions"][0]
     schema = version["schema"]["openAPIV3Schema"]
     out = [f"\n## {names['kind']}\n",
            f"`{crd['spec']['group']}/{version['name']}`, short name `{', '.join(names.get('shortNames', []))}`. "
            f"{schema.get('description', '')}\n"]
     for part in ("spec", "status"):
-        out += [f"### {names['kind']}: {part}\n", "| field | type | what | limits |", "|---|---|---|---|"]
-        out += [*rows(part, schema["properties"][part]), ""]
+        out += [f"### {names['kind']}: {part}\n", "| field | type | description |", "|---|---|---|"]
+        out += [*rows(part, schema["properties"][part], shown), ""]
     return "\n".join(out).rstrip() + "\n"
 
 
 def text():
-    out = HEAD
+    out, shown = HEAD, {}
     for path in sorted(glob.glob(os.path.join(ROOT, "manifests/crds/*.yaml"))):
         with open(path, encoding="utf-8") as file:
-            out += section(yaml.safe_load(file))
+            out += section(yaml.safe_load(file), shown)
     return out
 
 
