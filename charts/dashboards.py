@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
-"""Writes charts/moldau/dashboards/*.json from charts/boards.py. tests/chart says when they are not current.
+"""Writes charts/moldau/dashboards/*.json from charts/boards.py. tests/observe says when they are not current.
 
 usage: dashboards.py [DIRECTORY]"""
 
+import itertools
 import json
 import os
 import re
@@ -32,7 +33,8 @@ def variables(kind):
               variable("cluster", "Cluster", 'label_values(moldau_led_partitions{namespace="$namespace"}, moldau_cluster)')]
     within = SELECTORS["$S"]
     # The label that names a node: the last of the two that there is. A plain scrape has no pod.
-    labels = f"query_result(count by (instance, pod) (moldau_build_info{{{within}}}))"
+    # It is also needed while every node is down.
+    labels = f"query_result(count by (instance, pod) (last_over_time(moldau_build_info{{{within}}}[1d])))"
     chosen.append({**variable("node", "Nodes by", labels), "regex": r"/.*\b(instance|pod)=/", "hide": 2})
     if kind == "topic":
         chosen.append(variable("topic", "Topic", f"label_values(moldau_log_size_bytes{{{within}}}, topic)", True))
@@ -48,10 +50,10 @@ def expression(text):
 
 
 def thresholds(panel):
-    steps = [{"color": "green", "value": None}]
-    if panel.get("bad_from") is not None:
-        steps.append({"color": "red", "value": panel["bad_from"]})
-    if panel.get("good_from") is not None:
+    steps = [{"color": "text", "value": None}]
+    if panel["bad_from"] is not None:
+        steps = [{"color": "green", "value": None}, {"color": "red", "value": panel["bad_from"]}]
+    if panel["good_from"] is not None:
         steps = [{"color": "red", "value": None}, {"color": "green", "value": panel["good_from"]}]
     return {"mode": "absolute", "steps": steps}
 
@@ -66,48 +68,79 @@ def target(index, query, panel):
     return out
 
 
+def graph_look(panel):
+    defaults = {"custom": {"drawStyle": "line", "lineWidth": 1, "fillOpacity": 20 if panel["stack"] else 5,
+                           "showPoints": "never", "stacking": {"mode": "normal" if panel["stack"] else "none"}}}
+    if panel["least"] is not None:
+        defaults["min"] = panel["least"]
+    return defaults, {"options": {"legend": {"displayMode": "list", "placement": "bottom", "showLegend": True, "calcs": []},
+                                  "tooltip": {"mode": "multi", "sort": "desc"}}}
+
+
+def number_look(panel):
+    words = {str(value): {"text": text, "color": colour} for value, (text, colour) in panel["words"].items()}
+    defaults = {"thresholds": thresholds(panel), "mappings": [{"type": "value", "options": words}]}
+    return defaults, {"options": {"reduceOptions": {"calcs": ["lastNotNull"]}, "colorMode": "value", "graphMode": "none",
+                                  "textMode": "value", "justifyMode": "auto", "orientation": "auto", "wideLayout": True,
+                                  "showPercentChange": False, "percentChangeColorMode": "standard"}}
+
+
+def table_look(panel):
+    headings = {**panel["columns"], **({"Value": panel["value"]} if panel["value"] else {})}
+    by_figure = panel["value"] and not panel["empty"]
+    order = {"displayName": panel["value"] if by_figure else next(iter(headings.values())), "desc": bool(by_figure)}
+    keep = [{"id": "filterFieldsByName", "options": {"include": {"names": list(headings)}}},
+            {"id": "organize", "options": {"indexByName": {name: index for index, name in enumerate(headings)},
+                                           "renameByName": headings}}]
+    # Grafana shows noValue in an empty table, but also in empty cells: those of labels stay blank.
+    blank = [{"matcher": {"id": "byType", "options": "string"}, "properties": [{"id": "noValue", "value": " "}]}]
+    unknown = [{"matcher": {"id": "byType", "options": "number"}, "properties": [{"id": "mappings", "value": [
+        {"type": "special", "options": {"match": "null+nan", "result": {"text": "Unknown"}}}]}]}]
+    return {"noValue": panel["empty"]} if panel["empty"] else {}, {
+        "options": {"showHeader": True, "frameIndex": 0, "sortBy": [order]}, "transformations": keep,
+        "overrides": blank + unknown}
+
+
 def look(panel):
     """fieldConfig, options and transformations of one panel."""
-    defaults = {"unit": panel["unit"]}
-    if panel["kind"] == "timeseries":
-        defaults["custom"] = {"drawStyle": "line", "lineWidth": 1, "fillOpacity": 20 if panel["stack"] else 5,
-                              "showPoints": "never", "stacking": {"mode": "normal" if panel["stack"] else "none"}}
-        if panel["least"] is not None:
-            defaults["min"] = panel["least"]
-        options = {"legend": {"displayMode": "list", "placement": "bottom"}, "tooltip": {"mode": "multi", "sort": "desc"}}
-        return {"fieldConfig": {"defaults": defaults, "overrides": []}, "options": options}
-    if panel["kind"] == "stat":
-        defaults["thresholds"] = thresholds(panel)
-        coloured = panel["bad_from"] is not None or panel["good_from"] is not None
-        options = {"reduceOptions": {"calcs": ["lastNotNull"]}, "colorMode": "value" if coloured else "none",
-                   "graphMode": "none", "textMode": "value"}
-        return {"fieldConfig": {"defaults": defaults, "overrides": []}, "options": options}
-    order = {name: index for index, name in enumerate([*panel["columns"], "Value"])}
-    keep = [{"id": "filterFieldsByName", "options": {"include": {"names": list(order)}}},
-            {"id": "organize", "options": {"indexByName": order}}]
-    return {"fieldConfig": {"defaults": defaults, "overrides": []}, "options": {"showHeader": True}, "transformations": keep}
+    defaults, rest = {"timeseries": graph_look, "stat": number_look, "table": table_look}[panel["kind"]](panel)
+    return {"fieldConfig": {"defaults": {"unit": panel["unit"], **defaults}, "overrides": rest.pop("overrides", [])}, **rest}
+
+
+def row_of(row, top, ids):
+    """The panels of one row from `top` down, and where they end."""
+    out, x, y, height = [], 0, top, 0
+    for panel in row:
+        if x + panel["width"] > COLUMNS:
+            x, y, height = 0, y + height, 0
+        out.append({"type": panel["kind"], "title": panel["title"], "id": next(ids), "datasource": DATASOURCE,
+                    **({"description": panel["about"]} if panel["about"] else {}),
+                    "gridPos": {"h": panel["height"], "w": panel["width"], "x": x, "y": y},
+                    "targets": [target(i, query, panel) for i, query in enumerate(panel["queries"])], **look(panel)})
+        x, height = x + panel["width"], max(height, panel["height"])
+    return out, y + height
 
 
 def panels(rows):
-    out, y = [], 0
+    """The first row is open, and its panels follow it. A collapsed row holds its panels and is one line high."""
+    out, y, ids = [], 0, itertools.count(1)
     for title, row in rows:
-        out.append({"type": "row", "title": title, "id": len(out) + 1, "collapsed": False, "panels": [],
-                    "gridPos": {"h": 1, "w": COLUMNS, "x": 0, "y": y}})
-        y, x, height = y + 1, 0, 0
-        for panel in row:
-            if x + panel["width"] > COLUMNS:
-                x, y, height = 0, y + height, 0
-            out.append({"type": panel["kind"], "title": panel["title"], "id": len(out) + 1, "datasource": DATASOURCE,
-                        **({"description": panel["about"]} if panel["about"] else {}),
-                        "gridPos": {"h": panel["height"], "w": panel["width"], "x": x, "y": y},
-                        "targets": [target(i, query, panel) for i, query in enumerate(panel["queries"])], **look(panel)})
-            x, height = x + panel["width"], max(height, panel["height"])
-        y += height
+        collapsed = bool(out)
+        head = {"type": "row", "title": title, "id": next(ids), "collapsed": collapsed,
+                "gridPos": {"h": 1, "w": COLUMNS, "x": 0, "y": y}}
+        inner, bottom = row_of(row, y + 1, ids)
+        out += [{**head, "panels": inner}] if collapsed else [{**head, "panels": []}, *inner]
+        y = y + 1 if collapsed else bottom
     return out
 
 
+def every_panel(made):
+    """Without the rows themselves, and with what collapsed rows hold."""
+    return [each for panel in made for each in panel.get("panels", [panel])]
+
+
 def by_node(made):
-    for each in (each for panel in made for each in panel.get("targets", [])):
+    for each in (each for panel in every_panel(made) for each in panel["targets"]):
         for key in ("expr", "legendFormat"):
             each[key] = re.sub(r"\bpod\b", "$node", each[key])
     return made
@@ -119,7 +152,7 @@ def board(name):
             "graphTooltip": 1, "refresh": "30s", "time": {"from": "now-1h", "to": "now"}, "timezone": "browser",
             "templating": {"list": variables(kind)}, "annotations": {"list": []},
             "links": [{"type": "dashboards", "title": "Moldau", "tags": ["moldau"], "asDropdown": True, "includeVars": True,
-                       "keepTime": True}],
+                       "keepTime": True, "icon": "external link", "tooltip": "", "targetBlank": False}],
             "panels": panels(rows) if kind == "operator" else by_node(panels(rows))}
 
 
