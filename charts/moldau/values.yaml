@@ -1,53 +1,62 @@
-# Every value, with its default. values.schema.json refuses what is not here.
-# global.imageRegistry and global.imagePullSecrets of an umbrella chart are followed too.
+# This file lists every value with its default. values.schema.json rejects any other value.
+# The chart also honours global.imageRegistry and global.imagePullSecrets of an umbrella chart.
 
-# For `condition: moldau.enabled` of an umbrella chart. This chart does not look at it.
+# An umbrella chart can use this as `condition: moldau.enabled`. This chart ignores it.
 enabled: true
 
-# true: the platform gives Pods their user and group. false: 10001. auto: true on OpenShift.
+# With true, the platform assigns the user and group ids of Pods. With false, they are 10001. With auto, this is true on
+# OpenShift.
 assignedIds: auto
 
-# Image of the operator, and unless nodeImage is given of the clusters' nodes.
+# The image of the operator. Brokers and controllers use it too, unless nodeImage is set.
 image:
   repository: localhost/moldau
-  # As `./dev image` builds it. Empty: the chart's appVersion.
+  # `./dev image` builds the tag dev. If the tag is empty, the chart's appVersion is used.
   tag: dev
-  # sha256:...
+  # A digest, written as sha256:..., pins the image.
   digest: ""
   pullPolicy: IfNotPresent
   pullSecrets: []
 
-# Image of brokers and controllers whose Cluster names none, e.g. registry/moldau:0.1.0. Empty: the operator's.
+# The image of brokers and controllers whose Cluster names none, such as registry.example.com/moldau:0.3.0. If it is
+# empty, the operator's image is used.
 nodeImage: ""
 
-# One operator acts, the others wait for its lease.
+# The number of operator Pods. One holds the Lease and reconciles; the others stand by.
 replicas: 1
 
-# Namespaces whose Clusters, Topics and Users the operator cares for. Empty: all of them, with a ClusterRole. Otherwise it
-# gets a Role in each and no rights beyond; the namespaces must exist. spec.rack needs more: labels of Nodes.
+# The namespaces whose Clusters, Topics and Users the operator manages. If the list is empty, it manages all namespaces
+# with a ClusterRole. Otherwise it gets only a Role in each one, and the namespaces must exist. A Cluster with spec.rack
+# also needs permission to read Nodes.
 watchNamespaces: []
 
 crds:
-  # Installs and upgrades the custom resource definitions. They are kept when the release is uninstalled:
-  # deleting them would delete every Cluster, Topic and User.
+  # Install and upgrade the CRDs. They are kept when the release is uninstalled, because deleting them would delete
+  # every Cluster, Topic and User.
   enabled: true
+  # Install admission policies that keep `helm rollback` from removing fields from the CRDs, and so from your resources.
+  # They are kept with the CRDs. With auto, they are installed on Kubernetes 1.30 and later, unless rbac.create or
+  # rbac.guardSecrets is false.
+  guard: auto
 
 rbac:
+  # Create the operator's roles and their bindings.
   create: true
-  # Lets who may view or edit a namespace do so with its Clusters, Topics and Users.
+  # Let users who may view or edit a namespace also view or edit its Clusters, Topics and Users.
   aggregate: true
-  # An admission policy that keeps the operator from Secrets of others. auto: from Kubernetes 1.30 on, unless the release
-  # has nothing else outside namespaces.
+  # Install an admission policy that lets the operator change only its own Secrets. With auto, it is installed on
+  # Kubernetes 1.30 and later, unless the release has no other cluster-scoped resources.
   guardSecrets: auto
-  # With watchNamespaces: rights to Routes and TLSRoutes too.
+  # With watchNamespaces, also let the operator manage Routes and TLSRoutes.
   routes: false
 
 serviceAccount:
   create: true
-  # Empty: the release's name.
+  # If the name is empty, the release's name is used.
   name: ""
   annotations: {}
 
+# The CPU and memory of each operator Pod.
 resources:
   requests:
     cpu: 10m
@@ -63,35 +72,42 @@ affinity: {}
 topologySpreadConstraints: []
 priorityClassName: ""
 
-# Beside more than one operator.
+# The PodDisruptionBudget is created only if replicas is greater than 1.
 podDisruptionBudget:
   enabled: true
 
-# Lets nothing in but health and metrics.
+# The NetworkPolicy admits traffic only to the operator's health and metrics port.
 networkPolicy:
   enabled: true
-  # Who may read metrics, as in NetworkPolicy's `from`. Empty: everybody.
+  # The peers that may read metrics, as in a NetworkPolicy's `from`. If the list is empty, all may.
   metricsFrom: []
 
+# kube-prometheus-stack selects only the monitors and rules that have the label `release: <its Helm release>`.
 metrics:
-  # For the Prometheus operator. `clusters` also scrapes the brokers and controllers.
+  # Create PodMonitors for the Prometheus operator.
   podMonitor:
     enabled: false
+    # Scrape brokers and controllers too, not only the operator.
     clusters: true
     interval: 30s
     labels: {}
-  # The operator's metrics by a Service, for those who prefer it. Not beside podMonitor.
+  # Scrape only the operator, through a Service. This cannot be enabled together with podMonitor.
   serviceMonitor:
     enabled: false
     interval: 30s
     labels: {}
+  # Install the alert rules as a PrometheusRule.
   prometheusRule:
     enabled: false
+    # The URL of your copy of the Moldau repository, such as https://git.example.com/moldau/blob/main. Each alert's
+    # runbook_url is this URL followed by /docs/operations/alerts.md and the alert's anchor. If it is empty, runbook_url
+    # is a relative path.
+    runbookBaseUrl: ""
     labels: {}
-  # ConfigMaps for Grafana's sidecar.
+  # Install the dashboards as ConfigMaps for Grafana's sidecar.
   dashboards:
     enabled: false
-    # Empty: the release's.
+    # If the namespace is empty, the release's namespace is used.
     namespace: ""
     labels:
       grafana_dashboard: "1"

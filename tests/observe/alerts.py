@@ -39,7 +39,9 @@ def flush(slow):
 
 
 def lag(values):
-    return [node("moldau_group_lag_records", values, ',group="shop",topic="orders",partition="0"')]
+    """The lag of a second partition is unknown."""
+    return [node("moldau_group_lag_records", each, f',group="shop",topic="orders",partition="{partition}"')
+            for partition, each in enumerate((values, " ".join(["NaN"] * 60)))]
 
 
 FIRES = {
@@ -58,8 +60,10 @@ FIRES = {
                               controller("moldau_controller_unclean_elections_total", "4x60")),
     "MoldauMetadataLogFailed": (controller("moldau_controller_failed", "1x60"), 0,
                                 controller("moldau_controller_failed", "0x60")),
+    "MoldauReplicasDiverged": ([node("moldau_diverged_replicas", "2x60")], 1, [node("moldau_diverged_replicas", "0x60")]),
     "MoldauLogDirectoryFailed": ([node("moldau_log_directory_failed", "1x60")], 0,
                                  [node("moldau_log_directory_failed", "0x60")]),
+    "MoldauLogDirectoryFull": ([node("moldau_log_directory_full", "1x60")], 1, [node("moldau_log_directory_full", "0x60")]),
     "MoldauDiskFilling": (disk(14), 10, disk(16)),
     "MoldauDiskNearlyFull": (disk(4), 1, disk(6)),
     "MoldauSlowDisk": (flush(slow=True), 12, flush(slow=False)),
@@ -79,6 +83,7 @@ FIRES = {
                          [node("process_start_time_seconds", "0 0 100 100x57")]),
     "MoldauScrapeFailing": ([node("up", "0x60")], 5, [node("up", "1x60")]),
     "MoldauGroupFallsBehind": (lag("20000+100x60"), 17, lag("20000-100x60")),
+    "MoldauGroupLagUnknown": ([node("moldau_groups_without_lag", "2x60")], 15, [node("moldau_groups_without_lag", "0x60")]),
     "MoldauCoordinatorLoading": ([node("moldau_group_shards_loading", "1x60"), node("moldau_txn_shards_loading", "0x60")], 10,
                                  [node("moldau_group_shards_loading", "0x60"), node("moldau_txn_shards_loading", "0x60")]),
     "MoldauOperatorDown": ([operator("moldau_operator_leader", "0x60")], 5, [operator("moldau_operator_leader", "1x60")]),

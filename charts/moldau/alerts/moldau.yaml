@@ -1,6 +1,6 @@
-# Alert rules of Moldau, for Prometheus. What each means and what to do: docs/alerts.md. The chart ships the same
-# file as a PrometheusRule. Labels namespace, moldau_cluster, component and pod come from the scrape
-# (charts/moldau/templates/podmonitors.yaml, manifests/prometheus.yaml).
+# Moldau's alert rules for Prometheus. docs/operations/alerts.md says what each one means and what to do. The chart ships
+# this file as a PrometheusRule, with metrics.prometheusRule.runbookBaseUrl in front of each runbook URL. The labels
+# namespace, moldau_cluster, component and pod come from the scrape (charts/moldau/templates/monitors.yaml).
 groups:
   - name: moldau-cluster
     rules:
@@ -9,33 +9,39 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $value }} partitions of {{ $labels.moldau_cluster }} can be neither read nor written"
-          description: "No replica that holds what was acknowledged is there. Start the brokers that `moldau cluster health` names."
-          runbook: docs/alerts.md#moldauofflinepartitions
+          summary: "{{ $value }} partitions of {{ $labels.moldau_cluster }} are offline"
+          description: "These partitions have no leader, so clients can neither read nor write them. Start the brokers that `moldau cluster health` names."
+          runbook: docs/operations/alerts.md#moldauofflinepartitions
+          runbook_url: docs/operations/alerts.md#moldauofflinepartitions
       - alert: MoldauPartitionsUnderMinIsr
         expr: max by (namespace, moldau_cluster) (moldau_cluster_partitions_ailing{state="under_min_isr"}) > 0
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $value }} partitions of {{ $labels.moldau_cluster }} refuse writes with acks=all"
+          summary: "{{ $value }} partitions of {{ $labels.moldau_cluster }} reject writes with acks=all"
           description: "Fewer replicas are in sync than min.insync.replicas."
-          runbook: docs/alerts.md#moldaupartitionsunderminisr
+          runbook: docs/operations/alerts.md#moldaupartitionsunderminisr
+          runbook_url: docs/operations/alerts.md#moldaupartitionsunderminisr
       - alert: MoldauUnderReplicatedPartitions
         expr: max by (namespace, moldau_cluster) (moldau_cluster_partitions_ailing{state="under_replicated"}) > 0
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} partitions of {{ $labels.moldau_cluster }} have replicas that are not in sync"
-          description: "They catch up by themselves once their brokers run; for 10 minutes they have not."
-          runbook: docs/alerts.md#moldauunderreplicatedpartitions
+          summary: "{{ $value }} partitions of {{ $labels.moldau_cluster }} are under-replicated"
+          description: "Replicas have been out of sync for 10 minutes. A broker is down, or a follower cannot keep up."
+          runbook: docs/operations/alerts.md#moldauunderreplicatedpartitions
+          runbook_url: docs/operations/alerts.md#moldauunderreplicatedpartitions
       - alert: MoldauBrokerDown
-        expr: max by (namespace, moldau_cluster) (moldau_cluster_brokers{state="fenced"}) > 0
+        expr: >-
+          count by (namespace, moldau_cluster, broker) (moldau_cluster_broker_up == 0)
+          or on (namespace, moldau_cluster) max by (namespace, moldau_cluster) (moldau_cluster_brokers{state="fenced"}) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} brokers of {{ $labels.moldau_cluster }} are not there"
-          description: "Registered brokers send no heartbeat."
-          runbook: docs/alerts.md#moldaubrokerdown
+          summary: "{{ if $labels.broker }}Broker {{ $labels.broker }} of {{ $labels.moldau_cluster }} is{{ else }}{{ $value }} brokers of {{ $labels.moldau_cluster }} are{{ end }} down"
+          description: "The controller has fenced the broker because it sends no heartbeats."
+          runbook: docs/operations/alerts.md#moldaubrokerdown
+          runbook_url: docs/operations/alerts.md#moldaubrokerdown
       - alert: MoldauNoActiveController
         expr: >-
           (sum by (namespace, moldau_cluster) (moldau_controller_leading)
@@ -43,9 +49,10 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "No controller of {{ $labels.moldau_cluster }} leads"
-          description: "No leader can be elected for a partition, no topic made. Most of the controllers are not there, or do not reach each other."
-          runbook: docs/alerts.md#moldaunoactivecontroller
+          summary: "{{ $labels.moldau_cluster }} has no active controller"
+          description: "A majority of the controllers is down or cannot reach each other. No partition leader can be elected and no topic can be created."
+          runbook: docs/operations/alerts.md#moldaunoactivecontroller
+          runbook_url: docs/operations/alerts.md#moldaunoactivecontroller
       - alert: MoldauControllerDown
         expr: >-
           max by (namespace, moldau_cluster) (moldau_controller_voters)
@@ -53,9 +60,10 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} controllers of {{ $labels.moldau_cluster }} are not there"
-          description: "The quorum has more voters than controllers answer. One more may be one too many."
-          runbook: docs/alerts.md#moldaucontrollerdown
+          summary: "{{ $value }} controllers of {{ $labels.moldau_cluster }} are down"
+          description: "The quorum has more voters than Prometheus can scrape. Another failure may cost the quorum."
+          runbook: docs/operations/alerts.md#moldaucontrollerdown
+          runbook_url: docs/operations/alerts.md#moldaucontrollerdown
       - alert: MoldauControllerBehind
         expr: >-
           max by (namespace, moldau_cluster, pod) (moldau_controller_committed_offset)
@@ -65,31 +73,53 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Controller {{ $labels.pod }} of {{ $labels.moldau_cluster }} is more than five minutes behind"
-          description: "It does not take part: should another fail, it cannot stand in at once."
-          runbook: docs/alerts.md#moldaucontrollerbehind
+          description: "The controller does not keep up with the metadata log, so it cannot take over from another."
+          runbook: docs/operations/alerts.md#moldaucontrollerbehind
+          runbook_url: docs/operations/alerts.md#moldaucontrollerbehind
       - alert: MoldauUncleanElection
         expr: sum by (namespace, moldau_cluster) (increase(moldau_controller_unclean_elections_total[10m])) > 0
         labels: {severity: critical}
         annotations:
-          summary: "A leader of {{ $labels.moldau_cluster }} was elected that may lack acknowledged records"
-          description: "Somebody asked for it, or unclean.leader.election.enable is on."
-          runbook: docs/alerts.md#moldauuncleanelection
+          summary: "{{ $labels.moldau_cluster }} elected a partition leader that may lack acknowledged records"
+          description: "An administrator requested an unclean election, or unclean.leader.election.enable is true."
+          runbook: docs/operations/alerts.md#moldauuncleanelection
+          runbook_url: docs/operations/alerts.md#moldauuncleanelection
       - alert: MoldauMetadataLogFailed
         expr: max by (namespace, moldau_cluster, pod) (moldau_controller_failed) > 0
         labels: {severity: critical}
         annotations:
-          summary: "Controller {{ $labels.pod }} took its metadata log out of service"
-          description: "A write or a sync failed. What the disk holds is unknown until the controller is started again."
-          runbook: docs/alerts.md#moldaumetadatalogfailed
+          summary: "The metadata log of controller {{ $labels.pod }} is offline"
+          description: "A write or sync failed. Check the disk, then restart the controller."
+          runbook: docs/operations/alerts.md#moldaumetadatalogfailed
+          runbook_url: docs/operations/alerts.md#moldaumetadatalogfailed
   - name: moldau-brokers
     rules:
+      - alert: MoldauReplicasDiverged
+        expr: max by (namespace, moldau_cluster, pod) (moldau_diverged_replicas) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} replicas on {{ $labels.pod }} hold committed records that their leader lacks"
+          description: "The leader has lost records. Do not delete these replicas before you have chosen which records to keep."
+          runbook: docs/operations/alerts.md#moldaureplicasdiverged
+          runbook_url: docs/operations/alerts.md#moldaureplicasdiverged
       - alert: MoldauLogDirectoryFailed
         expr: max by (namespace, moldau_cluster, pod) (moldau_log_directory_failed) > 0
         labels: {severity: critical}
         annotations:
-          summary: "Broker {{ $labels.pod }} took its log directory out of service"
-          description: "A write or a sync failed. What the disk holds is unknown until the broker is started again."
-          runbook: docs/alerts.md#moldaulogdirectoryfailed
+          summary: "A log directory of broker {{ $labels.pod }} is offline"
+          description: "A write or sync failed. Check the disk, then restart the broker."
+          runbook: docs/operations/alerts.md#moldaulogdirectoryfailed
+          runbook_url: docs/operations/alerts.md#moldaulogdirectoryfailed
+      - alert: MoldauLogDirectoryFull
+        expr: max by (namespace, moldau_cluster, pod) (moldau_log_directory_full) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "A log directory of broker {{ $labels.pod }} is full"
+          description: "The broker cannot write to it. Expand the volume or lower the retention."
+          runbook: docs/operations/alerts.md#moldaulogdirectoryfull
+          runbook_url: docs/operations/alerts.md#moldaulogdirectoryfull
       - alert: MoldauDiskFilling
         expr: >-
           min by (namespace, moldau_cluster, pod)
@@ -98,8 +128,9 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $value | humanizePercentage }} of the disk of {{ $labels.pod }} is free"
-          description: "A full disk refuses writes. Grow the volume, or keep less."
-          runbook: docs/alerts.md#moldaudiskfilling
+          description: "A full disk rejects writes. Expand the volume or lower the retention."
+          runbook: docs/operations/alerts.md#moldaudiskfilling
+          runbook_url: docs/operations/alerts.md#moldaudiskfilling
       - alert: MoldauDiskNearlyFull
         expr: >-
           min by (namespace, moldau_cluster, pod)
@@ -108,8 +139,9 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $value | humanizePercentage }} of the disk of {{ $labels.pod }} is free"
-          description: "Writes are about to be refused."
-          runbook: docs/alerts.md#moldaudisknearlyfull
+          description: "The broker is about to reject writes. Expand the volume or lower the retention."
+          runbook: docs/operations/alerts.md#moldaudisknearlyfull
+          runbook_url: docs/operations/alerts.md#moldaudisknearlyfull
       - alert: MoldauSlowDisk
         expr: >-
           histogram_quantile(0.99, sum by (namespace, moldau_cluster, pod, le)
@@ -118,16 +150,18 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Syncs to the disk of {{ $labels.pod }} take {{ $value | humanizeDuration }}"
-          description: "Every acknowledgement of acks=all waits for one."
-          runbook: docs/alerts.md#moldauslowdisk
+          description: "This is the 99th percentile. With moldau.durability=fsync, every write with acks=all waits for a sync."
+          runbook: docs/operations/alerts.md#moldauslowdisk
+          runbook_url: docs/operations/alerts.md#moldauslowdisk
       - alert: MoldauUncleanablePartitions
         expr: max by (namespace, moldau_cluster, pod) (moldau_compaction_uncleanable_partitions) > 0
         for: 15m
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} partitions on {{ $labels.pod }} cannot be compacted"
-          description: "Their logs grow. moldau_compaction_uncleanable names them; the broker's log says why."
-          runbook: docs/alerts.md#moldauuncleanablepartitions
+          description: "Their logs keep growing. moldau_compaction_uncleanable names them, and the broker's log says why."
+          runbook: docs/operations/alerts.md#moldauuncleanablepartitions
+          runbook_url: docs/operations/alerts.md#moldauuncleanablepartitions
       - alert: MoldauSaturated
         expr: >-
           sum by (namespace, moldau_cluster, pod) (rate(moldau_reactor_turn_seconds_sum{component="broker"}[5m]))
@@ -136,16 +170,18 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The event loops of {{ $labels.pod }} are {{ $value | humanizePercentage }} busy"
-          description: "The broker does all it can. Give it more CPU, or the cluster more brokers."
-          runbook: docs/alerts.md#moldausaturated
+          description: "The broker is saturated. Give it more CPU, or add brokers."
+          runbook: docs/operations/alerts.md#moldausaturated
+          runbook_url: docs/operations/alerts.md#moldausaturated
       - alert: MoldauProduceRefused
         expr: sum by (namespace, moldau_cluster, pod) (rate(moldau_produce_refused_total[5m])) > 1
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.pod }} refuses {{ $value | humanize }} batches a second"
-          description: "Clients write to who does not lead, what is too large, or without enough replicas in sync."
-          runbook: docs/alerts.md#moldauproducerefused
+          summary: "{{ $labels.pod }} rejects {{ $value | humanize }} record batches per second"
+          description: "Producers get errors, for example because a record is too large or too few replicas are in sync."
+          runbook: docs/operations/alerts.md#moldauproducerefused
+          runbook_url: docs/operations/alerts.md#moldauproducerefused
       - alert: MoldauCertificateEnding
         expr: >-
           min by (namespace, moldau_cluster, pod, certificate)
@@ -153,9 +189,10 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "Certificate {{ $labels.certificate }} of {{ $labels.pod }} has {{ $value | humanize }} days left"
-          description: "After that nobody can connect."
-          runbook: docs/alerts.md#moldaucertificateending
+          summary: "Certificate {{ $labels.certificate }} of {{ $labels.pod }} expires in {{ $value | humanize }} days"
+          description: "TLS connections fail once it has expired."
+          runbook: docs/operations/alerts.md#moldaucertificateending
+          runbook_url: docs/operations/alerts.md#moldaucertificateending
       - alert: MoldauFileDescriptors
         expr: >-
           max by (namespace, moldau_cluster, pod)
@@ -164,35 +201,49 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.pod }} uses {{ $value | humanizePercentage }} of its file descriptors"
-          description: "Without a free one no connection is let in."
-          runbook: docs/alerts.md#moldaufiledescriptors
+          description: "The node cannot accept connections when none is free."
+          runbook: docs/operations/alerts.md#moldaufiledescriptors
+          runbook_url: docs/operations/alerts.md#moldaufiledescriptors
       - alert: MoldauRestarting
         expr: changes(process_start_time_seconds{moldau_cluster!=""}[30m]) > 2
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.pod }} started {{ $value }} times in 30 minutes"
-          description: "Its previous log says why: kubectl logs --previous."
-          runbook: docs/alerts.md#moldaurestarting
+          summary: "{{ $labels.pod }} restarted {{ $value }} times in 30 minutes"
+          description: "Run `kubectl logs --previous` to see why."
+          runbook: docs/operations/alerts.md#moldaurestarting
+          runbook_url: docs/operations/alerts.md#moldaurestarting
       - alert: MoldauScrapeFailing
         expr: up{moldau_cluster!=""} == 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.pod }} is there, but its metrics cannot be read"
-          description: "Other alerts are blind for it."
-          runbook: docs/alerts.md#moldauscrapefailing
+          summary: "Prometheus cannot scrape {{ $labels.pod }}"
+          description: "Alerts that depend on this node's metrics cannot fire."
+          runbook: docs/operations/alerts.md#moldauscrapefailing
+          runbook_url: docs/operations/alerts.md#moldauscrapefailing
   - name: moldau-groups
     rules:
+      # Unknown lag is NaN. ">= 0" leaves it out, so that the known part can still fire.
       - alert: MoldauGroupFallsBehind
         expr: >-
-          sum by (namespace, moldau_cluster, group, topic) (moldau_group_lag_records) > 10000
-          and sum by (namespace, moldau_cluster, group, topic) (deriv(moldau_group_lag_records[15m])) > 0
+          sum by (namespace, moldau_cluster, group, topic) (moldau_group_lag_records >= 0) > 10000
+          and sum by (namespace, moldau_cluster, group, topic) (deriv((moldau_group_lag_records >= 0)[15m:])) > 0
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "Group {{ $labels.group }} is {{ $value | humanize }} records behind in {{ $labels.topic }}, and falls further"
-          description: "It consumes less than is produced, or nothing."
-          runbook: docs/alerts.md#moldaugroupfallsbehind
+          summary: "Group {{ $labels.group }} lags by at least {{ $value | humanize }} records in {{ $labels.topic }}"
+          description: "The lag is growing: the group consumes more slowly than producers write, or not at all."
+          runbook: docs/operations/alerts.md#moldaugroupfallsbehind
+          runbook_url: docs/operations/alerts.md#moldaugroupfallsbehind
+      - alert: MoldauGroupLagUnknown
+        expr: sum by (namespace, moldau_cluster) (moldau_groups_without_lag) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The lag of {{ $value }} groups of {{ $labels.moldau_cluster }} is unknown"
+          description: "A partition is offline, its leader does not answer the group's coordinator, or there are too many offsets to report."
+          runbook: docs/operations/alerts.md#moldaugrouplagunknown
+          runbook_url: docs/operations/alerts.md#moldaugrouplagunknown
       - alert: MoldauCoordinatorLoading
         expr: >-
           sum by (namespace, moldau_cluster, pod) (moldau_group_shards_loading + moldau_txn_shards_loading) > 0
@@ -200,8 +251,9 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.pod }} has been loading groups or transactions for 10 minutes"
-          description: "Clients of these are told to try again. The broker's log says what it reads."
-          runbook: docs/alerts.md#moldaucoordinatorloading
+          description: "Their clients get COORDINATOR_LOAD_IN_PROGRESS and retry. Check the broker's log."
+          runbook: docs/operations/alerts.md#moldaucoordinatorloading
+          runbook_url: docs/operations/alerts.md#moldaucoordinatorloading
   - name: moldau-operator
     rules:
       - alert: MoldauOperatorDown
@@ -209,17 +261,19 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "No operator of Moldau acts"
-          description: "Clusters serve on; nothing that is applied is carried out."
-          runbook: docs/alerts.md#moldauoperatordown
+          summary: "No Moldau operator is active"
+          description: "Clusters keep serving, but resources are not reconciled and deleted Pods are not replaced."
+          runbook: docs/operations/alerts.md#moldauoperatordown
+          runbook_url: docs/operations/alerts.md#moldauoperatordown
       - alert: MoldauReconcileFailing
         expr: sum by (namespace, kind) (increase(moldau_operator_reconcile_errors_total[10m])) > 0
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "Reconciliations of {{ $labels.kind }} fail"
+          summary: "Reconciles of {{ $labels.kind }} resources fail"
           description: "The operator's log names the resource and the error."
-          runbook: docs/alerts.md#moldaureconcilefailing
+          runbook: docs/operations/alerts.md#moldaureconcilefailing
+          runbook_url: docs/operations/alerts.md#moldaureconcilefailing
       - alert: MoldauResourceNotReady
         expr: >-
           max by (kind, exported_namespace, name)
@@ -228,36 +282,41 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.kind }} {{ $labels.exported_namespace }}/{{ $labels.name }} is not ready"
-          description: "Its condition Ready says why: kubectl describe."
-          runbook: docs/alerts.md#moldauresourcenotready
+          description: "Run `kubectl describe` and read the Ready condition."
+          runbook: docs/operations/alerts.md#moldauresourcenotready
+          runbook_url: docs/operations/alerts.md#moldauresourcenotready
       - alert: MoldauResourceDegraded
         expr: max by (kind, exported_namespace, name) (moldau_operator_resource_condition{condition="Degraded"}) == 1
         for: 15m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.kind }} {{ $labels.exported_namespace }}/{{ $labels.name }} is degraded"
-          description: "Its condition Degraded says why: kubectl describe."
-          runbook: docs/alerts.md#moldauresourcedegraded
+          description: "Run `kubectl describe` and read the Degraded condition."
+          runbook: docs/operations/alerts.md#moldauresourcedegraded
+          runbook_url: docs/operations/alerts.md#moldauresourcedegraded
       - alert: MoldauRenewalOverdue
         expr: min by (kind, exported_namespace, name, certificate) (moldau_operator_certificate_days_left) < 21
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "A certificate of {{ $labels.kind }} {{ $labels.exported_namespace }}/{{ $labels.name }} has {{ $value | humanize }} days left"
-          description: "The operator cannot renew it: kubectl describe."
-          runbook: docs/alerts.md#moldaurenewaloverdue
+          summary: "A certificate of {{ $labels.kind }} {{ $labels.exported_namespace }}/{{ $labels.name }} expires in {{ $value | humanize }} days"
+          description: "The operator has not renewed it. Run `kubectl describe` to see why."
+          runbook: docs/operations/alerts.md#moldaurenewaloverdue
+          runbook_url: docs/operations/alerts.md#moldaurenewaloverdue
       - alert: MoldauUpgradeBlocked
         expr: max by (kind, exported_namespace, name) (moldau_operator_resource_condition{condition="UpgradeBlocked"}) == 1
         for: 30m
         labels: {severity: warning}
         annotations:
-          summary: "A roll of {{ $labels.exported_namespace }}/{{ $labels.name }} waits"
-          description: "Its condition UpgradeBlocked says for what: kubectl describe."
-          runbook: docs/alerts.md#moldauupgradeblocked
+          summary: "The rolling update of {{ $labels.exported_namespace }}/{{ $labels.name }} is blocked"
+          description: "Run `kubectl describe` and read the UpgradeBlocked condition."
+          runbook: docs/operations/alerts.md#moldauupgradeblocked
+          runbook_url: docs/operations/alerts.md#moldauupgradeblocked
       - alert: MoldauOperatorQueueStuck
         expr: min_over_time(sum by (namespace) (moldau_operator_queue_depth)[15m:1m]) > 100
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} resources have waited for the operator for 15 minutes"
+          summary: "The operator's work queue has held at least {{ $value }} resources for 15 minutes"
           description: "The API server or a cluster answers slowly, or the operator has too little CPU."
-          runbook: docs/alerts.md#moldauoperatorqueuestuck
+          runbook: docs/operations/alerts.md#moldauoperatorqueuestuck
+          runbook_url: docs/operations/alerts.md#moldauoperatorqueuestuck

@@ -11,6 +11,10 @@ metadata:
     {{- toYaml . | nindent 4 }}
     {{- end }}
 spec:
-  {{- $.Files.Get "alerts/moldau.yaml" | fromYaml | toYaml | nindent 2 }}
+  {{- $rules := $.Files.Get "alerts/moldau.yaml" }}
+  {{- with .runbookBaseUrl }}
+  {{- $rules = replace "runbook_url: " (printf "runbook_url: %s/" (trimSuffix "/" .)) $rules }}
+  {{- end }}
+  {{- $rules | fromYaml | toYaml | nindent 2 }}
 {{- end }}
 {{- end }}

@@ -15,5 +15,5 @@ resources: {requests: {cpu: 50m, memory: 64Mi}, limits: {cpu: 1, memory: 256Mi}}
 networkPolicy: {metricsFrom: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}]}
 metrics:
   podMonitor: {enabled: true, interval: 15s, labels: {release: prometheus}}
-  prometheusRule: {enabled: true, labels: {release: prometheus}}
+  prometheusRule: {enabled: true, runbookBaseUrl: "https://git.example.com/moldau/blob/main/", labels: {release: prometheus}}
   dashboards: {enabled: true, namespace: monitoring, annotations: {grafana_folder: Moldau}}
