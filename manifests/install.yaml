@@ -1,4 +1,4 @@
-# The operator, made from charts/moldau by charts/install_manifest.py: do not edit. Apply the definitions first:
+# Installs the operator. Generated from charts/moldau by charts/install_manifest.py; do not edit. Apply the CRDs first:
 #   kubectl apply -f manifests/crds && kubectl apply -f manifests/install.yaml
 apiVersion: v1
 kind: Namespace
@@ -16,7 +16,7 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: moldau
 spec:
   podSelector:
@@ -38,7 +38,7 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: moldau
 automountServiceAccountToken: false
 ---
@@ -50,7 +50,7 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: moldau
 rules:
   - apiGroups: [moldau.dev]
@@ -68,7 +68,7 @@ rules:
   - apiGroups: [policy]
     resources: [poddisruptionbudgets]
     verbs: [get, list, watch, create, patch, delete]
-  # Not get, list or watch: these three pass the admission policy, which limits them to Moldau's own.
+  # The operator has no get, list or watch on Secrets. The admission policy limits these verbs to Moldau's own Secrets.
   - apiGroups: [""]
     resources: [secrets]
     verbs: [create, patch, delete]
@@ -87,7 +87,7 @@ rules:
   - apiGroups: [events.k8s.io]
     resources: [events]
     verbs: [create]
-  # A broker's rack, and the external address of its machine.
+  # The operator reads a broker's rack and external address from its Kubernetes Node.
   - apiGroups: [""]
     resources: [nodes]
     verbs: [list]
@@ -100,7 +100,7 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: moldau
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
@@ -116,7 +116,7 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: moldau
     rbac.authorization.k8s.io/aggregate-to-edit: "true"
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
@@ -136,7 +136,7 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: moldau
 roleRef:
   apiGroup: rbac.authorization.k8s.io
@@ -147,7 +147,7 @@ subjects:
     name: moldau
     namespace: moldau-system
 ---
-# Which of the operators acts.
+# This Role is for leader election.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -157,7 +157,7 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: moldau
 rules:
   - apiGroups: [coordination.k8s.io]
@@ -177,7 +177,7 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: moldau
 roleRef:
   apiGroup: rbac.authorization.k8s.io
@@ -197,7 +197,7 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: moldau
 spec:
   replicas: 1
@@ -215,7 +215,7 @@ spec:
         app.kubernetes.io/name: moldau
         app.kubernetes.io/instance: moldau
         app.kubernetes.io/component: operator
-        app.kubernetes.io/version: "0.1.0"
+        app.kubernetes.io/version: "0.3.0"
         app.kubernetes.io/part-of: moldau
       annotations:
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp

@@ -69,7 +69,7 @@ yes
 - apiGroups: [policy]
   resources: [poddisruptionbudgets]
   verbs: [get, list, watch, create, patch, delete]
-# Not get, list or watch: these three pass the admission policy, which limits them to Moldau's own.
+# The operator has no get, list or watch on Secrets. The admission policy limits these verbs to Moldau's own Secrets.
 - apiGroups: [""]
   resources: [secrets]
   verbs: [create, patch, delete]

@@ -25,7 +25,7 @@ spec:
         ("moldau.dev/cluster" in variables.labels && variables.secret.type == "Opaque") ||
         (request.dryRun && variables.labels[?"moldau.dev/shared"].orValue("") == "true")
       reason: Forbidden
-      message: it is not Moldau's, and may be read only with the label moldau.dev/shared=true
+      message: the Moldau operator does not manage this Secret, and may read it only if it has the label moldau.dev/shared=true
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

@@ -1,5 +1,5 @@
 {{- if and .Values.metrics.podMonitor.enabled .Values.metrics.serviceMonitor.enabled }}
-{{- fail "metrics.podMonitor.enabled and metrics.serviceMonitor.enabled: choose one, the operator would be scraped twice" }}
+{{- fail "metrics.podMonitor.enabled and metrics.serviceMonitor.enabled: choose one, or the operator would be scraped twice" }}
 {{- end }}
 {{- with .Values.metrics.podMonitor }}
 {{- if .enabled }}
@@ -49,7 +49,7 @@ spec:
     - port: http
       path: /metrics
       interval: {{ .interval }}
-      # The labels that dashboards and alerts ask for.
+      # The dashboards and alerts select by these labels.
       relabelings:
         - {sourceLabels: [__meta_kubernetes_pod_label_moldau_dev_cluster], targetLabel: moldau_cluster}
         - {sourceLabels: [__meta_kubernetes_pod_label_app_kubernetes_io_component], targetLabel: component}

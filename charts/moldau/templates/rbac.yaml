@@ -2,7 +2,7 @@
 {{- $name := include "moldau.name" . }}
 {{- $labels := include "moldau.labels" . }}
 {{- $account := include "moldau.serviceAccount" . }}
-# Which of the operators acts.
+# This Role is for leader election.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -68,7 +68,7 @@ metadata:
   labels: {{- $labels | nindent 4 }}
 rules:
   {{- include "moldau.rules" . | nindent 2 }}
-  # A broker's rack, and the external address of its machine.
+  # The operator reads a broker's rack and external address from its Kubernetes Node.
   - apiGroups: [""]
     resources: [nodes]
     verbs: [list]
