@@ -13,13 +13,17 @@ import shutil
 import subprocess
 import sys
 import tempfile
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+from harness.checks import check, equal
+from harness.deps import Missing
+from harness.suite import Suite
+from harness.tree import ROOT, import_script
+
+install_manifest = import_script("charts/install_manifest.py")
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-ROOT = os.path.dirname(os.path.dirname(HERE))
-sys.path[:0] = [os.path.join(ROOT, "tests/client"), os.path.join(ROOT, "charts")]
-import install_manifest  # noqa: E402
-from harness.deps import Missing  # noqa: E402
-from harness.suite import Suite, check, equal  # noqa: E402
 
 CHART = os.path.join(ROOT, "charts/moldau")
 CASES = ("default", "namespaced", "full", "bare")
@@ -39,6 +43,7 @@ REFUSED = (
     ({"resources": {"limits": {"memory": "lots"}}}, "memory"),
     ({"podLabels": {"team": 1}}, "podLabels"),
     ({"metrics": {"podMonitor": {"interval": "often"}}}, "interval"),
+    ({"metrics": {"prometheusRule": {"runbookBaseUrl": "git.example.com"}}}, "runbookBaseUrl"),
     ({"metrics": {"grafana": {}}}, "grafana"),
     ({"metrics": {"podMonitor": {"enabled": True}, "serviceMonitor": {"enabled": True}}}, "choose one"),
     ({"serviceAccount": {"name": "Not A Name"}}, "name"),
@@ -169,6 +174,28 @@ def definitions_are_kept(chart):
     check("CustomResourceDefinition" not in chart.case("bare"), "crds.enabled=false renders them")
 
 
+def definitions_are_guarded(chart):
+    """The policies outlive a rollback, and are rendered only where Kubernetes has their kinds."""
+    def guards(*words):
+        found = {name: text for name, text in documents(chart.render(*words)).items() if "/moldau-crds." in name}
+        for name, text in found.items():
+            check("helm.sh/resource-policy: keep" in text, f"{name} would go with a rollback")
+        return sorted(name.split("/")[0] for name in found)
+    validating = ["ValidatingAdmissionPolicy", "ValidatingAdmissionPolicyBinding"]
+    equal(guards(), validating, "by default")
+    equal(guards("--set", "crds.guard=null"), validating, "with the values of an earlier chart")
+    equal(guards("--api-versions", "admissionregistration.k8s.io/v1/MutatingAdmissionPolicy"),
+          ["MutatingAdmissionPolicy", "MutatingAdmissionPolicyBinding", *validating], "with mutating policies")
+    for off in "crds.guard", "crds.enabled", "rbac.guardSecrets":
+        equal(guards("--set", off + "=false"), [], f"without {off}")
+
+
+def version_is_the_release():
+    """Flux builds a chart again only when its version changes."""
+    release = re.search(r"project\(moldau VERSION (\S+)", read(os.path.join(ROOT, "CMakeLists.txt")))[1]
+    equal(re.findall(r"^(?:version|appVersion): (\S+)", read(os.path.join(CHART, "Chart.yaml")), re.M), [release] * 2, "versions")
+
+
 def rights_are_least(chart):
     """No Secrets but past the guard, no wildcards, nothing executed in Pods; and in the namespaced mode nothing beyond the namespaces."""
     for case in CASES:
@@ -218,6 +245,11 @@ def boards_and_rules_arrive(chart):
     alerts = re.findall(r"alert: (\w+)", read(os.path.join(CHART, "alerts/moldau.yaml")))
     equal(sorted(re.findall(r"alert: (\w+)", text["PrometheusRule/moldau"])), sorted(alerts), "alerts of the PrometheusRule")
     check("{{ $labels.pod }}" in text["PrometheusRule/moldau"], "Helm ate Prometheus' templates")
+    without_base = chart.render("--set", "metrics.prometheusRule.enabled=true")
+    for rules, base in (text["PrometheusRule/moldau"], "https://git.example.com/moldau/blob/main/"), (without_base, ""):
+        paths = [f"docs/operations/alerts.md#{name.lower()}" for name in alerts]
+        equal(re.findall(r"runbook_url: (\S+)", rules), [base + path for path in paths], "runbook_url")
+        equal(re.findall(r"runbook: (\S+)", rules), paths, "runbook")
 
 
 def install_is_current(chart):
@@ -228,7 +260,7 @@ def install_is_current(chart):
 
 def reference_is_current():
     try:
-        import crd_reference
+        crd_reference = import_script("charts/crd_reference.py")
     except ImportError as error:
         raise Missing(f"{error} (package python3-yaml)") from error
     check(read(crd_reference.PATH) == crd_reference.text(),
@@ -237,7 +269,7 @@ def reference_is_current():
 
 def samples_are_named():
     """What NOTES and the documentation tell people to apply is there."""
-    for path in (os.path.join(CHART, "templates/NOTES.txt"), os.path.join(ROOT, "docs/kubernetes.md"), os.path.join(ROOT, "README.md")):
+    for path in (os.path.join(CHART, "templates/NOTES.txt"), os.path.join(ROOT, "docs/operations/kubernetes.md"), os.path.join(ROOT, "README.md")):
         for named in re.findall(r"manifests/[\w./-]*\w", read(path)):
             check(os.path.exists(os.path.join(ROOT, named)), f"{os.path.relpath(path, ROOT)} names {named}, which is not there")
 
@@ -248,20 +280,20 @@ def main():
     parser.add_argument("--only", default="")
     arguments = parser.parse_args()
     chart = Chart(find_helm(arguments.helm))
-    suite = Suite(arguments.only or None, bool(os.environ.get("CI")), os.path.abspath("build/test-logs/chart"))
+    suite = Suite("chart", arguments.only, bool(os.environ.get("CI")))
     tests = [("values and schema agree", values_are_described), ("definitions are copies", definitions_are_copies),
              ("the reference is current", reference_is_current), ("samples are there", samples_are_named), ("lint", lambda: lint(chart))]
     tests += [(f"golden {case}", lambda case=case: golden(chart, case)) for case in CASES]
     tests += [("wrong values are refused", lambda: refuse(chart)), ("definitions are kept", lambda: definitions_are_kept(chart)),
+              ("definitions are guarded", lambda: definitions_are_guarded(chart)), ("the version is the release", version_is_the_release),
               ("rights are least", lambda: rights_are_least(chart)), ("pods are restricted", lambda: pods_are_restricted(chart)),
               ("dashboards and alerts arrive", lambda: boards_and_rules_arrive(chart)),
               ("platforms", lambda: platforms(chart)),
               ("install.yaml is current", lambda: install_is_current(chart))]
     for name, test in tests:
         suite.run(f"chart: {name}", test)
-    print(suite.summary())
-    sys.exit(suite.failed != 0 or suite.passed == 0)
+    return suite.finish(must_pass_one=True)
 
 
 if __name__ == "__main__":
-    main()
+    sys.exit(main())

@@ -8,10 +8,10 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: moldau
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: moldau-0.1.0
+    helm.sh/chart: moldau-0.3.0
 spec:
   podSelector:
     matchLabels:
@@ -37,10 +37,10 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: moldau
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: moldau-0.1.0
+    helm.sh/chart: moldau-0.3.0
 spec:
   maxUnavailable: 1
   selector:
@@ -59,10 +59,10 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: moldau
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: moldau-0.1.0
+    helm.sh/chart: moldau-0.3.0
   annotations:
     team: data
 automountServiceAccountToken: false
@@ -77,10 +77,10 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: moldau
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: moldau-0.1.0
+    helm.sh/chart: moldau-0.3.0
     grafana_dashboard: "1"
   annotations:
     grafana_folder: Moldau
@@ -98,10 +98,10 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: moldau
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: moldau-0.1.0
+    helm.sh/chart: moldau-0.3.0
     grafana_dashboard: "1"
   annotations:
     grafana_folder: Moldau
@@ -119,10 +119,10 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: moldau
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: moldau-0.1.0
+    helm.sh/chart: moldau-0.3.0
     grafana_dashboard: "1"
   annotations:
     grafana_folder: Moldau
@@ -140,10 +140,10 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: moldau
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: moldau-0.1.0
+    helm.sh/chart: moldau-0.3.0
     grafana_dashboard: "1"
   annotations:
     grafana_folder: Moldau
@@ -166,10 +166,10 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: moldau
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: moldau-0.1.0
+    helm.sh/chart: moldau-0.3.0
 rules:
   - apiGroups: [moldau.dev]
     resources: [clusters, topics, users]
@@ -186,7 +186,7 @@ rules:
   - apiGroups: [policy]
     resources: [poddisruptionbudgets]
     verbs: [get, list, watch, create, patch, delete]
-  # Not get, list or watch: these three pass the admission policy, which limits them to Moldau's own.
+  # The operator has no get, list or watch on Secrets. The admission policy limits these verbs to Moldau's own Secrets.
   - apiGroups: [""]
     resources: [secrets]
     verbs: [create, patch, delete]
@@ -205,7 +205,7 @@ rules:
   - apiGroups: [events.k8s.io]
     resources: [events]
     verbs: [create]
-  # A broker's rack, and the external address of its machine.
+  # The operator reads a broker's rack and external address from its Kubernetes Node.
   - apiGroups: [""]
     resources: [nodes]
     verbs: [list]
@@ -219,10 +219,10 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: moldau
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: moldau-0.1.0
+    helm.sh/chart: moldau-0.3.0
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
   - apiGroups: [moldau.dev]
@@ -238,10 +238,10 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: moldau
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: moldau-0.1.0
+    helm.sh/chart: moldau-0.3.0
     rbac.authorization.k8s.io/aggregate-to-edit: "true"
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
@@ -261,10 +261,10 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: moldau
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: moldau-0.1.0
+    helm.sh/chart: moldau-0.3.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -275,7 +275,7 @@ subjects:
     namespace: moldau-system
 ---
 # Source: moldau/templates/rbac.yaml
-# Which of the operators acts.
+# This Role is for leader election.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -285,10 +285,10 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: moldau
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: moldau-0.1.0
+    helm.sh/chart: moldau-0.3.0
 rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
@@ -308,10 +308,10 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: moldau
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: moldau-0.1.0
+    helm.sh/chart: moldau-0.3.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -331,10 +331,10 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: moldau
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: moldau-0.1.0
+    helm.sh/chart: moldau-0.3.0
 spec:
   replicas: 3
   selector:
@@ -351,10 +351,10 @@ spec:
         app.kubernetes.io/name: moldau
         app.kubernetes.io/instance: moldau
         app.kubernetes.io/component: operator
-        app.kubernetes.io/version: "0.1.0"
+        app.kubernetes.io/version: "0.3.0"
         app.kubernetes.io/part-of: moldau
         app.kubernetes.io/managed-by: Helm
-        helm.sh/chart: moldau-0.1.0
+        helm.sh/chart: moldau-0.3.0
         team: data
       annotations:
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp
@@ -448,10 +448,10 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: moldau
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: moldau-0.1.0
+    helm.sh/chart: moldau-0.3.0
     release: prometheus
 spec:
   selector:
@@ -476,10 +476,10 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: moldau
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: moldau-0.1.0
+    helm.sh/chart: moldau-0.3.0
     release: prometheus
 spec:
   namespaceSelector:
@@ -492,7 +492,7 @@ spec:
     - port: http
       path: /metrics
       interval: 15s
-      # The labels that dashboards and alerts ask for.
+      # The dashboards and alerts select by these labels.
       relabelings:
         - {sourceLabels: [__meta_kubernetes_pod_label_moldau_dev_cluster], targetLabel: moldau_cluster}
         - {sourceLabels: [__meta_kubernetes_pod_label_app_kubernetes_io_component], targetLabel: component}
@@ -509,12 +509,68 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: moldau
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: moldau-0.1.0
+    helm.sh/chart: moldau-0.3.0
     release: prometheus
 spec:  # charts/moldau/alerts
+---
+# Source: moldau/templates/crd-guard.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: moldau-crds.moldau-system
+  labels:
+    app.kubernetes.io/name: moldau
+    app.kubernetes.io/instance: moldau
+    app.kubernetes.io/component: operator
+    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/part-of: moldau
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: moldau-0.3.0
+  annotations:
+    helm.sh/resource-policy: keep
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups: [apiextensions.k8s.io]
+        apiVersions: [v1]
+        resources: [customresourcedefinitions]
+        resourceNames:
+          - clusters.moldau.dev
+          - topics.moldau.dev
+          - users.moldau.dev
+        operations: [UPDATE]
+  matchConditions:
+    - name: loses-fields
+      expression: >-
+        !oldObject.spec.versions.all(was, object.spec.versions.all(now, now.name != was.name ||
+        [was.schema.openAPIV3Schema.?items.orValue(was.schema.openAPIV3Schema).?properties.orValue({})].all(old6,
+        [now.schema.openAPIV3Schema.?items.orValue(now.schema.openAPIV3Schema).?properties.orValue({})].all(new6,
+        old6.all(key6, key6 in new6 &&
+        [old6[key6].?items.orValue(old6[key6]).?properties.orValue({})].all(old5,
+        [new6[key6].?items.orValue(new6[key6]).?properties.orValue({})].all(new5,
+        old5.all(key5, key5 in new5 &&
+        [old5[key5].?items.orValue(old5[key5]).?properties.orValue({})].all(old4,
+        [new5[key5].?items.orValue(new5[key5]).?properties.orValue({})].all(new4,
+        old4.all(key4, key4 in new4 &&
+        [old4[key4].?items.orValue(old4[key4]).?properties.orValue({})].all(old3,
+        [new4[key4].?items.orValue(new4[key4]).?properties.orValue({})].all(new3,
+        old3.all(key3, key3 in new3 &&
+        [old3[key3].?items.orValue(old3[key3]).?properties.orValue({})].all(old2,
+        [new3[key3].?items.orValue(new3[key3]).?properties.orValue({})].all(new2,
+        old2.all(key2, key2 in new2 &&
+        [old2[key2].?items.orValue(old2[key2]).?properties.orValue({})].all(old1,
+        [new2[key2].?items.orValue(new2[key2]).?properties.orValue({})].all(new1,
+        old1.all(key1, key1 in new1))))))))))))))))))))
+  validations:
+    - expression: "false"
+      reason: Forbidden
+      message: >-
+        the CRD was kept as it is, because the older one would delete fields from your resources. If this is a Helm
+        rollback, everything else was rolled back, and the earlier operator runs with the newer CRDs
 ---
 # Source: moldau/templates/guard.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -525,10 +581,10 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: moldau
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: moldau-0.1.0
+    helm.sh/chart: moldau-0.3.0
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -545,7 +601,26 @@ spec:
         ("moldau.dev/cluster" in variables.labels && variables.secret.type == "Opaque") ||
         (request.dryRun && variables.labels[?"moldau.dev/shared"].orValue("") == "true")
       reason: Forbidden
-      message: it is not Moldau's, and may be read only with the label moldau.dev/shared=true
+      message: the Moldau operator does not manage this Secret, and may read it only if it has the label moldau.dev/shared=true
+---
+# Source: moldau/templates/crd-guard.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: moldau-crds.moldau-system
+  labels:
+    app.kubernetes.io/name: moldau
+    app.kubernetes.io/instance: moldau
+    app.kubernetes.io/component: operator
+    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/part-of: moldau
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: moldau-0.3.0
+  annotations:
+    helm.sh/resource-policy: keep
+spec:
+  policyName: moldau-crds.moldau-system
+  validationActions: [Deny]
 ---
 # Source: moldau/templates/guard.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -556,10 +631,10 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: moldau
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: moldau-0.1.0
+    helm.sh/chart: moldau-0.3.0
 spec:
   policyName: moldau.moldau-system
   validationActions: [Deny]

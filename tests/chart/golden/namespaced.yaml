@@ -8,10 +8,10 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: moldau
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: moldau-0.1.0
+    helm.sh/chart: moldau-0.3.0
 spec:
   podSelector:
     matchLabels:
@@ -33,10 +33,10 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: moldau
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: moldau-0.1.0
+    helm.sh/chart: moldau-0.3.0
 spec:
   maxUnavailable: 1
   selector:
@@ -55,14 +55,14 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: moldau
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: moldau-0.1.0
+    helm.sh/chart: moldau-0.3.0
 automountServiceAccountToken: false
 ---
 # Source: moldau/templates/rbac.yaml
-# Which of the operators acts.
+# This Role is for leader election.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -72,10 +72,10 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: moldau
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: moldau-0.1.0
+    helm.sh/chart: moldau-0.3.0
 rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
@@ -95,10 +95,10 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: moldau
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: moldau-0.1.0
+    helm.sh/chart: moldau-0.3.0
 rules:
   - apiGroups: [moldau.dev]
     resources: [clusters, topics, users]
@@ -115,7 +115,7 @@ rules:
   - apiGroups: [policy]
     resources: [poddisruptionbudgets]
     verbs: [get, list, watch, create, patch, delete]
-  # Not get, list or watch: these three pass the admission policy, which limits them to Moldau's own.
+  # The operator has no get, list or watch on Secrets. The admission policy limits these verbs to Moldau's own Secrets.
   - apiGroups: [""]
     resources: [secrets]
     verbs: [create, patch, delete]
@@ -136,10 +136,10 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: moldau
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: moldau-0.1.0
+    helm.sh/chart: moldau-0.3.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -159,10 +159,10 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: moldau
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: moldau-0.1.0
+    helm.sh/chart: moldau-0.3.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -182,10 +182,10 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: moldau
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: moldau-0.1.0
+    helm.sh/chart: moldau-0.3.0
 spec:
   replicas: 2
   selector:
@@ -202,10 +202,10 @@ spec:
         app.kubernetes.io/name: moldau
         app.kubernetes.io/instance: moldau
         app.kubernetes.io/component: operator
-        app.kubernetes.io/version: "0.1.0"
+        app.kubernetes.io/version: "0.3.0"
         app.kubernetes.io/part-of: moldau
         app.kubernetes.io/managed-by: Helm
-        helm.sh/chart: moldau-0.1.0
+        helm.sh/chart: moldau-0.3.0
       annotations:
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp
     spec:
