@@ -1,17 +1,19 @@
-# Teaches Argo CD the health of Moldau's resources:
+# Adds health checks for Moldau's resources to Argo CD:
 #   kubectl -n argocd patch configmap argocd-cm --patch-file manifests/argocd-health.yaml
 data:
   resource.customizations.health.moldau.dev_Cluster: &health |
     local status = obj.status or {}
     if status.observedGeneration ~= obj.metadata.generation then
-      return {status = "Progressing", message = "The operator has not seen this spec yet."}
+      return {status = "Progressing", message = "The operator has not reconciled this spec yet."}
     end
     local is = {}
     for _, each in ipairs(status.conditions or {}) do
       if each.status == "True" then is[each.type] = each.reason end
     end
     local health = "Healthy"
-    if is.Stalled or is.Degraded then
+    if is.UpgradeBlocked == "ReconciliationPaused" then
+      health = "Suspended"
+    elseif is.Stalled or is.Degraded then
       health = "Degraded"
     elseif is.UpgradeBlocked == "Paused" or is.UpgradeBlocked == "OutsideMaintenanceWindow" then
       health = "Suspended"

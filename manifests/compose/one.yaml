@@ -1,4 +1,4 @@
-# One node, without a login. Clients on this machine use 127.0.0.1:9092, those in other services moldau:19092.
+# One node without authentication. Clients on this machine use 127.0.0.1:9092; other services use moldau:19092.
 services:
   moldau:
     image: ${MOLDAU_IMAGE:-localhost/moldau:dev}

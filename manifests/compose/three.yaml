@@ -1,5 +1,5 @@
-# Three brokers and three controllers, without a login. Clients on this machine use 127.0.0.1:9092, those in other
-# services broker-1:19092.
+# Three brokers and three controllers without authentication. Clients on this machine use 127.0.0.1:9092; other
+# services use broker-1:19092.
 x-node: &node
   image: ${MOLDAU_IMAGE:-localhost/moldau:dev}
   restart: unless-stopped

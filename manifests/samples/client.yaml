@@ -1,4 +1,4 @@
-# Prints the records of orders as the user shop: kubectl logs -f client. To write some:
+# This Pod consumes the topic "orders" as the user "shop". See its output with `kubectl logs -f client`. To produce:
 #   kubectl exec -i client -- moldau produce orders
 apiVersion: v1
 kind: Pod
@@ -8,7 +8,7 @@ spec:
   enableServiceLinks: false
   containers:
     - name: client
-      image: localhost/moldau:dev  # the operator's
+      image: localhost/moldau:dev  # use the same image as the operator
       command: [moldau, consume, orders, --from, beginning]
       env: [{name: MOLDAU_PROFILE, value: /etc/moldau/user/client.properties}]
       volumeMounts: [{name: user, mountPath: /etc/moldau/user}]

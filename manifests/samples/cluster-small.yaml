@@ -1,11 +1,11 @@
-# One controller and one broker: to try things out. Nothing is kept twice.
+# One controller and one broker, for trying things out. Data is not replicated.
 apiVersion: moldau.dev/v1
 kind: Cluster
 metadata:
   name: small
 spec:
   security: {enabled: true}
-  updatePolicy: {followOperator: false}  # an update of the operator restarts nothing; spec.version does
+  updatePolicy: {followOperator: false}  # upgrading the operator restarts no Pod; set spec.version to upgrade the nodes
   controllers:
     replicas: 1
     storage: {size: 1Gi}

@@ -1,11 +1,11 @@
-# Three controllers and three brokers, spread over nodes, with persistent volumes of the default storage class.
+# Three controllers and three brokers, spread over Kubernetes Nodes, with PVCs of the default StorageClass.
 apiVersion: moldau.dev/v1
 kind: Cluster
 metadata:
   name: demo
 spec:
   security: {enabled: true}
-  updatePolicy: {followOperator: false}  # an update of the operator restarts nothing; spec.version does
+  updatePolicy: {followOperator: false}  # upgrading the operator restarts no Pod; set spec.version to upgrade the nodes
   controllers:
     replicas: 3
     storage: {size: 2Gi}

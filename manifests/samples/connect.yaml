@@ -1,13 +1,14 @@
-# A Kafka Connect worker beside the locked cluster demo. Give the User the topics of your connectors.
-# Who reaches the REST API acts as this User, so it listens within the Pod: kubectl port-forward deployment/connect 8083.
-# More than one worker need it on the Pod's address, and a NetworkPolicy.
+# A Kafka Connect worker for the secured cluster "demo". Add your connectors' topics to the User's ACLs.
+# Anyone who reaches the REST API acts as this User, so it listens only inside the Pod. To reach it:
+#   kubectl port-forward deployment/connect 8083
+# With more than one worker, the API must listen on the Pod's address; protect it with a NetworkPolicy.
 apiVersion: moldau.dev/v1
 kind: User
 metadata:
   name: connect
 spec:
   clusterRef: {name: demo}
-  rights:
+  acls:
     produce: ["connect-*", orders]
     consume: ["connect-*", orders]
     groups: ["connect*"]
@@ -74,7 +75,7 @@ spec:
             - {name: user, mountPath: /etc/moldau/user}
           securityContext:
             runAsNonRoot: true
-            runAsUser: 1000  # leave it out on OpenShift
+            runAsUser: 1000  # remove this line on OpenShift
             allowPrivilegeEscalation: false
             capabilities: {drop: [ALL]}
             seccompProfile: {type: RuntimeDefault}

@@ -1,12 +1,12 @@
-# MirrorMaker 2 from the locked cluster demo to the locked cluster small: records, topics and offsets of groups, under
-# the same names. For a source of another kind, replace the first User and the lines that begin with `source.`.
+# MirrorMaker 2 copies topics, records and consumer group offsets from the secured cluster "demo" to the secured cluster
+# "small" and keeps their names. For another source cluster, replace the first User and the lines that start with `source.`.
 apiVersion: moldau.dev/v1
 kind: User
 metadata:
   name: mirror-source
 spec:
   clusterRef: {name: demo}
-  rights:
+  acls:
     consume: ["*"]
     allow:
       - {topic: "*", operations: [DescribeConfigs]}
@@ -18,7 +18,7 @@ metadata:
   name: mirror-target
 spec:
   clusterRef: {name: small}
-  rights:
+  acls:
     produce: ["*"]
     consume: ["*"]
     groups: ["*"]
@@ -38,11 +38,11 @@ data:
     source->target.enabled=true
     replication.policy.class=org.apache.kafka.connect.mirror.IdentityReplicationPolicy
     sync.group.offsets.enabled=true
-    # Rights are the Users', and nothing is written to the source.
+    # The User resources manage the ACLs, and nothing is written to the source cluster.
     sync.topic.acls.enabled=false
     emit.heartbeats.enabled=false
     offset-syncs.topic.location=target
-    # -1 is the default of the target.
+    # -1 selects the target cluster's default.
     replication.factor=-1
     checkpoints.topic.replication.factor=-1
     heartbeats.topic.replication.factor=-1
@@ -86,7 +86,7 @@ spec:
             - {name: target, mountPath: /etc/moldau/target}
           securityContext:
             runAsNonRoot: true
-            runAsUser: 1000  # leave it out on OpenShift
+            runAsUser: 1000  # remove this line on OpenShift
             allowPrivilegeEscalation: false
             capabilities: {drop: [ALL]}
             seccompProfile: {type: RuntimeDefault}

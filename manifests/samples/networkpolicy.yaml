@@ -1,6 +1,6 @@
-# For an open cluster; a locked one gets such a policy from the operator.
-# Who may talk to the cluster demo: clients to 9092, monitoring to 9644, its own nodes and the operator to the rest.
-# Change the operator's namespace if it is another.
+# This policy is for an unsecured cluster. For a secured cluster the operator creates one.
+# In the cluster "demo", it opens port 9092 to clients, 9644 to monitoring, and the rest to the nodes and the operator.
+# Change the operator's namespace below if you installed it elsewhere.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

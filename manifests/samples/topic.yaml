@@ -1,4 +1,4 @@
-# A topic of the cluster demo. Deleting this resource leaves the topic and its records where they are.
+# A topic of the cluster "demo". Deleting this resource keeps the topic and its records.
 apiVersion: moldau.dev/v1
 kind: Topic
 metadata:
