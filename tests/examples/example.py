@@ -1,0 +1,89 @@
+"""Starts an example with the command that examples/README.md gives for it, and reads what it prints."""
+
+import contextlib
+import os
+import re
+import shlex
+import shutil
+import signal
+from collections.abc import Callable
+from pathlib import Path
+
+from harness import deps
+from harness.checks import check
+from harness.process import spawn
+from harness.tree import ROOT
+from harness.wait import until
+
+EXAMPLES = ROOT / "examples"
+UV = "uv==0.13.15"
+TIMEOUT = 900  # Seconds. The first run of a command downloads and compiles its dependencies.
+
+
+def commands() -> dict[str, str]:
+    """Returns the command of each example in the README's table, by the example's name."""
+    return dict(re.findall(r"^\| \[(.+?)\]\(.+?\) \| `(.+)` \|$", (EXAMPLES / "README.md").read_text(), re.M))
+
+
+def folder_of(tool: str, install: bool) -> str:
+    """Returns the folder that holds a program. Raises deps.Missing if it cannot be installed."""
+    if tool == "uv":
+        return os.path.join(deps.venv(UV.replace("==", "-"), UV), "bin")
+    if tool == "mvn":
+        deps.require_java()
+    return os.path.dirname(shutil.which(deps.go_tool(install) if tool == "go" else tool) or "")
+
+
+class Example:
+    """A running example. It works in a copy of examples/ under `folder`, so that it writes nothing into the tree."""
+
+    def __init__(self, name: str, folder: Path, bootstrap: str, install: bool) -> None:
+        self.command = commands()[name]
+        words = shlex.split(self.command)
+        environment = {
+            **os.environ,
+            "MOLDAU_BROKERS": bootstrap,
+            "PATH": folder_of(words[0], install) + os.pathsep + os.environ["PATH"],
+            "UV_CACHE_DIR": os.path.join(deps.CACHE, "uv"),
+            "UV_PYTHON_DOWNLOADS": "never",
+            "MAVEN_OPTS": f"{os.environ.get('MAVEN_OPTS', '')} -XX:TieredStopAtLevel=1 -Djava.io.tmpdir={folder}",
+            "CGO_ENABLED": "0",  # As in tests/client, whose compiled packages are then reused.
+            "GOTOOLCHAIN": "local",
+        }
+        if not (folder / "examples").exists():
+            shutil.copytree(EXAMPLES, folder / "examples", ignore=shutil.ignore_patterns("target"))
+        self.out, self.err = (folder / f"{name}.{stream}" for stream in ("out", "err"))
+        with open(self.out, "w") as out, open(self.err, "w") as err:
+            self.process = spawn(words, cwd=folder, env=environment, stdout=out, stderr=err)
+
+    def lines(self) -> list[str]:
+        """Returns the complete lines of standard output, without the color resets that Maven adds."""
+        return re.sub(r"\x1b\[\d*m", "", self.out.read_text(errors="replace")).split("\n")[:-1]
+
+    def errors(self) -> str:
+        return self.err.read_text(errors="replace")
+
+    def report(self, problem: str) -> str:
+        return "\n".join([f"{self.command}: {problem}", *self.lines()[-25:], *self.errors().splitlines()[-25:]])
+
+    def until(self, what: str, condition: Callable[[], bool]) -> None:
+        """Waits for the condition, and fails if the example exits first."""
+        def is_reached() -> bool:
+            if condition():
+                return True
+            check(self.process.poll() is None, self.report(f"it exited with {self.process.returncode} before {what}"))
+            return False
+
+        until(what, TIMEOUT, is_reached, every=0.5, explain=lambda: self.report("it timed out"))
+
+    def finish(self) -> list[str]:
+        """Waits until the example exits with status 0, and returns its output."""
+        status = self.process.wait(TIMEOUT)
+        check(status == 0, self.report(f"it exited with status {status}"))
+        return self.lines()
+
+    def stop(self, how: signal.Signals = signal.SIGINT) -> None:
+        """Signals the whole process group, as Ctrl-C in a terminal does."""
+        with contextlib.suppress(ProcessLookupError):
+            os.killpg(self.process.pid, how)
+        self.process.wait(TIMEOUT)
