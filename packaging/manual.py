@@ -1,4 +1,4 @@
-"""Man pages and completion, made from what the programs say about themselves."""
+"""Generates the man pages and the shell completion from the programs' own output."""
 
 import gzip
 import re
@@ -18,7 +18,7 @@ def said(program: Path, *words: str) -> str:
 
 
 def helps(program: Path, *words: str) -> Iterator[tuple[str, str]]:
-    """Each command below `words`, with its --help."""
+    """Finds each command below `words`, together with its --help."""
     text = said(program, *words, "--help")
     yield " ".join([program.name, *words]), text
     below = text.partition("\nSubcommands:\n")[2].partition("\n\n")[0]
@@ -40,7 +40,7 @@ def page(program: Path, version: str) -> str:
 
 
 def files(binaries: Path, version: str) -> Iterator[tuple[str, bytes]]:
-    """By their paths below share/."""
+    """Returns the generated files by their paths below share/."""
     for name in ("moldau", "moldau-broker", "moldau-controller"):
         yield f"man/man1/{name}.1.gz", gzip.compress(page(binaries / name, version).encode(), mtime=0)
     for shell, path in COMPLETION.items():

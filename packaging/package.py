@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Makes a .deb and a portable archive of built programs, or installs the archive's files under a prefix."""
+"""Builds a .deb and a portable archive from compiled programs, or installs the archive's files under a prefix."""
 
 import argparse
 import os
@@ -28,7 +28,7 @@ SERVICES = {
 
 
 def write(path: Path, content: bytes | str, mode: int = 0o644) -> None:
-    """By a rename: a program that runs keeps its old file, and a full disk leaves no half one."""
+    """Writes by a rename, so that a running program keeps its old file and a full disk leaves no partial one."""
     path.parent.mkdir(parents=True, exist_ok=True)
     new = path.with_name(path.name + ".new")
     try:
@@ -55,10 +55,11 @@ def add_documents(binaries: Path, share: Path) -> None:
         write(share / path, content)
     licence = ROOT / "LICENSE"
     write(share / "doc/moldau/copyright", (licence if licence.exists() else HERE / "copyright").read_bytes())
-    for page in [ROOT / "README.md", *(ROOT / "docs").rglob("*.md")]:
+    examples = [each for each in ROOT.glob("examples/**/*.*") if "target" not in each.relative_to(ROOT).parts]
+    for page in [ROOT / "README.md", *(ROOT / "docs").rglob("*.md"), *filter(Path.is_file, examples)]:
         write(share / "doc/moldau" / page.relative_to(ROOT), page.read_bytes())
     # These are compiled into the programs.
-    headers = ["/usr/include/" + each for each in ("asio.hpp", "CLI/CLI.hpp", "nlohmann/json.hpp")]
+    headers = ["/usr/include/" + each for each in ("CLI/CLI.hpp", "nlohmann/json.hpp")]
     add_copyrights(headers, share)
 
 
@@ -68,16 +69,17 @@ def add_copyrights(files: list[str], share: Path) -> None:
 
 
 def install(binaries: Path, prefix: Path) -> None:
-    """The programs with all their libraries, glibc and its loader too.
+    """Installs the programs with all their libraries, including glibc and its loader.
 
-    /proc/PID/exe names the loader. `moldau` knows its nodes by that name, and looks for the other programs beside it.
-    So each program has a loader of its own name, and links to the others stand beside the one of `moldau`."""
+    /proc/PID/exe names the loader. `moldau` recognizes its nodes by that name, and looks for the other programs next to
+    it. So each program has a loader with its own name, and links to the others are next to that of `moldau`."""
     home = prefix / "lib/moldau"
     add_programs(binaries, home / "programs")
     libraries = programs.libraries([str(binaries / name) for name in PROGRAMS])
     by_name = {Path(path).name: Path(file) for path, file in libraries.items()}
     loader = by_name.pop(next(name for name in by_name if name.startswith("ld-linux")))
-    by_name["legacy.so"] = by_name["libcrypto.so.3"].parent / "ossl-modules/legacy.so"  # for old PKCS#12 files
+    # Old PKCS#12 files need this module.
+    by_name["legacy.so"] = by_name["libcrypto.so.3"].parent / "ossl-modules/legacy.so"
     for name, file in by_name.items():
         if file.exists():
             write(home / "libraries" / name, file.read_bytes())
@@ -100,7 +102,7 @@ def archive(binaries: Path, scratch: Path, out: Path) -> Path:
 
 
 def depends(scratch: Path, folder: Path) -> str:
-    write(scratch / "debian/control", "Source: moldau\n")  # dpkg-shlibdeps wants one
+    write(scratch / "debian/control", "Source: moldau\n")  # dpkg-shlibdeps requires this file.
     found = subprocess.check_output(["dpkg-shlibdeps", "--warnings=0", "-O", *folder.iterdir()], cwd=scratch, text=True)
     return found.strip().removeprefix("shlibs:Depends=")
 
@@ -110,7 +112,8 @@ def deb(binaries: Path, scratch: Path, out: Path) -> Path:
     add_programs(binaries, tree / "usr/bin")
     add_documents(binaries, tree / "usr/share")
     for name, (what, command) in SERVICES.items():
-        after = " moldau-controller.service" if name == "moldau-broker" else ""  # so that it is stopped before
+        # This order makes systemd stop the broker before the controller.
+        after = " moldau-controller.service" if name == "moldau-broker" else ""
         unit = filled("debian/service", name=name, what=what, command=command, after=after)
         write(tree / f"lib/systemd/system/{name}.service", unit)
         write(tree / f"etc/moldau/{name}.yaml", filled(f"debian/{name}.yaml"))
@@ -139,9 +142,9 @@ def main() -> None:
     os.umask(0o022)
     if arguments.prefix:
         install(arguments.binaries, arguments.prefix)
-        print(f"installed {arguments.prefix}/bin/moldau")
+        print(f"Moldau is installed as {arguments.prefix}/bin/moldau.")
         if shutil.which("moldau") != f"{arguments.prefix}/bin/moldau":
-            print(f'next: export PATH="{arguments.prefix}/bin:$PATH"')
+            print(f'To put it on your PATH, run: export PATH="{arguments.prefix}/bin:$PATH"')
         return
     arguments.out.mkdir(parents=True, exist_ok=True)
     with tempfile.TemporaryDirectory() as scratch:
