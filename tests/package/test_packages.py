@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The archive, the .deb and the image, each in a bare root file system. After the install there is no network."""
+"""Tests the archive, the .deb and the image, each in a bare root file system that has no network after the install."""
 
 import argparse
 import os
@@ -10,15 +10,17 @@ import sys
 import tempfile
 from pathlib import Path
 
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+from harness import deps
+from harness.checks import equal
+from harness.suite import Suite
+from harness.tree import ROOT
+
 HERE = Path(__file__).resolve().parent
-ROOT = HERE.parent.parent
-sys.path.insert(0, str(ROOT / "tests/client"))
-from harness import deps  # noqa: E402
-from harness.suite import Suite, equal  # noqa: E402
 
 MOLDAU = ROOT / "build/release/bin/moldau"
-RELEASES = ("bullseye", "trixie")  # glibc 2.31 and 2.41
-# Whatever is started in there ends with its first process.
+RELEASES = ("bullseye", "trixie")  # These have glibc 2.31 and 2.41.
+# Every process in these namespaces is killed when the first one exits.
 ALONE = ["unshare", "--net", "--pid", "--fork", "--kill-child", "--mount-proc"]
 FLOWS = """
 for try in $(seq 40); do moldau topic create t --if-not-exists >&2 && break; sleep 0.3; done
@@ -59,9 +61,9 @@ def archive(folder, release):
     cluster = "moldau dev --brokers 1 --controllers 1 >&2 &" + FLOWS
     cluster += "moldau dev kill broker 1 >&2; moldau dev restart broker 1 >&2; moldau consume t -e"
     equal(inside(folder, cluster, "nobody"), "flows\nflows\n", "programs that find each other")
-    locked = """moldau dev --secure --data-dir /tmp/locked >&2 &
-        export MOLDAU_PROFILE=/tmp/locked/clients/java.properties"""
-    equal(inside(folder, locked + FLOWS, "nobody"), "flows\n", "with TLS")
+    secured = """moldau dev --secure --data-dir /tmp/secured >&2 &
+        export MOLDAU_PROFILE=/tmp/secured/clients/java.properties"""
+    equal(inside(folder, secured + FLOWS, "nobody"), "flows\n", "with TLS")
 
 
 def as_its_unit_says(root, name):
@@ -112,15 +114,20 @@ def full_disk(folder):
 
 
 def composed(folder, file):
-    said = run(
+    output = run(
         *ALONE, "/usr/bin/python3", HERE / "test_compose.py", ROOT / "build/image/moldau.tar", file, folder, MOLDAU
     )
-    equal(said.split(), ["before", "before", "after"], "records, also after all containers were made anew")
+    equal(output.split(), ["before", "before", "after"], "records, also after all containers were created again")
 
 
 def converted(folder):
     (folder / "compose.yaml").write_text(run(MOLDAU, "config", "import", HERE / "kafka-compose.yaml"))
     composed(folder, folder / "compose.yaml")
+
+
+def imports(folder):
+    output = run(*ALONE, "/usr/bin/python3", HERE / "test_imports.py", ROOT / "build/image/moldau.tar", folder, MOLDAU)
+    equal(len(output.split()), 4, "the cases that passed")
 
 
 def in_a_folder(test, *more):
@@ -133,7 +140,7 @@ def in_a_folder(test, *more):
 def main():
     parser = argparse.ArgumentParser()
     parser.add_argument("--only")
-    suite = Suite(parser.parse_args().only, bool(os.environ.get("CI")), str(ROOT / "build/test-logs/package"))
+    suite = Suite("package", parser.parse_args().only, bool(os.environ.get("CI")))
     tests = {
         "the .deb and its services": [deb],
         **{f"the archive on {release}": [archive, release] for release in RELEASES},
@@ -141,11 +148,11 @@ def main():
         "an install on a full disk leaves the old one": [full_disk],
         **{f"compose: {each.name}": [composed, each] for each in sorted(ROOT.glob("manifests/compose/*"))},
         "compose: converted from Kafka's": [converted],
+        "compose: secured clusters converted from Kafka's": [imports],
     }
     suite.run_all([(f"package: {name}", lambda test=test: in_a_folder(*test)) for name, test in tests.items()], 2)
-    print(suite.summary())
-    sys.exit(suite.failed != 0)
+    return suite.finish()
 
 
 if __name__ == "__main__":
-    main()
+    sys.exit(main())
