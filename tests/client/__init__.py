@@ -1,0 +1,1 @@
+"""Tests with real client libraries and raw requests."""

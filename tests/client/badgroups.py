@@ -4,26 +4,35 @@ import struct
 import threading
 import time
 
+from client.group_requests import (
+    BROKER,
+    CONSUMER_GROUP_HEARTBEAT,
+    DELETE,
+    FIND_COORDINATOR,
+    GROUP,
+    INCREMENTAL_ALTER_CONFIGS,
+    OFFSET_COMMIT,
+    SET,
+    commit_offset,
+    when_ready,
+)
 from harness import classic, wire
-from harness.suite import check, equal, run_on_a_node
+from harness.checks import check, equal
+from harness.suite import run_on_a_node
+from harness.wait import seconds_until, until
 from harness.wire import Connection, array, string
 
-ALTER_CONFIGS, INCREMENTAL_ALTER_CONFIGS = 33, 44
-GROUP, BROKER, SET, DELETE = b"\x20", b"\x04", b"\0", b"\1"  # kinds of resources, operations
+ALTER_CONFIGS = 33
 INVALID_CONFIG, INVALID_REQUEST = 40, 42
-OFFSET_COMMIT, OFFSET_FETCH, FIND_COORDINATOR, LIST_GROUPS, DELETE_TOPICS = 8, 9, 10, 16, 20
-CONSUMER_GROUP_HEARTBEAT = 68
+OFFSET_FETCH, LIST_GROUPS, DELETE_TOPICS = 9, 16, 20
 UNKNOWN_MEMBER, REBALANCE_IN_PROGRESS, INVALID_REGULAR_EXPRESSION = 25, 27, 128
-UNKNOWN_TOPIC, METADATA_TOO_LARGE, LOADING, NOT_AVAILABLE, NOT_COORDINATOR = 3, 12, 14, 15, 16
+UNKNOWN_TOPIC, METADATA_TOO_LARGE = 3, 12
 GROUPS, CONNECTIONS, MIB = 10_000, 20, 1 << 20
 STRING_MAX = 32_767
 
 
 def commit(c, group, offset, metadata="", topic="bad.groups"):
-    """The error, once the group's coordinator is there."""
-    body = string(group) + struct.pack(">i", -1) + string("") + struct.pack(">q", -1) + array(
-        [string(topic) + array([struct.pack(">iq", 0, offset) + string(metadata)])])
-    return when_ready(lambda: struct.unpack(">h", c.ask(OFFSET_COMMIT, 2, body)[-2:])[0])
+    return commit_offset(c, group, topic, offset, metadata)
 
 
 def committed(c, group, topic="bad.groups"):
@@ -36,15 +45,6 @@ def committed(c, group, topic="bad.groups"):
         return struct.unpack(">h", answer[-2:])[0]
     equal(when_ready(ask), 0, f"reading the offset of {group[:20]}")
     return found["offset"]
-
-
-def when_ready(ask, within=60):
-    end = time.monotonic() + within
-    while True:
-        error = ask()
-        if error not in (LOADING, NOT_AVAILABLE, NOT_COORDINATOR) or time.monotonic() > end:
-            return error
-        time.sleep(0.1)
 
 
 class Joining(classic.Member):
@@ -63,10 +63,7 @@ class BadGroups:
         with Connection(node) as c:
             equal(wire.create_topic(c, "bad.groups"), 0, "creating the topic")
             c.ask(FIND_COORDINATOR, 0, string("any"))
-            end = time.monotonic() + 30
-            while commit(c, "any", 1) != 0:
-                check(time.monotonic() < end, "no commit is taken")
-                time.sleep(0.1)
+            until("a commit is taken", 30, lambda: commit(c, "any", 1) == 0)
 
     def sizes(self):
         with Connection(self.node) as c:
@@ -122,14 +119,10 @@ class BadGroups:
     def topic_gone(self):
         with Connection(self.node) as c:
             equal(wire.create_topic(c, "bad.gone"), 0, "creating the topic")
-            end = time.monotonic() + 30
-            while commit(c, "gone", 3, topic="bad.gone") != 0:
-                check(time.monotonic() < end, "no commit is taken for the new topic")
-                time.sleep(0.1)
+            took = seconds_until("a commit is taken for the new topic", 30, lambda: commit(c, "gone", 3, topic="bad.gone") == 0)
             c.ask(DELETE_TOPICS, 1, array([string("bad.gone")]) + struct.pack(">i", 20000))
-            while commit(c, "gone", 4, topic="bad.gone") != UNKNOWN_TOPIC:
-                check(time.monotonic() < end, "a commit for a topic that is gone is taken")
-                time.sleep(0.1)
+            until("a commit for a topic that is gone is refused", 30 - took,
+                  lambda: commit(c, "gone", 4, topic="bad.gone") == UNKNOWN_TOPIC)
 
     def exploding_expression(self):
         """As a consumer of KIP-848 sends it: one whose program is too large, and one that others backtrack on for ever."""
@@ -162,9 +155,7 @@ class BadGroups:
             silent = Joining(b, "never.syncs")
             silent.send()
             end = time.monotonic() + 30
-            while first.beat() != REBALANCE_IN_PROGRESS:
-                check(time.monotonic() < end, "the first member is not told of the second")
-                time.sleep(0.05)
+            until("the first member is told of the second", 30, lambda: first.beat() == REBALANCE_IN_PROGRESS, every=0.05)
             equal(first.join(), 0, "the first member joins again")
             equal(silent.receive(), 0, "the second one joins")
             check(first.leads() and len(first.members) == 2, f"the first member is told of {first.members}")

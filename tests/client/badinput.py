@@ -1,7 +1,6 @@
 """Wrong bytes on a real socket: the node answers or closes as the protocol says, the others are served as
 before, memory stays bounded, and the node says who it was and why."""
 
-import os
 import random
 import resource
 import socket
@@ -10,7 +9,9 @@ import threading
 import time
 
 from harness import wire
-from harness.suite import check, equal, run_on_a_node
+from harness.checks import check, equal
+from harness.suite import run_on_a_node
+from harness.wait import until
 from harness.wire import Closed, Connection
 
 MIB = 1 << 20
@@ -54,12 +55,7 @@ class BadInput:
         if self.node.name != "moldau":
             return
         time.sleep(0.12)  # ten lines of a kind in a second, no more: the next one has room then
-        deadline = time.monotonic() + 3
-        while time.monotonic() < deadline:
-            if any(f"127.0.0.1:{port}" in line for line in self.node.log().splitlines()):
-                return
-            time.sleep(0.05)
-        check(False, f"the log does not name 127.0.0.1:{port} ({why})")
+        until(f"the log names 127.0.0.1:{port} ({why})", 3, lambda: f"127.0.0.1:{port}" in self.node.log(), every=0.05)
 
     def must_close(self, data, why, said=True):
         with Connection(self.node) as c:

@@ -6,7 +6,9 @@ import struct
 import time
 
 from harness import wire
-from harness.suite import Failed, check, equal, run_on_a_node
+from harness.checks import Failed, check, equal
+from harness.suite import run_on_a_node
+from harness.wait import poll, retry_while
 from harness.wire import Connection, array, string
 
 FIND_COORDINATOR, INIT_PRODUCER_ID, ADD_PARTITIONS, END_TXN = 10, 22, 24, 26
@@ -19,10 +21,7 @@ SETTINGS = {"transaction.abort.timed.out.transaction.cleanup.interval.ms": "200"
 
 def when_ready(ask, within=60):
     """The first error that waiting does not mend."""
-    end = time.monotonic() + within
-    while (error := ask()) in NOT_READY and time.monotonic() < end:
-        time.sleep(0.05)
-    return error
+    return retry_while(NOT_READY, ask, within, every=0.05)
 
 
 class Producer:
@@ -110,12 +109,9 @@ def all_ended(node, count, within=60):
     end, found = time.monotonic() + within, {}
     with Connection(node, 30) as c:
         for partition in range(count):
-            while True:
-                stable, high, data, aborted = read_committed(c, partition)
-                if stable == high:
-                    break
-                check(time.monotonic() < end, f"partition {partition} has an open transaction at {stable} of {high}")
-                time.sleep(0.05)
+            stable, high, data, aborted = poll(end - time.monotonic(), lambda: read_committed(c, partition),
+                                               lambda read: read[0] == read[1], every=0.05)
+            check(stable == high, f"partition {partition} has an open transaction at {stable} of {high}")
             found[partition] = data, aborted
     return found
 
@@ -159,9 +155,7 @@ class BadTransactions:
         _, aborted = all_ended(self.node, FEW)[0]
         check(last.id in aborted, "what nobody committed counts")
         for producer in left:
-            end = time.monotonic() + 30
-            while (error := producer.end(True)) in NOT_READY and time.monotonic() < end:
-                time.sleep(0.1)
+            error = retry_while(NOT_READY, lambda: producer.end(True), 30)
             check(error in FENCED, f"the commit of a transaction that timed out: error {error}")
             producer.c.socket.close()
         grown = self.node.memory() - before

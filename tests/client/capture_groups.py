@@ -5,18 +5,20 @@
 
 Two classic members, one of them static, are Stable; a member of KIP-848 joins (upgrading.txt: it has to wait for what
 the others have to give back); it leaves again (downgraded.txt). A record is a line: its key and its value in hex, "-"
-for a tombstone. broker/group/consumer_captured_test.cc reads the files."""
+for a tombstone. broker/group/consumer/consumer_captured_test.cc reads the files."""
 
 import os
 import struct
 import sys
 import tempfile
-import time
+from pathlib import Path
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-import badgroups  # noqa: E402
-from harness import deps, node as nodes, wire  # noqa: E402
-from harness.wire import Connection, array, string  # noqa: E402
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+from client import group_requests
+from harness import classic, deps, node as nodes, wire
+from harness.process import kill_all
+from harness.wait import until
+from harness.wire import Connection, array, string
 
 GROUP, TOPIC, PARTITIONS = "migrating", "captured", 4
 SETTINGS = {"offsets.topic.num.partitions": "1", "group.initial.rebalance.delay.ms": "1000"}
@@ -63,11 +65,11 @@ def records(data):
         data = data[12 + size:]
 
 
-class Classic(badgroups.Joining):
+class Classic(classic.Member):
     """A cooperative consumer that owns what the leader gave it. Version 5 of JoinGroup knows instance ids."""
 
     def __init__(self, c, instance, owned):
-        super().__init__(c, GROUP)
+        super().__init__(c, GROUP, TOPIC, 45_000, 60_000)
         self.instance, self.owned = instance, owned
 
     def join(self):
@@ -76,7 +78,7 @@ class Classic(badgroups.Joining):
         metadata = b"\0\1" + topics + b"\xff\xff\xff\xff" + held
         body = string(GROUP) + struct.pack(">ii", 45_000, 60_000) + string(self.id) + string(self.instance) + string(
             "consumer") + array([string("cooperative-sticky") + wire.octets(metadata)])
-        self.c.send(wire.frame(badgroups.JOIN, 5, body))
+        self.c.send(wire.frame(classic.JOIN, 5, body))
 
     def joined(self):
         answer = self.c.receive()[1]
@@ -94,7 +96,7 @@ class Classic(badgroups.Joining):
             return wire.octets(b"\0\1" + array([string(TOPIC) + array([struct.pack(">i", p) for p in partitions])]) + b"\xff\xff\xff\xff")
         given = [string(member) + assignment(partitions) for member, partitions in assignments.items()]
         body = string(GROUP) + struct.pack(">i", self.generation) + string(self.id) + string(self.instance) + array(given)
-        self.c.send(wire.frame(badgroups.SYNC, 3, body))
+        self.c.send(wire.frame(classic.SYNC, 3, body))
 
     def synced(self):
         return struct.unpack_from(">h", self.c.receive()[1], 4)[0]
@@ -107,7 +109,7 @@ def heartbeat(c, epoch):
     topics = b"\2" + compact(TOPIC) if epoch == 0 else b"\0"
     body = (compact(GROUP) + compact("member-of-kip-848") + struct.pack(">i", epoch) + b"\0\0" +
             struct.pack(">i", 60_000 if epoch == 0 else -1) + topics + b"\0\0" + (b"\1" if epoch == 0 else b"\0") + b"\0")
-    request = struct.pack(">hhi", badgroups.CONSUMER_GROUP_HEARTBEAT, 1, 1) + string("wire") + b"\0" + body
+    request = struct.pack(">hhi", group_requests.CONSUMER_GROUP_HEARTBEAT, 1, 1) + string("wire") + b"\0" + body
     c.send(struct.pack(">i", len(request)) + request)
     return struct.unpack_from(">h", c.receive()[1], 5)[0]
 
@@ -129,9 +131,8 @@ def save(node, path):
 def capture(node, folder):
     with Connection(node) as c:
         must(wire.create_topic(c, TOPIC, PARTITIONS), "creating the topic")
-        c.ask(badgroups.FIND_COORDINATOR, 0, string("any"))
-        while badgroups.commit(c, GROUP, 7, topic=TOPIC):
-            time.sleep(0.1)
+        c.ask(group_requests.FIND_COORDINATOR, 0, string("any"))
+        until("a commit is taken", 60, lambda: group_requests.commit_offset(c, GROUP, TOPIC, 7) == 0)
     with Connection(node, 60) as a, Connection(node, 60) as b, Connection(node, 60) as c:
         first, second = Classic(a, None, []), Classic(b, "static", [])
         first.join()
@@ -160,7 +161,7 @@ def main(folder):
             node.start()
             capture(node, folder)
         finally:
-            nodes.end_all()
+            kill_all()
 
 
 if __name__ == "__main__":

@@ -5,11 +5,11 @@ after the node was ended and killed and started again, reads on from there and m
 import json
 import os
 import struct
-import time
 
 from harness import deps
-from harness.proc import run
-from harness.suite import check, equal
+from harness.checks import check, equal
+from harness.process import run
+from harness.wait import until_equal
 
 COUNT = 60  # records per codec
 CODECS = ["none", "gzip", "snappy", "lz4", "zstd"]
@@ -76,10 +76,7 @@ def codecs_on_disk(logs, topic):
 def check_codecs(node, topic):
     """Every replica has the batches as they were sent. Who follows may have the last ones a little later."""
     for logs in node.all_logs():
-        end = time.monotonic() + 30
-        while sorted(codecs_on_disk(logs, topic)) != sorted(CODECS) and time.monotonic() < end:
-            time.sleep(0.1)
-        equal(sorted(codecs_on_disk(logs, topic)), sorted(CODECS), f"codecs in {logs}, stored as sent")
+        until_equal(f"codecs in {logs}, stored as sent", 30, lambda: sorted(codecs_on_disk(logs, topic)), sorted(CODECS))
 
 
 def first(client, node):
@@ -144,7 +141,7 @@ class Kcat(Client):
 def all_clients(install):
     """(name, function that makes the client or raises Missing)"""
     def python(name, script):
-        return name, lambda: Client(name, [deps.python(), os.path.join(deps.HERE, "py", script)],
+        return name, lambda: Client(name, [deps.python(), os.path.join(deps.CLIENTS, "py", script)],
                                     rest=WITH[name])
 
     def javascript(name, script):
@@ -156,7 +153,7 @@ def all_clients(install):
         ("kcat", lambda: Kcat(deps.kcat(install))),
         ("librdkafka", lambda: Client("librdkafka", [deps.c(install)], rest=WITH["librdkafka"])),
         ("java", lambda: Client("java", ["java", "-XX:TieredStopAtLevel=1", "-Xmx256M",
-                                         f"-Dlog4j2.configurationFile={deps.HERE}/kafka/log4j2.yaml", "-cp",
+                                         f"-Dlog4j2.configurationFile={deps.CLIENTS}/kafka/log4j2.yaml", "-cp",
                                          deps.java(install), "Client"], rest=WITH["java"])),
         ("franz-go", lambda: Client("franz-go", [deps.go(install), "franz"], rest=WITH["franz-go"])),
         ("sarama", lambda: Client("sarama", [deps.go(install), "sarama"], rest=WITH["sarama"])),

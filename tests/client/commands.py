@@ -6,8 +6,8 @@ import os
 import urllib.request
 
 from harness import deps
-from harness.proc import run
-from harness.suite import check, equal
+from harness.checks import check, equal
+from harness.process import run
 from harness.wire import Connection, batch, create_topic, produce
 
 
@@ -29,7 +29,7 @@ def transactions(node):
     with Connection(node) as c:
         for topic in ("open.in", "open.out"):
             equal(create_topic(c, topic), 0, "creating the topic")
-    leave = [deps.python(), os.path.join(deps.HERE, "py/confluent_txn.py"), node.bootstrap, "open", "leave"]
+    leave = [deps.python(), os.path.join(deps.CLIENTS, "py/confluent_txn.py"), node.bootstrap, "open", "leave"]
     run(leave)
     equal([t["transactional_id"] for t in asked(node, "txn", "list", "--state", "Ongoing")], ["open.left"], "open ones")
     described, = asked(node, "txn", "describe", "open.left")

@@ -7,9 +7,11 @@ import signal
 import subprocess
 import time
 
-import tools as kafka_tools
 from harness import deps
-from harness.suite import check, equal
+from harness.checks import check, equal
+from harness.kafka_tools import Tools
+from harness.process import spawn
+from harness.wait import until_equal
 
 PARTITIONS, RECORDS = 6, 600
 
@@ -22,8 +24,7 @@ class Member:
     def __init__(self, command, log):
         self.log = log
         with open(log, "w") as out:
-            self.process = subprocess.Popen([str(c) for c in command], stdin=subprocess.DEVNULL, stdout=out,
-                                            stderr=subprocess.STDOUT, start_new_session=True)
+            self.process = spawn([str(c) for c in command], stdout=out, stderr=subprocess.STDOUT)
         Member.alive.append(self)
 
     def lines(self, word):
@@ -40,18 +41,11 @@ class Member:
         return self
 
 
-def await_that(condition, what, within=60):
-    end = time.monotonic() + within
-    while not condition():
-        check(time.monotonic() < end, f"not within {within} s: {what()}")
-        time.sleep(0.2)
-
-
 def await_owned(members, wanted):
     def owned():
         return sorted(member.owned() for member in members)
 
-    await_that(lambda: owned() == sorted(wanted), lambda: f"partitions owned {owned()}, wanted {wanted}", 120)
+    until_equal("partitions owned", 120, owned, sorted(wanted), every=0.2)
 
 
 def lag(tools, group):
@@ -76,16 +70,16 @@ def described(tools, group, topic):
 def run_consumer_groups(suite, node, install, folder):
     def java(topic, group, name, protocol="consumer"):
         return Member(["java", "-XX:TieredStopAtLevel=1", "-Xmx256M",
-                       f"-Dlog4j2.configurationFile={deps.HERE}/kafka/log4j2.yaml", "-cp", deps.java(install),
+                       f"-Dlog4j2.configurationFile={deps.CLIENTS}/kafka/log4j2.yaml", "-cp", deps.java(install),
                        "GroupMember", node.bootstrap, topic, group, protocol], os.path.join(folder, name))
 
     def confluent(topic, group, name, protocol="consumer"):
-        return Member([deps.python(), os.path.join(deps.HERE, "py", "confluent_member.py"), node.bootstrap, topic, group,
+        return Member([deps.python(), os.path.join(deps.CLIENTS, "py", "confluent_member.py"), node.bootstrap, topic, group,
                        protocol], os.path.join(folder, name))
 
     def with_members(test):
         def run():
-            tools = kafka_tools.Tools(deps.kafka_lib(install), node.bootstrap, folder)
+            tools = Tools(deps.kafka_lib(install), node.bootstrap, folder)
             try:
                 test(tools)
             finally:
@@ -111,7 +105,7 @@ def run_consumer_groups(suite, node, install, folder):
         await_owned(others[:1], [6])
         node.restart()
         fill(tools, topic, RECORDS)
-        await_that(lambda: lag(tools, group) == ["0"] * PARTITIONS, lambda: f"the lag is {lag(tools, group)}")
+        until_equal("the lag", 60, lambda: lag(tools, group), ["0"] * PARTITIONS, every=0.2)
         equal(others[0].lines("fenced"), [], "commits refused")
         others[0].end(signal.SIGTERM)
         last = java(topic, group, "java3")
@@ -143,7 +137,7 @@ def run_consumer_groups(suite, node, install, folder):
                          if group in tools.out("kafka-consumer-groups", "--list", "--type", word)), "none")
 
         def await_all_read():
-            await_that(lambda: lag(tools, group) == ["0"] * PARTITIONS, lambda: f"the lag is {lag(tools, group)}", 120)
+            until_equal("the lag", 120, lambda: lag(tools, group), ["0"] * PARTITIONS, every=0.2)
 
         members = [start(java, "classic"), start(confluent, "classic")]
         await_owned(members, [3, 3])

@@ -4,63 +4,43 @@ worker with its file connectors, and MirrorMaker 2 between two nodes."""
 import collections
 import json
 import os
-import subprocess
 import time
 import urllib.error
 import urllib.request
 
-from harness import deps, node as nodes
-from harness.proc import run
-from harness.suite import check, equal
+from harness import deps
+from harness.checks import check, equal
+from harness.ports import free_port
+from harness.process import Process, run, spawn
+from harness.wait import until
 from harness.wire import Connection, create_topic
 
 PEOPLE, ORDERS = 12, 3000
 START_MS = int(time.time() * 1000)  # what is old goes by retention
 
 
-def until(what, within, question, alive=()):
-    """Asks until the answer is true; returns it. The processes have to live meanwhile."""
-    began = time.monotonic()
-    while True:
-        answer = question()
-        if answer:
-            return answer
-        for process in alive:
-            check(process.poll() is None, f"{what}: a process ended with {process.returncode}")
-        check(time.monotonic() - began < within, f"{what}: not within {within} s")
-        time.sleep(0.2)
-
-
-class Program:
+class Program(Process):
     """A Java program in the background with its output in a file."""
 
     def __init__(self, folder, name, class_path, main, *arguments):
-        self.path = os.path.join(folder, name + ".log")
-        self.command = ["java", "-Xmx384M", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC",
-                        f"-Dlog4j2.configurationFile={deps.HERE}/kafka/log4j2.yaml", "-cp", class_path, main,
-                        *map(str, arguments)]
-        self.process = None
+        super().__init__(os.path.join(folder, name + ".log"))
+        self.name, self.arguments = name, ["-cp", class_path, main, *map(str, arguments)]
 
-    def start(self):
-        with open(self.path, "a") as out:
-            self.process = subprocess.Popen(self.command, stdin=subprocess.DEVNULL, stdout=out, stderr=out,
-                                            start_new_session=True)
-        nodes.STARTED.append(self.process)
+    def command(self):
+        return ["java", "-Xmx384M", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC",
+                f"-Dlog4j2.configurationFile={deps.CLIENTS}/kafka/log4j2.yaml", *self.arguments]
 
-    def stop(self):
-        self.process.terminate()
-        try:
-            self.process.wait(20)
-        except subprocess.TimeoutExpired:
-            self.process.kill()
-
-    def said(self):
-        with open(self.path, errors="replace") as file:
-            return file.read()
+    def until(self, what, within, question):
+        """Waits for a condition, and fails if the program exits first."""
+        def ask():
+            answer = question()
+            check(answer or self.alive(), f"{what}: {self.name} exited with status {self.process.returncode}")
+            return answer
+        return until(what, within, ask, every=0.2, explain=lambda: self.log()[-2000:])
 
 
 def feed(node, *arguments, **options):
-    return run([deps.python(), os.path.join(deps.HERE, "py/feed.py"), node.bootstrap, *arguments], **options).out
+    return run([deps.python(), os.path.join(deps.CLIENTS, "py/feed.py"), node.bootstrap, *arguments], **options).out
 
 
 def lines_of(node, topic):
@@ -86,24 +66,22 @@ def streams(node, install, folder, disturb, replicas=1):
             equal(create_topic(c, f"{prefix}.{topic}", 3, replicas=replicas), 0, f"creating {topic}")
     feed(node, "people", prefix, PEOPLE, START_MS)
     app = Program(folder, "streams", class_path, "Purchases", node.bootstrap, prefix, os.path.join(folder, "state"))
-    app.start()
-    until("RUNNING", 40, lambda: "state\tRUNNING" in app.said(), [app.process])
-    feeder = subprocess.Popen([deps.python(), os.path.join(deps.HERE, "py/feed.py"), node.bootstrap, "orders", prefix,
-                               str(PEOPLE), str(START_MS), str(ORDERS), "8"], stdin=subprocess.DEVNULL, start_new_session=True)
-    nodes.STARTED.append(feeder)
+    app.launch()
+    app.until("RUNNING", 40, lambda: "state\tRUNNING" in app.log())
+    feeder = spawn([deps.python(), os.path.join(deps.CLIENTS, "py/feed.py"), node.bootstrap, "orders", prefix,
+                    str(PEOPLE), str(START_MS), str(ORDERS), "8"])
     time.sleep(2.5)
-    app.process.kill()
-    app.process.wait()
+    app.kill()
     before = len(lines_of(node, prefix + ".joined"))
     disturb()
-    app.start()
+    app.launch()
     equal(feeder.wait(60), 0, "the feeder's status")
     want_joined, want_counts = model()
     began = time.monotonic()
-    until("all orders joined", 60, lambda: len(lines_of(node, prefix + ".joined")) >= ORDERS, [app.process])
+    app.until("all orders joined", 60, lambda: len(lines_of(node, prefix + ".joined")) >= ORDERS)
     took = time.monotonic() - began
-    until("all orders counted", 20, lambda: dict(lines_of(node, prefix + ".counts")) == want_counts, [app.process])
-    app.stop()
+    app.until("all orders counted", 20, lambda: dict(lines_of(node, prefix + ".counts")) == want_counts)
+    app.stop(20)
     got = collections.Counter(lines_of(node, prefix + ".joined"))
     check(got == want_joined, f"joined: lost {list((want_joined - got).items())[:5]}, doubled {list((got - want_joined).items())[:5]}")
     equal(dict(lines_of(node, prefix + ".counts")), want_counts, "counts")
@@ -122,7 +100,7 @@ class Worker(Program):
     """One worker of a Connect cluster, with exactly-once sources."""
 
     def __init__(self, node, folder, name, lib):
-        self.port = nodes.free_port()
+        self.port = free_port()
         path = properties(folder, name + ".properties", {
             "bootstrap.servers": node.bootstrap, "group.id": "connect", "listeners": f"http://127.0.0.1:{self.port}",
             "config.storage.topic": "connect-configs", "offset.storage.topic": "connect-offsets",
@@ -165,21 +143,20 @@ def connect(node, install, folder):
             return file.read().splitlines()
     worker = Worker(node, folder, "connect", deps.ecosystem_lib(install))
     write(0, 200)
-    worker.start()
-    until("the worker", 60, lambda: worker.ask("GET", "/connectors") == [], [worker.process])
+    worker.launch()
+    worker.until("the worker", 60, lambda: worker.ask("GET", "/connectors") == [])
     for name, config in (
             ("lines-in", {"connector.class": "org.apache.kafka.connect.file.FileStreamSourceConnector", "file": source,
                           "topic": "connect-lines", "exactly.once.support": "required", "tasks.max": "1"}),
             ("lines-out", {"connector.class": "org.apache.kafka.connect.file.FileStreamSinkConnector", "file": sink,
                            "topics": "connect-lines", "tasks.max": "1", "consumer.override.isolation.level": "read_committed"})):
-        until(f"making {name}", 30, lambda c=config, n=name: worker.ask("PUT", f"/connectors/{n}/config", c), [worker.process])
-    until("200 lines", 60, lambda: len(arrived()) >= 200, [worker.process])
-    worker.process.kill()
-    worker.process.wait()
+        worker.until(f"making {name}", 30, lambda c=config, n=name: worker.ask("PUT", f"/connectors/{n}/config", c))
+    worker.until("200 lines", 60, lambda: len(arrived()) >= 200)
+    worker.kill()
     write(200, 300)
-    worker.start()
-    until("300 lines", 60, lambda: "line 299" in arrived(), [worker.process])
-    worker.stop()
+    worker.launch()
+    worker.until("300 lines", 60, lambda: "line 299" in arrived())
+    worker.stop(20)
     values = [value for _, value in lines_of(node, "connect-lines")]
     check(values == [f"line {i}" for i in range(300)], f"{len(values)} lines in the topic, from {values[:3]} to {values[-3:]}")
     # The sink is at least once: lines before its last commit may be there twice.
@@ -204,10 +181,10 @@ def mirror(source, target, install, folder):  # either may be Apache Kafka
         "refresh.topics.interval.seconds": 2, "refresh.groups.interval.seconds": 2, "sync.group.offsets.enabled": "true",
         "sync.group.offsets.interval.seconds": 1, "emit.checkpoints.interval.seconds": 1, "offset.lag.max": 0,
         "b.exactly.once.source.support": "enabled", "dedicated.mode.enable.internal.rest": "true", "plugin.discovery": "service_load",
-        "listeners": f"http://127.0.0.1:{nodes.free_port()}"})
+        "listeners": f"http://127.0.0.1:{free_port()}"})
     maker = Program(folder, "mirror", os.path.join(deps.ecosystem_lib(install), "*"),
                     "org.apache.kafka.connect.mirror.MirrorMaker", path)
-    maker.start()
+    maker.launch()
 
     def passed(node, topic):
         return [tuple(line.split("\t")) for line in feed(node, "passed", topic, group).splitlines()]
@@ -221,16 +198,16 @@ def mirror(source, target, install, folder):  # either may be Apache Kafka
             return sorted(lines_of(target, "a.mirrored.orders"))
         except AssertionError:
             return []  # no such topic yet
-    until("500 records", 150, lambda: len(mirrored()) >= 500, [maker.process])
+    maker.until("500 records", 150, lambda: len(mirrored()) >= 500)
     feed(source, "orders", "mirrored", "5", START_MS, "100", "0")
-    until("600 records", 60, lambda: len(mirrored()) >= 600, [maker.process])
+    maker.until("600 records", 60, lambda: len(mirrored()) >= 600)
     got, want = collections.Counter(mirrored()), collections.Counter(lines_of(source, "mirrored.orders"))
     check(got == want, f"lost {list((want - got).items())[:5]}, doubled {list((got - want).items())[:5]}")
     # MirrorMaker's translation is on the safe side: behind the group there is no record that it had not read.
     read = [int(count) for _, count in passed(source, "mirrored.orders")]
-    there = until("the group's offsets", 60, lambda: all_begun(passed(target, "a.mirrored.orders")), [maker.process])
+    there = maker.until("the group's offsets", 60, lambda: all_begun(passed(target, "a.mirrored.orders")))
     check(all(here <= most for here, most in zip(there, read)), f"the group has passed {there}, not {read}")
-    maker.stop()
+    maker.stop(20)
 
 
 def run_ecosystem(suite, context):
@@ -275,8 +252,8 @@ def run_ecosystem(suite, context):
         cluster.start()
 
         def disturb():
-            cluster.dev("kill", 2)
-            cluster.dev("restart", 2)
+            cluster.dev("kill", "broker", "2")
+            cluster.dev("restart", "broker", "2")
         try:
             return streams(cluster, install, cluster.folder, disturb, replicas=3)
         finally:

@@ -4,9 +4,10 @@ while brokers run, and not at all."""
 import struct
 import time
 
-import badgroups
+from client import group_requests
 from harness import wire
-from harness.suite import check, equal, run_on_a_node
+from harness.checks import check, equal
+from harness.suite import run_on_a_node
 from harness.wire import Connection, array, string
 
 TOPIC, PARTITIONS, PAUSE = "paced.groups", 4, 3.0
@@ -30,7 +31,7 @@ class Member:
             owned = b"\2" + self.topic_id + bytes([len(self.owned) + 1]) + struct.pack(f">{len(self.owned)}i", *self.owned) + b"\0"
         body = (compact(self.group) + compact(self.name) + struct.pack(">i", self.epoch) + b"\0\0" +
                 struct.pack(">i", 60_000 if joins else -1) + (b"\2" + compact(TOPIC) if joins else b"\0") + b"\0\0" + owned + b"\0")
-        request = struct.pack(">hhi", badgroups.CONSUMER_GROUP_HEARTBEAT, 1, 1) + string("wire") + b"\0" + body
+        request = struct.pack(">hhi", group_requests.CONSUMER_GROUP_HEARTBEAT, 1, 1) + string("wire") + b"\0" + body
         self.c.send(struct.pack(">i", len(request)) + request)
         _, answer = self.c.receive()
         return self.take(answer)
@@ -60,13 +61,13 @@ class PacedGroups:
         self.node = node
         with Connection(node) as c:
             equal(wire.create_topic(c, TOPIC, PARTITIONS), 0, "creating the topic")
-            c.ask(badgroups.FIND_COORDINATOR, 0, string("any"))  # makes the coordinators
+            c.ask(group_requests.FIND_COORDINATOR, 0, string("any"))  # makes the coordinators
 
     def alter(self, kind, name, key, value):
-        operation = badgroups.SET if value is not None else badgroups.DELETE
+        operation = group_requests.SET if value is not None else group_requests.DELETE
         with Connection(self.node) as c:
             body = array([kind + string(name) + array([string(key) + operation + string(value)])]) + b"\0"
-            error, = struct.unpack_from(">h", c.ask(badgroups.INCREMENTAL_ALTER_CONFIGS, 0, body), 8)
+            error, = struct.unpack_from(">h", c.ask(group_requests.INCREMENTAL_ALTER_CONFIGS, 0, body), 8)
             equal(error, 0, f"{key}={value} for {name or 'all brokers'}")
 
     def second_target(self, group):
@@ -79,7 +80,7 @@ class PacedGroups:
                 nonlocal began
                 began = time.monotonic()
                 return first.beat()
-            equal(badgroups.when_ready(join), 0, "the first member joins")
+            equal(group_requests.when_ready(join), 0, "the first member joins")
             equal(sorted(first.owned), list(range(PARTITIONS)), "its first assignment, which waits for nothing")
             equal(second.beat(), 0, "the second member joins")
             end = time.monotonic() + 60
@@ -107,16 +108,16 @@ class PacedGroups:
 
     def of_a_group(self):
         took = self.paused("paced.own", lambda group: self.alter(
-            badgroups.GROUP, group, "consumer.assignment.interval.ms", str(int(PAUSE * 1000))))
+            group_requests.GROUP, group, "consumer.assignment.interval.ms", str(int(PAUSE * 1000))))
         return f"{took:.2f} s"
 
     def of_all_groups(self):
         took = self.paused("paced.all", lambda _: self.alter(
-            badgroups.BROKER, "", "group.consumer.assignment.interval.ms", str(int(PAUSE * 1000))))
-        self.alter(badgroups.BROKER, "", "group.consumer.assignment.interval.ms", "0")
+            group_requests.BROKER, "", "group.consumer.assignment.interval.ms", str(int(PAUSE * 1000))))
+        self.alter(group_requests.BROKER, "", "group.consumer.assignment.interval.ms", "0")
         at_once = self.second_target("paced.none")
         check(at_once < took, f"without a pause it took {at_once:.2f} s")
-        self.alter(badgroups.BROKER, "", "group.consumer.assignment.interval.ms", None)
+        self.alter(group_requests.BROKER, "", "group.consumer.assignment.interval.ms", None)
         return f"{took:.2f} s, {at_once:.2f} s without"
 
 

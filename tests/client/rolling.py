@@ -5,8 +5,8 @@ the whole suite three."""
 import collections
 import os
 
-import clients
-from harness.proc import GaveUp
+from client import clients
+from harness.process import CommandFailed
 from harness.rolling import Rolling
 
 SETTINGS = {"default.replication.factor": "3", "min.insync.replicas": "2"}
@@ -33,7 +33,7 @@ def run_rolling(suite, context, everybody):
     os.environ["REPLICAS"] = str(REPLICAS)
     try:
         cluster.start()
-        cluster.bootstrap = cluster.bootstrap_of_all()
+        cluster.bootstrap = cluster.all_brokers()
         roll(suite, cluster, wanted)
         cluster.stop()
     finally:
@@ -53,7 +53,7 @@ def roll(suite, cluster, wanted):
         client.topic, client.group = f"{client.topic}.{tries}", f"{client.group}.{tries}"
         try:
             clients.begin(client, cluster)
-        except GaveUp as failure:
+        except CommandFailed as failure:
             if tries == 1:
                 raise
             note(name, failure)
@@ -64,7 +64,7 @@ def roll(suite, cluster, wanted):
         while True:
             try:
                 return clients.end(made[name], cluster)
-            except GaveUp as failure:
+            except CommandFailed as failure:
                 if tries == 1:
                     raise
                 note(name, failure)

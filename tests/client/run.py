@@ -6,26 +6,31 @@ usage: run.py --moldau BINARY [--against kafka | --cluster | --compare [--seed N
 
 import argparse
 import os
-import signal
+import shutil
 import sys
 import tempfile
+from pathlib import Path
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from harness import deps, node as nodes  # noqa: E402
-from harness.suite import Suite  # noqa: E402
-from compare import live, recorded  # noqa: E402
-import badgroups  # noqa: E402
-import badinput  # noqa: E402
-import badtransactions  # noqa: E402
-import clients  # noqa: E402
-import commands  # noqa: E402
-import consumer_groups  # noqa: E402
-import ecosystem  # noqa: E402
-import pacedgroups  # noqa: E402
-import rolling  # noqa: E402
-import storage  # noqa: E402
-import tools  # noqa: E402
-import transactions  # noqa: E402
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+from client import (
+    badgroups,
+    badinput,
+    badtransactions,
+    clients,
+    commands,
+    consumer_groups,
+    ecosystem,
+    pacedgroups,
+    rolling,
+    storage,
+    tools,
+    transactions,
+)
+from client.compare import live, recorded
+from harness import deps, node as nodes
+from harness.dev import MoldauCluster
+from harness.process import kill_all
+from harness.suite import Suite, exit_on_sigterm
 
 
 class Context:
@@ -52,7 +57,7 @@ class Context:
 
     def new_cluster(self, settings=None):
         """Three brokers, not started: of Moldau only."""
-        return nodes.MoldauCluster(self.new_folder(), self.binary, settings)
+        return MoldauCluster(self.new_folder(), self.binary, settings)
 
 
 def run_suite(suite, context, install):
@@ -91,9 +96,9 @@ def main():
     parser.add_argument("--install", action="store_true", help="fetch languages that are missing; nothing is skipped")
     parser.add_argument("--keep", action="store_true", help="keep the data directories")
     arguments = parser.parse_args()
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
+    exit_on_sigterm()
     folder = tempfile.mkdtemp(prefix="moldau-client-")
-    suite = Suite(arguments.only, arguments.install, os.path.abspath("build/test-logs/client"))
+    suite = Suite("client", arguments.only, arguments.install)
     context = Context(arguments, folder)
     try:
         if arguments.cluster:
@@ -105,14 +110,13 @@ def main():
         else:
             run_suite(suite, context, arguments.install)
     finally:
-        nodes.end_all()
+        kill_all()
         if arguments.keep:
             print(f"kept {folder}")
         else:
-            nodes.remove(folder)
-    print(suite.summary())
-    sys.exit(suite.failed != 0 or suite.passed == 0)
+            shutil.rmtree(folder, ignore_errors=True)
+    return suite.finish(must_pass_one=True)
 
 
 if __name__ == "__main__":
-    main()
+    sys.exit(main())

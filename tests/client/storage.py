@@ -6,11 +6,12 @@ import subprocess
 import time
 
 from harness import deps, wire
+from harness.checks import Failed, check, equal
 from harness.deps import Missing
-from harness.proc import run
-from harness.suite import Failed, check, equal
+from harness.kafka_tools import Tools
+from harness.process import run
+from harness.wait import until
 from harness.wire import Connection
-from tools import Tools
 
 TOPIC = "takeover"
 PARTITIONS = 2
@@ -34,11 +35,7 @@ def offsets_by_time(node, times):
 
 def wait_for_topic(node, topic):
     with Connection(node) as c:
-        for _ in range(100):
-            if wire.fetch(c, topic, 0, wait_ms=0)[0] != 3:
-                return
-            time.sleep(0.1)
-    raise Failed(f"{topic} does not come")
+        until(f"{topic} exists", 10, lambda: wire.fetch(c, topic, 0, wait_ms=0)[0] != 3)
 
 
 def takeover(context, killed):

@@ -5,49 +5,8 @@ import os
 import re
 
 from harness import deps
-from harness.proc import run
-from harness.suite import check, equal
-
-MAIN = {
-    "kafka-topics": "org.apache.kafka.tools.TopicCommand",
-    "kafka-acls": "org.apache.kafka.tools.AclCommand",
-    "kafka-configs": "kafka.admin.ConfigCommand",
-    "kafka-metadata-quorum": "org.apache.kafka.tools.MetadataQuorumCommand",
-    "kafka-get-offsets": "org.apache.kafka.tools.GetOffsetShell",
-    "kafka-delete-records": "org.apache.kafka.tools.DeleteRecordsCommand",
-    "kafka-log-dirs": "org.apache.kafka.tools.LogDirsCommand",
-    "kafka-cluster": "org.apache.kafka.tools.ClusterTool",
-    "kafka-features": "org.apache.kafka.tools.FeatureCommand",
-    "kafka-broker-api-versions": "org.apache.kafka.tools.BrokerApiVersionsCommand",
-    "kafka-consumer-groups": "org.apache.kafka.tools.consumer.group.ConsumerGroupCommand",
-    "kafka-console-producer": "org.apache.kafka.tools.ConsoleProducer",
-    "kafka-console-consumer": "org.apache.kafka.tools.consumer.ConsoleConsumer",
-    "kafka-producer-perf-test": "org.apache.kafka.tools.ProducerPerformance",
-    "kafka-consumer-perf-test": "org.apache.kafka.tools.ConsumerPerformance",
-    "kafka-transactions": "org.apache.kafka.tools.TransactionsCommand",
-    "kafka-dump-log": "org.apache.kafka.tools.DumpLogSegments",
-}
-
-
-class Tools:
-    """Runs tools against one node."""
-
-    def __init__(self, lib, bootstrap, folder):
-        self.lib, self.bootstrap, self.folder = lib, bootstrap, folder
-
-    def run(self, name, *arguments, bootstrap=True, **options):
-        server = ["--bootstrap-server", self.bootstrap] if bootstrap else []
-        return run(["java", "-Xmx256M", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC",
-                    f"-Dlog4j2.configurationFile={deps.HERE}/kafka/log4j2.yaml", "-cp", os.path.join(self.lib, "*"),
-                    MAIN[name], *server, *arguments], **{"timeout": 60, **options})
-
-    def out(self, name, *arguments, **options):
-        return self.run(name, *arguments, **options).out
-
-    def fill(self, topic, lines, *options):
-        """Produces `key:value` lines through the console producer."""
-        self.run("kafka-console-producer", "--topic", topic, "--reader-property", "parse.key=true", "--reader-property",
-                 "key.separator=:", *options, stdin="".join(line + "\n" for line in lines))
+from harness.checks import check, equal
+from harness.kafka_tools import Tools
 
 
 def topics(tools):

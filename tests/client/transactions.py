@@ -9,10 +9,10 @@ import re
 import threading
 import time
 
-import tools as kafka_tools
 from harness import deps
-from harness.proc import run
-from harness.suite import check, equal
+from harness.checks import check, equal
+from harness.kafka_tools import Tools
+from harness.process import run
 from harness.wire import Connection, create_topic
 
 STEPS = ["commit and abort", "fence", "offsets", "read_committed"]
@@ -21,13 +21,13 @@ SETTINGS = {"transaction.abort.timed.out.transaction.cleanup.interval.ms": "500"
 
 def java(install):
     return ["java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx256M",
-            f"-Dlog4j2.configurationFile={deps.HERE}/kafka/log4j2.yaml", "-cp", deps.java(install), "Transactions"]
+            f"-Dlog4j2.configurationFile={deps.CLIENTS}/kafka/log4j2.yaml", "-cp", deps.java(install), "Transactions"]
 
 
 def programs(install):
     """(name, function that gives the command or raises Missing, its steps)"""
     def python(script):
-        return lambda: [deps.python(), os.path.join(deps.HERE, "py", script)]
+        return lambda: [deps.python(), os.path.join(deps.CLIENTS, "py", script)]
 
     def javascript(script):
         def make():
@@ -108,10 +108,10 @@ def under_kills(cluster, install):
     def killer():
         while not stop.is_set():
             number = len(kills) % 3 + 1
-            cluster.dev("kill", number)
+            cluster.dev("kill", "broker", str(number))
             kills.append(number)
             stop.wait(1.5)
-            cluster.dev("restart", number)
+            cluster.dev("restart", "broker", str(number))
             stop.wait(1.5)
     thread = threading.Thread(target=killer)
     thread.start()
@@ -145,7 +145,7 @@ def run_on_node(suite, context):
     node.start()
 
     def tools():
-        return kafka_tools.Tools(deps.kafka_lib(context.install), node.bootstrap, context.folder)
+        return Tools(deps.kafka_lib(context.install), node.bootstrap, context.folder)
     suite.run_all(tests, at_once=3)
     suite.run(kafka_tool, lambda: tool(tools(), context.install))
     if suite.run(downgrade, lambda: set_version(tools(), 1)):
