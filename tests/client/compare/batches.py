@@ -1,17 +1,18 @@
-"""Record batches as plain values: made from a description in a request, read back from an answer. What is compressed
-here is only wrapped, so that no codec is needed: any decompressor takes it."""
+"""Encodes record batches from plain values, and decodes them from responses.
+
+Compressed data is only wrapped in stored blocks, which needs no codec and which every decompressor accepts."""
 
 import struct
 import zlib
 from collections.abc import Callable
 from typing import Any
 
-from compare.messages import varint
+from client.compare.messages import varint
 from harness import wire
 
 CODECS = ("none", "gzip", "snappy", "lz4", "zstd")
 TRANSACTIONAL, CONTROL, APPEND_TIME = 0x10, 0x20, 0x08
-HEAD = 61  # bytes of a batch before its records
+HEAD = 61  # A batch has this many bytes before its records.
 SNAPPY = b"\x82SNAPPY\0" + struct.pack(">ii", 1, 1)
 LZ4 = b"\x04\x22\x4d\x18\x60\x40\x82"
 ZSTD = b"\x28\xb5\x2f\xfd\x00\x38"
@@ -32,7 +33,7 @@ def wrapped(codec: str, data: bytes) -> bytes:
 
 
 def unwrapped(codec: str, data: bytes) -> bytes | None:
-    """None when it was compressed by somebody else."""
+    """Returns the wrapped data, or None if another program really compressed it."""
     if codec == "none":
         return data
     if codec == "gzip":
@@ -50,8 +51,10 @@ def unwrapped(codec: str, data: bytes) -> bytes | None:
 
 
 def encode(description: Any, real: Callable[[Any], Any]) -> bytes:
-    """`description` is a list of batches. Keys of a batch: records (pairs of texts or None), codec, time, producer (id,
-    epoch, sequence), transactional, and what is wrong with it: crc, count, magic, base."""
+    """Encodes a list of batches.
+
+    A batch has the keys records (pairs of texts or None), codec, time, producer (ID, epoch, sequence) and
+    transactional. The keys crc, count, magic and base make it invalid."""
     out = b""
     for each in description:
         codec = each.get("codec", "none")
@@ -73,7 +76,7 @@ def encode(description: Any, real: Callable[[Any], Any]) -> bytes:
 
 
 def decode(data: bytes) -> list[dict[str, Any]]:
-    """The whole batches of a fetched set: what is cut off at its end is left out."""
+    """Decodes the complete batches of a fetch response, and ignores a truncated one at its end."""
     found, at = [], 0
     while at + HEAD <= len(data):
         base, size = struct.unpack_from(">qi", data, at)
@@ -104,7 +107,7 @@ def decode(data: bytes) -> list[dict[str, Any]]:
 
 
 def _pairs(data: bytes) -> list[list[str | None]]:
-    """Keys and values."""
+    """Decodes the keys and values of the records."""
     found, at = [], 0
 
     def number() -> int:
@@ -132,3 +135,14 @@ def _pairs(data: bytes) -> list[list[str | None]]:
         found.append([text(), text()])
         at = end
     return found
+
+
+class Retries:
+    """Gives a batch that repeats a producer's sequences the records that it had before, as a real retry has. Moldau
+    refuses other records under those sequences, and Apache Kafka acknowledges them without writing them."""
+
+    def __init__(self) -> None:
+        self.first: dict[tuple[Any, ...], dict[str, Any]] = {}
+
+    def consistent(self, place: tuple[str, int], batch: dict[str, Any]) -> dict[str, Any]:
+        return self.first.setdefault((place, *batch["producer"], len(batch["records"])), batch)

@@ -1,40 +1,44 @@
-"""Transactions: producers of both kinds (those that add partitions themselves, and those whose first batch does it)
-commit, abort, go on with an old epoch and take over from each other, while readers of either isolation look on."""
+"""Producers commit, abort, continue with an old epoch and fence each other, while readers of both isolation levels
+fetch.
+
+Some producers add their partitions explicitly, and for the others the first batch does it."""
 
 import dataclasses
 from typing import Any
 
-from compare.answers import errors
-from compare.areas.group_offsets import GroupQuestions, version_of
-from compare.areas.groups import coordinator
-from compare.areas.topics import BEGINNING, partition_of, topic
-from compare.steps import Answer, Run, Step, Steps
+from client.compare.answers import errors
+from client.compare.areas.group_offsets import GroupQuestions, version_of
+from client.compare.areas.groups import coordinator
+from client.compare.areas.topics import BEGINNING, partition_of, topic
+from client.compare.batches import Retries
+from client.compare.steps import Answer, Run, Step, Steps
 
-LENGTH = 90  # turns, each of a few steps
+LENGTH = 90  # A run has this many turns of a few steps each.
 PARTITIONS = 3
 Place = tuple[str, int]
 
 
 @dataclasses.dataclass
 class Producer:
-    name: str  # its transactional id
-    is_new: bool  # Produce 12 adds partitions by itself, EndTxn 5 gives the next epoch
+    name: str  # This is the transactional ID.
+    is_new: bool  # With Produce 12 a batch adds its partition, and EndTxn 5 returns the next epoch.
     id: Any = -1
     epoch: int = -1
-    next: dict[Place, int] = dataclasses.field(default_factory=dict)  # sequences
+    next: dict[Place, int] = dataclasses.field(default_factory=dict)  # This has the next sequence numbers.
     within: set[Place] = dataclasses.field(default_factory=set)
-    written: set[Place] = dataclasses.field(default_factory=set)  # in this transaction
+    written: set[Place] = dataclasses.field(default_factory=set)  # The current transaction has written to these.
     has_group: bool = False
     is_open: bool = False
 
 
 class Transactions:
     def __init__(self, run: Run, ids: dict[str, str]) -> None:
-        self.run, self.dice, self.ids = run, run.dice, ids
+        self.run, self.rng, self.ids = run, run.rng, ids
         self.questions = GroupQuestions(run, ids)
         self.group = run.name("group")
+        self.retries = Retries()
         self.producers = [Producer(run.name(f"t{i}"), i % 2 == 0) for i in range(4)]
-        self.zombies: list[Producer] = []  # as they were before somebody took over
+        self.zombies: list[Producer] = []  # These are copies of producers from before they were fenced.
         self.time = BEGINNING
 
     def steps(self) -> Steps:
@@ -45,21 +49,21 @@ class Transactions:
             )
             yield from self.start(producer)
         for _ in range(LENGTH):
-            producer = self.dice.choice(self.producers)
+            producer = self.rng.choice(self.producers)
             kinds = {
                 self.produce: 8,
                 self.end: 5,
                 self.commit_offsets: 2,
-                self.spoil: 2,
+                self.send_invalid: 2,
                 self.start: 1,
                 self.be_zombie: 1,
                 self.look: 8,
                 self.add: 1,
             }
-            yield from self.dice.choices(list(kinds), list(kinds.values()))[0](producer)
+            yield from self.rng.choices(list(kinds), list(kinds.values()))[0](producer)
 
     def place(self) -> Place:
-        return self.dice.choice([*self.ids]), self.dice.randrange(PARTITIONS)
+        return self.rng.choice([*self.ids]), self.rng.randrange(PARTITIONS)
 
     def called(self, place: Place, by_id: bool, key: str = "Name") -> dict[str, Any]:
         return {"TopicId": self.ids[place[0]]} if by_id else {key: self.run.name(place[0])}
@@ -67,10 +71,10 @@ class Transactions:
     # --- producers ---
 
     def start(self, producer: Producer) -> Steps:
-        """At times as who it was: what a producer does after an error."""
-        version = version_of(self.dice, "InitProducerId")
+        """Initializes the producer, sometimes with its previous ID and epoch, as a client does after an error."""
+        version = version_of(self.rng, "InitProducerId")
         body: dict[str, Any] = {"TransactionalId": producer.name, "TransactionTimeoutMs": 600_000}
-        if version >= 3 and producer.epoch >= 0 and not producer.is_open and self.dice.random() < 0.4:
+        if version >= 3 and producer.epoch >= 0 and not producer.is_open and self.rng.random() < 0.4:
             body.update({"ProducerId": producer.id, "ProducerEpoch": producer.epoch})
         answer = yield Step("InitProducerId", version, body)
         if answer["ErrorCode"] == "NONE":
@@ -87,10 +91,10 @@ class Transactions:
         if producer.is_new:
             return
         place = place or self.place()
-        topics = [{**self.called(place, False), "Partitions": [place[1] if self.dice.random() < 0.97 else 50]}]
+        topics = [{**self.called(place, False), "Partitions": [place[1] if self.rng.random() < 0.97 else 50]}]
         answer = yield Step(
             "AddPartitionsToTxn",
-            self.dice.randrange(4),
+            self.rng.randrange(4),
             {
                 "V3AndBelowTransactionalId": producer.name,
                 "V3AndBelowProducerId": producer.id,
@@ -104,16 +108,17 @@ class Transactions:
 
     def batch(self, producer: Producer, place: Place, sequence: int) -> dict[str, Any]:
         self.time += 1
-        pairs = [[f"k{i}", f"{self.time}"] for i in range(self.dice.randint(1, 3))]
-        return {
+        pairs = [[f"k{i}", f"{self.time}"] for i in range(self.rng.randint(1, 3))]
+        batch = {
             "records": pairs,
             "time": self.time,
             "transactional": True,
             "producer": [producer.id, producer.epoch, sequence],
         }
+        return self.retries.consistent(place, batch)
 
     def send(self, producer: Producer, place: Place, batch: dict[str, Any]) -> Steps:
-        version = self.dice.randint(12, 13) if producer.is_new else self.dice.randint(3, 11)
+        version = self.rng.randint(12, 13) if producer.is_new else self.rng.randint(3, 11)
         answer = yield Step(
             "Produce",
             version,
@@ -141,11 +146,12 @@ class Transactions:
             yield from self.add(producer, place)
         yield from self.send(producer, place, self.batch(producer, place, producer.next.get(place, 0)))
 
-    def spoil(self, producer: Producer) -> Steps:
-        """A wrong sequence or epoch, or a partition that nobody added; records without a transaction."""
-        if producer.written:  # what is refused must not be all there is: what it leaves behind is open
-            place = self.dice.choice(sorted(producer.written))
-            batch = self.batch(producer, place, max(0, producer.next.get(place, 0) + self.dice.choice([5, -1, -2])))
+    def send_invalid(self, producer: Producer) -> Steps:
+        """Sends records with a wrong sequence or epoch, to a partition that was not added, or outside a transaction."""
+        # The rejected batch must not be the only one, because it would leave the transaction open.
+        if producer.written:
+            place = self.rng.choice(sorted(producer.written))
+            batch = self.batch(producer, place, max(0, producer.next.get(place, 0) + self.rng.choice([5, -1, -2])))
             yield from self.send(producer, place, batch)
         elif not producer.is_new:
             place = self.place()
@@ -170,26 +176,26 @@ class Transactions:
         )
 
     def end(self, producer: Producer) -> Steps:
-        """And again, at times, as if the answer had been lost."""
+        """Ends the transaction, and sometimes repeats the request as if the response had been lost."""
         body = {
             "TransactionalId": producer.name,
             "ProducerId": producer.id,
             "ProducerEpoch": producer.epoch,
-            "Committed": self.dice.random() < 0.6,
+            "Committed": self.rng.random() < 0.6,
         }
-        version = 5 if producer.is_new else self.dice.randrange(5)
+        version = 5 if producer.is_new else self.rng.randrange(5)
         answer = yield Step("EndTxn", version, body)
         if answer["ErrorCode"] == "NONE":
             if version >= 5:
                 producer.id, producer.epoch, producer.next = answer["ProducerId"], answer["ProducerEpoch"], {}
             self.close(producer)
         yield from self.settled(producer)
-        if self.dice.random() < 0.15:
-            yield Step("EndTxn", version, {**body, "Committed": body["Committed"] or self.dice.random() < 0.5})
+        if self.rng.random() < 0.15:
+            yield Step("EndTxn", version, {**body, "Committed": body["Committed"] or self.rng.random() < 0.5})
             yield from self.settled(producer)
 
     def settled(self, producer: Producer) -> Steps:
-        """Markers are written after the answer."""
+        """Waits for the transaction markers, which are written after the response."""
         yield Step(
             "DescribeTransactions",
             0,
@@ -198,10 +204,10 @@ class Transactions:
         )
 
     def commit_offsets(self, producer: Producer) -> Steps:
-        if not producer.is_new and not producer.has_group and self.dice.random() < 0.95:
+        if not producer.is_new and not producer.has_group and self.rng.random() < 0.95:
             answer = yield Step(
                 "AddOffsetsToTxn",
-                version_of(self.dice, "AddOffsetsToTxn"),
+                version_of(self.rng, "AddOffsetsToTxn"),
                 {
                     "TransactionalId": producer.name,
                     "ProducerId": producer.id,
@@ -211,10 +217,10 @@ class Transactions:
             )
             producer.has_group = not errors(answer)
             producer.is_open |= producer.has_group
-        version = 5 if producer.is_new else self.dice.randrange(5)
+        version = 5 if producer.is_new else self.rng.randrange(5)
         place = self.place()
         offsets = [
-            {"PartitionIndex": place[1], "CommittedOffset": self.dice.randrange(100), "CommittedMetadata": "in it"}
+            {"PartitionIndex": place[1], "CommittedOffset": self.rng.randrange(100), "CommittedMetadata": "in it"}
         ]
         body = {
             "TransactionalId": producer.name,
@@ -223,18 +229,18 @@ class Transactions:
             "ProducerEpoch": producer.epoch,
             "Topics": [{**self.called(place, False), "Partitions": offsets}],
         }
-        if version >= 3 and self.dice.random() < 0.1:
+        if version >= 3 and self.rng.random() < 0.1:
             body.update({"MemberId": "nobody", "GenerationIdOrMemberEpoch": 3})
         answer = yield Step("TxnOffsetCommit", version, body)
         if not errors(answer):
             producer.is_open = producer.has_group = True
 
     def be_zombie(self, _: Producer) -> Steps:
-        """Somebody who has been replaced goes on."""
+        """A fenced producer continues to send requests."""
         if self.zombies:
-            zombie = self.dice.choice(self.zombies)
+            zombie = self.rng.choice(self.zombies)
             place = self.place()
-            yield from self.dice.choice(
+            yield from self.rng.choice(
                 [
                     lambda: self.add(zombie, place),
                     lambda: self.commit_offsets(zombie),
@@ -243,18 +249,18 @@ class Transactions:
                 ]
             )()
 
-    # --- who looks on ---
+    # --- readers ---
 
     def look(self, producer: Producer) -> Steps:
         place = self.place()
-        what = self.dice.randrange(6)
+        what = self.rng.randrange(6)
         if what == 0:
             yield Step("DescribeTransactions", 0, {"TransactionalIds": [producer.name, self.run.name("unknown")]})
         elif what == 1:
-            states = self.dice.sample(
-                ["Ongoing", "Empty", "CompleteCommit", "CompleteAbort", "Nonsense"], self.dice.randrange(3)
+            states = self.rng.sample(
+                ["Ongoing", "Empty", "CompleteCommit", "CompleteAbort", "Nonsense"], self.rng.randrange(3)
             )
-            yield Step("ListTransactions", self.dice.randrange(3), {"StateFilters": states})
+            yield Step("ListTransactions", self.rng.randrange(3), {"StateFilters": states})
         elif what == 2:
             yield Step(
                 "DescribeProducers", 0, {"Topics": [{**self.called(place, False), "PartitionIndexes": [place[1]]}]}
@@ -262,17 +268,17 @@ class Transactions:
         elif what == 3:
             yield Step(
                 "ListOffsets",
-                version_of(self.dice, "ListOffsets", 2),
+                version_of(self.rng, "ListOffsets", 2),
                 {
                     "ReplicaId": -1,
-                    "IsolationLevel": self.dice.randrange(2),
+                    "IsolationLevel": self.rng.randrange(2),
                     "Topics": [
                         {
                             **self.called(place, False),
                             "Partitions": [
                                 {
                                     "PartitionIndex": place[1],
-                                    "Timestamp": self.dice.choice([-1, -1, BEGINNING, self.time - 20, self.time]),
+                                    "Timestamp": self.rng.choice([-1, -1, BEGINNING, self.time - 20, self.time]),
                                 }
                             ],
                         }
@@ -282,8 +288,8 @@ class Transactions:
         elif what == 4:
             yield from self.questions.fetch(self.group)
         else:
-            version = version_of(self.dice, "Fetch")
-            asked = {"Partition": place[1], "FetchOffset": self.dice.choice([0, 0, 3]), "PartitionMaxBytes": 1 << 20}
+            version = version_of(self.rng, "Fetch")
+            asked = {"Partition": place[1], "FetchOffset": self.rng.choice([0, 0, 3]), "PartitionMaxBytes": 1 << 20}
             yield Step(
                 "Fetch",
                 version,
@@ -291,7 +297,7 @@ class Transactions:
                     "MaxWaitMs": 5,
                     "MinBytes": 1,
                     "MaxBytes": 1 << 20,
-                    "IsolationLevel": self.dice.choice([0, 1, 1]),
+                    "IsolationLevel": self.rng.choice([0, 1, 1]),
                     "Topics": [{**self.called(place, version >= 13, "Topic"), "Partitions": [asked]}],
                 },
             )
