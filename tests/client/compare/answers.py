@@ -1,17 +1,20 @@
-"""Takes out of an answer what may differ between two nodes. Ids that a node draws at random become names in the order
-in which they appeared, like <member 1>; errors become their names; lists without a promised order are sorted."""
+"""Removes from a response what may differ between two nodes.
+
+Random IDs become names such as <member 1>, in the order in which they appear. Error codes become their names, and lists
+without a guaranteed order are sorted."""
 
 import json
 import os
 import re
 from typing import Any
 
-from compare import messages
-from compare.steps import Answer, Step
+from client.compare import messages
+from client.compare.steps import Answer, Step
 
-MOMENTS = 1_750_000_000_000  # milliseconds: times in requests are older, clocks are later
+# Timestamps in requests are below this many milliseconds, and those from a node's clock are above.
+MOMENTS = 1_750_000_000_000
 NOW = "now"
-# Texts, addresses and what a node is free to choose. Epochs of leaders count what happened to a broker.
+# A node is free to choose these texts, addresses and values. Leader epochs depend on a broker's history.
 LEFT_OUT = {
     "ThrottleTimeMs",
     "ErrorMessage",
@@ -40,13 +43,13 @@ IDS = {
     "GroupEpoch": "epoch",
     "AssignmentEpoch": "epoch",
 }
-# Of no use to anybody beside an error; a producer id of 0 there is none, and elsewhere the first.
+# These fields mean nothing next to an error. There a producer ID of 0 means none, while elsewhere it is the first.
 BESIDE_ERRORS = {"ProducerId", "HighWatermark", "LastStableOffset", "LogStartOffset", "AbortedTransactions"}
 NOTHING = ("", None, -1, -2, "0" * 32)
 NO_ID_IS_0 = ("SessionId", "MemberEpoch", "GroupEpoch", "AssignmentEpoch")
 ERROR = re.compile(r"ErrorCode$")
 IN_ORDER = {"Records", "Synonyms"}
-# What may list everything of a node: then answers hold only what this run made.
+# These lists may cover the whole node, so they are filtered down to what this run created.
 LISTS = {
     "ListGroups": ("Groups", "GroupId"),
     "ListTransactions": ("TransactionStates", "TransactionalId"),
@@ -66,7 +69,7 @@ ERRORS = _error_names()
 
 
 class Names:
-    """The names of one node's random ids."""
+    """This maps one node's random IDs to names."""
 
     def __init__(self) -> None:
         self.names: dict[tuple[str, Any], str] = {}
@@ -79,7 +82,7 @@ class Names:
         return other
 
     def real(self, value: Any) -> Any:
-        """What a name in a request stands for; anything else is itself."""
+        """Returns the ID for a name in a request, and any other value unchanged."""
         return self.values.get(value, value) if isinstance(value, str) else value
 
     def known(self, kind: str, value: Any) -> str | None:
@@ -96,7 +99,7 @@ class Names:
 
 
 def normal(step: Step, prefix: str, answer: Answer, names: Names) -> Answer:
-    """The answer as both nodes should give it. `prefix` begins every name that this run uses."""
+    """Returns the response in the form that both nodes should share. Every name of this run begins with `prefix`."""
     if step.api in LISTS and not step.body.get("Topics"):
         listed, key = LISTS[step.api]
         answer = {**answer, listed: [each for each in answer[listed] if (each[key] or prefix).startswith(prefix)]}
@@ -104,7 +107,8 @@ def normal(step: Step, prefix: str, answer: Answer, names: Names) -> Answer:
 
 
 def needed(partition: dict[str, Any]) -> list[dict[str, Any]]:
-    """The aborted transactions that a reader needs for the records beside them; a node may name later ones."""
+    """Returns the aborted transactions that a reader needs for the returned records. A node may also name later
+    ones."""
     last = max((int(batch["Offsets"].split("-")[1]) for batch in partition["Records"] or []), default=-1)
     return [each for each in partition["AbortedTransactions"] or [] if each["FirstOffset"] <= last]
 
@@ -133,7 +137,7 @@ def _value(key: str, value: Any, names: Names) -> Any:
 
 
 def _order(key: str, value: Any, names: Names) -> str:
-    """By contents, with ids that have no name yet left out."""
+    """Returns a sort key from the contents, without the IDs that have no name yet."""
 
     def masked(key: str, value: Any) -> Any:
         if isinstance(value, dict):
@@ -150,7 +154,7 @@ def _order(key: str, value: Any, names: Names) -> str:
 
 
 def errors(answer: Any) -> set[str]:
-    """Every error that it names."""
+    """Returns every error that the response contains."""
     if isinstance(answer, dict):
         here = {value for key, value in answer.items() if ERROR.search(key) and value != "NONE"}
         return here.union(*(errors(value) for value in answer.values()))

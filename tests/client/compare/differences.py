@@ -1,19 +1,19 @@
-"""Finds where two answers differ, leaves out what is known, and says the rest as a person wants to read it."""
+"""Finds where two responses differ, drops the known differences, and describes the rest."""
 
 import dataclasses
 import json
 from typing import Any
 
-from compare.known import KNOWN
-from compare.steps import Answer, Late, Step
+from client.compare.known import KNOWN
+from client.compare.steps import Answer, Late, Step
 
 ABSENT = "(absent)"
-SHOWN = 1500  # characters of an answer
+SHOWN = 1500  # A report shows this many characters of a response.
 
 
 @dataclasses.dataclass(frozen=True)
 class Difference:
-    path: str  # names and places, joined by dots
+    path: str  # The path consists of field names and indexes, joined by dots.
     kafka: Any
     moldau: Any
 
@@ -22,7 +22,7 @@ class Difference:
 
 
 def find(kafka: Any, moldau: Any, path: str = "") -> list[Difference]:
-    """Every place where the two are not equal, deepest first to be told."""
+    """Finds the innermost places at which the two values differ."""
     if isinstance(kafka, dict) and isinstance(moldau, dict):
         return [
             each
@@ -43,12 +43,12 @@ def find(kafka: Any, moldau: Any, path: str = "") -> list[Difference]:
 
 
 def _are_named(items: list[Any]) -> bool:
-    """Configs and topics are found by name, whatever stands between them."""
+    """Configs and topics are matched by name, whatever their position."""
     return all(isinstance(each, dict) and each.get("Name") for each in items)
 
 
 def _by_name(items: list[Any]) -> dict[str, Any]:
-    """The second of a name is called NAME#2, and so on."""
+    """The second entry with the same name is called NAME#2, and so on."""
     named: dict[str, Any] = {}
     for each in items:
         count = sum(1 for key in named if key.split("#")[0] == each["Name"])
@@ -57,7 +57,7 @@ def _by_name(items: list[Any]) -> dict[str, Any]:
 
 
 def unknown(step: Step | Late, kafka: Answer, moldau: Answer) -> list[Difference]:
-    """The differences that no entry of known.py explains."""
+    """Returns the differences that no entry of known.py explains."""
     found = find(kafka, moldau)
     return [
         each for each in found if not any(known.explains(step, each.path, each.kafka, each.moldau) for known in KNOWN)

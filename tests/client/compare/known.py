@@ -1,22 +1,22 @@
-"""Differences between Moldau and Apache Kafka that are known, each with its reason."""
+"""Lists the known differences between Moldau and Apache Kafka, each with its reason."""
 
 import dataclasses
 import json
 import re
 from typing import Any
 
-from compare.steps import Late, Step
+from client.compare.steps import Late, Step
 
 
 @dataclasses.dataclass(frozen=True)
 class Known:
-    """Expressions that have to match the whole of what they are about."""
+    """Each field is a regular expression that must match its whole subject."""
 
     reason: str
-    path: str  # in the answer
-    kafka: str = ".*"  # the value there, as JSON
+    path: str  # This matches the path in the response.
+    kafka: str = ".*"  # This matches the value at that path, as JSON.
     moldau: str = ".*"
-    step: str = ".*"  # what was sent, as Step.text() says it
+    step: str = ".*"  # This matches the request, as Step.text() prints it.
 
     def explains(self, step: Step | Late, path: str, kafka: Any, moldau: Any) -> bool:
         pairs = (

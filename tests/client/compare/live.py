@@ -1,17 +1,17 @@
-"""Compares Moldau with an Apache Kafka that runs beside it, and records what that one says."""
+"""Compares Moldau with a running Apache Kafka, and records Kafka's responses."""
 
 from typing import Any
 
-from compare import nodes, play, recorded
-from compare.areas import AREAS
-from compare.node_side import NodeSide
-from harness.suite import Failed
+from client.compare import nodes, play, recorded
+from client.compare.areas import AREAS
+from client.compare.node_side import NodeSide
+from harness.checks import Failed
 
-RECORDED = 12  # seeds of each area that are kept
+RECORDED = 12  # This many seeds of each area are recorded.
 
 
 class Pair:
-    """Both nodes, running."""
+    """This starts one node of each kind."""
 
     def __init__(self, context: Any) -> None:
         self.kafka, self.moldau = nodes.kafka(context), nodes.moldau(context)
@@ -40,7 +40,7 @@ class Pair:
 
 
 def started(suite: Any, context: Any) -> Pair | None:
-    """None where one of them cannot run: the suite has said so."""
+    """Returns None if one of the nodes cannot run, which the suite has then reported."""
     found: list[Pair] = []
     suite.run(f"compare {', '.join(AREAS)}: a node of each kind", lambda: found.append(Pair(context)))
     return found[0] if found else None
@@ -60,7 +60,7 @@ def compare(suite: Any, context: Any, first: int, count: int) -> None:
 
 
 def record(suite: Any, context: Any, first: int) -> None:
-    """Keeps the answers to the first seeds, from that one on, in which nothing differs."""
+    """Records the responses for the first seeds from `first` on in which nothing differs."""
     pair = started(suite, context)
     if not pair:
         return

@@ -1,14 +1,16 @@
-"""Requests and answers of every API and version as plain values, after the schemas of common/wire/schema: a structure
-is a dictionary by the schema's names, bytes are text of Latin-1, a UUID is its hexadecimal digits."""
+"""Encodes and decodes every API and version with the schemas in common/wire/schema.
+
+A structure is a dictionary with the schema's field names, bytes are Latin-1 text, and a UUID is its hexadecimal
+digits."""
 
 import os
 import struct
-import sys
 from collections.abc import Callable
 from typing import Any
 
-sys.path.append(os.path.abspath(os.path.join(os.path.dirname(__file__), "../../../common/wire")))
-import schema  # noqa: E402
+from harness.tree import import_script
+
+schema = import_script("common/wire/schema.py")
 
 ROOT = os.path.join(os.path.dirname(schema.__file__), "schema")
 NUMBERS = {
@@ -21,8 +23,8 @@ NUMBERS = {
     "uint32": ">I",
     "float64": ">d",
 }
-API_VERSIONS = 18  # its answers have the old header in every version
-# Versions that the schemas have and Apache Kafka 4.3 does not take.
+API_VERSIONS = 18  # The responses of this API have the old header in every version.
+# The schemas have these versions, but Apache Kafka 4.3 does not accept them.
 NOT_YET = {"ApiVersions": 5, "DeleteGroups": 3, "InitProducerId": 6, "TxnOffsetCommit": 6}
 
 _ALL = [m for m in schema.read_all(ROOT) if m.source.startswith("api/")]
@@ -31,7 +33,7 @@ RESPONSES: dict[str, Any] = {m.name.removesuffix("Response"): m for m in _ALL if
 
 
 def versions(api: str) -> tuple[int, int]:
-    """The first and the last that both kinds of node take."""
+    """Returns the first and the last version that both kinds of node accept."""
     found = REQUESTS[api].versions
     return found.first, NOT_YET.get(api, found.last + 1) - 1
 
@@ -59,7 +61,7 @@ def default(field: Any) -> Any:
 
 
 class Encoder:
-    """`real` turns a name like <member 1> into what it stands for; `records` makes the bytes of record batches."""
+    """`real` turns a name such as <member 1> into its ID, and `records` encodes record batches."""
 
     def __init__(
         self, version: int, flexible: bool, real: Callable[[Any], Any], records: Callable[[Any], bytes]
@@ -67,7 +69,7 @@ class Encoder:
         self.version, self.flexible, self.real, self.records = version, flexible, real, records
 
     def length(self, count: int | None, short: bool = False) -> bytes:
-        """None is the length of null."""
+        """Encodes a length, where None stands for null."""
         if self.flexible:
             return varint(0 if count is None else count + 1)
         return struct.pack(">h" if short else ">i", -1 if count is None else count)
@@ -118,7 +120,7 @@ class Encoder:
 
 
 class Decoder:
-    """`records` reads the bytes of record batches."""
+    """`records` decodes record batches."""
 
     def __init__(self, data: bytes, version: int, flexible: bool, records: Callable[[bytes], Any]) -> None:
         self.data, self.at = data, 0
@@ -143,7 +145,7 @@ class Decoder:
                 return value
 
     def length(self, short: bool = False) -> int:
-        """-1 is null."""
+        """Decodes a length, which is -1 for null."""
         return self.varint() - 1 if self.flexible else self.number(">h" if short else ">i")
 
     def single(self, field: Any) -> Any:
@@ -190,14 +192,14 @@ class Decoder:
 def encode(
     api: str, version: int, values: dict[str, Any], real: Callable[[Any], Any], records: Callable[[Any], bytes]
 ) -> bytes:
-    """The body of a request, with the end of its header that flexible versions have."""
+    """Returns the body of a request, preceded by the tagged fields of the header in flexible versions."""
     message = REQUESTS[api]
     flexible = message.flexible_in(version)
     return (b"\0" if flexible else b"") + Encoder(version, flexible, real, records).fields(message.fields, values)
 
 
 def decode(api: str, version: int, data: bytes, records: Callable[[bytes], Any]) -> dict[str, Any]:
-    """An answer, from after its correlation id. Raises ValueError when bytes are missing or left."""
+    """Decodes a response from after its correlation ID. Raises ValueError if bytes are missing or left over."""
     message = RESPONSES[api]
     flexible = message.flexible_in(version)
     decoder = Decoder(data, version, flexible, records)

@@ -1,14 +1,14 @@
-"""One node of a comparison: sends steps to it over its connections and gives back answers that can be compared."""
+"""Sends steps to one node of a comparison, and returns responses in a form that can be compared."""
 
-import time
 from typing import Any
 
-from compare import answers, batches, messages
-from compare.steps import Answer, Late, Run, Step
+from client.compare import answers, batches, messages
+from client.compare.steps import Answer, Late, Run, Step
 from harness import wire
+from harness.wait import poll
 
 CLOSED = {"Closed": True}
-# The node asks to be asked again: until a leader, a coordinator or the markers of a transaction are there.
+# These errors last until there is a leader or a coordinator, or until a transaction's markers are written.
 TRANSIENT = {
     "LEADER_NOT_AVAILABLE",
     "NOT_LEADER_OR_FOLLOWER",
@@ -17,12 +17,12 @@ TRANSIENT = {
     "NOT_COORDINATOR",
     "CONCURRENT_TRANSACTIONS",
 }
-PATIENCE = 10  # seconds
+TIMEOUT = 10  # The timeout is in seconds.
 PAUSE = 0.003
 
 
 class NodeSide:
-    """Of one run: ids that the node drew in another are unknown here."""
+    """An instance serves one run, so it does not know the IDs that the node generated in another."""
 
     def __init__(self, node: Any, area: str, seed: int) -> None:
         self.node, self.prefix = node, Run(area, seed).prefix
@@ -41,21 +41,22 @@ class NodeSide:
             self.send(step)
             self.pending[step.by] = step
             return {}
-        end = time.monotonic() + PATIENCE
-        while True:
-            names = self.names.copy()
-            self.send(step)
-            answer = self.receive(step)
-            is_final = not answers.errors(answer) & TRANSIENT and (step.until is None or step.until(answer))
-            if step.quiet or not is_final:
-                self.names = names  # how often one has to ask is a matter of time
-            if is_final or time.monotonic() > end:
-                return {} if step.quiet and is_final else answer
-            time.sleep(PAUSE)
+        answer, is_final = poll(TIMEOUT, lambda: self.attempt(step), lambda result: result[1], every=PAUSE)
+        return {} if step.quiet and is_final else answer
+
+    def attempt(self, step: Step) -> tuple[Answer, bool]:
+        """Sends a step once. Returns the answer and whether it is final."""
+        names = self.names.copy()
+        self.send(step)
+        answer = self.receive(step)
+        is_final = not answers.errors(answer) & TRANSIENT and (step.until is None or step.until(answer))
+        if step.quiet or not is_final:
+            self.names = names  # The number of attempts depends on timing, so it must not affect the names.
+        return answer, is_final
 
     def send(self, step: Step) -> None:
         if step.by not in self.connections:
-            self.connections[step.by] = wire.Connection(self.node, PATIENCE)
+            self.connections[step.by] = wire.Connection(self.node, TIMEOUT)
         connection = self.connections[step.by]
         connection.correlation += 1
         body = messages.encode(
@@ -69,7 +70,7 @@ class NodeSide:
         try:
             connection.send(wire.frame(key, step.version, body, connection.correlation, "compare"))
         except wire.Closed:
-            pass  # receive() finds out
+            pass  # receive() reports the closed connection.
 
     def receive(self, step: Step) -> Answer:
         connection = self.connections[step.by]

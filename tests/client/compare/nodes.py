@@ -1,10 +1,10 @@
-"""The two kinds of node that are compared, set up alike."""
+"""Creates the two kinds of node that are compared, with the same settings."""
 
 from typing import Any
 
 from harness import deps, node as nodes
 
-# What a group waits for must not be a matter of time, and no request may make a topic in passing.
+# A group's progress must not depend on time, and no request may create a topic automatically.
 SETTINGS = {
     "group.consumer.assignment.interval.ms": "0",
     "auto.create.topics.enable": "false",
@@ -15,10 +15,9 @@ AT_ONCE = {"group.consumer.min.assignment.interval.ms": "0", "group.consumer.ass
 
 
 class SmallKafka(nodes.Kafka):
-    """Leaves the machine room for others."""
+    """A smaller heap leaves memory for other programs."""
 
-    def java(self, heap: str, *flags: str) -> list[str]:
-        return list(super().java("384M" if heap == "1G" else heap, *flags))
+    jvm_flags = ("-Xmx384M",)
 
 
 def kafka(context: Any) -> Any:

@@ -3,9 +3,9 @@
 import dataclasses
 from typing import Protocol
 
-from compare import differences
-from compare.steps import Answer, Late, Run, Step, Steps
-from compare.areas import AREAS
+from client.compare import differences
+from client.compare.areas import AREAS
+from client.compare.steps import Answer, Late, Run, Step, Steps
 
 
 class Side(Protocol):
@@ -14,12 +14,12 @@ class Side(Protocol):
 
 @dataclasses.dataclass
 class Outcome:
-    pairs: int  # answers compared
-    report: str | None  # of the first difference
+    pairs: int  # This many responses were compared.
+    report: str | None  # This describes the first difference.
 
 
 def play(area: str, seed: int, kafka: Side, moldau: Side) -> Outcome:
-    """The steps follow Kafka's answers: those of the oracle, or those it once gave."""
+    """The steps follow from Kafka's responses, whether live or recorded."""
     steps: Steps = AREAS[area](Run(area, seed))
     number, step = 1, next(steps)
     while True:

@@ -1,19 +1,19 @@
-"""Answers that Apache Kafka once gave, kept in the tree: a run is compared with them where no Java is at hand."""
+"""Stores Apache Kafka's responses in the tree, so that Moldau can be compared with them without Java."""
 
 import gzip
 import json
 import os
 from typing import Any
 
-from compare import play
-from compare.areas import AREAS
-from compare.node_side import NodeSide
-from compare.nodes import under_test
-from compare.steps import Answer, Late, Step, digest
-from harness.suite import Failed
+from client.compare import play
+from client.compare.areas import AREAS
+from client.compare.node_side import NodeSide
+from client.compare.nodes import under_test
+from client.compare.steps import Answer, Late, Step, digest
+from harness.checks import Failed
 
 FOLDER = os.path.join(os.path.dirname(os.path.abspath(__file__)), "recorded")
-Answers = list[tuple[int, Answer]]  # each with the digest of its step
+Answers = list[tuple[int, Answer]]  # Each response comes with the digest of its step.
 
 
 def path(area: str) -> str:
@@ -21,7 +21,7 @@ def path(area: str) -> str:
 
 
 class Recorder:
-    """Kafka's side, which keeps what it says."""
+    """This wraps Kafka's side and keeps its responses."""
 
     def __init__(self, side: play.Side) -> None:
         self.side = side
@@ -34,7 +34,7 @@ class Recorder:
 
 
 class Recorded:
-    """Gives the answers again."""
+    """This replays recorded responses."""
 
     def __init__(self, answers: Answers) -> None:
         self.answers = iter(answers)
@@ -63,7 +63,7 @@ def load(area: str) -> dict[int, Answers]:
 
 
 def run_recorded(suite: Any, context: Any) -> None:
-    """One test for each area, on a node of their own."""
+    """Runs one test for each area, all on one new node."""
     wanted = [area for area in AREAS if suite.wants(f"compare {area}")]
     if not wanted:
         return

@@ -1,5 +1,7 @@
-"""What a run sends: a step is one request, or the wait for the answer to an earlier one. The steps of a run come from a
-generator that is told each answer, with names for random ids: whoever gives the same answers is asked the same."""
+"""A step of a run is one request, or the wait for the response to an earlier one.
+
+A generator produces the steps and receives each response, with names in place of random IDs. So two nodes that give the
+same responses get the same requests."""
 
 import dataclasses
 import json
@@ -13,13 +15,14 @@ Answer = dict[str, Any]
 
 @dataclasses.dataclass(frozen=True)
 class Step:
-    api: str  # as in common/wire/schema, without "Request"
+    api: str  # This is the name in common/wire/schema, without "Request".
     version: int = 0
     body: dict[str, Any] = dataclasses.field(default_factory=dict)
-    by: str = "main"  # the connection
-    later: bool = False  # the answer may take until other steps were sent: Late asks for it
-    quiet: bool = False  # only waited for: the answer is not compared, and gives no names
-    until: Callable[[Answer], bool] | None = None  # asked again until this holds: states come, times are not compared
+    by: str = "main"  # This names the connection.
+    later: bool = False  # The response may come only after other steps, and a Late step reads it.
+    quiet: bool = False  # The step only waits, so its response is not compared and defines no names.
+    # The request is repeated until this holds, because timing is not compared.
+    until: Callable[[Answer], bool] | None = None
 
     def text(self) -> str:
         by = "" if self.by == "main" else f" on connection {self.by!r}"
@@ -28,7 +31,7 @@ class Step:
 
 @dataclasses.dataclass(frozen=True)
 class Late:
-    """The answer to the connection's request that was sent with `later`."""
+    """This step reads the response to the request that the connection sent with `later`."""
 
     by: str
 
@@ -41,13 +44,13 @@ Steps = Generator[Step | Late, Answer, None]
 
 @dataclasses.dataclass
 class Run:
-    """A seed's dice, and names that no other run on the same nodes has."""
+    """A run has a seeded random generator, and names that no other run on the same nodes has."""
 
     area: str
     seed: int
 
     def __post_init__(self) -> None:
-        self.dice = random.Random(f"{self.area} {self.seed}")
+        self.rng = random.Random(f"{self.area} {self.seed}")
         self.prefix = f"{self.area}.{self.seed}."
 
     def name(self, text: str) -> str:
@@ -55,5 +58,5 @@ class Run:
 
 
 def digest(step: Step | Late) -> int:
-    """Tells whether a recorded answer is one to this step."""
+    """Returns a checksum that shows whether a recorded response belongs to this step."""
     return zlib.crc32(step.text().encode()) & 0xFFFFFF

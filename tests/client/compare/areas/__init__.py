@@ -1,9 +1,9 @@
-"""What is compared: each area makes the steps of a run."""
+"""Each area generates the steps of a run for one group of APIs."""
 
 from collections.abc import Callable
 
-from compare.areas import administration, groups, records, transactions
-from compare.steps import Run, Steps
+from client.compare.areas import administration, groups, records, transactions
+from client.compare.steps import Run, Steps
 
 AREAS: dict[str, Callable[[Run], Steps]] = {
     "records": records.steps,

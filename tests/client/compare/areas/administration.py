@@ -1,28 +1,29 @@
-"""Administration: topics are made, grown and deleted, configs changed and described, with good and bad values. After
-each change that was accepted, the next step waits until the broker shows it."""
+"""These steps create, grow and delete topics, and change and describe configs, with valid and invalid values.
+
+After each accepted change, the next step waits until the broker shows it."""
 
 from collections.abc import Callable
 from typing import Any
 
-from compare.answers import errors
-from compare.areas.config_values import VALUES
-from compare.areas.group_offsets import version_of
-from compare.areas.topics import ready
-from compare.steps import Answer, Run, Step, Steps
+from client.compare.answers import errors
+from client.compare.areas.config_values import VALUES
+from client.compare.areas.group_offsets import version_of
+from client.compare.areas.topics import ready
+from client.compare.steps import Answer, Run, Step, Steps
 
-LENGTH = 70  # turns
+LENGTH = 70  # A run has this many turns.
 NAMES = ["a", "b", "c", "d.e", "d_e"]
 IMPOSSIBLE = ["", ".", "..", "no/slash", "no space", "x" * 250, "é"]
 TOPIC, BROKER = 2, 4
 SET, DELETE, APPEND, SUBTRACT = range(4)
-LISTS = {"cleanup.policy": "delete"}  # what is added to, when a topic has none of its own
-DYNAMIC = 1  # a source: the topic's own
+LISTS = {"cleanup.policy": "delete"}  # An append starts from this default if the topic has no value of its own.
+DYNAMIC = 1  # This config source means that the topic has its own value.
 
 
 class Administration:
     def __init__(self, run: Run) -> None:
-        self.run, self.dice = run, run.dice
-        self.topics: dict[str, int] = {}  # partitions
+        self.run, self.rng = run, run.rng
+        self.topics: dict[str, int] = {}  # This maps each topic to its number of partitions.
         self.ids: dict[str, str] = {}
         self.configs: dict[str, dict[str, str]] = {}
 
@@ -40,11 +41,11 @@ class Administration:
         yield from self.create()
         yield from self.create()
         for _ in range(LENGTH):
-            yield from self.dice.choices(list(kinds), list(kinds.values()))[0]()
+            yield from self.rng.choices(list(kinds), list(kinds.values()))[0]()
 
     def some(self) -> str:
-        """A topic's whole name; at times there is none of it."""
-        return self.run.name(self.dice.choice([*self.topics] * 5 + NAMES))
+        """Returns the full name of a topic, which sometimes does not exist."""
+        return self.run.name(self.rng.choice([*self.topics] * 5 + NAMES))
 
     def short(self, name: str) -> str:
         return name.removeprefix(self.run.prefix)
@@ -52,29 +53,30 @@ class Administration:
     # --- topics ---
 
     def wanted(self, name: str) -> dict[str, Any]:
-        if self.dice.random() < 0.15:
+        if self.rng.random() < 0.15:
             ways: list[list[list[int]]] = [[[1]], [[1], [1]], [[1, 1]], [[7]], [[]], [[1], [1, 7]]]
-            assigned = [{"PartitionIndex": i, "BrokerIds": each} for i, each in enumerate(self.dice.choice(ways))]
+            assigned = [{"PartitionIndex": i, "BrokerIds": each} for i, each in enumerate(self.rng.choice(ways))]
             return {"Name": name, "NumPartitions": -1, "ReplicationFactor": -1, "Assignments": assigned}
         configs = {
-            key: self.dice.choice(VALUES[key]) for key in self.dice.sample([*VALUES], self.dice.choice([0, 0, 1, 2]))
+            key: self.rng.choice(VALUES[key]) for key in self.rng.sample([*VALUES], self.rng.choice([0, 0, 1, 2]))
         }
         return {
             "Name": name,
-            "NumPartitions": self.dice.choice([1, 1, 2, 3, 3, -1, 0, -2]),
-            "ReplicationFactor": self.dice.choice([1, 1, 1, 1, 1, -1, 0, 3]),
+            "NumPartitions": self.rng.choice([1, 1, 2, 3, 3, -1, 0, -2]),
+            "ReplicationFactor": self.rng.choice([1, 1, 1, 1, 1, -1, 0, 3]),
             "Configs": [{"Name": key, "Value": value} for key, value in configs.items()],
         }
 
     def create(self) -> Steps:
         # Two names that collide (d.e, d_e) are refused by Moldau also within one request.
-        of = [*NAMES[:3], self.dice.choice(NAMES[3:])]
-        names = [self.run.name(name) for name in self.dice.sample(of, self.dice.choice([1, 1, 1, 2]))]
-        if self.dice.random() < 0.1:
-            names.append(self.dice.choice([names[0], *IMPOSSIBLE]))
-        only = self.dice.random() < 0.15
+        of = [*NAMES[:3], self.rng.choice(NAMES[3:])]
+        names = [self.run.name(name) for name in self.rng.sample(of, self.rng.choice([1, 1, 1, 2]))]
+        if self.rng.random() < 0.1:
+            names.append(self.rng.choice([names[0], *IMPOSSIBLE]))
+        only = self.rng.random() < 0.15
         wanted = [self.wanted(name) for name in names]
-        version = 6 if only else version_of(self.dice, "CreateTopics", 4)  # the next gives ids to what is not made
+        # The next version returns IDs for topics that are only validated.
+        version = 6 if only else version_of(self.rng, "CreateTopics", 4)
         answer = yield Step("CreateTopics", version, {"Topics": wanted, "validateOnly": only, "timeoutMs": 20_000})
         for topic in answer["Topics"]:
             if topic["ErrorCode"] == "NONE" and not only:
@@ -99,10 +101,10 @@ class Administration:
 
     def delete(self) -> Steps:
         name = self.some()
-        version = version_of(self.dice, "DeleteTopics")
+        version = version_of(self.rng, "DeleteTopics")
         called: dict[str, Any] = {"TopicNames": [name]}
         if version >= 6:
-            by_id = self.dice.random() < 0.5
+            by_id = self.rng.random() < 0.5
             called = {
                 "Topics": [
                     {"Name": None, "TopicId": self.ids.get(self.short(name), "ab" * 16)} if by_id else {"Name": name}
@@ -122,15 +124,15 @@ class Administration:
     def grow(self) -> Steps:
         name = self.some()
         now = self.topics.get(self.short(name), 1)
-        count, only = now + self.dice.choice([1, 1, 2, 0, -1, -5]), self.dice.random() < 0.15
+        count, only = now + self.rng.choice([1, 1, 2, 0, -1, -5]), self.rng.random() < 0.15
         assigned = (
             None
-            if self.dice.random() < 0.8
-            else [{"BrokerIds": each} for each in self.dice.choice([[[1]], [[1], [1]], [[7]]])]
+            if self.rng.random() < 0.8
+            else [{"BrokerIds": each} for each in self.rng.choice([[[1]], [[1], [1]], [[7]]])]
         )
         answer = yield Step(
             "CreatePartitions",
-            version_of(self.dice, "CreatePartitions"),
+            version_of(self.rng, "CreatePartitions"),
             {
                 "Topics": [{"Name": name, "Count": count, "Assignments": assigned}],
                 "TimeoutMs": 20_000,
@@ -141,21 +143,21 @@ class Administration:
             yield from self.await_partitions(name, count)
 
     def move(self) -> Steps:
-        """On one broker there is nowhere to go."""
-        name, partition = self.some(), self.dice.choice([0, 0, 1, 9])
-        replicas = self.dice.choice([[1], [7], [], [1, 1], None, [-1]])
-        if self.dice.random() < 0.6:
+        """Requests a reassignment, which has no valid target on a single broker."""
+        name, partition = self.some(), self.rng.choice([0, 0, 1, 9])
+        replicas = self.rng.choice([[1], [7], [], [1, 1], None, [-1]])
+        if self.rng.random() < 0.6:
             yield Step(
                 "AlterPartitionReassignments",
-                version_of(self.dice, "AlterPartitionReassignments"),
+                version_of(self.rng, "AlterPartitionReassignments"),
                 {"Topics": [{"Name": name, "Partitions": [{"PartitionIndex": partition, "Replicas": replicas}]}]},
             )
         else:
             yield Step(
                 "ElectLeaders",
-                version_of(self.dice, "ElectLeaders", 1),
+                version_of(self.rng, "ElectLeaders", 1),
                 {
-                    "ElectionType": self.dice.choice([0, 1]),
+                    "ElectionType": self.rng.choice([0, 1]),
                     "TopicPartitions": [{"Topic": name, "Partitions": [partition]}],
                 },
             )
@@ -163,7 +165,7 @@ class Administration:
     # --- configs ---
 
     def shown(self, name: str) -> Steps:
-        """The topic's own configs, once they are what they were set to."""
+        """Describes the topic's own configs, once they have the values that were set."""
         own = self.configs[self.short(name)]
 
         def same(answer: Answer) -> bool:
@@ -172,26 +174,26 @@ class Administration:
 
         yield Step(
             "DescribeConfigs",
-            version_of(self.dice, "DescribeConfigs"),
+            version_of(self.rng, "DescribeConfigs"),
             {"Resources": [{"ResourceType": TOPIC, "ResourceName": name, "ConfigurationKeys": None}]},
             until=same,
         )
 
     def alter(self) -> Steps:
-        name, only = self.some(), self.dice.random() < 0.15
+        name, only = self.some(), self.rng.random() < 0.15
         changes: list[dict[str, Any]] = []
-        for key in self.dice.sample([*VALUES], self.dice.choice([1, 1, 2])):
-            operation = self.dice.choices([SET, DELETE, APPEND, SUBTRACT], [12, 4, 2, 2])[0]
+        for key in self.rng.sample([*VALUES], self.rng.choice([1, 1, 2])):
+            operation = self.rng.choices([SET, DELETE, APPEND, SUBTRACT], [12, 4, 2, 2])[0]
             changes.append(
                 {
                     "Name": key,
                     "ConfigOperation": operation,
-                    "Value": None if operation == DELETE else self.dice.choice(VALUES[key]),
+                    "Value": None if operation == DELETE else self.rng.choice(VALUES[key]),
                 }
             )
         answer = yield Step(
             "IncrementalAlterConfigs",
-            version_of(self.dice, "IncrementalAlterConfigs"),
+            version_of(self.rng, "IncrementalAlterConfigs"),
             {"ValidateOnly": only, "Resources": [{"ResourceType": TOPIC, "ResourceName": name, "Configs": changes}]},
         )
         if not errors(answer) and not only:
@@ -201,12 +203,12 @@ class Administration:
             yield from self.shown(name)
 
     def replace(self) -> Steps:
-        """All configs of a topic at once."""
-        name, only = self.some(), self.dice.random() < 0.15
-        configs = {key: self.dice.choice(VALUES[key]) for key in self.dice.sample([*VALUES], self.dice.randrange(3))}
+        """Replaces all configs of a topic at once."""
+        name, only = self.some(), self.rng.random() < 0.15
+        configs = {key: self.rng.choice(VALUES[key]) for key in self.rng.sample([*VALUES], self.rng.randrange(3))}
         answer = yield Step(
             "AlterConfigs",
-            version_of(self.dice, "AlterConfigs"),
+            version_of(self.rng, "AlterConfigs"),
             {
                 "ValidateOnly": only,
                 "Resources": [
@@ -223,66 +225,66 @@ class Administration:
             yield from self.shown(name)
 
     def describe(self) -> Steps:
-        kind, name = self.dice.choice(
+        kind, name = self.rng.choice(
             [(TOPIC, self.some())] * 4 + [(BROKER, "7"), (BROKER, "x"), (TOPIC, "no/slash"), (77, "a")]
         )
-        version = version_of(self.dice, "DescribeConfigs")
+        version = version_of(self.rng, "DescribeConfigs")
         yield Step(
             "DescribeConfigs",
             version,
             {
-                "IncludeSynonyms": self.dice.random() < 0.5,
+                "IncludeSynonyms": self.rng.random() < 0.5,
                 "Resources": [
-                    {"ResourceType": kind, "ResourceName": name, "ConfigurationKeys": self.dice.sample([*VALUES], 4)}
+                    {"ResourceType": kind, "ResourceName": name, "ConfigurationKeys": self.rng.sample([*VALUES], 4)}
                 ],
             },
         )
 
-    # --- what there is ---
+    # --- descriptions ---
 
     def look(self) -> Steps:
-        name, what = self.some(), self.dice.randrange(5)
+        name, what = self.some(), self.rng.randrange(5)
         if what == 0:
             yield Step(
                 "DescribeTopicPartitions",
                 0,
                 {
                     "Topics": [{"Name": each} for each in sorted({name, self.some()})],
-                    "ResponsePartitionLimit": self.dice.choice([1, 2, 2000]),
+                    "ResponsePartitionLimit": self.rng.choice([1, 2, 2000]),
                 },
             )
         elif what == 1:
             yield Step(
                 "ListPartitionReassignments",
                 0,
-                {"Topics": self.dice.choice([None, [{"Name": name, "PartitionIndexes": [0]}]])},
+                {"Topics": self.rng.choice([None, [{"Name": name, "PartitionIndexes": [0]}]])},
             )
         elif what == 2:
             yield Step(
                 "DescribeLogDirs",
-                version_of(self.dice, "DescribeLogDirs"),
+                version_of(self.rng, "DescribeLogDirs"),
                 {"Topics": [{"Topic": name, "Partitions": [0, 9]}]},
             )
         elif what == 3:
             yield Step(
                 "DescribeCluster",
-                version_of(self.dice, "DescribeCluster"),
-                {"IncludeClusterAuthorizedOperations": self.dice.random() < 0.5},
+                version_of(self.rng, "DescribeCluster"),
+                {"IncludeClusterAuthorizedOperations": self.rng.random() < 0.5},
             )
         else:
             yield Step(
                 "Metadata",
-                version_of(self.dice, "Metadata", 10),
+                version_of(self.rng, "Metadata", 10),
                 {
-                    "Topics": [{"Name": name}, {"Name": self.dice.choice(IMPOSSIBLE)}],
+                    "Topics": [{"Name": name}, {"Name": self.rng.choice(IMPOSSIBLE)}],
                     "AllowAutoTopicCreation": False,
-                    "IncludeTopicAuthorizedOperations": self.dice.random() < 0.5,
+                    "IncludeTopicAuthorizedOperations": self.rng.random() < 0.5,
                 },
             )
 
 
 def change(own: dict[str, str], key: str, operation: int, value: str) -> None:
-    """As the controller does it."""
+    """Applies a config change as the controller does."""
     if operation == SET:
         own[key] = value
     elif operation == DELETE:

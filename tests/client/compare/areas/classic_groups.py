@@ -1,32 +1,34 @@
-"""A group of the classic protocol: members join, sync, beat and leave, with right and wrong generations. In a rebalance
-every member's request is on its way at once; what is sent next waits until the group says that it has them."""
+"""Members of a classic group join, sync, send heartbeats and leave, with right and wrong generations.
+
+In a rebalance, the requests of all members are in flight at once. The next step waits until the group shows that it has
+received them."""
 
 import dataclasses
 import struct
 from typing import Any
 
-from compare.areas.group_offsets import GroupQuestions, version_of
-from compare.steps import Answer, Late, Run, Step, Steps
+from client.compare.areas.group_offsets import GroupQuestions, version_of
+from client.compare.steps import Answer, Late, Run, Step, Steps
 from harness import wire
 
 TIMES = {"SessionTimeoutMs": 60_000, "RebalanceTimeoutMs": 120_000}
 
 
 def subscription(topic: str, note: str) -> str:
-    """What a consumer says of itself when it joins. Apache Kafka reads it, and runs out of memory by anything else."""
+    """Encodes a consumer's subscription. Apache Kafka parses it, and runs out of memory on other bytes."""
     return (struct.pack(">h", 0) + wire.array([wire.string(topic)]) + wire.octets(note.encode())).decode("latin-1")
 
 
 @dataclasses.dataclass
 class Member:
-    by: str  # its connection
+    by: str  # This names the member's connection.
     instance: str | None
     id: str = ""
 
 
 class ClassicGroup:
     def __init__(self, run: Run, questions: GroupQuestions, name: str) -> None:
-        self.run, self.dice, self.questions = run, run.dice, questions
+        self.run, self.rng, self.questions = run, run.rng, questions
         self.name, self.short = run.name(name), name
         self.members: list[Member] = []
         self.generation, self.made = -1, 0
@@ -34,16 +36,16 @@ class ClassicGroup:
 
     def steps(self) -> Steps:
         yield from self.questions.any(self.name)
-        for _ in range(self.dice.randint(2, 4)):
-            if self.dice.random() < 0.7 or not self.members:
+        for _ in range(self.rng.randint(2, 4)):
+            if self.rng.random() < 0.7 or not self.members:
                 yield from self.rebalance(self.newcomer())
             else:
                 yield from self.leave()
-            for _ in range(self.dice.randint(2, 8)):
-                yield from self.dice.choice(
-                    [self.beat, self.beat, self.commit, self.ask, self.stranger, self.sync_again]
+            for _ in range(self.rng.randint(2, 8)):
+                yield from self.rng.choice(
+                    [self.heartbeat, self.heartbeat, self.commit, self.ask, self.rejected_member, self.sync_again]
                 )()
-        while self.members and self.dice.random() < 0.8:
+        while self.members and self.rng.random() < 0.8:
             yield from self.leave()
         yield from self.questions.any(self.name)
         yield from self.questions.delete(self.name)
@@ -51,11 +53,11 @@ class ClassicGroup:
 
     def newcomer(self) -> Member:
         self.made += 1
-        instance = f"static{self.made}" if self.dice.random() < 0.3 else None
+        instance = f"static{self.made}" if self.rng.random() < 0.3 else None
         return Member(f"{self.short}{self.made}", instance)
 
     def join(self, member: Member, later: bool) -> Step:
-        version = version_of(self.dice, "JoinGroup", 5 if member.instance else 1)
+        version = version_of(self.rng, "JoinGroup", 5 if member.instance else 1)
         protocols = [
             {"Name": name, "Metadata": subscription(self.run.name("a"), f"{name} of {member.by}")}
             for name in ("range", "sticky")
@@ -72,11 +74,12 @@ class ClassicGroup:
         return Step("JoinGroup", version, body, member.by, later)
 
     def rebalance(self, newcomer: Member | None) -> Steps:
-        """Everybody joins, with a newcomer or because somebody has left, and is given something."""
+        """All members join and get assignments, after a new member has arrived or one has left."""
         joining = list(self.members)
         if newcomer:
-            if not newcomer.instance and self.dice.random() < 0.8:  # others are given an id by the join itself
-                version = version_of(self.dice, "JoinGroup", 4)
+            # The other members get their ID from the join itself.
+            if not newcomer.instance and self.rng.random() < 0.8:
+                version = version_of(self.rng, "JoinGroup", 4)
                 answer = yield Step(
                     "JoinGroup",
                     version,
@@ -86,7 +89,7 @@ class ClassicGroup:
                 newcomer.id = answer["MemberId"]
             yield self.join_of_newcomer(newcomer)
             joining.append(newcomer)
-        if newcomer and self.members:  # an empty group does not wait
+        if newcomer and self.members:  # An empty group does not wait.
             yield from self.questions.describe(
                 self.name, lambda answer: len(answer["Groups"][0]["Members"]) == len(joining)
             )
@@ -99,9 +102,9 @@ class ClassicGroup:
 
     def join_of_newcomer(self, newcomer: Member) -> Step:
         step = self.join(newcomer, True)
-        if not newcomer.id and not newcomer.instance:  # as versions before 4 do it
+        if not newcomer.id and not newcomer.instance:  # Versions before 4 join in this way.
             return (
-                Step("JoinGroup", self.dice.randint(1, 3), step.body, newcomer.by, True)
+                Step("JoinGroup", self.rng.randint(1, 3), step.body, newcomer.by, True)
                 if step.version < 5
                 else Step(
                     "JoinGroup",
@@ -120,7 +123,7 @@ class ClassicGroup:
         self.protocol = answer.get("ProtocolName") or self.protocol
 
     def sync_step(self, member: Member, later: bool = False) -> Step:
-        version = version_of(self.dice, "SyncGroup", 3 if member.instance else 0)
+        version = version_of(self.rng, "SyncGroup", 3 if member.instance else 0)
         given = (
             [{"MemberId": each.id, "Assignment": f"for {each.by}"} for each in self.members]
             if member.id == self.leader
@@ -138,7 +141,7 @@ class ClassicGroup:
             body.update(
                 {
                     "ProtocolType": "consumer",
-                    "ProtocolName": self.dice.choice([self.protocol] * 9 + ["other"]) if not later else self.protocol,
+                    "ProtocolName": self.rng.choice([self.protocol] * 9 + ["other"]) if not later else self.protocol,
                 }
             )
         return Step("SyncGroup", version, body, member.by, later)
@@ -151,20 +154,20 @@ class ClassicGroup:
 
     def sync_again(self) -> Steps:
         if self.members:
-            yield self.sync_step(self.dice.choice(self.members))
+            yield self.sync_step(self.rng.choice(self.members))
 
-    def beat(self) -> Steps:
+    def heartbeat(self) -> Steps:
         if not self.members:
             return
-        member = self.dice.choice(self.members)
-        version = version_of(self.dice, "Heartbeat", 3 if member.instance else 0)
+        member = self.rng.choice(self.members)
+        version = version_of(self.rng, "Heartbeat", 3 if member.instance else 0)
         yield Step(
             "Heartbeat",
             version,
             {
                 "GroupId": self.name,
-                "GenerationId": self.generation + self.dice.choice([0, 0, 0, 0, 1, -1]),
-                "MemberId": self.dice.choice([member.id] * 6 + ["nobody", ""]),
+                "GenerationId": self.generation + self.rng.choice([0, 0, 0, 0, 1, -1]),
+                "MemberId": self.rng.choice([member.id] * 6 + ["nobody", ""]),
                 **({"GroupInstanceId": member.instance} if version >= 3 else {}),
             },
             member.by,
@@ -172,19 +175,19 @@ class ClassicGroup:
 
     def commit(self) -> Steps:
         if self.members:
-            member = self.dice.choice(self.members)
+            member = self.rng.choice(self.members)
             yield from self.questions.commit(
                 self.name,
-                self.dice.choice([member.id] * 6 + ["nobody"]),
-                self.generation + self.dice.choice([0, 0, 0, 0, 1, -1]),
+                self.rng.choice([member.id] * 6 + ["nobody"]),
+                self.generation + self.rng.choice([0, 0, 0, 0, 1, -1]),
                 member.instance,
             )
 
     def ask(self) -> Steps:
         yield from self.questions.any(self.name)
 
-    def stranger(self) -> Steps:
-        """Somebody who cannot join, and leaves the group as it was."""
+    def rejected_member(self) -> Steps:
+        """A member tries to join and is rejected, which leaves the group unchanged."""
         wrong: list[dict[str, Any]] = [
             {"SessionTimeoutMs": 1},
             {"SessionTimeoutMs": 2_000_000_000},
@@ -197,30 +200,30 @@ class ClassicGroup:
         ]
         yield Step(
             "JoinGroup",
-            self.dice.randint(1, 3),
+            self.rng.randint(1, 3),
             {
                 "GroupId": self.name,
                 **TIMES,
                 "ProtocolType": "consumer",
                 "Protocols": [{"Name": "range"}],
-                **self.dice.choice(wrong if self.members else wrong[:3]),
+                **self.rng.choice(wrong if self.members else wrong[:3]),
             },
             "stranger",
         )
 
     def leave(self) -> Steps:
-        """One leaves, a stranger tries to; the others join again."""
-        # Who leads after the leader is any of the others, by ids drawn at random.
+        """One member leaves and an unknown one tries to. The others join again."""
+        # The next leader can be any of the other members, since that depends on random IDs.
         free = [member for member in self.members if member.id != self.leader or len(self.members) < 3]
-        member = self.dice.choice(free)
+        member = self.rng.choice(free)
         self.members.remove(member)
-        version = version_of(self.dice, "LeaveGroup", 3 if member.instance else 0)
+        version = version_of(self.rng, "LeaveGroup", 3 if member.instance else 0)
         if version < 3:
             yield Step("LeaveGroup", version, {"GroupId": self.name, "MemberId": "nobody"})
             yield Step("LeaveGroup", version, {"GroupId": self.name, "MemberId": member.id})
         else:
             who = {
-                "MemberId": "" if member.instance and self.dice.random() < 0.5 else member.id,
+                "MemberId": "" if member.instance and self.rng.random() < 0.5 else member.id,
                 "GroupInstanceId": member.instance,
             }
             yield Step("LeaveGroup", version, {"GroupId": self.name, "Members": [{"MemberId": "nobody"}, who]})

@@ -1,4 +1,4 @@
-"""Values for the configs of topics: some are taken, others refused."""
+"""These are valid and invalid values of topic configs."""
 
 VALUES = {
     "cleanup.policy": ["delete", "compact", "compact,delete", "nonsense", ""],

@@ -1,35 +1,36 @@
-"""Fetch sessions (KIP-227): a reader names its partitions once, then what changed, and is told what is new."""
+"""In a fetch session (KIP-227), a reader names its partitions once and then only changes, and receives what is new."""
 
 from typing import Any
 
-from compare.answers import errors
-from compare.areas.group_offsets import version_of
-from compare.steps import Answer, Run, Step, Steps
+from client.compare.answers import errors
+from client.compare.areas.group_offsets import version_of
+from client.compare.steps import Answer, Run, Step, Steps
 
 PARTITIONS = 2
 CLOSE = -1
 
 
 class FetchSession:
-    """Reads all there is, as a consumer does: with a limit it would matter which partition a node takes first."""
+    """The reader fetches everything, because under a size limit the order in which a node takes partitions would
+    matter."""
 
     def __init__(self, run: Run, name: str, topic_id: str) -> None:
-        self.run, self.dice = run, run.dice
+        self.run, self.rng = run, run.rng
         self.name, self.topic_id = run.name(name), topic_id
-        self.next = [0] * PARTITIONS  # offsets
-        self.told: dict[int, int] = {}  # what the node knows of them
+        self.next = [0] * PARTITIONS  # This has the next offset of each partition.
+        self.told: dict[int, int] = {}  # This has the offsets that the node knows.
         self.id: Any = 0
         self.epoch = self.version = 0
 
     def steps(self) -> Steps:
         if not self.id:
-            self.version, self.epoch, self.told = version_of(self.dice, "Fetch", 7), 0, {}
+            self.version, self.epoch, self.told = version_of(self.rng, "Fetch", 7), 0, {}
         epoch = self.epoch
         if self.id:
-            epoch = self.dice.choices([self.epoch, self.epoch + 3, CLOSE], [12, 1, 1])[0]
-        wanted = self.dice.sample(range(PARTITIONS), self.dice.randint(1, PARTITIONS))
+            epoch = self.rng.choices([self.epoch, self.epoch + 3, CLOSE], [12, 1, 1])[0]
+        wanted = self.rng.sample(range(PARTITIONS), self.rng.randint(1, PARTITIONS))
         changed = [each for each in wanted if self.told.get(each) != self.next[each]]
-        forgotten = [each for each in self.told if each not in wanted] if self.id and self.dice.random() < 0.3 else []
+        forgotten = [each for each in self.told if each not in wanted] if self.id and self.rng.random() < 0.3 else []
         answer = yield Step(
             "Fetch",
             self.version,
@@ -64,6 +65,6 @@ class FetchSession:
 
     def learn(self, answer: Answer, epoch: int) -> None:
         if epoch == CLOSE or errors({"ErrorCode": answer["ErrorCode"]}):
-            self.id = 0  # begins anew
+            self.id = 0  # The next fetch starts a new session.
         else:
             self.id, self.epoch = answer["SessionId"], self.epoch + 1

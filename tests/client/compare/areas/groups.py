@@ -1,25 +1,26 @@
-"""Groups of both protocols, one after the other, and their offsets."""
+"""These steps run groups of both protocols, one after the other, and use their offsets."""
 
 from collections.abc import Callable
 
-from compare.answers import errors
-from compare.areas.classic_groups import ClassicGroup
-from compare.areas.consumer_groups import ConsumerGroup
-from compare.areas.group_offsets import GroupQuestions
-from compare.areas.topics import topic
-from compare.steps import Answer, Run, Step, Steps
+from client.compare.answers import errors
+from client.compare.areas.classic_groups import ClassicGroup
+from client.compare.areas.consumer_groups import ConsumerGroup
+from client.compare.areas.group_offsets import GroupQuestions
+from client.compare.areas.topics import topic
+from client.compare.steps import Answer, Run, Step, Steps
 
-GROUPS = 5  # of a run
+GROUPS = 5  # A run has this many groups.
 
 
 def coordinator(group: str) -> Steps:
-    """Comes with the first question for it; a request that is answered late could not be sent again."""
+    """Waits for the coordinator, which the first lookup creates. A request whose response comes late cannot be
+    retried."""
     yield Step("FindCoordinator", 3, {"Key": group}, until=lambda answer: not errors(answer))
     yield Step("DescribeGroups", 0, {"Groups": [group]})
 
 
 def await_topics(run: Run, group: str, names: list[str]) -> Steps:
-    """Who gives partitions out may learn of topics last. A member waits until it is given them, and goes."""
+    """The assignor may learn of new topics last, so a member waits until they are assigned to it and then leaves."""
 
     def beat(epoch: int, done: Callable[[Answer], bool]) -> Step:
         body = {"GroupId": group, "MemberId": "early", "MemberEpoch": epoch, "RebalanceTimeoutMs": 120_000}
@@ -42,4 +43,4 @@ def steps(run: Run) -> Steps:
         yield from coordinator(run.name(f"g{number}"))
         yield from await_topics(run, run.name(f"g{number}"), [*ids])
         kinds: list[type[ClassicGroup | ConsumerGroup]] = [ClassicGroup, ConsumerGroup]
-        yield from run.dice.choice(kinds)(run, questions, f"g{number}").steps()
+        yield from run.rng.choice(kinds)(run, questions, f"g{number}").steps()

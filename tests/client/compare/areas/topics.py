@@ -1,18 +1,18 @@
-"""Topics for the other areas: made, and waited for."""
+"""These steps create topics for the other areas and wait for them."""
 
 from collections.abc import Generator
 from typing import Any
 
-from compare.answers import errors
-from compare.steps import Answer, Late, Run, Step
+from client.compare.answers import errors
+from client.compare.steps import Answer, Late, Run, Step
 
 # Times in requests are old and the same in every run: nothing may be deleted or compacted for its age.
 KEPT = {"retention.ms": "-1", "min.compaction.lag.ms": "9223372036854775807"}
-BEGINNING = 1_600_000_000_000  # of time, in milliseconds
+BEGINNING = 1_600_000_000_000  # Timestamps in requests start at this many milliseconds.
 
 
 def ready(name: str, partitions: int) -> Step:
-    """Waits until every partition answers: metadata may know them before."""
+    """Waits until every partition serves requests, which may be later than the metadata lists it."""
     asked = [{"PartitionIndex": i, "Timestamp": -1} for i in range(partitions)]
     return Step(
         "ListOffsets",
@@ -23,7 +23,7 @@ def ready(name: str, partitions: int) -> Step:
 
 
 def topic(run: Run, name: str, partitions: int = 1, **configs: str) -> Generator[Step | Late, Answer, str]:
-    """Returns the name of its id once every partition answers. Configs are written with _ for dots."""
+    """Creates a topic and returns the name of its ID once it is ready. Config names have _ in place of dots."""
     given = {**KEPT, **{key.replace("_", "."): value for key, value in configs.items()}}
     wanted = {
         "Name": run.name(name),
@@ -38,7 +38,7 @@ def topic(run: Run, name: str, partitions: int = 1, **configs: str) -> Generator
 
 
 def partition_of(answer: Answer) -> dict[str, Any]:
-    """The one partition that a request was about, whatever the API calls the lists around it; {} without an answer."""
+    """Returns the only partition of a response, whatever the API calls the lists around it, or {} if there is none."""
     found: Any = answer
     while isinstance(found, dict) and "PartitionIndex" not in found and "Index" not in found:
         lists = [value for value in found.values() if isinstance(value, list) and value]
