@@ -1,24 +1,24 @@
 #!/usr/bin/env python3
 """Groups, transactions and compaction, Moldau beside Apache Kafka on this machine: `./dev bench groups`. The client is
-the same for both: raw sockets, and librdkafka for what writes records; docs/benchmarks.md."""
+the same for both: raw sockets, and librdkafka for what writes records; docs/reference/benchmarks.md."""
 
 import argparse
 import os
 import shutil
-import struct
 import sys
 import tempfile
 import time
+from pathlib import Path
 from statistics import median
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-ROOT = os.path.dirname(os.path.dirname(HERE))
 sys.dont_write_bytecode = True
-sys.path[:0] = [os.path.join(ROOT, "tests/client"), os.path.join(ROOT, "tests/cluster"), HERE]
-from grouping import classic, consumers, gap, logs  # noqa: E402
-from grouping.common import FIND_COORDINATOR, commit, commit_body, until_ready  # noqa: E402
-from harness import deps, node as nodes, wire  # noqa: E402
-from harness.wire import Connection, string  # noqa: E402
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+from bench.grouping import classic, consumers, gap, logs
+from bench.grouping.common import FIND_COORDINATOR, commit, commit_body, until_ready
+from harness import deps, node as nodes, wire
+from harness.process import kill_all
+from harness.tree import ROOT
+from harness.wire import Connection, string
 
 SIZES = (10, 100, 1000)
 # What both get beside their defaults: one node, and one partition of offsets so that all groups have one coordinator.
@@ -162,7 +162,7 @@ def main():
             gaps = gap.measure(os.path.join(folder, "cluster"), args)
             say(str([round(each, 3) for each in gaps]))
     finally:
-        nodes.end_all()
+        kill_all()
         shutil.rmtree(folder, ignore_errors=True)
     show(results, gaps)
 

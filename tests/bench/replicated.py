@@ -2,28 +2,32 @@
 """What replication costs: three brokers of Moldau (and its three controllers) beside three of Apache Kafka on this
 machine, the same librdkafka client, a topic with three replicas and min.insync.replicas=2, acks=all. Moldau has its
 default durability (on the disks of two brokers before the answer), Kafka its own (in their page caches).
-`./dev bench replicated`; docs/benchmarks.md."""
+`./dev bench replicated`; docs/reference/benchmarks.md."""
 
 import argparse
 import json
 import os
 import shutil
-import signal
 import subprocess
 import sys
 import time
+from pathlib import Path
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-ROOT = os.path.dirname(os.path.dirname(HERE))
 sys.dont_write_bytecode = True
-sys.path[:0] = [HERE, os.path.join(ROOT, "tests/cluster"), os.path.join(ROOT, "tests/client")]
-import pages  # noqa: E402
-import report  # noqa: E402
-from cluster import Cluster  # noqa: E402
-from harness import deps, node as nodes  # noqa: E402
-from grouping import logs  # noqa: E402
-from node import Kafka, NodeFailed, cluster_identity, free_port  # noqa: E402
-from workloads import Metric, Workload  # noqa: E402
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+from bench import pages, report
+from bench.grouping import logs
+from bench.node import Kafka
+from bench.workloads import Metric, Workload
+from harness import deps
+from harness.checks import Failed, check
+from harness.cluster import Cluster
+from harness.node import new_cluster_id
+from harness.ports import free_port
+from harness.process import cpu_seconds, kill_all
+from harness.suite import exit_on_sigterm
+from harness.tree import ROOT
+from harness.wait import until
 
 SIDES = ("kafka", "moldau")
 PARTITIONS, SIZE = 30, 1024
@@ -51,25 +55,26 @@ class KafkaCluster:
     def __init__(self, folder, lib, control):
         ports = [[free_port(), free_port()] for _ in range(3)]
         voters = ",".join(f"{i + 1}@127.0.0.1:{each[1]}" for i, each in enumerate(ports))
-        identity, self.members = cluster_identity(), []
+        identity, self.members = new_cluster_id(), []
         for i, each in enumerate(ports):
             more = {"node.id": str(i + 1), "controller.quorum.voters": voters, "default.replication.factor": "3",
                     "min.insync.replicas": "2", "offsets.topic.replication.factor": "3",
                     "transaction.state.log.replication.factor": "3", "transaction.state.log.min.isr": "2"}
-            self.members.append(Kafka(os.path.join(folder, f"kafka-{i + 1}"), control, lib, more, identity, each))
+            self.members.append(Kafka(os.path.join(folder, f"kafka-{i + 1}"), control, lib, more, port=each[0],
+                                      controller_port=each[1], cluster_id=identity))
         self.bootstrap = ",".join(f"127.0.0.1:{each[0]}" for each in ports)
 
     def start(self):
         # None serves before two are there.
         for member in self.members:
-            with open(member.log_path, "a") as log:
-                member.process = subprocess.Popen(member.command(), stdin=subprocess.DEVNULL, stdout=log, stderr=log,
-                                                  start_new_session=True, preexec_fn=member._in_child)
-        end = time.monotonic() + 120
-        while not all(member.serves() for member in self.members):
-            if time.monotonic() > end or not all(member.alive() for member in self.members):
-                raise NodeFailed("kafka does not serve:\n" + self.members[0].last_words())
-            time.sleep(0.1)
+            member.launch()
+
+        def serves():
+            for member in self.members:
+                check(member.alive(), "kafka has exited:\n" + member.log()[-3000:])
+            return all(member.serves() for member in self.members)
+
+        until("kafka serves", 120, serves, explain=lambda: self.members[0].log()[-3000:])
 
     def pids(self):
         return [member.process.pid for member in self.members]
@@ -102,7 +107,7 @@ class MoldauCluster:
         return pages.probe(self.groups[0], self.folder)
 
     def end(self):
-        nodes.end_all()
+        kill_all()
         for group in self.groups:
             if group:
                 group.remove()
@@ -110,12 +115,7 @@ class MoldauCluster:
 
 def cpu_s(pids):
     """User and system time of the processes, their ended threads included."""
-    ticks = 0
-    for pid in pids:
-        with open(f"/proc/{pid}/stat") as file:
-            fields = file.read().rsplit(")", 1)[1].split()
-        ticks += int(fields[11]) + int(fields[12])
-    return ticks / os.sysconf("SC_CLK_TCK")
+    return sum(map(cpu_seconds, pids))
 
 
 class Side:
@@ -139,7 +139,7 @@ class Side:
                                "--set", "acks=all", *map(str, arguments)],
                               stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=600)
         if done.returncode:
-            raise NodeFailed(f"bench_load {command} failed:\n{done.stderr[-2000:]}")
+            raise Failed(f"bench_load {command} failed:\n{done.stderr[-2000:]}")
         return json.loads(done.stdout.splitlines()[-1]) | {"cpu_s": cpu_s(self.cluster.pids()) - before}
 
     def volume(self, scale):
@@ -209,7 +209,7 @@ def main():
         parser.error(f"--only: there is no {', '.join(sorted(unknown))}")
     if "latency" in args.only and "volume" not in args.only and args.rate is None:
         parser.error("--only latency: the rate comes from volume, or from --rate")
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
+    exit_on_sigterm()
     folder = os.path.join(args.dir, f"replicated-{os.getpid()}")
     os.makedirs(folder)
     measured, half, control = {}, None, pages.Control()
@@ -217,7 +217,7 @@ def main():
         for pair in range(args.pairs):
             figures, half = measure(args, folder, control, pair, half)
             measured |= figures
-    except (NodeFailed, nodes.NodeFailed) as failure:
+    except Failed as failure:
         say(str(failure))
         return 1
     except KeyboardInterrupt:

@@ -3,19 +3,15 @@ producer that writes to them: side by side on this machine, or each on a machine
 
 import os
 import subprocess
-import sys
 import tempfile
-import time
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-ROOT = os.path.dirname(os.path.dirname(HERE))
-sys.path[:0] = [os.path.join(ROOT, "tests/cluster"), os.path.join(ROOT, "tests/client"), os.path.join(ROOT, "tests/chaos")]
-import checker  # noqa: E402
-import faults  # noqa: E402
-import machines  # noqa: E402
-import nodes as chaos  # noqa: E402
-from cluster import Cluster  # noqa: E402
-from harness import deps, node as nodes  # noqa: E402
+from chaos import checker, faults, nodes as chaos
+from harness import deps, machines
+from harness.checks import Failed
+from harness.cluster import Cluster
+from harness.process import die_with_parent, kill_all, spawn
+from harness.tree import ROOT
+from harness.wait import until
 
 CLIENT = os.path.join(ROOT, "tests/chaos/client.py")
 TOPIC, PARTITIONS, REPLICAS = "bench", 6, 3
@@ -26,8 +22,7 @@ class Writer:
 
     def __init__(self, command):
         self.out = tempfile.TemporaryFile("w+")
-        self.process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=self.out, stderr=subprocess.DEVNULL,
-                                        start_new_session=True, preexec_fn=chaos.die_with_us)
+        self.process = spawn(command, stdin=subprocess.PIPE, stdout=self.out, stderr=subprocess.DEVNULL, preexec_fn=die_with_parent)
 
     def end(self):
         try:
@@ -67,14 +62,6 @@ class Rig:
         self.create(TOPIC, PARTITIONS, REPLICAS, within=60)
         self.settle()
 
-    def until(self, what, question, within=120, every=0.01):
-        began = time.monotonic()
-        while not question():
-            if time.monotonic() - began > within:
-                raise nodes.NodeFailed(f"{what}: not within {within} s")
-            time.sleep(every)
-        return time.monotonic() - began
-
     def in_sync(self, partitions):
         """By the brokers' own count: each partition has a leader that sees all its replicas in sync."""
         brokers = self.cluster.brokers
@@ -85,7 +72,7 @@ class Rig:
             return False
 
     def settle(self):
-        self.until("in sync", lambda: self.in_sync(PARTITIONS), every=0.1)
+        until("in sync", 120, lambda: self.in_sync(PARTITIONS))
 
     def command(self, *words):
         return [self.moldau, *words, "--brokers", self.cluster.bootstrap]
@@ -99,17 +86,17 @@ class Rig:
         for controller in self.cluster.controllers:
             if controller.alive() and controller.metric("moldau_controller_leading") == 1:
                 return controller
-        raise nodes.NodeFailed("no controller leads")
+        raise Failed("no controller leads")
 
     def logs(self):
         return self.cluster.logs()
 
     def end(self):
-        nodes.end_all()
+        kill_all()
 
 
 class CutRig(Rig):
-    """Every node, and the clients, on a machine of its own (tests/chaos/machines.py)."""
+    """Every node, and the clients, on a machine of its own (tests/harness/machines.py)."""
 
     def __init__(self, binaries, folder):
         self.network = machines.Network()
@@ -135,7 +122,7 @@ class CutRig(Rig):
         faults.cut_off("cut", self.network, node).done()
 
     def logs(self):
-        return "\n".join(f"--- {node.name}\n{node.log()[-1500:]}" for node in self.cluster.nodes)
+        return "\n".join(f"--- {node.name}\n{node.whole_log()[-1500:]}" for node in self.cluster.nodes)
 
     def end(self):
         if self.cluster:

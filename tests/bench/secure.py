@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""What TLS and ACLs cost: one node of Moldau and one of Apache Kafka in turn, each with a plain and a TLS listener."""
+"""Measures what TLS and ACLs cost in Moldau and in Apache Kafka, on one node with a plaintext and a TLS listener."""
 
 import argparse
 import json
@@ -11,18 +11,17 @@ import sys
 import tempfile
 import time
 import types
+from pathlib import Path
 from typing import Any
 
-import node as nodes
-import pages
-import report
-import workloads
-
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.append(str(ROOT / "tests/security"))
-from harness import deps  # noqa: E402
-from locked import World, acl  # noqa: E402
-from peer import Peer, eventually, tls  # noqa: E402
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+from bench import node as nodes, pages, report, workloads
+from harness import deps
+from harness.ports import free_port
+from harness.tree import ROOT
+from harness.wait import until
+from security.peer import Peer, tls
+from security.secured_node import World, acl
 
 MANY = 10_000
 Figures = dict[str, float]
@@ -30,7 +29,7 @@ Figures = dict[str, float]
 
 class Side:
     def __init__(self, world: World, name: str, control: Any) -> None:
-        ports = [nodes.free_port() for _ in range(3)]
+        ports = [free_port() for _ in range(3)]
         self.world, self.ports = world, {"plain": ports[0], "TLS": ports[2]}
         listeners = f"PLAINTEXT://127.0.0.1:{ports[0]},SSL://127.0.0.1:{ports[2]}"
         settings = {
@@ -47,14 +46,15 @@ class Side:
         folder = str(world.new_folder() / name)
         self.node: Any
         if name == "moldau":
-            self.node = nodes.Moldau(folder, control, world.moldau, settings, ports)
+            self.node = nodes.Moldau(folder, control, world.moldau, settings, port=ports[0])
         else:
             settings |= {
                 "listeners": f"{listeners},CONTROLLER://127.0.0.1:{ports[1]}",
                 "advertised.listeners": listeners,
                 "listener.security.protocol.map": "CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,SSL:SSL",
             }
-            self.node = nodes.Kafka(folder, control, deps.kafka_lib(False), settings, None, ports)
+            self.node = nodes.Kafka(folder, control, deps.kafka_lib(False), settings, port=ports[0],
+                                    controller_port=ports[1])
 
     def load(self, way: str, *arguments: object) -> Figures:
         command = [
@@ -71,8 +71,8 @@ class Side:
 
 
 def volume(side: Side) -> Figures:
-    """The ways take turns, and the client's queues are short: memory that is new to a virtual machine costs more than
-    encryption."""
+    """The listeners take turns. The client's queues are short, because memory that a virtual machine touches for the
+    first time costs more than encryption."""
     found = {}
 
     def measure(what: str, units: list[str], *load: object) -> None:
@@ -132,7 +132,7 @@ def crowd(side: Side) -> Figures:
 
 
 def metadata(side: Side) -> Figures:
-    """An ACL for each topic."""
+    """Measures Metadata requests with one ACL for each topic."""
     admin, alice = (Peer(side.ports["TLS"], tls(side.world.ca, own)) for own in (None, side.world.alice))
     for peer in admin, alice:
         peer.wire.socket.settimeout(600)
@@ -142,7 +142,7 @@ def metadata(side: Side) -> Figures:
             "CreateTopics", 4, Topics=[{"Name": each, "NumPartitions": 1, "ReplicationFactor": 1} for each in names]
         )
         admin.ask("CreateAcls", 1, Creations=[acl("CN=Alice,O=Acme", "Read", "topic", each) for each in names])
-    eventually(lambda: len(alice.metadata()["Topics"]) == MANY, "all topics", 600)
+    until("all topics", 600, lambda: len(alice.metadata()["Topics"]) == MANY)
     request = admin.frame("Metadata", 12, Topics=None)
 
     def until_the_answer_begins(peer: Peer) -> float:
@@ -180,7 +180,7 @@ def main() -> None:
                     for title, value in work(side).items():
                         found.setdefault(title, {}).setdefault(name, []).append(value)
                 except subprocess.CalledProcessError:
-                    print(f"bench: {name} did not bear it:\n{side.node.last_words()[-500:]}", file=sys.stderr)
+                    print(f"bench: {name} failed under the load:\n{side.node.log()[-500:]}", file=sys.stderr)
                 finally:
                     side.node.remove()
     print("| | Kafka | Moldau | ratio |\n|---|---|---|---|")

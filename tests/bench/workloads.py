@@ -5,7 +5,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
 
-from pages import CYCLE
+from bench.pages import CYCLE
 
 PARTITIONS = 100
 SPREAD = ("--set", "linger.ms=0", "--set", "sticky.partitioning.linger.ms=0")  # each record to any partition, at once

@@ -4,14 +4,14 @@ usage: worker.py write BOOTSTRAP TOPIC PARTITIONS    numbers records per partiti
                                                      prints `acked PARTITION NUMBER OFFSET` and `failed ...`
        worker.py read BOOTSTRAP TOPIC PARTITIONS     prints `record PARTITION OFFSET NUMBER` of everything"""
 
-import os
 import sys
 import threading
+from pathlib import Path
 
 from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
 
-sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "../client/py"))
-from login import for_librdkafka  # noqa: E402
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+from client.py.login import for_librdkafka
 
 
 def write(bootstrap, topic, partitions):

@@ -3,10 +3,9 @@
 import struct
 import time
 
+from bench.grouping.common import RETRIABLE, commit, commit_body, cpu_of, everyone, until_ready
 from harness import classic
 from harness.wire import Connection, array, string
-
-from grouping.common import RETRIABLE, commit, commit_body, cpu_of, everyone, until_ready
 
 OFFSET_FETCH = 9
 REBALANCE_IN_PROGRESS = 27

@@ -5,19 +5,17 @@ import os
 import struct
 import subprocess
 import threading
-import time
 
+from harness.process import cpu_seconds
+from harness.wait import retry_while
 from harness.wire import array, string
 
 OFFSET_COMMIT, FIND_COORDINATOR = 8, 10
 RETRIABLE = (14, 15, 16)
-TICKS = os.sysconf("SC_CLK_TCK")
 
 
 def until_ready(ask, within=120):
-    end = time.monotonic() + within
-    while (error := ask()) in RETRIABLE and time.monotonic() < end:
-        time.sleep(0.005)
+    error = retry_while(RETRIABLE, ask, within, every=0.005)
     if error != 0:
         raise RuntimeError(f"error {error}")
 
@@ -32,9 +30,7 @@ def commit(c, body):
 
 
 def cpu_of(node):
-    with open(f"/proc/{node.process.pid}/stat") as file:
-        fields = file.read().rsplit(")", 1)[1].split()
-    return (int(fields[11]) + int(fields[12])) / TICKS
+    return cpu_seconds(node.process.pid)
 
 
 def bench_load(node, args, command, topic, *options):

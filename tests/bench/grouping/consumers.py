@@ -10,7 +10,7 @@ import struct
 import time
 import uuid
 
-from grouping.common import RETRIABLE
+from bench.grouping.common import RETRIABLE
 
 HEARTBEAT = 68
 PARTITIONS = 1000

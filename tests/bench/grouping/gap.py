@@ -6,11 +6,11 @@ import struct
 import threading
 import time
 
-from cluster import Cluster
+from bench.grouping.common import FIND_COORDINATOR, commit, commit_body
 from harness import wire
+from harness.cluster import Cluster
+from harness.wait import until
 from harness.wire import Connection, string
-
-from grouping.common import FIND_COORDINATOR, commit, commit_body
 
 GROUPS = 8
 RETRY_S = 0.02
@@ -69,14 +69,9 @@ class Committer(threading.Thread):
 
 def settle(committers, brokers, within=60):
     """Until everybody has committed anew and all replicas are in sync."""
-    end, now = time.monotonic() + within, time.monotonic()
-    while True:
-        in_sync = all(b.metric("moldau_under_replicated_partitions") == 0 for b in brokers)
-        if in_sync and all(c.times and c.times[-1] > now for c in committers):
-            return
-        if time.monotonic() > end:
-            raise RuntimeError("the cluster does not settle")
-        time.sleep(0.1)
+    now = time.monotonic()
+    until("the cluster settles", within, lambda: all(b.metric("moldau_under_replicated_partitions") == 0 for b in brokers)
+          and all(c.times and c.times[-1] > now for c in committers))
 
 
 def measure(folder, args):

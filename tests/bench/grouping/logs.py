@@ -6,10 +6,9 @@ import struct
 import subprocess
 import time
 
+from bench.grouping.common import bench_load, cpu_of
 from harness import deps, wire
 from harness.wire import Connection, array, string
-
-from grouping.common import bench_load, cpu_of
 
 INCREMENTAL_ALTER_CONFIGS = 44
 SEGMENT_BYTES = 100 << 20

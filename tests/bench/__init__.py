@@ -1,0 +1,1 @@
+"""Benchmarks of Moldau and Apache Kafka."""

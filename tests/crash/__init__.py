@@ -1,0 +1,1 @@
+"""Tests that kill a node under load."""
