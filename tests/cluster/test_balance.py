@@ -4,17 +4,11 @@ evened out too; and what moves says when it will be done."""
 import json
 import os
 import subprocess
-import sys
-import tempfile
 
-ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-sys.path.insert(0, os.path.join(ROOT, "tests/client"))
-from harness import node as nodes  # noqa: E402
-from harness.suite import check, equal  # noqa: E402
-
-from cluster import Broker, Cluster  # noqa: E402
-from test_dev import until  # noqa: E402
-from test_quorum import Commands  # noqa: E402
+from harness.checks import check, equal
+from harness.cluster import Broker, Cluster, Commands
+from harness.process import spawn
+from harness.wait import until
 
 
 def add_a_broker(folder, binaries):
@@ -33,8 +27,7 @@ def add_a_broker(folder, binaries):
     added = Broker(os.path.join(folder, "broker-3"), os.path.join(binaries, "moldau-broker"), 3, voters, {})
     cluster.brokers.append(added)
     added.start()
-    producer = subprocess.Popen([commands.program, "produce", "t", "--brokers", cluster.bootstrap],
-                                stdin=subprocess.PIPE, text=True)
+    producer = spawn([commands.program, "produce", "t", "--brokers", cluster.bootstrap], stdin=subprocess.PIPE, text=True)
 
     def done():
         producer.stdin.write("more\n" * 100)
@@ -48,8 +41,7 @@ def add_a_broker(folder, binaries):
     equal(sorted(replicas()), [1] * 8 + [2] * 8 + [3] * 8, "replicas")
     leaders = [each["leader"] for each in json.loads(commands.run("partition", "list", "t", "--json"))]
     check(3 in leaders, f"the new broker leads nothing: {leaders}")
-    bad = [each for each in cluster.stop() if each[2] != 0]
-    equal(bad, [], "members that did not end well")
+    cluster.stop_cleanly()
 
 
 def written(commands, partition, megabytes):
@@ -88,7 +80,7 @@ def even_out_bytes(folder, binaries):
     status = json.loads(commands.run("balance", "status", "--json"))
     check(status["balanced"] and status["copying"]["bytes_left"] == 0, f"{status}")
     until("each has its half on its disk", 60, lambda: all(45e6 < on_disk(each) < 55e6 for each in cluster.brokers))
-    equal([each for each in cluster.stop() if each[2] != 0], [], "members that did not end well")
+    cluster.stop_cleanly()
 
 
 def tell_the_end(folder, binaries):
@@ -119,18 +111,11 @@ def tell_the_end(folder, binaries):
     commands.run("broker", "drain", leaving)
     reply = json.loads(commands.run("broker", "drain", leaving, "--no-wait", "--json"))
     equal((reply["drained"], reply["copying"]["bytes_left"]), (True, 0), f"{reply}")
-    equal([each for each in cluster.stop() if each[2] != 0], [], "members that did not end well")
+    cluster.stop_cleanly()
     return f"told {seen['seconds_left']} s for {seen['bytes_left'] // 1_000_000} MB"
 
 
 def run_balance(suite, binaries):
-    with tempfile.TemporaryDirectory(prefix="moldau-balance-") as folder:
-        suite.run("balance: bytes are evened out last",
-                  lambda: even_out_bytes(folder, os.path.abspath(binaries)))
-    with tempfile.TemporaryDirectory(prefix="moldau-balance-") as folder:
-        suite.run("balance: a drain tells when it will be done",
-                  lambda: tell_the_end(folder, os.path.abspath(binaries)))
-    with tempfile.TemporaryDirectory(prefix="moldau-balance-") as folder:
-        suite.run("balance: a broker that is added gets its share",
-                  lambda: add_a_broker(folder, os.path.abspath(binaries)))
-    nodes.end_all()
+    for name, test in (("bytes are evened out last", even_out_bytes), ("a drain tells when it will be done", tell_the_end),
+                       ("a broker that is added gets its share", add_a_broker)):
+        suite.run_in_folder(f"balance: {name}", lambda folder, test=test: test(folder, binaries))

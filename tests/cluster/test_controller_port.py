@@ -1,21 +1,20 @@
-"""Kafka's tools at a controller, while no broker runs; and what else may come to that port."""
+"""A controller serves Kafka's tools while no broker runs, and closes silent or malformed connections."""
 
 import contextlib
 import re
 import socket
-import tempfile
 
-from cluster import Cluster
 from harness import deps, wire
-from harness import node as nodes
-from harness.suite import check, equal
-from tools import Tools
+from harness.checks import check, equal
+from harness.cluster import Cluster
+from harness.kafka_tools import Tools
+from harness.wait import until
 
 
 def look(folder, binaries):
     cluster = Cluster(folder, binaries, brokers=0, controllers=3)
     cluster.start()
-    follower = next(each for each in cluster.controllers if " following" in each.log())
+    follower = until("a follower", 30, lambda: [each for each in cluster.controllers if " following" in each.log()])[0]
     address = follower.settings["moldau.grpc.listen"]
     where = "127.0.0.1", int(address.split(":")[1])
     with contextlib.ExitStack() as open_ones:
@@ -26,17 +25,16 @@ def look(folder, binaries):
                 connection.sendall(wrong)
                 equal(connection.recv(1), b"", f"the answer to {wrong}")
         tools = Tools(deps.kafka_lib(True), "", folder)
-        said = tools.out("kafka-metadata-quorum", "--bootstrap-controller", address, "describe", "--status",
+        output = tools.out("kafka-metadata-quorum", "--bootstrap-controller", address, "describe", "--status",
                          bootstrap=False)
-        check(re.search(r"LeaderId:\s+[123]", said) and address in said, said)
-        said = tools.out("kafka-features", "--bootstrap-controller", address, "describe", bootstrap=False)
-        check(re.search(r"moldau.version.*FinalizedVersionLevel: \d", said), said)
+        check(re.search(r"LeaderId:\s+[123]", output) and address in output, output)
+        output = tools.out("kafka-features", "--bootstrap-controller", address, "describe", bootstrap=False)
+        check(re.search(r"moldau.version.*FinalizedVersionLevel: \d", output), output)
         silent[-1].sendall(wire.frame(18, 0, b""))
         check(silent[-1].recv(1), "no answer to ApiVersions")
-        equal([each for each in cluster.stop() if each[2] != 0], [], "members that did not end well")
+        cluster.stop_cleanly()
 
 
 def run_controller_port(suite, binaries):
-    with tempfile.TemporaryDirectory(prefix="moldau-port-") as folder:
-        suite.run("quorum: Kafka's tools with --bootstrap-controller", lambda: look(folder, binaries))
-        nodes.end_all()
+    suite.run_in_folder("quorum: Kafka's tools with --bootstrap-controller",
+                        lambda folder: look(folder, binaries))

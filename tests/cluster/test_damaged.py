@@ -1,20 +1,15 @@
-"""A broker comes back and the end of its logs is gone. What others have is copied anew by itself; what nobody else has
-is offline until somebody decides to go on without it."""
+"""A broker restarts without the end of its logs.
+
+It copies again what other replicas have. A partition without another replica is offline until an operator accepts the
+loss."""
 
 import glob
 import json
 import os
-import sys
-import tempfile
 
-ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-sys.path.insert(0, os.path.join(ROOT, "tests/client"))
-from harness import node as nodes  # noqa: E402
-from harness.suite import check, equal  # noqa: E402
-
-from cluster import Cluster  # noqa: E402
-from test_dev import until  # noqa: E402
-from test_quorum import Commands  # noqa: E402
+from harness.checks import check, equal
+from harness.cluster import Cluster, Commands
+from harness.wait import until
 
 
 def lose_the_end(folder, binaries):
@@ -31,7 +26,7 @@ def lose_the_end(folder, binaries):
         return json.loads(commands.run("partition", "list", topic, "--json"))[0]
 
     broker = cluster.broker(partition("alone")["leader"])
-    equal(broker.stop()[1], 0, f"the end of {broker.name}")
+    equal(broker.stop().status, 0, f"the exit status of {broker.name}")
     for topic in ("many", "alone"):
         log = os.path.join(broker.logs, f"{topic}-0", "0".zfill(20) + ".log")
         os.truncate(log, os.path.getsize(log) - 1)
@@ -43,17 +38,15 @@ def lose_the_end(folder, binaries):
     health = " ".join(commands.run("cluster", "health", code=None).split())
     check("moldau partition recover" in health, f"the health does not say what to do: {health}")
 
-    said = commands.run("partition", "recover", "alone", "--yes")
-    equal(said, "1 partition recovered\n", "what the command says")
+    output = commands.run("partition", "recover", "alone", "--yes")
+    equal(output, "1 partition recovered\n", "what the command says")
     until("it leads again", 20, lambda: partition("alone")["leader"] == broker.id)
     equal(commands.run("consume", "alone", "--exit-at-end").split(), ["first"], "records that could be read")
     equal(len(glob.glob(os.path.join(broker.logs, "alone-0", "damaged-*.log"))), 1, "logs kept for people")
     commands.run("produce", "alone", lines="third\n")
-    equal([each for each in cluster.stop() if each[2] != 0], [], "members that did not end well")
+    cluster.stop_cleanly()
 
 
 def run_damaged(suite, binaries):
-    with tempfile.TemporaryDirectory(prefix="moldau-damaged-") as folder:
-        suite.run("damaged logs: copied anew, or recovered by command",
-                  lambda: lose_the_end(folder, os.path.abspath(binaries)))
-    nodes.end_all()
+    suite.run_in_folder("damaged logs: copied again, or recovered by command",
+                        lambda folder: lose_the_end(folder, binaries))

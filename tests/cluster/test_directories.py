@@ -1,73 +1,15 @@
 """Brokers with several log directories, and disks that die or fill up: only what is on them is lost to the broker, and
 others lead it within moments."""
 
-import fcntl
 import json
 import os
-import shutil
-import struct
 import subprocess
-import sys
-import tempfile
 
-ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-sys.path.insert(0, os.path.join(ROOT, "tests/client"))
-from harness import node as nodes  # noqa: E402
-from harness.deps import Missing  # noqa: E402
-from harness.suite import check, equal  # noqa: E402
-
-from cluster import Cluster  # noqa: E402
-from test_dev import lasting_port, until  # noqa: E402
-from test_quorum import Commands  # noqa: E402
-
-EXT4_SHUT_DOWN = 0x8004587D  # ioctl EXT4_IOC_SHUTDOWN
-NO_LOG_FLUSH = 2
-
-
-def sh(*command):
-    result = subprocess.run(command, capture_output=True, text=True)
-    if result.returncode:
-        raise Missing(f"{' '.join(command)}: {result.stderr.strip()}")
-
-
-class OwnDisk:
-    """A file system of its own that can be made to fail, or to have no space. Needs root."""
-
-    def __init__(self, folder, megabytes):
-        if os.geteuid() != 0 or not shutil.which("mkfs.ext4"):
-            raise Missing("a file system of one's own needs root and mkfs.ext4")
-        self.where, self.image = os.path.join(folder, "disk"), os.path.join(folder, "disk.img")
-        os.makedirs(self.where)
-        with open(self.image, "wb") as file:
-            file.truncate(megabytes << 20)
-        sh("mkfs.ext4", "-q", "-F", "-m", "0", self.image)
-        self.mount()
-
-    def mount(self):
-        sh("mount", "-o", "loop", self.image, self.where)
-
-    def unmount(self):
-        subprocess.run(["umount", "-l", self.where], capture_output=True)
-
-    def die(self):
-        """Whatever is read or written fails with EIO from now on, as on a disk that was pulled out."""
-        held = os.open(self.where, os.O_RDONLY)
-        try:
-            fcntl.ioctl(held, EXT4_SHUT_DOWN, struct.pack("I", NO_LOG_FLUSH))
-        finally:
-            os.close(held)
-
-    def fill(self):
-        with open(os.path.join(self.where, "ballast"), "wb", buffering=0) as file:
-            for size in (1 << 20, 4096, 1):
-                try:
-                    while file.write(bytes(size)) == size:
-                        pass
-                except OSError:
-                    pass
-
-    def empty(self):
-        os.remove(os.path.join(self.where, "ballast"))
+from cluster.failing_disk import FailingDisk
+from harness.checks import check, equal
+from harness.cluster import Cluster, Commands
+from harness.node import Moldau
+from harness.wait import seconds_until, until
 
 
 class Watched:
@@ -101,7 +43,7 @@ class Watched:
         equal(sorted(got), sorted(self.produced), "records")
 
     def end(self):
-        equal([each for each in self.cluster.stop() if each[2] != 0], [], "members that did not end well")
+        self.cluster.stop_cleanly()
 
 
 def held(directory):
@@ -109,10 +51,11 @@ def held(directory):
 
 
 def one_disk_dies(folder, binaries):
-    disk = OwnDisk(folder, 64)
+    disk = FailingDisk(folder, 64)
     try:
         one, two = os.path.join(folder, "one"), os.path.join(disk.where, "two")
-        watched = Watched(folder, binaries, [one, two], 12)
+        # One thread places the partitions in turn. Several could put all that broker 1 leads into one directory.
+        watched = Watched(folder, binaries, [one, two], 12, {"num.recovery.threads.per.data.dir": 1})
         first = watched.first
         watched.settle()
         check(min(len(held(one)), len(held(two))) >= 4, f"partitions in each directory: {held(one)}, {held(two)}")
@@ -123,7 +66,7 @@ def one_disk_dies(folder, binaries):
 
         disk.die()
         watched.produce("while")
-        took = until("what was on the dead disk is led and held by the others", 20, lambda: all(
+        took = seconds_until("what was on the dead disk is led and held by the others", 20, lambda: all(
             1 not in watched.partitions()[n]["in_sync"] and watched.partitions()[n]["leader"] in (2, 3) for n in on_two))
         seen = watched.partitions()
         equal({n for n in on_one if 1 not in seen[n]["in_sync"]}, set(), "partitions of the good disk that left broker 1")
@@ -134,15 +77,14 @@ def one_disk_dies(folder, binaries):
         check("log directory" in health, f"the health does not tell of the directory: {health}")
 
         # The next process cannot read it either. What was there is not made anew on the other disk.
-        equal(first.stop()[1], 0, "the end of broker 1")
+        equal(first.stop().status, 0, "the end of broker 1")
         first.start()
         until("the good disk's partitions are in sync again", 30, lambda: all(
             1 in watched.partitions()[n]["in_sync"] for n in on_one))
         equal(held(one), on_one, "partitions on the good disk")
         watched.produce("without")
-        equal(first.stop()[1], 0, "the end of broker 1")
-        disk.unmount()
-        disk.mount()
+        equal(first.stop().status, 0, "the end of broker 1")
+        disk.revive()
         first.start()
         watched.settle()
         watched.check_records()
@@ -153,7 +95,7 @@ def one_disk_dies(folder, binaries):
 
 
 def disk_fills_up(folder, binaries):
-    disk = OwnDisk(folder, 96)
+    disk = FailingDisk(folder, 96)
     try:
         watched = Watched(folder, binaries, [os.path.join(disk.where, "logs")], 6)
         first = watched.first
@@ -161,7 +103,7 @@ def disk_fills_up(folder, binaries):
         watched.produce("before")
         disk.fill()
         watched.produce("while", 400, 20000)
-        took = until("the others lead and hold everything", 20, lambda: all(
+        took = seconds_until("the others lead and hold everything", 20, lambda: all(
             1 not in each["in_sync"] and each["leader"] in (2, 3) for each in watched.partitions().values()))
         equal(first.metric("moldau_log_directory_full"), 1, "full directories")
         check(first.alive(), "a full disk ends nobody")
@@ -176,33 +118,31 @@ def disk_fills_up(folder, binaries):
         disk.unmount()
 
 
-class Alone:
+class Alone(Moldau):
     """`moldau dev`, one node with the log directories a and b."""
 
-    def __init__(self, folder, binaries):
-        self.folder, self.moldau, self.port = folder, os.path.join(binaries, "moldau"), lasting_port()
-        self.logs = {name: os.path.join(folder, name) for name in "ab"}
-        self.process = None
+    defaults, ready_within = {}, 30
 
-    def start(self, names="ab"):
-        with open(os.path.join(self.folder, "node.log"), "a") as log:
-            self.process = subprocess.Popen(
-                [self.moldau, "dev", "--data-dir", os.path.join(self.folder, "data"), "--port", str(self.port), "--http-port", "0",
-                 "--set", "log.dirs=" + ",".join(self.logs[name] for name in names)], stdin=subprocess.DEVNULL, stdout=log, stderr=log,
-                start_new_session=True)
-        nodes.STARTED.append(self.process)
-        until("the node answers", 30, lambda: self.run("topic", "list").returncode == 0)
+    def __init__(self, folder, binaries):
+        super().__init__(folder, os.path.join(binaries, "moldau"))
+        self.directories = {name: os.path.join(folder, name) for name in "ab"}
+
+    def start_with(self, names):
+        self.settings["log.dirs"] = ",".join(self.directories[name] for name in names)
+        self.start()
+
+    def is_ready(self):
+        return super().is_ready() and self.run("topic", "list").returncode == 0
 
     def end(self):
-        self.process.terminate()
-        equal(self.process.wait(30), 0, "end of the node")
+        equal(self.stop().status, 0, "end of the node")
 
     def run(self, *words, text=None):
-        return subprocess.run([self.moldau, *words, "--brokers", f"127.0.0.1:{self.port}"], input=text, capture_output=True,
+        return subprocess.run([self.binary, *words, "--brokers", f"127.0.0.1:{self.port}"], input=text, capture_output=True,
                               text=True, timeout=60)
 
     def held(self, name):
-        return {word[:-2] for word in os.listdir(self.logs[name]) if word.startswith("t") and word.endswith("-0")}
+        return {word[:-2] for word in os.listdir(self.directories[name]) if word.startswith("t") and word.endswith("-0")}
 
     def leads(self, topic):
         return self.run("topic", "describe", topic).stdout.splitlines()[-1].split()[1] == "1"
@@ -215,7 +155,7 @@ def one_of_a_node_alone(folder, binaries):
     """A directory that cannot be read, that is back, and that is left out, of a node without company."""
     alone = Alone(folder, binaries)
     topics = [f"t{i}" for i in range(6)]
-    alone.start()
+    alone.start_with("ab")
     for topic in topics:
         made = alone.run("topic", "create", topic)
         equal(made.returncode, 0, made.stderr)
@@ -233,26 +173,23 @@ def one_of_a_node_alone(folder, binaries):
             until(f"{topic} has no leader", 10, lambda topic=topic: not alone.leads(topic))
 
     for _ in range(2):
-        os.rename(alone.logs["b"], alone.logs["b"] + ".away")
-        with open(alone.logs["b"], "w"):
-            alone.start()
+        os.rename(alone.directories["b"], alone.directories["b"] + ".away")
+        with open(alone.directories["b"], "w"):
+            alone.start_with("ab")
         served(in_a, in_b)
         alone.end()
-        os.remove(alone.logs["b"])
-        os.rename(alone.logs["b"] + ".away", alone.logs["b"])
-        alone.start()
+        os.remove(alone.directories["b"])
+        os.rename(alone.directories["b"] + ".away", alone.directories["b"])
+        alone.start_with("ab")
         served(in_a | in_b, set())
         alone.end()
-    alone.start("a")
+    alone.start_with("a")
     served(in_a, in_b)
     alone.end()
 
 
 def run_directories(suite, binaries):
-    binaries = os.path.abspath(binaries)
     for name, test in (("directories: a disk that dies takes its partitions and no others", one_disk_dies),
                        ("directories: one of a node alone goes, comes back and is left out", one_of_a_node_alone),
                        ("directories: a full disk hands its leaderships over and takes them back", disk_fills_up)):
-        with tempfile.TemporaryDirectory(prefix="moldau-directories-") as folder:
-            suite.run(name, lambda test=test, folder=folder: test(folder, binaries))
-        nodes.end_all()
+        suite.run_in_folder(name, lambda folder, test=test: test(folder, binaries))

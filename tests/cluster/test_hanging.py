@@ -1,20 +1,15 @@
-"""One of a broker's two disks hangs. It is given up, and the partitions on the other one go on."""
+"""One of a broker's two disks hangs. It is taken offline, and the partitions on the other one stay available."""
 
 import json
 import os
 import subprocess
-import sys
 import tempfile
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path += [os.path.join(HERE, "../client"), os.path.join(HERE, "../chaos")]
-import machines
-from harness import node as nodes
-from harness.suite import check, equal
-
-from cluster import Cluster
-from test_dev import until
-from test_quorum import Commands
+from harness import machines
+from harness.checks import check, equal
+from harness.cluster import Cluster, Commands
+from harness.process import kill_all
+from harness.wait import until
 
 
 def hang_one(folder, binaries):
@@ -30,7 +25,7 @@ def hang_one(folder, binaries):
     until("all are made", 10, lambda: any(name.startswith("alone-") for name in os.listdir(broker.logs)))
     sound = next(name for name in os.listdir(broker.logs) if name.startswith("alone-")).split("-")[1]
 
-    # The disk goes on when this pipe is closed, also if the test is killed.
+    # The disk is thawed when this pipe closes, even if the test is killed.
     with subprocess.Popen(["sh", "-c", 'read _; fsfreeze -u "$0"', disk], stdin=subprocess.PIPE,
                           start_new_session=True):
         machines.sh("fsfreeze", "-f", disk)
@@ -39,10 +34,10 @@ def hang_one(folder, binaries):
         commands.run("produce", "alone", "--partition", sound, lines="served\n")
         commands.run("topic", "create", "later", "-p", "2", "-r", "2")
         until("the broker makes new partitions", 10, lambda: {"later-0", "later-1"} <= set(os.listdir(broker.logs)))
-        said = f"the disk of {disk}/logs did not answer for 2000 ms (moldau.disk.timeout.ms)"
-        check(said in broker.log(), f"the broker does not say why:\n{broker.log()}")
+        output = f"the disk of {disk}/logs did not answer for 2000 ms (moldau.disk.timeout.ms)"
+        check(output in broker.log(), f"the broker does not say why:\n{broker.log()}")
         health = " ".join(commands.run("cluster", "health", code=1).split())
-        check("Broker 1 has 1 log directory out of service" in health, health)
+        check("Broker 1 has 1 log directory offline" in health, health)
     broker.stop()
     broker.start()
     until("all is in sync again", 30, lambda: all(
@@ -60,5 +55,5 @@ def run_hanging(suite, binaries):
         else:
             suite.run(name, lambda: hang_one(folder, os.path.abspath(binaries)))
     finally:
-        nodes.end_all()
+        kill_all()
         machines.remove(folder)

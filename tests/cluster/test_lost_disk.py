@@ -2,19 +2,11 @@
 have, to be like it."""
 
 import json
-import os
 import shutil
-import sys
-import tempfile
 
-ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-sys.path.insert(0, os.path.join(ROOT, "tests/client"))
-from harness import node as nodes  # noqa: E402
-from harness.suite import check, equal  # noqa: E402
-
-from cluster import Cluster  # noqa: E402
-from test_dev import until  # noqa: E402
-from test_quorum import Commands  # noqa: E402
+from harness.checks import check, equal
+from harness.cluster import Cluster, Commands
+from harness.wait import until
 
 
 def lose_the_last_disk(folder, binaries):
@@ -31,7 +23,7 @@ def lose_the_last_disk(folder, binaries):
     last = cluster.broker(partition()["leader"])
     others = [each for each in cluster.brokers if each is not last]
     for each in others:
-        equal(each.stop()[1], 0, f"the end of {each.name}")
+        equal(each.stop().status, 0, f"the end of {each.name}")
     until("one replica in sync", 20, lambda: partition()["in_sync"] == [last.id])
     commands.run("produce", "t", lines="late\n")
     last.kill()
@@ -48,12 +40,9 @@ def lose_the_last_disk(folder, binaries):
     until("a replica with records leads", 20, lambda: partition()["leader"] in {each.id for each in others})
     equal(commands.run("consume", "t", "--exit-at-end").splitlines(), early, "records that two disks kept")
     until("all in sync", 30, lambda: len(partition()["in_sync"]) == 3)
-    bad = [each for each in cluster.stop() if each[2] != 0]
-    equal(bad, [], "members that did not end well")
+    cluster.stop_cleanly()
 
 
 def run_lost_disk(suite, binaries):
-    with tempfile.TemporaryDirectory(prefix="moldau-lost-disk-") as folder:
-        suite.run("lost disk: who comes back empty leads nobody",
-                  lambda: lose_the_last_disk(folder, os.path.abspath(binaries)))
-    nodes.end_all()
+    suite.run_in_folder("lost disk: who comes back empty leads nobody",
+                        lambda folder: lose_the_last_disk(folder, binaries))

@@ -3,19 +3,14 @@ the middle; the tools see the copies, and nothing is lost."""
 
 import json
 import os
-import sys
-import tempfile
 
-ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-sys.path.insert(0, os.path.join(ROOT, "tests/client"))
-from harness import node as nodes  # noqa: E402
-from harness.suite import check, equal  # noqa: E402
-
-from cluster import Cluster  # noqa: E402
-from test_directories import OwnDisk  # noqa: E402
-from test_dev import kafka_tool, until  # noqa: E402
-from test_quorum import Commands  # noqa: E402
-from test_throttle import TOOL, At  # noqa: E402
+from cluster.failing_disk import FailingDisk
+from cluster.numbered_topic import create, in_sync
+from crash.numbered import TOPIC, Writer, check_all_there
+from harness.checks import check, equal
+from harness.cluster import Cluster, Commands
+from harness.kafka_tools import REASSIGN, kafka_tool
+from harness.wait import until
 
 RATE = "replica.alter.log.dirs.io.max.bytes.per.second"
 
@@ -50,11 +45,11 @@ class Move:
         return len(partitions)
 
     def tool(self, *words):
-        return kafka_tool(At(self.cluster), TOOL, "--reassignment-json-file", self.plan, *words)
+        return kafka_tool(self.cluster.bootstrap, REASSIGN, "--reassignment-json-file", self.plan, *words)
 
     def seen(self):
         """What kafka-log-dirs tells of broker 1: {directory: [partition]}."""
-        out = kafka_tool(At(self.cluster), "LogDirsCommand", "--describe", "--broker-list", "1", "--topic-list", self.topic)
+        out = kafka_tool(self.cluster.bootstrap, "LogDirsCommand", "--describe", "--broker-list", "1", "--topic-list", self.topic)
         report = json.loads(out[out.index("{"):].strip().splitlines()[0])
         return {each["logDir"]: each["partitions"] for each in report["brokers"][0]["logDirs"]}
 
@@ -67,18 +62,18 @@ class Move:
             futures(directory) for directory in self.dirs)
 
 
-def move_under_load(folder, binaries, members):
+def move_under_load(folder, binaries):
     cluster = Cluster(folder, binaries, brokers=3, controllers=1)
     first = cluster.broker(1)
     dirs = [os.path.join(folder, "one"), os.path.join(folder, "two")]
     first.settings["log.dirs"] = ",".join(dirs)
     cluster.start()
-    members.create(cluster)
-    writer = members.Writer(cluster)
+    create(cluster)
+    writer = Writer(cluster.bootstrap)
     try:
         # More than a throttle lets through at once: a copy takes its time then.
-        until("something to copy", 60, lambda: first.metric("moldau_log_size_bytes", f'topic="{members.TOPIC}"') > 200_000)
-        move = Move(cluster, folder, dirs, members.TOPIC)
+        until("something to copy", 60, lambda: first.metric("moldau_log_size_bytes", f'topic="{TOPIC}"') > 200_000)
+        move = Move(cluster, folder, dirs, TOPIC)
         count = move.write_plan()
         # So slow that it is under way when the broker is killed.
         told = move.tool("--execute", "--replica-alter-log-dirs-throttle", "1000", "--timeout", "30000")
@@ -99,17 +94,17 @@ def move_under_load(folder, binaries, members):
         seen = move.seen()
         for directory in dirs:
             equal({int(each["partition"].rsplit("-", 1)[1]) for each in seen[directory] if not each["isFuture"]},
-                  held(directory, members.TOPIC), f"what kafka-log-dirs shows in {directory}")
+                  held(directory, TOPIC), f"what kafka-log-dirs shows in {directory}")
         check(move.is_over(), "a restart brought back what had moved")
     finally:
         acked = writer.end()
-    until("all in sync", 60, lambda: members.in_sync(cluster, 3))
-    there = members.check_all_there(cluster, acked)
-    equal([each for each in cluster.stop() if each[2] != 0], [], "members that did not end well")
+    until("all in sync", 60, lambda: in_sync(cluster, 3))
+    there = check_all_there(cluster.bootstrap, acked)
+    cluster.stop_cleanly()
     return f"{there}; {count} replicas moved"
 
 
-def change_ones_mind(folder, binaries, _members):
+def change_ones_mind(folder, binaries):
     """To a third directory, back, to a directory that is not there, and away with the topic; and a replica that comes
     later goes where it was told to."""
     cluster = Cluster(folder, binaries, brokers=2, controllers=1)
@@ -129,7 +124,7 @@ def change_ones_mind(folder, binaries, _members):
         with open(plan, "w") as file:
             json.dump({"version": 1, "partitions": [{"topic": topic, "partition": 0, "replicas": replicas, "log_dirs": [
                 log_dir if id_ == 1 else "any" for id_ in replicas]}]}, file)
-        return kafka_tool(At(cluster), TOOL, "--reassignment-json-file", plan, "--execute", "--additional", *words)
+        return kafka_tool(cluster.bootstrap, REASSIGN, "--reassignment-json-file", plan, "--execute", "--additional", *words)
 
     def where(topic="t"):
         return ([each for each in dirs if held(each, topic)], [each for each in dirs if futures(each)])
@@ -161,13 +156,13 @@ def change_ones_mind(folder, binaries, _members):
         until("only on broker 2", 30, lambda: where("later")[0] == [])
         ask("later", wanted, replicas=[1, 2])
         until(f"made in {wanted}", 30, lambda wanted=wanted: where("later")[0] == [wanted])
-    equal([each for each in cluster.stop() if each[2] != 0], [], "members that did not end well")
+    cluster.stop_cleanly()
 
 
-def no_space(folder, binaries, _members):
+def no_space(folder, binaries):
     """A move to a disk without space, or that fills up meanwhile, ends and says so. The partition goes on where it is, as
     if nobody had asked; with space it moves when it is asked again."""
-    disk = OwnDisk(folder, 64)
+    disk = FailingDisk(folder, 64)
     try:
         cluster = Cluster(folder, binaries, brokers=1, controllers=1)
         first = cluster.broker(1)
@@ -191,7 +186,7 @@ def no_space(folder, binaries, _members):
                 json.dump({"version": 1, "partitions": [{"topic": "t", "partition": at, "replicas": [1], "log_dirs": [log_dir]}]}, file)
 
         def ask(*words):
-            kafka_tool(At(cluster), TOOL, "--reassignment-json-file", plan, "--execute", *words)
+            kafka_tool(cluster.bootstrap, REASSIGN, "--reassignment-json-file", plan, "--execute", *words)
 
         def refusals():
             return sum("no space" in line.lower() and "cannot be moved" in line and dirs[1] in line
@@ -202,7 +197,7 @@ def no_space(folder, binaries, _members):
                     for each in ("done", "refused", "failed", "cancelled")}
 
         plan_to(os.path.join(folder, "nowhere"))
-        told = kafka_tool(At(cluster), TOOL, "--reassignment-json-file", plan, "--execute", code=1)
+        told = kafka_tool(cluster.bootstrap, REASSIGN, "--reassignment-json-file", plan, "--execute", code=1)
         check("LogDirNotFoundException" in told, told)
         plan_to(dirs[1])
         for _ in range(5):
@@ -221,7 +216,7 @@ def no_space(folder, binaries, _members):
         commands.run("config", "set", "broker", "1", f"{RATE}=1000000000")
         until("the end of a move that finds no space", 60, lambda: refusals() == 2 and not futures(dirs[1]))
         produce(10, 100)
-        told = kafka_tool(At(cluster), TOOL, "--reassignment-json-file", plan, "--verify", "--preserve-throttles")
+        told = kafka_tool(cluster.bootstrap, REASSIGN, "--reassignment-json-file", plan, "--verify", "--preserve-throttles")
         check("in progress" not in told and dirs[0] in told, told)
         equal(held(dirs[0], "t"), {at}, "partitions in the first directory")
 
@@ -236,16 +231,13 @@ def no_space(folder, binaries, _members):
         first.start()
         got = commands.run("consume", "t", "-p", str(at), "--exit-at-end").splitlines()
         equal(got, produced, "records after all that")
-        equal([each for each in cluster.stop() if each[2] != 0], [], "members that did not end well")
+        cluster.stop_cleanly()
     finally:
         disk.unmount()
 
 
-def run_moves(suite, binaries, members):
-    """`members` has the writer and the reader that other tests of a cluster use."""
+def run_moves(suite, binaries):
     for name, test in (("directories: replicas move between them under load and kill -9", move_under_load),
                        ("directories: a move is redirected, taken back, ended with its topic", change_ones_mind),
                        ("directories: a move that finds no space ends and changes nothing", no_space)):
-        with tempfile.TemporaryDirectory(prefix="moldau-moves-") as folder:
-            suite.run(name, lambda test=test, folder=folder: test(folder, os.path.abspath(binaries), members))
-        nodes.end_all()
+        suite.run_in_folder(name, lambda folder, test=test: test(folder, binaries))

@@ -4,16 +4,11 @@ also what is produced later, and goes back to the leader when that replica dies.
 import json
 import os
 import subprocess
-import sys
-import tempfile
 
-ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-sys.path.insert(0, os.path.join(ROOT, "tests/client"))
-from harness import deps, node as nodes  # noqa: E402
-from harness.suite import check, equal  # noqa: E402
-
-from cluster import Cluster  # noqa: E402
-from test_quorum import Commands  # noqa: E402
+from harness import deps
+from harness.checks import check, equal
+from harness.cluster import Cluster, Commands
+from harness.process import spawn
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 SELECTOR = "org.apache.kafka.common.replica.RackAwareReplicaSelector"
@@ -21,8 +16,8 @@ SIZE = 1000
 
 
 def begin_reading(cluster, topic, rack, count):
-    return subprocess.Popen([deps.python(), os.path.join(HERE, "rack_reader.py"), cluster.bootstrap, topic, rack,
-                             str(count)], stdout=subprocess.PIPE, text=True)
+    return spawn([deps.python(), os.path.join(HERE, "rack_reader.py"), cluster.bootstrap, topic, rack, str(count)],
+                 stdout=subprocess.PIPE, text=True)
 
 
 def lines_of(reader, count):
@@ -62,12 +57,9 @@ def read_nearby(folder, binaries):
     equal(lines_of(reader, len(values)), values, "what the reader got after the replica in its rack died")
     equal([each.wait(30) for each in (reader, local)], [0, 0], "how the readers ended")
     near.start()
-    bad = [each for each in cluster.stop() if each[2] != 0]
-    equal(bad, [], "members that did not end well")
+    cluster.stop_cleanly()
 
 
 def run_racks(suite, binaries):
-    with tempfile.TemporaryDirectory(prefix="moldau-racks-") as folder:
-        suite.run("racks: a consumer reads from the replica in its rack",
-                  lambda: read_nearby(folder, os.path.abspath(binaries)))
-    nodes.end_all()
+    suite.run_in_folder("racks: a consumer reads from the replica in its rack",
+                        lambda folder: read_nearby(folder, binaries))

@@ -3,28 +3,14 @@ producers with acks=all to replicas in sync are not held back."""
 
 import json
 import os
-import sys
-import tempfile
 import time
 
-ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-sys.path.insert(0, os.path.join(ROOT, "tests/client"))
-from harness import node as nodes  # noqa: E402
-from harness.suite import check, equal  # noqa: E402
-
-from cluster import Cluster  # noqa: E402
-from test_dev import kafka_tool, until  # noqa: E402
-from test_quorum import Commands  # noqa: E402
+from harness.checks import check, equal
+from harness.cluster import Cluster, Commands
+from harness.kafka_tools import REASSIGN, kafka_tool
+from harness.wait import until
 
 LINES, SIZE, RATE = 12_000, 1000, 2_000_000
-TOOL = "reassign.ReassignPartitionsCommand"
-
-
-class At:
-    """A cluster as kafka_tool() wants it."""
-
-    def __init__(self, cluster):
-        self.bootstrap = lambda: cluster.bootstrap
 
 
 def move_slowly(folder, binaries):
@@ -43,7 +29,7 @@ def move_slowly(folder, binaries):
     with open(plan, "w") as file:
         json.dump({"version": 1, "partitions": [{"topic": "t", "partition": 0, "replicas": [first, third]}]}, file)
     began = time.monotonic()
-    told = kafka_tool(At(cluster), TOOL, "--reassignment-json-file", plan, "--execute", "--throttle", str(RATE))
+    told = kafka_tool(cluster.bootstrap, REASSIGN, "--reassignment-json-file", plan, "--execute", "--throttle", str(RATE))
     check(f"The inter-broker throttle limit was set to {RATE} B/s" in told, told)
     listed = commands.run("config", "get", "topic", "t", "--own")
     check(f"0:{third}" in listed and f"0:{first}" in listed, listed)
@@ -64,17 +50,14 @@ def move_slowly(folder, binaries):
         check(float(text.rsplit(" ", 1)[1]) >= LINES * SIZE, text)
 
     told = until("verified", 30, lambda: (lambda said: said if "is completed" in said else "")(
-        kafka_tool(At(cluster), TOOL, "--reassignment-json-file", plan, "--verify")))
+        kafka_tool(cluster.bootstrap, REASSIGN, "--reassignment-json-file", plan, "--verify")))
     check("Clearing broker-level throttles" in told and "Clearing topic-level throttles on topic t" in told, told)
     equal([line for line in commands.run("config", "get", "topic", "t", "--own").splitlines() if "throttled" in line and "0:" in line],
           [], "throttles left on the topic")
-    bad = [each for each in cluster.stop() if each[2] != 0]
-    equal(bad, [], "members that did not end well")
+    cluster.stop_cleanly()
     return f"moved in {took:.1f} s, a produce meanwhile took at most {slowest:.1f} s"
 
 
 def run_throttle(suite, binaries):
-    with tempfile.TemporaryDirectory(prefix="moldau-throttle-") as folder:
-        suite.run("throttle: a partition moves at the rate that is allowed",
-                  lambda: move_slowly(folder, os.path.abspath(binaries)))
-    nodes.end_all()
+    suite.run_in_folder("throttle: a partition moves at the rate that is allowed",
+                        lambda folder: move_slowly(folder, binaries))

@@ -1,0 +1,1 @@
+"""Tests of clusters that lose nodes and disks."""
