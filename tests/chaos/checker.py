@@ -4,13 +4,15 @@ stays, and the replicas are the same."""
 import glob
 import json
 import os
-import subprocess
-import time
 from collections import defaultdict
 from statistics import median
 
+from harness.checks import Failed
+from harness.process import run
+from harness.wait import poll
 
-class Wrong(Exception):
+
+class Wrong(Failed):
     pass
 
 
@@ -142,24 +144,26 @@ def report(log, told):
         of_kind[fault.kind].append((seconds, pause))
     lines = [f"{len(told)} records acknowledged, none lost, none doubled, all in order; {len(log)} faults",
              "longest pause of any partition's acknowledgements, ms:",
-             f"  {'fault':24}{'times':>6}{'lasted up to':>15}{'median':>9}{'longest':>9}"]
+             f"  {'fault':30}{'times':>6}{'lasted up to':>15}{'median':>9}{'longest':>9}"]
     for kind, seen in sorted(of_kind.items()):
-        lines.append(f"  {kind:24}{len(seen):6}{max(s for s, _ in seen):13.1f} s{median(p for _, p in seen):9.0f}{max(p for _, p in seen):9}")
+        lines.append(f"  {kind:30}{len(seen):6}{max(s for s, _ in seen):13.1f} s{median(p for _, p in seen):9.0f}{max(p for _, p in seen):9}")
     return "\n".join(lines)
 
 
 def await_in_sync(cluster, moldau, within):
     """Until no partition is under-replicated, asked of each broker in turn."""
-    until = time.monotonic() + within
-    said = ""
-    while time.monotonic() < until:
+    def ask_each():
         for broker in cluster.brokers:
-            result = subprocess.run(broker.machine.command(moldau, "cluster", "health", "--json", "--brokers", broker.machine.address + ":9092"),
-                                    stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=30)
-            said = result.stdout + result.stderr
-            if result.returncode == 0:
-                return
-        time.sleep(0.1)
+            result = run(broker.machine.command(moldau, "cluster", "health", "--json", "--brokers", broker.machine.address + ":9092"),
+                         timeout=30, ok=False)
+            if result.status == 0:
+                break
+        return result
+
+    result = poll(within, ask_each, lambda result: result.status == 0)
+    if result.status == 0:
+        return
+    said = result.out + result.err
     try:
         said = json.dumps(json.loads(said))
     except ValueError:

@@ -24,7 +24,8 @@ PROTOCOLS = {"classic": {"session.timeout.ms": 6000}, "consumer": {}}
 
 def create(bootstrap, topics, partitions, replicas):
     admin = AdminClient({"bootstrap.servers": bootstrap})
-    wanted = [NewTopic(topic, partitions, int(replicas)) for topic in topics.split(",")]
+    wanted = [NewTopic(topic, partitions, int(replicas), config={"segment.bytes": str(2 << 20)})  # so that they roll
+              for topic in topics.split(",")]
     for future in admin.create_topics(wanted, request_timeout=60).values():
         future.result(70)
 

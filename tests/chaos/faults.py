@@ -15,7 +15,7 @@ class Fault:
 
 
 def kill(kind, node):
-    return Fault(kind, f"kill -9 {node.name}", node.kill, node.start)
+    return Fault(kind, f"kill -9 {node.name}", node.kill, node.launch)
 
 
 def kill_all(kind, cluster):
@@ -24,18 +24,18 @@ def kill_all(kind, cluster):
             for node in cluster.nodes:
                 getattr(node, what)()
         return run
-    return Fault(kind, "kill -9 of all nodes", each("kill"), each("start"))
+    return Fault(kind, "kill -9 of all nodes", each("kill"), each("launch"))
 
 
 def stop(kind, node):
-    return Fault(kind, f"SIGTERM {node.name}", node.stop, node.start)
+    return Fault(kind, f"SIGTERM {node.name}", node.stop, node.launch)
 
 
 def change_release(kind, node, programs):
     """The node goes on with other programs, from this folder."""
     def undone():
         node.run_programs_of(programs)
-        node.start()
+        node.launch()
     return Fault(kind, f"{node.name} {kind}", node.stop, undone)
 
 
@@ -58,9 +58,9 @@ def lose_one(kind, cluster, lost):
             broker.kill()
         others = [broker for broker in cluster.brokers if broker is not lost]
         for broker in others:
-            broker.start()
+            broker.launch()
         cluster.await_leaders(others[0])
-    return Fault(kind, f"kill -9 of all brokers, {lost.name} stays away", done, lost.start)
+    return Fault(kind, f"kill -9 of all brokers, {lost.name} stays away", done, lost.launch)
 
 
 def change_config(kind, topic, broker, other):
@@ -73,7 +73,7 @@ def change_config(kind, topic, broker, other):
         broker.kill()
 
     def undone():
-        broker.start()
+        broker.launch()
         needs(2)
     return Fault(kind, f"kill -9 {broker.name} while min.insync.replicas changes", done, undone)
 
@@ -89,7 +89,7 @@ def cut_off(kind, network, node, one_way=None):
                 other.deaf_to(node.machine)
             if one_way != "mute":
                 node.machine.deaf_to(other)
-    way = {None: "is cut off", "mute": "is heard by nobody", "deaf": "hears nobody"}[one_way]
+    way = {None: "is partitioned from all others", "mute": "cannot send", "deaf": "cannot receive"}[one_way]
     return Fault(kind, f"{node.name} {way}", done, network.heal)
 
 
@@ -97,7 +97,7 @@ def cut_between(kind, network, a, b):
     def done():
         a.machine.deaf_to(b.machine)
         b.machine.deaf_to(a.machine)
-    return Fault(kind, f"cut between {a.name} and {b.name}", done, network.heal)
+    return Fault(kind, f"network partition between {a.name} and {b.name}", done, network.heal)
 
 
 def clog(kind, node):
@@ -139,11 +139,13 @@ def kinds(dice, cluster):
     return makers
 
 
-def deal(dice, cluster, only):
-    """Without end: every kind once, in an order of chance, then again."""
-    makers = {kind: make for kind, make in kinds(dice, cluster).items() if not only or any(word in kind for word in only.split(","))}
+def deal(dice, every, only, once):
+    """Each of `every` kind once, in a random order; then again without end, unless `once`."""
+    makers = {kind: make for kind, make in every.items() if not only or any(word in kind for word in only.split(","))}
     if not makers:
-        raise SystemExit(f"no such fault: {only}; there are: {' '.join(kinds(dice, cluster))}")
+        raise SystemExit(f"no such fault: {only}; there are: {' '.join(every)}")
     while True:
         for kind in dice.sample(sorted(makers), len(makers)):
             yield makers[kind](kind)
+        if once:
+            return

@@ -1,37 +1,32 @@
 """The processes of a cluster, one a machine: controllers and brokers, with their configuration, log and data. Ended by
 pid, always."""
 
-import ctypes
 import json
 import os
 import signal
 import subprocess
-import time
 
-import machines
+from harness import machines
+from harness.checks import Failed, check
+from harness.process import Process, die_with_parent
+from harness.wait import poll, until
 
 KAFKA, INTERNAL, GRPC, HTTP = 9092, 9091, 9094, 9644
 CONTROLLER_DISK_MB = 64
 STALL_S = 60  # a disk hangs no longer, whatever happens
-_LIBC = ctypes.CDLL(None)
-_PR_SET_PDEATHSIG = 1
 
 
-def die_with_us():
-    """In a child: it is killed when the run is."""
-    _LIBC.prctl(_PR_SET_PDEATHSIG, signal.SIGKILL)
-
-
-class Node:
+class Node(Process):
     """One program on one machine. `data` is its data directory, possibly a file system of its own."""
 
+    before_exec = staticmethod(die_with_parent)
+
     def __init__(self, machine, folder, program, role, number, config):
+        super().__init__(os.path.join(folder, "log"))
         self.machine, self.folder, self.role, self.number = machine, folder, role, number
         self.name = f"{role} {number}"
         self.data = os.path.join(folder, "data")
         self.program = program
-        self.process = None
-        self.paused = False
         self.mounted = False
         self.thawing = None
         os.makedirs(self.data, exist_ok=True)
@@ -49,19 +44,10 @@ class Node:
         machines.make_disk(self.data, os.path.join(self.folder, "disk.img"), megabytes)
         self.mounted = True
 
-    def start(self):
-        with open(os.path.join(self.folder, "log"), "a") as log:
-            log.write(f"--- start {time.strftime('%H:%M:%S')}\n")
-            log.flush()
-            self.process = subprocess.Popen(
-                self.machine.command(self.program, "--config", self.config), stdin=subprocess.DEVNULL, stdout=log,
-                stderr=log, start_new_session=True, preexec_fn=die_with_us)
-        self.paused = False
+    def command(self):
+        return self.machine.command(self.program, "--config", self.config)  # `ip netns exec` keeps the pid.
 
-    def alive(self):
-        return self.process is not None and self.process.poll() is None
-
-    def ready(self):
+    def is_ready(self):
         """As the node itself says, asked from its own machine."""
         return self.get("/readyz") is not None
 
@@ -70,31 +56,6 @@ class Node:
         result = subprocess.run(self.machine.command("curl", "-s", "-f", "-m", "2", f"http://127.0.0.1:{HTTP}{path}"),
                                 stdin=subprocess.DEVNULL, capture_output=True, text=True)
         return None if result.returncode else result.stdout
-
-    def signal(self, number):
-        if self.alive():
-            os.kill(self.process.pid, number)  # `ip netns exec` becomes the program: the pid is its own
-
-    def kill(self):
-        self.signal(signal.SIGKILL)
-        if self.process:
-            self.process.wait(30)
-
-    def stop(self, within=30):
-        self.signal(signal.SIGTERM)
-        try:
-            return self.process.wait(within) if self.process else 0
-        except subprocess.TimeoutExpired:
-            self.kill()
-            return "killed: it did not end"
-
-    def pause(self):
-        self.signal(signal.SIGSTOP)
-        self.paused = True
-
-    def resume(self):
-        self.signal(signal.SIGCONT)
-        self.paused = False
 
     def fill(self):
         """Takes all the space there is."""
@@ -134,18 +95,12 @@ class Node:
                                 stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=60)
         return None if result.returncode else result.stdout
 
-    def log(self):
-        with open(os.path.join(self.folder, "log"), errors="replace") as file:
-            return file.read()
-
     def close(self):
         self.thaw()
-        if self.paused:
-            self.resume()
         self.kill()
 
 
-class Unled(Exception):
+class Unled(Failed):
     """Partitions that stay without a leader."""
 
 
@@ -188,31 +143,30 @@ class Cluster:
 
     def await_leaders(self, asked, within=30):
         """Until the broker `asked` knows of no partition without a leader."""
-        until = time.monotonic() + within
-        while True:
-            partitions = json.loads(asked.ask("partition", "list", "--json") or "[]")
-            if partitions and all(each["leader"] is not None for each in partitions):
-                return
-            if time.monotonic() > until:
-                raise Unled([f"{each['topic']}-{each['partition']}" for each in partitions if each["leader"] is None])
-            time.sleep(0.1)
+        def is_led(partitions):
+            return partitions and all(each["leader"] is not None for each in partitions)
+
+        partitions = poll(within, lambda: json.loads(asked.ask("partition", "list", "--json") or "[]"), is_led)
+        if not is_led(partitions):
+            raise Unled([f"{each['topic']}-{each['partition']}" for each in partitions if each["leader"] is None])
 
     def start(self, within=30):
         for node in self.nodes:
-            node.start()
+            node.launch()
         self.await_ready(within)
 
     def await_ready(self, within=30):
-        until = time.monotonic() + within
+        """Unlike Process.await_ready, this counts from the call, and leaves a node that is not ready running."""
         waiting = list(self.nodes)
-        while waiting:
-            waiting = [n for n in waiting if not n.ready()]
+
+        def all_are_ready():
+            waiting[:] = [node for node in waiting if not node.is_ready()]
             for node in waiting:
-                if not node.alive():
-                    raise RuntimeError(f"{node.name} ended by itself:\n{node.log()[-2000:]}")
-            if waiting and time.monotonic() > until:
-                raise RuntimeError("not ready: " + ", ".join(n.name for n in waiting) + "\n" + waiting[0].log()[-2000:])
-            time.sleep(0.05)
+                check(node.alive(), f"{node.name} ended by itself:\n{node.log()[-2000:]}")
+            return not waiting
+
+        until("the nodes are ready", within, all_are_ready, every=0.05,
+              explain=lambda: "not ready: " + ", ".join(node.name for node in waiting) + "\n" + waiting[0].log()[-2000:])
 
     def close(self):
         for node in self.nodes:

@@ -1,13 +1,10 @@
 #!/usr/bin/env python3
-"""Real processes on machines of our own making (network namespaces), and everything goes wrong: `./dev chaos`.
+"""Injects faults into a cluster of real processes in network namespaces: `./dev chaos`.
 
-Three controllers and three brokers. Two producers with acks=all and idempotence write all the while, two members of a
-group of each protocol read along, two copiers move everything into another topic within transactions; one fault after
-the other hits a node: kill -9, SIGTERM, SIGSTOP, cuts both ways and one way, a line that clogs, a full or hanging disk,
-everything killed at once. After each the cluster has to be in sync again. At the end every acknowledged record has to be where it
-was acknowledged, once, each producer's records in their order, the groups have to have seen all of it, the copies have
-to be there exactly once, and the replicas have to hold the same bytes. Prints the longest time during which some
-partition's records were not acknowledged."""
+Three controllers and three brokers serve idempotent producers, consumer groups and transactional copiers. One fault
+after another hits them: kill -9, SIGTERM, SIGSTOP, network partitions, full or hanging disks, and what operators do
+(--only operator). After each fault the cluster must become healthy. At the end every acknowledged record must be at its
+offset, once and in order, and all replicas must be identical. See docs/internals/chaos.md."""
 
 import argparse
 import os
@@ -16,16 +13,19 @@ import signal
 import subprocess
 import sys
 import time
+from pathlib import Path
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+from chaos import checker, faults, operator_faults
+from chaos.nodes import Cluster, Unled
+from harness import deps, machines
+from harness.checks import Failed
+from harness.process import die_with_parent, spawn
+from harness.suite import Suite, exit_on_sigterm
+from harness.tree import ROOT
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-ROOT = os.path.dirname(os.path.dirname(HERE))
-sys.dont_write_bytecode = True
-sys.path[:0] = [HERE, os.path.join(ROOT, "tests/client")]
-import checker  # noqa: E402
-import faults  # noqa: E402
-import machines  # noqa: E402
-from harness import deps  # noqa: E402
-from nodes import Cluster, Unled, die_with_us  # noqa: E402
 
 TOPIC, COPY, PARTITIONS, WRITERS, FOLLOWERS, COPIERS = faults.TOPIC, "chaos.copy", 6, 2, 2, 2
 PROTOCOLS = "classic", "consumer"
@@ -63,8 +63,7 @@ class Clients:
     def begin(self, name, *words):
         base = os.path.join(self.folder, name)
         with open(base, "w") as out, open(base + ".err", "w") as err:
-            return base, subprocess.Popen(self.command(*words), stdin=subprocess.PIPE, stdout=out, stderr=err,
-                                          start_new_session=True, preexec_fn=die_with_us)
+            return base, spawn(self.command(*words), stdin=subprocess.PIPE, stdout=out, stderr=err, preexec_fn=die_with_parent)
 
     def end(self, clients):
         """The lines of each."""
@@ -74,7 +73,7 @@ class Clients:
         for base, process in clients:
             if process.wait(240) != 0:
                 with open(base + ".err", errors="replace") as file:
-                    raise checker.Wrong(f"client {os.path.basename(base)} ended with {process.returncode}:\n{file.read()[-2000:]}")
+                    raise checker.Wrong(f"client {os.path.basename(base)} exited with {process.returncode}:\n{file.read()[-2000:]}")
             with open(base) as file:
                 lines.append([line.rstrip("\n").split("\t") for line in file])
         return lines
@@ -110,31 +109,33 @@ def suffer(cluster, arguments, dice, fault):
     return fault, began, ended
 
 
-def hurt(cluster, arguments, dice):
+def inject_faults(cluster, arguments, dice):
     """One fault after the other until the time is up. Returns what happened when."""
     log = []
     until = time.monotonic() + arguments.minutes * 60
-    for fault in faults.deal(dice, cluster, arguments.only):
-        if time.monotonic() > until:
-            return log
+    kinds = {**faults.kinds(dice, cluster), **operator_faults.kinds(dice, cluster)}
+    for fault in faults.deal(dice, kinds, arguments.only, arguments.once):
+        if time.monotonic() > until and not arguments.once:
+            break
         log.append(suffer(cluster, arguments, dice, fault))
+    return log
 
 
-def end_all(cluster):
+def stop_all(cluster):
     """Brokers first: they tell the controllers. Every node has to end by itself and well."""
     for node in cluster.brokers + cluster.controllers:
-        status = node.stop()
+        status = node.stop().status
         if status != 0:
-            raise checker.Wrong(f"{node.name} was asked to end, and: {status}")
+            raise checker.Wrong(f"{node.name} did not exit with status 0 at SIGTERM: {status}")
 
 
-def run(arguments, folder, begin_with, story):
-    """`begin_with`: the folder of the programs that the nodes run at first."""
+def run(arguments, folder, begin_with, story, settings):
+    """`begin_with`: the folder of the programs that the nodes run at first. `settings`: for the brokers' files."""
     dice = random.Random(arguments.seed)
     network = machines.Network()
     cluster = clients = None
     try:
-        cluster = Cluster(network, folder, begin_with, disk_mb=arguments.disk_mb)
+        cluster = Cluster(network, folder, begin_with, disk_mb=arguments.disk_mb, settings=settings)
         clients = Clients(network.add(), cluster, folder)
         cluster.start()
         clients.create(3)
@@ -146,14 +147,14 @@ def run(arguments, folder, begin_with, story):
             checker.check_followers(clients.end(followers), records)
         clients.end(clients.copiers)
         checker.check_copies(clients.read_all("copier.py", COPY), records)
-        end_all(cluster)
+        stop_all(cluster)
         for topic in TOPIC, COPY:
             checker.check_replicas([node.data for node in cluster.brokers], topic, PARTITIONS)
         return log, told
     except BaseException as failure:
         if cluster is not None and not isinstance(failure, (KeyboardInterrupt, SystemExit)):
             for node in cluster.nodes:
-                say(f"--- {node.name}\n{node.log()[-2000:]}")
+                say(f"--- {node.name}\n{node.whole_log()[-2000:]}")
         raise
     finally:
         # Cleaning up is not interrupted.
@@ -169,13 +170,14 @@ def run(arguments, folder, begin_with, story):
 def options():
     parser = argparse.ArgumentParser(prog="./dev chaos", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--bin", default=os.path.join(ROOT, "build/release/bin"), help="where the programs are")
-    parser.add_argument("--minutes", type=float, default=1, help="how long faults are made (default 1)")
+    parser.add_argument("--minutes", type=float, default=1, help="how long faults are injected (default 1)")
     parser.add_argument("--longest", type=float, default=6, help="seconds that a fault lasts at most (default 6)")
     parser.add_argument("--disk-mb", type=int,
                         help="size of each broker's own file system (default: what the minutes fill, at least 512); 0: no full disks")
     parser.add_argument("--only", default="", metavar="FAULT,...", help="only these faults (a part of the name will do)")
+    parser.add_argument("--once", action="store_true", help="inject each fault once, however long that takes")
     parser.add_argument("--seed", type=int, default=int.from_bytes(os.urandom(4), "big"),
-                        help="draws the faults, their order and their length; when processes do what is up to them")
+                        help="chooses the faults, their order and their length, but not the timing of the processes")
     parser.add_argument("--keep", action="store_true", help="keep the folder of the run")
     arguments = parser.parse_args()
     if arguments.disk_mb is None:
@@ -183,12 +185,16 @@ def options():
     return arguments
 
 
-def main(arguments, begin_with=None, story=hurt, command="chaos"):
-    why = machines.possible()
-    if why:
-        say(f"skip  chaos: {why}\n0 passed, 0 failed, 1 skipped")
-        return 0
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
+def test(arguments, begin_with=None, story=inject_faults, command="chaos", settings=None):
+    """One run in a folder of its own, as a test of a Suite."""
+    if why := machines.possible():
+        raise deps.Missing(why)
+    try:
+        deps.python()
+    except deps.Missing as missing:  # Only a machine that cannot run the test is a reason to skip it.
+        raise Failed(str(missing)) from missing
+    signal.signal(signal.SIGINT, signal.default_int_handler)  # an earlier run's cleanup ignored it
+    exit_on_sigterm()
     arguments.bin = os.path.abspath(arguments.bin)
     machines.sweep(FOLDERS + "*")
     folder = FOLDERS + str(os.getpid())
@@ -199,20 +205,25 @@ def main(arguments, begin_with=None, story=hurt, command="chaos"):
             arguments.disk_mb = 0
             say(f"chaos: no full disks: {why}")
         say(f"chaos: seed {arguments.seed}, in {folder}")
-        log, told = run(arguments, folder, begin_with or arguments.bin, story)
-    except checker.Wrong as wrong:
-        say(f"chaos: {wrong}\nagain with: ./dev {command} --seed {arguments.seed}\n0 passed, 1 failed")
-        return 1
+        log, told = run(arguments, folder, begin_with or arguments.bin, story, settings)
+    except Exception:
+        say(f"again with: ./dev {command} --seed {arguments.seed}")
+        raise
     except KeyboardInterrupt:
-        say("chaos: interrupted; everything is ended and deleted")
-        return 130
+        say("chaos: interrupted; all processes are stopped and their data is deleted")
+        sys.exit(130)
     finally:
         if not arguments.keep:
             machines.remove(folder)
     say(checker.report(log, told))
-    say("1 passed, 0 failed")
-    return 0
+
+
+def main():
+    arguments = options()
+    with Suite("chaos", must_run_all=False) as suite:
+        suite.run("chaos: no fault loses an acknowledged record", lambda: test(arguments))
+    return suite.finish()
 
 
 if __name__ == "__main__":
-    sys.exit(main(options()))
+    sys.exit(main())

@@ -1,0 +1,1 @@
+"""Tests that inject random faults into a cluster, and rolling upgrades."""
