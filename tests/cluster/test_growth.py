@@ -1,0 +1,50 @@
+"""A short request takes little memory, however often it names the same item."""
+
+import os
+import struct
+
+from harness import node as nodes, wire
+from harness.checks import check, equal
+from harness.wait import until
+from harness.wire import array, string
+
+OFFSET_COMMIT, OFFSET_FETCH, FIND_COORDINATOR, DESCRIBE_GROUPS, DESCRIBE_CONFIGS = 8, 9, 10, 15, 32
+INVALID_COMMIT_OFFSET_SIZE = 28
+
+
+def commit(connection, group, times):
+    """Commits to one partition `times` times in one request, and returns the last error code."""
+    partitions = array([struct.pack(">iq", 0, 1) + string("")] * times)
+    body = string(group) + struct.pack(">i", -1) + string("") + struct.pack(">q", -1)
+    body += array([string("t") + partitions])
+    return struct.unpack(">h", connection.ask(OFFSET_COMMIT, 2, body)[-2:])[0]
+
+
+def answer_repeats_once(binaries, folder):
+    node = nodes.Moldau(folder, os.path.join(binaries, "moldau"), {"offsets.topic.num.partitions": "1"})
+    node.start()
+    with wire.Connection(node) as connection:
+        equal(wire.create_topic(connection, "t", partitions=3), 0, "CreateTopics")
+        connection.ask(FIND_COORDINATOR, 0, string("g"))
+        until("an offset is committed", 30, lambda: commit(connection, "g", 1) == 0)
+        requests = {
+            "Metadata": (wire.METADATA, 1, lambda n: array([string("t")] * n)),
+            "DescribeConfigs": (DESCRIBE_CONFIGS, 1, lambda n: array([b"\4" + string("1") + array([])] * n) + b"\0"),
+            "DescribeGroups": (DESCRIBE_GROUPS, 0, lambda n: array([string("g")] * n)),
+            "OffsetFetch": (OFFSET_FETCH, 2, lambda n: string("g") + array([string("t") + array([bytes(4)] * n)] * n)),
+        }
+        for name, (key, version, body) in requests.items():
+            once, often = (connection.ask(key, version, body(times)) for times in (1, 50))
+            check(once == often, f"{name}: {len(often)} bytes answer 50 repeats, and {len(once)} bytes answer one")
+
+        # Each record of a commit repeats the group id: these would be 60 MB.
+        before = node.memory("VmHWM")
+        equal(commit(connection, "g" * 30_000, 2000), INVALID_COMMIT_OFFSET_SIZE, "a commit that is too large")
+        grown = node.memory("VmHWM") - before
+        check(grown < 20 << 20, f"the refused commit took {grown >> 20} MiB")
+    node.stop()
+
+
+def run_growth(suite, binaries):
+    suite.run_in_folder("growth: repeated items are answered once",
+                        lambda folder: answer_repeats_once(binaries, folder))
