@@ -1,12 +1,13 @@
 #!/usr/bin/env python3
 """Two releases side by side: `./dev test upgrade`.
 
-A cluster of the last release under the load of `./dev chaos` gets the programs of this tree, node by node in an order
-of chance, then those of the last release again, and then those of this tree for good. Its level is finalized, and old
-programs are started by mistake. Everything that is checked after chaos has to hold, and no group reads a record twice
-across the finalizing."""
+For each earlier release: a cluster of that release, with non-default settings and under the load of `./dev chaos`,
+is rolled to this tree's programs in a random order, rolled back, and rolled forward again. If this tree has a newer
+feature version, that is finalized, and old programs are started by mistake. All checks of chaos must hold, the
+settings must stay in force, and no group may read a record twice because of finalizing."""
 
 import argparse
+import functools
 import json
 import os
 import pathlib
@@ -14,32 +15,52 @@ import random
 import re
 import sys
 import time
+from pathlib import Path
 from typing import Any
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-ROOT = os.path.dirname(os.path.dirname(HERE))
 sys.dont_write_bytecode = True
-sys.path[:0] = [HERE, os.path.join(ROOT, "tests/client")]
-import checker  # noqa: E402
-import faults  # noqa: E402
-import releases  # noqa: E402
-import run  # noqa: E402
-from harness import deps  # noqa: E402
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+from chaos import checker, faults, run
+from harness import deps, machines, releases
+from harness.suite import Suite
+from harness.tree import ROOT
 
-SETTLE_S = 6  # every member has sent a heartbeat by then
+LEVELS = pathlib.Path(ROOT, "common/base/level.h").read_text(encoding="utf-8")
+NEWEST, JOURNAL = (int(re.findall(name + r" = (\d+)", LEVELS)[0]) for name in ("kLevelMax", "kJournalLevel"))
+SETTLE_S = 6  # Every member has sent a heartbeat after this many seconds.
 DISTURBED = re.compile(r"given|again.*(INVALID_TXN_STATE|INVALID_PRODUCER_ID_MAPPING)")
+
+# These settings are in the brokers' files, and not in the controllers'.
+SETTINGS = {"min.insync.replicas": 3, "message.max.bytes": 2000000, "log.retention.hours": 9000}
+INHERITED = {"min.insync.replicas": "3", "max.message.bytes": "2000000", "retention.ms": str(9000 * 3600 * 1000)}
+STORED = "log.retention.bytes", str(1 << 40)  # This dynamic config is stored for one broker.
+
+
+def check_settings(broker: Any) -> None:
+    entries = json.loads(broker.ask("config", "get", "topic", faults.TOPIC, *INHERITED, "--json"))
+    shown = {each["name"]: each["value"] for each in entries}
+    if shown != INHERITED:
+        raise checker.Wrong(f"{broker.name} has {shown} after the upgrade, and its file says {INHERITED}")
+    stored = json.loads(broker.ask("config", "get", "broker", "1", STORED[0], "--json"))[0]["value"]
+    if stored != STORED[1]:
+        raise checker.Wrong(f"{STORED[0]} of broker 1 is {stored} after the upgrade, not {STORED[1]}")
+
+
+def feature_version(cluster: Any) -> int:
+    """Returns the finalized feature version. The first release has no command that shows it."""
+    return int(json.loads(cluster.brokers[0].ask("cluster", "upgrade", "status", "--json") or '{"level": 1}')["level"])
 
 
 def check_kept_back(cluster: Any, old: Any) -> None:
     asked = next(broker for broker in cluster.brokers if broker is not old)
     obstacle = json.loads(asked.ask("cluster", "upgrade", "status", "--json"))["obstacle"] or ""
-    # A leading controller of the first release knows nothing of levels.
-    if old.name not in obstacle and "the leading controller" not in obstacle:
-        raise checker.Wrong(f"{old.name} runs the last release, and what keeps the level back is: {obstacle!r}")
+    # An active controller of the first release does not know feature versions.
+    if not obstacle or (old.role == "broker" and old.name not in obstacle):
+        raise checker.Wrong(f"{old.name} runs the earlier release, and what blocks finalizing is: {obstacle!r}")
 
 
-def finalize(cluster: Any, arguments: argparse.Namespace, dice: random.Random) -> Any:
-    """No member of a group is given partitions anew for it, and no coordinator forgets a transaction."""
+def finalize(cluster: Any, arguments: argparse.Namespace, rng: random.Random) -> Any:
+    """Finalizing must not reassign any group's partitions, and no coordinator may forget a transaction."""
     folder = pathlib.Path(cluster.brokers[0].folder).parent
 
     def disturbances() -> dict[str, list[str]]:
@@ -57,9 +78,9 @@ def finalize(cluster: Any, arguments: argparse.Namespace, dice: random.Random) -
         time.sleep(SETTLE_S)
 
     before = None
-    while before != (before := disturbances()):  # those of the roll come first
+    while before != (before := disturbances()):  # The rebalances that the rolling restart caused must finish first.
         time.sleep(SETTLE_S)
-    happened = run.suffer(cluster, arguments, dice, faults.Fault("finalize", "finalize", done, lambda: None))
+    happened = run.suffer(cluster, arguments, rng, faults.Fault("finalize", "finalize", done, lambda: None))
     if (after := disturbances()) != before:
         raise checker.Wrong(f"clients were disturbed by finalizing: first {before}, then {after}")
     return happened
@@ -78,35 +99,51 @@ def by_mistake(node: Any, arguments: argparse.Namespace, says: str) -> Any:
         node.stop()
         before = files()
         node.run_programs_of(arguments.release)
-        node.start()
-        status, last = node.process.wait(30), node.log().rsplit("--- start", 1)[1]
+        node.launch()
+        status, last = node.process.wait(30), node.log()
         if status == 0 or says not in last:
-            raise checker.Wrong(f"the old {node.name} ended with {status} and said: {last}")
+            raise checker.Wrong(f"the old {node.name} exited with status {status} and said: {last}")
         if changed := {str(path) for path, _ in files().items() ^ before.items()}:
             raise checker.Wrong(f"the old {node.name} changed {sorted(changed)}")
         run.say("  " + last.splitlines()[-1])
         node.run_programs_of(arguments.bin)
 
-    return faults.Fault("old program by mistake", f"{node.name} is old by mistake", done, node.start)
+    return faults.Fault("old program by mistake", f"{node.name} is old by mistake", done, node.launch)
 
 
-def roll(cluster: Any, arguments: argparse.Namespace, dice: random.Random) -> list[Any]:
+def roll(cluster: Any, arguments: argparse.Namespace, rng: random.Random) -> list[Any]:
     log = []
+    began_at = feature_version(cluster)
+    if cluster.brokers[0].ask("config", "set", "broker", "1", "=".join(STORED)) is None:
+        raise checker.Wrong(f"the earlier release does not store {STORED[0]}")
     ways = [("goes forward", arguments.bin), ("goes back", arguments.release), ("goes forward for good", arguments.bin)]
     for kind, programs in ways:
-        order = dice.sample(cluster.nodes, len(cluster.nodes))
+        order = rng.sample(cluster.nodes, len(cluster.nodes))
         for node in order:
-            if node is order[-1] and programs == arguments.bin:
+            if node is order[-1] and programs == arguments.bin and began_at < NEWEST:
                 check_kept_back(cluster, node)
-            log.append(run.suffer(cluster, arguments, dice, faults.change_release(kind, node, programs)))
-    if journals(cluster):
-        raise checker.Wrong(f"journals before the level is finalized: {journals(cluster)}")
-    log.append(finalize(cluster, arguments, dice))
+            log.append(run.suffer(cluster, arguments, rng, faults.change_release(kind, node, programs)))
+    for broker in cluster.brokers:
+        check_settings(broker)
+    if began_at == NEWEST:
+        return log
+    if journals(cluster) and began_at < JOURNAL:
+        raise checker.Wrong(f"journals before the feature version is finalized: {journals(cluster)}")
+    log.append(finalize(cluster, arguments, rng))
     if not journals(cluster):
-        raise checker.Wrong("no journal after the level is finalized")
-    for nodes, says in (cluster.brokers, "start a later release"), (cluster.controllers, "this release does not know"):
-        log.append(run.suffer(cluster, arguments, dice, by_mistake(dice.choice(nodes), arguments, says)))
+        raise checker.Wrong("no journal after the feature version is finalized")
+    check_settings(cluster.brokers[0])
+    for nodes, says in (cluster.brokers, "start a later release"), (cluster.controllers, "this release"):
+        log.append(run.suffer(cluster, arguments, rng, by_mistake(rng.choice(nodes), arguments, says)))
     return log
+
+
+def upgrade_from(release: str, arguments: argparse.Namespace) -> None:
+    if why := machines.possible():
+        raise deps.Missing(why)
+    arguments.release = os.path.abspath(releases.programs_of(release) if release in releases.RELEASED else release)
+    run.say(f"upgrade from {release}")
+    run.test(arguments, arguments.release, roll, f"test upgrade --release {release}", SETTINGS)
 
 
 def main() -> int:
@@ -114,17 +151,15 @@ def main() -> int:
         prog="./dev test upgrade", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
     )
     parser.add_argument("--bin", default=os.path.join(ROOT, "build/release/bin"), help="the programs of this tree")
-    parser.add_argument("--release", help="the folder of another release's programs (default: the last one's)")
+    parser.add_argument("--release", help="a released commit, or a folder with programs (default: each released one)")
     parser.add_argument("--seed", type=int, default=int.from_bytes(os.urandom(4), "big"))
     parser.add_argument("--keep", action="store_true", help="keep the folder of the run")
     arguments = parser.parse_args()
     arguments.disk_mb, arguments.longest = 0, 1
-    try:
-        arguments.release = os.path.abspath(arguments.release or releases.programs_of(releases.LAST))
-    except deps.Missing as missing:
-        print(f"skip  upgrade: {missing}\n0 passed, 0 failed, 1 skipped")
-        return 0
-    return int(run.main(arguments, begin_with=arguments.release, story=roll, command="test upgrade"))
+    with Suite("upgrade", must_run_all=False) as suite:
+        for release in [arguments.release] if arguments.release else releases.RELEASED:
+            suite.run(f"upgrade: from {release}", functools.partial(upgrade_from, release, arguments))
+    return suite.finish()
 
 
 if __name__ == "__main__":

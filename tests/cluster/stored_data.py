@@ -1,11 +1,11 @@
-"""What a client leaves in a cluster, and what it finds there later.
+"""Writes data into a cluster, and later checks that all of it is there.
 
 usage: stored_data.py create BOOTSTRAP REPLICAS         only the topics
        stored_data.py write BOOTSTRAP REPLICAS [kafka]  every codec, a compacted topic, transactions that were
                                                         committed, aborted and left open, groups of both protocols
        stored_data.py check BOOTSTRAP                   all of that is there; the same groups and ids go on
 
-Ends with 1 and says what is wrong."""
+On a mismatch it says what is wrong and exits with status 1."""
 
 import os
 import sys
@@ -18,7 +18,7 @@ from confluent_kafka.admin import AdminClient, ConfigResource, ConfigSource, New
 
 CODECS = ["none", "gzip", "snappy", "lz4", "zstd"]
 PROTOCOLS = ["classic", "consumer"]
-ALWAYS = {"retention.ms": "-1"}  # these are opened years later
+ALWAYS = {"retention.ms": "-1"}  # The stored data may be opened years later.
 TOPICS = {
     "codecs": (len(CODECS), ALWAYS),
     "compacted": (1, {"cleanup.policy": "compact", "min.cleanable.dirty.ratio": "0.01"}),
@@ -28,7 +28,7 @@ TOPICS = {
 }
 RECORDS, KEYS = 40, 7
 WAIT = 30
-MOVES = "-stored"  # the first release and Kafka have groups and ids with this ending in different partitions
+MOVES = "-stored"  # With this suffix, the first release and Kafka map groups and IDs to different partitions.
 
 
 def client(bootstrap: str, **more: Any) -> dict[str, Any]:
@@ -55,7 +55,7 @@ def transactional(bootstrap: str, name: str) -> Producer:
 
 
 def first_of_group(bootstrap: str, protocol: str) -> Message:
-    """What a member of the group is given first. Its offset is committed."""
+    """Returns the first record that a member of the group receives, and commits its offset."""
     consumer = Consumer(client(bootstrap, **{"group.id": protocol + MOVES, "group.protocol": protocol,
                                              "enable.auto.commit": False, "auto.offset.reset": "earliest"}))
     consumer.subscribe(["configured"])
@@ -70,7 +70,7 @@ def first_of_group(bootstrap: str, protocol: str) -> Message:
 
 
 def create(bootstrap: str, replicas: str) -> None:
-    admin = AdminClient(client(bootstrap))  # it has to live until all is answered
+    admin = AdminClient(client(bootstrap))  # The client must live until all requests are answered.
     made = admin.create_topics(
         [NewTopic(name, partitions, int(replicas), config=config) for name, (partitions, config) in TOPICS.items()])
     for each in made.values():
@@ -97,11 +97,11 @@ def write(bootstrap: str, replicas: str, broker: str = "moldau") -> None:
             producer.abort_transaction(WAIT)
     for protocol in PROTOCOLS:
         first_of_group(bootstrap, protocol)
-    os._exit(0)  # the open one stays so
+    os._exit(0)  # This leaves the last transaction open.
 
 
 def records(bootstrap: str, topic: str) -> dict[str, list[list[Any]]]:
-    """Of each partition, as far as it may be read with read_committed."""
+    """Returns the records of each partition that are visible with read_committed."""
     consumer = Consumer(client(bootstrap, **{"group.id": "reader", "isolation.level": "read_committed",
                                              "enable.partition.eof": True, "enable.auto.commit": False}))
     partitions = range(TOPICS[topic][0])

@@ -5,27 +5,34 @@ usage: test_stored.py --release DIR --name COMMIT    writes new ones into tests/
 
 import argparse
 import functools
+import json
 import os
 import shutil
 import subprocess
 import sys
 import tarfile
 import tempfile
+from pathlib import Path
 from typing import Any
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.append(os.path.join(os.path.dirname(HERE), "client"))
-from harness import deps, node as nodes  # noqa: E402
-from harness.suite import equal  # noqa: E402
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+from harness import deps, node as nodes
+from harness.checks import equal
+from harness.cluster import Cluster, Commands
+from harness.process import kill_all
+from harness.wait import until
 
-from cluster import Cluster  # noqa: E402
-from test_dev import until  # noqa: E402
-from test_quorum import Commands  # noqa: E402
+HERE = os.path.dirname(os.path.abspath(__file__))
 
 STORED = os.path.join(HERE, "stored")
 # Years may pass before they are opened.
 SETTINGS = {"offsets.retention.minutes": "2147483647", "transactional.id.expiration.ms": "2147483647"}
 SIZES = {"one": 1, "three": 3}
+FIRST = "50d14e5"  # This release has no users or quotas.
+# These settings are only in the brokers' files. Topics inherit the configs below from them.
+NOT_DEFAULT = {"min.insync.replicas": "3", "log.retention.ms": "0", "log.segment.bytes": "2097152"}
+INHERITED = {"min.insync.replicas": "3", "retention.ms": "0", "segment.bytes": "2097152"}
+SMALL_JOURNAL = {"moldau.journal.bytes": "1048576"}
 
 
 def client(*words: str) -> None:
@@ -34,15 +41,20 @@ def client(*words: str) -> None:
     equal(result.returncode, 0, f"{words[0]}: {result.stderr[-2000:]}")
 
 
-def cluster_in(folder: str, binaries: str, size: int) -> Cluster:
-    return Cluster(folder, os.path.abspath(binaries), brokers=size, controllers=size, settings=SETTINGS)
+def cluster_in(folder: str, binaries: str, size: int, settings: dict[str, str] | None = None) -> Cluster:
+    settings = {**SETTINGS, **(settings or {})}
+    return Cluster(folder, os.path.abspath(binaries), brokers=size, controllers=size, settings=settings)
 
 
 def write(binaries: str, commit: str, name: str) -> None:
-    """The one of a single broker ends by kill -9, that of three in order."""
+    """Writes an archive. A single broker is stopped by kill -9, and three brokers are stopped cleanly."""
     with tempfile.TemporaryDirectory(prefix="moldau-stored-") as folder:
-        cluster = cluster_in(folder, binaries, SIZES[name])
+        cluster = cluster_in(folder, binaries, SIZES[name], {"min.insync.replicas": "3", **SMALL_JOURNAL})
         cluster.start()
+        commands = Commands(binaries, cluster.bootstrap)
+        commands.run("user", "create", "stored-user", lines="not a secret, only a test\n")
+        commands.run("quota", "set", "--user", "stored-user", "producer_byte_rate=54321")
+        commands.run("config", "set", "broker", "1", "log.cleaner.backoff.ms=54321")
         client("write", cluster.bootstrap, str(SIZES[name]))
         if name == "one":
             for member in cluster.members():
@@ -51,13 +63,14 @@ def write(binaries: str, commit: str, name: str) -> None:
             cluster.stop()
         with tarfile.open(os.path.join(STORED, f"{commit}-{name}.tar.xz"), "w:xz") as archive:
             for member in cluster.members():
-                archive.add(member.data, os.path.relpath(member.data, folder))
+                archive.add(member.data, os.path.relpath(member.data, folder),
+                            filter=lambda entry: None if entry.name.endswith(".moldau-reserve") else entry)
 
 
 def check_and_stop(cluster: Cluster) -> None:
     try:
         client("check", cluster.bootstrap)
-        equal([each for each in cluster.stop() if each[2] != 0], [], "members that did not end well")
+        cluster.stop_cleanly()
     except Exception:
         print(cluster.logs())
         raise
@@ -66,17 +79,27 @@ def check_and_stop(cluster: Cluster) -> None:
 def open_again(binaries: str, archive: str, finalize: bool, folder: str) -> None:
     with tarfile.open(os.path.join(STORED, archive)) as packed:
         packed.extractall(folder)
-    cluster = cluster_in(folder, binaries, SIZES[archive.split("-")[-1].split(".")[0]])
+    cluster = cluster_in(folder, binaries, SIZES[archive.split("-")[-1].split(".")[0]], NOT_DEFAULT)
     cluster.start()
+    commands = Commands(binaries, cluster.bootstrap)
     if finalize:
-        commands = Commands(binaries, cluster.bootstrap)
-        until("the level is finalized", 30,
-              lambda: "is finalized" in commands.run("cluster", "upgrade", "finalize", "--yes", code=None))
+        def is_finalized() -> bool:
+            commands.run("cluster", "upgrade", "finalize", "--yes", code=None)
+            status = json.loads(commands.run("cluster", "upgrade", "status", "--json"))
+            return bool(status["level"] == status["newest"])
+        until("the feature version is finalized", 30, is_finalized)
+    shown = json.loads(commands.run("config", "get", "topic", "compacted", *INHERITED, "--json"))
+    equal({each["name"]: each["value"] for each in shown}, INHERITED, "what a topic inherits from the brokers' files")
+    equal("log.retention.ms" in cluster.broker(1).log(), True, "whether the broker warns of a retention of 0")
+    if not archive.startswith(FIRST):
+        for words, want in ((["user", "list"], "stored-user"), (["quota", "list"], "54321"),
+                            (["config", "get", "broker", "1", "log.cleaner.backoff.ms"], "54321")):
+            equal(want in commands.run(*words, "--json"), True, f"whether `{' '.join(words)}` shows {want}")
     check_and_stop(cluster)
 
 
 def take_over(binaries: str, folder: str) -> None:
-    """As docs/log_format.md tells it, onto one broker and onto three."""
+    """Moves Kafka's data onto one broker and onto three, as docs/operations/recovery.md describes."""
     coordinators = {"__consumer_offsets": "7", "__transaction_state": "5"}
     kafka = nodes.Kafka(folder, deps.kafka_lib(True),
                         {"offsets.topic.num.partitions": "7", "transaction.state.log.num.partitions": "5"})
@@ -107,9 +130,7 @@ def run_stored(suite: Any, binaries: str) -> None:
         tests[f"{name} opens whole"] = functools.partial(open_again, binaries, archive, False)
         tests[f"{name} is finalized"] = functools.partial(open_again, binaries, archive, True)
     for name, test in tests.items():
-        with tempfile.TemporaryDirectory(prefix="moldau-stored-") as folder:
-            suite.run(f"stored data: {name}, and its clients go on", functools.partial(test, folder))
-            nodes.end_all()
+        suite.run_in_folder(f"stored data: {name}, and its clients go on", test)
 
 
 if __name__ == "__main__":
@@ -122,4 +143,4 @@ if __name__ == "__main__":
         for size in SIZES:
             write(given.release, given.name, size)
     finally:
-        nodes.end_all()
+        kill_all()

@@ -6,19 +6,25 @@ import re
 import subprocess
 import sys
 from collections.abc import Iterator
+from typing import Any
+
+import yaml
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "proto"))
 import levels
 
-PROGRAMS = "moldau", "moldau-broker", "moldau-controller", "moldau-operator"
+NOT_PRODUCT = "build", "docs", "examples", "tests"
+INTERNAL_PROGRAMS = ("moldau-ask",)  # Only `moldau` of the same release calls it.
 Surface = dict[str, int | None]
 
 
 def texts(tree: pathlib.Path, *patterns: str) -> Iterator[tuple[pathlib.Path, str]]:
+    """Yields the product's files whose names match, in whichever folder they are, with paths relative to the tree."""
+    folders = sorted(each for each in tree.glob("[!.]*") if each.is_dir() and each.name not in NOT_PRODUCT)
     for pattern in patterns:
-        for path in sorted(tree.glob(pattern)):
-            if "test" not in path.name:
-                yield path, path.read_text(encoding="utf-8")
+        for path in sorted(path for folder in folders for path in folder.rglob(pattern)):
+            if not re.search(r"^test_|_test\.", path.name) and "testdata" not in path.relative_to(tree).parts:
+                yield path.relative_to(tree), path.read_text(encoding="utf-8")
 
 
 def level_in(text: str) -> int:
@@ -27,36 +33,48 @@ def level_in(text: str) -> int:
 
 
 def stored_and_sent(tree: pathlib.Path) -> Iterator[tuple[str, int]]:
-    for path, text in texts(tree, "common/config/*_defs.cc"):
+    for path, text in texts(tree, "*_defs.cc"):
         for row in text.split('{.name = "')[1:]:
             key = row.split('"')[0]
             yield f"config {path.name.split('_')[0]} {key}", level_in(row)
     for field in levels.fields_of((tree / "proto/records.proto").read_text()):
         yield f"record {field.owner}.{field.name} = {field.number} {field.label} {field.type}", field.level
-    for _, text in texts(tree, "controller/node/wal_format.*"):
+    for _, text in texts(tree, "wal_format.*"):
         for kinds in re.findall(r"enum Kind .*?\};", text, re.S):
             for number, comment in re.findall(r"= (\d+),?( *//.*)?", kinds):
                 yield f"frame {number}", level_in(comment)
         for value, comment in re.findall(r'k(?:Version|\w*SnapshotMagic) = "?(\w+)"?;(.*)', text):
             yield f"metadata-file {value}", level_in(comment)
-    for path, text in texts(tree, "broker/*/*codec.cc"):
+    for path, text in texts(tree, "*codec.cc"):
         for name, value, comment in re.findall(r"std::int16_t (k\w*Version|kOffset\w+) = (\d+);(.*)", text):
-            yield f"value-version {path.parent.name} {name} {value}", level_in(comment)
-    for _, text in texts(tree, "broker/replication/peer_versions.h"):
+            yield f"value-version {path.parts[1]} {name} {value}", level_in(comment)
+    for _, text in texts(tree, "peer_versions.h"):
         for key, version, rest in re.findall(r"\.key = (\d+), \.version = (\d+)(.*)", text):
-            yield f"between-brokers API {key} version {version}", level_in(rest)
+            if "every release serves it" not in rest:  # an API for clients, which tests/observe asks of a release
+                yield f"between-brokers API {key} version {version}", level_in(rest)
+
+
+def crd_fields(path: str, field: dict[str, Any]) -> Iterator[str]:
+    if field.get("type") == "array":
+        path, field = path + "[]", field["items"]
+    for name, child in field.get("properties", {}).items():
+        yield f"{path}.{name}"
+        yield from crd_fields(f"{path}.{name}", child)
 
 
 def written_against(tree: pathlib.Path) -> Iterator[str]:
-    folders = "broker", "controller", "common", "operator"
-    for _, text in texts(tree, *(f"{folder}/**/*.{end}" for folder in folders for end in ("h", "cc"))):
+    for _, text in texts(tree, "*.h", "*.cc"):
         yield from ("metric " + name for name in re.findall(r'"((?:moldau|kafka|process)_[a-z_0-9]+)"', text))
-    for _, text in texts(tree, "broker/api/moldau_admin.cc"):
+    for _, text in texts(tree, "moldau_admin.cc"):
         yield from ("admin-method " + name for name in re.findall(r'(?:"Admin/|methods::k)(\w+)', text))
-    for _, text in texts(tree, "proto/controller.proto", "proto/quorum.proto"):
-        yield from (f"rpc {each.owner}.{each.name} = {each.number} {each.type}" for each in levels.fields_of(text))
-    for page in (tree / "docs/reference/crd.md").read_text().split("\n## ")[1:]:
-        yield from (f"crd {page.split()[0]} {name}" for name in re.findall(r"^\| `(.*?)`", page, re.M))
+    for path, text in texts(tree, "*.proto"):
+        if path.name != "records.proto":
+            yield from (f"rpc {each.owner}.{each.name} = {each.number} {each.type}" for each in levels.fields_of(text))
+    for _, text in texts(tree, "crds/*.yaml"):
+        spec = yaml.safe_load(text)["spec"]
+        parts = spec["versions"][0]["schema"]["openAPIV3Schema"]["properties"]
+        for part in "spec", "status":
+            yield from (f"crd {spec['names']['kind']} {name}" for name in crd_fields(part, parts[part]))
 
 
 def flags(binaries: pathlib.Path, *command: str) -> Iterator[str]:
@@ -70,6 +88,7 @@ def flags(binaries: pathlib.Path, *command: str) -> Iterator[str]:
 
 
 def surface(tree: pathlib.Path, binaries: pathlib.Path) -> Surface:
-    names = [*written_against(tree), *(line for program in PROGRAMS for line in flags(binaries, program))]
+    programs = [path.name for path in binaries.glob("moldau*") if path.name not in INTERNAL_PROGRAMS]
+    names = [*written_against(tree), *(line for program in programs for line in flags(binaries, program))]
     found: Surface = {**dict.fromkeys(names), **dict(stored_and_sent(tree))}
     return {" ".join(name.split()): level for name, level in found.items()}
