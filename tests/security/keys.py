@@ -1,4 +1,4 @@
-"""Certificates and signed tokens for tests, made by the openssl program and not by the code under test."""
+"""Creates certificates and signed tokens with the openssl program, and not with the code under test."""
 
 import base64
 import json
@@ -15,7 +15,7 @@ def openssl(*arguments: object, stdin: bytes = b"") -> bytes:
 
 
 def certificate(folder: pathlib.Path, subject: str, by: pathlib.Path | None = None, names: str = "") -> pathlib.Path:
-    """Fills the folder with tls.key, tls.crt, ca.crt and both.pem. Without `by` it is an authority."""
+    """Fills the folder with tls.key, tls.crt, ca.crt and both.pem. Without `by`, the certificate is a CA."""
     folder.mkdir(parents=True, exist_ok=True)
     more = (
         ["-CA", by / "tls.crt", "-CAkey", by / "tls.key", "-addext", "basicConstraints=CA:FALSE"]
@@ -37,7 +37,7 @@ def encoded(part: bytes | dict[str, Any]) -> str:
 
 
 class Signer:
-    """One key of an issuer of tokens: RSA, or P-256 if its name begins with "ec"."""
+    """This is one key of a token issuer. It is a P-256 key if its name begins with "ec", and otherwise an RSA key."""
 
     def __init__(self, folder: pathlib.Path, name: str) -> None:
         self.name, self.file = name, folder / f"{name}.key"
@@ -52,14 +52,14 @@ class Signer:
         self.public |= {"kid": name, "use": "sig"}
 
     def token(self, user: str | None, header: dict[str, Any] | None = None, **claims: Any) -> str:
-        """What is given as None is left out."""
+        """Returns a signed token. A claim or header field that is None is left out."""
         now = int(time.time())
         head = {"alg": "ES256" if "x" in self.public else "RS256", "kid": self.name, **(header or {})}
         body = {"sub": user, "iss": ISSUER, "aud": [AUDIENCE], "iat": now, "exp": now + 3600, **claims}
         text = f"{encoded(head)}.{encoded(body)}"
         padding = ["-sigopt", "rsa_padding_mode:pss", "-sigopt", "rsa_pss_saltlen:32"] if head["alg"] == "PS256" else []
         signature = openssl("dgst", "-sha256", "-sign", self.file, *padding, stdin=text.encode())
-        if "x" in self.public:  # from DER to two numbers side by side
+        if "x" in self.public:  # JWS has the two numbers side by side, and not in DER.
             end = 4 + signature[3]
             signature = b"".join(each[-32:].rjust(32, b"\0") for each in (signature[4:end], signature[end + 2 :]))
         return f"{text}.{encoded(signature)}"

@@ -1,4 +1,4 @@
-"""A client of the tests' own: TLS, each step of a login, and every request as plain values."""
+"""This minimal client speaks TLS, performs each step of SASL separately, and sends any request as plain values."""
 
 import base64
 import hashlib
@@ -10,9 +10,8 @@ import types
 from collections.abc import Callable
 from typing import Any
 
-from compare import batches, messages
+from client.compare import batches, messages
 from harness import wire
-from harness.suite import check
 
 Values = dict[str, Any]
 
@@ -24,15 +23,7 @@ def tls(trusted: pathlib.Path, own: pathlib.Path | None = None) -> ssl.SSLContex
     return context
 
 
-def eventually(look: Callable[[], Any], what: str, seconds: float = 30) -> Any:
-    end = time.monotonic() + seconds
-    while not (found := look()):
-        check(time.monotonic() < end, f"not in {seconds} s: {what}")
-        time.sleep(0.02)
-    return found
-
-
-def hangs_up(action: Callable[[], Any]) -> bool:
+def disconnects(action: Callable[[], Any]) -> bool:
     try:
         action()
     except (wire.Closed, ssl.SSLError, ConnectionError):
@@ -40,14 +31,14 @@ def hangs_up(action: Callable[[], Any]) -> bool:
     return False
 
 
-def fitted(fields: list[Any], values: Values, version: int) -> Values:
-    """Without what this version does not have."""
+def for_version(fields: list[Any], values: Values, version: int) -> Values:
+    """Returns the values without the fields that this version does not have."""
     kept = {}
     for field in fields:
         if field.name in values and field.versions.has(version):
             value = values[field.name]
             nested = field.struct and field.is_array and value
-            kept[field.name] = [fitted(field.struct.fields, each, version) for each in value] if nested else value
+            kept[field.name] = [for_version(field.struct.fields, each, version) for each in value] if nested else value
     return kept
 
 
@@ -69,7 +60,7 @@ class Peer:
         body = messages.encode(
             api,
             version,
-            fitted(request.fields, values, version),
+            for_version(request.fields, values, version),
             lambda same: same,
             lambda each: batches.encode(each, lambda same: same),
         )
@@ -88,24 +79,24 @@ class Peer:
     def fetch(self, topic: str, **more: Any) -> Values:
         return self.ask("Fetch", 12, Topics=[{"Topic": topic, "Partitions": [{"PartitionMaxBytes": 1 << 20}]}], **more)
 
-    def shake(self, mechanism: str, version: int = 1) -> int:
+    def sasl_handshake(self, mechanism: str, version: int = 1) -> int:
         return int(self.ask("SaslHandshake", version, Mechanism=mechanism)["ErrorCode"])
 
     def token(self, text: str) -> Values:
         return self.ask("SaslAuthenticate", 1, AuthBytes=text.encode().decode("latin-1"))
 
     def plain(self, user: str, password: str) -> Values:
-        self.shake("PLAIN")
+        self.sasl_handshake("PLAIN")
         return self.token(f"\0{user}\0{password}")
 
     def bearer(self, token: str) -> Values:
-        self.shake("OAUTHBEARER")
+        self.sasl_handshake("OAUTHBEARER")
         answer = self.token(f"n,,\1auth=Bearer {token}\1\1")
         return self.token("\1") if answer["AuthBytes"] else answer
 
     def scram(self, user: str, password: str, bits: int = 512, nonce: Callable[[str], str] = str) -> Values:
-        """The last answer. `nonce` makes that of the final message from the server's."""
-        self.shake(f"SCRAM-SHA-{bits}")
+        """Authenticates and returns the last response. `nonce` derives the final message's nonce from the server's."""
+        self.sasl_handshake(f"SCRAM-SHA-{bits}")
         first = f"n={user.replace('=', '=3D').replace(',', '=2C')},r=mine"
         answer = self.token("n,," + first)
         if answer["ErrorCode"]:

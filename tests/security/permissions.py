@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Reads the table of broker/api/permissions.h. As a program it writes docs/reference/permissions.md."""
+"""Reads the table of broker/api/security/permissions.h. As a program it writes docs/reference/permissions.md."""
 
 import pathlib
 import re
@@ -10,7 +10,7 @@ COLUMNS = ["api", "topic", "group", "transaction", "cluster", "note"]
 
 
 def rows() -> list[dict[str, str]]:
-    table = re.findall(r"\{(\.api = .*?)\}", (ROOT / "broker/api/permissions.h").read_text(), re.S)
+    table = re.findall(r"\{(\.api = .*?)\}", (ROOT / "broker/api/security/permissions.h").read_text(), re.S)
     return [
         {key: text or word for key, text, word in re.findall(r'\.(\w+) =\s+(?:"(.*?)"|k(\w+))', row)} for row in table
     ]
@@ -19,9 +19,10 @@ def rows() -> list[dict[str, str]]:
 def page() -> str:
     head = [
         "# Permissions\n",
-        "The operation that each API needs on what it names. [Security](../security.md) says how ACLs decide.",
-        "`tests/security/permissions.py` writes this page from `broker/api/permissions.h`.\n",
-        "| API | topic | group | transactional id | cluster | |",
+        "This table lists the ACL operation that each Kafka API requires on the resources in the request.",
+        "[Security](../operations/security.md) explains how ACLs are evaluated.",
+        "`tests/security/permissions.py` generates this page from `broker/api/security/permissions.h`.\n",
+        "| API | topic | group | transactional id | cluster | notes |",
         "|---|---|---|---|---|---|",
     ]
     return "\n".join([*head, *("| " + " | ".join(row.get(key, "") for key in COLUMNS) + " |" for row in rows()), ""])

@@ -1,8 +1,10 @@
-"""Requests of every API that name things which begin with "ok." and with "no.", and which are there or missing. They
-have the fields of all versions. Whatever is allowed of them, the next one finds the same, but for "*.gone"."""
+"""Defines requests of every API for resources that begin with "ok." or "no.", and that exist or are missing.
 
-from locked import acl
-from peer import Values, records
+The requests have the fields of all versions. An allowed request changes nothing for the next one, except for the
+resources named "*.gone"."""
+
+from security.peer import Values, records
+from security.secured_node import acl
 
 NAMES = ["ok.there", "no.there", "ok.missing", "no.missing"]
 ANY_ACL = {

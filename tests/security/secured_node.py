@@ -1,18 +1,19 @@
-"""One node, Moldau or Apache Kafka, with the same settings: a listener of each kind, every mechanism, ACLs. Its
-plaintext listener is the administrator's."""
+"""Runs Moldau or Apache Kafka with the same settings: a listener of each kind, every SASL mechanism, and ACLs.
+
+The administrator uses the plaintext listener."""
 
 import hashlib
 import pathlib
 import tempfile
 import time
-import urllib.request
 from typing import Any
 
-import keys
-from harness import deps
-from harness import node as nodes
-from harness.suite import check, equal
-from peer import Peer, Values, eventually, tls
+from harness import deps, node as nodes
+from harness.checks import check, equal
+from harness.ports import free_port
+from harness.wait import until
+from security import keys
+from security.peer import Peer, Values, tls
 
 PASSWORD = "open-sesame"
 MECHANISMS = ["SCRAM-SHA-256", "SCRAM-SHA-512", "PLAIN", "OAUTHBEARER"]
@@ -59,12 +60,12 @@ def credential(user: str, bits: int = 512, password: str = PASSWORD) -> Values:
 
 
 class World:
-    """What a run is told, and its keys."""
+    """This holds the options and the keys of a test run."""
 
     def __init__(
-        self, folder: pathlib.Path, binaries: pathlib.Path, is_kafka: bool = False, is_whole: bool = False
+        self, folder: pathlib.Path, binaries: pathlib.Path, is_kafka: bool = False, runs_all: bool = False
     ) -> None:
-        self.folder, self.binaries, self.is_kafka, self.is_whole = folder, binaries, is_kafka, is_whole
+        self.folder, self.binaries, self.is_kafka, self.runs_all = folder, binaries, is_kafka, runs_all
         self.moldau = binaries / "moldau"
         self.ca = keys.certificate(folder / "ca", "/CN=authority")
         self.server = self.server_certificate(folder / "server")
@@ -79,12 +80,12 @@ class World:
         return pathlib.Path(tempfile.mkdtemp(dir=self.folder))
 
 
-class Locked:
-    """As a context it runs. A setting of None is left out."""
+class SecuredNode:
+    """The node runs while this is used as a context. A setting of None is left out."""
 
     def __init__(self, world: World, more: Values | None = None) -> None:
         self.world = world
-        self.ports = {name: nodes.free_port() for name in ("PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL")}
+        self.ports = {name: free_port() for name in ("PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL")}
         settings = {key: value for key, value in (self.settings() | (more or {})).items() if value is not None}
         folder = str(world.new_folder())
         self.node: Any = (
@@ -120,7 +121,7 @@ class Locked:
         return settings
 
     def kafka(self, folder: str, settings: Values) -> Any:
-        controller = f"127.0.0.1:{nodes.free_port()}"
+        controller = f"127.0.0.1:{free_port()}"
         own = {
             "advertised.listeners": settings["listeners"],
             "listeners": f"{settings['listeners']},CONTROLLER://{controller}",
@@ -129,10 +130,10 @@ class Locked:
         }
         node: Any = nodes.Kafka(folder, deps.kafka_lib(True), settings | own)
         allowed = f"-Dorg.apache.kafka.sasl.oauthbearer.allowed.urls=file://{self.world.folder}/jwks"
-        node.environment = lambda: {"JAVA_TOOL_OPTIONS": allowed}
+        node.environment["JAVA_TOOL_OPTIONS"] = allowed
         return node
 
-    def __enter__(self) -> "Locked":
+    def __enter__(self) -> "SecuredNode":
         self.node.start()
         self.admin = self.peer("PLAINTEXT")
         self.add_users("alice")
@@ -140,23 +141,23 @@ class Locked:
         return self
 
     def __exit__(self, failure: object, *_: object) -> None:
-        status = self.node.stop()[1]
+        status = self.node.stop().status
         if failure and not self.world.is_kafka:
             print(self.node.log()[-1200:])
-        check(status in (0, 143), f"the node ended with {status}")
+        check(status in (0, 143), f"the node exited with status {status}")
         check(PASSWORD not in self.node.log(), "a password is in the log")
 
     def peer(self, listener: str = "SASL_SSL", own: pathlib.Path | None = None, client: str = "peer") -> Peer:
         context = tls(self.world.ca, own) if listener.endswith("SSL") else None
         return Peer(self.ports[listener], context, client=client)
 
-    def login(self, user: str = "alice", client: str = "peer") -> Peer:
+    def authenticate(self, user: str = "alice", client: str = "peer") -> Peer:
         peer = self.peer(client=client)
-        equal(peer.scram(user, PASSWORD)["ErrorCode"], 0, f"the login of {user}")
+        equal(peer.scram(user, PASSWORD)["ErrorCode"], 0, f"the authentication of {user}")
         return peer
 
     def change(self, api: str, version: int, **values: Any) -> Values:
-        """As the administrator. Kafka answers before its broker knows."""
+        """Sends a request as the administrator. Kafka responds before its broker has applied the change."""
         answer = self.admin.ask(api, version, **values)
         time.sleep(0.3 if self.world.is_kafka else 0)
         return answer
@@ -170,9 +171,9 @@ class Locked:
 
     def add_topic(self, name: str) -> str:
         self.admin.ask("CreateTopics", 7, Topics=[{"Name": name, "NumPartitions": 1, "ReplicationFactor": 1}])
-        eventually(lambda: not self.admin.fetch(name)["Responses"][0]["Partitions"][0]["ErrorCode"], name)
+        until(name, 30, lambda: not self.admin.fetch(name)["Responses"][0]["Partitions"][0]["ErrorCode"], every=0.02)
         return str(self.admin.ask("Metadata", 12, Topics=[{"Name": name}])["Topics"][0]["TopicId"])
 
     def metric(self, name: str) -> float:
-        with urllib.request.urlopen(f"http://127.0.0.1:{self.node.http_port}/metrics", timeout=10) as page:
-            return sum(float(line.split()[-1]) for line in page.read().decode().splitlines() if line.startswith(name))
+        lines = self.node.get("/metrics", timeout=10).splitlines()
+        return sum(float(line.split()[-1]) for line in lines if line.startswith(name))

@@ -1,35 +1,35 @@
-"""What holds for logins on Moldau and on Apache Kafka alike."""
+"""Tests the behavior of authentication that Moldau and Apache Kafka share."""
 
 import hmac
 import struct
 import time
 
-import keys
-from harness.suite import check, equal
-from locked import MECHANISMS, PASSWORD, Locked, acl
-from peer import hangs_up
+from harness.checks import check, equal
+from security import keys
+from security.peer import disconnects
+from security.secured_node import MECHANISMS, PASSWORD, SecuredNode, acl
 
 FOR_KAFKA_TOO = True
 
 
 def test_passwords_and_the_order_of_requests(world):
-    with Locked(world) as node:
+    with SecuredNode(world) as node:
         for listener in "SASL_SSL", "SASL_PLAINTEXT":
             for user, password, code in ("alice", PASSWORD, 0), ("alice", "wrong", 58), ("nobody", PASSWORD, 58):
                 for way, more in ("scram", [256]), ("scram", [512]), ("plain", []):
                     peer = node.peer(listener)
                     equal(getattr(peer, way)(user, password, *more)["ErrorCode"], code, f"{way} of {user}")
-                    equal(hangs_up(peer.metadata), code != 0, "the connection ends")
-        check(hangs_up(node.peer().metadata), "Metadata before a login")
+                    equal(disconnects(peer.metadata), code != 0, "the connection ends")
+        check(disconnects(node.peer().metadata), "Metadata before a login")
         peer = node.peer()
         peer.ask("ApiVersions", 0)
-        check(hangs_up(lambda: peer.ask("ApiVersions", 0)), "a second ApiVersions")
+        check(disconnects(lambda: peer.ask("ApiVersions", 0)), "a second ApiVersions")
         told = node.peer().ask("SaslHandshake", 1, Mechanism="GSSAPI")
         equal((told["ErrorCode"], sorted(told["Mechanisms"])), (33, sorted(MECHANISMS)), "an unknown mechanism")
-        equal(node.admin.shake("PLAIN"), 34, "a login where there is none")
+        equal(node.admin.sasl_handshake("PLAIN"), 34, "a login where there is none")
         equal(node.peer().scram("alice", PASSWORD, nonce=lambda _: "foo")["ErrorCode"], 58, "another nonce")
         old, token = node.peer(), f"\0alice\0{PASSWORD}".encode()
-        old.shake("PLAIN", 0)
+        old.sasl_handshake("PLAIN", 0)
         old.wire.send(struct.pack(">i", len(token)) + token)
         equal(old.wire.exactly(4), bytes(4), "the answer to a bare token")
         check(old.metadata()["Brokers"], "after SaslHandshake 0")
@@ -40,14 +40,14 @@ def test_tokens_that_are_taken_and_those_that_must_not_be(world):
     head, body, signature = sign("alice").split(".")
     confused = f"{keys.encoded({'alg': 'HS256', 'kid': 'rsa'})}.{body}"
     public = keys.openssl("rsa", "-in", world.signer.file, "-pubout")
-    stranger = keys.Signer(world.new_folder(), "rsa")
+    untrusted = keys.Signer(world.new_folder(), "rsa")
     bad = {
         "unsigned": f"{keys.encoded({'alg': 'none'})}.{body}.",
         "alg none, signed": sign("alice", {"alg": "none"}),
         "no signature": f"{head}.{body}.",
         "the public key as a secret": f"{confused}.{keys.encoded(hmac.digest(public, confused.encode(), 'sha256'))}",
         "another's claims": f"{head}.{sign('mallory').split('.')[1]}.{signature}",
-        "a key that it brings": stranger.token("alice", {"jwk": stranger.public}),
+        "a key that it brings": untrusted.token("alice", {"jwk": untrusted.public}),
         "a signature of zeros": f"{world.ec_signer.token('alice').rsplit('.', 1)[0]}.{keys.encoded(bytes(64))}",
         "an unknown key": sign("alice", {"kid": "other"}),
         "a key of another kind": sign("alice", {"kid": "ec"}),
@@ -66,7 +66,7 @@ def test_tokens_that_are_taken_and_those_that_must_not_be(world):
         {"nbf": now + 999},
     ):
         bad[str(claims)] = sign("alice", **claims)
-    with Locked(world) as node:
+    with SecuredNode(world) as node:
         for token in (
             sign("alice"),
             sign("alice", aud=keys.AUDIENCE),
@@ -80,16 +80,16 @@ def test_tokens_that_are_taken_and_those_that_must_not_be(world):
         check(world.is_kafka or body not in node.node.log(), "a token is in the log")
 
 
-def test_a_login_ends_unless_the_same_user_renews_it(world):
-    with Locked(world, {"listener.name.sasl_ssl.scram-sha-512.connections.max.reauth.ms": 3000}) as node:
+def test_a_session_expires_unless_the_same_user_reauthenticates(world):
+    with SecuredNode(world, {"listener.name.sasl_ssl.scram-sha-512.connections.max.reauth.ms": 3000}) as node:
         node.add_users("bob")
-        renews, forgets, changes = node.login(), node.login(), node.login()
+        renews, forgets, changes = node.authenticate(), node.authenticate(), node.authenticate()
         equal(node.peer().scram("alice", PASSWORD, 256)["SessionLifetimeMs"], 0, "another mechanism's")
         time.sleep(3.1)
         equal(renews.scram("alice", PASSWORD)["SessionLifetimeMs"], 3000, "the new lifetime")
         check(renews.metadata()["Brokers"], "after the renewal")
-        check(hangs_up(forgets.metadata), "after the end")
-        check(hangs_up(lambda: (changes.scram("bob", PASSWORD), changes.metadata())), "as another user")
+        check(disconnects(forgets.metadata), "after the end")
+        check(disconnects(lambda: (changes.scram("bob", PASSWORD), changes.metadata())), "as another user")
 
 
 def test_subjects_of_certificates_are_spelled_as_by_java(world):
@@ -101,14 +101,14 @@ def test_subjects_of_certificates_are_spelled_as_by_java(world):
         ),
         "/C=CZ/ST=a=b/L=#1;<x>/street=s/CN= edge ": r"CN=\ edge\ ,STREET=s,L=\#1\;\<x\>,ST=a\=b,C=CZ",
     }
-    with Locked(world) as node:
+    with SecuredNode(world) as node:
         for i, (subject, user) in enumerate(subjects.items()):
             node.add_topic(f"t{i}")
             node.allow(acl(user, "Read", "topic", f"t{i}"))
             peer = node.peer("SSL", keys.certificate(world.new_folder(), subject, world.ca))
             equal([each["Name"] for each in peer.metadata()["Topics"]], [f"t{i}"], subject)
-        check(hangs_up(lambda: node.peer("SSL").metadata()), "without a certificate")
+        check(disconnects(lambda: node.peer("SSL").metadata()), "without a certificate")
         forged = keys.certificate(
             world.new_folder(), "/O=Acme/CN=Alice", keys.certificate(world.new_folder(), "/CN=authority")
         )
-        check(hangs_up(lambda: node.peer("SSL", forged).metadata()), "by another authority")
+        check(disconnects(lambda: node.peer("SSL", forged).metadata()), "by another CA")

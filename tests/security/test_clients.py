@@ -1,5 +1,6 @@
-"""The clients of tests/client, each through its whole programme, by each mechanism on each kind of listener. A client
-finds its way in under MOLDAU_TEST_LOGIN: a folder with the same settings for Java, for librdkafka and as JSON."""
+"""Runs the clients of tests/client through all their steps, with each mechanism on each kind of listener.
+
+A client reads its security settings from the folder that MOLDAU_TEST_LOGIN names."""
 
 import concurrent.futures
 import http.server
@@ -7,10 +8,11 @@ import json
 import threading
 import types
 
-import clients
-from harness.proc import run
-from harness.suite import Failed, check, equal
-from locked import MECHANISMS, MODULES, PASSWORD, SECURITY, Locked
+from client import clients
+from harness.checks import Failed, check, equal
+from harness.process import run
+from security.client_config import write_client_config
+from security.secured_node import MECHANISMS, SecuredNode
 
 FOR_KAFKA_TOO = True
 WAYS = [(listener, each) for listener in ("SASL_SSL", "SASL_PLAINTEXT") for each in MECHANISMS] + [("SSL", "")]
@@ -33,46 +35,18 @@ def token_server(world):
     return f"http://127.0.0.1:{server.server_port}/token"
 
 
-def write_login(world, listener, mechanism, tokens=""):
-    folder, ca, own = world.new_folder(), str(world.ca / "ca.crt"), str(world.alice / "both.pem")
-    both = {"security.protocol": listener} | ({"sasl.mechanism": mechanism} if mechanism else {})
-    java, c = both | {"ssl.truststore.type": "PEM", "ssl.truststore.location": ca}, both | {"ssl.ca.location": ca}
-    if mechanism == "OAUTHBEARER":
-        java["sasl.jaas.config"] = f'{SECURITY}.{MODULES[mechanism]}LoginModule required clientId="a" clientSecret="b";'
-        java["sasl.login.callback.handler.class"] = f"{SECURITY}.oauthbearer.OAuthBearerLoginCallbackHandler"
-        c |= {
-            "sasl.oauthbearer.method": "oidc",
-            "sasl.oauthbearer.client.id": "a",
-            "sasl.oauthbearer.client.secret": "b",
-        }
-        java["sasl.oauthbearer.token.endpoint.url"] = c["sasl.oauthbearer.token.endpoint.url"] = tokens
-    elif mechanism:
-        java["sasl.jaas.config"] = (
-            f'{SECURITY}.{MODULES[mechanism]}LoginModule required \\\n  username="alice" password="{PASSWORD}";'
-        )
-        c |= {"sasl.username": "alice", "sasl.password": PASSWORD}
-    else:
-        java |= {"ssl.keystore.type": "PEM", "ssl.keystore.location": own}
-        c |= {"ssl.certificate.location": own, "ssl.key.location": own}
-    for name, settings in ("java", java), ("librdkafka", c):
-        (folder / name).write_text("".join(f"{key}={value}\n" for key, value in settings.items()))
-    plain = {"protocol": listener, "mechanism": mechanism, "user": "alice", "password": PASSWORD, "ca": ca, "own": own}
-    (folder / "json").write_text(json.dumps(plain | {"token": world.signer.token("alice")}))
-    return folder
-
-
 def can(world, name, mechanism):
     """Debian's librdkafka cannot fetch tokens, and sends its nonce twice, which Kafka 4 refuses."""
     cannot = mechanism == "OAUTHBEARER" or (world.is_kafka and mechanism.startswith("SCRAM"))
     return not (name in ("kcat", "librdkafka") and cannot)
 
 
-def test_ten_clients_get_in(world):
+def test_ten_clients_authenticate(world):
     tokens = token_server(world)
-    with Locked(world, {"connections.max.reauth.ms": 600_000}) as node:
+    with SecuredNode(world, {"connections.max.reauth.ms": 600_000}) as node:
 
         def attempt(name, make, listener, mechanism):
-            client, login = make(), write_login(world, listener, mechanism, tokens)
+            client, login = make(), write_client_config(world, listener, mechanism, tokens)
             client.topic, client.group = (f"{each}.{listener}.{mechanism}" for each in (client.topic, client.group))
             allowed = f"JAVA_TOOL_OPTIONS=-Dorg.apache.kafka.sasl.oauthbearer.allowed.urls={tokens}"
             client.command = [
@@ -82,19 +56,19 @@ def test_ten_clients_get_in(world):
                 allowed,
                 *client.command,
             ]
-            door = types.SimpleNamespace(
+            listener_node = types.SimpleNamespace(
                 bootstrap=f"127.0.0.1:{node.ports[listener]}", all_logs=node.node.all_logs, brokers_listed=(1,)
             )
             try:
-                clients.begin(client, door)
-                clients.end(client, door)
+                clients.begin(client, listener_node)
+                clients.end(client, listener_node)
             except Failed as failure:
                 return f"{name} by {listener} {mechanism}: {str(failure)[-500:]}"
 
         pairs = [
             (name, make, *way)
             for i, (name, make) in enumerate(clients.all_clients(True))
-            for way in (WAYS if world.is_whole else [WAYS[i % len(WAYS)]])
+            for way in (WAYS if world.runs_all else [WAYS[i % len(WAYS)]])
             if can(world, name, way[1])
         ]
         with concurrent.futures.ThreadPoolExecutor(3) as pool:
@@ -106,10 +80,10 @@ def test_ten_clients_get_in(world):
 def test_the_command_line_gets_in_with_the_files_of_other_clients(world):
     token = world.new_folder() / "token"
     token.write_text(world.signer.token("alice"))
-    with Locked(world, {"listener.name.sasl_ssl.plain.connections.max.reauth.ms": 3000}) as node:
+    with SecuredNode(world, {"listener.name.sasl_ssl.plain.connections.max.reauth.ms": 3000}) as node:
         node.add_topic("t")
         for listener, mechanism in WAYS:
-            login = write_login(world, listener, mechanism)
+            login = write_client_config(world, listener, mechanism)
             ways = [["--profile", login / "java"], ["--command-config", login / "librdkafka"]]
             if mechanism == "OAUTHBEARER":
                 ways = [
@@ -125,7 +99,7 @@ def test_the_command_line_gets_in_with_the_files_of_other_clients(world):
             for way in ways:
                 listed = run([world.moldau, *way, "topic", "list", "-b", f"127.0.0.1:{node.ports[listener]}"]).out
                 check("\nt " in listed, f"{way}: {listed}")
-        login = write_login(world, "SASL_SSL", "PLAIN")
+        login = write_client_config(world, "SASL_SSL", "PLAIN")
         moldau = f"{world.moldau} -b localhost:{node.ports['SASL_SSL']} --profile {login}/java"
         slowly = f"for i in $(seq 50); do echo $i; sleep 0.1; done | {moldau} produce t &"
         slowly += f"{moldau} consume t -o beginning -n 50; wait $!"

@@ -1,4 +1,4 @@
-"""`moldau dev --secure` as people meet it: the lines that it prints, its commands, Kafka's tools, and mistakes."""
+"""Tests `moldau dev --secure` as users meet it: the lines that it prints, its commands, Kafka's tools, and mistakes."""
 
 import json
 import os
@@ -6,20 +6,20 @@ import pathlib
 import urllib.error
 import urllib.request
 
-import tools
-from harness import deps
-from harness import node as nodes
-from harness.proc import run
-from harness.suite import check, equal
-from peer import Peer, hangs_up, tls
+from harness import deps, node as nodes
+from harness.checks import check, equal
+from harness.dev import MoldauCluster
+from harness.kafka_tools import Tools
+from harness.ports import free_port
+from harness.process import run
+from security.peer import Peer, disconnects, tls
 
 
 def secure(world, kind):
     node = kind(str(world.new_folder()), world.moldau)
-    plain = node.command()
-    node.command = lambda: [*plain, "--secure"]
+    node.flags.append("--secure")
     node.start()
-    node.command = lambda: plain  # it stays locked
+    node.flags.remove("--secure")  # The data directory stays secured.
     return node, pathlib.Path(node.data)
 
 
@@ -29,10 +29,10 @@ def paste(world, node, data):
         for line in node.log().splitlines()
         if line.startswith(("  export", "  moldau topic", "  echo", "  moldau consume", "  kcat", "  sed"))
     ]
-    said = run(
+    output = run(
         ["bash", "-ec", "\n".join(lines)], env={"PATH": f"{world.binaries}:{os.environ['PATH']}", "no_proxy": "*"}
     ).out
-    check(all(each in said for each in ("it flows", 'topic "hello"', "moldau_logins_total")), said[:2000])
+    check(all(each in output for each in ("it flows", 'topic "hello"', "moldau_logins_total")), output[:2000])
     password = (data / "secrets/admin.password").read_text().strip()
     check(password not in node.log(), "the password is on the screen")
     for path in data.rglob("*"):
@@ -60,15 +60,15 @@ def test_one_node_with_our_commands(world):
             stdin=stdin,
             env={"MOLDAU_PROFILE": profile, "XDG_CONFIG_HOME": str(data)},
         )
-        said = ended.out + ended.err
-        check(ended.status == status and wanted in said and "p\\w" not in said, ended.text())
+        output = ended.out + ended.err
+        check(ended.status == status and wanted in output and "p\\w" not in output, ended.text())
 
     says("user create bob", "created user bob", stdin="p\\w\n")
-    says("user create bob", "exists already", 1, "x")
+    says("user create bob", "already exists", 1, "x")
     says("user list", "bob    SCRAM-SHA-256, SCRAM-SHA-512")
     says("profile list", "SASL_SSL  bob")
     says("--profile bob consume hello -e", "moldau acl explain", 1)
-    says("acl explain bob --consume --topic hello", "no rule allows it", 1)
+    says("acl explain bob --consume --topic hello", "no ACL allows it", 1)
     says("acl allow bob --consume --topic hel* --group g", "added: allow User:bob Read on Topic hel*")
     says("--profile bob consume hello -o beginning -e", "it flows")
     says("--profile bob produce hello", "AUTHORIZATION_FAILED", 1, "x")
@@ -80,7 +80,7 @@ def test_one_node_with_our_commands(world):
     says("acl list --topic hello", "hel*")
     says("acl remove bob", "--yes", 2)
     says("acl remove bob -y", "removed: allow User:bob Read on Group g")
-    says("acl allow bob --operation raed --topic t", "there are All, Read", 2)
+    says("acl allow bob --operation raed --topic t", "the operations are All, Read", 2)
     says("quota set --user bob --client-id * producer_byte_rate=1MiB", "set")
     says("quota list --user bob", "MiB/s")
     says("quota set --user bob producer_byte_rat=1", "did you mean producer_byte_rate", 2)
@@ -90,13 +90,13 @@ def test_one_node_with_our_commands(world):
     says("--profile bob topic list", "SASL_AUTHENTICATION_FAILED", 1)
     says("user delete bob -y", "deleted")
     says("--profile prod topic list", "has no profile prod", 2)
-    says("topic list -X sasl.password=p\\w", "everybody can see", 2)
-    says("--profile anonymous topic list", "does it ask for a login?", 1)
-    says(f"topic list -b {node.bootstrap} --timeout 2s", "does it ask for TLS?", 1, profile="")
-    says(f"topic list -X ssl.ca.location={world.ca}", "who signs the brokers", 1)
-    says(f"topic list -b 127.1:{node.port}", "its certificate is not for", 1)
+    says("topic list -X sasl.password=p\\w", "other users can see", 2)
+    says("--profile anonymous topic list", "may require authentication", 1)
+    says(f"topic list -b {node.bootstrap} --timeout 2s", "may require TLS", 1, profile="")
+    says(f"topic list -X ssl.ca.location={world.ca}", "the CA that signed", 1)
+    says(f"topic list -b 127.1:{node.port}", "certificate is not valid for", 1)
     says("config set broker 1 super.users=User:bob", "Cannot update", 1)
-    equal(node.stop()[1], 0, "its end")
+    equal(node.stop().status, 0, "the exit status")
 
 
 def status_of(url):
@@ -125,8 +125,8 @@ def try_every_port(world, data):
                 if context:
                     context.set_alpn_protocols(["h2"])
                 check(
-                    hangs_up(lambda p=port, c=context: Peer(p, c).ask("DescribeCluster", 1, EndpointType=2)),
-                    f"{kind} answers a stranger",
+                    disconnects(lambda p=port, c=context: Peer(p, c).ask("DescribeCluster", 1, EndpointType=2)),
+                    f"{kind} answers an untrusted peer",
                 )
 
 
@@ -165,7 +165,7 @@ def try_roles(world, data, password):
         return Peer(internal, tls(data / "clients", data / "secrets" / who))
 
     for who in "operator", "controller/1", "user/eve", "broker/9":
-        check(hangs_up(lambda who=who: inside(who).metadata()), f"{who} on the brokers' port")
+        check(disconnects(lambda who=who: inside(who).metadata()), f"{who} on the brokers' port")
     admin = Peer(kafka, tls(data / "clients"))
     admin.scram("admin", password)
     told = [
@@ -181,19 +181,19 @@ def try_roles(world, data, password):
             "quorum",
             "status",
             "-b",
-            f"127.0.0.1:{nodes.free_port()}",
+            f"127.0.0.1:{free_port()}",
             "--controllers",
             controllers,
         ]
     )
 
 
-def test_a_cluster_answers_no_stranger_and_takes_kafkas_tools(world):
-    node, data = secure(world, nodes.MoldauCluster)
+def test_a_cluster_rejects_untrusted_peers_and_serves_kafkas_tools(world):
+    node, data = secure(world, MoldauCluster)
     password = paste(world, node, data)
     try_every_port(world, data)
     try_roles(world, data, password)
-    kafka = tools.Tools(deps.kafka_lib(True), node.bootstrap, data)
+    kafka = Tools(deps.kafka_lib(True), node.bootstrap, data)
     for command, wanted in (
         ("kafka-configs --alter --user carol --add-config SCRAM-SHA-512=[iterations=8192,password=hers]", "Completed"),
         ("kafka-configs --alter --user carol --add-config producer_byte_rate=1024", "Completed"),
@@ -202,10 +202,10 @@ def test_a_cluster_answers_no_stranger_and_takes_kafkas_tools(world):
         ("kafka-acls --remove --force --allow-principal User:carol --operation Read --group g", ""),
         ("kafka-acls --list", "User:carol operation=READ name=hello"),
     ):
-        said = kafka.out(*command.split(), "--command-config", data / "clients/java.properties")
-        check(all(word in said for word in wanted.split()), f"{command}: {said}")
-    check("GROUP" not in said, said)
+        output = kafka.out(*command.split(), "--command-config", data / "clients/java.properties")
+        check(all(word in output for word in wanted.split()), f"{command}: {output}")
+    check("GROUP" not in output, output)
     carol = Peer(node.port, tls(data / "clients"))
     carol.scram("carol", "hers")
     equal([each["Name"] for each in carol.metadata()["Topics"]], ["hello"], "what carol sees")
-    equal(node.stop()[1], 0, "its end")
+    equal(node.stop().status, 0, "the exit status")

@@ -1,27 +1,28 @@
-"""A plaintext cluster is locked while it is written to, by the steps of docs/security.md. Then its certificates are
-replaced again and again. No record fails, and each is there once, in order."""
+"""Enables security on a plaintext cluster under load, by the steps of docs/operations/security.md.
+
+Then its certificates are replaced again and again. No record fails, and each is stored once and in order."""
 
 import os
 import subprocess
 import time
 
-import keys
-from cluster import ROOT, Cluster
+from crash.numbered import WORKER
 from harness import deps
-from harness.proc import run
-from harness.suite import check, equal
-from locked import PASSWORD
-from peer import Peer, eventually, hangs_up, tls
-from test_clients import write_login
+from harness.checks import check, equal
+from harness.cluster import Cluster
+from harness.process import run, spawn
+from harness.wait import until
+from security import keys
+from security.client_config import write_client_config
+from security.peer import Peer, disconnects, tls
+from security.secured_node import PASSWORD
 
-WORKER = os.path.join(ROOT, "tests/crash/worker.py")
 
-
-class Locking:
+class SecuredCluster:
     def __init__(self, world):
         self.world, self.folder = world, world.new_folder()
         self.cluster = Cluster(str(self.folder), world.binaries)
-        self.login, self.profile = write_login(world, "SASL_SSL", "SCRAM-SHA-512"), []
+        self.login, self.profile = write_client_config(world, "SASL_SSL", "SCRAM-SHA-512"), []
         self.node_ca = keys.certificate(self.folder / "ca", "/CN=nodes")
 
     def moldau(self, *arguments, **options):
@@ -39,17 +40,15 @@ class Locking:
             member.settings |= {"moldau.node.tls.location": self.folder / member.name, "moldau.node.tls.mode": mode}
             if member in self.cluster.brokers:
                 member.settings = {key: value for key, value in (member.settings | of_brokers).items() if value}
-            equal(member.stop()[1], 0, f"the end of {member.name}")
+            equal(member.stop().status, 0, f"the exit status of {member.name}")
             member.start()
-            eventually(
-                lambda: self.moldau("cluster", "health", ok=False).status == 0, f"health after {member.name}", 60
-            )
+            until(f"health after {member.name}", 60, lambda: self.moldau("cluster", "health", ok=False).status == 0)
 
     def write(self, topic, **environment):
         self.moldau("topic", "create", topic, "-p", 3)
         with open(self.folder / topic, "w") as out:
             command = [deps.python(), WORKER, "write", self.cluster.bootstrap, topic, "3"]
-            return subprocess.Popen(command, stdin=subprocess.PIPE, stdout=out, env=os.environ | environment)
+            return spawn(command, stdin=subprocess.PIPE, stdout=out, env=os.environ | environment)
 
     def judge(self, topic, writer):
         writer.communicate(timeout=90)
@@ -69,7 +68,7 @@ class Locking:
         return sum(each.metric(metric) for each in self.cluster.members())
 
 
-def lock(it):
+def enable_security(it):
     it.cluster.start()
     old = it.write("old")
     it.moldau("user", "create", "alice", stdin=PASSWORD)
@@ -88,17 +87,17 @@ def lock(it):
     it.profile = ["--profile", it.login / "java"]
     new = it.write("new", MOLDAU_TEST_LOGIN=str(it.login))
     it.roll("use", {})
-    eventually(lambda: it.total("moldau_former_protocol_connections") > 0, "the plain client is counted")
+    until("the plain client is counted", 30, lambda: it.total("moldau_former_protocol_connections") > 0, every=0.02)
     count = it.judge("old", old)
-    eventually(lambda: it.total("moldau_former_protocol_connections") == 0, "nobody is plain")
+    until("nobody is plain", 30, lambda: it.total("moldau_former_protocol_connections") == 0, every=0.02)
     it.roll("require", {former: None, "super.users": "User:alice"})
-    check(all(hangs_up(Peer(each.port).metadata) for each in it.cluster.brokers), "a plain client")
+    check(all(disconnects(Peer(each.port).metadata) for each in it.cluster.brokers), "a plain client")
     return new, count
 
 
-def test_a_cluster_is_locked_and_its_certificates_are_replaced_under_load(world):
-    it = Locking(world)
-    new, count = lock(it)
+def test_security_is_enabled_and_certificates_are_replaced_under_load(world):
+    it = SecuredCluster(world)
+    new, count = enable_security(it)
     broker, controller = it.cluster.brokers[0], it.cluster.controllers[0]
     held = Peer(broker.port, tls(world.ca))
     held.scram("alice", PASSWORD)
@@ -112,23 +111,23 @@ def test_a_cluster_is_locked_and_its_certificates_are_replaced_under_load(world)
         )
 
     grpc = int(controller.settings["moldau.grpc.listen"].split(":")[1])
-    for _ in range(30 if world.is_whole else 3):
+    for _ in range(30 if world.runs_all else 3):
         it.issue()
         for port, name in (broker.port, "server"), (broker.internal, broker.name), (grpc, controller.name):
-            eventually(lambda p=port, n=name: shows(p, it.folder / n), f"the new certificate of {name}")
+            until(f"the new certificate of {name}", 30, lambda p=port, n=name: shows(p, it.folder / n), every=0.02)
         time.sleep(0.5)
     check(held.metadata(), "a connection from before")
-    equal(it.total("moldau_tls_certificate_troubled"), 0, "certificates in trouble")
+    equal(it.total("moldau_tls_certificate_troubled"), 0, "certificates that could not be loaded")
     count += it.judge("new", new)
-    equal([each for each in it.cluster.stop() if each[2]], [], "members that did not end well")
+    it.cluster.stop_cleanly()
     return f"{count} records"
 
 
 def test_brokers_share_one_listener_with_clients(world):
     for has_node_certificates in True, False:
-        it = Locking(world)
+        it = SecuredCluster(world)
         it.issue()
-        it.profile = ["--profile", write_login(world, "SSL", "") / "java"]
+        it.profile = ["--profile", write_client_config(world, "SSL", "") / "java"]
         for member in it.cluster.members() if has_node_certificates else []:
             member.settings["moldau.node.tls.location"] = it.folder / member.name
         for broker in it.cluster.brokers:
@@ -143,7 +142,7 @@ def test_brokers_share_one_listener_with_clients(world):
         it.cluster.start()
         it.moldau("topic", "create", "t", "-c", "min.insync.replicas=3")
         it.moldau("produce", "t", stdin="replicated")
-        # The clients' authority makes no node, whatever it writes into a certificate.
+        # A certificate from the clients' CA never identifies a node, whatever it contains.
         context = tls(world.ca, keys.certificate(world.new_folder(), "/CN=eve", world.ca, "URI:moldau://c/broker/2"))
         equal(
             Peer(broker.port, context).fetch("t", ReplicaId=2)["Responses"][0]["Partitions"][0]["ErrorCode"],
@@ -154,7 +153,7 @@ def test_brokers_share_one_listener_with_clients(world):
             context.check_hostname = False
             context.load_verify_locations(it.node_ca / "ca.crt")
             check(
-                hangs_up(lambda port=broker.port, c=context: Peer(port, c, "node.moldau.invalid").metadata()),
+                disconnects(lambda port=broker.port, c=context: Peer(port, c, "node.moldau.invalid").metadata()),
                 "eve as a node",
             )
         it.cluster.stop()

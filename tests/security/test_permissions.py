@@ -1,5 +1,7 @@
-"""Every API in every version, asked by users with all kinds of rights. A run against Apache Kafka records its answers;
-Moldau's must be the same in their errors, in what they name and hide, and in the operations that they tell."""
+"""Users with all kinds of permissions send every API in every version.
+
+A run against Apache Kafka records its responses. Moldau's must have the same errors, show and hide the same resources,
+and list the same authorized operations."""
 
 import collections
 import gzip
@@ -7,12 +9,13 @@ import json
 import pathlib
 import random
 
-import permissions
-from compare import messages
-from harness.suite import check, equal
-from locked import OPERATIONS, RESOURCES, Locked, acl, credential
-from peer import eventually, hangs_up, records
-from requests_by_api import ANY_ACL, NAMES, requests, topics
+from client.compare import messages
+from harness.checks import check, equal
+from harness.wait import until
+from security import permissions
+from security.peer import disconnects, records
+from security.requests_by_api import ANY_ACL, NAMES, requests, topics
+from security.secured_node import OPERATIONS, RESOURCES, SecuredNode, acl, credential
 
 FOR_KAFKA_TOO = True
 NAMING = {
@@ -65,15 +68,16 @@ def outline(answer, ids):
 
 
 def users():
-    """Each single right, what each row of the table asks for with and without each part, and all but one denied."""
+    """Defines users with each single permission, with and without each part of a table row, and with all but one
+    denied."""
     sets = {(), *(((resource, operation),) for resource in RESOURCES for operation in OPERATIONS)}
     for row in permissions.rows():
         needed = tuple((resource, row[resource]) for resource in RESOURCES if resource in row)
         sets |= {needed, *(needed[:i] + needed[i + 1 :] for i in range(len(needed)))}
     found = {}
-    for rights in sorted(sets):
-        name = "+".join("-".join(each) for each in rights) or "nobody"
-        found[name] = [acl(name, operation, resource, "ok.*") for resource, operation in rights]
+    for grants in sorted(sets):
+        name = "+".join("-".join(each) for each in grants) or "nobody"
+        found[name] = [acl(name, operation, resource, "ok.*") for resource, operation in grants]
     for operation in "Describe", "Read", "Write":
         name = f"all-but-{operation}"
         found[name] = [
@@ -95,23 +99,30 @@ def join(peer, group, **subscription):
     )
 
 
-def furnish(node):
+def create_resources(node):
     ids = {"ok.missing": "1" * 32, "no.missing": "2" * 32}
     ids |= {name: node.add_topic(name) for name in (*NAMES[:2], "ok.gone", "no.gone")}
     ask = node.admin.ask
     for kind in 0, 1:
-        eventually(lambda kind=kind: not ask("FindCoordinator", 1, Key="x", KeyType=kind)["ErrorCode"], "coordinators")
+        until(
+            "coordinators",
+            30,
+            lambda kind=kind: not ask("FindCoordinator", 1, Key="x", KeyType=kind)["ErrorCode"],
+            every=0.02,
+        )
     for name in NAMES[:2]:
         ask("Produce", 9, Acks=-1, TimeoutMs=9000, TopicData=[records(name)])
-        eventually(
+        until(
+            "a member",
+            30,
             lambda n=name: (join(node.admin, f"ok.reads.{n}", SubscribedTopicNames=[n])["Assignment"] or {}).get(
                 "TopicPartitions"
             ),
-            "a member",
+            every=0.02,
         )
         ask("OffsetCommit", 8, GroupId=name, Topics=topics(ids, {}, NAMES[:2]))
         begin = {"TransactionalId": name, "TransactionTimeoutMs": 900_000}
-        eventually(lambda begin=begin: not ask("InitProducerId", 1, **begin)["ErrorCode"], "a producer id")
+        until("a producer id", 30, lambda begin=begin: not ask("InitProducerId", 1, **begin)["ErrorCode"], every=0.02)
         own = {**ask("InitProducerId", 1, **begin), **begin, "Topics": topics(ids, 0, NAMES[:2])}
         ask("AddPartitionsToTxn", 1, **{f"V3AndBelow{key}": value for key, value in own.items()})
     return ids
@@ -119,13 +130,13 @@ def furnish(node):
 
 def test_every_api_and_version_is_allowed_denied_and_hidden_as_by_kafka(world):
     long = {f"group.consumer.{key}session.timeout.ms": 3_000_000 for key in ("", "max.")}
-    # Moldau takes brokers on the listener between brokers alone.
+    # Moldau accepts brokers only on the inter-broker listener.
     inside = {} if world.is_kafka else {"inter.broker.listener.name": "SASL_SSL"}
-    with Locked(world, {"auto.create.topics.enable": "false", **long, **inside}) as node:
-        ids, rights, answers = furnish(node), users(), {}
-        node.add_users(*rights)
-        node.allow(*(each for acls in rights.values() for each in acls))
-        peers = {user: node.login(user) for user in rights}
+    with SecuredNode(world, {"auto.create.topics.enable": "false", **long, **inside}) as node:
+        ids, grants, answers = create_resources(node), users(), {}
+        node.add_users(*grants)
+        node.allow(*(each for acls in grants.values() for each in acls))
+        peers = {user: node.authenticate(user) for user in grants}
         for api in (row["api"] for row in permissions.rows() if not row["api"].startswith("Moldau")):
             first, last = messages.versions(api)
             for version in range(3 if api == "Produce" else first, last + 1):
@@ -142,12 +153,12 @@ def test_every_api_and_version_is_allowed_denied_and_hidden_as_by_kafka(world):
         return as_kafka(world, "rights", answers)
 
 
-def random_change(dice):
-    """(API, the request): most are right, some are wrong in one way."""
-    pick = dice.choice
+def random_change(rng):
+    """Returns an API and a request. Most requests are valid, and some are wrong in one way."""
+    pick = rng.choice
 
     def mostly(usual, *odd):
-        return pick(odd if dice.random() < 0.08 else usual)
+        return pick(odd if rng.random() < 0.08 else usual)
 
     def entity(type_):
         return {"EntityType": type_, "EntityName": pick([None, "192.0.2.1" if type_ == "ip" else pick("ab")])}
@@ -171,7 +182,7 @@ def random_change(dice):
     op = {
         "Key": mostly(keys, "other", "connection_creation_rate"),
         "Value": mostly([1e6, 2e6], 0, -1, 1e6 + 0.5),
-        "Remove": dice.random() < 0.3,
+        "Remove": rng.random() < 0.3,
     }
     parts = [
         {"EntityType": e["EntityType"], "Match": e["EntityName"], "MatchType": 0 if e["EntityName"] else pick([1, 2])}
@@ -201,11 +212,11 @@ def in_order(value):
 
 
 def test_acls_users_and_quotas_are_changed_and_found_as_in_kafka(world):
-    dice, answers = random.Random(1), {}
-    with Locked(world) as node:
+    rng, answers = random.Random(1), {}
+    with SecuredNode(world) as node:
         for step in range(400):
-            api, body = random_change(dice)
-            answers[f"{api} {step} {body}"] = in_order(node.change(api, dice.randint(*messages.versions(api)), **body))
+            api, body = random_change(rng)
+            answers[f"{api} {step} {body}"] = in_order(node.change(api, rng.randint(*messages.versions(api)), **body))
 
         def everything():
             asked = ("DescribeAcls", 1), ("DescribeClientQuotas", 1), ("DescribeUserScramCredentials", 0)
@@ -219,23 +230,31 @@ def test_acls_users_and_quotas_are_changed_and_found_as_in_kafka(world):
     return as_kafka(world, "changes", answers)
 
 
-def test_rights_on_open_connections_creating_by_metadata_and_expressions(world):
-    with Locked(world) as node:
-        ids = furnish(node)
+def test_acls_on_open_connections_auto_creation_and_regular_expressions(world):
+    with SecuredNode(world) as node:
+        ids = create_resources(node)
         node.add_users("bob")
-        bob = node.login("bob")
+        bob = node.authenticate("bob")
         node.allow(
             acl("bob", "Read", "topic", "ok.t*", host="127.0.0.1"),
             acl("bob", "Read", "group"),
             acl("bob", "Create", "topic", "ok.two"),
         )
-        got = eventually(
-            lambda: (join(bob, "g", SubscribedTopicRegex=".*")["Assignment"] or {}).get("TopicPartitions"), "topics"
+        got = until(
+            "topics",
+            30,
+            lambda: (join(bob, "g", SubscribedTopicRegex=".*")["Assignment"] or {}).get("TopicPartitions"),
+            every=0.02,
         )
         equal([each["TopicId"] for each in got], [ids["ok.there"]], "what the expression finds")
         told = bob.ask("Metadata", 12, Topics=[{"Name": "ok.two"}, {"Name": "ok.three"}])["Topics"]
         equal([each["Name"] for each in told if each["ErrorCode"] == 29], ["ok.three"], "what may not be created")
-        eventually(lambda: sorted(each["Name"] for each in bob.metadata()["Topics"]) == ["ok.there", "ok.two"], "made")
+        until(
+            "made",
+            30,
+            lambda: sorted(each["Name"] for each in bob.metadata()["Topics"]) == ["ok.there", "ok.two"],
+            every=0.02,
+        )
 
         def error(answer):
             return answer["Responses"][0]["Partitions"][0]["ErrorCode"]
@@ -248,24 +267,24 @@ def test_rights_on_open_connections_creating_by_metadata_and_expressions(world):
             error(bob.ask("Fetch", 12, SessionId=first["SessionId"], SessionEpoch=1)), 29, "its session, after a denial"
         )
         check(
-            hangs_up(lambda: bob.ask("Produce", 9, Acks=0, TopicData=[records("ok.there")])),
+            disconnects(lambda: bob.ask("Produce", 9, Acks=0, TopicData=[records("ok.there")])),
             "acks=0 is told by the end",
         )
 
 
 def test_without_an_authorizer_and_with_an_open_one(world):
-    with Locked(world, {"authorizer.class.name": None}) as node:
+    with SecuredNode(world, {"authorizer.class.name": None}) as node:
         told = [
             node.admin.ask(api, 1, **requests(collections.defaultdict(str), 1)[api][0])
             for api in ("DescribeAcls", "CreateAcls", "DeleteAcls")
         ]
         equal([outline(each, {}) for each in told], ["54", "[54]", "[54]"], "SECURITY_DISABLED")
-    with Locked(world, {"allow.everyone.if.no.acl.found": "true"}) as node:
+    with SecuredNode(world, {"allow.everyone.if.no.acl.found": "true"}) as node:
         node.change("DeleteAcls", 1, Filters=[ANY_ACL])
         node.add_topic("open")
         node.add_topic("ruled")
         node.allow(acl("bob", "Read", "topic", "rul*"))
-        equal([each["Name"] for each in node.login().metadata()["Topics"]], ["open"], "what has no rule is open")
+        equal([each["Name"] for each in node.authenticate().metadata()["Topics"]], ["open"], "what has no rule is open")
 
 
 def test_the_page_of_permissions_is_the_table(_):

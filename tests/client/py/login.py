@@ -1,4 +1,4 @@
-"""How the Python clients get into a locked node: tests/security/test_clients.py."""
+"""Reads the security settings that tests/security/client_config.py writes for the Python clients."""
 
 import json
 import os
@@ -16,7 +16,8 @@ def for_librdkafka() -> dict[str, str]:
 
 
 def for_python(provider: type, token: Callable[[str], Any]) -> dict[str, Any]:
-    """`provider` is the library's base class for tokens; `token` makes what it wants of one."""
+    """`provider` is the library's base class for token providers, and `token` converts a token to the library's
+    type."""
     if not FOLDER:
         return {}
     login = json.loads(pathlib.Path(FOLDER, "json").read_text())
