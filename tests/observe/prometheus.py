@@ -5,15 +5,12 @@ import glob
 import json
 import os
 import shutil
-import subprocess
-import sys
-import time
 import urllib.parse
 import urllib.request
 
-ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-sys.path.insert(0, os.path.join(ROOT, "tests/client"))
-from harness import deps, node as nodes  # noqa: E402
+from harness import deps
+from harness.ports import free_port
+from harness.process import Process
 
 
 def programs():
@@ -35,11 +32,13 @@ def programs():
     return [os.path.join(folder, "usr/bin", name) for name in ("prometheus", "promtool")]
 
 
-class Prometheus:
+class Prometheus(Process):
+    name, ready_within = "prometheus", 30
+
     def __init__(self, folder, rules, targets, every="3s", jobs=()):
         """`targets`: [(address, {label: value})]. `rules`: paths. `jobs`: more scrape_configs."""
-        self.folder, self.port = folder, nodes.free_port()
-        self.process = None
+        super().__init__(os.path.join(folder, "prometheus.log"))
+        self.folder, self.port = folder, free_port()
         os.makedirs(folder, exist_ok=True)
         config = {"global": {"scrape_interval": every, "evaluation_interval": every, "scrape_timeout": every},
                   "rule_files": rules,
@@ -49,25 +48,18 @@ class Prometheus:
         with open(self.config, "w") as file:
             json.dump(config, file)  # which is YAML
 
-    def start(self):
+    def command(self):
         program, promtool = programs()
         deps.call(promtool, "check", "config", self.config)
-        with open(os.path.join(self.folder, "prometheus.log"), "w") as log:
-            self.process = subprocess.Popen(
-                [program, f"--config.file={self.config}", f"--storage.tsdb.path={self.folder}/tsdb",
-                 f"--web.listen-address=127.0.0.1:{self.port}", "--log.level=warn"],
-                stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True)
-        nodes.STARTED.append(self.process)
-        began = time.monotonic()
-        while True:
-            try:
-                self.get("/-/ready")
-                return
-            except OSError:
-                if self.process.poll() is not None or time.monotonic() - began > 30:
-                    with open(os.path.join(self.folder, "prometheus.log")) as log:
-                        raise RuntimeError("prometheus does not start:\n" + log.read()[-3000:]) from None
-                time.sleep(0.1)
+        return [program, f"--config.file={self.config}", f"--storage.tsdb.path={self.folder}/tsdb",
+                f"--web.listen-address=127.0.0.1:{self.port}", "--log.level=warn"]
+
+    def is_ready(self):
+        try:
+            self.get("/-/ready")
+        except OSError:
+            return False
+        return True
 
     def get(self, path, **query):
         url = f"http://127.0.0.1:{self.port}{path}" + ("?" + urllib.parse.urlencode(query) if query else "")
@@ -88,12 +80,3 @@ class Prometheus:
     def firing(self):
         alerts = json.loads(self.get("/api/v1/alerts"))["data"]["alerts"]
         return {each["labels"]["alertname"] for each in alerts if each["state"] == "firing"}
-
-    def stop(self):
-        if self.process and self.process.poll() is None:
-            self.process.terminate()
-            try:
-                self.process.wait(20)
-            except subprocess.TimeoutExpired:
-                self.process.kill()
-                self.process.wait()

@@ -11,27 +11,29 @@ import json
 import math
 import os
 import re
-import signal
 import subprocess
 import sys
 import tempfile
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+from harness import deps
+from harness.checks import Failed, check, equal
+from harness.dev import THREE_AND_THREE, Dev
+from harness.process import kill_all, spawn
+from harness.suite import Suite
+from harness.tree import ROOT, import_script
+from harness.wait import until
+from observe import alerts, prometheus, screen, test_schema, test_status, test_values
+from observe.rules import NOT_METRICS, RULES, SELECTOR, rules, write_without_delays
+from observe.screen import CLUSTER, NAMESPACE, VARIABLES, Screen, dashboard, labels_of
+
+dashboards = import_script("charts/dashboards.py")
+metrics_reference = import_script("charts/metrics_reference.py")
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-ROOT = os.path.dirname(os.path.dirname(HERE))
-sys.path[:0] = [HERE, os.path.join(ROOT, "tests/cluster"), os.path.join(ROOT, "tests/client"), os.path.join(ROOT, "charts")]
-import alerts  # noqa: E402
-import dashboards  # noqa: E402
-import metrics_reference  # noqa: E402
-import prometheus  # noqa: E402
-import test_dev  # noqa: E402
-from harness import deps, node as nodes  # noqa: E402
-from harness.suite import Failed, Suite, check, equal  # noqa: E402
 
 CHART = os.path.join(ROOT, "charts/moldau")
-RULES = os.path.join(CHART, "alerts/moldau.yaml")
-NAMESPACE, CLUSTER = "ns", "demo"
-VARIABLES = {"$namespace": NAMESPACE, "$cluster": CLUSTER, "$topic": ".*", "$group": ".*", "$__rate_interval": "30s",
-             "$node": "pod"}
 # What the faults below make fire; the rest fires in promtool's test.
 FAULTS = {
     "broker": {"MoldauBrokerDown", "MoldauUnderReplicatedPartitions", "MoldauPartitionsUnderMinIsr", "MoldauOfflinePartitions",
@@ -40,24 +42,11 @@ FAULTS = {
     "controller": {"MoldauControllerDown"},
     "quorum": {"MoldauNoActiveController"},
 }
-SELECTOR = re.compile(r"\b(?:moldau_\w+|process_\w+|up)\b(?:\{[^}]*\})?")
-# Labels of the rules are no metrics.
-NOT_METRICS = {"moldau_cluster"}
 
 
 def read(path):
     with open(path, encoding="utf-8") as file:
         return file.read()
-
-
-def board(name):
-    return json.loads(read(os.path.join(CHART, f"dashboards/{name}.json")))
-
-
-def rules():
-    """[(alert, expression)], without a YAML parser: rules are written with one `alert:` and one `expr:` each."""
-    found = re.findall(r"- alert: (\w+)\n +expr: (?:>-\n((?: {10}.*\n)+)|(.*)\n)", read(RULES))
-    return [(name, " ".join((folded or plain).split())) for name, folded, plain in found]
 
 
 # ---- the files
@@ -70,26 +59,32 @@ def boards_are_current():
               f"{name}.json is not what charts/boards.py says: run charts/dashboards.py")
 
 
+def overlap(name, panels):
+    taken = set()
+    for panel in panels:
+        at = panel["gridPos"]
+        cells = {(x, y) for x in range(at["x"], at["x"] + at["w"]) for y in range(at["y"], at["y"] + at["h"])}
+        check(not cells & taken and at["x"] + at["w"] <= 24, f"{name}: {panel['title']} overlaps another panel")
+        taken |= cells
+
+
 def boards_are_sound():
-    """What Grafana asks of a board: a chosen data source everywhere, ids once, no panel over another, units."""
+    """What no schema checks: a chosen data source everywhere, ids once, no panel over another, units, one open row."""
     count = 0
     for name in dashboards.BOARDS:
-        this = board(name)
+        this, panels = dashboard(name), screen.panels(name)
         equal(this["templating"]["list"][0]["type"], "datasource", f"{name}: first variable")
-        ids = [panel["id"] for panel in this["panels"]]
+        rows = [panel for panel in this["panels"] if panel["type"] == "row"]
+        equal([row["collapsed"] for row in rows], [False] + [True] * (len(rows) - 1), f"{name}: collapsed rows")
+        ids = [panel["id"] for panel in rows + panels]
         equal(len(ids), len(set(ids)), f"{name}: ids")
-        taken = set()
-        for panel in this["panels"]:
-            at = panel["gridPos"]
-            cells = {(x, y) for x in range(at["x"], at["x"] + at["w"]) for y in range(at["y"], at["y"] + at["h"])}
-            check(not cells & taken and at["x"] + at["w"] <= 24, f"{name}: {panel['title']} stands on another panel")
-            taken |= cells
-            if panel["type"] == "row":
-                continue
+        for together in this["panels"], *(row["panels"] for row in rows):
+            overlap(name, together)
+        for panel in panels:
             count += 1
             equal(panel["datasource"]["uid"], "${datasource}", f"{name}: {panel['title']}")
             check(panel["fieldConfig"]["defaults"].get("unit"), f"{name}: {panel['title']} has no unit")
-            known = {f"${each['name']}" for each in this["templating"]["list"]} | {"$__rate_interval"}
+            known = {f"${each['name']}" for each in this["templating"]["list"]} | {"$__rate_interval", "$1"}
             for target in panel["targets"]:
                 used = set(re.findall(r"\$\w+", target["expr"]))
                 check(used <= known, f"{name}: {panel['title']} uses {used - known}")
@@ -97,16 +92,17 @@ def boards_are_sound():
 
 
 def alerts_are_whole():
-    text, docs = read(RULES), read(os.path.join(ROOT, "docs/alerts.md"))
+    text, docs = read(RULES), read(os.path.join(ROOT, "docs/operations/alerts.md"))
     names = [name for name, _ in rules()]
     equal(len(names), text.count("- alert:"), "alerts with a readable expression")
     equal(sorted(names), sorted(alerts.FIRES), "alerts with a test")
     for name in names:
-        check(f"runbook: docs/alerts.md#{name.lower()}\n" in text, f"{name}: runbook")
-        check(f"\n## {name}\n" in docs, f"docs/alerts.md has no section {name}")
+        for annotation in "runbook", "runbook_url":
+            check(f"{annotation}: docs/operations/alerts.md#{name.lower()}\n" in text, f"{name}: {annotation}")
+        check(f"\n## {name}\n" in docs, f"docs/operations/alerts.md has no section {name}")
     equal(text.count("severity: "), len(names), "severities")
     sections = re.findall(r"^## (Moldau\w+)$", docs, re.M)
-    equal(sorted(sections), sorted(names), "sections of docs/alerts.md")
+    equal(sorted(sections), sorted(names), "sections of docs/operations/alerts.md")
     return f"{len(names)} alerts"
 
 
@@ -125,39 +121,27 @@ def alerts_fire_on_series():
 
 # ---- a cluster under load
 
-def labels_of(member):
-    role, number = member["role"], str(member["id"])
-    return {"namespace": NAMESPACE, "moldau_cluster": CLUSTER, "component": role, "node_id": number,
-            "pod": f"{CLUSTER}-{role}-{number}"}
-
-
-def impatient(folder):
-    """The rules with every `for` of a moment, so that a test need not wait."""
-    path = os.path.join(folder, "rules.yaml")
-    with open(path, "w") as file:
-        file.write(re.sub(r"( +)for: \w+\n", r"\1for: 1s\n", read(RULES)))
-    return path
-
-
 class Watched:
     """The cluster, its load and Prometheus."""
 
     def __init__(self, folder, binaries, more):
-        self.dev = test_dev.Dev(folder, binaries)
+        self.dev = Dev(folder, os.path.join(binaries, "moldau"), {"moldau.metrics.kafka.names": "true"}, flags=THREE_AND_THREE)
         self.folder, self.more = folder, more
-        self.load = self.prometheus = self.plain = None
+        self.load = self.prometheus = self.plain = self.slow = None
 
     def start(self):
-        self.dev.start([*test_dev.SHAPE, "--set", "moldau.metrics.kafka.names=true"])
-        self.load = subprocess.Popen([deps.python(), os.path.join(HERE, "load.py"), self.dev.bootstrap()],
-                                     stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, start_new_session=True)
-        nodes.STARTED.append(self.load)
+        self.dev.start()
+        self.load = spawn([deps.python(), os.path.join(HERE, "load.py"), self.dev.all_brokers()], stdin=subprocess.PIPE,
+                          stdout=subprocess.PIPE, text=True)
         equal(self.load.stdout.readline(), "under load\n", "the load")
         targets = [(each["http"], labels_of(each)) for each in self.dev.members()] + self.more
-        self.prometheus = prometheus.Prometheus(os.path.join(self.folder, "prometheus"), [impatient(self.folder)], targets)
+        self.prometheus = prometheus.Prometheus(os.path.join(self.folder, "prometheus"), [write_without_delays(self.folder)], targets)
         self.prometheus.start()
         self.plain = prometheus.Prometheus(os.path.join(self.folder, "plain"), [], [(each, {}) for each, _ in targets])
         self.plain.start()
+        # A broker's scrape can wait five seconds for its peers, which Prometheus's default timeout allows.
+        self.slow = prometheus.Prometheus(os.path.join(self.folder, "slow"), [], targets, "10s")
+        self.slow.start()
 
     def has_data(self, expression):
         return any(math.isfinite(value) for _, value in self.prometheus.ask(expression))
@@ -170,42 +154,27 @@ class Watched:
             for what in [what for what, expression in left.items() if self.has_data(expression)]:
                 del left[what]
             return not left
-        try:
-            test_dev.until("data", within, ask)
-        except AssertionError:
-            check(False, "no data for\n" + "\n".join(f"{what}: {expression}" for what, expression in left.items()))
+        until("data", within, ask, explain=lambda: "\n".join(f"{what}: {expression}" for what, expression in left.items()))
         return f"{len(questions)} queries"
 
     def until_firing(self, names, within=90):
-        try:
-            test_dev.until("alerts", within, lambda: names <= self.prometheus.firing())
-        except AssertionError:
-            check(False, f"these did not fire within {within} s: {names - self.prometheus.firing()}")
+        until("the alerts fire", within, lambda: names <= self.prometheus.firing(),
+              explain=lambda: f"these do not: {names - self.prometheus.firing()}")
         return ", ".join(sorted(names))
 
     def stop(self):
-        for each in filter(None, (self.prometheus, self.plain)):
+        for each in filter(None, (self.prometheus, self.plain, self.slow)):
             each.stop()
-        for process in (self.load, self.dev.process):
-            if process and process.poll() is None:
-                process.kill()
-                process.wait()
+        kill_all()
 
 
 def panels_have_data(watched, name, variables=VARIABLES):
-    questions = {}
-    for panel in board(name)["panels"]:
-        for target in panel.get("targets", []):
-            expression = target["expr"]
-            for variable, value in variables.items():
-                expression = expression.replace(variable, value)
-            questions[f"{panel['title']} {target['refId']}"] = expression
-    return watched.until_data(questions)
+    return watched.until_data(screen.questions(name, variables))
 
 
 def node_label(watched, namespace, cluster):
     """The variable `node`, found as Grafana finds it."""
-    variable = next(each for each in board("cluster")["templating"]["list"] if each["name"] == "node")
+    variable = next(each for each in dashboard("cluster")["templating"]["list"] if each["name"] == "node")
     query = variable["definition"].removeprefix("query_result").replace("$namespace", namespace).replace("$cluster", cluster)
     watched.until_data({"nodes": query})
     labels = watched.prometheus.ask(query)[0][0]
@@ -213,12 +182,10 @@ def node_label(watched, namespace, cluster):
 
 
 def plain_scrape_is_enough(watched):
-    """A variable without values is the empty text, which matches a label that is missing."""
     plain = copy.copy(watched)
     plain.prometheus = watched.plain
     equal([node_label(watched, NAMESPACE, CLUSTER), node_label(plain, "", "")], ["pod", "instance"], "names of nodes")
-    variables = {**VARIABLES, "$namespace": "", "$cluster": "", "$node": "instance"}
-    return ", ".join(panels_have_data(plain, name, variables) for name in dashboards.BOARDS if name != "operator")
+    return ", ".join(panels_have_data(plain, name, screen.PLAIN_VARIABLES) for name in dashboards.BOARDS if name != "operator")
 
 
 def reference_is_whole(watched):
@@ -234,7 +201,7 @@ def alerts_have_data(watched, of_operator):
     for name, expression in rules():
         for selector in SELECTOR.findall(expression):
             if selector.startswith("moldau_tls_"):
-                continue  # this cluster is open: tests/kube asks a locked one
+                continue  # this cluster is unsecured: tests/kube asks a secured one
             if selector not in NOT_METRICS and selector.startswith("moldau_operator") == of_operator:
                 questions[f"{name} {selector}"] = selector
     return watched.until_data(questions)
@@ -271,10 +238,20 @@ def nothing_fires(watched):
     allowed = {"MoldauOperatorDown", "MoldauGroupFallsBehind"}  # there is none; there is one
     wrong = watched.prometheus.firing() - allowed
     check(not wrong, f"a healthy cluster has {wrong}")
+    Screen(watched.prometheus, "cluster").expect({"Status": "Healthy", "Problems": set()})
+    Screen(watched.prometheus, "topics").expect({"Unhealthy partitions": set()})
 
 
 def a_broker_dies(watched):
     watched.dev.dev("kill", "broker", "3")
+    # Each topic of load.py has replicas on broker 3.
+    want = {("offline", "lonely", 2), ("under_min_isr", "strict", 3), ("under_replicated", "orders", 6),
+            ("under_replicated", "payments", 3), ("under_replicated", "profiles", 3)}
+    topics = Screen(watched.prometheus, "topics", {**VARIABLES, "$topic": "[^_].*"})
+    topics.expect({"Unhealthy partitions": want})
+    watched.until_data({"the alert names the broker": 'ALERTS{alertname="MoldauBrokerDown",broker="3"}',
+                        **{f"the topics add up to {state}": f'sum(moldau_cluster_topic_partitions_unhealthy{{state="{state}"}})'
+                           f' == sum(moldau_cluster_partitions_unhealthy{{state="{state}"}})' for state, _, _ in want}})
     return watched.until_firing(FAULTS["broker"])
 
 
@@ -293,12 +270,27 @@ def a_broker_restarts(watched):
 
 def a_controller_dies(watched):
     watched.dev.dev("kill", "controller", "1")
+    Screen(watched.prometheus, "cluster").expect({"Status": "Controller down", "Controllers down": 1, "Brokers live": 3})
     return watched.until_firing(FAULTS["controller"])
 
 
 def the_quorum_is_lost(watched):
     watched.dev.dev("kill", "controller", "2")
-    return watched.until_firing(FAULTS["quorum"])
+    unknown = ("Status", "Active controller", "Brokers live", "Brokers down", "Offline partitions", "Under min ISR",
+               "Under-replicated", "Topics", "Partitions")
+    no_quorum = dict.fromkeys(unknown, "No quorum")
+    problems = {("critical", "No quorum", "", 1), ("unknown", "Cluster state unknown", "", 1),
+                ("warning", "Controller down", "", 2),
+                *(("warning", "Node cannot be scraped", f"{CLUSTER}-controller-{number}", 1) for number in (1, 2))}
+    cluster = Screen(watched.prometheus, "cluster")
+    cluster.expect({**no_quorum, "Controllers down": 2})
+    Screen(watched.slow, "cluster").expect({"Problems": problems})
+    Screen(watched.prometheus, "topics").expect({"Unhealthy partitions": {("unknown", "", "Unknown")}})
+    fired = watched.until_firing(FAULTS["quorum"])
+    watched.dev.dev("kill", "controller", "3")
+    for server, variables in (watched.prometheus, VARIABLES), (watched.plain, screen.PLAIN_VARIABLES):
+        Screen(server, "cluster", variables).expect({**no_quorum, "Controllers down": "No quorum"})
+    return fired
 
 
 def told(watched, test):
@@ -306,7 +298,7 @@ def told(watched, test):
     try:
         return test(watched)
     except Failed as failure:
-        raise Failed(f"{failure}\nforeground:\n{watched.dev.said()[-3000:]}") from failure
+        raise Failed(f"{failure}\nforeground:\n{watched.dev.log()[-3000:]}") from failure
 
 
 def run_cluster(suite, binaries, more):
@@ -334,6 +326,8 @@ def run_cluster(suite, binaries, more):
 
 
 FILES = (("dashboards are current", boards_are_current), ("dashboards are sound", boards_are_sound),
+         ("dashboards fit Grafana's schema", test_schema.dashboards_fit_the_schema),
+         ("the first row names problems of disks", test_status.problems_are_named),
          ("alerts are whole", alerts_are_whole), ("alerts fire on series", alerts_fire_on_series))
 
 
@@ -349,14 +343,14 @@ def main():
     parser.add_argument("--scrape", action="append", default=[], type=target,
                         help="HOST:PORT,component=operator,...: also scrape this; with an operator its board is asked too")
     arguments = parser.parse_args()
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
-    suite = Suite(arguments.only or None, bool(os.environ.get("CI")), os.path.abspath("build/test-logs/observe"))
-    for name, test in FILES:
-        suite.run(f"observe: {name}", test)
-    run_cluster(suite, arguments.binaries, arguments.scrape)
-    print(suite.summary())
-    sys.exit(suite.failed != 0 or suite.passed == 0)
+    with Suite("observe", arguments.only, bool(os.environ.get("CI"))) as suite:
+        for name, test in FILES:
+            suite.run(f"observe: {name}", test)
+        for name, test in test_values.tests().items():
+            suite.run(f"observe: {name}", lambda test=test: test(arguments.binaries))
+        run_cluster(suite, arguments.binaries, arguments.scrape)
+    return suite.finish(must_pass_one=True)
 
 
 if __name__ == "__main__":
-    main()
+    sys.exit(main())

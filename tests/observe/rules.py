@@ -1,0 +1,29 @@
+"""Reads the alerting rules of the chart."""
+
+import os
+import re
+
+from harness.tree import ROOT
+
+RULES = str(ROOT / "charts/moldau/alerts/moldau.yaml")
+SELECTOR = re.compile(r"\b(?:moldau_\w+|process_\w+|up)\b(?:\{[^}]*\})?")
+NOT_METRICS = {"moldau_cluster"}  # SELECTOR matches these names of labels too.
+
+
+def text() -> str:
+    with open(RULES, encoding="utf-8") as file:
+        return file.read()
+
+
+def rules() -> list[tuple[str, str]]:
+    """Returns each alert's name and expression. No YAML parser is needed, since every rule begins with those two."""
+    found = re.findall(r"- alert: (\w+)\n +expr: (?:>-\n((?: {10}.*\n)+)|(.*)\n)", text())
+    return [(name, " ".join((folded or plain).split())) for name, folded, plain in found]
+
+
+def write_without_delays(folder: str) -> str:
+    """Writes a copy of the rules in which every `for` is one second, and returns its path."""
+    path = os.path.join(folder, "rules.yaml")
+    with open(path, "w") as file:
+        file.write(re.sub(r"( +)for: \w+\n", r"\1for: 1s\n", text()))
+    return path

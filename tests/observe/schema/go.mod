@@ -1,0 +1,5 @@
+module moldau.dev/tests/observe/schema
+
+go 1.25
+
+require github.com/grafana/grafana-foundation-sdk/go v0.0.22

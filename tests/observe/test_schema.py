@@ -1,0 +1,39 @@
+"""Validates the dashboards against Grafana's schemas with schema/main.go. No test renders them in Grafana."""
+
+import glob
+import json
+import os
+import subprocess
+import tempfile
+
+from harness import deps
+from harness.checks import check, equal
+from observe import screen
+
+SOURCE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "schema")
+# The checker must notice each of these replacements in cluster.json.
+MISTAKES = (('"graphTooltip"', '"graphToolTip"'), ('"colorMode"', '"colourMode"'), ('"thresholds"', '"threshold"'),
+            ('"legendFormat"', '"legend"'), ('"lineWidth": 1', '"lineWidth": "1"'), ('"w": 16', '"w": 25'))
+
+
+def checker():
+    folder = os.path.join(deps.CACHE, "dashboard-schema-" + deps.digest(*sorted(glob.glob(SOURCE + "/*"))))
+    tool = deps.go_tool(bool(os.environ.get("CI")))
+    with deps.once(folder) as fill:
+        if fill:
+            deps.call(tool, "build", "-o", os.path.join(folder, "schema"), ".", cwd=SOURCE,
+                      env={**os.environ, "GOFLAGS": "-mod=readonly", "GOTOOLCHAIN": "local", "CGO_ENABLED": "0"})
+    return os.path.join(folder, "schema")
+
+
+def dashboards_fit_the_schema():
+    program, paths = checker(), sorted(glob.glob(screen.DASHBOARDS + "/*.json"))
+    result = subprocess.run([program, *paths], capture_output=True, text=True, timeout=60)
+    check(result.returncode == 0, result.stdout + result.stderr)
+    text = json.dumps(screen.dashboard("cluster"))
+    for right, wrong in MISTAKES:
+        with tempfile.NamedTemporaryFile("w") as file:
+            file.write(text.replace(right, wrong))
+            file.flush()
+            equal(subprocess.run([program, file.name], capture_output=True, timeout=60).returncode, 1, wrong)
+    return f"{len(paths)} dashboards"
