@@ -5,12 +5,13 @@ import os
 import sys
 import sysconfig
 
+from harness import deps
+from harness.tree import ROOT, import_script
+
+oci = import_script("operator/image/oci.py")
+programs = import_script("operator/image/programs.py")
+
 HERE = os.path.dirname(os.path.abspath(__file__))
-ROOT = os.path.dirname(os.path.dirname(HERE))
-sys.path[:0] = [os.path.join(ROOT, "tests/client"), os.path.join(ROOT, "operator/image")]
-from harness import deps  # noqa: E402
-import oci  # noqa: E402
-import programs  # noqa: E402
 
 NAME = "localhost/moldau-test-client:1"
 NOT_NEEDED = {"test", "tests", "idlelib", "lib2to3", "tkinter", "turtledemo", "ensurepip", "distutils", "__pycache__",
@@ -46,7 +47,3 @@ def build(out):
     return oci.write_archive(out, NAME, [system, client], {
         "User": "10002:10002", "WorkingDir": "/", "Entrypoint": ["python3", "/opt/client/pod_client.py"], "Cmd": ["sleep"],
         "Env": ["PATH=/usr/bin", "PYTHONDONTWRITEBYTECODE=1", "PYTHONHOME=/usr", "PYTHONPATH=/opt/client"]})
-
-
-if __name__ == "__main__":
-    print(build(sys.argv[1]))

@@ -1,4 +1,4 @@
-"""A stand-in for the image apache/kafka, which the lab cannot pull: this machine's Java and Kafka's jars."""
+"""Builds a substitute for the image apache/kafka, which cannot be pulled, from the local Java and Kafka's jars."""
 
 import glob
 import os
@@ -6,10 +6,12 @@ import shutil
 import tempfile
 from typing import Any
 
-import client_image
-import oci
-import programs
 from harness import deps
+from harness.tree import import_script
+from kube import client_image
+
+oci = import_script("operator/image/oci.py")
+programs = import_script("operator/image/programs.py")
 
 NAME = "docker.io/apache/kafka:4.3.1"
 

@@ -15,16 +15,19 @@ import subprocess
 import sys
 import tempfile
 import time
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+from harness import deps
+from harness.tree import import_script
+
+oci = import_script("operator/image/oci.py")
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-ROOT = os.path.dirname(os.path.dirname(HERE))
 SOURCES = os.path.join(HERE, "lab")
 CACHE = os.environ.get("MOLDAU_KUBE_CACHE") or os.path.expanduser("~/.cache/kubelab")
 KUBERNETES = "1.34.4"  # as compiled; packages.txt says what is installed
 PROGRAMS = ("kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubelet", "kube-proxy", "kubectl", "etcd", "coredns")
-sys.path[:0] = [os.path.join(ROOT, "tests/client"), os.path.join(ROOT, "operator/image")]
-from harness import deps  # noqa: E402
-import oci  # noqa: E402
 
 
 def sources():

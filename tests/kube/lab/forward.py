@@ -12,7 +12,7 @@ CLONE_NEWNET = 0x40000000
 
 
 def enter_network(pid: int) -> None:
-    """Sockets that are open stay where they were made."""
+    """Enters a process's network namespace. Sockets that are already open stay in their own."""
     with open(f"/proc/{pid}/ns/net") as namespace:
         if ctypes.CDLL(None, use_errno=True).setns(namespace.fileno(), CLONE_NEWNET):
             raise OSError(ctypes.get_errno(), "setns")
@@ -24,7 +24,7 @@ async def copy(source: asyncio.StreamReader, target: asyncio.StreamWriter) -> No
             target.write(data)
             await target.drain()
     except OSError:
-        pass  # either side is gone, and then the other goes too
+        pass  # When either side is gone, the other is closed too.
     finally:
         target.close()
 

@@ -1,4 +1,4 @@
-"""Makes `local` volumes (so that fsGroup works) as directories, pinned to the node that the scheduler chose; grows them
+"""Creates `local` volumes (so that fsGroup works) as directories on the node that the scheduler chose. It expands them
 on request, and deletes them when released.
 
 usage: provisioner.py KUBECONFIG DIRECTORY"""
@@ -11,14 +11,15 @@ import sys
 import threading
 import time
 from collections.abc import Callable
+from pathlib import Path
 from typing import Any
 
-sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-from api import Api, ApiError
+sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
+from kube.api import Api, ApiError
 
 NAME = "kubelab/local"
 MADE_BY = "pv.kubernetes.io/provisioned-by"
-AGAIN = 60  # seconds until everything is looked at once more, changed or not
+AGAIN = 60  # Every object is reconciled again after this many seconds, even if it has not changed.
 UNITS = {"": 1.0, "m": 0.001} | {unit: 1000.0 ** power for power, unit in enumerate("kMGTPE", 1)} | {
     unit + "i": 1024.0 ** power for power, unit in enumerate("KMGTPE", 1)}
 Thing = dict[str, Any]
@@ -48,7 +49,7 @@ class Provisioner:
             self.make(claim, storage, node)
 
     def ours(self, claim: Thing) -> Thing | None:
-        """The claim's class, if it is one of this provisioner."""
+        """Returns the PVC's storage class, if that belongs to this provisioner."""
         storage = self.api.get("StorageClass", claim["spec"]["storageClassName"])
         return storage if storage and storage["provisioner"] == NAME else None
 
@@ -70,11 +71,12 @@ class Provisioner:
         try:
             self.api.request("POST", self.api.path("PersistentVolume"), volume)
         except ApiError as error:
-            if error.status != http.client.CONFLICT:  # made a moment ago, not bound yet
+            # A conflict means that the volume was just created and is not bound yet.
+            if error.status != http.client.CONFLICT:
                 raise
 
     def grow(self, claim: Thing, wanted: str) -> None:
-        """The API server has refused it already where the class does not allow it."""
+        """Expands a volume. The API server has already refused the request if the class does not allow it."""
         meta, name = claim["metadata"], claim["spec"]["volumeName"]
         volume = self.api.get("PersistentVolume", name)
         if volume and size(volume["spec"]["capacity"]["storage"]) < size(wanted):
@@ -93,8 +95,7 @@ class Provisioner:
             self.api.delete("PersistentVolume", meta["name"])
 
     def follow(self, kind: str, handle: Callable[[Thing], None]) -> None:
-        """Handles every object as it is and then whenever it changes, for good. What failed is tried again after a
-        second."""
+        """Handles every object now and whenever it changes, forever. A failure is retried after a second."""
         def done(thing: Thing) -> bool:
             try:
                 handle(thing)
