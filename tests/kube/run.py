@@ -9,23 +9,19 @@ usage: run.py --image FILE.tar --binaries DIRECTORY [--all] [--only WORD] [--dir
 import argparse
 import os
 import re
-import signal
 import sys
 import tempfile
+from pathlib import Path
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-ROOT = os.path.dirname(os.path.dirname(HERE))
-sys.path[:0] = [HERE, os.path.join(ROOT, "tests/client"), os.path.join(ROOT, "operator/image")]
-from harness.node import free_port  # noqa: E402
-from harness.suite import Suite  # noqa: E402
-from lab import Lab  # noqa: E402
-from world import NEXT, World  # noqa: E402
-import client_image  # noqa: E402
-import image as moldau_image  # noqa: E402
-import test_image  # noqa: E402
-import test_long  # noqa: E402
-import test_short  # noqa: E402
-import test_upgrade  # noqa: E402
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+from harness.ports import free_port
+from harness.suite import Suite, exit_on_sigterm
+from harness.tree import ROOT, import_script
+from kube import client_image, old_images, test_image, test_long, test_short, test_tutorial
+from kube.lab import Lab
+from kube.world import NEXT, World
+
+moldau_image = import_script("operator/image/image.py")
 
 
 class WholeWords(Suite):
@@ -44,8 +40,8 @@ def main():
     parser.add_argument("--dir", default="")
     parser.add_argument("--keep", action="store_true")
     arguments = parser.parse_args()
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
-    suite = WholeWords(arguments.only or None, True, os.path.abspath("build/test-logs/kube"))
+    exit_on_sigterm()
+    suite = WholeWords("kube", arguments.only)
     test_image.run_image(suite, arguments.image, arguments.binaries)
     lab = Lab(arguments.dir or f"/tmp/moldau-kube-test-{os.getpid()}", 3, free_port())
     world = World(lab, arguments.binaries)
@@ -53,8 +49,11 @@ def main():
         following, client = os.path.join(folder, "next.tar"), os.path.join(folder, "client.tar")
         moldau_image.build(arguments.binaries, following, NEXT)
         client_image.build(client)
+        wants_old = arguments.all and (suite.wants("releases") or suite.wants("old-volumes"))
         try:
-            world.start([arguments.image, following, client, *(test_upgrade.images(folder) if arguments.all and suite.wants("releases") else [])])
+            world.start([arguments.image, following, client, *(old_images.build(folder) if wants_old else [])])
+            if not arguments.dir:  # a lab that was there before may have an operator already
+                test_tutorial.run_tutorial(suite, world)
             world.install()
             test_short.run_short(suite, world)
             if arguments.all:
@@ -62,9 +61,8 @@ def main():
         finally:
             if not arguments.keep and not arguments.dir:
                 lab.down()
-    print(suite.summary())
-    sys.exit(suite.failed != 0)
+    return suite.finish()
 
 
 if __name__ == "__main__":
-    main()
+    sys.exit(main())

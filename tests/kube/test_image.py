@@ -10,10 +10,8 @@ import sys
 import tarfile
 import tempfile
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-ROOT = os.path.dirname(os.path.dirname(HERE))
-sys.path[:0] = [os.path.join(ROOT, "tests/client")]
-from harness.suite import check, equal  # noqa: E402
+from harness.checks import check, equal
+from harness.tree import ROOT
 
 
 class Archive:

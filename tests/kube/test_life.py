@@ -2,32 +2,12 @@
 lost for good, everything restored from volumes, a namespace deleted. Run by `./dev kube test --all`."""
 
 import json
-import os
 import time
 
-from world import IMAGE, NEXT, ROOT, SYSTEM, Load, ready, until, waits_for
-from api import ApiError, condition, is_ready
-from harness.suite import check, equal
-from test_short import cluster
-
-PARTITIONS = 6
-
-
-def made(world, namespace, within=180, **options):
-    world.api.apply(cluster(namespace, **options))
-    world.await_cluster(namespace, options.get("name", "demo"), within)
-
-
-def uids(world, namespace, kind="Pod"):
-    return {each["metadata"]["name"]: each["metadata"]["uid"] for each in world.api.list(kind, namespace, "moldau.dev/cluster=demo")}
-
-
-def patch(world, namespace, spec):
-    world.api.patch("Cluster", "demo", namespace, {"spec": spec})
-
-
-def told(world, namespace, kind, name="demo"):
-    return condition(world.api.get("Cluster", name, namespace), kind) or ("", "", "")
+from harness.checks import check, equal
+from kube.api import ApiError, is_ready
+from kube.steps import PARTITIONS, cluster, cluster_condition, create_cluster, patch, uids
+from kube.world import IMAGE, NEXT, SYSTEM, Load, ready, until
 
 
 def cli(world, namespace, name, *words):
@@ -36,7 +16,7 @@ def cli(world, namespace, name, *words):
 
 def changes(world, namespace):
     """A setting online, a setting that takes restarts, volumes that grow: all under load."""
-    made(world, namespace)
+    create_cluster(world, namespace)
     world.topic(namespace, "demo", "changed", PARTITIONS)
     load, before = Load(world, namespace, "demo", "changed", PARTITIONS), uids(world, namespace)
     patch(world, namespace, {"config": {"message.max.bytes": "2000000"}})
@@ -71,10 +51,10 @@ def cannot_grow(world, namespace):
     world.api.apply(wanted)
     world.await_cluster(namespace, "demo")
     patch(world, namespace, {"brokers": {"storage": {"size": "2Gi"}}})
-    until("it is said", 60, lambda: told(world, namespace, "Progressing")[1] == "ActionFailed", explain=lambda: world.told(namespace))
-    said = told(world, namespace, "Progressing")[2]
+    until("it is said", 60, lambda: cluster_condition(world, namespace, "Progressing")[1] == "ActionFailed", explain=lambda: world.told(namespace))
+    said = cluster_condition(world, namespace, "Progressing")[2]
     check("data-demo-broker-1" in said and "resize" in said, said)
-    equal(told(world, namespace, "Ready")[0], "True", "Ready")
+    equal(cluster_condition(world, namespace, "Ready")[0], "True", "Ready")
     before = uids(world, namespace)
     world.api.delete("Pod", "demo-broker-1", namespace)
     until("the broker is made anew", 60, lambda: any(ready(pod) and pod["metadata"]["uid"] not in before.values() for pod in world.pods(namespace, "demo")))
@@ -85,7 +65,7 @@ def cannot_grow(world, namespace):
 
 def racks(world, namespace):
     """Racks by the label of the machines; and a roll that may take two of different racks, if the controllers say so."""
-    made(world, namespace, rack={"topologyKey": "topology.kubernetes.io/zone"}, updatePolicy={"maxUnavailable": 2},
+    create_cluster(world, namespace, rack={"topologyKey": "topology.kubernetes.io/zone"}, updatePolicy={"maxUnavailable": 2},
          config={"min.insync.replicas": "2"})
     zones = {node["metadata"]["name"]: node["metadata"]["labels"]["topology.kubernetes.io/zone"] for node in world.api.list("Node")}
     wanted = {}
@@ -111,7 +91,7 @@ def outside(world, namespace):
     world.api.apply(cluster(namespace, controllers=1, listeners=[
         {"name": "client", "port": 9092}, {"name": "ports", "port": 9095, "type": "nodePort"},
         {"name": "balanced", "port": 9096, "type": "loadBalancer"}]))
-    until("it waits for the load balancer", 60, lambda: told(world, namespace, "Progressing")[1] == "WaitingForAddress",
+    until("it waits for the load balancer", 60, lambda: cluster_condition(world, namespace, "Progressing")[1] == "WaitingForAddress",
           explain=lambda: world.told(namespace))
     services = [each["metadata"]["name"] for each in world.api.list("Service", namespace)
                 if each["spec"]["type"] == "LoadBalancer"]
@@ -137,8 +117,8 @@ def outside(world, namespace):
 
 
 def machine_lost(world, namespace):
-    """A machine lost for good with its volumes: as docs/kubernetes.md says, under load."""
-    made(world, namespace, config={"min.insync.replicas": "2"})
+    """A machine lost for good with its volumes: as docs/operations/kubernetes.md says, under load."""
+    create_cluster(world, namespace, config={"min.insync.replicas": "2"})
     world.topic(namespace, "demo", "bereft", PARTITIONS)
     on = {}
     for pod in world.pods(namespace, "demo"):
@@ -148,7 +128,7 @@ def machine_lost(world, namespace):
     load, began = Load(world, namespace, "demo", "bereft", PARTITIONS, node=other), time.monotonic()
     world.lab.kill_node(victim)
     try:
-        until("the cluster knows", 60, lambda: told(world, namespace, "Degraded")[0] == "True" or any(
+        until("the cluster knows", 60, lambda: cluster_condition(world, namespace, "Degraded")[0] == "True" or any(
             not ready(pod) for pod in world.pods(namespace, "demo")), explain=lambda: world.told(namespace))
         world.lab.kubectl("delete", "node", victim)
         for name in sorted(on[victim]):
@@ -158,7 +138,7 @@ def machine_lost(world, namespace):
             ready(pod) and pod["spec"]["nodeName"] != victim for pod in world.pods(namespace, "demo")),
             explain=lambda: world.told(namespace))
         world.await_settled(namespace, "demo")
-        until("nothing is under-replicated", 120, lambda: told(world, namespace, "Stable")[0] == "True",
+        until("nothing is under-replicated", 120, lambda: cluster_condition(world, namespace, "Stable")[0] == "True",
               explain=lambda: world.told(namespace))
         took = time.monotonic() - began
         result = load.end()
@@ -169,7 +149,7 @@ def machine_lost(world, namespace):
 
 def restored(world, namespace):
     """Back up and restore: the volumes, the claims' names and labels, the resources; all else is made anew."""
-    made(world, namespace)
+    create_cluster(world, namespace)
     world.topic(namespace, "demo", "saved", PARTITIONS)
     load = Load(world, namespace, "demo", "saved", PARTITIONS)
     time.sleep(2)  # of records
@@ -226,7 +206,7 @@ def namespace_deleted(world, namespace):
 
 def chart_goes_and_comes(world, namespace):
     """helm upgrade upgrades the definitions, helm uninstall keeps them, the clusters and their data."""
-    made(world, namespace, controllers=1, brokers=1)
+    create_cluster(world, namespace, controllers=1, brokers=1)
     before = uids(world, namespace)
     definition = world.api.path("CustomResourceDefinition", name="clusters.moldau.dev")
     old = world.api.request("GET", definition)
@@ -234,8 +214,9 @@ def chart_goes_and_comes(world, namespace):
     index = "/spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/updatePolicy/properties/paused"
     check("paused" in policy["properties"], "spec.updatePolicy.paused")
     # As if the release before had not known that field.
-    world.api.request("PATCH", definition, [{"op": "remove", "path": index}], "application/json-patch+json")
     world.lab.run("helm", "uninstall", "moldau", "-n", SYSTEM, "--wait")
+    world.unguard_crds()
+    world.api.request("PATCH", definition, [{"op": "remove", "path": index}], "application/json-patch+json")
     check(world.api.get("Cluster", "demo", namespace) is not None, "helm uninstall took the Cluster away")
     world.install()
     new = world.api.request("GET", definition)["spec"]["versions"][0]["schema"]["openAPIV3Schema"]["properties"]["spec"]

@@ -5,17 +5,20 @@ import random
 import threading
 import time
 
-from world import IMAGE, NEXT, SYSTEM, Load, Watcher, ready, until, waits_for
-from api import condition, is_ready
-from harness.suite import check, equal
-from test_life import LIFE, made
-from test_locked import LOCKED
-from test_platforms import PLATFORMS
-from test_observe import OBSERVE
-from test_short import cluster
-from test_upgrade import upgrade
+from harness.checks import check, equal
+from kube.api import condition, is_ready
+from kube.steps import PARTITIONS, cluster, create_cluster
+from kube.test_helm import HELM
+from kube.test_life import LIFE
+from kube.test_network import NETWORK
+from kube.test_observe import OBSERVE
+from kube.test_platforms import PLATFORMS
+from kube.test_safety import SAFETY
+from kube.test_secured import SECURED
+from kube.test_tenants import TENANTS
+from kube.test_upgrade import upgrade
+from kube.world import IMAGE, NEXT, SYSTEM, Load, Watcher, ready, until, waits_for
 
-PARTITIONS = 6
 KILLS = 50
 IDLE = 300  # seconds
 API_GONE = 300
@@ -49,7 +52,7 @@ def rolled(world, namespace, image, count):
 
 def operator_killed(world, namespace):
     """The operator dies again and again while a cluster rolls and is scaled, under load."""
-    made(world, namespace)
+    create_cluster(world, namespace)
     world.topic(namespace, "demo", "kept", PARTITIONS)
     load, watcher = Load(world, namespace, "demo", "kept", PARTITIONS), Watcher(world, namespace, "demo")
     killer, images, began = Killer(world, random.Random()), [NEXT, IMAGE], time.monotonic()
@@ -71,7 +74,7 @@ def operator_killed(world, namespace):
 
 def scaled(world, namespace):
     """Brokers 3 -> 4 -> 3 and controllers 1 -> 3 -> 5 -> 3 -> 1, under load."""
-    made(world, namespace, controllers=1)
+    create_cluster(world, namespace, controllers=1)
     world.topic(namespace, "demo", "scaled", 12)
     load, took = Load(world, namespace, "demo", "scaled", 12), []
     for what, change, kind, count in (("a fourth broker", {"brokers": {"replicas": 4}}, "broker", 4),
@@ -91,7 +94,7 @@ def scaled(world, namespace):
 
 def no_such_image(world, namespace):
     """An image that does not exist stops at the first pod, is reported, and can be taken back."""
-    made(world, namespace)
+    create_cluster(world, namespace)
     world.topic(namespace, "demo", "steady", PARTITIONS)
     load, watcher = Load(world, namespace, "demo", "steady", PARTITIONS), Watcher(world, namespace, "demo")
     world.api.patch("Cluster", "demo", namespace, {"spec": {"image": "localhost/moldau:nothing"}})
@@ -127,7 +130,7 @@ def never_bound(world, namespace):
 
 def api_gone(world, namespace):
     """The API server is away: the cluster serves on; then all is as before."""
-    made(world, namespace)
+    create_cluster(world, namespace)
     world.topic(namespace, "demo", "served", PARTITIONS)
     load = Load(world, namespace, "demo", "served", PARTITIONS)
     began = time.monotonic()
@@ -145,7 +148,7 @@ def api_gone(world, namespace):
 
 def thousand_topics(world, namespace):
     """1,000 Topics applied at once are Ready within 20 s."""
-    made(world, namespace)
+    create_cluster(world, namespace)
     began, count = time.monotonic(), 1000
     topics = [{"apiVersion": "moldau.dev/v1", "kind": "Topic", "metadata": {"name": f"t{i:04}", "namespace": namespace},
                "spec": {"clusterRef": {"name": "demo"}, "partitions": 1, "replicationFactor": 3}} for i in range(count)]
@@ -170,7 +173,7 @@ def thousand_topics(world, namespace):
 
 def idle(world, namespace):
     """A cluster at rest: nothing is written to the API server."""
-    made(world, namespace)
+    create_cluster(world, namespace)
     world.topic(namespace, "demo", "still", PARTITIONS)
     world.await_settled(namespace, "demo")
     time.sleep(10)
@@ -223,7 +226,8 @@ LONG = (("scaled", scaled), ("no-such-image", no_such_image), ("never-bound", ne
 
 
 def run_long(suite, world):
-    for name, test in (*LONG[:3], *LIFE, *LOCKED, *PLATFORMS, ("releases", upgrade), *OBSERVE, *LONG[3:]):
+    for name, test in (*LONG[:3], *LIFE, *SECURED, *TENANTS, *SAFETY, *PLATFORMS, *NETWORK, ("releases", upgrade), *HELM,
+                       *OBSERVE, *LONG[3:]):
         full = f"kube long: {name}: {test.__doc__.splitlines()[0]}"
         if not suite.wants(full):
             continue

@@ -1,25 +1,18 @@
-"""Prometheus beside the lab, with the scrape configuration of docs/kubernetes.md: every panel of every board, the
+"""Prometheus beside the lab, with the scrape configuration of docs/operations/kubernetes.md: every panel of every board, the
 operator's too, and every metric of every alert, over a cluster under load in Kubernetes. And the operator's alerts, each
 by what it is for. Pods are scraped through the API server: from outside there is no other way to them."""
 
-import importlib.util
 import os
 import re
-import sys
 import tempfile
 
-from world import ROOT, SYSTEM, ready, until
-from harness.suite import check, equal
-from test_short import cluster
-
-
-def module(name, path):
-    """A module of another folder of tests, by a name of its own."""
-    sys.path[:0] = [os.path.dirname(path), os.path.join(ROOT, "charts"), os.path.join(ROOT, "tests/cluster")]
-    spec = importlib.util.spec_from_file_location(name, path)
-    out = importlib.util.module_from_spec(spec)
-    spec.loader.exec_module(out)
-    return out
+from harness.checks import check, equal
+from harness.tree import ROOT, import_script
+from kube.steps import cluster
+from kube.world import SYSTEM, ready, until
+from observe import screen
+from observe.prometheus import Prometheus
+from observe.rules import NOT_METRICS, SELECTOR, rules, write_without_delays
 
 
 def discovered(world):
@@ -36,14 +29,14 @@ def discovered(world):
 
 
 def documented_job(world):
-    """The scrape configuration that docs/kubernetes.md gives, led through the API server."""
-    from crd_reference import yaml
-    with open(os.path.join(ROOT, "docs/kubernetes.md"), encoding="utf-8") as file:
+    """The scrape configuration that docs/operations/kubernetes.md gives, led through the API server."""
+    yaml = import_script("charts/crd_reference.py").yaml
+    with open(os.path.join(ROOT, "docs/operations/kubernetes.md"), encoding="utf-8") as file:
         text = re.search(r"^    scrape_configs:\n(?:     .*\n)+", file.read(), re.M).group(0)
     job = yaml.safe_load(text)["scrape_configs"][0]
     job["job_name"] = "documented"
     # Debian's Prometheus is built without Kubernetes' discovery: it is given what that would find.
-    equal(job.pop("kubernetes_sd_configs"), [{"role": "pod"}], "how docs/kubernetes.md finds Pods")
+    equal(job.pop("kubernetes_sd_configs"), [{"role": "pod"}], "how docs/operations/kubernetes.md finds Pods")
     job["static_configs"] = [{"targets": ["found"], "labels": labels} for labels in discovered(world)]
     job.update(scheme="https", tls_config={"insecure_skip_verify": True}, authorization={"credentials": world.api.token})
     pod = ["__meta_kubernetes_namespace", "__meta_kubernetes_pod_name"]
@@ -58,9 +51,8 @@ def documented_job(world):
 class Watched:
     def __init__(self, world, namespace, folder):
         self.world, self.namespace = world, namespace
-        self.observe = module("moldau_observe", os.path.join(ROOT, "tests/observe/run.py"))
         job = documented_job(world)
-        self.prometheus = self.observe.prometheus.Prometheus(folder, [self.observe.impatient(folder)], [], jobs=[job])
+        self.prometheus = Prometheus(folder, [write_without_delays(folder)], [], jobs=[job])
 
     def ask_all(self, questions, within=120):
         left = dict(questions)
@@ -74,20 +66,13 @@ class Watched:
         return len(questions)
 
     def panels(self, name):
-        variables = {**self.observe.VARIABLES, "$cluster": "demo",
+        variables = {**screen.VARIABLES, "$cluster": "demo",
                      "$namespace": SYSTEM if name == "operator" else self.namespace}
-        questions = {}
-        for panel in self.observe.board(name)["panels"]:
-            for target in panel.get("targets", []):
-                expression = target["expr"]
-                for variable, value in variables.items():
-                    expression = expression.replace(variable, value)
-                questions[f"{name}: {panel['title']} {target['refId']}"] = expression
-        return questions
+        return screen.questions(name, variables)
 
     def alert_metrics(self):
-        return {f"{name} {selector}": selector for name, expression in self.observe.rules()
-                for selector in self.observe.SELECTOR.findall(expression) if selector not in self.observe.NOT_METRICS}
+        return {f"{name} {selector}": selector for name, expression in rules()
+                for selector in SELECTOR.findall(expression) if selector not in NOT_METRICS}
 
     def fires(self, *names):
         until(f"{names} fire", 90, lambda: set(names) <= self.prometheus.firing(), every=1,
@@ -96,7 +81,7 @@ class Watched:
 
 def boards(watched):
     """All four boards and all alerts' metrics."""
-    count = watched.ask_all({what: question for name in watched.observe.dashboards.BOARDS
+    count = watched.ask_all({what: question for name in import_script("charts/dashboards.py").BOARDS
                              for what, question in watched.panels(name).items()})
     return count, watched.ask_all(watched.alert_metrics())
 
@@ -123,11 +108,14 @@ def observed(world, namespace):
         try:
             watched.prometheus.start()
             queries, metrics = boards(watched)
-            wrong = watched.prometheus.firing() & {name for name, text in watched.observe.rules() if "moldau_operator" in text}
+            wrong = watched.prometheus.firing() & {name for name, text in rules() if "moldau_operator" in text}
             check(not wrong, f"in health fire {wrong}")
             with world.namespace(namespace + "-ailing") as ailing:
                 make_ailing(world, ailing)
                 watched.fires("MoldauResourceNotReady", "MoldauReconcileFailing")
+                shown = screen.Screen(watched.prometheus, "operator", {"$namespace": SYSTEM})
+                until("the operator's dashboard names the Topic", 60,
+                      lambda: ("Topic", ailing, "stray", "Ready", 0) in shown.shown("Resources that need attention"))
             world.api.patch("Cluster", "demo", namespace, {"spec": {"image": "localhost/moldau:nothing"}})
             watched.fires("MoldauResourceDegraded", "MoldauUpgradeBlocked")
             world.lab.kubectl("scale", "-n", SYSTEM, "deployment/moldau", "--replicas=0")

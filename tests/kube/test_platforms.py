@@ -1,20 +1,18 @@
-"""What platforms ask of an operator. Run by `./dev kube test --all`."""
+"""Tests what Kubernetes platforms require of an operator. `./dev kube test --all` runs this."""
 
 import time
 
-from api import ApiError
-from harness.suite import check, equal
-from test_life import made, patch, told
-from test_locked import LISTENERS, expect, tries, wait
-from test_short import cluster
-from world import SYSTEM, until
+from harness.checks import check, equal
+from kube.api import ApiError
+from kube.steps import LISTENERS, cluster, cluster_condition, create_cluster, expect, patch, try_client, wait
+from kube.world import SYSTEM, until
 
 UID = 1000680000
 
 
-def doors(world, namespace):
-    """TLS by fixed ports of the machines; routes of both kinds are told while unknown, then made, then removed."""
-    # A Service's fixed port is taken from the low ones, which Kubernetes gives away last.
+def external_listeners(world, namespace):
+    """TLS works on fixed node ports. Routes of both kinds are reported while unknown, then created, then removed."""
+    # A Service's fixed port comes from the low range, which Kubernetes assigns last.
     ports = {"name": "ports", "port": 9095, "type": "nodePort", "nodePort": 30010, "externalTrafficPolicy": "Local"}
 
     def hosts(name):
@@ -24,10 +22,10 @@ def doors(world, namespace):
         {"name": "shift", "port": 9096, "type": "route", **hosts("a")},
         {"name": "gate", "port": 9097, "type": "tlsRoute", "gateway": {"name": "edge"}, **hosts("b")},
     ]
-    made(world, namespace, controllers=1, security={}, listeners=[LISTENERS[0], ports, *routes])
+    create_cluster(world, namespace, controllers=1, security={}, listeners=[LISTENERS[0], ports, *routes])
     world.topic(namespace, "demo", "a")
-    expect(tries(world, namespace, world.user(namespace, "far", listener="ports"), "a"), "written")
-    expect(told(world, namespace, "Progressing")[2], "no such kind in route.openshift.io/v1")
+    expect(try_client(world, namespace, world.user(namespace, "far", listener="ports"), "a"), "written")
+    expect(cluster_condition(world, namespace, "Progressing")[2], "does not serve this kind in route.openshift.io/v1")
     paths = []
     for kind, group in ("Route", "route.openshift.io"), ("TLSRoute", "gateway.networking.k8s.io"):
         schema = {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}}
@@ -59,7 +57,7 @@ def doors(world, namespace):
 
 
 def assigned(world, namespace):
-    """Under an admission that refuses fixed ids, as OpenShift's does, nodes run as whoever it names."""
+    """Under an admission policy that refuses fixed IDs, as OpenShift's does, nodes run as the user that it assigns."""
     head = {"apiVersion": "admissionregistration.k8s.io/v1", "metadata": {"name": "ids"}}
     rule = " && ".join(
         f"object.spec.securityContext.?{each}.orValue({UID}) == {UID}" for each in ("runAsUser", "fsGroup")
@@ -92,16 +90,17 @@ def assigned(world, namespace):
     try:
         until("the admission is in force", 30, refuses)
         wanted = cluster(namespace, controllers=1, brokers=1, security={})
-        # What the platform would fill in. The controller is left with nothing.
+        # The platform would fill in these values. The controller gets none.
         wanted["spec"]["brokers"]["template"] = {
             "pod": {"securityContext": {"runAsUser": UID, "runAsGroup": 0, "fsGroup": UID}}
         }
         world.api.apply(wanted)
-        wait(world, namespace, "the refusal is told", lambda: "'ids'" in told(world, namespace, "Progressing")[2])
+        wait(world, namespace, "the refusal is told",
+             lambda: "'ids'" in cluster_condition(world, namespace, "Progressing")[2])
         world.install("--set", "assignedIds=true")
         world.await_cluster(namespace, "demo")
         world.topic(namespace, "demo", "a", replication=1)
-        expect(tries(world, namespace, world.user(namespace, "tests"), "a"), "written")
+        expect(try_client(world, namespace, world.user(namespace, "tests"), "a"), "written")
     finally:
         world.lab.kubectl("delete", "validatingadmissionpolicybinding,validatingadmissionpolicy", "ids")
         world.install("--wait")
@@ -113,8 +112,8 @@ def slow_api(world, namespace):
     world.lab.enter(
         "cp", "sh", "-c", f"p=$(cat {world.lab.directory}/cp/apiserver.pid); kill -STOP $p; sleep 16; kill -CONT $p"
     )
-    made(world, namespace, controllers=1, brokers=1)
-    expect(world.operator_log(500), "waits until it has the Lease again")
+    create_cluster(world, namespace, controllers=1, brokers=1)
+    expect(world.operator_log(500), "waiting to acquire the Lease again")
     equal(
         [pod["status"]["containerStatuses"][0]["restartCount"] for pod in world.api.list("Pod", SYSTEM)],
         [0],
@@ -123,14 +122,14 @@ def slow_api(world, namespace):
 
 
 def fifty(world, namespace):
-    """An operator with rights in each of so many namespaces, and in no other, stays within its memory."""
+    """An operator with permissions in many namespaces, and in no others, stays within its memory limit."""
     names = [namespace, *(f"team-{number}" for number in range(49))]
     for name in names[1:]:
         world.api.apply({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}})
     try:
         world.install("--wait", "--set", "watchNamespaces={" + ",".join(names) + "}")
-        made(world, namespace, controllers=1, brokers=1, security={})
-        time.sleep(5)  # for what is free to go back
+        create_cluster(world, namespace, controllers=1, brokers=1, security={})
+        time.sleep(5)  # This gives the allocator time to return free memory.
         memory = world.operator_metric("process_resident_memory_bytes")
         check(memory < 128e6, f"{memory / 1e6:.0f} MB")
         return f"{memory / 1e6:.0f} MB"
@@ -140,4 +139,4 @@ def fifty(world, namespace):
             world.api.delete("Namespace", name)
 
 
-PLATFORMS = (("doors", doors), ("assigned", assigned), ("slow-api", slow_api), ("fifty", fifty))
+PLATFORMS = (("routes", external_listeners), ("assigned", assigned), ("slow-api", slow_api), ("fifty", fifty))

@@ -1,71 +1,39 @@
-"""Locked clusters and their users over the years. Run by `./dev kube test --all`."""
+"""Tests secured clusters and their users over their lifetime. `./dev kube test --all` runs this."""
 
-import contextlib
 import json
 import os
 import tempfile
 import time
 
-import kafka_image
-from harness.suite import check, equal
-from test_life import PARTITIONS, made, patch, told, uids
-from world import IMAGE, ROOT, SYSTEM, Load, ready, until
-
-LISTENERS = [
-    {"name": "client", "port": 9092},
-    {"name": "mutual", "port": 9093, "authentication": "tls"},
-    {"name": "tokens", "port": 9095, "authentication": "serviceAccount"},
-]
-
-
-def wait(world, namespace, what, question, within=240):
-    return until(what, within, question, explain=lambda: world.told(namespace))
-
-
-def tries(world, namespace, user, *words):
-    return world.run_client(namespace, f"try-{time.monotonic_ns()}", "try", *words, user=user)
-
-
-def expect(said, word):
-    check(word in said, f"not {word}: {said}")
-
-
-def under_load(world, namespace, topic, user=None):
-    world.topic(namespace, "demo", topic, PARTITIONS)
-    return Load(world, namespace, "demo", topic, PARTITIONS, user=user)
+from harness.checks import check, equal
+from harness.tree import ROOT
+from kube import kafka_image
+from kube.steps import (
+    LISTENERS,
+    cluster_condition,
+    create_cluster,
+    expect,
+    no_operator,
+    openssl_secret,
+    patch,
+    try_client,
+    uids,
+    under_load,
+    wait,
+)
+from kube.world import IMAGE, SYSTEM, ready, until
 
 
 def renew(world, namespace, kind, name):
     world.api.patch(kind, name, namespace, {"metadata": {"annotations": {"moldau.dev/renew": str(time.time())}}})
 
 
-def authorities(world, namespace):
+def ca_count(world, namespace):
     return world.api.get("Cluster", "demo", namespace)["status"]["security"]["authorities"]
 
 
-@contextlib.contextmanager
-def no_operator(world):
-    world.lab.kubectl("scale", "-n", SYSTEM, "deployment/moldau", "--replicas=0")
-    try:
-        until("the operator is gone", 60, lambda: not world.api.list("Pod", SYSTEM))
-        yield
-    finally:
-        world.lab.kubectl("scale", "-n", SYSTEM, "deployment/moldau", "--replicas=1")
-
-
-def openssl_secret(world, namespace, name, *extensions):
-    """As cert-manager would leave it. Returns the certificate."""
-    with tempfile.TemporaryDirectory() as at:
-        world.lab.run(
-            *f"openssl req -x509 -newkey rsa:2048 -nodes -days 90 -subj /CN={name} -keyout {at}/k -out {at}/c".split(),
-            *extensions,
-        )
-        world.lab.kubectl("create", "secret", "tls", name, "-n", namespace, f"--key={at}/k", f"--cert={at}/c")
-    return world.secret(namespace, name)["tls.crt"]
-
-
 def users(world, namespace):
-    """Each kind gets in by its Secret alone, may do what its resource says, and nothing once that is deleted."""
+    """Each kind of User authenticates with its Secret alone, has its permissions, and loses them when deleted."""
     names = f"subjectAltName=DNS:demo-bootstrap.{namespace}.svc,DNS:*.demo-brokers.{namespace}.svc"
     own = {"secretName": "issued", "authority": openssl_secret(world, namespace, "issued", "-addext", names)}
     listeners = [
@@ -73,7 +41,7 @@ def users(world, namespace):
         {"name": "own", "port": 9096, "certificate": own},
         {"name": "mesh", "port": 9097, "tls": False},
     ]
-    made(
+    create_cluster(
         world,
         namespace,
         controllers=1,
@@ -91,9 +59,9 @@ def users(world, namespace):
         "mesh": {"listener": "mesh"},
     }.items():
         world.user(namespace, name, rights=rights, **spec)
-        expect(tries(world, namespace, name, "a"), "written")
-        expect(tries(world, namespace, name, "b"), "TOPIC_AUTHORIZATION_FAILED")
-    expect(tries(world, namespace, None, "a", "bootstrap.servers=demo-bootstrap:9092"), "_MSG_TIMED_OUT")
+        expect(try_client(world, namespace, name, "a"), "written")
+        expect(try_client(world, namespace, name, "b"), "TOPIC_AUTHORIZATION_FAILED")
+    expect(try_client(world, namespace, None, "a", "bootstrap.servers=demo-bootstrap:9092"), "_MSG_TIMED_OUT")
     world.user(namespace, "outsider", username="CN=a,O=b", authentication={"type": "external"}, rights=rights)
     equal(world.api.get("Secret", "outsider", namespace), None, "the Secret of an external user")
     admin = world.user(namespace, "admin", authentication={"type": "tls"})
@@ -106,24 +74,24 @@ def users(world, namespace):
         )
     with world.namespace("guests") as guests:
         world.user(guests, "scram", clusterRef={"name": "demo", "namespace": namespace}, rights=rights)
-        expect(tries(world, guests, "scram", "a"), "written")
+        expect(try_client(world, guests, "scram", "a"), "written")
     first = "sasl.password=" + world.secret(namespace, "scram")["password"]
     world.lab.kubectl("create", "secret", "generic", "vault", "-n", namespace, "--from-literal=word=my own")
     world.lab.kubectl("label", "secret", "vault", "-n", namespace, "moldau.dev/shared=true")
     way = {"password": {"valueFrom": {"secretKeyRef": {"name": "vault", "key": "word"}}}}
     world.user(namespace, "scram", authentication=way)
     for password in first, "sasl.password=my own":
-        expect(tries(world, namespace, "scram", "a", password), "written")
+        expect(try_client(world, namespace, "scram", "a", password), "written")
     world.user(namespace, "scram", authentication={**way, "passwordOverlap": "0s"})
-    expect(tries(world, namespace, "scram", "a", first), "_AUTHENTICATION")
+    expect(try_client(world, namespace, "scram", "a", first), "_AUTHENTICATION")
     world.lab.kubectl("delete", "user.moldau.dev/scram", "-n", namespace)
-    expect(tries(world, namespace, "own", "a", "sasl.username=scram", "sasl.password=my own"), "_AUTHENTICATION")
+    expect(try_client(world, namespace, "own", "a", "sasl.username=scram", "sasl.password=my own"), "_AUTHENTICATION")
     return world.lab.kubectl("get", "moldau", "-n", namespace)
 
 
 def new_key(world, namespace):
-    """The authority is replaced under load by operators that are killed after one action each."""
-    made(world, namespace, listeners=LISTENERS[:2], security={})
+    """The CA is replaced under load by operators that are killed after one action each."""
+    create_cluster(world, namespace, listeners=LISTENERS[:2], security={})
     kinds = {"scram": {}, "mutual": {"type": "tls"}}
     loads = [
         under_load(world, namespace, name, world.user(namespace, name, authentication=way))
@@ -135,19 +103,20 @@ def new_key(world, namespace):
         while kills < 200:
             command = f"timeout 10 {world.binaries}/moldau-operator --no-lease --die-after-action"
             command += " --http-host 127.0.0.1 --http-port 0"
-            code = world.lab.enter(
+            *log, code = world.lab.enter(
                 "cp",
                 "sh",
                 "-c",
-                f"POD_NAMESPACE={SYSTEM} {command} --kubeconfig {world.lab.directory}/cp/admin.conf >&2; echo $?",
-            )
-            check(int(code) in (124, 137), f"the operator ended with {code}")
-            if int(code) == 124 and told(world, namespace, "Stable")[0] == "True":
+                f"POD_NAMESPACE={SYSTEM} {command} --kubeconfig {world.lab.directory}/cp/admin.conf 2>&1; "
+                "printf '\\n%s' $?",
+            ).splitlines()
+            check(int(code) in (124, 137), "\n".join([f"the operator exited with {code}", *log[-50:]]))
+            if int(code) == 124 and cluster_condition(world, namespace, "Stable")[0] == "True":
                 break
             kills += 1
     check(world.secret(namespace, "demo-authority")["ca.crt"] != first and kills < 200, world.told(namespace))
     equal(uids(world, namespace), pods, "the pods")
-    # Then one of one's own. A roll makes the clients, who know the first authority alone, shake hands anew.
+    # Next comes a user-provided CA. A rolling restart makes the clients, which know only the first CA, reconnect.
     own = openssl_secret(world, namespace, "company")
     world.lab.kubectl("label", "secret", "company", "-n", namespace, "moldau.dev/shared=true")
     patch(world, namespace, {"security": {"authority": {"secretName": "company"}}})
@@ -157,13 +126,13 @@ def new_key(world, namespace):
     results = [load.end() for load in loads]
     patch(world, namespace, {"security": {"authority": {"overlap": "0s"}}})
     wait(world, namespace, "the old ones are gone", lambda: world.secret(namespace, "mutual")["ca.crt"] == own)
-    expect(tries(world, namespace, "mutual", "mutual"), "written")
+    expect(try_client(world, namespace, "mutual", "mutual"), "written")
     return f"{kills} kills; {results}"
 
 
 def expired(world, namespace):
-    """Authority and certificates end while no operator runs, and a broker is lost. The next operator mends it all."""
-    made(
+    """The CA and certificates expire while no operator runs, and a broker is lost. The next operator repairs it all."""
+    create_cluster(
         world,
         namespace,
         listeners=LISTENERS[:2],
@@ -172,38 +141,38 @@ def expired(world, namespace):
     world.topic(namespace, "demo", "a")
     user = world.user(namespace, "mutual", authentication={"type": "tls"})
     with no_operator(world):
-        wait(world, namespace, "all has ended", lambda: "_SSL" in tries(world, namespace, user, "a"))
+        wait(world, namespace, "all has ended", lambda: "_SSL" in try_client(world, namespace, user, "a"))
         for pod in "demo-broker-1", "demo-controller-1", "demo-controller-2":
             world.api.delete("Pod", pod, namespace, grace=0)
         patch(world, namespace, {"security": {"certificateLifetime": None, "authority": None}})
     began = time.monotonic()
     world.await_settled(namespace, "demo")
-    wait(world, namespace, "it serves", lambda: "written" in tries(world, namespace, user, "a"))
-    equal(authorities(world, namespace), 1, "authorities")
+    wait(world, namespace, "it serves", lambda: "written" in try_client(world, namespace, user, "a"))
+    equal(ca_count(world, namespace), 1, "the number of CAs")
     return f"whole after {time.monotonic() - began:.0f} s"
 
 
-def locking(world, namespace):
-    """An open cluster gets the line under load, waits for its plain client, and then keeps such ones out."""
-    made(world, namespace)
-    equal(told(world, namespace, "Locked")[:2], ("False", "Open"), "Locked")
+def enable_security(world, namespace):
+    """Security is enabled under load. The cluster waits for its plaintext client, and then rejects such clients."""
+    create_cluster(world, namespace)
+    equal(cluster_condition(world, namespace, "Locked")[:2], ("False", "Open"), "Locked")
     plain = under_load(world, namespace, "plain")
     patch(world, namespace, {"security": {"plainClientsQuiet": "1s"}})
-    wait(world, namespace, "it waits", lambda: told(world, namespace, "Locked")[1] == "PlainClients")
+    wait(world, namespace, "it waits", lambda: cluster_condition(world, namespace, "Locked")[1] == "PlainClients")
     moved = under_load(world, namespace, "moved", world.user(namespace, "moved"))
-    time.sleep(12)  # two looks
-    equal(told(world, namespace, "Locked")[1], "PlainClients", "Locked")
+    time.sleep(12)  # This is long enough for two reconciles.
+    equal(cluster_condition(world, namespace, "Locked")[1], "PlainClients", "Locked")
     results = [plain.end()]
-    wait(world, namespace, "it is locked", lambda: told(world, namespace, "Locked")[0] == "True")
+    wait(world, namespace, "it is secured", lambda: cluster_condition(world, namespace, "Locked")[0] == "True")
     world.await_settled(namespace, "demo")
-    expect(tries(world, namespace, None, "plain", "bootstrap.servers=demo-bootstrap:9092"), "_MSG_TIMED_OUT")
+    expect(try_client(world, namespace, None, "plain", "bootstrap.servers=demo-bootstrap:9092"), "_MSG_TIMED_OUT")
     check(world.api.get("NetworkPolicy", "demo-moldau", namespace), "no policy")
     return [*results, moved.end()]
 
 
 def drained(world, namespace):
     """Every machine is emptied in turn, twice, with no pause between them."""
-    made(world, namespace, security={})
+    create_cluster(world, namespace, security={})
     load = under_load(world, namespace, "kept", world.user(namespace, "tests"))
     before = uids(world, namespace)
     for machine in ("n1", "n2", "n3") * 2:
@@ -229,7 +198,7 @@ def connect(world, namespace):
     kafka_image.load(world.lab)
     apply("cluster", "cluster-small", "topic")
     world.await_cluster(namespace, "demo")
-    # So that Java's clients get a chain with a cross certificate.
+    # This gives Java's clients a chain with a cross-signed certificate.
     renew(world, namespace, "Cluster", "demo")
     apply("connect", "mirror-maker")
     pod = wait(
@@ -269,14 +238,14 @@ def connect(world, namespace):
         with open(os.path.join(folder, "ca.p12"), "wb") as file:
             file.write(data["ca.p12"].encode("latin-1"))
         listed = world.lab.run("keytool", "-list", "-keystore", file.name, "-storepass", data["ca.password"])
-    equal(listed.count("trustedCertEntry"), 2, "authorities that Java finds in ca.p12")
+    equal(listed.count("trustedCertEntry"), 2, "CAs that Java finds in ca.p12")
 
 
-LOCKED = (
+SECURED = (
     ("users", users),
     ("new-key", new_key),
     ("expired", expired),
-    ("locking", locking),
+    ("enable-security", enable_security),
     ("drained", drained),
     ("connect", connect),
 )

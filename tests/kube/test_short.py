@@ -3,23 +3,21 @@ dies. The first three tests share a cluster: making one takes long."""
 
 import json
 import os
+import subprocess
 import time
 
-from world import IMAGE, NEXT, ROOT, Load, Watcher, ready, until
-from api import ApiError, condition, is_ready
-from harness.suite import check, equal
+from harness.checks import check, equal
+from harness.tree import ROOT
+from kube.api import ApiError, condition
+from kube.steps import PARTITIONS, cluster
+from kube.world import IMAGE, NEXT, Load, Watcher, ready, until
 
-DEMO, PARTITIONS = "demo", 6
+DEMO = "demo"
 READY_WITHIN = 30  # the figure of issue 6, with the images on the nodes
 
 
-def cluster(namespace, name="demo", controllers=3, brokers=3, **spec):
-    return {"apiVersion": "moldau.dev/v1", "kind": "Cluster", "metadata": {"name": name, "namespace": namespace}, "spec": {
-        "image": IMAGE, "controllers": {"replicas": controllers}, "brokers": {"replicas": brokers}, **spec}}
-
-
 def samples(world, namespace):
-    """What docs/kubernetes.md says, word for word: the samples, kubectl wait, a client."""
+    """What docs/operations/kubernetes.md says, word for word: the samples, kubectl wait, a client."""
     began = time.monotonic()
     folder = os.path.join(ROOT, "manifests/samples")
     world.lab.kubectl("apply", "-n", namespace, "-f", os.path.join(folder, "cluster.yaml"))
@@ -138,6 +136,7 @@ def refused_at_apply(world, namespace):
     """What can be seen to be wrong is refused by the API server, with the field's name."""
     for wrong, word in ((cluster(namespace, "bad", controllers=2), "controllers"),
                         (cluster(namespace, "bad", brokers=-1), "brokers"),
+                        (cluster(namespace, "3d"), "must start with a letter"),
                         (cluster(namespace, "bad", colour="blue"), "colour")):
         try:
             world.api.request("POST", world.api.path("Cluster", namespace) + "?fieldValidation=Strict", wrong)
@@ -145,6 +144,18 @@ def refused_at_apply(world, namespace):
             check(error.status in (400, 422) and word in str(error), f"{wrong['spec']}: {error}")
         else:
             check(False, f"{wrong['spec']} was taken")
+
+
+def watched(world, namespace):
+    """`kubectl get -w` goes on after other kinds of objects have changed."""
+    world.lab.kubectl("create", "configmap", "later", "-n", namespace)
+    command = ["kubectl", "get", "cluster.moldau.dev", "-n", namespace, "-w", "-o", r"jsonpath={.metadata.labels.seen}{'\n'}"]
+    with subprocess.Popen(["timeout", "60", *command], env=world.lab.environment(), stdout=subprocess.PIPE, text=True) as watch:
+        watch.stdout.readline()
+        world.api.patch("Cluster", DEMO, namespace, {"metadata": {"labels": {"seen": "yes"}}})
+        seen = "yes\n" in watch.stdout
+        watch.terminate()
+    check(seen, "the watch ended before it showed the change")
 
 
 def deleted(world, namespace):
@@ -167,7 +178,7 @@ def deleted(world, namespace):
 
 
 SHORT = (("samples", samples), ("clients", clients), ("restricted", nothing_open), ("refused", refused_at_apply), ("secrets", secrets),
-         ("roll", roll), ("node-dies", node_killed), ("deleted", deleted))
+         ("watch", watched), ("roll", roll), ("node-dies", node_killed), ("deleted", deleted))
 
 
 def run_short(suite, world):

@@ -1,25 +1,10 @@
-"""From the last release to this one on Kubernetes. Run by `./dev kube test --all`."""
-
-import os
-import sys
-
-from harness.suite import check, equal
-from test_life import PARTITIONS, made, patch, told, uids
-from world import IMAGE, ROOT, Load, ready, until
-
-sys.path.append(os.path.join(ROOT, "tests/chaos"))
-import image
-import releases
-
-LAST, UNSEEN = "localhost/moldau:last", "localhost/moldau:unseen"
+"""Upgrades from an earlier release to this one on Kubernetes. `./dev kube test --all` runs this."""
 
 
-def images(folder):
-    """Of the last release, under two names."""
-    paths = [os.path.join(folder, name) for name in ("last.tar", "unseen.tar")]
-    for path, name in zip(paths, (LAST, UNSEEN), strict=True):
-        image.build(releases.programs_of(releases.LAST), path, name)
-    return paths
+from harness.checks import check, equal
+from kube.old_images import LAST, UNSEEN
+from kube.steps import PARTITIONS, cluster_condition, create_cluster, patch, uids
+from kube.world import IMAGE, Load, ready, until
 
 
 def upgrade(world, namespace):
@@ -35,16 +20,16 @@ def upgrade(world, namespace):
         return world.api.get("Cluster", "demo", namespace)["status"]["level"]
 
     def refused(name):
-        _, reason, message = told(world, namespace, "UpgradeBlocked")
+        _, reason, message = cluster_condition(world, namespace, "UpgradeBlocked")
         return reason == "DowngradeRefused" and name in message and all_run(IMAGE)
 
-    made(world, namespace, image=LAST)
+    create_cluster(world, namespace, image=LAST)
     world.topic(namespace, "demo", "upgraded", PARTITIONS)
     load = Load(world, namespace, "demo", "upgraded", PARTITIONS)
     for name in IMAGE, LAST, IMAGE:
         patch(world, namespace, {"image": name})
         wait(f"every pod runs {name}", lambda name=name: all_run(name))
-    wait("it is watched", lambda: told(world, namespace, "Progressing")[1] == "Finalizing")
+    wait("it is watched", lambda: cluster_condition(world, namespace, "Progressing")[1] == "Finalizing")
     before = level()
     patch(world, namespace, {"updatePolicy": {"finalizeAfterSeconds": 5}})
     wait("the level is finalized", lambda: level() > before)
@@ -55,4 +40,4 @@ def upgrade(world, namespace):
     patch(world, namespace, {"image": UNSEEN})
     wait("an unknown old image is refused", lambda: refused(UNSEEN))
     check(len(uids(world, namespace).items() - pods.items()) == 1, "more than one pod has tried it")
-    return {**load.end(), "said": told(world, namespace, "UpgradeBlocked")[2]}
+    return {**load.end(), "said": cluster_condition(world, namespace, "UpgradeBlocked")[2]}

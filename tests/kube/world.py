@@ -4,35 +4,26 @@ run."""
 
 import base64
 import contextlib
+import functools
 import json
 import os
-import sys
 import threading
 import time
 
+from harness import wait
+from harness.checks import Failed, check, equal
+from harness.tree import ROOT
+from kube import client_image
+from kube.api import Api, ApiError, condition, is_ready
+
 HERE = os.path.dirname(os.path.abspath(__file__))
-ROOT = os.path.dirname(os.path.dirname(HERE))
-sys.path[:0] = [HERE, os.path.join(ROOT, "tests/client")]
-from api import Api, ApiError, condition, is_ready  # noqa: E402
-from harness.suite import Failed, check, equal  # noqa: E402
-import client_image  # noqa: E402
 
 SYSTEM = "moldau-system"
 IMAGE, NEXT = "localhost/moldau:dev", "localhost/moldau:next"
 
 
-def until(what, within, question, every=0.25, explain=None):
-    """Asks until the answer is true and returns it. Errors of the API server count as no."""
-    began, last = time.monotonic(), ""
-    while True:
-        try:
-            if answer := question():
-                return answer
-        except (ApiError, OSError, RuntimeError) as error:
-            last = f" ({error})"
-        if time.monotonic() - began > within:
-            raise Failed(f"{what}: not within {within} s{last}{' - ' + explain() if explain else ''}")
-        time.sleep(every)
+# In a cluster that is changing, an error of the API server or of kubectl only means "not yet".
+until = functools.partial(wait.until, every=0.25, retry_on=(ApiError, OSError, RuntimeError))
 
 
 def namespace_object(name):
@@ -43,11 +34,14 @@ def namespace_object(name):
 class World:
     def __init__(self, lab, binaries):
         self.lab, self.binaries = lab, os.path.abspath(binaries)
-        self.api = None
+        self.api: Api = None  # until start()
         self.users = {}  # by namespace: whom its clients are by default
 
     def start(self, images):
+        was_up = os.path.exists(self.lab.kubeconfig)
         self.lab.up(images)
+        for image in images if was_up else ():  # only a node that starts imports them by itself
+            self.lab.load(image)
         self.api = Api(self.lab.kubeconfig)
 
     def install(self, *more):
@@ -56,6 +50,18 @@ class World:
         self.api.apply(namespace_object(SYSTEM))
         self.lab.run("helm", "upgrade", "--install", "moldau", os.path.join(ROOT, "charts/moldau"), "-n", SYSTEM, "--set", "image.tag=dev", *more)
         until("the operator is ready", 60, self.operator_ready, explain=lambda: self.told(SYSTEM))
+
+    def crd_guard_is_off(self):
+        """Whether the API server would let a field be removed from the CRD of Clusters."""
+        path = self.api.path("CustomResourceDefinition", name="clusters.moldau.dev") + "?dryRun=All"
+        removal = [{"op": "remove", "path": "/spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/rack"}]
+        answer = self.api.request("PATCH", path, removal, "application/json-patch+json")
+        return "rack" not in answer["spec"]["versions"][0]["schema"]["openAPIV3Schema"]["properties"]["spec"]["properties"]
+
+    def unguard_crds(self):
+        """Lets the CRDs lose fields, until the next install()."""
+        self.lab.kubectl("delete", "validatingadmissionpolicybinding,mutatingadmissionpolicybinding", "moldau-crds." + SYSTEM)
+        until("the CRDs are unguarded", 30, self.crd_guard_is_off)
 
     def operator_ready(self):
         pods = self.api.list("Pod", SYSTEM)
@@ -152,8 +158,9 @@ class World:
     def secret(self, namespace, name):
         return {key: base64.b64decode(value).decode("latin-1") for key, value in self.api.get("Secret", name, namespace)["data"].items()}
 
-    def client_pod(self, namespace, name, *arguments, node=None, image=client_image.NAME, command=None, user=None):
-        """A restricted pod that runs a client once."""
+    def client_pod(self, namespace, name, *arguments, node=None, image=client_image.NAME, command=None, user=None,
+                   files=None):
+        """A restricted pod that runs a client once. `files` names a ConfigMap to mount at /opt/test."""
         container = {"name": "client", "image": image, "args": list(arguments), "imagePullPolicy": "IfNotPresent",
                      "securityContext": {"allowPrivilegeEscalation": False, "readOnlyRootFilesystem": True,
                                          "capabilities": {"drop": ["ALL"]}},
@@ -161,6 +168,9 @@ class World:
         if command:
             container["command"] = command
         volumes = [{"name": "tmp", "emptyDir": {}}]
+        if files:
+            volumes.append({"name": "files", "configMap": {"name": files}})
+            container["volumeMounts"].append({"name": "files", "mountPath": "/opt/test"})
         if user := user or self.users.get(namespace):
             volumes.append({"name": "user", "secret": {"secretName": user}})
             container["volumeMounts"].append({"name": "user", "mountPath": "/etc/moldau/user"})
