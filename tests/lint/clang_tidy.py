@@ -1,108 +1,89 @@
-"""clang-tidy on what changed last: the sources that the newest commits and the work tree touch, and in them the lines
-that are younger than the first release. It compiles each of them once more, so there is a bound; --all takes every
-source there is, and every line.
+"""Runs clang-tidy on every source and header that was added since the first release, tests too. In older files it
+reports only new lines: those of the headers that new files include, and those of the files that changed last.
 
-usage: clang_tidy.py [--all | FILE...]"""
+Most of clang-tidy's time goes into included headers, so the sources of a folder are joined into batches."""
 
-import concurrent.futures
+import bisect
 import os
 import re
 import shutil
 import subprocess
 import sys
+import tempfile
 from collections.abc import Iterator
+from pathlib import Path
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from headers import generated_folder  # noqa: E402
-from tree import ROOT  # noqa: E402
+from compiling import Passes, Sources, in_parallel, newest_build
+from history import History
+from tree import ROOT
 
-FILES_MAX = 16
-RELEASED = "50d14e5"
+sys.path.append(os.path.join(ROOT, "cmake"))
+import batches  # noqa: E402
+
 TOOL = "clang-tidy-19"
+BATCH_SIZE = 32
+CHANGED_MAX = 16
+FINDING = re.compile(r"^(\S+):(\d+):\d+: error: (.*)$", re.M)
+Finding = tuple[str, int, str]  # The file, the line and the message.
 
 
-def git(*arguments: str) -> list[str]:
-    command = ["git", "-C", ROOT, "-c", f"safe.directory={ROOT}", *arguments]
-    return subprocess.run(command, check=True, capture_output=True, text=True).stdout.splitlines()
+class Analysis:
+    def __init__(self, sources: Sources, history: History) -> None:
+        self.sources = sources
+        self.new_files, self.new_lines = history.new_files(), history.new_lines()
+        self.config = Path(sources.root, ".clang-tidy")
+        self.passes = Passes(sources, TOOL, self.config.read_text(), history.base)
 
+    def problems_of(self, paths: set[str]) -> list[str]:
+        sources = {path for path in paths if path.endswith(".cc")}
+        headers = paths - self.sources.with_includes(sources)  # The others are checked with a source.
+        root = self.sources.root
+        joined = batches.plan([os.path.join(root, path) for path in self.passes.unchecked(sources)], BATCH_SIZE)
+        groups = [[os.path.relpath(path, root) for path in batch] for batch in joined]
+        groups += [[header] for header in self.passes.unchecked(headers)]
+        return sorted(in_parallel(self.check_batch, sorted(groups, key=len, reverse=True)))
 
-def is_source(path: str) -> bool:
-    return path.endswith(".cc") and "testdata/" not in path and os.path.isfile(os.path.join(ROOT, path))
+    def check_batch(self, paths: list[str]) -> list[str]:
+        findings = self.run(paths)
+        errors = [each for each in findings if each[2].endswith("[clang-diagnostic-error]")]
+        if errors and len(paths) > 1:  # The sources may only conflict with each other.
+            return self.check_batch(paths[:len(paths) // 2]) + self.check_batch(paths[len(paths) // 2:])
+        findings = errors or [each for each in findings if each[0] in self.new_files or each[:2] in self.new_lines]
+        for path in paths:
+            if not errors and not self.sources.with_includes([path]) & {each[0] for each in findings}:
+                self.passes.add(path)
+        return [f"{path}:{line}: {message}" for path, line, message in findings]
 
-
-def base() -> str:
-    """What the newest commits are compared with: the first release, or the oldest commit that a shallow clone has."""
-    known = subprocess.run(["git", "-C", ROOT, "-c", f"safe.directory={ROOT}", "merge-base", "--is-ancestor", RELEASED,
-                            "HEAD"], capture_output=True)
-    return RELEASED if known.returncode == 0 else git("rev-list", "--max-count=100", "HEAD")[-1]
-
-
-def changed_last() -> list[str]:
-    """The newest first, without repetition."""
-    touched = git("diff", "--name-only", "HEAD")
-    touched += git("log", "-n", "100", "--pretty=format:", "--name-only", f"{base()}..")
-    return list(dict.fromkeys(path for path in touched if is_source(path)))[:FILES_MAX]
-
-
-def new_lines() -> set[tuple[str, int]]:
-    """Every (file, line) that is younger than base(). What only moved is not."""
-    lines: set[tuple[str, int]] = set()
-    path = ""
-    for line in git("diff", "-M", "-U0", "--no-color", "--no-ext-diff", base()):
-        if line.startswith("+++ "):
-            path = line[len("+++ b/"):]
-        elif hunk := re.match(r"@@ -\S+ \+(\d+)(?:,(\d+))? @@", line):
-            first, count = int(hunk[1]), int(hunk[2] or 1)
-            lines.update((path, number) for number in range(first, first + count))
-    return lines
-
-
-def is_new(problem: str, new: set[tuple[str, int]]) -> bool:
-    """A problem that names no line counts too: the file could not be read."""
-    place = re.match(r"(\S+?):(\d+):", problem)
-    return place is None or (place[1], int(place[2])) in new
-
-
-def build_folder() -> str | None:
-    """The newest one that has all generated headers."""
-    generated = generated_folder(ROOT)
-    return os.path.dirname(generated) if generated else None
-
-
-def look_at(folder: str, path: str) -> list[str]:
-    command = [TOOL, "--quiet", "-p", folder, os.path.join(ROOT, path)]
-    result = subprocess.run(command, capture_output=True, text=True, cwd=ROOT)
-    found = [line.removeprefix(ROOT + "/") for line in result.stdout.splitlines() if ": error: " in line]
-    if result.returncode and not found:
-        found = [f"{path}: {result.stderr.strip()[:300]}"]
-    return found
-
-
-def problems_of(paths: list[str], folder: str) -> list[str]:
-    with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
-        return [problem for found in pool.map(lambda path: look_at(folder, path), paths) for problem in found]
+    def run(self, paths: list[str]) -> list[Finding]:
+        """The sources are copied into one file and not included, because some checks look only at the main file."""
+        root, text, starts = self.sources.root, "", []
+        for path in paths:
+            starts.append(text.count("\n"))
+            text += f'#include "{path}"\n' if path.endswith(".h") else Path(root, path).read_text(encoding="utf-8")
+        with tempfile.TemporaryDirectory(prefix="moldau-tidy-") as folder:
+            batch = Path(folder, "batch.cc")
+            batch.write_text(text, encoding="utf-8")
+            command = [TOOL, "--quiet", f"--config-file={self.config}", str(batch), "--", "-w", *self.sources.options]
+            result = subprocess.run(command, capture_output=True, text=True, errors="replace")
+        findings = []
+        for file, line, message in FINDING.findall(result.stdout):
+            if file == str(batch):
+                index = bisect.bisect_left(starts, int(line)) - 1
+                findings.append((paths[index], int(line) - starts[index], message))
+            else:
+                findings.append((file.removeprefix(root + "/"), int(line), message))
+        if result.returncode and not findings:
+            return [(paths[0], 1, f"{TOOL} failed: {result.stderr.strip()[:300]} [clang-diagnostic-error]")]
+        return findings
 
 
 def check(root: str, files: list[str]) -> Iterator[tuple[str, list[str] | None]]:
-    """As every check of run.py: its name and what is wrong; None: it could not run."""
-    name = "clang: clang-tidy finds nothing in what changed last"
-    folder = build_folder()
-    if not shutil.which(TOOL) or folder is None:
-        yield name, None if not os.environ.get("CI") else [f"{TOOL} or a build folder is missing"]
+    """Yields the name of the check and its problems, or None if it cannot run."""
+    name = "clang: clang-tidy finds nothing in new sources and headers"
+    build = newest_build(root)
+    if not shutil.which(TOOL) or build is None:
+        yield name, [f"{TOOL} or a build folder is missing"] if os.environ.get("CI") else None
         return
-    new = new_lines()
-    yield name, [problem for problem in problems_of(changed_last(), folder) if is_new(problem, new)]
-
-
-def main() -> None:
-    folder = build_folder()
-    if folder is None:
-        sys.exit("clang_tidy.py: build first: it needs compile_commands.json")
-    paths = [path for path in git("ls-files") if is_source(path)] if sys.argv[1:] == ["--all"] else sys.argv[1:]
-    problems = problems_of(paths or changed_last(), folder)
-    print("\n".join(problems))
-    sys.exit(bool(problems))
-
-
-if __name__ == "__main__":
-    main()
+    history = History(root, files)
+    analysis = Analysis(Sources(root, build), history)
+    yield name, analysis.problems_of(analysis.new_files | set(history.changed_last(CHANGED_MAX)))

@@ -1,21 +1,29 @@
 """All lint checks. Each check is a test: prints its name, then what is wrong, and counts as passed or failed.
 
-usage: run.py [WORD]    only the checks whose name contains WORD"""
+usage: run.py [WORD]        only the checks whose name contains WORD
+       run.py --compiling   only the checks that compile C++, which take minutes; with --all, every file is compiled alone
+       run.py --quick       all the others"""
 
+import functools
 import os
 import shutil
 import subprocess
 import sys
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+import alone  # noqa: E402
 import clang_tidy  # noqa: E402
-import headers  # noqa: E402
 import layers  # noqa: E402
 import python_checks  # noqa: E402
 import tidy  # noqa: E402
+import vocabulary  # noqa: E402
 from tree import ROOT, tracked  # noqa: E402
 
 SHOWN = 30
+COMPILING = ("analysis", "clang", "alone")
+WHY_SKIPPED = {"format": "clang-format-19 is not installed", "python": "ruff and mypy cannot be installed",
+               "analysis": "it needs clang-tidy-19",
+               "clang": "it needs clang-tidy-19 and a build", "alone": "it needs clang++-19 and a build"}
 
 
 def check_format(root, files):
@@ -60,12 +68,26 @@ def check_self(root, files):
     yield "lint: its rules catch what they should", result.stderr.splitlines() if result.returncode else []
 
 
+def check_self_compiling(root, files):
+    name = "analysis: its checks catch what they should"
+    if not shutil.which(clang_tidy.TOOL) or not shutil.which(alone.TOOL):
+        yield name, None
+        return
+    result = subprocess.run([sys.executable, os.path.join(root, "tests/lint/compiling_test.py")], capture_output=True, text=True)
+    yield name, result.stderr.splitlines() if result.returncode else []
+
+
 def main():
     files, word = tracked(), sys.argv[1] if len(sys.argv) > 1 else ""
     passed = failed = skipped = 0
     kinds = {"lint": check_self, "layers": layers.check, "tidy": tidy.check, "format": check_format,
-             "scripts": check_scripts, "python": python_checks.check,
-             "clang": clang_tidy.check, "headers": headers.check}  # the last two compile: minutes
+             "scripts": check_scripts, "vocabulary": vocabulary.check, "python": python_checks.check,
+             "analysis": check_self_compiling, "clang": clang_tidy.check,
+             "alone": functools.partial(alone.check, everything="--all" in sys.argv)}
+    if word in ("--quick", "--compiling"):
+        kinds = {kind: check for kind, check in kinds.items() if (kind in COMPILING) == (word == "--compiling")}
+        word = ""
+    word = {"headers": "alone"}.get(word, word)
     for kind, check in kinds.items():
         if word in kinds and word != kind:
             continue
@@ -74,7 +96,7 @@ def main():
                 continue
             if problems is None:
                 skipped += 1
-                print(f"skip  {name}")
+                print(f"skip  {name}: {WHY_SKIPPED[kind]}")
             elif problems:
                 failed += 1
                 print(f"FAIL  {name}")
