@@ -6,10 +6,11 @@ import tempfile
 import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-import headers  # noqa: E402
+import alone  # noqa: E402
 import layers  # noqa: E402
 import tidy  # noqa: E402
 from functions import functions  # noqa: E402
+from vocabulary_test import Vocabulary  # noqa: E402,F401
 
 ALLOW = [layers.Layer("common/base", "core", [], ["isa-l"]), layers.Layer("common/io", "seam", ["common/base"], []),
          layers.Layer("common/host", "shell", ["common/io"], ["*"]),
@@ -97,11 +98,11 @@ class Tidy(unittest.TestCase):
         self.assertEqual(len(tidy.check_built(*self.tree(files))), 1)
 
     def test_architecture(self):
-        files = {"a/b/c.cc": "", "docs/architecture.md": "`a/b` and `a/b/c.cc`"}
+        files = {"a/b/c.cc": "", "docs/internals/architecture.md": "`a/b` and `a/b/c.cc`"}
         self.assertEqual(len(tidy.check_architecture(*self.tree(files))), 0)
-        files["docs/architecture.md"] = "`a/b/gone.cc`"
+        files["docs/internals/architecture.md"] = "`a/b/gone.cc`"
         self.assertEqual(len(tidy.check_architecture(*self.tree(files))), 1)
-        files["docs/architecture.md"] = "nothing"
+        files["docs/internals/architecture.md"] = "nothing"
         self.assertEqual(len(tidy.check_architecture(*self.tree(files))), 1)
 
     def test_words(self):
@@ -113,14 +114,19 @@ class Tidy(unittest.TestCase):
         self.assertEqual(len(tidy.check_headers_speak(*self.tree({"a.h": "#pragma once"}))), 1)
         self.assertEqual(len(tidy.check_headers_speak(*self.tree({"a.h": "// What.\n#pragma once"}))), 0)
         root, files = self.tree({"a.h": "", "a.cc": '#include "a.h"\n', "b.h": "", "b.cc": '#include "a.h"\n'})
-        self.assertTrue(headers.proven_by_build(root, "a.h", files))
-        self.assertFalse(headers.proven_by_build(root, "b.h", files))
+        self.assertTrue(alone.is_included_first(root, "a.h", set(files)))
+        self.assertFalse(alone.is_included_first(root, "b.h", set(files)))
 
     def test_one_definition(self):
         files = {"a/x.h": "namespace sim {\nclass Cluster {\n};\n}  // namespace sim\n",
                  "b/y.h": "namespace sim {\nstruct Cluster final : Base {\n};\n}  // namespace sim\n",
                  "c/z.h": "namespace other {\nclass Cluster {\n};\n}  // namespace other\n"}
         self.assertEqual(len(tidy.check_one_definition(*self.tree(files))), 1)
+
+    def test_folder_sizes(self):
+        files = [f"a/m{number}{end}" for number in range(25) for end in (".h", ".cc", "_test.cc")]
+        self.assertEqual(tidy.check_folder_sizes("", files + ["a/test_world.h", "a/b/more.h"]), [])
+        self.assertEqual(len(tidy.check_folder_sizes("", files + ["a/more.h"])), 1)
 
     def test_names(self):
         files = {"a/utils.h": "", "a/string_utils.cc": "", "a/CamelCase.cc": "", "a/publisher.h": ""}

@@ -1,6 +1,7 @@
 """ruff on every new Python file, mypy on those that are no tests. What stood here before these checks is listed in
 old_python.txt and left alone."""
 
+import importlib.util
 import os
 import subprocess
 import sys
@@ -28,6 +29,8 @@ def tools() -> str | None:
     folder = os.path.join(cache, "lint-" + "-".join(tool.split("==")[1] for tool in TOOLS))
     done = os.path.join(folder, "installed")
     if not os.path.exists(done):
+        if not importlib.util.find_spec("ensurepip"):
+            return None
         venv.create(folder, with_pip=True, clear=True)
         install = [os.path.join(folder, "bin/python"), "-m", "pip", "install", "--quiet", *TOOLS]
         if subprocess.run(install, capture_output=True).returncode != 0:
@@ -59,6 +62,10 @@ def check(root: str, files: list[str]) -> Iterator[tuple[str, list[str] | None]]
     mypy = [os.path.join(folder, "mypy"), "--strict", "--no-error-summary", "--follow-imports=silent",
             "--ignore-missing-imports", "--allow-untyped-calls", "--no-warn-return-any",
             f"--python-executable={sys.executable}"]
-    # One by one: folders of scripts have files of the same name.
-    problems = [line for path in sources for line in lines_of([*mypy, path], root)]
+    # The packages under tests/ share one run. Folders of scripts have files of the same name, so each has its own.
+    runs: dict[str, list[str]] = {}
+    for path in sources:
+        is_package = os.path.exists(os.path.join(root, os.path.dirname(path), "__init__.py"))
+        runs.setdefault("" if is_package else os.path.dirname(path), []).append(path)
+    problems = [line for paths in runs.values() for line in lines_of([*mypy, *paths], root)]
     yield types, problems

@@ -1,4 +1,4 @@
-"""The tree's tidiness: ratchets on length, the map in docs/architecture.md, tests that are built, what
+"""The tree's tidiness: ratchets on length, the map in docs/internals/architecture.md, tests that are built, what
 may not be said outside shells, headers that say what they are. `tidy.py --update` rewrites the ratchet."""
 
 import fnmatch
@@ -9,8 +9,9 @@ import sys
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from functions import blank, functions  # noqa: E402
 
-FILE_LINES = 400      # "most under 400" (docs/style.md)
+FILE_LINES = 400      # "most under 400" (docs/internals/style.md)
 FUNCTION_LINES = 60   # one screen
+FOLDER_MODULES = 25   # a header and its source are one module, and tests do not count
 BYTES = 1 << 20       # a file among sources
 RATCHET = "tests/lint/ratchet.txt"
 
@@ -27,7 +28,7 @@ WORLD = [
 # A lock belongs to a node object or a shell, never to a core.
 LOCK = re.compile(r"\bstd::(?:recursive_|shared_|timed_)*mutex\b|\bcondition_variable\b|\bbase::(?:Mutex|Condition)\b")
 LOCKS_IN = SHELLS + ("common/base/mutex.h", "broker/access/", "broker/membership/", "broker/partition/", "broker/hosting/", "broker/log/", "controller/node/", "broker/broker", "controller/controller",
-                     "broker/api/", "tests/")
+                     "broker/api/", "common/io/reserve_disk", "tests/")
 VAGUE = re.compile(r"(?:^|/)(?:\w*_)?(?:utils?|helpers?|misc|manager|types)\.(?:h|cc)$")
 
 
@@ -99,8 +100,8 @@ def source_folders(files):
 
 
 def check_architecture(root, files):
-    """Every folder is named in docs/architecture.md, and every path it names exists."""
-    path = "docs/architecture.md"
+    """Every folder is named in docs/internals/architecture.md, and every path it names exists."""
+    path = "docs/internals/architecture.md"
     if path not in files:
         return [f"{path} is missing"]
     text = read(root, path)
@@ -217,6 +218,15 @@ def check_names(root, files):
     return problems
 
 
+def check_folder_sizes(root, files):
+    modules = {}
+    for path in files:
+        if is_code(path) and not re.search(r"/test_[^/]*$|_(test|fuzz|mutants)\.", path):
+            modules.setdefault(os.path.dirname(path), set()).add(os.path.splitext(path)[0])
+    return [f"{folder} has {len(names)} modules, and the limit is {FOLDER_MODULES}: split it into subfolders by subject"
+            for folder, names in sorted(modules.items()) if len(names) > FOLDER_MODULES]
+
+
 def check_sizes(root, files):
     return [f"{path}: {os.path.getsize(os.path.join(root, path))} bytes is too much for a source tree"
             for path in files if os.path.getsize(os.path.join(root, path)) > BYTES]
@@ -226,13 +236,14 @@ def check(root, files):
     """Yields (name of the check, problems)."""
     yield "tidy: nothing grew over its mark", check_ratchet(root, files)
     yield "tidy: the ratchet is up to date", check_stale_ratchet(root, files)
-    yield "tidy: docs/architecture.md is a true map", check_architecture(root, files)
+    yield "tidy: docs/internals/architecture.md is a true map", check_architecture(root, files)
     yield "tidy: every test is built", check_built(root, files)
     yield "tidy: clocks, threads, sleeps, entropy and locks in their places", check_world(root, files)
     yield "tidy: no paths out of the tree, no work left undone", check_words(root, files)
     yield "tidy: every header says what it is", check_headers_speak(root, files)
     yield "tidy: no two headers define one name", check_one_definition(root, files)
     yield "tidy: files are named after their job", check_names(root, files)
+    yield "tidy: no folder has too many modules", check_folder_sizes(root, files)
     yield "tidy: no big files", check_sizes(root, files)
 
 
