@@ -5,6 +5,7 @@ usage: count_gtest.py RESULTS_FOLDER BUILD_FOLDER STATUS_OF_CTEST LABEL"""
 import glob
 import json
 import os
+import re
 import subprocess
 import sys
 
@@ -14,6 +15,12 @@ def programs(build, label):
     out = subprocess.run(["ctest", "--test-dir", build, "-L", label, "--show-only=json-v1"],
                          capture_output=True, text=True, check=True).stdout
     return sorted(test["name"] for test in json.loads(out)["tests"])
+
+
+def reasons_for_skips(build):
+    """GoogleTest 1.12 prints them, but leaves them out of its report. ctest keeps what the programs printed."""
+    with open(os.path.join(build, "Testing/Temporary/LastTest.log"), encoding="utf-8", errors="replace") as log:
+        return [f"{place}: {reason}" for place, reason in re.findall(r"^(\S+): Skipped\n(.*)", log.read(), re.M)]
 
 
 def main():
@@ -31,15 +38,18 @@ def main():
                     print(f"FAIL  {test['classname']}.{test['name']}")
                 elif test["result"] == "SKIPPED" or test["status"] == "NOTRUN":
                     skipped += 1
+                    print(f"skip  {test['classname']}.{test['name']}")
                 else:
                     passed += 1
+    if skipped:  # before programs(), whose ctest empties the log
+        print("\n".join(f"      {reason}" for reason in reasons_for_skips(build)))
     for name in programs(build, label):
         if name not in seen:
             failed += 1
-            print(f"FAIL  {name}: ended without a report")
+            print(f"FAIL  {name}: it exited without writing a report")
     if status and not failed:
         failed += 1
-        print(f"FAIL  ctest ended with {status}")
+        print(f"FAIL  ctest exited with status {status}")
     print(f"{passed} passed, {failed} failed" + (f", {skipped} skipped" if skipped else ""))
     sys.exit(failed != 0)
 

@@ -28,7 +28,7 @@ def run(program, seconds, artifacts):
         result = subprocess.run(command, capture_output=True, text=True, errors="replace", timeout=seconds * 4 + 120)
         ok, output = result.returncode == 0, result.stderr
     except subprocess.TimeoutExpired as error:
-        ok, output = False, f"did not end in {error.timeout} s"
+        ok, output = False, f"it did not exit in {error.timeout} s"
     runs = next((l.split()[-1] for l in output.splitlines() if "number_of_executed_units" in l), "?")
     return name, ok, f"{runs} runs in {time.monotonic() - began:.0f} s", output
 

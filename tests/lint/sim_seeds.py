@@ -1,7 +1,7 @@
 """Runs fixed seeds of every workload of the simulator, each seed twice: equal digests are part of the test.
 Each workload is a test. Then the programs with seeded defects beside SIM: each must find all of its own.
 
-usage: sim_seeds.py SIM [SEEDS]"""
+usage: sim_seeds.py SIM [SEEDS | --long]     --long runs ten times the usual seeds"""
 
 import concurrent.futures
 import glob
@@ -13,19 +13,20 @@ import time
 
 SEEDS = 60
 # A seed of these is a life for each operation of a disk: seconds, not a tenth of one.
-FEWER = {"metadata-each-operation": 30, "node-moves": 10, "node-each-operation": 20, "rot": 25, "metadata": 30}
+FEWER = {"metadata-each-operation": 30, "node-moves": 10, "node-each-operation": 20, "rot": 25, "metadata": 30,
+         "client": 20}
 SECONDS_MAX = 600
 
 
-def run(sim, workload, seeds):
+def run(sim, workload, seeds, timeout):
     began = time.monotonic()
     try:
         result = subprocess.run([sim, "--workload", workload, "--seed", "1", "--seeds", str(seeds), "--twice"],
                                 stdin=subprocess.DEVNULL, capture_output=True, text=True, errors="replace",
-                                timeout=SECONDS_MAX)
+                                timeout=timeout)
         ok, said = result.returncode == 0, (result.stdout + result.stderr).strip()
     except subprocess.TimeoutExpired:
-        ok, said = False, f"not through {seeds} seeds in {SECONDS_MAX} s"
+        ok, said = False, f"it did not finish {seeds} seeds in {timeout} s"
     return workload, ok, said, time.monotonic() - began
 
 
@@ -37,18 +38,20 @@ def find_defects(program):
                                 timeout=SECONDS_MAX)
         ok, said = result.returncode == 0, (result.stdout + result.stderr).strip()
     except subprocess.TimeoutExpired:
-        ok, said = False, f"not through in {SECONDS_MAX} s"
+        ok, said = False, f"it did not finish in {SECONDS_MAX} s"
     return ok, said, time.monotonic() - began
 
 
 def main():
     sim = sys.argv[1]
-    asked = int(sys.argv[2]) if len(sys.argv) > 2 else None
+    scale = 10 if sys.argv[2:] == ["--long"] else 1
+    asked = int(sys.argv[2]) if len(sys.argv) > 2 and scale == 1 else None
     usage = subprocess.run([sim, "--help"], capture_output=True, text=True).stderr
     workloads = re.search(r"workloads:(.*)", usage).group(1).split()
     passed = failed = 0
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
-        for workload, ok, said, seconds in pool.map(lambda w: run(sim, w, asked or FEWER.get(w, SEEDS)), workloads):
+        for workload, ok, said, seconds in pool.map(
+                lambda w: run(sim, w, asked or scale * FEWER.get(w, SEEDS), scale * SECONDS_MAX), workloads):
             print(f"{'ok   ' if ok else 'FAIL '} sim {workload} ({seconds:.1f} s)  {said.splitlines()[-1] if said else ''}")
             passed += ok
             failed += not ok

@@ -1,0 +1,71 @@
+"""Compiles what the kinds of a run need, in their order, while earlier kinds are already running."""
+
+import contextlib
+import os
+import shutil
+import signal
+import subprocess
+import threading
+from pathlib import Path
+
+from plan import Build
+
+PROGRESS_SECONDS = 15
+
+
+class Builder:
+    """Runs one build at a time on its own thread. All builds but the first use only CPU time that tests leave idle."""
+
+    def __init__(self, builds: list[Build], logs: Path) -> None:
+        self.done = {build: threading.Event() for build in builds}
+        self.logs = {build: logs / f"build-{build[0]}-{build[1]}.log" for build in builds}
+        self.succeeded: set[Build] = set()
+        self.lock = threading.Lock()  # Guards the next two.
+        self.process: subprocess.Popen[bytes] | None = None
+        self.stopped = False
+        for log in self.logs.values():
+            log.write_text("")
+        threading.Thread(target=self.build_all, daemon=True).start()
+
+    def build_all(self) -> None:
+        priority: list[str] = []
+        for build, done in self.done.items():
+            try:
+                if self.run([*priority, "./dev", "build", *build], self.logs[build]):
+                    self.succeeded.add(build)
+            except OSError as error:
+                print(f"The build cannot start: {error}", flush=True)
+            done.set()
+            priority = lowest_priority()
+
+    def run(self, command: list[str], log: Path) -> bool:
+        with self.lock, open(log, "w") as out:
+            if self.stopped:
+                return False
+            self.process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=out, stderr=out, process_group=0)
+        return self.process.wait() == 0
+
+    def wait_for(self, build: Build) -> bool:
+        """Shows progress until the build is done, and the compiler's errors if it failed."""
+        log = self.logs[build]
+        while not self.done[build].wait(PROGRESS_SECONDS):
+            print("compiling:", *log.read_text(errors="replace").splitlines()[-1:], flush=True)
+        if build not in self.succeeded:
+            print(*log.read_text(errors="replace").splitlines()[-60:], f"The build failed; see {log}.", sep="\n")
+        return build in self.succeeded
+
+    def stop(self) -> None:
+        with self.lock:
+            self.stopped = True
+            if self.process and self.process.poll() is None:
+                with contextlib.suppress(ProcessLookupError):
+                    os.killpg(self.process.pid, signal.SIGTERM)
+                self.process.wait()
+
+
+def lowest_priority() -> list[str]:
+    """Returns the words to put before a command. Some containers do not allow the idle scheduling class."""
+    idle = ["chrt", "--idle", "0"]
+    if shutil.which("chrt") and subprocess.run([*idle, "true"], capture_output=True).returncode == 0:
+        return idle
+    return ["nice", "-n", "19"]

@@ -1,0 +1,90 @@
+"""The kinds of tests: what each one needs, and the command that runs it. budgets.py assigns them to runs."""
+
+from dataclasses import dataclass
+
+PROGRAMS = "moldau moldau-broker moldau-controller moldau-ask moldau-operator"
+IMAGE = "python3 operator/image/image.py --binaries {bin}"
+CLIENT = "python3 tests/client/run.py --moldau {bin}/moldau"
+CLIENT_OPTIONS = "--only --against --cluster --compare --seed --seeds --record --install --keep"
+
+
+@dataclass(frozen=True)
+class Kind:
+    """Lists are words with spaces between them. In commands, {build} is the build folder and {bin} its programs."""
+
+    about: str
+    command: str  # Its output must contain a line `N passed, N failed[, N skipped]`.
+    long: str = ""  # Arguments that `--long` adds to the command.
+    options: str = ""  # Options of `./dev test` that are passed on to the command.
+    before: tuple[str, ...] = ()  # Commands that must succeed first.
+    targets: str = PROGRAMS
+    preset: str = ""  # By default, the preset that the run was given.
+    needs: str = ""  # Without these packages (see packaging/prerequisites.sh), the whole kind is skipped.
+    wants: str = ""  # Without these, the suite skips only the tests that use them.
+    root: bool = False  # Whether all its tests need root.
+    probe: str = ""  # If this command fails, the kind cannot run on this machine, and its output says why.
+
+
+KINDS = {
+    "compat": Kind("names and formats of earlier releases", "python3 tests/compat/run.py --binaries {bin}",
+                   needs="python3-yaml"),
+    "cli": Kind("transcripts of commands", "python3 tests/cli/test_transcripts.py --binaries {bin}", options="--only"),
+    "docs": Kind("links, paths and commands in the manual", "python3 tests/docs/run.py --binaries {bin}",
+                 options="--only", needs="python3-yaml"),
+    "protocol": Kind("malformed requests, and Apache Kafka's recorded responses",
+                     CLIENT + " --only 'bad input,compare'", wants="@client"),
+    "crash": Kind("kill -9 under load", "python3 tests/crash/run.py --moldau {bin}/moldau", long="--rounds 200",
+                  options="--against --seed --rounds", needs="python3-venv"),
+    "examples": Kind("the programs in examples/ (long: Spark)", "python3 tests/examples/run.py --binaries {bin}",
+                     long="--long", options="--only --install", wants="python3-venv @java"),
+    "driver": Kind("./dev test itself, and the test harness", "python3 tests/driver/test_driver.py", targets=""),
+    "style": Kind("layers, file sizes, formatting, vocabulary, ruff and mypy",
+                  "python3 tests/lint/run.py --quick", targets="",
+                  wants="clang-format-19 python3-venv"),
+    "unit": Kind("unit tests, with a few simulator seeds", "tests/driver/unit.sh {build} unit", targets="tests"),
+    "client": Kind("client libraries, Kafka's tools, Streams and Connect", CLIENT, options=CLIENT_OPTIONS,
+                   wants="@client @java"),
+    "cluster": Kind("clusters that lose nodes and disks", "python3 tests/cluster/run.py --binaries {bin}",
+                    options="--only --seed", needs="@client", wants="@java e2fsprogs xfsprogs btrfs-progs bindfs"),
+    "security": Kind("TLS, authentication, ACLs and quotas (long: every client with every mechanism)",
+                     "python3 tests/security/run.py --binaries {bin}", long="--all",
+                     options="--only --against --all --install", needs="@client openssl curl", wants="@java"),
+    "chaos": Kind("random faults for a minute (long: 30 minutes)", "python3 tests/chaos/run.py --bin {bin}",
+                  long="--minutes 30", options="--only --seed --minutes --keep", needs="@chaos", root=True),
+    "upgrade": Kind("rolling upgrades from earlier releases", "python3 tests/chaos/upgrade.py --bin {bin}",
+                    options="--release --seed --keep", needs="@chaos zstd", root=True),
+    "observe": Kind("dashboards and alerts, with a real Prometheus", "python3 tests/observe/run.py --binaries {bin}",
+                    options="--only", needs="@client"),
+    "package": Kind("the .deb, the archive and the compose files", "python3 tests/package/test_packages.py",
+                    options="--only", preset="release", root=True,
+                    before=("rm -rf build/package", "python3 packaging/package.py", IMAGE),
+                    needs="dpkg-dev ca-certificates mmdebstrap debian-archive-keyring iproute2 socat python3-yaml"),
+    "kube": Kind("the operator on a real Kubernetes (long: all scenarios)",
+                 "python3 tests/kube/run.py --binaries {bin}", long="--all",
+                 options="--only --all --dir --keep", preset="release", before=(IMAGE,), needs="@kube",
+                 wants="@java", root=True, probe="./dev kube check"),
+    "chart": Kind("the Helm chart and the manifests; needs helm", "python3 tests/chart/run.py", options="--only",
+                  targets="", needs="python3-yaml"),
+    "sim": Kind("simulator workloads and seeded defects (long: ten times the seeds)",
+                "python3 tests/lint/sim_seeds.py {bin}/sim", long="--long", targets="simulators"),
+    # The fuzz preset has both sanitizers and libFuzzer's hooks, so one build serves parsers, fuzz and asan.
+    "parsers": Kind("unit tests of parsers, with ASan and UBSan", "tests/driver/unit.sh {build} parsers",
+                    targets="parsers", preset="fuzz"),
+    "fuzz": Kind("every fuzz target, for a few seconds", "python3 tests/lint/fuzz_smoke.py {build}", targets="fuzzers",
+                 preset="fuzz"),
+    "analysis": Kind("clang-tidy, and that changed files compile alone (long: all files)",
+                     "python3 tests/lint/run.py --compiling", long="--all", targets="analysis", preset="release",
+                     wants="clang-tidy-19"),
+    "rolling": Kind("all clients while brokers restart", CLIENT + " --cluster", options="--only --install --keep",
+                    wants="@client @java"),
+    "compare": Kind("random requests to Moldau and to Apache Kafka", CLIENT + " --compare --seeds 100",
+                    options="--only --seed --seeds --keep", needs="@client @java"),
+    "recovery": Kind("every operator mistake of the chaos suite, once",
+                     "python3 tests/chaos/run.py --bin {bin} --only operator --once", options="--seed --keep",
+                     needs="@chaos", root=True),
+    "asan": Kind("all unit tests, with ASan and UBSan", "tests/driver/unit.sh {build} unit", targets="tests",
+                 preset="fuzz"),
+    "tsan": Kind("real clients, with ThreadSanitizer", "tests/driver/tsan.sh {bin}", options=CLIENT_OPTIONS,
+                 targets=PROGRAMS.removesuffix(" moldau-operator"), preset="tsan", wants="@client @java"),
+}
+ALIASES = {"lint": ["style", "analysis"]}
