@@ -9,26 +9,31 @@ PAGE = ROOT / "docs/reference/metrics.md"
 PARTS = {"common": "Every program", "broker": "Brokers", "controller": "Controllers", "operator": "The operator"}
 STRING = r'"((?:[^"\\]|\\.)*)"'
 METRIC = re.compile(rf'"((?:moldau|process)_\w+)",\s*((?:{STRING}\s*)+)')
+ALIAS = re.compile(r'alias\("(\w+)",\s*"(\w+)"\)')
 HEAD = """# Metrics
 
 <!-- Written by charts/metrics_reference.py. -->
 
-Each program has them at `/metrics` of `moldau.http.listen`. Names that end in `_total` are counters.
-`moldau.metrics.kafka.names: true` adds the names that Strimzi's dashboards ask for.
+Each program serves its metrics at `/metrics` on `moldau.http.listen`. The single node of `moldau dev` serves those of a
+broker and a controller. Names that end in `_total` are counters.
+`moldau.metrics.kafka.names: true` adds the names that Strimzi's dashboards use.
 """
 
 
 def text() -> str:
     page = HEAD
     for folder, title in PARTS.items():
-        found = {}
+        found, aliases = {}, {}
         for path in sorted((ROOT / folder).rglob("*")):
             if path.suffix in (".h", ".cc") and not path.stem.endswith("_test"):
+                aliases.update({old: new for new, old in ALIAS.findall(path.read_text())})
                 for name, strings, _ in METRIC.findall(path.read_text()):
                     if " " in (told := "".join(re.findall(STRING, strings))):
                         found[name] = told
-        page += f"\n## {title}\n\n| metric | what |\n|---|---|\n"
-        page += "".join(f"| `{name}` | {found[name]} |\n" for name in sorted(found))
+        page += f"\n## {title}\n\n| Metric | Meaning |\n|---|---|\n"
+        for name in sorted(found):
+            names = f"`{aliases[name]}`, also named `{name}`" if name in aliases else f"`{name}`"
+            page += f"| {names} | {found[name]} |\n"
     return page
 
 
