@@ -6,7 +6,7 @@
 #include <filesystem>
 #include <fstream>
 #include <future>
-#include <set>
+#include <optional>
 #include <thread>
 
 #include "common/host/reactor/socket_client_test.h"
@@ -246,15 +246,15 @@ TEST_F(GrpcRpcTest, ClientEndsWithOpenCalls) {
   server_.on_reactor([&] { kept.front()("late"); });
 }
 
-// The IDs of the threads on which gRPC runs callbacks.
-std::set<std::string> callback_threads() {
-  std::set<std::string> ids;
+// Returns the folder in /proc of the oldest thread on which gRPC runs callbacks. A younger thread
+// with that name may be a short-lived one, because a thread starts with its creator's name.
+std::optional<std::filesystem::path> oldest_callback_thread() {
   for (const auto& task : std::filesystem::directory_iterator("/proc/self/task")) {
     std::string name;
     std::ifstream(task.path() / "comm") >> name;
-    if (name == "nexting_thread") ids.insert(task.path().filename());
+    if (name == "nexting_thread") return task.path();
   }
-  return ids;
+  return std::nullopt;
 }
 
 // Goal: a process without a server, such as the operator, may destroy its only client while a call
@@ -264,8 +264,8 @@ TEST_F(GrpcRpcTest, CallbackQueueOutlivesTheLastClient) {
   listen();
   rpc_.reset();
   EXPECT_FALSE(call("A/Echo", ""));
-  const std::set<std::string> threads = callback_threads();
-  if (threads.empty()) GTEST_SKIP() << "this version of gRPC has no queue of callbacks";
+  const std::optional<std::filesystem::path> thread = oldest_callback_thread();
+  if (!thread) GTEST_SKIP() << "this version of gRPC has no queue of callbacks";
   for (int round = 0; round < 20; ++round) {
     client_thread_.on_reactor([&] {
       client_->call("A/Echo", "", 10s, [](const Result&) { ADD_FAILURE(); });
@@ -274,7 +274,7 @@ TEST_F(GrpcRpcTest, CallbackQueueOutlivesTheLastClient) {
     connect();
     EXPECT_FALSE(call("A/Echo", ""));
   }
-  EXPECT_THAT(callback_threads(), testing::IsSupersetOf(threads));
+  EXPECT_TRUE(std::filesystem::exists(*thread));
 }
 
 }  // namespace
