@@ -57,8 +57,8 @@ class Example:
             self.process = spawn(words, cwd=folder, env=environment, stdout=out, stderr=err)
 
     def lines(self) -> list[str]:
-        """Returns the complete lines of standard output, without the color resets that Maven adds."""
-        return re.sub(r"\x1b\[\d*m", "", self.out.read_text(errors="replace")).split("\n")[:-1]
+        """Returns the complete lines of standard output."""
+        return self.out.read_text(errors="replace").split("\n")[:-1]
 
     def errors(self) -> str:
         return self.err.read_text(errors="replace")

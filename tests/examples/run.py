@@ -97,6 +97,7 @@ def streams_counts_once(setup: Setup) -> None:
     second.stop()
     equal(totals(), {"alice": 975 * 1001, "bob": 300 * 1001 + 700, "carol": 300}, "the totals after the restart")
     equal(second.lines()[-1], "state: NOT_RUNNING", second.report("the last line after Ctrl-C"))
+    check("\x1b" not in second.errors(), second.report("Maven reset the colors, which races with the shutdown hook"))
 
 
 def rows(spark: Example) -> list[tuple[str, int, int]]:
