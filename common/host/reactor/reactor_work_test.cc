@@ -148,6 +148,7 @@ TEST(Reactor, BlockingWorkComesBack) {
   EXPECT_EQ(pool.thread_count(), 1u);
   reactor.stop();
   thread.join();
+  pool.stop();  // Its thread may still be inside the reactor's post().
 }
 
 // Goal: outgoing connections, and their failures. Method: connect to a server by number and by
