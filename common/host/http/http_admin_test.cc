@@ -130,10 +130,10 @@ TEST_F(HttpAdminTest, KeepsConnections) {
   EXPECT_EQ(client.receive(50 * first.size()).size(), 50 * first.size());
 }
 
-// Goal: memory and time of one request are bounded. Method: endless headers, one endless header
-// line, a long and an endless chunked body, a request that never ends; each ends soon.
+// Goal: the memory of one request is bounded. Method: endless headers, one endless header line, a
+// long and an endless chunked body. The timeout is long, so that a size limit ends them first.
 TEST_F(HttpAdminTest, BoundsARequest) {
-  make({.body_bytes_max = 100'000, .request_timeout = 200ms});
+  make({.body_bytes_max = 100'000, .request_timeout = 10s});
   start();
   const auto flood = [&](const std::string& start_with, const std::string& piece) {
     SocketClient client(address_);
@@ -160,6 +160,13 @@ TEST_F(HttpAdminTest, BoundsARequest) {
       flood("POST /v1/topics/a/x HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n", chunk);
   EXPECT_THAT(chunked, testing::Not(HasSubstr("200 OK")));
   EXPECT_EQ(ask("GET /ping HTTP/1.1\r\nHos").substr(0, 12), "HTTP/1.1 400");
+  EXPECT_THAT(ask(get("/ping")), HasSubstr("pong"));
+}
+
+// Goal: the time of one request is bounded. Method: a request that never ends.
+TEST_F(HttpAdminTest, BoundsTheTimeOfARequest) {
+  make({.request_timeout = 200ms});
+  start();
   SocketClient slow(address_);
   slow.send("GET /ping HTTP/1.1\r\nHos");
   EXPECT_THAT(slow.receive(1 << 16), testing::Not(HasSubstr("200 OK")));  // ended by the server
