@@ -383,7 +383,7 @@ TEST_F(KubeHttpTest, WatchThatIsNoJson) {
 
 // Goal: a watch on a dead connection ends by itself.
 TEST_F(KubeHttpTest, WatchThatIsSilentIsCut) {
-  options.watch_idle = milliseconds(300);
+  options.watch_idle = seconds(2);  // This also limits the wait for the first event.
   serve_watch({event("ADDED", "a", 8)}, false);
   start();
   Seen seen;
