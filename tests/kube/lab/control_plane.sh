@@ -4,7 +4,8 @@
 cd "$KUBELAB_DIR/cp" || exit
 prepare_ipv6
 ip link set lo up
-ip link add br0 type bridge forward_delay 0
+# A bridge without a MAC address takes the lowest of its ports, which changes when a node dies or returns.
+ip link add br0 address 02:00:00:00:00:01 type bridge forward_delay 0
 ip addr add $CP_IP/$BITS dev br0
 ip link set br0 up
 ip route add $ANY dev br0 # the services' addresses need some route
