@@ -83,7 +83,8 @@ for i in $(seq "$KUBELAB_NODES"); do
   isolated "$n" "$HERE/node.sh" "$i"
   pid=$(cat "$n.pid")
   await_namespace "$pid"
-  until in_cp ip link show br0 >/dev/null 2>&1; do sleep 0.02; done
+  # The route below is refused until the bridge has its address and is up.
+  until [ -n "$(in_cp ip link show br0 up 2>/dev/null)" ]; do sleep 0.02; done
   in_cp ip link del "$n" 2>/dev/null || true
   in_cp ip link add "$n" type veth peer name eth0 netns "$pid"
   in_cp ip link set "$n" master br0 up
