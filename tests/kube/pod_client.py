@@ -20,6 +20,7 @@ import time
 from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
 
 EVERY = 0.02  # seconds between two records of a partition
+LEADER_CHANGES = ("NOT_LEADER_FOR_PARTITION", "LEADER_NOT_AVAILABLE", "OFFSET_NOT_AVAILABLE")
 
 
 def login():
@@ -146,11 +147,24 @@ def judge(acked, records):
     return {"acked": sum(map(len, acked)), "lost": lost, "doubled": doubled, "disordered": disordered}
 
 
+def end_offset(consumer, topic, partition):
+    """Follows a leadership that moves, as it does after a restart. librdkafka does that only for fetches and writes."""
+    deadline = time.monotonic() + 30
+    while True:
+        try:
+            return consumer.get_watermark_offsets(TopicPartition(topic, partition), timeout=30)[1]
+        except KafkaException as error:
+            if error.args[0].name() not in LEADER_CHANGES or time.monotonic() > deadline:
+                raise
+        time.sleep(0.1)
+        consumer.list_topics(topic, timeout=30)  # This refreshes the cached leaders.
+
+
 def read_all(bootstrap, topic, partitions):
     """[(offset, number)] of each partition."""
     consumer = Consumer({"bootstrap.servers": bootstrap, **login(), "group.id": "kube.reader", "enable.auto.commit": False,
                          "auto.offset.reset": "earliest", "log_level": 0})
-    ends = {p: consumer.get_watermark_offsets(TopicPartition(topic, p), timeout=30)[1] for p in range(partitions)}
+    ends = {p: end_offset(consumer, topic, p) for p in range(partitions)}
     consumer.assign([TopicPartition(topic, p, 0) for p in ends])
     records = [[] for _ in ends]
     waiting = {p for p, end in ends.items() if end}
