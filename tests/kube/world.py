@@ -49,7 +49,7 @@ class World:
         there before (--dir) may have it."""
         self.api.apply(namespace_object(SYSTEM))
         self.lab.run("helm", "upgrade", "--install", "moldau", os.path.join(ROOT, "charts/moldau"), "-n", SYSTEM, "--set", "image.tag=dev", *more)
-        until("the operator is ready", 60, self.operator_ready, explain=lambda: self.told(SYSTEM))
+        until("the operator is ready and leads", 60, self.operator_leads, explain=lambda: self.told(SYSTEM))
 
     def crd_guard_is_off(self):
         """Whether the API server would let a field be removed from the CRD of Clusters."""
@@ -63,9 +63,11 @@ class World:
         self.lab.kubectl("delete", "validatingadmissionpolicybinding,mutatingadmissionpolicybinding", "moldau-crds." + SYSTEM)
         until("the CRDs are unguarded", 30, self.crd_guard_is_off)
 
-    def operator_ready(self):
-        pods = self.api.list("Pod", SYSTEM)
-        return pods and any(ready(pod) for pod in pods)
+    def operator_leads(self):
+        """An operator is also ready while it waits for the Lease. One that was uninstalled loses its permissions before
+        it can release the Lease, so the next one does nothing for 15 s."""
+        holder = (self.api.get("Lease", "moldau-operator", SYSTEM) or {}).get("spec", {}).get("holderIdentity")
+        return any(ready(pod) and pod["metadata"]["name"] == holder for pod in self.api.list("Pod", SYSTEM))
 
     @contextlib.contextmanager
     def namespace(self, name):
