@@ -106,6 +106,10 @@ def roll(world, namespace):
             f"of the group {result['group_gap']} s")
 
 
+def container_ids(pods):
+    return {status.get("containerID") for pod in pods for status in pod["status"].get("containerStatuses", [])}
+
+
 def node_killed(world, namespace):
     """A node's plug is pulled under load, and put back."""
     world.topic(namespace, DEMO, "bereft", PARTITIONS)
@@ -114,6 +118,7 @@ def node_killed(world, namespace):
     other = next(f"n{i}" for i in (1, 2, 3) if f"n{i}" != victim and f"n{i}" != world.operator_node())
     load = Load(world, namespace, DEMO, "bereft", PARTITIONS, node=other)
     time.sleep(2)
+    killed = container_ids(pod for pod in world.pods(namespace, DEMO) if pod["spec"]["nodeName"] == victim)
     began = time.monotonic()
     world.lab.kill_node(victim)
     time.sleep(8)  # long enough for brokers to be fenced and leaders to move
@@ -121,8 +126,9 @@ def node_killed(world, namespace):
     gone = time.monotonic() - began
 
     def back():
+        # Until Kubernetes notices that the node was away, its Pods keep the status that they had before.
         pods = world.pods(namespace, DEMO)
-        return len(pods) == 6 and all(ready(pod) for pod in pods)
+        return len(pods) == 6 and all(ready(pod) for pod in pods) and not killed & container_ids(pods)
 
     until("every pod is ready again", 120, back, explain=lambda: world.told(namespace))
     world.await_settled(namespace, DEMO, 120)
