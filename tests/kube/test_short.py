@@ -164,6 +164,16 @@ def watched(world, namespace):
     check(seen, "the watch ended before it showed the change")
 
 
+def await_dns(world, namespace):
+    """Waits until the DNS cache has dropped the addresses of earlier Services with the same names. Nothing answers at
+    those, so a client would wait for its connection timeout."""
+    for service in world.api.list("Service", namespace):
+        name, address = f"{service['metadata']['name']}.{namespace}.svc.cluster.local.", service["spec"]["clusterIP"]
+        if address != "None":
+            until(f"{name} resolves to {address}", 60,
+                  lambda name=name, address=address: address in world.lab.enter("n1", "getent", "ahosts", name).split())
+
+
 def deleted(world, namespace):
     """The resource goes, its pods go, its volumes stay; applied again it finds its data."""
     world.topic(namespace, DEMO, "kept", PARTITIONS)
@@ -178,6 +188,7 @@ def deleted(world, namespace):
     world.await_cluster(namespace, DEMO)
     equal({each["metadata"]["name"]: each["metadata"]["uid"] for each in world.api.list("PersistentVolumeClaim", namespace)},
           volumes, "volumes")
+    await_dns(world, namespace)
     text = world.run_client(namespace, "after", "read", f"{DEMO}-bootstrap.{namespace}:9092", "kept", str(PARTITIONS))
     equal(json.loads(text)["records"], written, "records read after the cluster was deleted and applied again")
     return f"{written} records"
