@@ -8,10 +8,12 @@ import sys
 import threading
 import time
 
-from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
+from confluent_kafka import Consumer, KafkaError, KafkaException, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, NewTopic
 
 STOP = threading.Event()
+COORDINATOR_NOT_READY = (KafkaError.COORDINATOR_LOAD_IN_PROGRESS, KafkaError.COORDINATOR_NOT_AVAILABLE,
+                         KafkaError.NOT_COORDINATOR)
 TOPICS = {  # name: (partitions, replicas, configs)
     "orders": (6, 3, {}),
     "payments": (3, 3, {}),
@@ -85,7 +87,18 @@ def consume(bootstrap):
 def sleep(bootstrap):
     """Commits the beginning, and never comes back."""
     consumer = Consumer(client(bootstrap, group_id="sleeper", enable_auto_commit=False))
-    consumer.commit(offsets=[TopicPartition("orders", p, 0) for p in range(TOPICS["orders"][0])], asynchronous=False)
+    offsets = [TopicPartition("orders", p, 0) for p in range(TOPICS["orders"][0])]
+    # This commit creates __consumer_offsets, and librdkafka gives up before a slow coordinator has opened it.
+    # harness.wait is not available, because tests/kube runs this file in a pod.
+    deadline = time.monotonic() + 60
+    while True:
+        try:
+            consumer.commit(offsets=offsets, asynchronous=False)
+            break
+        except KafkaException as failure:
+            if failure.args[0].code() not in COORDINATOR_NOT_READY or time.monotonic() > deadline:
+                raise
+        time.sleep(0.1)
     consumer.close()
 
 
