@@ -1,5 +1,6 @@
 """Tests `moldau dev --secure` as users meet it: the lines that it prints, its commands, Kafka's tools, and mistakes."""
 
+import contextlib
 import json
 import os
 import pathlib
@@ -36,11 +37,11 @@ def paste(world, node, data):
     password = (data / "secrets/admin.password").read_text().strip()
     check(password not in node.log(), "the password is on the screen")
     for path in data.rglob("*"):
-        if path.is_file() and path.stat().st_mode & 0o77 and path.stat().st_size < 1 << 20:
-            check(
-                password.encode() not in path.read_bytes() and b"PRIVATE KEY" not in path.read_bytes(),
-                f"others can read {path}",
-            )
+        # The nodes are running, and they write checkpoints to temporary files that they then rename.
+        with contextlib.suppress(FileNotFoundError):
+            if path.is_file() and path.stat().st_mode & 0o77 and path.stat().st_size < 1 << 20:
+                content = path.read_bytes()
+                check(password.encode() not in content and b"PRIVATE KEY" not in content, f"others can read {path}")
     return password
 
 
