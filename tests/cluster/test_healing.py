@@ -71,7 +71,8 @@ def repair_each_other(binaries, folder):
     cluster.broker(2).start()
     until("every replica is intact", 60,
           lambda: all([content(path) for path in segments(each)] == intact for each in cluster.brokers))
-    check("repaired from another replica" in cluster.broker(3).log(), "broker 3 does not log its repair")
+    # The repaired bytes can be read before they are synced, and the broker logs only after that.
+    until("broker 3 logs its repair", 30, lambda: "repaired from another replica" in cluster.broker(3).log())
     equal(glob.glob(os.path.join(cluster.broker(3).logs, "*-stray")), [], "replicas that were set aside")
     equal(len(commands.run("consume", "t", "--exit-at-end").split()), RECORDS, "records")
     cluster.stop_cleanly()
@@ -96,7 +97,9 @@ def write_on_with_the_same_damage(binaries, folder):
     follower.stop()
     os.rename(follower.logs, follower.logs + ".lost")
     follower.start()
-    until("the new replica is in sync", 60, lambda: len(state(commands)["in_sync"]) == 3)
+    # The leader refuses acks=all until its own metadata has the whole ISR.
+    on_leader = Commands(binaries, cluster.broker(state(commands)["leader"]).bootstrap)
+    until("the new replica is in sync", 60, lambda: len(state(on_leader)["in_sync"]) == 3)
     write(cluster, commands)
 
     flip(segments(cluster.broker(state(commands)["leader"]))[1])
