@@ -7,14 +7,19 @@ usage: stored_data.py create BOOTSTRAP REPLICAS         only the topics
 
 On a mismatch it says what is wrong and exits with status 1."""
 
+import functools
 import os
 import sys
 import time
 from collections.abc import Callable
+from pathlib import Path
 from typing import Any
 
-from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaError, Message, Producer, TopicPartition
+from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaError, KafkaException, Message, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, ConfigResource, ConfigSource, NewTopic, ResourceType
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+from harness import wait
 
 CODECS = ["none", "gzip", "snappy", "lz4", "zstd"]
 PROTOCOLS = ["classic", "consumer"]
@@ -105,6 +110,10 @@ def records(bootstrap: str, topic: str) -> dict[str, list[list[Any]]]:
     consumer = Consumer(client(bootstrap, **{"group.id": "reader", "isolation.level": "read_committed",
                                              "enable.partition.eof": True, "enable.auto.commit": False}))
     partitions = range(TOPICS[topic][0])
+    # A fetch ends at the high watermark. A new leader refuses ListOffsets until that has reached its log's end.
+    for partition in partitions:
+        offsets = functools.partial(consumer.get_watermark_offsets, TopicPartition(topic, partition), timeout=5)
+        wait.until(f"the end offset of {topic}-{partition}", WAIT, offsets, retry_on=(KafkaException,))
     consumer.assign([TopicPartition(topic, partition, OFFSET_BEGINNING) for partition in partitions])
     found: dict[str, list[list[Any]]] = {f"{topic}-{partition}": [] for partition in partitions}
     left, until = set(partitions), time.monotonic() + WAIT
@@ -147,14 +156,17 @@ def check(bootstrap: str) -> None:
           {f"key{number}": f"turn 2 {number}" for number in range(KEYS)})
     equal("the configurations of topics", configs(bootstrap), {topic: config for topic, (_, config) in TOPICS.items()})
 
+    def readable() -> list[str]:
+        return [value for _, _, value in records(bootstrap, "transactions")["transactions-0"]]
+
     committed = [f"committed {number}" for number in range(10)]
-    equal("what may be read of transactions",
-          [value for _, _, value in records(bootstrap, "transactions")["transactions-0"]], committed)
+    equal("what may be read of transactions", readable(), committed)
     producer = transactional(bootstrap, "open")
     produce(producer, "transactions", 0, ["after all"])
     producer.commit_transaction(WAIT)
+    # EndTxn is answered before the marker is written.
     equal("and when the producer of the open one goes on",
-          [value for _, _, value in records(bootstrap, "transactions")["transactions-0"]], [*committed, "after all"])
+          wait.poll(WAIT, readable, lambda values: values != committed), [*committed, "after all"])
     for protocol in PROTOCOLS:
         equal(f"where the group of the {protocol} protocol goes on", first_of_group(bootstrap, protocol).offset(), 1)
 
