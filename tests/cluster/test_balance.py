@@ -99,7 +99,8 @@ def tell_the_end(folder, binaries):
         reply = json.loads(commands.run("broker", "drain", leaving, "--no-wait", "--json"))
         copying = reply["copying"]
         check(not reply["drained"], f"the throttle does not hold: {reply}")
-        good = copying and copying["bytes_left"] < 0.9 * size and rate / 3 < copying["bytes_per_second"] < 3 * rate
+        # No bytes are left while the new replica has reported its size and the old ones have not.
+        good = copying and 0 < copying["bytes_left"] < 0.9 * size and rate / 3 < copying["bytes_per_second"] < 3 * rate
         return copying if good else None
 
     seen = until("an estimate", 60, estimate)
