@@ -15,7 +15,7 @@ from harness.checks import Failed, check, equal
 from harness.dev import THREE_AND_THREE, Dev
 from harness.kafka_tools import REASSIGN, kafka_tool
 from harness.process import has_exited, stat_fields
-from harness.wait import until
+from harness.wait import until, until_equal
 
 
 def alive(pid):
@@ -101,8 +101,8 @@ def find(folder, name):
 def move_partitions(dev):
     dev.create_topic("moved", 2, 1)
     dev.run("partition", "move", "moved", "--to", "3,2")
-    listed = json.loads(dev.run("partition", "list", "moved", "--json"))
-    equal([each["replicas"] for each in listed], [[3, 2], [2, 3]], "replicas")
+    until_equal("replicas", 20, lambda: [each["replicas"] for each in json.loads(
+        dev.run("partition", "list", "moved", "--json"))], [[3, 2], [2, 3]])
     dev.run("partition", "elect")
     until("preferred leaders", 20, lambda: [each["leader"] for each in json.loads(
         dev.run("partition", "list", "moved", "--json"))] == [3, 2])
@@ -155,8 +155,8 @@ def drain_a_broker(dev):
     dev.create_topic("drained", 4, 2)
     dev.run("topic", "delete", "orders", "--yes")  # three replicas have nowhere else to go
     dev.run("broker", "drain", "2")
-    brokers = {each["id"]: each for each in json.loads(dev.run("broker", "list", "--json"))}
-    equal((brokers[2]["draining"], brokers[2]["replicas"]), (True, 0), "broker 2")
+    until_equal("broker 2", 20, lambda: [(each["draining"], each["replicas"]) for each in json.loads(
+        dev.run("broker", "list", "--json")) if each["id"] == 2], [(True, 0)])
     dev.run("broker", "remove", "2", "--yes", code=1)  # it runs
     dev.run("broker", "resume", "2")
     dev.run("balance", "start")
@@ -195,8 +195,8 @@ def kafka_tools(dev):
         dev.all_brokers(), REASSIGN, "--reassignment-json-file", plan, "--verify").count("is completed") == 2)
     check("No partition reassignments" in kafka_tool(dev.all_brokers(), REASSIGN, "--list"), "left over")
     kafka_tool(dev.all_brokers(), "LeaderElectionCommand", "--election-type", "preferred", "--all-topic-partitions")
-    listed = json.loads(dev.run("partition", "list", "tools", "--json"))
-    equal([(each["replicas"], each["leader"]) for each in listed], [([3, 1], 3), ([2, 3], 2)], "replicas and leaders")
+    until_equal("replicas and leaders", 20, lambda: [(each["replicas"], each["leader"]) for each in json.loads(
+        dev.run("partition", "list", "tools", "--json"))], [([3, 1], 3), ([2, 3], 2)])
     dev.await_healthy()
     equal(kafka_tool(dev.all_brokers(), "TopicCommand", "--describe", "--under-replicated-partitions"), "", "under-replicated")
     dev.run("produce", "tools", lines="one\ntwo\nthree\n")

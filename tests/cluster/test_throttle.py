@@ -5,10 +5,10 @@ import json
 import os
 import time
 
-from harness.checks import check, equal
+from harness.checks import check
 from harness.cluster import Cluster, Commands
 from harness.kafka_tools import REASSIGN, kafka_tool
-from harness.wait import until
+from harness.wait import until, until_equal
 
 LINES, SIZE, RATE = 12_000, 1000, 2_000_000
 
@@ -52,8 +52,9 @@ def move_slowly(folder, binaries):
     told = until("verified", 30, lambda: (lambda said: said if "is completed" in said else "")(
         kafka_tool(cluster.bootstrap, REASSIGN, "--reassignment-json-file", plan, "--verify")))
     check("Clearing broker-level throttles" in told and "Clearing topic-level throttles on topic t" in told, told)
-    equal([line for line in commands.run("config", "get", "topic", "t", "--own").splitlines() if "throttled" in line and "0:" in line],
-          [], "throttles left on the topic")
+    until_equal("throttles left on the topic", 20, lambda: [
+        line for line in commands.run("config", "get", "topic", "t", "--own").splitlines()
+        if "throttled" in line and "0:" in line], [])
     cluster.stop_cleanly()
     return f"moved in {took:.1f} s, a produce meanwhile took at most {slowest:.1f} s"
 
