@@ -18,6 +18,14 @@ class QuorumCommands(Commands):
         return sorted(each["id"] for each in self.quorum()["members"]
                       if each["role"] == "controller" and each["state"] != "joining")
 
+    def add(self, number, address):
+        """An addition goes on after its request has timed out, so a later request may find a voter."""
+        def is_added():
+            output = self.run("quorum", "add", str(number), address, "--json", code=None)
+            return '"voter": true' in output or "DUPLICATE_VOTER" in output
+
+        until(f"controller {number} votes", 20, is_added)
+
     def remove(self, number):
         """A leader hands over first: then the next one is asked."""
         until(f"controller {number} removed", 20, lambda: "VOTER" in self.run(
@@ -38,8 +46,7 @@ def grow_and_shrink(folder, binaries):
         each = Controller(os.path.join(folder, f"controller-{number}"), os.path.join(binaries, "moldau-controller"),
                           number, port, founder.settings["controller.quorum.voters"])
         each.launch()
-        until(f"controller {number} votes", 20, lambda number=number, port=port: '"voter": true' in commands.run(
-            "quorum", "add", str(number), f"127.0.0.1:{port}", "--json", code=None))
+        commands.add(number, f"127.0.0.1:{port}")
         each.await_ready()
         added.append(each)
     equal(commands.voters(), [1, 2, 3], "voters after two were added")
