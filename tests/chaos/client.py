@@ -18,8 +18,9 @@ import time
 from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, NewTopic
 
-# The group protocols, with what a member of each may say.
-PROTOCOLS = {"classic": {"session.timeout.ms": 6000}, "consumer": {}}
+# The group protocols, with what a member of each may say. librdkafka does not repeat a refused heartbeat, so at its
+# default interval of 3 s, a single one that meets a moving coordinator would end the session.
+PROTOCOLS = {"classic": {"session.timeout.ms": 6000, "heartbeat.interval.ms": 1000}, "consumer": {}}
 
 
 def create(bootstrap, topics, partitions, replicas):
