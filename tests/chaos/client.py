@@ -21,6 +21,8 @@ from confluent_kafka.admin import AdminClient, NewTopic
 # The group protocols, with what a member of each may say. librdkafka does not repeat a refused heartbeat, so at its
 # default interval of 3 s, a single one that meets a moving coordinator would end the session.
 PROTOCOLS = {"classic": {"session.timeout.ms": 6000, "heartbeat.interval.ms": 1000}, "consumer": {}}
+# These error codes are LEADER_NOT_AVAILABLE, NOT_LEADER_OR_FOLLOWER and OFFSET_NOT_AVAILABLE.
+LEADER_CHANGES = 5, 6, 78
 
 
 def create(bootstrap, topics, partitions, replicas):
@@ -119,9 +121,21 @@ def follow(bootstrap, topic, partitions, name, protocol):
     consumer.close()
 
 
+def end_of(consumer, topic, partition):
+    """Preferred replicas are still elected after the last fault, and librdkafka leaves this retry to its caller."""
+    deadline = time.monotonic() + 30
+    while True:
+        try:
+            return consumer.get_watermark_offsets(TopicPartition(topic, partition), timeout=30)[1]
+        except KafkaException as problem:
+            if problem.args[0].code() not in LEADER_CHANGES or time.monotonic() > deadline:
+                raise
+        time.sleep(0.1)
+
+
 def read(bootstrap, topic, partitions):
     consumer = Consumer({"bootstrap.servers": bootstrap, "group.id": "chaos.reader", "enable.auto.commit": False})
-    ends = {p: consumer.get_watermark_offsets(TopicPartition(topic, p), timeout=30)[1] for p in range(partitions)}
+    ends = {p: end_of(consumer, topic, p) for p in range(partitions)}
     consumer.assign([TopicPartition(topic, p, 0) for p in ends])
     waiting = {p for p, end in ends.items() if end}
     while waiting:
