@@ -24,6 +24,7 @@ from chaos import checker, faults, run
 from harness import deps, machines, releases
 from harness.suite import Suite
 from harness.tree import ROOT
+from harness.wait import until
 
 LEVELS = pathlib.Path(ROOT, "common/base/level.h").read_text(encoding="utf-8")
 NEWEST, JOURNAL = (int(re.findall(name + r" = (\d+)", LEVELS)[0]) for name in ("kLevelMax", "kJournalLevel"))
@@ -59,6 +60,16 @@ def check_kept_back(cluster: Any, old: Any) -> None:
         raise checker.Wrong(f"{old.name} runs the earlier release, and what blocks finalizing is: {obstacle!r}")
 
 
+def elect_preferred_leaders(broker: Any) -> None:
+    """Otherwise the controller does so at a moment of its own, and refuses to finalize while coordinators load."""
+    def all_lead() -> bool:
+        broker.ask("partition", "elect")
+        health = broker.ask("cluster", "health", "--json")
+        return health is not None and "leader-not-preferred" not in health
+
+    until("the preferred replicas lead", 60, all_lead, every=0.5)
+
+
 def finalize(cluster: Any, arguments: argparse.Namespace, rng: random.Random) -> Any:
     """Finalizing must not reassign any group's partitions, and no coordinator may forget a transaction."""
     folder = pathlib.Path(cluster.brokers[0].folder).parent
@@ -77,6 +88,7 @@ def finalize(cluster: Any, arguments: argparse.Namespace, rng: random.Random) ->
         run.say(f"  groups and transactions have moved after {time.monotonic() - began:.2f} s")
         time.sleep(SETTLE_S)
 
+    elect_preferred_leaders(cluster.brokers[0])
     before = None
     while before != (before := disturbances()):  # The rebalances that the rolling restart caused must finish first.
         time.sleep(SETTLE_S)
