@@ -120,6 +120,8 @@ class Process {
   // ---- the reactor
 
   void start() {
+    // A signal may have come first, and then the main thread is already stopping the gRPC server.
+    if (stopping_) return;
     // It serves from this call on: until it leads it says that it does not.
     controller_.start(config_.log_dirs.front(), [this](io::IoResult<void> started) {
       if (stopping_) return;
