@@ -44,11 +44,11 @@ def read(topic, isolation, count, group=None):
     while True:
         message = consumer.poll(20)
         check(message is not None, f"nothing to read for 20 s; so far {seen}")
-        if message.error():
+        if not message.error():
+            seen.append(message.value().decode())
+        elif len(seen) >= count:  # An earlier end is not the last, because markers are written after a commit returns.
             break
-        seen.append(message.value().decode())
     consumer.close()
-    check(len(seen) >= count, f"{isolation}: {seen}")
     return seen
 
 
