@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"slices"
+	"strconv"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -95,10 +96,16 @@ func franzTransactions(bootstrap, prefix string) {
 		}
 		session.Close()
 	}
-	held, err := admin.FetchOffsets(ctx, group)
-	must(err, "asking for offsets")
-	at, there := held.Lookup(in, 0)
-	check(there && at.At == 2, "committed %v", at)
+	// FetchOffsets does not ask for stable offsets, and the marker is written after the commit returns.
+	eventually(func() string {
+		held, err := admin.FetchOffsets(ctx, group)
+		must(err, "asking for offsets")
+		at, there := held.Lookup(in, 0)
+		if !there {
+			return "none"
+		}
+		return strconv.FormatInt(at.At, 10)
+	}, "2")
 	feed.Close()
 	sees(append(committed, "did-a", "did-b"))
 	done("offsets")
