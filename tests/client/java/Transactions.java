@@ -48,6 +48,12 @@ public class Transactions {
     return made;
   }
 
+  static void sendWithoutTransaction(String value) throws Exception {
+    try (var plain = new KafkaProducer<String, String>(properties())) {
+      plain.send(new ProducerRecord<>(output, 0, null, value)).get();
+    }
+  }
+
   static List<String> read(String isolation) {
     List<String> seen = new ArrayList<>();
     try (var consumer = new KafkaConsumer<String, String>(properties("isolation.level", isolation))) {
@@ -104,7 +110,9 @@ public class Transactions {
 
     one.beginTransaction();
     one.send(new ProducerRecord<>(output, 0, null, "zombie")).get();
-    check(read("read_committed").equals(want), "an open transaction is seen");
+    sendWithoutTransaction("behind");
+    check(read("read_committed").equals(want), "an open transaction, or what is behind it, is seen");
+    want.add("behind");
     var two = producer(id);
     try {
       one.commitTransaction();
@@ -145,12 +153,15 @@ public class Transactions {
   // Who is too slow is aborted: readers go on without it, and its commit fails.
   static void timeout(String id, List<String> want) throws Exception {
     var slow = producer(id, "1000");
+    long began = System.nanoTime();
     slow.beginTransaction();
     slow.send(new ProducerRecord<>(output, 0, null, "slow")).get();
-    try (var plain = new KafkaProducer<String, String>(properties())) {
-      plain.send(new ProducerRecord<>(output, 0, null, "plain")).get();
-    }
-    check(read("read_committed").equals(want), "what is behind an open transaction is seen");
+    sendWithoutTransaction("plain");
+    List<String> seen = read("read_committed");
+    // A failover can outlast the timeout, and then the transaction is rightly aborted before the read.
+    boolean mayHaveTimedOut = System.nanoTime() - began > 1e9;
+    if (mayHaveTimedOut) seen.remove("plain");
+    check(seen.equals(want), "an open transaction, or what is behind it, is seen: " + seen);
     want.add("plain");
     expect(want, "after the timeout");
     try {
