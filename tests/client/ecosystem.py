@@ -71,6 +71,7 @@ def streams(node, install, folder, disturb, replicas=1):
     feeder = spawn([deps.python(), os.path.join(deps.CLIENTS, "py/feed.py"), node.bootstrap, "orders", prefix,
                     str(PEOPLE), str(START_MS), str(ORDERS), "8"])
     time.sleep(2.5)
+    app.until("the first commit", 60, lambda: feed(node, "first", prefix + ".joined"))
     app.kill()
     before = len(lines_of(node, prefix + ".joined"))
     disturb()

@@ -2,9 +2,11 @@
 usage: feed.py BOOTSTRAP people PREFIX PEOPLE START_MS          timestamps begin there
        feed.py BOOTSTRAP orders PREFIX PEOPLE START_MS COUNT SECONDS   COUNT orders, spread over so much time
        feed.py BOOTSTRAP read TOPIC                           `key<TAB>value` lines: all that is committed
+       feed.py BOOTSTRAP first TOPIC                          the same, but at most one line
        feed.py BOOTSTRAP commit TOPIC GROUP                   the group commits the ends of the partitions
        feed.py BOOTSTRAP passed TOPIC GROUP                   `partition<TAB>count` lines: records before its offsets"""
 
+import math
 import sys
 import time
 
@@ -51,26 +53,32 @@ def orders(bootstrap, prefix, people, start_ms, count, seconds):
     check(producer.flush(60) == 0, "feeding")
 
 
-def read(bootstrap, topic):
-    for message in messages(bootstrap, topic):
+def read(bootstrap, topic, count_max=math.inf):
+    for message in messages(bootstrap, topic, count_max):
         print((message.key() or b"").decode(), message.value().decode(), sep="\t")
 
 
-def messages(bootstrap, topic):
-    """All that is committed."""
+def first(bootstrap, topic):
+    """Unlike `read`, this returns while the topic is being written: only an empty fetch shows a partition's end."""
+    read(bootstrap, topic, 1)
+
+
+def messages(bootstrap, topic, count_max=math.inf):
+    """All that is committed, up to `count_max` records."""
     consumer = Consumer({"bootstrap.servers": bootstrap, "group.id": "reader-of-" + topic, "enable.partition.eof": True,
                          "isolation.level": "read_committed", "enable.auto.commit": False})
     known = consumer.list_topics(topic, 20).topics[topic].partitions
     check(known, "no such topic")
     consumer.assign([TopicPartition(topic, partition, 0) for partition in known])
-    ended = set()
-    while len(ended) < len(known):
+    ended, count = set(), 0
+    while len(ended) < len(known) and count < count_max:
         message = consumer.poll(20)
         check(message is not None, "nothing for 20 s")
         if message.error():
             if message.error().code() == KafkaError._PARTITION_EOF:
                 ended.add(message.partition())
         else:
+            count += 1
             yield message
     consumer.close()
 
@@ -100,5 +108,5 @@ def passed(bootstrap, topic, group):
         print(each.partition, sum(offset < each.offset for offset in offsets[each.partition]), sep="\t")
 
 
-{"people": people, "orders": orders, "read": read, "commit": commit,
+{"people": people, "orders": orders, "read": read, "first": first, "commit": commit,
  "passed": passed}[sys.argv[2]](sys.argv[1], *sys.argv[3:])
