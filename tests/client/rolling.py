@@ -3,6 +3,7 @@ one after the other, all the time: what they do and what is checked is in client
 the whole suite three."""
 
 import collections
+import itertools
 import os
 
 from client import clients
@@ -43,6 +44,7 @@ def run_rolling(suite, context, everybody):
 def roll(suite, cluster, wanted):
     made = {}
     reasons = collections.defaultdict(list)  # why a program was run anew
+    numbers = itertools.count(1)  # An attempt of the second phase must not reuse a topic of the first.
 
     def attempts(name):
         return ATTEMPTS_OFTEN if name in OFTEN else ATTEMPTS
@@ -50,7 +52,8 @@ def roll(suite, cluster, wanted):
     def begin(name, make, tries):
         """Returns the attempts that are left."""
         client = made[name] = make()
-        client.topic, client.group = f"{client.topic}.{tries}", f"{client.group}.{tries}"
+        number = next(numbers)
+        client.topic, client.group = f"{client.topic}.{number}", f"{client.group}.{number}"
         try:
             clients.begin(client, cluster)
         except CommandFailed as failure:
