@@ -175,6 +175,7 @@ class BadGroups:
             first.times = second.times = (30_000, 0)
             equal((first.join(), first.sync()), (0, 0), "the first member joins")
             second.send()
+            until("the first member is told of the second", 30, lambda: first.beat() == REBALANCE_IN_PROGRESS)
             time.sleep(0.5)
             equal((first.join(), second.receive(), len(first.members)), (0, 0, 2), "both join")
 
@@ -211,6 +212,8 @@ class BadGroups:
         with Connection(self.node, 60) as c:
             for i in range(0, GROUPS, 97):
                 equal(committed(c, f"many{i}"), i, f"the offset of group {i} after a restart")
+            # The sample may miss a shard, and no group is listed while any shard is loading.
+            equal(when_ready(lambda: struct.unpack_from(">h", c.ask(LIST_GROUPS, 0, b""))[0]), 0, "listing the groups")
             listed = c.ask(LIST_GROUPS, 0, b"")
             equal(listed.count(b"many"), GROUPS, "groups listed")
         return f"{GROUPS} groups: {grown // 1024} KiB"
