@@ -57,18 +57,28 @@ class Producer:
 
     def send(self, partition, value):
         """The error of a record."""
-        sequence = self.sequences.get(partition, 0)
-        data = wire.batch(((b"k", value),), codec=TRANSACTIONAL, producer=(self.id, self.epoch, sequence))
+        return self.send_to_each([partition], value)[partition]
+
+    def send_to_each(self, partitions, value):
+        """Sends a record to each partition in one request, and returns the errors by partition."""
+        def entry(partition):
+            producer = (self.id, self.epoch, self.sequences.get(partition, 0))
+            data = wire.batch(((b"k", value),), codec=TRANSACTIONAL, producer=producer)
+            return struct.pack(">i", partition) + wire.octets(data)
         body = string(self.name) + struct.pack(">hi", -1, 20_000) + array(
-            [string(TOPIC) + array([struct.pack(">i", partition) + wire.octets(data)])])
+            [string(TOPIC) + array([entry(partition) for partition in partitions])])
+        errors = {}
 
         def ask():
             answer = self.c.ask(wire.PRODUCE, 7, body)
-            return struct.unpack_from(">h", answer, 4 + 2 + len(TOPIC) + 4 + 4)[0]
-        error = when_ready(ask)
-        if error == 0:
-            self.sequences[partition] = sequence + 1
-        return error
+            at = 4 + 2 + len(TOPIC) + 4
+            errors.update(struct.unpack_from(">ih", answer, at + 30 * i) for i in range(len(partitions)))
+            return next((error for error in errors.values() if error in NOT_READY), 0)
+        when_ready(ask)
+        for partition, error in errors.items():
+            if error == 0:
+                self.sequences[partition] = self.sequences.get(partition, 0) + 1
+        return errors
 
     def answered(self):
         """Whether the broker has answered what was sent last, without an error."""
@@ -83,8 +93,10 @@ class Producer:
 
     def write(self, value, count):
         equal(set(self.add(range(count))), {0}, "adding the partitions")
-        for partition in range(count):
-            equal(self.send(partition, value), 0, f"a record for partition {partition}")
+        # With a request and a sync for each partition, a busy disk would outlast a short transaction timeout.
+        for start in range(0, count, FEW):
+            partitions = range(start, min(start + FEW, count))
+            equal(self.send_to_each(partitions, value), dict.fromkeys(partitions, 0), "the errors of the records")
 
 
 def read_committed(c, partition):
