@@ -74,7 +74,8 @@ def lose_pages(node):
         equal(wire.create_topic(c, "lost", PARTITIONS), 0, "creating the topic")
 
         def journal_is_used():
-            if (logs / ".moldau-journal").exists() and any((logs / ".moldau-journal").read_bytes()[:16]):
+            # The file exists before the node uses it, so only an entry shows that appends go there.
+            if (logs / ".moldau-journal").exists() and b"lost-" in (logs / ".moldau-journal").read_bytes():
                 return True
             write(5)
             return False
