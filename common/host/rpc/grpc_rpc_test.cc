@@ -102,6 +102,9 @@ TEST_F(GrpcRpcTest, AnswersCalls) {
   EXPECT_EQ(failed.error().what, "not now");
   EXPECT_EQ(call("A/Nothing", "").error().code, ENOSYS);
   EXPECT_EQ(call("A/Silent", "", 50ms).error().code, ETIMEDOUT);
+  // The silent call may reach its handler only after it has timed out, so `kept` must outlive it.
+  rpc_->stop();
+  server_.on_reactor([] {});
 }
 
 // Goal: what never left is told from what broke under way, and a server that comes is found.
@@ -127,7 +130,9 @@ TEST_F(GrpcRpcTest, TellsRefusedFromBroken) {
   rpc_->server().serve("A/Echo", [](std::string request, io::RpcReply reply) { reply(request); });
   ASSERT_TRUE(rpc_->listen(address_).has_value());
   Result again = refused;
-  for (int i = 0; i < 10'000 && !again; ++i) again = call("A/Echo", "back");
+  // Calls fail at once during gRPC's backoff, so their number says nothing about the time.
+  const auto deadline = std::chrono::steady_clock::now() + 20s;
+  while (!again && std::chrono::steady_clock::now() < deadline) again = call("A/Echo", "back");
   EXPECT_EQ(again.value(), "back");
 }
 
