@@ -1,5 +1,6 @@
 """Provides the programs of earlier releases, for tests that run them next to those of this tree."""
 
+import fcntl
 import os
 import subprocess
 
@@ -36,13 +37,17 @@ def programs_of(commit: str) -> str:
 
     CI has no time for a build, so there it raises deps.Missing instead."""
     folder = os.path.join(deps.CACHE, "releases", commit)
-    if all(os.path.exists(os.path.join(folder, name)) for name in PROGRAMS):
-        return folder
     archive = os.path.join(STORED, commit + ".tar.zst")
-    if os.path.exists(archive):
-        unpack(archive, folder)
-    elif os.environ.get("CI"):
-        raise deps.Missing(f"the programs of {commit} are not here, and take too long to build")
-    else:
-        build(commit, folder)
+    os.makedirs(os.path.dirname(folder), exist_ok=True)
+    # Tests run in parallel, and none may start a program that another is still unpacking.
+    with open(folder + ".lock", "w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if all(os.path.exists(os.path.join(folder, name)) for name in PROGRAMS):
+            return folder
+        if os.path.exists(archive):
+            unpack(archive, folder)
+        elif os.environ.get("CI"):
+            raise deps.Missing(f"the programs of {commit} are not here, and take too long to build")
+        else:
+            build(commit, folder)
     return folder
