@@ -14,15 +14,17 @@ usage: client.py create BOOTSTRAP TOPIC,... PARTITIONS REPLICAS   makes the topi
 import sys
 import threading
 import time
+from pathlib import Path
 
 from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, NewTopic
 
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+from harness.offsets import end_offset
+
 # The group protocols, with what a member of each may say. librdkafka does not repeat a refused heartbeat, so at its
 # default interval of 3 s, a single one that meets a moving coordinator would end the session.
 PROTOCOLS = {"classic": {"session.timeout.ms": 6000, "heartbeat.interval.ms": 1000}, "consumer": {}}
-# These error codes are LEADER_NOT_AVAILABLE, NOT_LEADER_OR_FOLLOWER and OFFSET_NOT_AVAILABLE.
-LEADER_CHANGES = 5, 6, 78
 
 
 def create(bootstrap, topics, partitions, replicas):
@@ -121,21 +123,9 @@ def follow(bootstrap, topic, partitions, name, protocol):
     consumer.close()
 
 
-def end_of(consumer, topic, partition):
-    """Preferred replicas are still elected after the last fault, and librdkafka leaves this retry to its caller."""
-    deadline = time.monotonic() + 30
-    while True:
-        try:
-            return consumer.get_watermark_offsets(TopicPartition(topic, partition), timeout=30)[1]
-        except KafkaException as problem:
-            if problem.args[0].code() not in LEADER_CHANGES or time.monotonic() > deadline:
-                raise
-        time.sleep(0.1)
-
-
 def read(bootstrap, topic, partitions):
     consumer = Consumer({"bootstrap.servers": bootstrap, "group.id": "chaos.reader", "enable.auto.commit": False})
-    ends = {p: end_of(consumer, topic, p) for p in range(partitions)}
+    ends = {p: end_offset(consumer, topic, p) for p in range(partitions)}
     consumer.assign([TopicPartition(topic, p, 0) for p in ends])
     waiting = {p for p, end in ends.items() if end}
     while waiting:

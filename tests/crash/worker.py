@@ -12,6 +12,7 @@ from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from client.py.login import for_librdkafka
+from harness.offsets import end_offset
 
 
 def write(bootstrap, topic, partitions):
@@ -53,9 +54,7 @@ def write(bootstrap, topic, partitions):
 def read(bootstrap, topic, partitions):
     consumer = Consumer({"bootstrap.servers": bootstrap, **for_librdkafka(), "group.id": "crash.reader", "enable.auto.commit": False,
                          "auto.offset.reset": "earliest"})
-    ends = {}
-    for partition in range(partitions):
-        _, ends[partition] = consumer.get_watermark_offsets(TopicPartition(topic, partition), timeout=30)
+    ends = {partition: end_offset(consumer, topic, partition) for partition in range(partitions)}
     consumer.assign([TopicPartition(topic, p, 0) for p in ends])
     waiting = {p for p, end in ends.items() if end}
     while waiting:
