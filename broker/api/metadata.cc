@@ -129,7 +129,7 @@ wire::MetadataResponse build(const Node& node, const Wanted& wanted, const Refus
 }
 
 // An unknown id is answered at once: it may turn out to be a denied topic's.
-void remove_denied_topics(const Context& context, const meta::Image& image, bool creates,
+void remove_denied_wanted(const Context& context, const meta::Image& image, bool creates,
                           Wanted& wanted) {
   const Permit may_create(context.caller, *permission_of("CreateTopics"));
   std::erase_if(wanted.topics, [&](const auto& topic) {
@@ -277,7 +277,7 @@ void metadata(Context& context, const wire::MetadataRequest& request,
   const bool may_create = context.node.config.auto_create_topics_enable &&
                           (context.version < 4 || request.allow_auto_topic_creation);
   const auto image = context.node.image();
-  remove_denied_topics(context, *image, may_create, wanted);
+  remove_denied_wanted(context, *image, may_create, wanted);
   if (!wanted.all && may_create) {
     auto create = to_create(context.node, image, wanted);
     if (create.topics_size() > 0) {

@@ -11,7 +11,7 @@ namespace broker {
 namespace {
 
 // A leader that lives answers within a fraction of it; one that is frozen is not waited for.
-constexpr std::chrono::milliseconds kPatience{50};
+constexpr std::chrono::milliseconds kResponseTimeout{50};
 
 }  // namespace
 
@@ -39,7 +39,7 @@ void LeaderCheck::run(Reactor& reactor, const std::set<base::BrokerId>& leaders,
     waiting.push_back(round);
     if (waiting.size() == 1) ask(reactor, leader);
   }
-  reactor.after(kPatience, [round] { round->finish(); });
+  reactor.after(kResponseTimeout, [round] { round->finish(); });
 }
 
 void LeaderCheck::ask(Reactor& reactor, base::BrokerId leader) {

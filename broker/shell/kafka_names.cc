@@ -47,7 +47,7 @@ void add_replicas(host::Metrics& metrics, Broker& broker) {
 }
 
 // The series without a topic is that of the whole broker.
-void add_topics(host::Metrics& metrics, Broker& broker) {
+void add_kafka_topics(host::Metrics& metrics, Broker& broker) {
   const auto traffic = std::make_shared<TopicTraffic>();
   const auto each = [&](const char* name, std::uint64_t TopicTraffic::Count::* of) {
     metrics.counters(name, kHelp, [&broker, traffic, of](const host::Metrics::Emit& emit) {
@@ -87,7 +87,7 @@ void add_requests(host::Metrics& metrics, Broker& broker) {
 
 void add_kafka_names(host::Metrics& metrics, Broker& broker) {
   add_replicas(metrics, broker);
-  add_topics(metrics, broker);
+  add_kafka_topics(metrics, broker);
   add_requests(metrics, broker);
   metrics.gauge("kafka_log_logmanager_offlinelogdirectorycount", kHelp, {},
                 [&broker] { return static_cast<double>(broker.directories().failed_count()); });

@@ -25,7 +25,7 @@ struct DevChoice {
   bool is_cluster() const { return shape.brokers || shape.controllers; }
 };
 
-int run(DevChoice& choice) {
+int run_choice(DevChoice& choice) {
   DevOptions& options = choice.node;
   if (choice.is_cluster()) {
     if (options.data_dir.empty()) options.data_dir = texts::default_cluster_dir();
@@ -102,7 +102,7 @@ void add_dev_command(CLI::App& root, Context& context) {
       "          moldau dev --brokers 3 --controllers 3");
   add_dev_control_commands(*command, context);
   command->callback([choice, command, &context] {
-    if (command->get_subcommands().empty()) context.end_with(run(*choice));
+    if (command->get_subcommands().empty()) context.end_with(run_choice(*choice));
   });
 }
 
