@@ -28,13 +28,20 @@ add_custom_command(OUTPUT ${messages} ${codecs} ${headers}
   DEPENDS ${generator_inputs} COMMENT "Generating the wire messages")
 add_custom_target(wire_generated DEPENDS ${headers})
 
-moldau_library(wire SOURCES api_key.cc error_code.cc frame.cc reader.cc writer.cc ${messages}
+# The messages are many tiny sources. Every preset compiles them in batches, or most of the time
+# would go into the same headers.
+set(batch_size 128)
+set(message_batches)
+list(LENGTH messages count)
+math(EXPR last "${count} - 1")
+foreach(start RANGE 0 ${last} ${batch_size})
+  list(SUBLIST messages ${start} ${batch_size} members)
+  moldau_batch_source(batch_source messages_${start} ${members})
+  list(APPEND message_batches ${batch_source})
+endforeach()
+moldau_library(wire SOURCES api_key.cc error_code.cc frame.cc reader.cc writer.cc ${message_batches}
   DEPS base)
 add_dependencies(wire wire_generated)
-# Many tiny sources: compiled in batches, else most of the time goes into the same headers.
-set_target_properties(wire PROPERTIES UNITY_BUILD ON UNITY_BUILD_MODE BATCH UNITY_BUILD_BATCH_SIZE 48)
-set_source_files_properties(api_key.cc error_code.cc frame.cc reader.cc writer.cc
-  PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
 # Every message behind one interface, for tests and fuzzing.
 moldau_library(wire_codecs SOURCES ${codecs} DEPS wire)
