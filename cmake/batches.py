@@ -7,10 +7,11 @@ import os
 import re
 import sys
 
-SIZE = 8
-# For what `./dev up` builds. The rest gains more from small batches, which an edit leaves in the cache.
-PROGRAM_SIZE = 24
-PRIVATE = re.compile(r"^namespace \{$(.*?)^\}  // namespace$", re.S | re.M)
+# Larger batches make a first build faster, and smaller ones a build after an edit.
+SIZE = 16
+PROGRAM_SIZE = 32  # This is for what `./dev up` builds.
+# clang-format puts no comment after a namespace of one line.
+PRIVATE = re.compile(r"^namespace \{$(\n[^\n]*\n(?=\}$)|.*?(?=^\}  // namespace$))", re.S | re.M)
 # What begins a line there defines: a type, an alias, a constant or a function.
 NAMES = (
     re.compile(r"^(?:template <[^\n]*> ?)?(?:class|struct|enum class|enum) (\w+)", re.M),
