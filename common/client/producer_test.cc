@@ -110,5 +110,23 @@ TEST_F(ProducerTest, NoticesAClosedConnectionWithoutAcks) {
   EXPECT_FALSE(run(sender.drain()));
 }
 
+// Goal: with acks=0, a record counts as delivered only when it has left the process. Method: the
+// connection takes no bytes for a while.
+TEST_F(ProducerTest, WaitsForUnsentBytesWithoutAcks) {
+  Producer& sender = producer({.acks = 0});
+  ASSERT_TRUE(send({1}));
+  network.cut_one_way("client", "one");
+  ASSERT_TRUE(sender.add({.value = "x"}, 1, 1));
+  const auto flushed = start(sender.flush());
+  world.run_for(std::chrono::seconds(1));
+  EXPECT_FALSE(flushed->has_value());
+  EXPECT_EQ(delivered, Indexes{0});
+  network.heal();
+  world.run_for(std::chrono::seconds(1));
+  EXPECT_TRUE(flushed->has_value() && flushed->value());
+  EXPECT_EQ(delivered, (Indexes{0, 1}));
+  EXPECT_EQ(appended, (Batches{{-1, 1}, {-1, 1}}));
+}
+
 }  // namespace
 }  // namespace client
