@@ -57,7 +57,7 @@ endif()
 moldau_test(host_test PARSES
   SOURCES console_diag_test.cc crash_report_test.cc descriptor_limit_test.cc utf8_test.cc disk/posix_disk_test.cc
     disk/timed_disk_test.cc http/http_admin_test.cc reactor/reactor_test.cc reactor/reactor_work_test.cc
-    reactor/shared_port_test.cc rpc/local_rpc_test.cc tls/tls_watch_test.cc
+    reactor/shared_port_test.cc reactor/tcp_connection_test.cc rpc/local_rpc_test.cc tls/tls_watch_test.cc
   DEPS host)
 moldau_test(host_tls_test PARSES
   SOURCES secret_file_test.cc tls/ca_test.cc tls/certificate_test.cc tls/key_store_test.cc tls/tls_context_test.cc

@@ -91,9 +91,11 @@ void TcpConnection::write_queue() {
 }
 
 // TLS may hold ciphertext that the socket has not taken, although the queue is empty. That counts
-// as one byte, so that zero means that everything has been sent.
+// as one byte, so that zero means that everything has been sent. A socket that has become writable
+// is no longer blocked, but gets the ciphertext only at the end of the turn.
 std::uint64_t TcpConnection::queued_bytes() const {
-  if (queue_.empty() && blocked_ && !ended()) return 1;
+  const bool awaits_write = (blocked_ || marked_dirty) && !ended();
+  if (queue_.empty() && awaits_write && tls_ && tls_->has_output()) return 1;
   return queue_.queued_bytes();
 }
 

@@ -56,6 +56,8 @@ class TlsStream {
   std::expected<void, std::string> write(base::BytesView bytes);
   // False when the socket has not taken all.
   std::expected<bool, std::string> flush();
+  // There is ciphertext that the socket has not taken.
+  bool has_output() const { return !output_.empty(); }
   void shutdown();
 
   static int on_hello(SSL* ssl, int* alert, void* unused);

@@ -1,0 +1,99 @@
+// A TLS connection over a socket pair. The test runs each turn of the reactor, and is the peer.
+#include "common/host/reactor/tcp_connection.h"
+
+#include <gtest/gtest.h>
+#include <sys/socket.h>
+
+#include <array>
+
+#include "common/host/reactor/reactor.h"
+#include "common/host/system_clock.h"
+#include "common/host/tls/ca.h"
+#include "common/host/tls/tls_context.h"
+
+namespace host {
+namespace {
+
+class TcpConnectionTest : public testing::Test {
+ protected:
+  // The connection's socket takes only a few KiB at a time.
+  void SetUp() override {
+    std::array<int, 2> ends{};
+    ASSERT_EQ(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, ends.data()), 0);
+    peer_socket_ = Descriptor(ends[0]);
+    peer_.emplace(ends[0], TlsOffer{.clients = server_context_.get()});
+    const int buffer_size = 4096;
+    ASSERT_EQ(setsockopt(ends[1], SOL_SOCKET, SO_SNDBUF, &buffer_size, sizeof buffer_size), 0);
+    reactor_.adopt(ends[1], [this](std::shared_ptr<io::Connection> made) {
+      connection_ = std::move(made);
+      static_cast<TcpConnection&>(*connection_).begin_tls(*client_context_, "localhost");
+      return std::make_shared<IgnoringHandler>();
+    });
+    for (int round = 0; round < 4; ++round) {
+      run_turn([] {});
+      ASSERT_TRUE((peer_->is_secured() || peer_->handshake()) && peer_->flush());
+    }
+    ASSERT_TRUE(peer_->is_secured());
+  }
+  ~TcpConnectionTest() override {
+    reactor_.stop();
+    reactor_.run();
+  }
+
+  // Like a timer, `work` runs after the turn's socket events and before its sends.
+  void run_turn(io::Executor::Work work) {
+    reactor_.post(std::move(work));
+    reactor_.run_once();
+  }
+  io::Connection& connection() { return *connection_; }
+  TlsStream& peer() { return *peer_; }
+
+ private:
+  struct IgnoringHandler final : io::ConnectionHandler {
+    std::size_t on_data(base::MutableBytes in) override { return in.size(); }
+    void on_closed(const std::string&) override {}
+  };
+  static KeyStore issued(const std::string& name, const KeyStore* by) {
+    const base::WallMs now = SystemClock().wall_ms();
+    return issue({name, {"localhost"}, now - 3'600'000, now + 3'600'000, by == nullptr}, by);
+  }
+  std::shared_ptr<TlsContext> context(TlsContext::Side side) const {
+    return TlsContext::make({.key_pem = to_pem(issued("own", &ca_)),
+                             .trust_pem = to_pem({nullptr, ca_.certificates}),
+                             .client_auth = "required"},
+                            side)
+        .value();
+  }
+
+  const KeyStore ca_ = issued("ca", nullptr);
+  const std::shared_ptr<TlsContext> server_context_ = context(TlsContext::Side::kServer);
+  const std::shared_ptr<TlsContext> client_context_ = context(TlsContext::Side::kClient);
+  Descriptor peer_socket_;
+  std::optional<TlsStream> peer_;
+  BlockingPool pool_;
+  Reactor reactor_{pool_};
+  std::shared_ptr<io::Connection> connection_;
+};
+
+// Goal: whoever closes once nothing is queued loses nothing, as a producer with acks=0 expects.
+// Method: send so much that TLS encrypts it in one step, but the socket takes it in many.
+TEST_F(TcpConnectionTest, CountsUnsentCiphertextAsQueued) {
+  constexpr std::size_t kMessageSize = 100 << 10;
+  run_turn([&] { connection().send(base::Bytes(kMessageSize)); });
+  EXPECT_GT(connection().queued_bytes(), 0U);
+  base::Bytes buffer(2 * kMessageSize);
+  std::size_t received_size = 0;
+  bool is_closed = false;
+  for (int turn = 0; turn < 1000 && !is_closed; ++turn) {
+    run_turn([&] {
+      is_closed = connection().queued_bytes() == 0;
+      if (is_closed) connection().close();
+    });
+    received_size += peer().read(buffer).bytes;
+  }
+  EXPECT_TRUE(is_closed);
+  EXPECT_EQ(received_size, kMessageSize);
+}
+
+}  // namespace
+}  // namespace host
