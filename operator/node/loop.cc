@@ -219,12 +219,7 @@ io::Task<void> Operator::reconcile(Key key) {
   SortStats& stats = stats_[static_cast<std::size_t>(key.sort)];
   const base::Instant began = seams_.executor.now();
   const JsonPtr resource = caches_.of(key.sort).find(key.ns, key.name);
-  if (!resource) {
-    queue_.forget(key);
-    failures_.erase(key);
-    last_plans_.erase(key);
-    co_return;
-  }
+  if (!resource) co_return forget_attempts(key);
   stats.reconciles.add();
   if (resource_kind(key.sort).is_dependent()) {
     co_await reconcile_dependent(key, resource);
@@ -234,6 +229,12 @@ io::Task<void> Operator::reconcile(Key key) {
   stats.seconds.record(static_cast<std::uint64_t>((seams_.executor.now() - began).count()));
 }
 
+void Operator::forget_attempts(const Key& key) {
+  queue_.forget(key);
+  failures_.erase(key);
+  last_plans_.erase(key);
+}
+
 std::vector<Failure> Operator::failures_of(const Key& key) const {
   const auto at = failures_.find(key);
   return at == failures_.end() ? std::vector<Failure>() : at->second;
@@ -241,6 +242,15 @@ std::vector<Failure> Operator::failures_of(const Key& key) const {
 
 io::Task<void> Operator::reconcile_cluster(Key key, JsonPtr resource) {
   auto view = co_await observer_.cluster(resource);
+  // The view's objects are newer than `resource`. If the Cluster was deleted meanwhile, a plan
+  // would create again what Kubernetes has removed with it.
+  const JsonPtr latest = caches_.clusters.find(key.ns, key.name);
+  if (!latest || meta_uid(*latest) != meta_uid(*resource) ||
+      is_being_deleted(*latest) != is_being_deleted(*resource)) {
+    if (!latest) observer_.forget(key.ns, key.name);  // Observing may have made it known again.
+    forget_attempts(key);
+    co_return enqueue(key.sort, key.ns, key.name);
+  }
   view.have.failures = failures_of(key);
   view.have.reports = reports_.recent();
   const Informer* policies = follower_of(kPolicies, key.ns);

@@ -97,6 +97,7 @@ class Operator {
   io::Task<void> sweep(JsonPtr cluster);
   io::Task<void> reconcile_dependent(Key key, JsonPtr resource);
   void take_outcome(const Key& key, const Plan& plan, const Outcome& outcome);
+  void forget_attempts(const Key& key);
   std::vector<Failure> failures_of(const Key& key) const;
 
   const Seams seams_;

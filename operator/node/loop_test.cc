@@ -144,6 +144,59 @@ TEST_F(LoopTest, KeepsAnObjectThatIsRecreatedBeforeItsDeletionIsAnswered) {
   EXPECT_TRUE(until([&] { return is(kTopics, "orders", "Ready"); }, seconds(10)));
 }
 
+// The first reconcile of a Cluster asks a slow API server whether its names are free, and the watch
+// reports a change of the Cluster meanwhile.
+class OvertakenReconcileTest : public LoopTest {
+ protected:
+  // Returns when that reconcile has ended.
+  void overtake_with(const std::function<void()>& change) {
+    apply_cluster();
+    Instance& mine = start();
+    mine.api.latency = milliseconds(50);
+    const Queue& queue = mine.loop->queue();
+    ASSERT_TRUE(world.run_until([&] { return queue.working() > 0; }, minutes(1)));
+    ASSERT_EQ(server.writes, 0u);
+    change();
+    ASSERT_TRUE(world.run_until(
+        [&] { return queue.working() == 0 || stats().reconciles.value() > 1; }, minutes(1)));
+  }
+  const SortStats& stats() const { return instances[0]->loop->stats(Key::Sort::kCluster); }
+};
+
+// Goal: nothing is created for a Cluster that is gone. Method: remove it while it is observed.
+TEST_F(OvertakenReconcileTest, CreatesNothingForADeletedCluster) {
+  overtake_with([&] { server.remove(kClusters, "n", "demo"); });
+  world.run_for(minutes(1));
+  EXPECT_EQ(server.writes, 0u) << why();
+  EXPECT_TRUE(server.all(kVolumeClaims).empty());
+}
+
+// Goal: nothing is created for a Cluster that is being deleted, and it is reconciled again. Method:
+// delete it while it is observed. A finalizer holds it.
+TEST_F(OvertakenReconcileTest, CreatesNothingForAClusterThatIsBeingDeleted) {
+  overtake_with([&] {
+    server.change(kClusters, "n", "demo", [](Json& object) {
+      object["metadata"]["finalizers"] = Json::array({"foregroundDeletion"});
+      object["metadata"]["deletionTimestamp"] = "2026-01-01T00:00:00Z";
+    });
+  });
+  world.run_for(minutes(1));
+  EXPECT_EQ(server.writes, 0u) << why();
+  EXPECT_GT(stats().steady.value(), 0u);
+}
+
+// Goal: nothing is written for a Cluster's predecessor, and the new Cluster comes up. Method:
+// replace it while it is observed.
+TEST_F(OvertakenReconcileTest, StartsAgainForARecreatedCluster) {
+  overtake_with([&] {
+    server.remove(kClusters, "n", "demo");
+    apply_cluster("demo", {{"brokers", {{"replicas", 1}}}, {"controllers", {{"replicas", 1}}}});
+  });
+  EXPECT_EQ(server.writes, 0u) << why();
+  ASSERT_TRUE(until([&] { return ready(); })) << why();
+  EXPECT_EQ(server.all(kVolumeClaims).size(), 2u);
+}
+
 // Goal: refusals and conflicts of the API server are outlived. Method: every third write is
 // refused.
 TEST_F(LoopTest, OutlivesRefusals) {
