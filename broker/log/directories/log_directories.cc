@@ -254,6 +254,7 @@ std::vector<LogDirectory*> LogDirectories::leftovers(const PartitionName& name,
 }
 
 LogDirectory* LogDirectories::take_place(LogDirectory* wanted) {
+  const base::Lock lock(placement_mutex_);
   if (wanted != nullptr && !wanted->failed()) {
     ++wanted->partition_count();
     return wanted;

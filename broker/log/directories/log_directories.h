@@ -18,6 +18,7 @@
 
 #include "broker/log/directories/log_directory.h"
 #include "common/base/ids.h"
+#include "common/base/mutex.h"
 #include "common/base/random.h"
 #include "common/base/uuid.h"
 #include "common/io/clock.h"
@@ -109,6 +110,9 @@ class LogDirectories {
 
   std::vector<std::unique_ptr<LogDirectory>> directories_;  // not empty
   std::vector<Unreadable> unreadable_;
+  // Makes comparing the partition counts and raising one a single step. The counts are atomic, and
+  // removals and moves change them without it.
+  base::Mutex placement_mutex_;
 };
 
 }  // namespace broker

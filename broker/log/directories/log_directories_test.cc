@@ -81,6 +81,27 @@ TEST_F(Directories, NewPartitionGoesWhereTheFewestAre) {
   EXPECT_TRUE(open_->failure().has_value());
 }
 
+// Goal: two threads that create partitions do not choose the same directory. Method: as in the
+// simulator, the second one runs just before the first one takes its lock.
+TEST_F(Directories, SimultaneousPartitionsGoToDifferentDirectories) {
+  struct SecondOpener final : base::LockWatcher {
+    void before_lock() override {
+      base::lock_watcher = nullptr;
+      chosen = directories->take_place();
+    }
+    void after_lock() override {}
+    LogDirectories* directories = nullptr;
+    LogDirectory* chosen = nullptr;
+  } second;
+  ASSERT_TRUE(open());
+  second.directories = open_.get();
+  base::lock_watcher = &second;
+  const LogDirectory* chosen = open_->take_place();
+  base::lock_watcher = nullptr;
+  EXPECT_EQ(second.chosen, open_->at("/a"));
+  EXPECT_EQ(chosen, open_->at("/b"));
+}
+
 // Goal: of one partition in two directories the one counts that the metadata knows; nothing is
 // guessed.
 TEST_F(Directories, PartitionInTwoIsRefused) {
