@@ -20,7 +20,7 @@ BUDGETS = {
     },
     # ./dev test --extended, which .ci/run runs after the default run
     "extended": {
-        "build": 120,  # This is not measured with an empty record of clang-tidy's passes, which adds minutes.
+        "build": 120,
         "client": 360,
         "cluster": 420,
         "security": 70,
