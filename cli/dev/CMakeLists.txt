@@ -7,4 +7,5 @@ moldau_library(cli_dev
   DEPS config host host_config cli_text fmt::fmt nlohmann_json::nlohmann_json)
 moldau_library(cli_dev_node SOURCES dev_node.cc
   DEPS cli_dev broker_shell controller controller_metrics controller_rules config)
-moldau_test(cli_dev_test SOURCES dev_list_test.cc dev_plan_test.cc dev_security_test.cc local_ca_test.cc DEPS cli_dev)
+moldau_test(cli_dev_test
+  SOURCES dev_list_test.cc dev_plan_test.cc dev_security_test.cc local_ca_test.cc process_test.cc DEPS cli_dev)

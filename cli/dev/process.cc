@@ -12,7 +12,6 @@
 #include <cstdlib>
 #include <cstring>
 #include <fstream>
-#include <iterator>
 #include <optional>
 #include <sstream>
 #include <string_view>
@@ -29,7 +28,9 @@ struct Status {
 
 std::optional<Status> status_of(pid_t pid) {
   std::ifstream file(fmt::format("/proc/{}/stat", pid));
-  const std::string text(std::istreambuf_iterator<char>(file), {});
+  // The read fails if the process was reaped after the open. A buffer iterator would then throw.
+  std::string text;
+  std::getline(file, text, '\0');
   const auto after_name = text.rfind(')');  // the name itself may hold anything
   if (after_name == std::string::npos) return std::nullopt;
   std::istringstream fields(text.substr(after_name + 1));
