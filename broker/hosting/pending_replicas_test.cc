@@ -60,7 +60,7 @@ class Pending : public testing::Test {
 };
 
 // Goal: a damaged replica is copied again only once the metadata does not count on it.
-TEST_F(Pending, ADamagedOneBeginsAnewWhenOthersHaveAll) {
+TEST_F(Pending, DamagedReplicaStartsEmptyWhenOthersHaveAll) {
   EXPECT_EQ(opening(), Opening::kNormal);
   pending.add_damaged(kKey);
   EXPECT_EQ(opening(), Opening::kWait);
