@@ -14,6 +14,8 @@ set(moldau_folders
   broker/producer broker/replica broker/group broker/txn broker/fetch broker/log broker/membership
   broker/access broker/node broker/partition broker/hosting broker/replication broker/coordination broker/api broker
   broker/shell cli/dev cli
+  gateway/json gateway/schema gateway/registry gateway/http gateway/access gateway/api gateway/subjects gateway/records
+  gateway/proxy gateway/admin gateway/console gateway gateway/shell
   operator/types operator/plan operator/node operator/shell
   tests/support tests/sim/disk tests/sim tests/sim/groups tests/sim/node tests/sim/cluster tests/fuzz tests/bench)
 if(MOLDAU_BATCHES)

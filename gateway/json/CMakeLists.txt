@@ -1,0 +1,2 @@
+find_package(nlohmann_json REQUIRED)
+moldau_library(gateway_json SOURCES json.cc DEPS nlohmann_json::nlohmann_json)
