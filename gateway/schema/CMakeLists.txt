@@ -1,0 +1,1 @@
+moldau_library(schema SOURCES schema.cc DEPS base gateway_json)
