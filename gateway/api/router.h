@@ -1,0 +1,54 @@
+// The table of the gateway's routes. Each API adds its own at the start. Pure.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "gateway/api/call.h"
+
+namespace gateway {
+
+enum class Access : std::uint8_t {
+  kPublic,  // It needs no authentication.
+  kRead,    // It changes nothing, although its method can be POST.
+  kWrite,   // A read-only gateway or console refuses it.
+};
+
+struct Route {
+  std::string method;  // A route for GET also serves HEAD.
+  std::string path;    // It is a template such as /subjects/{subject}/versions.
+  Access access = Access::kWrite;
+  // Errors have this type, and so do responses that have a body but name no type.
+  std::string content_type = "application/json";
+  // If this is true, the body is not read first, and the handler calls Exchange::read_part().
+  bool streams_body = false;
+};
+
+// A handler that captures something is no coroutine itself, but returns the task of one.
+using Handler = std::function<io::Task<Answer>(Call&)>;
+
+class Router {
+ public:
+  struct Entry {
+    Route route;
+    Handler handler;
+    std::vector<std::string> segments;
+  };
+  struct Match {
+    const Entry* entry = nullptr;  // It is null if no route has this method and path.
+    http::Fields parameters;
+    std::vector<std::string> allowed_methods;  // Without an entry, these methods have the path.
+  };
+
+  void add(Route route, Handler handler);
+  // If several paths match, the one whose first different segment is literal wins.
+  Match match(std::string_view method, const std::vector<std::string>& segments) const;
+  const std::vector<Entry>& entries() const { return entries_; }
+
+ private:
+  std::vector<Entry> entries_;
+};
+
+}  // namespace gateway
