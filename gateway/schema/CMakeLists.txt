@@ -1,1 +1,1 @@
-moldau_library(schema SOURCES schema.cc DEPS base gateway_json)
+moldau_library(schema SOURCES schema.cc parse.cc DEPS base gateway_json)
