@@ -1,0 +1,40 @@
+// Produces records as a caller, with acks=all. All requests of a caller share one idempotent
+// producer and its batches. Keys are partitioned as Java's producer does it.
+#pragma once
+
+#include <cstdint>
+#include <expected>
+#include <string>
+#include <vector>
+
+#include "common/client/record.h"
+#include "gateway/api/call.h"
+#include "gateway/api/services.h"
+
+namespace gateway {
+
+struct Produced {
+  std::int32_t partition = 0;
+  std::int64_t offset = 0;
+  base::WallMs timestamp = 0;
+};
+
+struct NotProduced {
+  Failure failure;            // Its code is a plain HTTP status.
+  bool is_retriable = false;  // The same record may succeed later.
+  // A broker got the record but did not acknowledge it, so it may be in the topic. The gateway does
+  // not send it again.
+  bool may_be_written = false;
+};
+
+using ProduceResult = std::expected<Produced, NotProduced>;
+
+// Returns a result for each record, in their order. Records of one partition are written in that
+// order. If the call as a whole fails, nothing was written: the topic is unknown (404) or denied
+// (403), the cluster is unavailable (503), or too many records are waiting (429 or 503). A missing
+// topic is created if the brokers create topics automatically.
+io::Task<Try<std::vector<ProduceResult>>> produce(Services& services, Caller& caller,
+                                                  std::string topic,
+                                                  std::vector<client::OutgoingRecord> records);
+
+}  // namespace gateway
