@@ -1,0 +1,1 @@
+moldau_library(admin SOURCES partitions.cc requests.cc DEPS client proto)

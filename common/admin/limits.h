@@ -1,0 +1,24 @@
+// The bounds of the administrative operations, each with its reason.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+
+namespace admin {
+
+// A description must work on a cluster with a dead broker. By default it waits this long for a
+// broker, and then does without what only that broker knows.
+inline constexpr std::chrono::milliseconds kPatience{5000};
+
+// A leader that was just elected may not know it yet, so it is asked this often.
+inline constexpr int kLeaderAttemptsMax = 4;
+
+// One request names at most this many groups, so that neither a coordinator nor the caller's
+// executor works on one message for long. More groups take several requests.
+inline constexpr std::size_t kGroupsPerRequestMax = 1000;
+
+// A controller that has not answered its leader for this long counts as down.
+inline constexpr std::int64_t kControllerSilenceMaxMs = 2000;
+
+}  // namespace admin
