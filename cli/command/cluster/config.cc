@@ -40,19 +40,19 @@ ConfigResource resource_of(const ResourceOptions& options) {
   return {Kind::kBroker, options.name == "default" ? "" : options.name};
 }
 
-using Config = wire::DescribeConfigsResponse::DescribeConfigsResourceResult;
+using admin::Config;
 
 Json to_json(const Config& config) {
   Json synonyms = Json::array();
   for (const auto& synonym : config.synonyms) {
     synonyms.push_back({{"name", synonym.name},
                         {"value", synonym.value ? Json(*synonym.value) : Json(nullptr)},
-                        {"source", config_source_name(synonym.source)}});
+                        {"source", admin::config_source_name(synonym.source)}});
   }
   Json json{{"name", config.name},
             {"value", config.value ? Json(*config.value) : Json(nullptr)},
-            {"source", config_source_name(config.config_source)},
-            {"type", config_type_name(config.config_type)},
+            {"source", admin::config_source_name(config.config_source)},
+            {"type", admin::config_type_name(config.config_type)},
             {"read_only", config.read_only},
             {"sensitive", config.is_sensitive},
             {"synonyms", std::move(synonyms)}};
@@ -88,7 +88,7 @@ void get_configs(const GetOptions& options, Context& context) {
   Table table(std::move(columns));
   for (const Config& config : configs) {
     std::string value = config.is_sensitive ? "(hidden)" : config.value.value_or("-");
-    table.add({config.name, config_source_text(config.config_source),
+    table.add({config.name, admin::config_source_text(config.config_source),
                value.empty() ? "\"\"" : value, config.documentation.value_or("")});
   }
   context.print(table.draw(context.color()));
