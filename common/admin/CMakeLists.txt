@@ -1,1 +1,1 @@
-moldau_library(admin SOURCES configs.cc partitions.cc requests.cc DEPS client proto)
+moldau_library(admin SOURCES configs.cc groups.cc partitions.cc requests.cc DEPS client proto)

@@ -1,10 +1,9 @@
 // moldau group list | delete (describe: group_describe.cc; seek: group_seek.cc).
 #include <fmt/format.h>
 
-#include <algorithm>
+#include <set>
 
 #include "cli/client/group_offsets.h"
-#include "cli/client/offsets.h"
 #include "cli/command/context.h"
 #include "cli/command/groups/group_describe.h"
 #include "cli/command/groups/group_seek.h"
@@ -12,10 +11,7 @@
 #include "cli/command/refusals.h"
 #include "cli/text/quantity.h"
 #include "cli/text/table.h"
-#include "common/wire/msg/delete_groups_request.h"
-#include "common/wire/msg/delete_groups_response.h"
-#include "common/wire/msg/list_groups_request.h"
-#include "common/wire/msg/list_groups_response.h"
+#include "common/admin/groups.h"
 
 namespace cli {
 namespace {
@@ -30,84 +26,61 @@ struct DeleteOptions {
   bool yes = false;
 };
 
-struct ListedGroup {
-  wire::ListGroupsResponse::ListedGroup facts;
-  std::int32_t coordinator = -1;
-};
+using admin::ListedGroup;
 
-// Each broker knows the groups that it coordinates.
+// A list that lacks a broker's groups would mislead scripts, so every broker must answer.
 std::vector<ListedGroup> all_groups(Cluster& cluster, const ListOptions& options) {
-  auto metadata = cluster.metadata(std::vector<std::string>());
-  std::vector<ListedGroup> groups;
-  wire::ListGroupsRequest request;
-  request.states_filter = options.states;
-  Versions versions;
-  if (!options.states.empty()) versions.min = 4;
-  for (const auto& broker : metadata.brokers) {
-    auto response = cluster.call<wire::ListGroupsResponse>(
-        Target::broker_id(broker.node_id), request,
-        [&](const wire::ListGroupsResponse& answer) -> std::optional<ClientError> {
-          if (answer.error_code == wire::ErrorCode::kNone) return std::nullopt;
-          return refusal(fmt::format("groups of broker {}", broker.node_id), answer.error_code);
-        },
-        versions);
-    for (auto& group : response.groups) groups.push_back({std::move(group), broker.node_id});
-  }
-  std::ranges::sort(groups, {}, [](const ListedGroup& group) { return group.facts.group_id; });
-  return groups;
+  return cluster.retry(cluster.deadline(), [&](Deadline until) -> Try<std::vector<ListedGroup>> {
+    auto listing = Cluster::value_of(
+        cluster.run(admin::list_groups(cluster.client(), options.states, until.left())));
+    if (!listing.errors.empty()) return std::unexpected(explained(listing.errors.front()));
+    return std::move(listing.groups);
+  });
 }
 
-// Asks for the ends of each topic once.
-class Lags {
- public:
-  explicit Lags(Cluster& cluster) : cluster_(cluster) {}
-
-  // Over all that it has committed. Nothing when that is nothing, or an end is not known.
-  std::optional<std::int64_t> of(const std::string& group) {
-    std::optional<std::int64_t> sum;
-    for (const auto& [where, committed] : fetch_committed(cluster_, group, false)) {
-      const auto [known, is_new] = ends_.try_emplace(where.first);
-      if (is_new) {
-        if (const auto topic = cluster_.try_topic(where.first, false, cluster_.deadline()))
-          known->second = list_offsets_leniently(cluster_, *topic, kLatest);
-      }
-      const auto at = static_cast<std::size_t>(where.second);
-      const auto end = at < known->second.size() ? known->second[at] : std::nullopt;
-      if (!end) return std::nullopt;
-      sum = sum.value_or(0) + std::max<std::int64_t>(0, *end - committed.offset);
-    }
-    return sum;
+// The results have the order of `groups`.
+std::vector<std::optional<std::int64_t>> lags_of(Cluster& cluster,
+                                                 const std::vector<ListedGroup>& groups) {
+  auto committed = cluster.run(admin::fetch_committed_of(cluster.client(), groups));
+  std::set<TopicPartition> partitions;
+  for (std::size_t i = 0; i < groups.size(); ++i) {
+    // Asking for one group works with older brokers, and waits for a coordinator that has moved.
+    if (!committed[i]) committed[i] = fetch_committed(cluster, groups[i].name, false);
+    for (const auto& [where, position] : *committed[i]) partitions.insert(where);
   }
-
- private:
-  Cluster& cluster_;
-  std::map<std::string, std::vector<std::optional<std::int64_t>>> ends_;
-};
+  const auto ends = cluster.run(admin::fetch_ends(cluster.client(), std::move(partitions)));
+  std::vector<std::optional<std::int64_t>> lags;
+  lags.reserve(groups.size());
+  for (const auto& offsets : committed) lags.push_back(admin::lag_of(*offsets, ends));
+  return lags;
+}
 
 void list_groups(const ListOptions& options, Context& context) {
   auto groups = all_groups(context.cluster(), options);
+  std::erase_if(groups,
+                [&](const auto& each) { return !matches_any(options.patterns, each.name); });
   std::vector<Table::Column> columns{
       {"GROUP"}, {"TYPE"}, {"PROTOCOL"}, {"STATE"}, {"COORDINATOR", true}};
-  if (options.lag) columns.push_back({"LAG", true});
+  std::vector<std::optional<std::int64_t>> lags;
+  if (options.lag) {
+    columns.push_back({"LAG", true});
+    lags = lags_of(context.cluster(), groups);
+  }
   Table table(columns);
-  Lags lags(context.cluster());
   Json json = Json::array();
-  for (const ListedGroup& group : groups) {
-    const auto& facts = group.facts;
+  for (std::size_t i = 0; i < groups.size(); ++i) {
+    const ListedGroup& group = groups[i];
     auto or_dash = [](const std::string& text) { return text.empty() ? "-" : text; };
-    if (!matches_any(options.patterns, facts.group_id)) continue;
-    std::vector<std::string> row{facts.group_id, or_dash(facts.group_type),
-                                 or_dash(facts.protocol_type), or_dash(facts.group_state),
-                                 std::to_string(group.coordinator)};
-    json.push_back({{"group", facts.group_id},
-                    {"type", facts.group_type},
-                    {"protocol", facts.protocol_type},
-                    {"state", facts.group_state},
+    std::vector<std::string> row{group.name, or_dash(group.type), or_dash(group.protocol),
+                                 or_dash(group.state), std::to_string(group.coordinator)};
+    json.push_back({{"group", group.name},
+                    {"type", group.type},
+                    {"protocol", group.protocol},
+                    {"state", group.state},
                     {"coordinator", group.coordinator}});
     if (options.lag) {
-      const auto lag = lags.of(facts.group_id);
-      row.push_back(lag ? human_count(*lag) : "-");
-      json.back()["lag"] = lag ? Json(*lag) : Json();
+      row.push_back(lags[i] ? human_count(*lags[i]) : "-");
+      json.back()["lag"] = lags[i] ? Json(*lags[i]) : Json();
     }
     table.add(row);
   }
@@ -126,25 +99,15 @@ void delete_groups(const DeleteOptions& options, Context& context) {
   Json json = Json::array();
   std::string text;
   for (const std::string& name : options.names) {
-    wire::DeleteGroupsRequest request;
-    request.groups_names = {name};
-    auto response = context.cluster().call<wire::DeleteGroupsResponse>(
-        Target::coordinator(name), request,
-        [&](const wire::DeleteGroupsResponse& answer) -> std::optional<ClientError> {
-          if (answer.results.empty())
-            return ClientError{"group " + name + " is missing from the broker's response"};
-          const auto& result = answer.results.front();
-          ClientError trouble = refusal("group " + name, result.error_code, result.error_message);
-          // What will not change by asking again is told with the other groups' results.
-          if (result.error_code == wire::ErrorCode::kNone || !trouble.retriable)
-            return std::nullopt;
-          return trouble;
-        });
-    const auto& result = response.results.front();
-    if (result.error_code != wire::ErrorCode::kNone) {
-      refusals.add(refusal("group " + name, result.error_code, result.error_message));
+    Cluster& cluster = context.cluster();
+    const Try<void> deleted = cluster.run(admin::delete_group(cluster.client(), name));
+    // What will not change by asking again is told with the other groups' results.
+    if (!deleted && deleted.error().kind == ClientError::Kind::kRefused &&
+        !deleted.error().retriable) {
+      refusals.add(explained(deleted.error()));
       continue;
     }
+    Cluster::value_of(deleted);
     text += fmt::format("deleted group {}\n", escape_control(name));
     json.push_back({{"group", name}, {"deleted", true}});
   }
@@ -161,7 +124,7 @@ void delete_groups(const DeleteOptions& options, Context& context) {
 std::vector<std::string> group_names(Context& context) {
   std::vector<std::string> names;
   for (const ListedGroup& group : all_groups(context.cluster(), {})) {
-    names.push_back(group.facts.group_id);
+    names.push_back(group.name);
   }
   return names;
 }
