@@ -12,6 +12,8 @@ inline constexpr std::size_t kSchemaSizeMax = 1024 * 1024;
 inline constexpr std::size_t kPrintedSizeMax = 16 * kSchemaSizeMax;
 // It counts the schemas that one schema refers to, directly or through others.
 inline constexpr std::size_t kDependenciesMax = 1000;
+// Every type in an Avro namespace repeats it, so a name and a namespace have a bound of their own.
+inline constexpr std::size_t kNameSizeMax = 1000;
 
 // Named types and references let code recurse deeper than a schema's text is nested. This bound on
 // that recursion protects the stack.
