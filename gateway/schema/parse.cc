@@ -1,6 +1,7 @@
 // Chooses the parser for a schema's type, after the checks that all types share.
 #include <string>
 
+#include "gateway/schema/avro/avro.h"
 #include "gateway/schema/limits.h"
 #include "gateway/schema/schema.h"
 
@@ -19,7 +20,7 @@ Try<std::shared_ptr<const Schema>> parse(const Source& source) {
   }
   switch (source.type) {
     case Type::kAvro:
-      break;
+      return avro::parse(source);
 
     case Type::kProtobuf:
       break;

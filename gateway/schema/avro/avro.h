@@ -1,0 +1,13 @@
+// Avro schemas, which are parsed, printed and compared as Apache Avro's Java library does. Pure.
+#pragma once
+
+#include <memory>
+
+#include "gateway/schema/schema.h"
+
+namespace schema::avro {
+
+// The dependencies must be results of this function.
+Try<std::shared_ptr<const Schema>> parse(const Source& source);
+
+}  // namespace schema::avro
