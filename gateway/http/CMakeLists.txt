@@ -1,0 +1,4 @@
+find_package(Boost 1.74 REQUIRED CONFIG)
+moldau_library(gateway_http SOURCES message.cc request_parser.cc response_text.cc server.cc server_connection.cc
+  DEPS base io)
+target_link_libraries(gateway_http PRIVATE Boost::headers)

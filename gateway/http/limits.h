@@ -1,0 +1,38 @@
+// The bounds of the HTTP server, each with its reason. docs/operations/gateway.md lists them.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+
+namespace http {
+
+// The request line and the headers may hold a token, cookies and the offsets of many partitions. A
+// longer head gets 431.
+inline constexpr std::size_t kHeadBytesMax = 64 << 10;
+inline constexpr std::size_t kHeadersMax = 200;
+// A body holds many records of the size that brokers accept by default. A longer one gets 413.
+inline constexpr std::size_t kBodyBytesMax = 16 << 20;
+// The bodies of all requests together. A request that needs more gets 503.
+inline constexpr std::size_t kAllBodiesBytesMax = 256 << 20;
+// The server reads only so much of a body before a handler asks for it, which bounds the memory
+// that a client without credentials can use.
+inline constexpr std::size_t kReadAheadBytesMax = 64 << 10;
+// A handler waits while its client is behind by more than this.
+inline constexpr std::size_t kQueuedBytesMax = 32 << 10;
+// A connection yields to the others after so many pipelined requests.
+inline constexpr int kRequestsPerTurnMax = 16;
+// Further connections get 503.
+inline constexpr std::size_t kConnectionsMax = 10'000;
+
+// This is longer than the 60 s of common load balancers, so that they close a connection first.
+inline constexpr std::chrono::seconds kIdleTimeout{120};
+// The head must arrive within this time after its first byte, and the body within the second.
+inline constexpr std::chrono::seconds kHeadTimeout{30};
+inline constexpr std::chrono::seconds kBodyTimeout{120};
+// A connection ends if its client reads nothing for so long.
+inline constexpr std::chrono::seconds kWriteTimeout{60};
+// After an early response, the server drops the rest of the body for this long. Many clients read
+// nothing until they have sent everything.
+inline constexpr std::chrono::seconds kDiscardTimeout{10};
+
+}  // namespace http
