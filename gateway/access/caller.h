@@ -6,8 +6,10 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <typeindex>
+#include <vector>
 
 #include "common/auth/acl.h"
 #include "common/client/client.h"
@@ -53,11 +55,28 @@ class Caller : public std::enable_shared_from_this<Caller> {
   }
 
  private:
+  // The operations that are allowed on a topic or the cluster, as Kafka's bit set.
+  using Operations = std::map<std::string, std::int32_t>;
+  struct Permission {
+    std::int32_t operations = 0;
+    base::Instant answered_at;
+  };
+
+  io::Task<client::Try<std::vector<bool>>> check(auth::Operation operation,
+                                                 std::vector<std::string> names);
+  io::Task<client::Try<Operations>> ask(std::vector<std::string> names, base::Instant until);
+  std::optional<bool> known_answer(auth::Operation operation, std::string_view name,
+                                   bool is_outage) const;
+  void remember(std::string name, std::int32_t operations);
+
   io::Executor& executor_;
   io::Net& net_;
   const std::string name_;
   const std::string id_;
   client::Client client_;
+  std::map<std::string, Permission, std::less<>> permissions_;
+  std::size_t permission_bytes_ = 0;
+  base::Instant outage_until_;  // Until then, earlier answers are used without asking.
   std::map<std::type_index, std::shared_ptr<void>> states_;
 };
 

@@ -1,0 +1,4 @@
+find_package(OpenSSL REQUIRED)
+moldau_library(gateway_access SOURCES caller.cc caller_pool.cc credentials.cc origins.cc
+  DEPS auth client gateway_http gateway_json)
+target_link_libraries(gateway_access PRIVATE OpenSSL::Crypto)
