@@ -24,6 +24,10 @@ struct Route {
   std::string content_type = "application/json";
   // If this is true, the body is not read first, and the handler calls Exchange::read_part().
   bool streams_body = false;
+  // A long poll or a stream waits on purpose, so its duration is left out of the metrics.
+  bool waits = false;
+  // Probes and scrapers use names of their own for the gateway.
+  bool accepts_any_host = false;
 };
 
 // A handler that captures something is no coroutine itself, but returns the task of one.

@@ -37,6 +37,8 @@ struct Services {
 class Api {
  public:
   virtual ~Api() = default;
+  // Returns whether the API has loaded what it needs. /readyz waits for all of them.
+  virtual bool is_ready() const { return true; }
   // Begins to release what the API holds in the cluster, such as the membership of groups. The
   // gateway waits a few seconds for that.
   virtual io::Task<void> drain() { co_return; }
