@@ -10,7 +10,7 @@ add_subdirectory(ask)
 
 moldau_library(cli
   SOURCES app.cc command/admin_options.cc command/completion.cc command/context.cc command/help.cc command/log.cc
-    command/output.cc command/progress.cc command/suggest.cc command/version.cc command/cluster/balance.cc
+    command/output.cc command/progress.cc command/version.cc command/cluster/balance.cc
     command/cluster/broker.cc command/cluster/broker_drain.cc command/cluster/cluster.cc
     command/cluster/cluster_facts.cc command/cluster/cluster_health.cc command/cluster/cluster_upgrade.cc
     command/cluster/config.cc command/cluster/config_change.cc command/cluster/config_import.cc
@@ -33,7 +33,7 @@ add_executable(moldau main.cc)
 target_link_libraries(moldau PRIVATE cli host_allocator)
 
 moldau_test(cli_test
-  SOURCES command/completion_test.cc command/output_test.cc command/progress_test.cc command/suggest_test.cc
+  SOURCES command/completion_test.cc command/output_test.cc command/progress_test.cc
     command/cluster/copying_test.cc command/cluster/top_rates_test.cc command/records/line_input_test.cc
     command/security/acl_checks_test.cc command/security/acl_options_test.cc command/security/profile_test.cc
     command/security/quota_setting_test.cc command/topics/topic_lookup_test.cc

@@ -9,11 +9,11 @@
 #include "cli/command/context.h"
 #include "cli/command/dev/container.h"
 #include "cli/command/help.h"
-#include "cli/command/suggest.h"
 #include "cli/command/version.h"
 #include "cli/failure.h"
 #include "cli/text/aliases.h"
 #include "cli/text/table.h"
+#include "common/base/suggest.h"
 #include "common/base/version.h"
 
 namespace cli {
@@ -91,7 +91,7 @@ std::string unknown_word(const CLI::App& at, const std::string& word) {
                                  : known.empty() ? "argument"
                                                  : "command",
                                  word);
-  if (auto near = nearest(word, known)) what += fmt::format("; did you mean '{}'?", *near);
+  if (auto near = base::nearest(word, known)) what += fmt::format("; did you mean '{}'?", *near);
   return what;
 }
 

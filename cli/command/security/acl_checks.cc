@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "cli/command/suggest.h"
+#include "common/base/suggest.h"
 #include "common/base/text.h"
 #include "common/meta/topic_name.h"
 
@@ -56,7 +56,7 @@ std::optional<std::string> acl_user_warning(const std::string& principal,
   if (user == "*" || user == auth::kAnonymous || user.contains('=') ||
       std::ranges::count(users, user) > 0)
     return std::nullopt;
-  if (const auto near = nearest(user, users))
+  if (const auto near = base::nearest(user, users))
     return fmt::format("user {} does not exist; did you mean {}?", user, *near);
   return fmt::format(
       "user {} does not exist; the ACL applies once a client authenticates with this name", user);

@@ -10,10 +10,10 @@
 
 #include "cli/command/context.h"
 #include "cli/command/leaf.h"
-#include "cli/command/suggest.h"
 #include "cli/text/quantity.h"
 #include "cli/text/table.h"
 #include "common/auth/jaas.h"
+#include "common/base/suggest.h"
 #include "common/base/text.h"
 #include "common/config/def.h"
 #include "common/config/load/text_file.h"
@@ -75,7 +75,7 @@ void check_key(const std::string& key, const std::string& where) {
       "ssl.cipher.suites"};
   for (const auto& each : kTlsKeys) known.emplace_back(each.first);
   if (std::ranges::count(known, key) > 0 || has_no_effect(key)) return;
-  const auto near = nearest(key, known);
+  const auto near = base::nearest(key, known);
   if (!near && where != "-X" && !key.starts_with("ssl.") && !key.starts_with("sasl.")) return;
   throw usage_failure(fmt::format("{}: unknown key {}", where, key.substr(0, key.find(' '))),
                       near ? "did you mean " + *near + "?" : "see `moldau profile --help`");

@@ -6,9 +6,9 @@
 #include <map>
 #include <vector>
 
-#include "cli/command/suggest.h"
 #include "cli/failure.h"
 #include "common/auth/quota.h"
+#include "common/base/suggest.h"
 #include "common/base/text.h"
 
 namespace cli {
@@ -16,7 +16,7 @@ namespace cli {
 void check_quota_key(const std::string& key) {
   const std::vector<std::string> keys(auth::kQuotaKeys.begin(), auth::kQuotaKeys.end());
   if (std::ranges::count(keys, key) > 0) return;
-  const auto near = nearest(key, keys);
+  const auto near = base::nearest(key, keys);
   throw usage_failure(key + " is not a quota", near ? "did you mean " + *near + "?"
                                                     : "the quotas are " + base::join(keys, ", "));
 }

@@ -4,13 +4,13 @@
 
 #include <algorithm>
 
-#include "cli/command/suggest.h"
 #include "cli/text/table.h"
+#include "common/base/suggest.h"
 
 namespace cli {
 
 std::string did_you_mean(const std::string& name, const std::vector<std::string>& known) {
-  const auto near = nearest(name, known);
+  const auto near = base::nearest(name, known);
   return near ? "; did you mean " + escape_control(*near) + "?" : "";
 }
 

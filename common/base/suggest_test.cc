@@ -1,8 +1,8 @@
-#include "cli/command/suggest.h"
+#include "common/base/suggest.h"
 
 #include <gtest/gtest.h>
 
-namespace cli {
+namespace base {
 namespace {
 
 // Goal: slips of the finger are understood, other words are not bent into a command. Method: one
@@ -21,4 +21,4 @@ TEST(Suggest, FindsTheNearWord) {
 }
 
 }  // namespace
-}  // namespace cli
+}  // namespace base

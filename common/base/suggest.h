@@ -6,10 +6,10 @@
 #include <string_view>
 #include <vector>
 
-namespace cli {
+namespace base {
 
 // The known word with the fewest letters added, left out, changed or swapped, when those are few
 // for its length. Nothing when none is near.
 std::optional<std::string> nearest(std::string_view word, const std::vector<std::string>& known);
 
-}  // namespace cli
+}  // namespace base

@@ -1,8 +1,8 @@
-#include "cli/command/suggest.h"
+#include "common/base/suggest.h"
 
 #include <algorithm>
 
-namespace cli {
+namespace base {
 namespace {
 
 // Optimal string alignment: edits, a swap of two neighbours counting as one.
@@ -38,4 +38,4 @@ std::optional<std::string> nearest(std::string_view word, const std::vector<std:
   return best;
 }
 
-}  // namespace cli
+}  // namespace base
