@@ -10,6 +10,7 @@ namespace gateway {
 namespace {
 
 constexpr std::chrono::seconds kSweepInterval{1};
+constexpr std::size_t kShownDigestSize = 12;
 
 std::unexpected<client::Error> overloaded(std::string what) {
   return std::unexpected(
@@ -75,9 +76,11 @@ std::shared_ptr<CallerPool::Entry> CallerPool::add(const Presented& presented, s
   }
   client::Client::Options options = options_.client;
   options.connection.credentials = std::move(credentials);
+  std::string name = display_name(presented);
+  if (name.empty()) name = "token " + id.substr(0, kShownDigestSize);
   auto entry = std::make_shared<Entry>();
   entry->caller = std::make_shared<Caller>(executor_, net_, base::Random(random_.next()),
-                                           std::move(options), display_name(presented), id);
+                                           std::move(options), std::move(name), id);
   if (!sweep_timer_.is_set())
     executor_.timers().set(sweep_timer_, executor_.now() + kSweepInterval);
   return entries_[std::move(id)] = std::move(entry);

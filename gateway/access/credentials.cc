@@ -77,7 +77,7 @@ std::string display_name(const Presented& presented) {
   const auto parts = base::split(presented.secret, '.');
   const auto claims =
       parse_json(parts.size() == 3 ? base::from_any_base64(parts[1]).value_or("") : "");
-  return std::string(string_member(claims.value_or(Json()), "sub").value_or("token"));
+  return std::string(string_member(claims.value_or(Json()), "sub").value_or(""));
 }
 
 std::optional<std::string_view> find_cookie(std::string_view header, std::string_view name) {

@@ -29,7 +29,7 @@ std::optional<Presented> checked(Presented presented);
 // Parses "Basic ..." and "Bearer ...".
 std::optional<Presented> parse_authorization(std::string_view header);
 
-// Returns the user's name, or the subject that a token claims. It is only for display.
+// Returns the user's name, or the subject that a token claims, which can be empty.
 std::string display_name(const Presented& presented);
 
 // Returns a cookie's value from a Cookie header.
