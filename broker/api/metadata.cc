@@ -88,6 +88,8 @@ Topic missing(const wire::MetadataRequest::MetadataRequestTopic& topic, const Re
   out.error_code = refused != refusals.end()             ? refused->second
                    : meta::why_bad_topic_name(*out.name) ? ErrorCode::kInvalidTopicException
                                                          : ErrorCode::kUnknownTopicOrPartition;
+  if (wanted.topic_operations)
+    out.topic_authorized_operations = wanted.may.topic_operations(*out.name);
   return out;
 }
 
@@ -142,7 +144,9 @@ void remove_denied_wanted(const Context& context, const meta::Image& image, bool
                             (found != nullptr || !creates || may_create.topic_or_cluster(name));
     if (allowed) return false;
     wanted.refused.push_back(missing(topic, {}, wanted));
-    if (!is_unknown_id) wanted.refused.back().error_code = ErrorCode::kTopicAuthorizationFailed;
+    Topic& refused = wanted.refused.back();
+    if (!is_unknown_id) refused.error_code = ErrorCode::kTopicAuthorizationFailed;
+    refused.topic_authorized_operations = Topic().topic_authorized_operations;
     return true;
   });
 }
