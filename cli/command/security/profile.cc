@@ -15,6 +15,7 @@
 #include "common/auth/jaas.h"
 #include "common/base/suggest.h"
 #include "common/base/text.h"
+#include "common/config/client_tls.h"
 #include "common/config/def.h"
 #include "common/config/load/text_file.h"
 #include "common/host/secret_file.h"
@@ -24,23 +25,6 @@ namespace cli {
 namespace {
 
 using Tls = config::TlsSettings;
-
-constexpr std::pair<std::string_view, std::string Tls::*> kTlsKeys[] = {
-    {"ssl.ca.location", &Tls::truststore},
-    {"ssl.ca.pem", &Tls::trust_pem},
-    {"ssl.certificate.location", &Tls::keystore},
-    {"ssl.certificate.pem", &Tls::chain_pem},
-    {"ssl.endpoint.identification.algorithm", &Tls::endpoint_identification},
-    {"ssl.key.location", &Tls::key_file},
-    {"ssl.key.password", &Tls::key_password},
-    {"ssl.key.pem", &Tls::key_pem},
-    {"ssl.keystore.certificate.chain", &Tls::chain_pem},
-    {"ssl.keystore.key", &Tls::key_pem},
-    {"ssl.keystore.location", &Tls::keystore},
-    {"ssl.keystore.password", &Tls::keystore_password},
-    {"ssl.truststore.certificates", &Tls::trust_pem},
-    {"ssl.truststore.location", &Tls::truststore},
-    {"ssl.truststore.password", &Tls::truststore_password}};
 
 // The files of Java clients have these keys. They are for brokers, or tune what has no counterpart
 // here, so nothing is less secure without them.
@@ -73,7 +57,7 @@ void check_key(const std::string& key, const std::string& where) {
       "sasl.token.file",     "sasl.jaas.config",   "ssl.keystore.type",
       "ssl.truststore.type", "ssl.protocol",       "ssl.enabled.protocols",
       "ssl.cipher.suites"};
-  for (const auto& each : kTlsKeys) known.emplace_back(each.first);
+  for (const auto& each : config::kClientTlsKeys) known.emplace_back(each.first);
   if (std::ranges::count(known, key) > 0 || has_no_effect(key)) return;
   const auto near = base::nearest(key, known);
   if (!near && where != "-X" && !key.starts_with("ssl.") && !key.starts_with("sasl.")) return;
@@ -171,9 +155,9 @@ void list_profiles(Context& context) {
 }
 
 void put_setting(Properties& to, const std::string& key, const std::string& value) {
-  for (const auto& [name, member] : kTlsKeys) {
+  for (const auto& [name, member] : config::kClientTlsKeys) {
     if (name != key) continue;
-    for (const auto& other : kTlsKeys) {
+    for (const auto& other : config::kClientTlsKeys) {
       if (other.second == member) to.erase(std::string(other.first));
     }
   }
@@ -310,7 +294,8 @@ Security security_of(const Properties& profile, bool may_ask) {
   if (protocol.ends_with("SSL")) {
     Tls tls{.protocols = config::split_list(value_in(profile, "ssl.enabled.protocols")),
             .cipher_suites = config::split_list(value_in(profile, "ssl.cipher.suites"))};
-    for (const auto& [key, member] : kTlsKeys) tls.*member = value_in(profile, key, tls.*member);
+    for (const auto& [key, member] : config::kClientTlsKeys)
+      tls.*member = value_in(profile, key, tls.*member);
     if (tls.endpoint_identification == "none") tls.endpoint_identification.clear();
     const auto made = host::TlsContext::make(std::move(tls), host::TlsContext::Side::kClient);
     if (!made) throw usage_failure(made.error());
