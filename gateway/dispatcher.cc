@@ -1,0 +1,191 @@
+#include "gateway/dispatcher.h"
+
+#include <algorithm>
+
+#include "common/base/text.h"
+#include "gateway/access/origins.h"
+
+namespace gateway {
+namespace {
+
+constexpr std::size_t kQuotedSizeMax = 200;
+// A request without credentials is at most a login.
+constexpr std::size_t kPublicBodyBytesMax = 16 << 10;
+
+std::string shortened(std::string_view text) { return std::string(text.substr(0, kQuotedSizeMax)); }
+
+http::Response error_response(const Failure& failure) {
+  Json body;
+  append_member(body, "error_code", failure.code);
+  append_member(body, "message", failure.message);
+  http::Response response = json_response(body, failure.status());
+  if (response.status == 429 || response.status == 503)
+    response.headers.emplace_back("Retry-After", "1");
+  return response;
+}
+
+bool is_preflight(const http::Request& request) {
+  return request.method == "OPTIONS" && request.header("access-control-request-method");
+}
+
+http::Response answer_preflight(const http::Request& request) {
+  return {.status = 204,
+          .headers = {{"Access-Control-Allow-Methods", "GET, POST, PUT, PATCH, DELETE"},
+                      {"Access-Control-Allow-Headers",
+                       std::string(request.header("access-control-request-headers").value_or(""))},
+                      {"Access-Control-Max-Age", "600"}}};
+}
+
+Failure explain_missing_route(const http::Request& request, const Router::Match& match) {
+  const std::string path = shortened("/" + base::join(request.segments, "/"));
+  if (match.allowed_methods.empty())
+    return {404, "The path " + path + " does not exist. /openapi.json lists the paths."};
+  return {405,
+          "The path " + path + " supports only " + base::join(match.allowed_methods, ", ") + "."};
+}
+
+// A challenge would make the browser show its own login dialog over the console.
+bool wants_challenge(const http::Request& request) {
+  const bool is_script = request.header("sec-fetch-site") == "same-origin" &&
+                         request.header("sec-fetch-dest") == "empty";
+  return !request.header(kConsoleHeader) && !request.header("cookie") && !is_script;
+}
+
+io::Task<std::expected<void, http::Rejection>> read_small_body(http::Exchange& exchange) {
+  std::string& body = exchange.request().body;
+  while (body.size() <= kPublicBodyBytesMax) {
+    const auto part = co_await exchange.read_part();
+    if (!part) co_return std::unexpected(part.error());
+    if (part->empty()) co_return std::expected<void, http::Rejection>();
+    body += *part;
+  }
+  co_return std::unexpected(http::Rejection{
+      413, "The request body exceeds " + std::to_string(kPublicBodyBytesMax) + " bytes."});
+}
+
+}  // namespace
+
+io::Task<http::Response> Dispatcher::handle(http::Exchange& exchange) {
+  const base::Instant began = services_.clock.now();
+  const http::Request& request = exchange.request();
+  Router::Match match = router_.match(request.method, request.segments);
+  const Route* const route = match.entry == nullptr ? nullptr : &match.entry->route;
+  Answer answer;
+  if (auto refused = check_source(request, route)) {
+    answer = std::unexpected(std::move(*refused));
+  } else if (is_preflight(request)) {
+    answer = answer_preflight(request);
+  } else if (route == nullptr) {
+    answer = std::unexpected(explain_missing_route(request, match));
+  } else {
+    answer = co_await run(exchange, match);
+  }
+  http::Response response = answer ? std::move(*answer) : error_response(answer.error());
+  if (response.content_type.empty() && !response.body.empty())
+    response.content_type = route == nullptr ? "application/json" : route->content_type;
+  if (response.status == 405 && route == nullptr)
+    response.headers.emplace_back("Allow", base::join(match.allowed_methods, ", "));
+  if (response.status == 401 && wants_challenge(request))
+    response.headers.emplace_back("WWW-Authenticate", R"(Basic realm="Moldau", charset="UTF-8")");
+  count(match.entry, response.status, began);
+  co_return response;
+}
+
+std::optional<Failure> Dispatcher::check_source(const http::Request& request,
+                                                const Route* route) const {
+  const Settings& settings = services_.settings;
+  const std::string_view host = request.header("host").value_or("");
+  if ((route == nullptr || !route->accepts_any_host) &&
+      !is_allowed_host(host, settings.allowed_hosts)) {
+    return Failure{421, "The gateway does not serve the host " + shortened(host_name(host)) +
+                            ". Add that name to its setting http.allowed.hosts."};
+  }
+  if (classify_origin(request, settings.allowed_origins) != Origin::kForeign) return std::nullopt;
+  return Failure{403, "The request comes from a page of " +
+                          shortened(request.header("origin").value_or("another site")) +
+                          ", which is not in the gateway's setting http.allowed.origins."};
+}
+
+std::optional<Failure> Dispatcher::check_read_only(const http::Request& request,
+                                                   const Route& route) const {
+  if (route.access != Access::kWrite) return std::nullopt;
+  if (services_.settings.is_read_only) return Failure{403, "The gateway is read-only."};
+  const bool is_console = request.header(kConsoleHeader) || route.path.starts_with("/console/");
+  if (services_.settings.is_console_read_only && is_console)
+    return Failure{403, "The console is read-only."};
+  return std::nullopt;
+}
+
+io::Task<Answer> Dispatcher::run(http::Exchange& exchange, Router::Match& match) {
+  const Route& route = match.entry->route;
+  Call call{.exchange = exchange,
+            .request = exchange.request(),
+            .path_parameters = std::move(match.parameters)};
+  if (auto refused = check_read_only(call.request, route))
+    co_return std::unexpected(std::move(*refused));
+  if (route.access != Access::kPublic) {
+    auto caller = co_await authentication_.identify(call.request, route.access);
+    if (!caller) co_return std::unexpected(std::move(caller.error()));
+    call.caller = std::move(*caller);
+  }
+  if (!route.streams_body) {
+    auto read =
+        co_await (call.caller == nullptr ? read_small_body(exchange) : exchange.read_body());
+    if (!read) co_return fail(read.error().status, std::move(read.error().message));
+  }
+  co_return co_await match.entry->handler(call);
+}
+
+http::Response Dispatcher::explain(const http::Rejection& rejection) {
+  ++counts_[{-1, rejection.status}];
+  http::Response response = error_response({rejection.status, rejection.message});
+  response.content_type = "application/json";
+  return response;
+}
+
+void Dispatcher::decorate(const http::Request& request, http::Response& response) {
+  const auto add_default = [&](std::string_view name, std::string_view value) {
+    const auto has_name = [&](const auto& each) {
+      return base::equals_ignoring_case(each.first, name);
+    };
+    if (std::ranges::none_of(response.headers, has_name))
+      response.headers.emplace_back(name, value);
+  };
+  response.headers.reserve(response.headers.size() + 3);
+  add_default("X-Content-Type-Options", "nosniff");
+  add_default("Content-Security-Policy", "default-src 'none'; frame-ancestors 'none'");
+  add_default("Cache-Control", "no-store");
+  const auto origin = request.header("origin");
+  if (origin && classify_origin(request, services_.settings.allowed_origins) == Origin::kAllowed) {
+    add_default("Access-Control-Allow-Origin", *origin);
+    add_default("Access-Control-Expose-Headers", "*");
+    response.headers.emplace_back("Vary", "Origin");
+  }
+}
+
+void Dispatcher::name_routes(const std::string& api) {
+  api_of_route_.resize(router_.entries().size(), &*durations_.try_emplace(api).first);
+}
+
+void Dispatcher::count(const Router::Entry* entry, int status, base::Instant began) {
+  const std::ptrdiff_t index = entry == nullptr ? -1 : entry - router_.entries().data();
+  ++counts_[{index, status}];
+  if (entry == nullptr || entry->route.waits || entry->route.streams_body) return;
+  api_of_route_[static_cast<std::size_t>(index)]->second.record(
+      static_cast<std::uint64_t>((services_.clock.now() - began).count()));
+}
+
+std::vector<Dispatcher::RequestCount> Dispatcher::request_counts() const {
+  std::vector<RequestCount> all;
+  for (const auto& [key, total] : counts_) {
+    RequestCount& each = all.emplace_back(RequestCount{"gateway", "", "", key.second, total});
+    if (key.first < 0) continue;
+    const auto index = static_cast<std::size_t>(key.first);
+    each.api = api_of_route_[index]->first;
+    each.route = router_.entries()[index].route.path;
+    each.method = router_.entries()[index].route.method;
+  }
+  return all;
+}
+
+}  // namespace gateway

@@ -1,0 +1,120 @@
+#include "gateway/gateway.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+namespace gateway {
+namespace {
+
+// This is well within the 10 s that Docker gives a container to stop.
+constexpr std::chrono::seconds kDrainTimeout{5};
+
+io::Task<Answer> answer_with(Answer answer) { co_return answer; }
+
+http::Response plain_text(int status, std::string text) {
+  return {.status = status, .content_type = "text/plain; charset=utf-8", .body = std::move(text)};
+}
+
+}  // namespace
+
+Gateway::Gateway(io::Executor& executor, io::Net& net, const io::Clock& clock, base::Diag& diag,
+                 base::Random random, Options options)
+    : options_(std::move(options)),
+      random_(random),
+      callers_(executor, net, random.split("callers"), options_.callers),
+      services_{.executor = executor,
+                .clock = clock,
+                .diag = diag,
+                .random = random_,
+                .settings = options_.settings,
+                .own_identity = *callers_.own_identity(),
+                .metrics = metrics_},
+      authentication_(
+          services_, callers_,
+          {.uses_sasl = options_.callers.client.connection.credentials.has_value(),
+           .allows_anonymous = options_.allows_anonymous,
+           .session_secret = options_.session_secret.empty() ? options_.callers.entropy()
+                                                             : options_.session_secret,
+           .entropy = options_.callers.entropy}),
+      dispatcher_(services_, router_, authentication_),
+      server_(executor, dispatcher_,
+              {.requires_tls = options_.settings.uses_tls,
+               .connections_max = options_.connections_max}) {
+  add_own_routes();
+  make_apis();
+  metrics_.push_back({"moldau_gateway_connections", "Open HTTP connections.",
+                      [this] { return static_cast<double>(server_.connection_count()); }});
+  metrics_.push_back({"moldau_gateway_ready", "1 while /readyz succeeds.",
+                      [this] { return is_ready() ? 1.0 : 0.0; }});
+}
+
+Gateway::~Gateway() {
+  shut_down();
+  while (!apis_.empty()) apis_.pop_back();  // An API may use those that were created before it.
+}
+
+void Gateway::make_apis() {
+  // The registry comes first, because the APIs for records use it.
+
+  // These read and write records.
+
+  if (!options_.settings.has_console) return;
+  authentication_.add_routes(router_);
+  dispatcher_.name_routes("console");
+}
+
+void Gateway::add_own_routes() {
+  // Registry clients probe this path, and people open it in a browser.
+  router_.add({"GET", "/", Access::kPublic}, [this](Call& call) {
+    if (options_.settings.has_console &&
+        call.request.header("accept").value_or("").starts_with("text/html,application/xhtml")) {
+      return answer_with(http::Response{.status = 302, .headers = {{"Location", "/console/"}}});
+    }
+    return answer_with(json_response(Json::object()));
+  });
+  const auto add_probe = [this](const char* path, std::function<http::Response()> page) {
+    router_.add(
+        {.method = "GET", .path = path, .access = Access::kPublic, .accepts_any_host = true},
+        [page = std::move(page)](Call& /*call*/) { return answer_with(page()); });
+  };
+  add_probe("/healthz", [] { return plain_text(200, "ok\n"); });
+  add_probe("/readyz", [this] {
+    if (is_ready()) return plain_text(200, "ok\n");
+    return plain_text(503, is_stopping_ ? "The gateway is stopping.\n"
+                                        : "The gateway has not yet read the topic of the schemas. "
+                                          "Its log gives the reason.\n");
+  });
+  add_probe("/metrics", [this] {
+    return http::Response{.content_type = "text/plain; version=0.0.4; charset=utf-8",
+                          .body = options_.metrics_page ? options_.metrics_page() : ""};
+  });
+  dispatcher_.name_routes("gateway");
+}
+
+bool Gateway::is_ready() const {
+  return !is_stopping_ && std::ranges::all_of(apis_, &Api::is_ready);
+}
+
+io::Task<void> Gateway::drain() {
+  is_stopping_ = true;
+  server_.begin_stopping();
+  for (const auto& api : apis_) {
+    ++draining_count_;
+    io::spawn(api->drain(), [this] { --draining_count_; });
+  }
+  const base::Instant deadline = services_.executor.now() + kDrainTimeout;
+  while (server_.running_count() + draining_count_ > 0 && services_.executor.now() < deadline) {
+    if (!co_await services_.own_identity.client().pause(std::chrono::milliseconds(10))) break;
+  }
+}
+
+void Gateway::shut_down() {
+  if (std::exchange(is_shut_down_, true)) return;
+  is_stopping_ = true;
+  server_.close_all();
+  for (auto api = apis_.rbegin(); api != apis_.rend(); ++api) (*api)->shut_down();
+  callers_.shut_down();
+}
+
+}  // namespace gateway
