@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "cli/client/cluster.h"
-#include "cli/text/offset_spec.h"
+#include "cli/text/shared.h"
 #include "common/client/offsets.h"
 
 namespace cli {

@@ -16,7 +16,7 @@
 #include "cli/command/output.h"
 #include "cli/command/security/profile.h"
 #include "cli/text/aliases.h"
-#include "cli/text/quantity.h"
+#include "cli/text/shared.h"
 #include "cli/text/table.h"
 
 namespace cli {

@@ -14,7 +14,7 @@
 #include "cli/dump/entry_writer.h"
 #include "cli/dump/log_dump.h"
 #include "cli/failure.h"
-#include "cli/text/quantity.h"
+#include "cli/text/shared.h"
 
 namespace cli {
 namespace {

@@ -5,7 +5,7 @@
 
 #include "cli/dump/entry_writer.h"
 #include "cli/dump/log_dump.h"
-#include "cli/text/encode.h"
+#include "cli/text/shared.h"
 #include "common/base/base64.h"
 #include "common/record/batch_view.h"
 #include "common/record/compress.h"

@@ -4,7 +4,7 @@
 
 #include <utility>
 
-#include "cli/text/quantity.h"
+#include "cli/text/shared.h"
 #include "common/config/def.h"
 
 namespace cli {

@@ -5,10 +5,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "cli/text/encode.h"
 #include "cli/text/json_members.h"
+#include "cli/text/shared.h"
 #include "cli/text/table.h"
-#include "cli/text/when.h"
 
 namespace cli {
 namespace {

@@ -4,11 +4,9 @@
 
 #include <nlohmann/json.hpp>
 
-#include "cli/text/encode.h"
-#include "cli/text/json_error.h"
 #include "cli/text/json_members.h"
+#include "cli/text/shared.h"
 #include "cli/text/table.h"
-#include "cli/text/when.h"
 #include "common/base/base64.h"
 
 namespace cli {

@@ -5,9 +5,8 @@
 #include <nlohmann/json.hpp>
 #include <optional>
 
-#include "cli/text/encode.h"
+#include "cli/text/shared.h"
 #include "cli/text/table.h"
-#include "cli/text/when.h"
 #include "common/base/base64.h"
 
 namespace cli {

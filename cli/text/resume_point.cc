@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "cli/text/quantity.h"
+#include "cli/text/shared.h"
 #include "common/base/text.h"
 
 namespace cli {

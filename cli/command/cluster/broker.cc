@@ -6,7 +6,7 @@
 #include "cli/command/cluster/broker_drain.h"
 #include "cli/command/cluster/cluster_facts.h"
 #include "cli/command/leaf.h"
-#include "cli/text/quantity.h"
+#include "cli/text/shared.h"
 #include "cli/text/table.h"
 
 namespace cli {

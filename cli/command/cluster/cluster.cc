@@ -6,7 +6,7 @@
 #include "cli/command/cluster/cluster_upgrade.h"
 #include "cli/command/context.h"
 #include "cli/command/leaf.h"
-#include "cli/text/quantity.h"
+#include "cli/text/shared.h"
 #include "cli/text/table.h"
 
 namespace cli {

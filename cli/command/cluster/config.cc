@@ -5,7 +5,7 @@
 #include "cli/command/context.h"
 #include "cli/command/leaf.h"
 #include "cli/command/topics/topic_lookup.h"
-#include "cli/text/quantity.h"
+#include "cli/text/shared.h"
 #include "cli/text/table.h"
 
 namespace cli {

@@ -4,7 +4,7 @@
 
 #include "cli/command/context.h"
 #include "cli/text/config_notes.h"
-#include "cli/text/quantity.h"
+#include "cli/text/shared.h"
 #include "common/config/load/units.h"
 
 namespace cli {

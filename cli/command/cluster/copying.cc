@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "cli/command/progress.h"
-#include "cli/text/quantity.h"
+#include "cli/text/shared.h"
 
 namespace cli {
 

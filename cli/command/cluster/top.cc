@@ -13,7 +13,7 @@
 #include "cli/command/cluster/top_rates.h"
 #include "cli/command/leaf.h"
 #include "cli/command/progress.h"
-#include "cli/text/quantity.h"
+#include "cli/text/shared.h"
 #include "cli/text/table.h"
 #include "common/base/text.h"
 #include "common/wire/msg/describe_log_dirs_request.h"

@@ -12,7 +12,7 @@
 #include "cli/dev/dev_list.h"
 #include "cli/dev/dev_texts.h"
 #include "cli/dev/local_ports.h"
-#include "cli/text/quantity.h"
+#include "cli/text/shared.h"
 #include "cli/text/table.h"
 
 namespace cli {

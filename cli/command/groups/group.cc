@@ -9,7 +9,7 @@
 #include "cli/command/groups/group_seek.h"
 #include "cli/command/leaf.h"
 #include "cli/command/refusals.h"
-#include "cli/text/quantity.h"
+#include "cli/text/shared.h"
 #include "cli/text/table.h"
 #include "common/admin/groups.h"
 

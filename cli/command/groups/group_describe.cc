@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "cli/command/topics/topic_lookup.h"
-#include "cli/text/quantity.h"
+#include "cli/text/shared.h"
 #include "cli/text/table.h"
 #include "common/admin/groups.h"
 

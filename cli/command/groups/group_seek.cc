@@ -8,8 +8,7 @@
 #include "cli/client/group_offsets.h"
 #include "cli/client/offsets.h"
 #include "cli/command/topics/topic_lookup.h"
-#include "cli/text/offset_spec.h"
-#include "cli/text/quantity.h"
+#include "cli/text/shared.h"
 #include "cli/text/table.h"
 
 namespace cli {

@@ -14,8 +14,7 @@
 #include "cli/command/records/topic_selection.h"
 #include "cli/command/topics/topic_lookup.h"
 #include "cli/text/message_format.h"
-#include "cli/text/offset_spec.h"
-#include "cli/text/when.h"
+#include "cli/text/shared.h"
 
 namespace cli {
 namespace {

@@ -11,8 +11,7 @@
 #include "cli/command/topics/topic_lookup.h"
 #include "cli/text/line_format.h"
 #include "cli/text/message_format.h"
-#include "cli/text/quantity.h"
-#include "cli/text/when.h"
+#include "cli/text/shared.h"
 
 namespace cli {
 namespace {

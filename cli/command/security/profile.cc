@@ -10,7 +10,8 @@
 
 #include "cli/command/context.h"
 #include "cli/command/leaf.h"
-#include "cli/text/quantity.h"
+#include "cli/command/suggest.h"
+#include "cli/text/shared.h"
 #include "cli/text/table.h"
 #include "common/auth/jaas.h"
 #include "common/base/suggest.h"

@@ -8,7 +8,7 @@
 #include "cli/command/leaf.h"
 #include "cli/command/refusals.h"
 #include "cli/command/security/quota_setting.h"
-#include "cli/text/quantity.h"
+#include "cli/text/shared.h"
 #include "cli/text/table.h"
 #include "common/wire/msg/alter_client_quotas_request.h"
 #include "common/wire/msg/alter_client_quotas_response.h"

@@ -8,7 +8,7 @@
 #include "cli/client/offsets.h"
 #include "cli/command/cluster/config_change.h"
 #include "cli/command/topics/topic_lookup.h"
-#include "cli/text/quantity.h"
+#include "cli/text/shared.h"
 #include "cli/text/table.h"
 #include "common/wire/msg/describe_log_dirs_request.h"
 #include "common/wire/msg/describe_log_dirs_response.h"

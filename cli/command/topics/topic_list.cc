@@ -5,7 +5,7 @@
 
 #include "cli/command/leaf.h"
 #include "cli/command/topics/topic_describe.h"
-#include "cli/text/quantity.h"
+#include "cli/text/shared.h"
 #include "cli/text/table.h"
 
 namespace cli {

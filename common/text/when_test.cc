@@ -1,10 +1,10 @@
-#include "cli/text/when.h"
+#include "common/text/when.h"
 
 #include <gtest/gtest.h>
 
 #include <vector>
 
-namespace cli {
+namespace text {
 namespace {
 
 constexpr base::WallMs kNewYear = 1'767'225'600'000;  // 2026-01-01T00:00:00Z
@@ -45,4 +45,4 @@ TEST(When, PrintsWhatItReads) {
 }
 
 }  // namespace
-}  // namespace cli
+}  // namespace text

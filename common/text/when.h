@@ -9,7 +9,7 @@
 
 #include "common/base/time.h"
 
-namespace cli {
+namespace text {
 
 // Milliseconds since 1970 for
 //   1767225600000            milliseconds since 1970
@@ -29,4 +29,4 @@ constexpr base::WallMs epoch_number_as_ms(std::int64_t number) {
 // 2026-01-01T12:30:05.250Z; "-" for a negative time (Kafka's "no timestamp").
 std::string format_when(base::WallMs at);
 
-}  // namespace cli
+}  // namespace text

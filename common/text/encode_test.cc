@@ -1,8 +1,8 @@
-#include "cli/text/encode.h"
+#include "common/text/encode.h"
 
 #include <gtest/gtest.h>
 
-namespace cli {
+namespace text {
 namespace {
 
 // Goal: exactly well-formed UTF-8 counts as text. Method: the edges of Unicode's table 3-7.
@@ -18,4 +18,4 @@ TEST(Encode, Utf8IsCheckedAsUnicodeSays) {
 }
 
 }  // namespace
-}  // namespace cli
+}  // namespace text

@@ -5,10 +5,10 @@
 
 #include "common/config/load/text_file.h"
 
-namespace cli {
+namespace text {
 
 using config::is_utf8;
 inline constexpr std::string_view kNotUtf8 =
     "the line is not UTF-8; convert a file from Windows with `iconv -f windows-1252 -t utf-8`";
 
-}  // namespace cli
+}  // namespace text

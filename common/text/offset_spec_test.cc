@@ -1,8 +1,8 @@
-#include "cli/text/offset_spec.h"
+#include "common/text/offset_spec.h"
 
 #include <gtest/gtest.h>
 
-namespace cli {
+namespace text {
 namespace {
 
 using Kind = OffsetSpec::Kind;
@@ -37,4 +37,4 @@ TEST(OffsetSpec, RefusesOtherText) {
 }
 
 }  // namespace
-}  // namespace cli
+}  // namespace text

@@ -1,9 +1,9 @@
-#include "cli/text/offset_spec.h"
+#include "common/text/offset_spec.h"
 
-#include "cli/text/quantity.h"
-#include "cli/text/when.h"
+#include "common/text/quantity.h"
+#include "common/text/when.h"
 
-namespace cli {
+namespace text {
 
 std::optional<OffsetSpec> parse_offset_spec(std::string_view text, base::WallMs now) {
   using Kind = OffsetSpec::Kind;
@@ -27,4 +27,4 @@ std::optional<OffsetSpec> parse_offset_spec(std::string_view text, base::WallMs 
   return OffsetSpec{from_end ? Kind::kFromEnd : Kind::kAbsolute, *number};
 }
 
-}  // namespace cli
+}  // namespace text

@@ -1,13 +1,13 @@
-#include "cli/text/json_error.h"
+#include "common/text/json_error.h"
 
 #include <fmt/format.h>
 
 #include <nlohmann/json.hpp>
 #include <optional>
 
-#include "cli/text/encode.h"
+#include "common/text/encode.h"
 
-namespace cli {
+namespace text {
 namespace {
 
 // A handler of the parser's events that keeps only the position of the error.
@@ -73,4 +73,4 @@ std::string why_no_json_object(std::string_view line) {
   return fmt::format("the line is not valid JSON at column {}", column);
 }
 
-}  // namespace cli
+}  // namespace text

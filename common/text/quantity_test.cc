@@ -1,8 +1,8 @@
-#include "cli/text/quantity.h"
+#include "common/text/quantity.h"
 
 #include <gtest/gtest.h>
 
-namespace cli {
+namespace text {
 namespace {
 
 // Goal: sizes are short and never misleading. Method: around the unit borders.
@@ -47,4 +47,4 @@ TEST(Quantity, Pairs) {
 }
 
 }  // namespace
-}  // namespace cli
+}  // namespace text

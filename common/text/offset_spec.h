@@ -7,7 +7,7 @@
 
 #include "common/base/time.h"
 
-namespace cli {
+namespace text {
 
 struct OffsetSpec {
   enum class Kind {
@@ -28,4 +28,4 @@ struct OffsetSpec {
 // WHEN as parse_when() reads it. Nothing when `text` is none of the words.
 std::optional<OffsetSpec> parse_offset_spec(std::string_view text, base::WallMs now);
 
-}  // namespace cli
+}  // namespace text

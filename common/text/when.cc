@@ -1,12 +1,12 @@
-#include "cli/text/when.h"
+#include "common/text/when.h"
 
 #include <fmt/format.h>
 
 #include <chrono>
 
-#include "cli/text/quantity.h"
+#include "common/text/quantity.h"
 
-namespace cli {
+namespace text {
 namespace {
 
 using std::chrono::milliseconds;
@@ -132,4 +132,4 @@ std::string format_when(base::WallMs at) {
                      clock.subseconds().count());
 }
 
-}  // namespace cli
+}  // namespace text

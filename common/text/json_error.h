@@ -5,9 +5,9 @@
 #include <string>
 #include <string_view>
 
-namespace cli {
+namespace text {
 
 // Returns a sentence without a full stop, with a remedy if there is one.
 std::string why_no_json_object(std::string_view line);
 
-}  // namespace cli
+}  // namespace text

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <utility>
 
-namespace cli {
+namespace text {
 
 // 512 B, 1.5 KiB, 12 MiB.
 std::string human_bytes(std::int64_t bytes);
@@ -25,4 +25,4 @@ std::optional<std::int64_t> parse_integer(std::string_view text);
 // "key=value" at the first '='. Nothing when there is no '=' or no key.
 std::optional<std::pair<std::string, std::string>> parse_pair(std::string_view text);
 
-}  // namespace cli
+}  // namespace text

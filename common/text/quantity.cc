@@ -1,4 +1,4 @@
-#include "cli/text/quantity.h"
+#include "common/text/quantity.h"
 
 #include <fmt/format.h>
 
@@ -6,7 +6,7 @@
 #include <charconv>
 #include <cmath>
 
-namespace cli {
+namespace text {
 
 std::string human_bytes(std::int64_t bytes) {
   static constexpr std::array kUnits{"B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"};
@@ -56,4 +56,4 @@ std::optional<std::pair<std::string, std::string>> parse_pair(std::string_view t
   return std::pair{std::string(text.substr(0, equals)), std::string(text.substr(equals + 1))};
 }
 
-}  // namespace cli
+}  // namespace text
