@@ -1,42 +1,15 @@
 #include "cli/text/json_members.h"
 
-#include <nlohmann/json.hpp>
+#include "common/text/json_slices.h"
 
 namespace cli {
-namespace {
-
-std::optional<std::string> content_of(const std::string& typed) {
-  if (typed == "null") return std::nullopt;
-  return typed.starts_with('"') ? nlohmann::json::parse(typed).get<std::string>() : typed;
-}
-
-}  // namespace
 
 std::optional<JsonMembers> json_members(std::string_view text) {
-  const std::size_t start = text.find_first_not_of(" \t\r\n");
-  if (start == std::string_view::npos || text[start] != '{' || text.contains('\0') ||
-      !nlohmann::json::accept(text))
-    return std::nullopt;
+  auto slices = text::json_object_slices(text);
+  if (!slices) return std::nullopt;
   JsonMembers members;
-  std::string typed;
-  int depth = 0;
-  bool is_quoted = false;
-  for (std::size_t at = start + 1; at < text.size(); ++at) {
-    const char c = text[at];
-    if (is_quoted || c == '"') {
-      typed += c;
-      if (c == '\\') typed += text[++at];
-      is_quoted = is_quoted != (c == '"');
-    } else if (depth == 0 && c == ':') {
-      members.emplace_back(content_of(std::exchange(typed, "")).value_or(""), std::nullopt);
-    } else if (depth == 0 && (c == ',' || c == '}')) {
-      if (!members.empty()) members.back().second = content_of(std::exchange(typed, ""));
-    } else if (c > ' ') {
-      typed += c;
-      if (c == '{' || c == '[') ++depth;
-      if (c == '}' || c == ']') --depth;
-    }
-  }
+  for (auto& [name, slice] : *slices)
+    members.emplace_back(std::move(name), text::json_content(text::compact_json(slice)));
   return members;
 }
 

@@ -2,12 +2,11 @@
 
 #include <fmt/format.h>
 
-#include <nlohmann/json.hpp>
 #include <optional>
 
 #include "cli/text/shared.h"
 #include "cli/text/table.h"
-#include "common/base/base64.h"
+#include "common/text/record_json.h"
 
 namespace cli {
 namespace {
@@ -107,19 +106,6 @@ void append_field(char letter, const Message& message, std::string& out) {
   }
 }
 
-using Json = nlohmann::ordered_json;
-
-void put_bytes(Json& object, const std::string& name,
-               const std::optional<std::string_view>& bytes) {
-  if (!bytes) {
-    object[name] = nullptr;
-  } else if (is_utf8(*bytes)) {
-    object[name] = *bytes;
-  } else {
-    object[name + "_base64"] = base::to_base64(*bytes);
-  }
-}
-
 }  // namespace
 
 std::expected<MessageFormat, std::string> MessageFormat::parse(std::string_view format) {
@@ -178,23 +164,7 @@ std::string unescaped(std::string_view text) {
 }
 
 void append_json_line(const Message& message, std::string& out) {
-  Json object;
-  object["topic"] = message.topic;
-  object["partition"] = message.partition;
-  object["offset"] = message.offset;
-  object["timestamp"] = message.timestamp;
-  object["timestamp_type"] = message.log_append_time ? "LogAppendTime" : "CreateTime";
-  put_bytes(object, "key", message.key);
-  put_bytes(object, "value", message.value);
-  Json headers = Json::array();
-  for (const auto& [name, value] : message.headers) {
-    Json header;
-    put_bytes(header, "key", name);
-    put_bytes(header, "value", value);
-    headers.push_back(std::move(header));
-  }
-  object["headers"] = std::move(headers);
-  out += object.dump(-1, ' ', false, Json::error_handler_t::replace);
+  text::append_record_json(message, out);
   out += '\n';
 }
 
