@@ -158,7 +158,7 @@ wire::FetchRequest Fetcher::request_for(std::int32_t leader, base::Instant until
   request.max_wait_ms =
       static_cast<std::int32_t>(std::clamp(left, milliseconds(0), options_.long_poll).count());
   request.min_bytes = 1;
-  request.max_bytes = kFetchBytesMax;
+  request.max_bytes = options_.bytes_max;
   request.isolation_level = options_.read_committed ? 1 : 0;
   for (const auto& [name, topic] : topics_) {
     wire::FetchRequest::FetchTopic asked{.topic = name, .topic_id = topic.info.id};
@@ -168,13 +168,15 @@ wire::FetchRequest Fetcher::request_for(std::int32_t leader, base::Instant until
                                   .fetch_offset = partition.range.next,
                                   .partition_max_bytes = kFetchPartitionBytesMax});
     }
-    if (asked.partitions.empty()) continue;
-    // The broker fills the response from the front, so the partitions take turns there.
-    std::ranges::rotate(
-        asked.partitions,
-        asked.partitions.begin() + static_cast<std::ptrdiff_t>(turn_ % asked.partitions.size()));
-    request.topics.push_back(std::move(asked));
+    if (!asked.partitions.empty()) request.topics.push_back(std::move(asked));
   }
+  // The broker fills the response from the front, so topics and partitions take turns there.
+  const auto rotate = [](auto& items, std::size_t turn) {
+    if (items.empty()) return;
+    std::ranges::rotate(items, items.begin() + static_cast<std::ptrdiff_t>(turn % items.size()));
+  };
+  rotate(request.topics, turn_);
+  for (auto& topic : request.topics) rotate(topic.partitions, turn_ / request.topics.size());
   return request;
 }
 

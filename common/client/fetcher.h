@@ -28,6 +28,7 @@ class Fetcher {
     // A leader that stays silent for so long after the long poll is looked up again. Without this
     // timeout, the fetcher waits until the connection breaks.
     std::optional<std::chrono::milliseconds> response_timeout;
+    std::int32_t bytes_max = kFetchBytesMax;  // It limits the response of each leader.
   };
   // The part of one partition that is read.
   struct Range {
