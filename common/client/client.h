@@ -49,7 +49,14 @@ struct Target {
 
 // Requests that a broker holds for a long time have their own connections, so that they delay no
 // others.
-enum class Lane : std::uint8_t { kGeneral, kFetch, kGroup };
+enum class Lane : std::uint8_t {
+  kGeneral,
+  kFetch,
+  kGroup,
+  kProduce,
+  kSlowProduce,  // It is for partitions whose replicas have not answered in time.
+  kWatch,        // It is for long polls of a client whose fetches must not wait behind them.
+};
 
 struct PartitionInfo {
   std::int32_t leader = -1;

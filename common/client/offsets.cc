@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <tuple>
 
 #include "common/wire/msg/list_offsets_request.h"
 #include "common/wire/msg/list_offsets_response.h"
@@ -22,9 +23,15 @@ class OffsetLookup {
         queries_(std::move(queries)),
         read_committed_(read_committed),
         offsets_(queries_.size()),
-        is_answered_(queries_.size()) {}
+        is_answered_(queries_.size()),
+        errors_(queries_.size()) {}
 
   const Offsets& offsets() const { return offsets_; }
+  Try<std::optional<std::int64_t>> result(std::size_t index) const {
+    if (is_answered_[index]) return offsets_[index];
+    return std::unexpected(
+        errors_[index].value_or(Error{.what = name_of(index) + " was not asked"}));
+  }
 
   // Asks for what is missing. Every attempt after the first starts with fresh metadata.
   io::Task<Try<void>> attempt(base::Instant until) {
@@ -43,11 +50,12 @@ class OffsetLookup {
       if (is_answered_[i]) continue;
       const std::int32_t partition = queries_[i].partition;
       if (static_cast<std::size_t>(partition) >= topic_.partitions.size())
-        co_return std::unexpected(refusal(name_of(i), wire::ErrorCode::kUnknownTopicOrPartition));
+        co_return std::unexpected(
+            errors_[i].emplace(refusal(name_of(i), wire::ErrorCode::kUnknownTopicOrPartition)));
       if (const std::int32_t leader = topic_.leader_of(partition); leader >= 0) {
         by_leader[leader].push_back(i);
       } else {
-        errors.add(refusal(name_of(i), wire::ErrorCode::kLeaderNotAvailable));
+        errors.add(errors_[i].emplace(refusal(name_of(i), wire::ErrorCode::kLeaderNotAvailable)));
       }
     }
     for (const auto& [leader, indexes] : by_leader) {
@@ -56,7 +64,7 @@ class OffsetLookup {
       if (reply) {
         take(reply->body, indexes, errors);
       } else {
-        errors.add(reply.error());
+        for (const std::size_t index : indexes) errors.add(errors_[index].emplace(reply.error()));
       }
     }
     co_return errors.result();
@@ -81,12 +89,14 @@ class OffsetLookup {
 
   void take(const wire::ListOffsetsResponse& response, const QueryIndexes& indexes,
             FirstError& errors) {
+    std::multimap<std::int32_t, std::size_t> open;
+    for (const std::size_t index : indexes) open.emplace(queries_[index].partition, index);
     for (const auto& topic : response.topics) {
       for (const auto& partition : topic.partitions) {
-        for (const std::size_t index : indexes) {
-          if (queries_[index].partition != partition.partition_index) continue;
+        while (const auto query = open.extract(partition.partition_index)) {
+          const std::size_t index = query.mapped();
           if (partition.error_code != wire::ErrorCode::kNone) {
-            errors.add(refusal(name_of(index), partition.error_code));
+            errors.add(errors_[index].emplace(refusal(name_of(index), partition.error_code)));
             continue;
           }
           is_answered_[index] = true;
@@ -94,9 +104,9 @@ class OffsetLookup {
         }
       }
     }
-    for (const std::size_t index : indexes) {
-      if (!is_answered_[index])
-        errors.add({.what = name_of(index) + " is missing from the broker's response"});
+    for (const auto& [partition, index] : open) {
+      errors_[index] = Error{.what = name_of(index) + " is missing from the broker's response"};
+      errors.add(*errors_[index]);
     }
   }
 
@@ -110,6 +120,7 @@ class OffsetLookup {
   const bool read_committed_;
   Offsets offsets_;
   std::vector<bool> is_answered_;
+  std::vector<std::optional<Error>> errors_;  // These are the latest ones.
   bool is_stale_ = false;
 };
 
@@ -122,6 +133,16 @@ io::Task<Try<Offsets>> list_offsets(Client& client, TopicInfo topic,
       client.deadline(), [&](base::Instant until) { return lookup.attempt(until); });
   if (!done) co_return std::unexpected(done.error());
   co_return lookup.offsets();
+}
+
+io::Task<std::vector<Try<std::optional<std::int64_t>>>> try_list_offsets(
+    Client& client, TopicInfo topic, std::vector<OffsetQuery> queries, bool read_committed,
+    base::Instant until) {
+  std::vector<Try<std::optional<std::int64_t>>> results(queries.size());
+  OffsetLookup lookup(client, std::move(topic), std::move(queries), read_committed);
+  std::ignore = co_await lookup.ask_leaders(until);
+  for (std::size_t i = 0; i < results.size(); ++i) results[i] = lookup.result(i);
+  co_return results;
 }
 
 io::Task<Offsets> list_offsets_leniently(Client& client, TopicInfo topic, std::int64_t timestamp) {

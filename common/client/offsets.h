@@ -25,7 +25,12 @@ using Offsets = std::vector<std::optional<std::int64_t>>;
 io::Task<Try<Offsets>> list_offsets(Client& client, TopicInfo topic,
                                     std::vector<OffsetQuery> queries, bool read_committed);
 
-// Does the same for one timestamp in all partitions, but returns nothing for a partition whose
+// Asks each leader once, and returns an offset or an error for each query.
+io::Task<std::vector<Try<std::optional<std::int64_t>>>> try_list_offsets(
+    Client& client, TopicInfo topic, std::vector<OffsetQuery> queries, bool read_committed,
+    base::Instant until);
+
+// Asks for one timestamp in all partitions, but returns nothing for a partition whose
 // leader is missing or does not answer. It suits descriptions, which must work on a sick cluster.
 io::Task<Offsets> list_offsets_leniently(Client& client, TopicInfo topic, std::int64_t timestamp);
 
