@@ -2,6 +2,8 @@
 // executor.
 #pragma once
 
+#include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <string>
 #include <vector>
@@ -22,6 +24,13 @@ struct Metric {
   std::function<double()> value;  // It runs on the gateway's executor.
 };
 
+// What the APIs that produce and consume records count together.
+struct RecordTotals {
+  std::uint64_t produced = 0;
+  std::uint64_t consumed = 0;
+  std::size_t unacknowledged_size = 0;
+};
+
 struct Services {
   io::Executor& executor;
   const io::Clock& clock;
@@ -31,6 +40,7 @@ struct Services {
   // It has the gateway's own identity, which only the topic of the schemas may use.
   Caller& own_identity;
   std::vector<Metric>& metrics;  // An API adds its own when it is created.
+  RecordTotals records{};
 };
 
 // One of the gateway's APIs. Its constructor takes Services and the Router, and adds its routes.

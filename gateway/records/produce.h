@@ -32,9 +32,11 @@ using ProduceResult = std::expected<Produced, NotProduced>;
 // Returns a result for each record, in their order. Records of one partition are written in that
 // order. If the call as a whole fails, nothing was written: the topic is unknown (404) or denied
 // (403), the cluster is unavailable (503), or too many records are waiting (429 or 503). A missing
-// topic is created if the brokers create topics automatically.
+// topic is created if the brokers create topics automatically. Records that have to wait are
+// dropped if `exchange` is given and its client has gone.
 io::Task<Try<std::vector<ProduceResult>>> produce(Services& services, Caller& caller,
                                                   std::string topic,
-                                                  std::vector<client::OutgoingRecord> records);
+                                                  std::vector<client::OutgoingRecord> records,
+                                                  const http::Exchange* exchange = nullptr);
 
 }  // namespace gateway
