@@ -10,7 +10,6 @@
 
 #include "cli/command/context.h"
 #include "cli/command/leaf.h"
-#include "cli/command/suggest.h"
 #include "cli/text/shared.h"
 #include "cli/text/table.h"
 #include "common/auth/jaas.h"
