@@ -1,0 +1,196 @@
+// One consumer group, with its offsets and members, and the reset of its offsets.
+
+import { call, path, session } from "../lib/api.js";
+import { fill, h } from "../lib/dom.js";
+import { count, number, words } from "../lib/format.js";
+import { confirm, dialog, field, input, integerInput, integersOf, select, shownFor } from "../lib/forms.js";
+import { fromServer, inMemory, list, table } from "../lib/table.js";
+import { go } from "../lib/view.js";
+import { button, changeButton, empty, later, link, muted, notice, pageHead, refreshButton, stats, tabs, warningsOf } from "../lib/widgets.js";
+import { groupStatus, lagOf } from "./groups.js";
+
+/** @import { Column } from "../lib/table.js" */
+/** @import { View } from "../lib/view.js" */
+/**
+ * @typedef {{member_id: string, instance_id: string | null, client_id: string, host: string,
+ *   assignment: {topic: string, partitions: number[]}[]}} Member
+ * @typedef {{name: string, state: string, type: string, assignor: string, coordinator: number | null, lag: number | null,
+ *   partitions_with_unknown_lag: number, members: Member[], topics: {topic: string}[], warnings: string[]}} Group
+ * @typedef {{topic: string, partition: number, committed_offset: number | null, end_offset: number | null,
+ *   lag: number | null, client_id: string | null, host: string | null}} Position
+ * @typedef {{topic: string, partition: number, current_offset: number | null, new_offset: number, end_offset: number}} Change
+ */
+
+const PREVIEW_ROWS_MAX = 500;
+const TARGETS = { earliest: "The earliest offset", latest: "The latest offset", timestamp: "A time", offset: "An offset",
+  shift: "A shift by some records" };
+
+/** @type {Column<Position>[]} */
+const offsetColumns = [
+  { title: "Topic", kind: "name", sort: "topic", cell: ({ topic }) => link(topic, ["topics", topic]) },
+  { title: "Partition", cell: ({ partition }) => partition },
+  { title: "Consumer", kind: "name", cell: (row) => (row.client_id === null ? muted("None") : [row.client_id, " ", muted(row.host)]) },
+  { title: "Committed offset", kind: "number", cell: ({ topic, partition, committed_offset: offset }) =>
+    (offset === null ? number(null) : link(number(offset), ["topics", topic, "records"], { start: "offset", partition, offset })) },
+  { title: "End offset", kind: "number", cell: (row) => number(row.end_offset) },
+  { title: "Lag", kind: "number", sort: "lag", cell: lagOf },
+];
+
+/** @type {Column<Member>[]} */
+const memberColumns = [
+  { title: "Client", kind: "name", cell: (member) => [member.client_id, h("small", {}, member.member_id)] },
+  { title: "Host", cell: ({ host }) => h("span", "mono", host) },
+  { title: "Instance", cell: (member) => member.instance_id ?? number(null) },
+  { title: "Assignment", kind: "name", cell: ({ assignment }) => (assignment.length === 0 ? muted("None")
+    : assignment.map(({ topic, partitions }) => h("div", {}, link(topic, ["topics", topic]), " ", muted(partitions.join(", "))))) },
+];
+
+/** @param {Change} change */
+function effectOf({ current_offset: current, new_offset: next }) {
+  if (current === null) return muted("First commit");
+  if (current === next) return muted("No change");
+  return next > current ? h("span", "toned warning", `Skips ${number(next - current)}`) : `Repeats ${number(current - next)}`;
+}
+
+/** @type {Column<Change>[]} */
+const changeColumns = [
+  { title: "Topic", kind: "name", cell: ({ topic }) => topic },
+  { title: "Partition", cell: ({ partition }) => partition },
+  { title: "Current offset", kind: "number", cell: (change) => number(change.current_offset) },
+  { title: "New offset", kind: "number", cell: (change) => h("strong", {}, number(change.new_offset)) },
+  { title: "Effect", kind: "number", cell: effectOf },
+];
+
+/** Returns the fields that say where a reset leads, and a function that makes a request from them. @param {Group} group */
+function resetFields(group) {
+  const to = select(TARGETS);
+  const moment = input({ type: "datetime-local", step: 1, required: true });
+  const offset = integerInput(0, { required: true });
+  const shift = input({ type: "number", step: 1, required: true, placeholder: "-100" });
+  const topic = select([["", "All topics of the group"], ...group.topics.map((each) => [each.topic, each.topic])]);
+  const partitions = input({ placeholder: "All" });
+  const fields = [
+    h("div", "fields", field("Reset to", to),
+      shownFor(to, ["timestamp"], field("Local time", moment)),
+      shownFor(to, ["offset"], field("Offset", offset)),
+      shownFor(to, ["shift"], field("Records", shift))),
+    h("div", "fields", field("Topic", topic), shownFor(topic, group.topics.map((each) => each.topic), field("Partitions", partitions))),
+  ];
+  function request() {
+    const chosen = topic.value ? integersOf(partitions.value, "partitions") : [];
+    return {
+      to: to.value,
+      value: { timestamp: Date.parse(moment.value), offset: Number(offset.value), shift: Number(shift.value) }[to.value],
+      topics: topic.value ? [{ topic: topic.value, partitions: chosen.length ? chosen : undefined }] : undefined,
+    };
+  }
+  return { fields, request };
+}
+
+/** The first submit shows a preview, and the second commits exactly what it showed. @param {Group} group */
+function resetOffsets(group) {
+  const target = path`/console/api/groups/${group.name}`;
+  const { fields, request } = resetFields(group);
+  const preview = h("div", { class: "stack tight", "aria-live": "polite" });
+  /** @type {Change[] | null} */
+  let reviewed = null;
+  let edits = 0;
+  const { form, submit } = dialog({ title: "Reset offsets", submit: "Preview", isWide: true, content: [fields, preview], action });
+  form.addEventListener("input", forget);
+
+  function forget() {
+    edits += 1;
+    reviewed = null;
+    submit.textContent = "Preview";
+    fill(preview);
+  }
+
+  async function action() {
+    if (reviewed) {
+      const partitions = reviewed;
+      forget();
+      const done = await call("POST", `${target}/reset`, { body: { partitions } });
+      return `The group has new offsets for ${count(done.partitions.length, "partition")}.`;
+    }
+    const editsBefore = edits;
+    /** @type {{members: number, partitions: Change[]}} */
+    const { members, partitions } = await call("POST", `${target}/reset-preview`, { body: request() });
+    if (edits !== editsBefore) return undefined;
+    const more = partitions.length - PREVIEW_ROWS_MAX;
+    fill(preview,
+      members > 0 && notice("warning", `The group has ${count(members, "member")}. Stop its consumers, and then preview again.`),
+      session.read_only && notice("info", "The console is read-only, so it cannot apply this."),
+      h("div", "card", table("Preview", changeColumns, partitions.slice(0, PREVIEW_ROWS_MAX)),
+        more > 0 && h("div", "card-foot", `The reset also covers ${count(more, "more partition")}.`)));
+    if (members === 0 && partitions.length > 0 && !session.read_only) {
+      reviewed = partitions;
+      submit.textContent = `Reset ${count(partitions.length, "partition")}`;
+    }
+    return undefined;
+  }
+}
+
+/** @param {Group} group */
+function deleteGroup({ name }) {
+  confirm({
+    title: "Delete this group?",
+    text: `This deletes the committed offsets of ${name}. Its consumers will start where their auto.offset.reset says.`,
+    submit: "Delete",
+    async action() {
+      await call("DELETE", path`/console/api/groups/${name}`);
+      return `The group ${name} was deleted.`;
+    },
+    done: () => go(["groups"]),
+  });
+}
+
+/** @param {View} view @param {Group} group @param {string} tab */
+function tabContent(view, group, tab) {
+  if (tab === "members") {
+    return list(view, {
+      label: "Members",
+      columns: memberColumns,
+      search: "Search members",
+      load: inMemory(() => group.members, (member) => `${member.client_id} ${member.member_id} ${member.host}`),
+      nothing: empty("user", "The group has no members", "No consumer of this group is running."),
+    });
+  }
+  return list(view, {
+    label: "Offsets",
+    columns: offsetColumns,
+    search: "Search topics",
+    load: fromServer(view, path`/console/api/groups/${group.name}/offsets`),
+    nothing: empty("topic", "The group has no offsets", "Its consumers have not committed anything."),
+  });
+}
+
+/** @param {View} view */
+export async function show(view) {
+  /** @type {Group} */
+  const group = await view.get(path`/console/api/groups/${view.parts[1]}`);
+  const tab = view.parts[2] === "members" ? "members" : "offsets";
+  const unknown = group.partitions_with_unknown_lag;
+  return [
+    pageHead(group.name, {
+      back: ["Consumer groups", ["groups"]],
+      badges: groupStatus(group),
+      about: unknown > 0 && `The lag leaves out ${count(unknown, "partition")} whose lag is unknown.`,
+      actions: [
+        refreshButton(),
+        changeButton("Delete", () => deleteGroup(group), { icon: "trash", kind: "danger" }),
+        button(session.read_only ? "Preview a reset" : "Reset offsets", () => resetOffsets(group), { icon: "rewind", kind: "primary" }),
+      ],
+    }),
+    warningsOf(group),
+    stats([
+      ["Lag", number(group.lag)],
+      ["Members", number(group.members.length)],
+      ["Topics", number(group.topics.length)],
+      ["Protocol", words(group.type)],
+      ["Assignor", group.assignor || "None"],
+      ["Coordinator", group.coordinator === null ? "None" : link(`Broker ${group.coordinator}`, ["brokers", group.coordinator])],
+    ]),
+    tabs(["groups", group.name], { offsets: "Offsets", members: "Members" }, tab),
+    later(tabContent(view, group, tab)),
+  ];
+}

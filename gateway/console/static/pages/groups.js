@@ -1,0 +1,54 @@
+// The list of consumer groups.
+
+import { h } from "../lib/dom.js";
+import { number, words } from "../lib/format.js";
+import { fromServer, list } from "../lib/table.js";
+import { empty, link, muted, pageHead, refreshButton, status } from "../lib/widgets.js";
+
+/**
+ * @typedef {{name: string, state: string, type: string, coordinator: number, members: number | null, topics: string[],
+ *   topic_count: number | null, lag: number | null}} GroupSummary
+ */
+
+/** @type {Record<string, import("../lib/widgets.js").Tone>} */
+const STATE_TONES = { Stable: "good", Empty: "neutral", PreparingRebalance: "warning", CompletingRebalance: "warning",
+  Assigning: "warning", Reconciling: "warning", Dead: "bad" };
+const SHOWN_TOPIC_COUNT = 3;
+
+/** @param {{state: string}} group */
+export const groupStatus = ({ state }) => status(words(state || "Unknown"), STATE_TONES[state] ?? "neutral");
+
+/** @param {{lag: number | null}} row */
+export const lagOf = ({ lag }) => (lag ? h("strong", {}, number(lag)) : muted(number(lag)));
+
+/** @param {GroupSummary} group */
+function topicsOf({ topics, topic_count: total }) {
+  const more = (total ?? 0) - SHOWN_TOPIC_COUNT;
+  return [topics.slice(0, SHOWN_TOPIC_COUNT).join(", ") || number(null), more > 0 && muted(` and ${number(more)} more`)];
+}
+
+/** @type {import("../lib/table.js").Column<GroupSummary>[]} */
+export const groupColumns = [
+  { title: "Name", kind: "name", sort: "name", cell: ({ name }) => link(name || "(empty name)", ["groups", name]) },
+  { title: "State", sort: "state", cell: groupStatus },
+  { title: "Topics", kind: "name", cell: topicsOf },
+  { title: "Protocol", cell: ({ type }) => words(type) },
+  { title: "Members", kind: "number", cell: ({ members }) => number(members) },
+  { title: "Lag", kind: "number", sort: "lag", cell: lagOf },
+];
+
+/** @param {import("../lib/view.js").View} view */
+export async function show(view) {
+  const states = Object.fromEntries(Object.keys(STATE_TONES).map((state) => [state, words(state)]));
+  return [
+    pageHead("Consumer groups", { actions: refreshButton() }),
+    await list(view, {
+      label: "Consumer groups",
+      columns: groupColumns,
+      search: "Search groups",
+      filters: [{ name: "state", label: "State", choices: { "": "All states", ...states } }],
+      load: fromServer(view, "/console/api/groups", ["state"]),
+      nothing: empty("group", "There are no consumer groups", "A group appears here when a consumer joins it or commits an offset."),
+    }),
+  ];
+}

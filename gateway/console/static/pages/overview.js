@@ -1,0 +1,90 @@
+// The first page: the cluster's size, what is wrong with it, and what to do.
+
+import { codeBlock } from "../lib/code.js";
+import { h } from "../lib/dom.js";
+import { bytes, count, number } from "../lib/format.js";
+import { icon } from "../lib/icons.js";
+import { table } from "../lib/table.js";
+import { card, copyButton, empty, later, link, muted, pageHead, refreshButton, stats, status, warningsOf } from "../lib/widgets.js";
+import { brokerColumns } from "./brokers.js";
+import { topicColumns } from "./topics.js";
+
+/** @import { View } from "../lib/view.js" */
+/**
+ * @typedef {{title: string, bad: boolean, count: number, broker: number | null, message: string, command: string,
+ *   partitions: {topic: string, partition: number}[]}} Finding
+ */
+
+const SHOWN_COUNT = 6;
+
+/** @param {Finding} finding */
+function findingItem({ title, bad, broker, message, command, partitions, count: total }) {
+  const topics = [...new Set(partitions.map(({ topic }) => topic))];
+  const hasMore = topics.length > SHOWN_COUNT || (partitions.length > 0 && total > partitions.length);
+  return h("div", `finding ${bad ? "bad" : "info"}`, icon(bad ? "warning" : "info"),
+    h("div", {},
+      h("h3", {}, title),
+      h("p", "muted", message),
+      (topics.length > 0 || broker !== null) && h("div", "row",
+        broker !== null && link(`Broker ${broker}`, ["brokers", broker]),
+        topics.slice(0, SHOWN_COUNT).map((topic) => link(topic, ["topics", topic, "partitions"], { sort: "health", order: "desc" })),
+        hasMore && link("More topics", ["topics"], { sort: "health", order: "desc", internal: true })),
+      command && h("div", "command", codeBlock("Command", command), copyButton("Copy the command", () => command))));
+}
+
+/** @param {boolean | null} isHealthy @param {Finding[]} findings */
+function health(isHealthy, findings) {
+  const problems = findings.filter(({ bad }) => bad).length;
+  const allIsWell = isHealthy && h("div", "finding good", icon("good"), h("div", {},
+    h("h3", {}, "Nothing needs your attention"),
+    h("p", "muted", "Every partition has a leader, and all its replicas are in sync.")));
+  return (isHealthy || findings.length > 0)
+    && card("Health", [allIsWell, findings.map(findingItem)], problems > 0 && muted(count(problems, "problem")));
+}
+
+/** @param {number | null} live @param {number | null} all */
+const liveOf = (live, all) => h("span", { class: live !== all && "toned bad" }, all === null ? number(all) : `${number(live)} of ${all}`);
+
+/** @param {number} value */
+const badIfAny = (value) => h("span", { class: value > 0 && "toned bad" }, number(value));
+
+/** @param {View} view */
+async function brokers(view) {
+  const { items } = await view.get("/console/api/brokers", { limit: SHOWN_COUNT });
+  const columns = brokerColumns.filter(({ title }) => ["Broker", "Status", "Leaders", "Size"].includes(title));
+  return card("Brokers", table("Brokers", columns, items), link("All brokers", ["brokers"]));
+}
+
+/** @param {View} view */
+async function largestTopics(view) {
+  const { items } = await view.get("/console/api/topics", { limit: SHOWN_COUNT, sort: "size", order: "desc" });
+  const columns = topicColumns.filter(({ title }) => ["Name", "Records", "Size"].includes(title));
+  return card("Largest topics",
+    items.length ? table("Largest topics", columns, items) : empty("topic", "There are no topics yet", "Create one on the page of topics."),
+    link("All topics", ["topics"]));
+}
+
+/** @param {View} view */
+export async function show(view) {
+  const cluster = await view.get("/console/api/overview");
+  return [
+    pageHead("Overview", {
+      about: [`${cluster.product} cluster `, h("span", "mono", cluster.cluster_id)],
+      badges: cluster.healthy !== null && (cluster.healthy ? status("Healthy", "good") : status("Needs attention", "bad")),
+      actions: refreshButton(),
+    }),
+    warningsOf(cluster),
+    stats([
+      ["Brokers up", liveOf(cluster.brokers_live, cluster.brokers)],
+      ["Controllers up", liveOf(cluster.controllers_live, cluster.controllers)],
+      ["Topics", number(cluster.topics)],
+      ["Partitions", number(cluster.partitions)],
+      ["Under-replicated", badIfAny(cluster.under_replicated_partitions)],
+      ["Offline", badIfAny(cluster.offline_partitions)],
+      ["Groups", number(cluster.groups)],
+      ["Size on disk", bytes(cluster.size_bytes)],
+    ]),
+    health(cluster.healthy, cluster.findings),
+    h("div", "columns", later(brokers(view)), later(largestTopics(view))),
+  ];
+}
