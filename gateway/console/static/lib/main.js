@@ -1,0 +1,156 @@
+// Starts the console: it reads the session, draws the frame, and shows the page that the URL names.
+
+import { ApiError, call, messageOf, session, SESSION_PATH } from "./api.js";
+import { fill, h } from "./dom.js";
+import { icon } from "./icons.js";
+import { href, View } from "./view.js";
+import { failure, pageHead, skeleton, toast, toasts } from "./widgets.js";
+
+/** @import { Child } from "./dom.js" */
+/** @import { IconName } from "./icons.js" */
+/** @typedef {() => Promise<{show: (view: View) => Promise<Child>}>} Page A module is loaded when it is first needed. */
+/** @typedef {{name: string, label: string, icon: IconName, heading?: string, list: Page, detail?: Page}} Section */
+
+/** @type {Section[]} */
+const SECTIONS = [
+  { name: "", label: "Overview", icon: "overview", heading: "Cluster", list: () => import("../pages/overview.js") },
+  { name: "brokers", label: "Brokers", icon: "broker", list: () => import("../pages/brokers.js"),
+    detail: () => import("../pages/broker.js") },
+  { name: "reassignments", label: "Reassignments", icon: "move", list: () => import("../pages/reassignments.js") },
+  { name: "topics", label: "Topics", icon: "topic", heading: "Data", list: () => import("../pages/topics.js"),
+    detail: () => import("../pages/topic.js") },
+  { name: "groups", label: "Consumer groups", icon: "group", list: () => import("../pages/groups.js"),
+    detail: () => import("../pages/group.js") },
+  { name: "schemas", label: "Schemas", icon: "schema", list: () => import("../pages/schemas.js"),
+    detail: () => import("../pages/subject.js") },
+  { name: "users", label: "Users", icon: "user", heading: "Security", list: () => import("../pages/users.js") },
+  { name: "acls", label: "ACLs", icon: "shield", list: () => import("../pages/acls.js") },
+];
+const THEMES = ["system", "light", "dark"];
+const THEME_KEY = "moldau-theme";
+
+const main = h("main", { class: "stack", tabindex: -1 });
+const menu = h("button", { class: "side-item menu", "aria-label": "Menu", "aria-expanded": "false" }, icon("menu"));
+const links = SECTIONS.map((section) => h("a", { class: "side-item", href: href([section.name]) }, icon(section.icon), section.label));
+let visit = new AbortController();
+let shownParts = [""];
+
+/** Applies the stored theme, after storing `chosen`. A browser can refuse storage. @param {string} [chosen] */
+function applyTheme(chosen) {
+  let theme = chosen;
+  try {
+    if (chosen) localStorage.setItem(THEME_KEY, chosen);
+    theme = localStorage.getItem(THEME_KEY) ?? undefined;
+  } catch {
+    // The choice then lasts until the page is loaded again.
+  }
+  return (document.documentElement.dataset.theme = theme ?? THEMES[0]);
+}
+
+function themeButton() {
+  let theme = applyTheme();
+  const label = h("span", {}, `Theme: ${theme}`);
+  return h("button", { class: "side-item", onclick() {
+    theme = applyTheme(THEMES[(THEMES.indexOf(theme) + 1) % THEMES.length]);
+    label.textContent = `Theme: ${theme}`;
+  } }, icon("theme"), label);
+}
+
+async function signOut() {
+  try {
+    await call("DELETE", SESSION_PATH);
+    await showSignIn();
+  } catch (error) {
+    toast(`You are still signed in. ${messageOf(error)}`, "bad");
+  }
+}
+
+function showFrame() {
+  const skip = h("button", { class: "skip button", onclick: () => main.focus() }, "Skip to the content");
+  const side = h("header", "side", skip,
+    h("div", "side-top",
+      h("a", { class: "brand", href: "#/" },
+        h("img", { src: "/console/static/images/logo.svg", alt: "", width: 28, height: 28 }), "Moldau"),
+      menu),
+    h("nav", { "aria-label": "Main" },
+      SECTIONS.map(({ heading }, index) => [heading && h("div", "side-heading", heading), links[index]]),
+      h("div", "side-foot",
+        session.read_only && h("div", "side-note", icon("lock"), "Read-only mode"),
+        session.user !== null && h("div", "side-note", icon("user"), session.user),
+        themeButton(),
+        session.authentication && (session.user === null
+          ? h("button", { class: "side-item", onclick: showSignIn }, icon("user"), "Sign in")
+          : h("button", { class: "side-item", onclick: signOut }, icon("leave"), "Sign out")),
+        h("div", "side-note version", `Version ${session.version}`))));
+  fill(main);
+  fill(document.body, h("div", "frame", side, main), toasts);
+  return showPage();
+}
+
+async function showSignIn() {
+  visit.abort();
+  session.user = null;
+  const { signInPage } = await import("../pages/sign_in.js");
+  document.title = "Sign in \u00b7 Moldau";
+  fill(document.body, signInPage(showFrame));
+  document.querySelector("input")?.focus();
+}
+
+/** @param {View} view */
+function pageOf({ parts: [name, item] }) {
+  const section = SECTIONS.find((each) => each.name === name);
+  return { section, page: item === undefined ? section?.list : section?.detail };
+}
+
+async function showPage() {
+  if (!main.isConnected) return;
+  visit.abort();
+  visit = new AbortController();
+  const view = new View(visit.signal);
+  const { section, page } = pageOf(view);
+  links.forEach((link, index) => (link.ariaCurrent = SECTIONS[index] === section ? "page" : null));
+  menu.ariaExpanded = "false";
+  const isOtherPage = [0, 1].some((index) => view.parts[index] !== shownParts[index]);
+  const isFirst = !main.hasChildNodes();
+  shownParts = view.parts;
+  if (isOtherPage || isFirst) fill(main, skeleton());
+  main.ariaBusy = "true";
+  let content;
+  try {
+    if (!page) throw new ApiError("The console has no page with this address.", 404);
+    content = await (await page()).show(view);
+  } catch (error) {
+    const back = section && view.parts.length > 1 ? /** @type {[string, string[]]} */ ([section.label, [section.name]]) : undefined;
+    content = [pageHead(view.parts[1] || section?.label || "Unknown page", { back }), h("div", "card", failure(error))];
+  }
+  if (view.signal.aborted) return;
+  fill(main, content);
+  main.ariaBusy = null;
+  document.title = `${main.querySelector("h1")?.textContent} \u00b7 Moldau`;
+  if (isOtherPage && !isFirst) {
+    main.focus({ preventScroll: true });
+    scrollTo(0, 0);
+  }
+}
+
+async function start() {
+  applyTheme();
+  // The first page's module loads while the session does. If that fails, showPage() reports it.
+  pageOf(new View(visit.signal)).page?.().catch(() => {});
+  try {
+    Object.assign(session, await call("GET", SESSION_PATH));
+  } catch (error) {
+    fill(document.body, h("main", "entrance", h("div", "card", h("h1", "unseen", "Moldau"), failure(error, start))));
+    return;
+  }
+  await (session.anonymous || session.user !== null ? showFrame() : showSignIn());
+}
+
+menu.addEventListener("click", () => (menu.ariaExpanded = String(menu.ariaExpanded !== "true")));
+addEventListener("hashchange", () => {
+  document.querySelector("dialog")?.close();
+  showPage();
+});
+addEventListener("refresh", showPage);
+addEventListener("signedout", () => main.isConnected && showSignIn());
+start();
