@@ -4,6 +4,8 @@
 #include <chrono>
 #include <utility>
 
+#include "gateway/console/console_api.h"
+
 namespace gateway {
 namespace {
 
@@ -62,6 +64,7 @@ void Gateway::make_apis() {
   if (!options_.settings.has_console) return;
   authentication_.add_routes(router_);
   dispatcher_.name_routes("console");
+  add_api<ConsoleApi>("console");
 }
 
 void Gateway::add_own_routes() {
