@@ -38,7 +38,7 @@ KINDS = {
     "examples": Kind("the programs in examples/ (long: Spark)", "python3 tests/examples/run.py --binaries {bin}",
                      long="--long", options="--only --install", wants="python3-venv @java"),
     "driver": Kind("./dev test itself, and the test harness", "python3 tests/driver/test_driver.py", targets=""),
-    "style": Kind("layers, file sizes, formatting, vocabulary, ruff and mypy",
+    "style": Kind("layers, file sizes, formatting, vocabulary, ruff, mypy, oxlint and tsc",
                   "python3 tests/lint/run.py --quick", targets="",
                   wants="clang-format-19 python3-venv"),
     "unit": Kind("unit tests, with a few simulator seeds", "tests/driver/unit.sh {build} unit", targets="tests"),

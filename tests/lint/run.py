@@ -13,6 +13,7 @@ import sys
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 import alone  # noqa: E402
 import clang_tidy  # noqa: E402
+import javascript_checks  # noqa: E402
 import layers  # noqa: E402
 import python_checks  # noqa: E402
 import tidy  # noqa: E402
@@ -22,7 +23,7 @@ from tree import ROOT, tracked  # noqa: E402
 SHOWN = 30
 COMPILING = ("analysis", "clang", "alone")
 WHY_SKIPPED = {"format": "clang-format-19 is not installed", "python": "ruff and mypy cannot be installed",
-               "analysis": "it needs clang-tidy-19",
+               "javascript": "oxlint and tsc cannot be installed", "analysis": "it needs clang-tidy-19",
                "clang": "it needs clang-tidy-19 and a build", "alone": "it needs clang++-19 and a build"}
 
 
@@ -82,6 +83,7 @@ def main():
     passed = failed = skipped = 0
     kinds = {"lint": check_self, "layers": layers.check, "tidy": tidy.check, "format": check_format,
              "scripts": check_scripts, "vocabulary": vocabulary.check, "python": python_checks.check,
+             "javascript": javascript_checks.check,
              "analysis": check_self_compiling, "clang": clang_tidy.check,
              "alone": functools.partial(alone.check, everything="--all" in sys.argv)}
     if word in ("--quick", "--compiling"):
