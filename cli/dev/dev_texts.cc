@@ -84,6 +84,9 @@ std::string greeting(const DevMembers& members, const std::string& directory,
                                 ? "  export MOLDAU_BROKERS=" + addresses(members) + "\n"
                                 : locked.profile;
   const std::string where = directory_flag(directory);
+  const bool has_second = std::ranges::any_of(
+      members, [](const DevMember& each) { return each.is(DevRole::kBroker, 2) && each.process; });
+  const int victim = has_second ? 2 : 1;
   return fmt::format(
       "moldau is listening on 127.0.0.1:{}   ({} and {}, data in {})\n"
       "\n{}\n"
@@ -93,13 +96,13 @@ std::string greeting(const DevMembers& members, const std::string& directory,
       "  moldau consume hello -o beginning -e\n"
       "  moldau cluster health --watch\n"
       "\n"
-      "  moldau dev kill broker 2{}\n"
-      "  moldau dev restart broker 2{}\n"
+      "  moldau dev kill broker {}{}\n"
+      "  moldau dev restart broker {}{}\n"
       "\n"
       "{}Press Ctrl-C to stop the cluster.\n",
       members.front().kafka, counted_members(members, DevRole::kBroker),
-      counted_members(members, DevRole::kController), directory, table.draw(false), first, where,
-      where, locked.others);
+      counted_members(members, DevRole::kController), directory, table.draw(false), first, victim,
+      where, victim, where, locked.others);
 }
 
 std::string end_of_file(const std::string& path, int lines) {
