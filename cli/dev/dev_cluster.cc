@@ -17,6 +17,7 @@
 #include "cli/dev/control_socket.h"
 #include "cli/dev/dev_config.h"
 #include "cli/dev/dev_files.h"
+#include "cli/dev/dev_gateway.h"
 #include "cli/dev/dev_space.h"
 #include "cli/dev/dev_texts.h"
 #include "cli/dev/local_ports.h"
@@ -267,8 +268,10 @@ class DevCluster {
   void greet() {
     if (std::exchange(greeted_, true)) return;
     const DevFilesReserve space(disk_, options_.data_dir);
-    fmt::print("{}", texts::greeting(members_, options_.data_dir,
-                                     write_client_files(options_, members_, given_), given_));
+    DevSecurity::Lines lines = write_client_files(options_, members_, given_);
+    gateway_.emplace(options_, DevBrokers{options_.data_dir, texts::addresses(members_), given_});
+    lines.others.insert(0, gateway_->greeting());
+    fmt::print("{}", texts::greeting(members_, options_.data_dir, lines, given_));
     std::fflush(stdout);
   }
 
@@ -327,6 +330,7 @@ class DevCluster {
     ending_ = true;
     exit_code_ = code;
     if (greeted_ && code == 0) say("shutting down the brokers first, then the controllers");
+    gateway_.reset();
   }
 
   // Brokers hand their leaderships over while there are controllers.
@@ -372,6 +376,7 @@ class DevCluster {
   DevMembers members_;
   std::vector<Child> children_;  // as members_
   std::optional<ControlSocket> control_;
+  std::optional<DevGateway> gateway_;
   int signals_ = -1;
   Deadline said_waiting_ = Deadline::in(kProgressEvery);
   bool greeted_ = false;

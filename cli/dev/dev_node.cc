@@ -9,6 +9,7 @@
 
 #include "broker/shell/real_broker.h"
 #include "cli/dev/dev_config.h"
+#include "cli/dev/dev_gateway.h"
 #include "cli/dev/dev_security.h"
 #include "cli/dev/dev_space.h"
 #include "cli/dev/dev_texts.h"
@@ -31,17 +32,19 @@ namespace {
 
 class DevNode {
  public:
-  DevNode(const config::BrokerConfig& config, base::Diag& diag, host::SystemClock& clock)
-      : config_(config),
+  DevNode(const DevOptions& options, const config::BrokerConfig& config, base::Diag& diag,
+          host::SystemClock& clock)
+      : options_(options),
+        config_(config),
         diag_(diag),
         clock_(clock),
         random_(host::system_seed()),
         broker_(config_, diag, clock),
         rpc_(reactor()) {}
 
-  int run(bool secure) {
+  int run() {
     if (int code = lock_directory(); code != 0) return code;
-    if (const DevSecurity security(config_.data_dir); secure || security.was_secured()) {
+    if (const DevSecurity security(config_.data_dir); options_.secure || security.was_secured()) {
       security_ = security;
       const DevFilesReserve space(broker_.disk(), config_.data_dir);
       security.create_secrets(base::NodeRole::kBroker, config_.node_id.value_or(1), config_.given);
@@ -140,6 +143,8 @@ class DevNode {
     } catch (const Failure& failure) {
       return end(fail(failure.message()));
     }
+    if (stopping_) return;
+    gateway_.emplace(options_, DevBrokers{config_.data_dir, brokers, config_.given});
     std::printf(
         "moldau is listening on %s   (data in %s, health and metrics on %s://%s)\n"
         "\n"
@@ -147,10 +152,10 @@ class DevNode {
         "  echo 'it flows' | moldau produce hello%s\n"
         "  moldau consume hello -o beginning -e%s\n"
         "\n"
-        "%sPress Ctrl-C to stop the node.\n",
+        "%s%sPress Ctrl-C to stop the node.\n",
         address.to_string().c_str(), config_.data_dir.c_str(), texts::http_scheme(config_.given),
         broker_.http_address().to_string().c_str(), lines.profile.c_str(), flag.c_str(),
-        flag.c_str(), flag.c_str(), lines.others.c_str());
+        flag.c_str(), flag.c_str(), gateway_->greeting().c_str(), lines.others.c_str());
     std::fflush(stdout);
   }
 
@@ -164,12 +169,19 @@ class DevNode {
     if (stopping_) return;
     stopping_ = true;
     exit_code_ = code;
+    if (!gateway_) return stop_node();
+    // The gateway finishes its requests and leaves its groups while the broker still answers.
+    reactor().blocking([this] { gateway_.reset(); }, [this] { stop_node(); });
+  }
+
+  void stop_node() {
     broker_.stop([this] {
       if (controller_ == nullptr) return ended_.count_down();
       controller_->stop([this] { ended_.count_down(); });
     });
   }
 
+  const DevOptions& options_;
   const config::BrokerConfig& config_;
   base::Diag& diag_;
   host::SystemClock& clock_;
@@ -181,6 +193,7 @@ class DevNode {
   // Goes first: replies that are still on their way then end while the broker is there.
   std::unique_ptr<io::RpcClient> client_;
   std::optional<DevSecurity> security_;
+  std::optional<DevGateway> gateway_;
   bool stopping_ = false;
   int exit_code_ = 0;
   std::latch ended_{1};
@@ -209,7 +222,7 @@ int run_dev(const DevOptions& options) {
   if (options.log_format == "text") diag_options.format = host::ConsoleDiag::Format::kText;
   if (options.log_format == "json") diag_options.format = host::ConsoleDiag::Format::kJson;
   host::ConsoleDiag diag(clock, diag_options);
-  return DevNode(*config, diag, clock).run(options.secure);
+  return DevNode(options, *config, diag, clock).run();
 }
 
 }  // namespace cli

@@ -9,6 +9,13 @@
 
 namespace cli {
 
+struct DevGatewayOptions {
+  bool is_off = false;
+  std::optional<std::uint16_t> port;  // 0 picks one. Without a value, it is 8081 if that is free.
+  std::vector<std::string> sets;
+  std::string build_command;  // `./dev up` compiles the gateway while the broker already serves.
+};
+
 struct DevOptions {
   std::string data_dir;
   std::optional<std::uint16_t> port;       // Kafka protocol; 0 picks one. None: 9092
@@ -18,6 +25,7 @@ struct DevOptions {
   bool secure = false;
   std::string log_level = "info";
   std::string log_format;  // "text" or "json"; empty: by what stdout is
+  DevGatewayOptions gateway;
 };
 
 // Runs until SIGINT or SIGTERM; the exit code. Call before any thread exists.

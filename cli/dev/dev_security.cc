@@ -111,6 +111,16 @@ void DevSecurity::create_secrets(base::NodeRole role, std::int32_t id,
   issue_locally(request);
 }
 
+std::string DevSecurity::password_file(const config::GivenValues& given) const {
+  return given.contains(kPasswordKey) ? setting(given, kPasswordKey) : secrets_ + "/admin.password";
+}
+
+std::vector<std::string> DevSecurity::gateway_settings(const config::GivenValues& given) const {
+  return {"security.protocol=SASL_SSL", "ssl.truststore.location=" + clients_ + "/ca.crt",
+          "sasl.username=" + setting(given, "moldau.first.user.name"),
+          "sasl.password.file=" + password_file(given)};
+}
+
 DevSecurity::Lines DevSecurity::write_client_files(const config::GivenValues& given,
                                                    const std::string& brokers,
                                                    const std::string& http) const {

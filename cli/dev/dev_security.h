@@ -4,6 +4,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "common/base/node_identity.h"
 #include "common/config/broker_config.h"
@@ -28,6 +29,10 @@ class DevSecurity {
   };
   Lines write_client_files(const config::GivenValues& given, const std::string& brokers,
                            const std::string& http) const;
+  // Returns the file that has the password of the first user.
+  std::string password_file(const config::GivenValues& given) const;
+  // Returns the settings with which the gateway connects, as KEY=VALUE. None of them is a secret.
+  std::vector<std::string> gateway_settings(const config::GivenValues& given) const;
 
  private:
   std::string folder_of(const base::NodeIdentity& node) const;

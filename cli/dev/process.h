@@ -20,7 +20,7 @@ struct ProcessId {
 
 // Starts `arguments` (the first one is the program's path) in a process group of its own, with
 // nothing to read, its output appended to `log`, and no MOLDAU_* in its environment. It is killed
-// when the calling thread ends, however that ends. Call from a process with one thread.
+// when the calling thread ends, however that ends.
 std::expected<ProcessId, std::string> spawn(const std::vector<std::string>& arguments,
                                             const std::string& log);
 

@@ -75,8 +75,15 @@ class MoldauNode(Node):
         return True
 
 
+def has_gateway(binary: str) -> bool:
+    """Earlier releases have no gateway, and do not know --no-gateway."""
+    return os.path.exists(os.path.join(os.path.dirname(binary), "moldau-gateway"))
+
+
 class Moldau(MoldauNode):
-    """`moldau dev`. A change of `flags` or `settings` applies from the next start on."""
+    """`moldau dev`, which runs a gateway only if `flags` has --gateway-port.
+
+    A change of `flags` or `settings` applies from the next start on."""
 
     name = "moldau"
     defaults: Settings = FAST_GROUPS
@@ -94,8 +101,9 @@ class Moldau(MoldauNode):
 
     def command(self) -> list[str]:
         settings = [word for key, value in self.settings.items() for word in ("--set", f"{key}={value}")]
+        as_it_is = "--gateway-port" in self.flags or not has_gateway(self.binary)
         return [self.binary, "dev", "--data-dir", self.data, "--port", str(self.port), "--http-port",
-                str(self.http_port), *settings, *self.flags]
+                str(self.http_port), *settings, *self.flags, *([] if as_it_is else ["--no-gateway"])]
 
     def is_ready(self) -> bool:
         return f"moldau is listening on 127.0.0.1:{self.port} " in self.log()

@@ -8,6 +8,7 @@
 #include "cli/command/context.h"
 #include "cli/command/dev/dev_control.h"
 #include "cli/dev/dev_cluster.h"
+#include "cli/dev/dev_gateway.h"
 #include "cli/dev/dev_node.h"
 #include "cli/dev/dev_texts.h"
 #include "common/host/node_exit.h"
@@ -27,6 +28,7 @@ struct DevChoice {
 
 int run_choice(DevChoice& choice) {
   DevOptions& options = choice.node;
+  check_gateway_port(options);
   if (choice.is_cluster()) {
     if (options.data_dir.empty()) options.data_dir = texts::default_cluster_dir();
     options.data_dir = std::filesystem::absolute(options.data_dir).lexically_normal();
@@ -87,6 +89,20 @@ void add_config_options(CLI::App& command, DevOptions& options) {
       ->check(CLI::IsMember({"text", "json"}));
 }
 
+void add_gateway_options(CLI::App& command, DevGatewayOptions& options) {
+  command
+      .add_option("--gateway-port", options.port,
+                  "The port of the console, the REST API and the schema registry (default 8081, or "
+                  "another if that is in use; 0 picks a free port)")
+      ->type_name("PORT");
+  command.add_flag("--no-gateway", options.is_off, "Do not run the HTTP gateway");
+  command.add_option("--gateway-set", options.sets, "Set a key of the gateway; can be repeated")
+      ->type_name("NAME=VALUE")
+      ->expected(1)
+      ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
+  command.add_option("--gateway-build", options.build_command)->group("");
+}
+
 }  // namespace
 
 void add_dev_command(CLI::App& root, Context& context) {
@@ -94,6 +110,7 @@ void add_dev_command(CLI::App& root, Context& context) {
   CLI::App* command = root.add_subcommand("dev", "Run a node or a cluster on this machine");
   add_place_options(*command, *choice);
   add_config_options(*command, choice->node);
+  add_gateway_options(*command, choice->node.gateway);
   command->footer(
       "By default, one process acts as broker and controller. With --brokers or --controllers,\n"
       "each node is a separate process, and all of them exit with this command.\n"

@@ -1,0 +1,159 @@
+#include "cli/dev/dev_gateway.h"
+
+#include <fmt/format.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <csignal>
+#include <cstdio>
+
+#include "cli/dev/dev_security.h"
+#include "cli/dev/dev_texts.h"
+#include "cli/dev/local_ports.h"
+#include "cli/failure.h"
+#include "common/host/entropy.h"
+
+namespace cli {
+namespace {
+
+using std::chrono::milliseconds;
+
+constexpr int kLogLinesShown = 8;
+constexpr milliseconds kWatchInterval{500};
+// The gateway needs at most five seconds to finish its requests.
+constexpr milliseconds kStopTimeout{7000};
+constexpr milliseconds kStopInterval{2};
+
+std::string gateway_program() { return own_directory() + "/moldau-gateway"; }
+
+void say(const std::string& text) {
+  const std::string line = fmt::format("{} {}\n", texts::time_of_day(), text);
+  std::fputs(line.c_str(), stdout);
+  std::fflush(stdout);
+}
+
+// The loop of a dev cluster may have collected the child already, so its status is not reliable.
+bool collect_if_ended(const ProcessId& process) {
+  if (!has_ended(process)) return false;
+  waitpid(process.pid, nullptr, WNOHANG);
+  return true;
+}
+
+void stop_process_group(const ProcessId& process) {
+  if (!has_ended(process)) kill(-process.pid, SIGTERM);
+  for (milliseconds waited{0}; !collect_if_ended(process); waited += kStopInterval) {
+    if (waited >= kStopTimeout) kill(-process.pid, SIGKILL);
+    std::this_thread::sleep_for(kStopInterval);
+  }
+}
+
+}  // namespace
+
+std::string why_no_gateway(const DevOptions& options, const DevBrokers& brokers) {
+  if (!options.gateway.sets.empty()) return "";
+  const config::BrokerLayers layers{.given = &brokers.given};
+  const auto listeners =
+      config::parse_listeners(layers.value("listeners").value_or(""),
+                              layers.value("listener.security.protocol.map").value_or(""));
+  if (brokers.given.contains("listeners") && listeners && !listeners->empty() &&
+      listeners->front().protocol != "PLAINTEXT" && !DevSecurity(brokers.data_dir).was_secured()) {
+    return "the listener uses " + listeners->front().protocol +
+           "; give it credentials with --gateway-set";
+  }
+  const bool limits_connections =
+      brokers.given.contains("max.connections") || brokers.given.contains("max.connections.per.ip");
+  if (limits_connections && !options.gateway.port)
+    return "it would use some of the limited connections; start it with --gateway-port";
+  return "";
+}
+
+std::vector<std::string> gateway_arguments(const DevOptions& options, const DevBrokers& brokers,
+                                           std::uint16_t port) {
+  std::vector<std::string> sets{"bootstrap.servers=" + brokers.addresses,
+                                fmt::format("http.listen=127.0.0.1:{}", port), "log.format=text",
+                                "log.level=" + options.log_level};
+  if (const DevSecurity security(brokers.data_dir); security.was_secured()) {
+    for (std::string& each : security.gateway_settings(brokers.given))
+      sets.push_back(std::move(each));
+  }
+  sets.insert(sets.end(), options.gateway.sets.begin(), options.gateway.sets.end());
+  std::vector<std::string> arguments;
+  for (std::string& each : sets) arguments.insert(arguments.end(), {"--set", std::move(each)});
+  return arguments;
+}
+
+void check_gateway_port(const DevOptions& options) {
+  const std::uint16_t port = options.gateway.port.value_or(0);
+  if (options.gateway.is_off || port == 0 || is_free(port)) return;
+  throw Failure(fmt::format("--gateway-port {}: the port is in use", port),
+                holder_of(port) + " is using this port; stop it, or choose another port");
+}
+
+DevGateway::DevGateway(const DevOptions& options, const DevBrokers& brokers)
+    : log_(brokers.data_dir + "/gateway.log") {
+  if (options.gateway.is_off) return;
+  const std::string& build = options.gateway.build_command;
+  std::string why_not = why_no_gateway(options, brokers);
+  if (build.empty() && access(gateway_program().c_str(), X_OK) != 0)
+    why_not = gateway_program() + " is missing";
+  if (!why_not.empty()) {
+    greeting_ = "The HTTP gateway is not running, because " + why_not + ".\n\n";
+    return;
+  }
+  const std::uint16_t wanted = options.gateway.port.value_or(kDefaultGatewayPort);
+  const std::uint16_t port = PortPicker(host::system_seed()).pick(wanted);
+  url_ = fmt::format("http://127.0.0.1:{}", port);
+  greeting_ = "The console, the REST API and the schema registry are at " + url_ + "\n";
+  if (wanted != 0 && port != wanted)
+    greeting_ += fmt::format("They have this port because port {} is in use.\n", wanted);
+  if (!build.empty())
+    greeting_ += "They start in a few minutes, when the gateway has been built.\n";
+  if (const DevSecurity security(brokers.data_dir); security.was_secured())
+    greeting_ += "Log in as a user of the cluster. The first user's password is in " +
+                 security.password_file(brokers.given) + "\n";
+  if (port != kDefaultGatewayPort) greeting_ += "\n  export MOLDAU_REGISTRY=" + url_ + "\n";
+  greeting_ += "\n";
+  std::vector<std::string> arguments = gateway_arguments(options, brokers, port);
+  arguments.insert(arguments.begin(), gateway_program());
+  std::remove(log_.c_str());  // The log would otherwise grow with every start.
+  thread_ = std::thread([this, arguments, build] { supervise(arguments, build); });
+}
+
+DevGateway::~DevGateway() {
+  stop_.set_value();
+  if (thread_.joinable()) thread_.join();
+}
+
+bool DevGateway::is_stopped_within(milliseconds span) const {
+  return stopped_.wait_for(span) == std::future_status::ready;
+}
+
+// Returns false if the program could not be started, or had to be stopped.
+bool DevGateway::run_to_end(const std::vector<std::string>& arguments, const std::string& what) {
+  const auto process = spawn(arguments, log_);
+  if (!process) {
+    say(what + " could not be started: " + process.error());
+    return false;
+  }
+  while (!is_stopped_within(kWatchInterval)) {
+    if (collect_if_ended(*process)) return true;
+  }
+  stop_process_group(*process);
+  return false;
+}
+
+void DevGateway::supervise(const std::vector<std::string>& arguments, const std::string& build) {
+  const auto report = [&](const char* what) {
+    say(fmt::format("{}, and the brokers go on without it\n{}  These are the last lines of {}",
+                    what, texts::end_of_file(log_, kLogLinesShown), log_));
+  };
+  if (!build.empty()) {
+    if (!run_to_end({"/bin/sh", "-c", build}, "the build of the gateway")) return;
+    if (access(gateway_program().c_str(), X_OK) != 0)
+      return report("the gateway could not be built");
+    say("the gateway has been built, and is starting at " + url_);
+  }
+  if (run_to_end(arguments, "the gateway")) report("the gateway has exited");
+}
+
+}  // namespace cli

@@ -1,0 +1,62 @@
+// Runs moldau-gateway beside the brokers of `moldau dev`. The brokers never depend on it: if it is
+// missing or dies, `moldau dev` says so and goes on.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <future>
+#include <optional>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "cli/dev/dev_node.h"
+#include "cli/dev/process.h"
+#include "common/config/broker_config.h"
+
+namespace cli {
+
+inline constexpr std::uint16_t kDefaultGatewayPort = 8081;
+
+// The brokers, once they are ready.
+struct DevBrokers {
+  std::string data_dir;
+  std::string addresses;
+  config::GivenValues given;
+};
+
+// Returns why the gateway cannot use these brokers without being told how, or an empty string.
+std::string why_no_gateway(const DevOptions& options, const DevBrokers& brokers);
+// Returns the arguments of moldau-gateway.
+std::vector<std::string> gateway_arguments(const DevOptions& options, const DevBrokers& brokers,
+                                           std::uint16_t port);
+// Throws Failure if --gateway-port names a port that is in use.
+void check_gateway_port(const DevOptions& options);
+
+class DevGateway {
+ public:
+  // The caller's thread must have blocked the signals that it handles.
+  DevGateway(const DevOptions& options, const DevBrokers& brokers);
+  DevGateway(const DevGateway&) = delete;
+  DevGateway& operator=(const DevGateway&) = delete;
+  // Stops the gateway, and waits until it has exited.
+  ~DevGateway();
+
+  // Returns the lines that tell the user where the gateway is, or why there is none.
+  const std::string& greeting() const { return greeting_; }
+
+ private:
+  // These run on the object's thread, whose end kills the child.
+  void supervise(const std::vector<std::string>& arguments, const std::string& build);
+  bool run_to_end(const std::vector<std::string>& arguments, const std::string& what);
+  bool is_stopped_within(std::chrono::milliseconds span) const;
+
+  std::string greeting_;
+  std::string url_;
+  std::string log_;
+  std::promise<void> stop_;
+  std::shared_future<void> stopped_ = stop_.get_future().share();
+  std::thread thread_;
+};
+
+}  // namespace cli
