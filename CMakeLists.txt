@@ -16,7 +16,7 @@ set(moldau_folders
   broker/shell cli/dev cli
   gateway/json gateway/schema gateway/registry gateway/http gateway/access gateway/api gateway/subjects gateway/records
   gateway/proxy gateway/admin gateway/console gateway gateway/shell
-  operator/types operator/plan operator/node operator/shell
+  operator/types operator/plan operator/node operator/shell packaging/services
   tests/support tests/sim/disk tests/sim tests/sim/groups tests/sim/node tests/sim/cluster tests/fuzz tests/bench)
 if(MOLDAU_BATCHES)
   find_package(Python3 3.9 REQUIRED COMPONENTS Interpreter)

@@ -18,7 +18,10 @@ import oci  # noqa: E402
 import programs  # noqa: E402
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-PROGRAMS = ["moldau", "moldau-broker", "moldau-controller", "moldau-operator", "moldau-ask"]
+PROGRAMS = ["moldau", "moldau-broker", "moldau-controller", "moldau-operator", "moldau-ask", "moldau-gateway"]
+# These are names of the one file moldau-services, which earlier releases lack. The links are hard, because
+# `moldau dev` recognizes its nodes by /proc/PID/exe.
+SERVICES = ["moldau-ask", "moldau-broker", "moldau-controller", "moldau-operator"]
 BYTES_MAX = 60 * 1000 * 1000
 USER = 10001
 
@@ -49,7 +52,7 @@ def licenses():
 def labels(tag):
     return {
         "org.opencontainers.image.title": "Moldau",
-        "org.opencontainers.image.description": "A Kafka-compatible broker, its controller, operator and command line",
+        "org.opencontainers.image.description": "A Kafka-compatible broker, its controller, gateway, operator and command line",
         "org.opencontainers.image.version": release() if tag == "dev" else tag,
         "org.opencontainers.image.revision": revision(),
         "org.opencontainers.image.source": "https://moldau.dev",
@@ -66,12 +69,18 @@ def build(binaries, out, name):
     system.folder("var/lib/moldau", 0o755, USER)
     system.folder("etc/moldau")
     with tempfile.TemporaryDirectory() as folder:
+        services = os.path.join(binaries, "moldau-services")
+        linked = SERVICES if os.path.exists(services) else []
         for path in paths:
-            ours.file("usr/bin/" + os.path.basename(path), programs.stripped(path, folder))
+            program = os.path.basename(path)
+            if program in linked[1:]:
+                ours.hard_link("usr/bin/" + program, "usr/bin/" + linked[0])
+            else:
+                ours.file("usr/bin/" + program, programs.stripped(services if program in linked else path, folder))
     identity, unpacked = oci.write_archive(out, name, [system, ours], {
         "User": f"{USER}:{USER}", "WorkingDir": "/", "Cmd": ["moldau"], "Labels": labels(name.rsplit(":", 1)[1]),
         "Env": ["PATH=/usr/bin", "SSL_CERT_FILE=/etc/ssl/certs/ca-certificates.crt"],
-        "ExposedPorts": {"9092/tcp": {}, "9094/tcp": {}, "9644/tcp": {}}, "StopSignal": "SIGTERM"})
+        "ExposedPorts": {"8081/tcp": {}, "9092/tcp": {}, "9094/tcp": {}, "9644/tcp": {}}, "StopSignal": "SIGTERM"})
     return identity, os.path.getsize(out), unpacked, [os.path.basename(path) for path in paths]
 
 

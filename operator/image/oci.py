@@ -30,6 +30,10 @@ class Tree:
     def link(self, path, target):
         self.entries[path] = (tarfile.SYMTYPE, 0o777, b"", target)
 
+    def hard_link(self, path, target):
+        """A second name of a file, which must come before it in the order of names."""
+        self.entries[path] = (tarfile.LNKTYPE, 0o755, b"", target)
+
     def folder(self, path, mode=0o755, owner=0):
         self.entries[path] = (tarfile.DIRTYPE, mode, b"", str(owner))
 
@@ -44,7 +48,7 @@ class Tree:
             for path, (kind, mode, content, extra) in sorted(entries.items()):
                 entry = tarfile.TarInfo(path)
                 entry.type, entry.mode, entry.size = kind, mode, len(content)
-                if kind == tarfile.SYMTYPE:
+                if kind in (tarfile.SYMTYPE, tarfile.LNKTYPE):
                     entry.linkname = extra
                 elif kind == tarfile.DIRTYPE:
                     entry.uid = entry.gid = int(extra)

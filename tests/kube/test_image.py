@@ -45,7 +45,7 @@ def holds_what_it_should(path):
     equal(config["User"], "10001:10001", "the user")
     for label in ("title", "version", "revision", "source", "licenses"):
         check(config["Labels"].get("org.opencontainers.image." + label), f"no label {label}")
-    for program in ("moldau", "moldau-broker", "moldau-controller", "moldau-ask", "moldau-operator"):
+    for program in ("moldau", "moldau-broker", "moldau-controller", "moldau-ask", "moldau-gateway", "moldau-operator"):
         check("usr/bin/" + program in image.files, f"no {program}")
     equal(sorted(name for name in image.files if name.startswith("usr/bin/") and "moldau" not in name), [], "other programs")
     check("usr/lib64/ld-linux-x86-64.so.2" in image.files, "no loader")
