@@ -41,7 +41,7 @@ def page(program: Path, version: str) -> str:
 
 def files(binaries: Path, version: str) -> Iterator[tuple[str, bytes]]:
     """Returns the generated files by their paths below share/."""
-    for name in ("moldau", "moldau-broker", "moldau-controller"):
+    for name in ("moldau", "moldau-broker", "moldau-controller", "moldau-gateway"):
         yield f"man/man1/{name}.1.gz", gzip.compress(page(binaries / name, version).encode(), mtime=0)
     for shell, path in COMPLETION.items():
         yield path, said(binaries / "moldau", "completion", shell).encode()

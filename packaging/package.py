@@ -18,13 +18,17 @@ ROOT = HERE.parent
 sys.path.insert(0, str(ROOT / "operator/image"))
 import programs  # noqa: E402
 
-PROGRAMS = ["moldau", "moldau-broker", "moldau-controller", "moldau-ask"]
+PROGRAMS = ["moldau", "moldau-broker", "moldau-controller", "moldau-ask", "moldau-gateway"]
 VERSION = re.findall(r"project\(moldau VERSION (\S+)", (ROOT / "CMakeLists.txt").read_text())[0]
 SERVICES = {
-    "moldau": ("one node", "moldau dev"),
-    "moldau-broker": ("a broker", "moldau-broker"),
-    "moldau-controller": ("a controller", "moldau-controller"),
+    # An upgrade must not make this service take the port of somebody's schema registry.
+    "moldau": ("one node", "moldau dev --no-gateway", "moldau.yaml"),
+    "moldau-broker": ("a broker", "moldau-broker", "moldau-broker.yaml"),
+    "moldau-controller": ("a controller", "moldau-controller", "moldau-controller.yaml"),
+    "moldau-gateway": ("the HTTP gateway", "moldau-gateway", "moldau-gateway.properties"),
 }
+# This order makes systemd stop the gateway before the broker, and the broker before the controller.
+AFTER = {"moldau-broker": " moldau-controller.service", "moldau-gateway": " moldau.service moldau-broker.service"}
 
 
 def write(path: Path, content: bytes | str, mode: int = 0o644) -> None:
@@ -59,7 +63,7 @@ def add_documents(binaries: Path, share: Path) -> None:
     for page in [ROOT / "README.md", *(ROOT / "docs").rglob("*.md"), *filter(Path.is_file, examples)]:
         write(share / "doc/moldau" / page.relative_to(ROOT), page.read_bytes())
     # These are compiled into the programs.
-    headers = ["/usr/include/" + each for each in ("CLI/CLI.hpp", "nlohmann/json.hpp")]
+    headers = ["/usr/include/" + each for each in ("CLI/CLI.hpp", "nlohmann/json.hpp", "boost/beast.hpp")]
     add_copyrights(headers, share)
 
 
@@ -111,13 +115,11 @@ def deb(binaries: Path, scratch: Path, out: Path) -> Path:
     tree = scratch / "debian/moldau"
     add_programs(binaries, tree / "usr/bin")
     add_documents(binaries, tree / "usr/share")
-    for name, (what, command) in SERVICES.items():
-        # This order makes systemd stop the broker before the controller.
-        after = " moldau-controller.service" if name == "moldau-broker" else ""
-        unit = filled("debian/service", name=name, what=what, command=command, after=after)
+    for name, (what, command, config) in SERVICES.items():
+        unit = filled("debian/service", name=name, what=what, command=command, config=config, after=AFTER.get(name, ""))
         write(tree / f"lib/systemd/system/{name}.service", unit)
-        write(tree / f"etc/moldau/{name}.yaml", filled(f"debian/{name}.yaml"))
-    write(tree / "DEBIAN/conffiles", "".join(f"/etc/moldau/{name}.yaml\n" for name in SERVICES))
+        write(tree / f"etc/moldau/{config}", filled(f"debian/{config}"))
+    write(tree / "DEBIAN/conffiles", "".join(f"/etc/moldau/{config}\n" for _, _, config in SERVICES.values()))
     for name in ("postinst", "prerm"):
         write(tree / "DEBIAN" / name, filled(f"debian/{name}"), 0o755)
     machine = subprocess.check_output(["dpkg", "--print-architecture"], text=True).strip()

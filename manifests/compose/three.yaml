@@ -1,5 +1,6 @@
 # Three brokers and three controllers without authentication. Clients on this machine use 127.0.0.1:9092; other
 # services use broker-1:19092.
+# The console, the REST API and the schema registry are at http://127.0.0.1:8081, and at http://gateway:8081.
 x-node: &node
   image: ${MOLDAU_IMAGE:-localhost/moldau:dev}
   restart: unless-stopped
@@ -64,6 +65,17 @@ services:
       <<: *broker-settings
       MOLDAU_NODE_ID: 3
       MOLDAU_ADVERTISED_LISTENERS: HOST://127.0.0.1:9292,INNER://broker-3:19092
+  gateway:
+    <<: *node
+    command: moldau-gateway
+    depends_on: [broker-1, broker-2, broker-3]
+    ports: ["127.0.0.1:8081:8081"]
+    environment:
+      MOLDAU_GATEWAY_BOOTSTRAP_SERVERS: broker-1:19092,broker-2:19092,broker-3:19092
+      MOLDAU_GATEWAY_HTTP_LISTEN: 0.0.0.0:8081
+    healthcheck:
+      test: [CMD, moldau, ready, --http-port, "8081"]
+      interval: 5s
 volumes:
   controller-1: {}
   controller-2: {}

@@ -73,7 +73,7 @@ class Engine:
     def start(self, name: str, words: list[str]) -> subprocess.Popen[bytes]:
         service = self.services[name]
         script = f"mount -o bind,ro {self.root} {self.root}; mount -t proc proc {self.root}/proc;"
-        script += "".join(self.mount(each) for each in service["volumes"])
+        script += "".join(self.mount(each) for each in service.get("volumes", []))
         variables = self.config["Env"] + [f"{key}={value}" for key, value in service.get("environment", {}).items()]
         user = f"--userspec={self.config['User']}"
         script += shlex.join(["exec", "env", "-i", *variables, "/usr/sbin/chroot", user, self.root, *words])

@@ -3,6 +3,7 @@
 usage: test_compose.py IMAGE.tar FILE FOLDER MOLDAU"""
 
 import sys
+import urllib.request
 
 import yaml
 from engine import Engine, sh
@@ -15,11 +16,14 @@ def main():
         services = yaml.safe_load(file)["services"]
     engine = Engine(IMAGE, FOLDER)
     engine.create(services, FOLDER)
-    brokers = [name for name, each in services.items() if "ports" in each]
+    brokers = [name for name, each in services.items() if "ports" in each and name != "gateway"]
     for word in ("before", "after"):
         engine.up()
         sh(f"{MOLDAU} topic create kept -p 1 -r {len(brokers)} --if-not-exists; echo {word} | {MOLDAU} produce kept")
         print(sh(f"{MOLDAU} consume kept -e"), end="")
+        if "gateway" in services:
+            with urllib.request.urlopen("http://127.0.0.1:8081/v1/topics/kept/records?from=earliest") as response:
+                assert word in response.read().decode(), "the gateway does not show the record"
         engine.kill()
 
 

@@ -26,6 +26,10 @@ FLOWS = """
 for try in $(seq 40); do moldau topic create t --if-not-exists >&2 && break; sleep 0.3; done
 echo flows | moldau produce t; moldau consume t -e -b localhost:9092
 """
+SCHEMA = """
+for try in $(seq 40); do moldau ready --http-port 8081 >&2 && break; sleep 0.3; done
+echo '"string"' > /tmp/t.avsc; moldau schema register t-value /tmp/t.avsc >&2
+"""
 
 
 def run(*words, within=120):
@@ -57,7 +61,7 @@ def inside(root, script, user="root"):
 def archive(folder, release):
     bare_root(release, folder)
     run("tar", "-xf", *ROOT.glob("build/package/*.tar.gz"), "--strip-components=1", "-C", folder / "usr/local")
-    equal(inside(folder, "moldau dev >&2 &" + FLOWS, "nobody"), "flows\n", "one node")
+    equal(inside(folder, "moldau dev >&2 &" + FLOWS + SCHEMA, "nobody"), "flows\n", "one node and its gateway")
     cluster = "moldau dev --brokers 1 --controllers 1 >&2 &" + FLOWS
     cluster += "moldau dev kill broker 1 >&2; moldau dev restart broker 1 >&2; moldau consume t -e"
     equal(inside(folder, cluster, "nobody"), "flows\nflows\n", "programs that find each other")
@@ -86,7 +90,8 @@ def deb(folder):
     )
     run("env", "-u", "TMPDIR", "DEBIAN_FRONTEND=noninteractive", "chroot", folder, "sh", "-ec", install, within=600)
     for services in (["moldau"], ["moldau-controller", "moldau-broker"]):
-        equal(inside(folder, "".join(as_its_unit_says(folder, name) for name in services) + FLOWS), "flows\n", services)
+        started = "".join(as_its_unit_says(folder, name) for name in [*services, "moldau-gateway"])
+        equal(inside(folder, started + FLOWS + SCHEMA), "flows\n", services)
     inside(
         folder, "zgrep -q 'moldau topic copy' /usr/share/man/man1/moldau.1.gz; test -s /usr/share/doc/moldau/copyright"
     )
