@@ -44,6 +44,7 @@ constexpr std::pair<std::string_view, std::string_view> kDefaults[] = {
     {"schemas.topic", "_schemas"},
     {"schemas.topic.replication.factor", "-1"},
     {"security.protocol", "PLAINTEXT"},
+    {"shutdown.delay.ms", "0"},
     // The content of a store tells its type.
     {"ssl.keystore.type", ""},
     {"ssl.truststore.type", ""},
@@ -227,6 +228,7 @@ void read_features(ValueReader& in, GatewayConfig& to) {
   settings.schemas_compatibility =
       in.one_of("schemas.compatibility", {"BACKWARD", "BACKWARD_TRANSITIVE", "FORWARD",
                                           "FORWARD_TRANSITIVE", "FULL", "FULL_TRANSITIVE", "NONE"});
+  to.shutdown_delay = std::chrono::milliseconds(in.number("shutdown.delay.ms", 0, 600'000));
   using Diag = host::ConsoleDiag;
   to.log.level = Diag::parse_level(in.one_of("log.level", {"debug", "info", "warn", "error"}))
                      .value_or(Diag::Level::kInfo);

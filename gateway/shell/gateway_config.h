@@ -1,6 +1,7 @@
 // Reads and checks the configuration of moldau-gateway. docs/operations/gateway.md lists the keys.
 #pragma once
 
+#include <chrono>
 #include <expected>
 #include <map>
 #include <optional>
@@ -21,6 +22,8 @@ struct GatewayConfig {
   std::optional<config::TlsSettings> server_tls;
   std::optional<config::TlsSettings> client_tls;
   host::ConsoleDiag::Options log;
+  // The gateway serves so long after SIGTERM, while a load balancer takes it out of its rotation.
+  std::chrono::milliseconds shutdown_delay{0};
   Gateway::Options gateway;
 };
 

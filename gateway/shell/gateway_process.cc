@@ -94,6 +94,25 @@ void announce(base::Diag& diag, const GatewayConfig& config, const io::Address& 
     diag.warn(kComponent, "credentials arrive without TLS, unless a proxy in front provides it");
 }
 
+void serve_until_signal(host::Reactor& reactor, Gateway& gateway, base::Diag& diag,
+                        base::Duration delay) {
+  const auto finish = [&] {
+    gateway.shut_down();
+    reactor.stop();
+  };
+  base::Timer stop([&] {
+    reactor.stop_listening();
+    io::spawn(gateway.drain(), [&] { reactor.post(finish); });
+  });
+  bool is_stopping = false;
+  const host::Signals signals(reactor, [&](int number) {
+    if (number == SIGHUP || std::exchange(is_stopping, true)) return;
+    diag.info(kComponent, "the gateway is stopping");
+    reactor.timers().set(stop, reactor.now() + delay);
+  });
+  reactor.run();
+}
+
 }  // namespace
 
 int run_gateway(GatewayConfig config) {
@@ -131,19 +150,7 @@ int run_gateway(GatewayConfig config) {
   }
   announce(diag, config, *bound);
 
-  bool is_stopping = false;
-  const host::Signals signals(reactor, [&](int number) {
-    if (number == SIGHUP || std::exchange(is_stopping, true)) return;
-    diag.info(kComponent, "the gateway is stopping");
-    reactor.stop_listening();
-    io::spawn(gateway.drain(), [&] {
-      reactor.post([&] {
-        gateway.shut_down();
-        reactor.stop();
-      });
-    });
-  });
-  reactor.run();
+  serve_until_signal(reactor, gateway, diag, config.shutdown_delay);
   pool.stop();
   return 0;
 }

@@ -17,6 +17,7 @@ constexpr const char* kUsage =
 
 Usage: moldau-gateway [OPTIONS]
 
+Options:
   --bootstrap-server LIST  The brokers, separated by commas (default: 127.0.0.1:9092)
   --listen HOST:PORT       The address to serve (default: 127.0.0.1:8081)
   --read-only              Refuse every request that changes something
