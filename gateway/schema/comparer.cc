@@ -31,6 +31,8 @@ bool Comparer::check_once(const void* reader, const void* writer, const Check& c
     if (verdict == Verdict::kReported || !wants_reasons()) return false;
     verdict = Verdict::kCompatible;
   }
+  constexpr std::size_t kStepsPerVerdict = 4;  // Storing it takes longer than a simple step.
+  spend(kStepsPerVerdict);
   const std::size_t assumed_before = assumed_.size();
   ++depth_;
   const bool is_compatible = check();

@@ -38,8 +38,15 @@ inline constexpr std::size_t kConvertedSizeMax = 16 * 1024 * 1024;
 // items in one payload.
 inline constexpr std::size_t kZeroWidthItemsMax = 100'000;
 
+// A subschema of a JSON schema takes 500 bytes of memory, and one with an `$id` also holds its URI.
+inline constexpr std::size_t kSubschemasMax = 50'000;
+inline constexpr std::size_t kSchemaIdsMax = 10'000;
+
 // These bound the regular expressions of one JSON schema, and the memory that each one may take.
 inline constexpr std::size_t kPatternsMax = 1000;
+inline constexpr std::size_t kPatternSizeMax = 10'000;
 inline constexpr std::size_t kPatternMemoryMax = 1024 * 1024;
+// The time to compile them grows with the size of their programs, so its sum is bounded too.
+inline constexpr std::size_t kPatternInstructionsMax = 500'000;
 
 }  // namespace schema

@@ -37,6 +37,7 @@ class ValueError {
     return prepend(earlier.path_);
   }
   bool is_final() const { return is_final_; }
+  std::size_t steps() const { return steps_; }
 
   bool in_member(std::string_view name) { return prepend("." + shortened(name)); }
   bool in_item(std::size_t index) { return prepend("[" + std::to_string(index) + "]"); }
