@@ -1,5 +1,9 @@
+pkg_check_modules(re2 REQUIRED IMPORTED_TARGET GLOBAL re2)
 moldau_library(schema
   SOURCES schema.cc parse.cc json_text.cc comparer.cc
     avro/avro.cc avro/model.cc avro/parser.cc avro/defaults.cc avro/printer.cc avro/compatibility.cc avro/encoder.cc
     avro/decoder.cc
+    json_schema/json_schema.cc json_schema/document.cc json_schema/model.cc json_schema/pattern.cc json_schema/builder.cc
+    json_schema/validator.cc json_schema/compatibility.cc json_schema/keyword_compatibility.cc
   DEPS base gateway_json)
+target_link_libraries(schema PRIVATE PkgConfig::re2)

@@ -2,6 +2,7 @@
 #include <string>
 
 #include "gateway/schema/avro/avro.h"
+#include "gateway/schema/json_schema/json_schema.h"
 #include "gateway/schema/limits.h"
 #include "gateway/schema/schema.h"
 
@@ -26,7 +27,7 @@ Try<std::shared_ptr<const Schema>> parse(const Source& source) {
       break;
 
     case Type::kJson:
-      break;
+      return json_schema::parse(source);
   }
   return std::unexpected("Schemas of type " + std::string(name_of(source.type)) +
                          " are not supported.");

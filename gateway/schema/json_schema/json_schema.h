@@ -1,0 +1,13 @@
+// JSON schemas of the drafts 4, 6, 7, 2019-09 and 2020-12. A `$ref` is never fetched. Pure.
+#pragma once
+
+#include <memory>
+
+#include "gateway/schema/schema.h"
+
+namespace schema::json_schema {
+
+// The dependencies must be results of this function.
+Try<std::shared_ptr<const Schema>> parse(const Source& source);
+
+}  // namespace schema::json_schema
