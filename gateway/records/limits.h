@@ -1,0 +1,123 @@
+// The bounds of producing and reading records, each with its reason. docs/guide/http.md lists those
+// that users can meet.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+
+namespace gateway {
+
+// --- metadata
+
+// A broker that is silent for this long is given up, and the metadata is read again.
+inline constexpr std::chrono::seconds kBrokerSilenceMax{5};
+// An operation that needs a topic's metadata or offsets fails with 503 after this time.
+inline constexpr std::chrono::seconds kTopicLookupTimeout{10};
+// Metadata is refreshed in the background after half of this time, and is waited for after all of
+// it. That is how long added partitions can go unnoticed.
+inline constexpr std::chrono::milliseconds kTopicAgeMax{1000};
+// If the refresh takes longer than this, the old metadata is used meanwhile.
+inline constexpr std::chrono::milliseconds kTopicRefreshWaitMax{500};
+// A broker that creates a topic on demand first answers that it is unknown.
+inline constexpr std::chrono::seconds kTopicCreationWait{3};
+// A caller's cache and producer forget their idle topics when they have more than this.
+inline constexpr std::size_t kTopicsKeptMax = 256;
+// A partition is tried again after this pause.
+inline constexpr std::chrono::milliseconds kPartitionRetryPause{100};
+
+// --- producing
+
+// These bound the response, and the work of one request. A request with more gets 413 or 400.
+inline constexpr std::size_t kRecordsPerRequestMax = 100'000;
+inline constexpr std::size_t kRecordHeadersMax = 1000;
+// Keys and headers of the query are copied into each record, so a request can outgrow its body.
+inline constexpr std::size_t kRequestRecordsSizeMax = 48 << 20;
+// A waiting record takes this much memory beside its bytes, and a header the second value.
+inline constexpr std::size_t kRecordOverhead = 256;
+inline constexpr std::size_t kRecordHeaderOverhead = 80;
+// A request gets 503 while the gateway holds this many unacknowledged bytes, and 429 while its
+// caller holds the second amount.
+inline constexpr std::size_t kUnacknowledgedSizeMax = 128 << 20;
+inline constexpr std::size_t kCallerUnacknowledgedSizeMax = 64 << 20;
+// A partition that is failing takes no more records beyond this size, so that it cannot use up its
+// caller's share. Those records get 503.
+inline constexpr std::size_t kFailingPartitionSizeMax = 1 << 20;
+// A record waits so long for a broker to take it. That outlasts the election after a crash, and
+// twice this time is still less than the 60 s after which load balancers give up.
+inline constexpr std::chrono::seconds kDeliveryTimeout{20};
+// A record that has waited for this long is dropped if its client has gone.
+inline constexpr std::chrono::seconds kAbandonAfter{1};
+// A leader answers after this time even if replicas are missing. The partition then continues on
+// another connection, where it waits for the second time and delays no others.
+inline constexpr std::chrono::milliseconds kReplicationWait{1000};
+inline constexpr std::chrono::milliseconds kSlowReplicationWait{4000};
+// A connection has so many Produce requests under way, of at most about this size. Later records
+// collect into batches meanwhile.
+inline constexpr int kProduceRequestsMax = 2;
+inline constexpr std::size_t kProduceRequestSizeMax = 4 << 20;
+
+// --- reading
+
+inline constexpr std::int64_t kPageRecordsDefault = 100;
+inline constexpr std::int64_t kPageRecordsMax = 10'000;
+// A page has at least one record, even if that is larger.
+inline constexpr std::int64_t kPageSizeDefault = 1 << 20;
+inline constexpr std::int64_t kPageSizeMax = 16 << 20;
+// A longer key or value is cut, as with the parameter truncate. Its JSON can be six times as long.
+inline constexpr std::int64_t kPrintedPartSizeMax = 16 << 20;
+inline constexpr std::chrono::seconds kLongPollMax{60};
+// A search returns what it has after this time. It finishes the ranges that it has begun until
+// kTopicLookupTimeout.
+inline constexpr std::chrono::seconds kSearchTime{2};
+// A partition that fails for this long is reported as unavailable, and the others are returned.
+inline constexpr std::chrono::seconds kPartitionPatience{2};
+// So many requests hold fetched records at once. Others wait, and get 503 after the lookup timeout.
+inline constexpr std::size_t kScansMax = 16;
+// These limit one fetch of a page. A broker always sends at least one whole batch.
+inline constexpr std::int32_t kScanFetchSizeMax = 4 << 20;
+inline constexpr std::int32_t kScanPartitionSizeMin = 16 << 10;
+// Decompressed records are held in pieces of about this size.
+inline constexpr std::size_t kChunkSizeMax = 2 << 20;
+// A task lets others run after it has looked at so many bytes, including kRecordOverhead.
+inline constexpr std::size_t kWorkPerTurn = 256 << 10;
+// Each filter reads every record once for each step of its path.
+inline constexpr std::size_t kFiltersMax = 16;
+inline constexpr std::size_t kFilterSizeMax = 1024;
+inline constexpr std::size_t kFilterStepsMax = 16;
+// A cursor that claims more partitions is refused.
+inline constexpr std::size_t kCursorPartitionsMax = 100'000;
+// A decoder forgets its schemas beyond this number. Bytes that only look like IDs can name many.
+inline constexpr std::size_t kDecoderSchemasMax = 64;
+
+// --- streams
+
+// Further streams get 503. Each can hold about 64 KiB for a client that reads slowly.
+inline constexpr std::size_t kEventStreamsMax = 5000;
+// A stream writes about so much at a time.
+inline constexpr std::size_t kEventWriteSize = 16 << 10;
+// Streams share the text of larger records. They wait while all such texts together have this size.
+inline constexpr std::size_t kLargeEventsSizeMax = 16 << 20;
+// Streams share the records that they have fetched. The oldest are dropped beyond this size.
+inline constexpr std::size_t kStreamCacheSizeMax = 12 << 20;
+// So many fetches of streams run at once, each for at most so many partitions and bytes.
+inline constexpr std::size_t kStreamFetchesMax = 4;
+inline constexpr std::size_t kStreamFetchPartitionsMax = 64;
+inline constexpr std::int32_t kStreamFetchSizeMax = 256 << 10;
+// Every event has an ID if the topic has at most so many partitions. Longer IDs would outweigh the
+// records, and come only with the last event of a write.
+inline constexpr std::size_t kEventIdPartitionsMax = 32;
+// A stream that has only passed over records reports its position at this interval.
+inline constexpr std::chrono::seconds kPositionInterval{1};
+// Proxies close connections that are silent for 30 s or more.
+inline constexpr std::chrono::seconds kKeepAliveInterval{15};
+// The long poll that waits for new records. A newly watched topic joins the next one.
+inline constexpr std::chrono::milliseconds kWatchPoll{250};
+// The pause between two polls lets readers take many records of a busy topic at once.
+inline constexpr std::chrono::milliseconds kWatchPause{5};
+// The metadata of a watched topic is read at this interval, which finds added partitions.
+inline constexpr std::chrono::seconds kWatchRefreshInterval{2};
+// A topic stays watched for so long after its last reader, who often comes back at once.
+inline constexpr std::chrono::seconds kWatchLinger{5};
+
+}  // namespace gateway

@@ -1,0 +1,298 @@
+#include "gateway/records/partition_queue.h"
+
+#include <algorithm>
+#include <initializer_list>
+#include <map>
+
+#include "common/base/check.h"
+#include "common/record/builder.h"
+#include "gateway/records/limits.h"
+
+namespace gateway {
+namespace {
+
+using Code = wire::ErrorCode;
+
+bool is_among(Code code, std::initializer_list<Code> codes) {
+  return std::ranges::find(codes, code) != codes.end();
+}
+
+bool is_too_large(Code code) {
+  return is_among(code, {Code::kMessageTooLarge, Code::kRecordListTooLarge});
+}
+
+bool is_about_records(Code code) {
+  return is_too_large(code) ||
+         is_among(code, {Code::kInvalidRecord, Code::kInvalidTimestamp, Code::kCorruptMessage});
+}
+
+// After any other error, which includes the loss of leadership, the batch may be in the log.
+bool comes_before_append(Code code) {
+  return is_about_records(code) ||
+         is_among(code,
+                  {Code::kNotEnoughReplicas, Code::kUnknownTopicOrPartition, Code::kUnknownTopicId,
+                   Code::kLeaderNotAvailable, Code::kTopicAuthorizationFailed,
+                   Code::kClusterAuthorizationFailed, Code::kInvalidTopicException});
+}
+
+std::optional<base::BytesView> bytes_of(const std::optional<std::string>& text) {
+  return text ? std::optional(base::as_bytes(*text)) : std::nullopt;
+}
+
+// Returns an upper bound of what the record takes in a batch.
+std::size_t batched_size_of(const client::OutgoingRecord& record, std::size_t per_record = 36,
+                            std::size_t per_header = 10) {
+  const auto size_of = [](const std::optional<std::string>& text) {
+    return text ? text->size() : 0;
+  };
+  std::size_t size = per_record + size_of(record.key) + size_of(record.value);
+  for (const auto& [name, value] : record.headers)
+    size += per_header + name.size() + size_of(value);
+  return size;
+}
+
+bool is_due(const Submission& submission, base::Instant now) {
+  const base::Duration waited = now - submission.submitted_at;
+  return waited >= kDeliveryTimeout ||
+         (waited >= kAbandonAfter && submission.is_abandoned && submission.is_abandoned());
+}
+
+}  // namespace
+
+void Submission::settle(std::size_t index, ProduceResult result) {
+  results[index] = std::move(result);
+  if (--open_count == 0 && finished) finished();
+}
+
+std::size_t waiting_size_of(const client::OutgoingRecord& record) {
+  return batched_size_of(record, kRecordOverhead, kRecordHeaderOverhead);
+}
+
+NotProduced not_produced(const client::Error& error, bool may_be_written) {
+  NotProduced why{.failure = failure_of(error),
+                  .is_retriable = error.retriable,
+                  .may_be_written = may_be_written};
+  if (error.code == Code::kCorruptMessage) {
+    why.failure.code = 400;
+    why.is_retriable = false;
+  }
+  if (is_too_large(error.code))
+    why.failure.message += " The topic's max.message.bytes limits the size of a record.";
+  if (may_be_written) why.failure.message += " The record may have been written.";
+  return why;
+}
+
+void PartitionQueue::add(RecordRun run) {
+  for (const std::uint32_t index : run.indexes)
+    size_ += waiting_size_of(run.submission->records[index]);
+  runs_.push_back({std::move(run)});
+}
+
+// --- sending
+
+base::BytesView PartitionQueue::send(ProducerIdentity fresh) {
+  CHECK(!is_in_flight_ && !runs_.empty());
+  if (!identity_) {
+    identity_ = fresh;
+    next_sequence_ = 0;
+  }
+  if (batch_.empty()) build_batch();
+  is_in_flight_ = true;
+  return batch_;
+}
+
+void PartitionQueue::build_batch() {
+  record::BatchBuilder builder(
+      {.producer_id = base::ProducerId(identity_->id),
+       .producer_epoch = base::ProducerEpoch(static_cast<std::int16_t>(identity_->epoch)),
+       .base_sequence = next_sequence_});
+  std::vector<record::HeaderView> headers;
+  for (Run& run : runs_) {
+    if (run.count_max && builder.count() > 0) break;
+    while (run.batched_count < std::min(run.indexes.size(), run.count_max.value_or(SIZE_MAX))) {
+      const client::OutgoingRecord& next = run.submission->records[run.indexes[run.batched_count]];
+      if (builder.count() > 0 &&
+          builder.uncompressed_size() + batched_size_of(next) > batch_size_max_) {
+        break;
+      }
+      headers.clear();
+      for (const auto& [name, value] : next.headers) headers.push_back({name, bytes_of(value)});
+      builder.add(next.timestamp.value_or(0), bytes_of(next.key), bytes_of(next.value), headers);
+      ++run.batched_count;
+    }
+    if (run.count_max || run.batched_count < run.indexes.size()) break;
+  }
+  batch_count_ = builder.count();
+  batch_ = builder.build();
+}
+
+// The records that have no result yet wait for another batch.
+void PartitionQueue::drop_batch() {
+  for (Run& run : runs_) run.batched_count = 0;
+  std::erase_if(runs_, [](const Run& run) { return run.indexes.empty(); });
+  batch_ = {};
+  may_be_written_ = false;
+}
+
+// --- results
+
+PartitionQueue::Next PartitionQueue::settle(const BatchOutcome& outcome) {
+  CHECK(is_in_flight_);
+  is_in_flight_ = false;
+  const Code code = outcome.error ? outcome.error->code : Code::kNone;
+  if (!outcome.error || code == Code::kDuplicateSequenceNumber) {
+    acknowledge(outcome);
+    return Next::kContinue;
+  }
+  // The broker does not have the batch, or it would have recognized it as the producer's last.
+  const bool has_lost_sequence =
+      is_among(code, {Code::kOutOfOrderSequenceNumber, Code::kUnknownProducerId});
+  const bool is_fenced = is_among(
+      code, {Code::kInvalidProducerEpoch, Code::kProducerFenced, Code::kInvalidProducerIdMapping});
+  if (has_lost_sequence || is_fenced) {
+    if (is_fenced && may_be_written_) fail_batch(*outcome.error);
+    restart();
+    return is_fenced ? Next::kNewProducerId : Next::kNewEpoch;
+  }
+  if (!comes_before_append(code)) may_be_written_ = true;
+  if (is_about_records(code) && !may_be_written_) {
+    isolate(outcome);
+    return Next::kContinue;
+  }
+  if (!is_about_records(code) &&
+      (outcome.error->retriable || code == Code::kUnknownTopicOrPartition)) {
+    if (!may_be_written_) drop_batch();
+    return Next::kRetry;
+  }
+  const bool breaks_sequence = may_be_written_;
+  fail_batch(*outcome.error);
+  return breaks_sequence ? Next::kNewEpoch : Next::kContinue;
+}
+
+void PartitionQueue::settle_record(Run& run, std::uint32_t index, ProduceResult result) {
+  size_ -= waiting_size_of(run.submission->records[index]);
+  run.submission->settle(index, std::move(result));
+}
+
+void PartitionQueue::acknowledge(const BatchOutcome& outcome) {
+  std::int64_t offset = outcome.base_offset;
+  for (Run& run : runs_) {
+    if (run.batched_count == 0) break;
+    if (run.count_max) run.count_max = 2 * run.batched_count;
+    for (; run.batched_count > 0; --run.batched_count) {
+      const std::uint32_t index = run.indexes.front();
+      run.indexes.pop_front();
+      const base::WallMs created = run.submission->records[index].timestamp.value_or(0);
+      settle_record(
+          run, index,
+          Produced{.partition = partition_,
+                   .offset = offset < 0 ? -1 : offset++,
+                   .timestamp = outcome.log_append_time >= 0 ? outcome.log_append_time : created});
+    }
+  }
+  next_sequence_ = record::add_sequence(next_sequence_, batch_count_);
+  drop_batch();
+}
+
+// Nothing of the batch was written. The records that are known to be bad fail, and the others are
+// sent again in a way that finds the remaining ones. Suspects go behind all other requests.
+void PartitionQueue::isolate(const BatchOutcome& outcome) {
+  const client::Error& error = *outcome.error;
+  if (batch_count_ == 1) return fail_batch(error);
+  if (is_too_large(error.code)) {
+    batch_size_max_ = batch_.size() / 2;
+    return drop_batch();
+  }
+  std::map<std::int32_t, std::optional<std::string>> named;
+  for (const auto& [place, message] : outcome.bad_records) {
+    if (place >= 0 && place < batch_count_) named[place] = message;
+  }
+  std::list<Run> suspects;
+  std::int32_t place = 0;
+  for (auto next = runs_.begin(); next != runs_.end() && next->batched_count > 0;) {
+    const auto run = next++;
+    std::vector<std::uint32_t> kept;
+    for (std::size_t i = 0; i < run->batched_count; ++i) {
+      const std::uint32_t index = run->indexes.front();
+      run->indexes.pop_front();
+      if (const auto bad = named.find(place++); bad == named.end()) {
+        kept.push_back(index);
+      } else {
+        const auto refusal =
+            client::refusal("the broker refused the record", error.code, bad->second);
+        settle_record(*run, index, std::unexpected(not_produced(refusal)));
+      }
+    }
+    run->indexes.insert(run->indexes.begin(), kept.begin(), kept.end());
+    if (!named.empty() && kept.size() == run->batched_count) continue;
+    run->count_max = (run->batched_count + 1) / 2;
+    suspects.splice(suspects.end(), runs_, run);
+  }
+  runs_.splice(runs_.end(), suspects);
+  drop_batch();
+}
+
+void PartitionQueue::fail_front(Run& run, std::size_t count, const NotProduced& why) {
+  for (; count > 0; --count) {
+    const std::uint32_t index = run.indexes.front();
+    run.indexes.pop_front();
+    settle_record(run, index, std::unexpected(why));
+  }
+}
+
+void PartitionQueue::fail_batch(const client::Error& error) {
+  const NotProduced why = not_produced(error, may_be_written_);
+  for (Run& run : runs_) fail_front(run, run.batched_count, why);
+  if (may_be_written_) identity_.reset();
+  drop_batch();
+}
+
+// --- giving up
+
+bool PartitionQueue::expire(base::Instant now, const client::Error& cause) {
+  // A batch can only be repeated as it is, so it stays until all of its requests are due.
+  const bool breaks_sequence =
+      !batch_.empty() && !is_in_flight_ && std::ranges::all_of(runs_, [&](const Run& run) {
+        return run.batched_count == 0 || is_due(*run.submission, now);
+      });
+  if (breaks_sequence) fail_batch(cause);
+  for (Run& run : runs_) {
+    if (run.batched_count == 0 && is_due(*run.submission, now))
+      fail_front(run, run.indexes.size(), not_produced(cause));
+  }
+  std::erase_if(runs_, [](const Run& run) { return run.indexes.empty(); });
+  return breaks_sequence;
+}
+
+bool PartitionQueue::fail_all(const client::Error& error) {
+  const bool breaks_sequence = !batch_.empty() && !is_in_flight_;
+  if (breaks_sequence) fail_batch(error);
+  const NotProduced why = not_produced(error);
+  for (const RecordRun& run : take_unsent()) {
+    for (const std::uint32_t index : run.indexes)
+      run.submission->settle(index, std::unexpected(why));
+  }
+  return breaks_sequence;
+}
+
+std::vector<RecordRun> PartitionQueue::take_unsent() {
+  std::vector<RecordRun> taken;
+  for (Run& run : runs_) {
+    const auto unsent = run.indexes.begin() + static_cast<std::ptrdiff_t>(run.batched_count);
+    if (unsent == run.indexes.end()) continue;
+    taken.push_back({.submission = run.submission, .indexes = {unsent, run.indexes.end()}});
+    run.indexes.resize(run.batched_count);
+    for (const std::uint32_t index : taken.back().indexes)
+      size_ -= waiting_size_of(run.submission->records[index]);
+  }
+  std::erase_if(runs_, [](const Run& run) { return run.indexes.empty(); });
+  return taken;
+}
+
+void PartitionQueue::restart() {
+  CHECK(!is_in_flight_);
+  identity_.reset();
+  drop_batch();
+}
+
+}  // namespace gateway

@@ -1,0 +1,119 @@
+// The records that wait for one partition, and the one batch of them that is under way. It decides
+// what a broker's answer means for each record, so that one request's bad record fails no other.
+// It does no I/O.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <list>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "common/client/limits.h"
+#include "gateway/records/produce.h"
+
+namespace gateway {
+
+// The records of one request, each with a timestamp, and their results.
+struct Submission {
+  std::vector<client::OutgoingRecord> records;
+  std::vector<ProduceResult> results;
+  std::size_t open_count = 0;
+  base::Instant submitted_at;
+  std::function<bool()> is_abandoned;  // It is optional.
+  std::function<void()> finished;      // It is called when the last record has its result.
+
+  void settle(std::size_t index, ProduceResult result);
+};
+
+// Some records of a submission, in their order.
+struct RecordRun {
+  std::shared_ptr<Submission> submission;
+  std::deque<std::uint32_t> indexes;
+};
+
+// Returns the memory that a waiting record takes.
+std::size_t waiting_size_of(const client::OutgoingRecord& record);
+
+NotProduced not_produced(const client::Error& error, bool may_be_written = false);
+
+struct ProducerIdentity {
+  std::int64_t id = -1;
+  std::int32_t epoch = 0;
+  friend bool operator==(const ProducerIdentity&, const ProducerIdentity&) = default;
+};
+
+// What became of a batch.
+struct BatchOutcome {
+  std::optional<client::Error> error;
+  std::int64_t base_offset = -1;
+  base::WallMs log_append_time = -1;
+  // The broker names the records that it objects to by their place in the batch.
+  std::vector<std::pair<std::int32_t, std::optional<std::string>>> bad_records;
+};
+
+class PartitionQueue {
+ public:
+  explicit PartitionQueue(std::int32_t partition) : partition_(partition) {}
+
+  void add(RecordRun run);
+  bool empty() const { return runs_.empty(); }
+  std::size_t size() const { return size_; }
+  bool is_in_flight() const { return is_in_flight_; }
+
+  // Returns the batch to send, which is the previous one if its fate is unknown. The queue keeps
+  // its identity until a sequence is broken, and then takes `fresh`.
+  base::BytesView send(ProducerIdentity fresh);
+
+  enum class Next : std::uint8_t {
+    kContinue,
+    kRetry,          // The metadata may be stale, and the next attempt comes after a pause.
+    kNewEpoch,       // The same, and the next batch needs a higher epoch.
+    kNewProducerId,  // The same, and the next batch needs another producer ID.
+  };
+  Next settle(const BatchOutcome& outcome);
+
+  // Fails the records whose time is up with `cause`, except those in flight. Returns true if that
+  // broke the sequence. A higher epoch then also fences the batch that was given up.
+  bool expire(base::Instant now, const client::Error& cause);
+  // Fails all records that are not in flight, and returns the same.
+  bool fail_all(const client::Error& error);
+  // Removes the records that no broker can have, so that they can be partitioned again.
+  std::vector<RecordRun> take_unsent();
+  // Forgets the sequence and the batch, because the topic has been replaced. Nothing is in flight.
+  void restart();
+
+ private:
+  struct Run : RecordRun {
+    std::size_t batched_count = 0;  // The first so many records are in the batch.
+    // After a refusal, the run's records are sent apart from others, at most so many at a time.
+    std::optional<std::size_t> count_max;
+  };
+
+  void build_batch();
+  void drop_batch();
+  void acknowledge(const BatchOutcome& outcome);
+  void isolate(const BatchOutcome& outcome);
+  void fail_front(Run& run, std::size_t count, const NotProduced& why);
+  void fail_batch(const client::Error& error);
+  void settle_record(Run& run, std::uint32_t index, ProduceResult result);
+
+  const std::int32_t partition_;
+  std::list<Run> runs_;
+  std::size_t size_ = 0;
+  base::Bytes batch_;  // It is empty if there is no batch.
+  std::int32_t batch_count_ = 0;
+  bool is_in_flight_ = false;
+  bool may_be_written_ = false;  // An earlier attempt may have appended the batch.
+  // It falls when a broker refuses a batch as too large, and stays above half of the topic's limit.
+  std::size_t batch_size_max_ = client::kBatchBytesMax;
+  std::optional<ProducerIdentity> identity_;
+  std::int32_t next_sequence_ = 0;
+};
+
+}  // namespace gateway

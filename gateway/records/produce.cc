@@ -1,0 +1,74 @@
+#include "gateway/records/produce.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "gateway/records/limits.h"
+#include "gateway/records/shared_producer.h"
+
+namespace gateway {
+namespace {
+
+// A record may name a partition that was added a moment ago.
+io::Task<client::Try<SharedTopic>> topic_for(Caller& caller, std::string name,
+                                             const Submission& submission) {
+  TopicCache& cache = caller.state<TopicCache>();
+  auto topic = co_await cache.find(name, true, submission.submitted_at + kTopicLookupTimeout);
+  const auto is_beyond = [&](const client::OutgoingRecord& record) {
+    return std::cmp_greater_equal(record.partition.value_or(0), (*topic)->partitions.size());
+  };
+  if (topic && std::ranges::any_of(submission.records, is_beyond)) {
+    if (auto fresh = co_await cache.reload(name, true)) co_return fresh;
+  }
+  co_return topic;
+}
+
+}  // namespace
+
+io::Task<Try<std::vector<ProduceResult>>> produce(Services& services, Caller& caller,
+                                                  std::string topic,
+                                                  std::vector<client::OutgoingRecord> records,
+                                                  const http::Exchange* exchange) {
+  SharedProducer& producer = caller.state<SharedProducer>();
+  if (producer.unacknowledged_size >= kCallerUnacknowledgedSizeMax)
+    co_return fail(429, "Too many of your records are waiting for the brokers. Try again later.");
+  if (services.records.unacknowledged_size >= kUnacknowledgedSizeMax)
+    co_return fail(503, "Too many records are waiting for the brokers. Try again later.");
+  std::size_t size = 0;
+  const base::WallMs now = services.clock.wall_ms();
+  for (client::OutgoingRecord& record : records) {
+    if (!record.timestamp) record.timestamp = now;
+    size += waiting_size_of(record);
+  }
+  const auto submission = std::make_shared<Submission>();
+  submission->open_count = records.size();
+  submission->results.resize(records.size(), std::unexpected(NotProduced{.failure = {.code = 0}}));
+  submission->records = std::move(records);
+  submission->submitted_at = caller.client().now();
+  if (exchange != nullptr) submission->is_abandoned = [exchange] { return exchange->is_closed(); };
+
+  producer.unacknowledged_size += size;
+  services.records.unacknowledged_size += size;
+  const auto found = co_await topic_for(caller, std::move(topic), *submission);
+  if (found && submission->open_count > 0)
+    co_await producer.deliver(services.executor, *found, submission);
+  producer.unacknowledged_size -= size;
+  services.records.unacknowledged_size -= size;
+  submission->is_abandoned = nullptr;
+  if (!found) co_return fail(found.error());
+
+  // The producer may still hold the submission if the gateway is stopping.
+  std::vector<ProduceResult> results =
+      submission->open_count == 0 ? std::move(submission->results) : submission->results;
+  for (ProduceResult& result : results) {
+    if (result) {
+      ++services.records.produced;
+    } else if (result.error().failure.code == 0) {
+      result = std::unexpected(not_produced({.what = "the gateway is stopping"}, true));
+    }
+  }
+  co_return results;
+}
+
+}  // namespace gateway
