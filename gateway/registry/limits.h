@@ -1,0 +1,37 @@
+// The bounds of the schema registry, each with its reason. A request that exceeds one gets a 422
+// answer. What another registry has stored is read even if it is larger.
+#pragma once
+
+#include <cstddef>
+
+namespace registry {
+
+// A schema's text, metadata and rules become one record, and brokers accept about 1 MiB by default.
+inline constexpr std::size_t kSchemaBytesMax = 1'000'000;
+// The name of a topic and the full name of a record fit together.
+inline constexpr std::size_t kSubjectBytesMax = 1000;
+// Every write repeats the highest ID of each context, which must remain a small record.
+inline constexpr std::size_t kContextBytesMax = 100;
+inline constexpr std::size_t kContextsMax = 500;
+// The tombstones of a whole subject fit into one batch.
+inline constexpr std::size_t kVersionsMax = 10'000;
+// Every registration reads the configuration, which can contain default metadata and rules.
+inline constexpr std::size_t kConfigBytesMax = 64 << 10;
+
+// Parsing a schema parses everything that it refers to, recursively and in one turn of the reactor.
+inline constexpr std::size_t kReferenceDepthMax = 32;
+inline constexpr std::size_t kReferencedSchemasMax = 1000;
+// One request parses at most so much text of earlier versions, which takes about half a second.
+inline constexpr std::size_t kComparedBytesMax = 16 << 20;
+// An answer has at most so many reasons for an incompatibility.
+inline constexpr std::size_t kReasonsMax = 50;
+
+// Parsed schemas take about 20 times the memory of their text. Beyond this much text, those that
+// were used longest ago are dropped. Each schema counts as at least kParsedBytesMin.
+inline constexpr std::size_t kParsedBytesMax = 512 << 10;
+inline constexpr std::size_t kParsedBytesMin = 1 << 10;
+
+// GET /schemas builds its answer in memory. Larger listings need `offset` and `limit`.
+inline constexpr std::size_t kListingBytesMax = 64 << 20;
+
+}  // namespace registry

@@ -1,0 +1,105 @@
+#include "gateway/registry/subject_name.h"
+
+#include <algorithm>
+#include <array>
+
+#include "gateway/json/json.h"
+#include "gateway/registry/limits.h"
+
+namespace registry {
+namespace {
+
+bool is_capital(char c) { return c >= 'A' && c <= 'Z'; }
+
+bool is_in_record_name(char c) {
+  return is_capital(c) || (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '_' || c == '.';
+}
+
+bool is_in_topic_name(char c) { return is_in_record_name(c) || c == '-'; }
+
+// Serializers name the subjects of references after files, which can also contain a hyphen.
+bool is_record_name(std::string_view name) {
+  constexpr std::array<std::string_view, 3> kFileEndings = {".proto", ".json", ".avsc"};
+  return !name.empty() && std::ranges::all_of(name, is_in_record_name) &&
+         (is_capital(name.front()) || name.contains('.')) &&
+         std::ranges::none_of(kFileEndings, [&](auto ending) { return name.ends_with(ending); });
+}
+
+// Printing replaces bytes that are not UTF-8, so the topic would hold another name.
+bool is_utf8(std::string_view text) {
+  const auto printed = gateway::parse_json(gateway::to_text(text));
+  return printed && printed->get_ref<const std::string&>() == text;
+}
+
+}  // namespace
+
+std::string_view context_of(std::string_view subject) {
+  if (!subject.starts_with(":.")) return kDefaultContext;
+  subject.remove_prefix(1);
+  return subject.substr(0, subject.find(':'));
+}
+
+std::string_view local_name_of(std::string_view subject) {
+  if (!subject.starts_with(":.")) return subject;
+  return subject.substr(std::min(context_of(subject).size() + 2, subject.size()));
+}
+
+std::string qualified(std::string_view context, std::string_view local_name) {
+  // Without its context, a name that looks qualified would move to another one.
+  if (context == kDefaultContext && !local_name.starts_with(":.")) return std::string(local_name);
+  return ":" + std::string(context) + ":" + std::string(local_name);
+}
+
+std::string resolved_in(std::string_view context, std::string_view subject) {
+  return qualified(subject.starts_with(":.") ? context_of(subject) : context,
+                   local_name_of(subject));
+}
+
+bool matches_prefix(std::string_view subject, std::string_view prefix) {
+  if (prefix.starts_with(kAnyContext))
+    return local_name_of(subject).starts_with(prefix.substr(kAnyContext.size()));
+  return context_of(subject) == context_of(prefix) &&
+         local_name_of(subject).starts_with(local_name_of(prefix));
+}
+
+Try<void> check_scope_name(std::string_view scope) {
+  const auto refuse = [](const std::string& why) { return fail(Code::kInvalidSubject, why); };
+  const auto is_control = [](unsigned char c) { return c < ' ' || c == 0x7f; };
+  const std::string_view context = context_of(scope);
+  if (scope.size() > kSubjectBytesMax)
+    return refuse("A subject has at most " + std::to_string(kSubjectBytesMax) + " bytes.");
+  if (std::ranges::any_of(scope, is_control) || !is_utf8(scope))
+    return refuse("A subject must be UTF-8 without control characters.");
+  if (context.size() > kContextBytesMax || !std::ranges::all_of(context, is_in_topic_name)) {
+    return refuse("A context has at most " + std::to_string(kContextBytesMax) +
+                  " letters, digits, dots, hyphens and underscores.");
+  }
+  const std::string_view name = local_name_of(scope);
+  if (name == "*" || name == "__GLOBAL" || name == "__EMPTY" || name.starts_with(kAnyContext) ||
+      name.starts_with(":.")) {
+    return refuse("The name '" + std::string(name) + "' is reserved.");
+  }
+  return {};
+}
+
+Try<void> check_subject_name(std::string_view subject) {
+  if (local_name_of(subject).empty())
+    return fail(Code::kInvalidSubject, "The subject's name is empty.");
+  if (subject.starts_with(kGlobalScope))
+    return fail(Code::kInvalidSubject, "The context .__GLOBAL cannot hold schemas.");
+  return check_scope_name(subject);
+}
+
+std::optional<std::string_view> topic_of(std::string_view subject) {
+  constexpr std::size_t kTopicBytesMax = 249;
+  const std::string_view name = local_name_of(subject);
+  const std::size_t hyphen = name.rfind('-');
+  if (hyphen == 0 || hyphen > kTopicBytesMax) return std::nullopt;
+  const std::string_view topic = name.substr(0, hyphen);
+  const std::string_view rest = name.substr(hyphen + 1);
+  if (!std::ranges::all_of(topic, is_in_topic_name)) return std::nullopt;
+  if (rest == "key" || rest == "value" || is_record_name(rest)) return topic;
+  return std::nullopt;
+}
+
+}  // namespace registry
