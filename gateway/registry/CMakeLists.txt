@@ -1,1 +1,4 @@
-moldau_library(gateway_registry SOURCES content.cc md5.cc records.cc state.cc subject_name.cc DEPS base gateway_json)
+moldau_library(gateway_registry
+  SOURCES candidate.cc content.cc deletion.cc md5.cc parsed_schemas.cc permissions.cc records.cc registration.cc replies.cc
+    schema_queries.cc settings.cc state.cc subject_name.cc subject_queries.cc
+  DEPS auth base gateway_json schema)
