@@ -1,0 +1,2 @@
+# The store is a library of its own, because the simulator needs nothing else.
+moldau_library(gateway_schema_store SOURCES schema_store.cc topic_reader.cc topic_writer.cc DEPS client gateway_registry)
