@@ -1,4 +1,4 @@
 moldau_library(gateway SOURCES authentication.cc dispatcher.cc gateway.cc
-  DEPS gateway_api
+  DEPS gateway_api gateway_subjects
     gateway_console
     base_version)

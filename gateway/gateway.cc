@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "gateway/console/console_api.h"
+#include "gateway/subjects/subjects_api.h"
 
 namespace gateway {
 namespace {
@@ -58,6 +59,7 @@ Gateway::~Gateway() {
 
 void Gateway::make_apis() {
   // The registry comes first, because the APIs for records use it.
+  add_api<SubjectsApi>("registry");
 
   // These read and write records.
 
