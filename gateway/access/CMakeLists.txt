@@ -2,3 +2,5 @@ find_package(OpenSSL REQUIRED)
 moldau_library(gateway_access SOURCES caller.cc caller_pool.cc credentials.cc origins.cc
   DEPS auth client gateway_http gateway_json)
 target_link_libraries(gateway_access PRIVATE OpenSSL::Crypto)
+moldau_test(gateway_access_test SOURCES caller_pool_test.cc credentials_test.cc origins_test.cc
+  DEPS gateway_access sim_world)

@@ -85,7 +85,7 @@ io::Task<client::Try<Caller::Operations>> Caller::ask(std::vector<std::string> n
       wire::DescribeClusterRequest{.include_cluster_authorized_operations = true}, until);
   if (!reply) co_return std::unexpected(reply.error());
   const std::int32_t of_cluster = reply->body.cluster_authorized_operations & INT32_MAX;
-  // Brokers before release 0.4 name no operations for a topic that does not exist. Whoever may
+  // Older Moldau brokers name no operations for a topic that does not exist. Whoever may
   // alter the cluster can give themselves any ACL, so only they are then trusted with it.
   const bool is_administrator = (of_cluster & bit_of(auth::Operation::kAlter)) != 0;
   for (auto& each : answers) {

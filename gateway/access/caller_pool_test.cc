@@ -1,0 +1,125 @@
+// Authenticates callers at a scripted broker on the simulator's clock, and asks for permissions.
+#include "gateway/access/caller_pool.h"
+
+#include "common/client/test_cluster.h"
+#include "common/wire/msg/describe_cluster_request.h"
+#include "common/wire/msg/describe_cluster_response.h"
+#include "common/wire/msg/sasl_authenticate_request.h"
+#include "common/wire/msg/sasl_authenticate_response.h"
+#include "common/wire/msg/sasl_handshake_request.h"
+#include "common/wire/msg/sasl_handshake_response.h"
+
+namespace gateway {
+namespace {
+
+using auth::Operation;
+using std::chrono::seconds;
+
+constexpr std::int32_t kMayWrite = 1 << std::to_underlying(Operation::kWrite);
+constexpr std::int32_t kMayAlter = 1 << std::to_underlying(Operation::kAlter);
+
+class CallerPoolTest : public client::TestCluster {
+ protected:
+  CallerPoolTest() {
+    one.serve<wire::SaslHandshakeRequest>(
+        [](const auto&) { return wire::SaslHandshakeResponse(); });
+    one.serve<wire::SaslAuthenticateRequest>([this](const auto& request) {
+      const bool is_right = base::as_text(request.auth_bytes).ends_with(password);
+      return wire::SaslAuthenticateResponse{
+          .error_code = is_right ? Code::kNone : Code::kSaslAuthenticationFailed};
+    });
+    one.serve<wire::MetadataRequest>([this](const auto& request) {
+      wire::MetadataResponse response;
+      for (const auto& each : request.topics.value())
+        response.topics.push_back({.name = each.name, .topic_authorized_operations = on_topics});
+      return response;
+    });
+    one.serve<wire::DescribeClusterRequest>([this](const auto&) {
+      return wire::DescribeClusterResponse{.cluster_authorized_operations = on_cluster};
+    });
+  }
+
+  client::Try<std::shared_ptr<Caller>> log_in(const std::string& user,
+                                              const std::string& secret = "right") {
+    return run(pool.authenticate({.user = user, .secret = secret}));
+  }
+  bool may_write(Caller& caller) { return run(caller.may(Operation::kWrite, "t")).value(); }
+
+  std::string password = "right";
+  std::int32_t on_topics = kMayWrite;
+  std::int32_t on_cluster = 0;
+  CallerPool pool{executor,
+                  *net,
+                  base::Random(1),
+                  {.client = options,
+                   .password_mechanism = auth::Mechanism::kPlain,
+                   .entropy = [] { return std::string(32, 'e'); },
+                   .callers_max = 2}};
+};
+
+TEST_F(CallerPoolTest, SharesOneConnectionButNeverAcrossPasswords) {
+  const auto first = start(pool.authenticate({.user = "al", .secret = "right"}));
+  const auto second = log_in("al");
+  EXPECT_EQ(first->value().value(), second.value());
+  EXPECT_EQ(one.connection_count, 1);
+  EXPECT_EQ(log_in("al", "wrong").error().kind, client::Error::Kind::kAuthentication);
+  EXPECT_EQ(pool.size(), 1U);
+}
+
+TEST_F(CallerPoolTest, AChangedPasswordStopsWorkingAlthoughTheConnectionStaysOpen) {
+  const auto caller = log_in("al").value();
+  world.run_for(kCredentialsTrustedFor);
+  EXPECT_EQ(log_in("al").value(), caller);
+  password = "changed";
+  world.run_for(kCredentialsTrustedFor);
+  EXPECT_FALSE(log_in("al"));
+  EXPECT_FALSE(log_in("al"));
+}
+
+TEST_F(CallerPoolTest, DropsOnlyIdleCallersToMakeRoom) {
+  auto busy = log_in("a").value();
+  EXPECT_TRUE(log_in("b"));
+  const auto other = log_in("c").value();
+  EXPECT_EQ(log_in("d").error().code, Code::kThrottlingQuotaExceeded);
+  busy = nullptr;
+  world.run_for(kCallerIdleTimeout + seconds(2));
+  EXPECT_EQ(pool.size(), 1U);
+}
+
+TEST_F(CallerPoolTest, FollowsChangesOfPermissions) {
+  const auto caller = log_in("al").value();
+  EXPECT_TRUE(may_write(*caller));
+  EXPECT_FALSE(run(caller->may(Operation::kDelete, "t")).value());
+  on_topics = 0;
+  world.run_for(kPermissionTrustedFor);
+  EXPECT_FALSE(may_write(*caller));
+  on_topics = kMayWrite;
+  world.run_for(kRefusalTrustedFor);
+  EXPECT_TRUE(may_write(*caller));
+}
+
+TEST_F(CallerPoolTest, TrustsOnlyAdministratorsWhereABrokerNamesNoOperations) {
+  on_topics = INT32_MIN;
+  const auto caller = log_in("al").value();
+  EXPECT_FALSE(may_write(*caller));
+  on_cluster = kMayAlter;
+  world.run_for(kRefusalTrustedFor);
+  EXPECT_TRUE(may_write(*caller));
+  EXPECT_TRUE(run(caller->may_on_cluster(Operation::kAlter)).value());
+}
+
+TEST_F(CallerPoolTest, EarlierAnswersHoldForALimitedTimeInAnOutage) {
+  const auto caller = log_in("al").value();
+  EXPECT_TRUE(may_write(*caller));
+  network.cut("client", "one");
+  world.run_for(kCredentialsTrustedFor);
+  EXPECT_TRUE(log_in("al"));
+  EXPECT_TRUE(may_write(*caller));
+  EXPECT_FALSE(log_in("unknown"));
+  world.run_for(kAnswersTrustedInOutage);
+  EXPECT_FALSE(run(caller->may(Operation::kWrite, "t")));
+  EXPECT_FALSE(log_in("al"));
+}
+
+}  // namespace
+}  // namespace gateway

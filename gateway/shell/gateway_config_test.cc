@@ -1,0 +1,54 @@
+// Checks that mistakes in the configuration are refused by name, and that the manual has every key.
+#include "gateway/shell/gateway_config.h"
+
+#include <gmock/gmock.h>
+
+#include "common/host/secret_file.h"
+
+namespace gateway {
+namespace {
+
+TEST(GatewayConfig, ServesOnlyLoopbackByDefault) {
+  const GatewayConfig config = parse_config({{"read.only", ""}}).value();
+  EXPECT_EQ(config.listen.to_string(), "127.0.0.1:8081");
+  EXPECT_FALSE(config.gateway.settings.is_read_only);
+  EXPECT_FALSE(config.gateway.callers.client.connection.credentials);
+}
+
+TEST(GatewayConfig, ReadsAJavaClientsCredentials) {
+  const GatewayConfig config =
+      parse_config({{"security.protocol", "sasl_ssl"},
+                    {"sasl.mechanism", "PLAIN"},
+                    {"sasl.jaas.config", R"(M required username="gw" password="pw";)"}})
+          .value();
+  EXPECT_EQ(config.gateway.callers.client.connection.credentials.value().password, "pw");
+  EXPECT_EQ(config.gateway.callers.password_mechanism, auth::Mechanism::kPlain);
+  EXPECT_TRUE(config.client_tls);
+}
+
+TEST(GatewayConfig, NamesEachMistake) {
+  const std::pair<ConfigValues, std::string> cases[] = {
+      {{{"http.lisen", "a:1"}}, "did you mean http.listen?"},
+      {{{"http.listen", "8081"}}, "HOST:PORT"},
+      {{{"read.only", "yes"}}, "read.only: \"yes\" is not one of false, true"},
+      {{{"http.allowed.origins", "app.test"}}, "scheme"},
+      {{{"sasl.username", "gw"}}, "need SASL_SSL"},
+      {{{"ssl.ca.location", "ca.crt"}}, "needs security.protocol"},
+      {{{"security.protocol", "SASL_SSL"}}, "a user of its own"},
+      {{{"security.protocol", "SSL"}, {"ssl.keystore.location", "k"}}, "anonymous.enable"},
+      {{{"console.session.secret.file", "/nonexistent"}}, "/nonexistent"},
+  };
+  for (const auto& [values, expected] : cases) {
+    const auto config = parse_config(values);
+    EXPECT_THAT(config ? "accepted" : config.error(), testing::HasSubstr(expected));
+  }
+}
+
+TEST(GatewayConfig, TheManualListsEveryKey) {
+  const std::string page = host::read_small_file("../../docs/operations/gateway.md").value();
+  for (const std::string& key : config_keys())
+    EXPECT_TRUE(key.starts_with("ssl.") || page.contains("`" + key + "`")) << key;
+}
+
+}  // namespace
+}  // namespace gateway
