@@ -22,6 +22,7 @@ BUDGETS = {
     "extended": {
         "build": 120,
         "client": 360,
+        "gateway": 60,
         "cluster": 420,
         "security": 70,
         "chaos": 110,
@@ -39,6 +40,7 @@ BUDGETS = {
     "long": {
         "build": 900,
         "examples": 240,
+        "gateway": 300,
         "rolling": 120,
         "compare": 900,
         "crash": 420,

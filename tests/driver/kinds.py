@@ -2,7 +2,7 @@
 
 from dataclasses import dataclass
 
-PROGRAMS = "moldau moldau-broker moldau-controller moldau-ask moldau-operator"
+PROGRAMS = "moldau moldau-broker moldau-controller moldau-ask moldau-gateway moldau-operator moldau-services"
 IMAGE = "python3 operator/image/image.py --binaries {bin}"
 CLIENT = "python3 tests/client/run.py --moldau {bin}/moldau"
 CLIENT_OPTIONS = "--only --against --cluster --compare --seed --seeds --record --install --keep"
@@ -44,6 +44,8 @@ KINDS = {
     "unit": Kind("unit tests, with a few simulator seeds", "tests/driver/unit.sh {build} unit", targets="tests"),
     "client": Kind("client libraries, Kafka's tools, Streams and Connect", CLIENT, options=CLIENT_OPTIONS,
                    wants="@client @java"),
+    "gateway": Kind("the HTTP gateway (long: more clients and more load)", "python3 tests/gateway/run.py --binaries {bin}",
+                    long="--long", options="--only --against", needs="@client openssl curl", wants="@java"),
     "cluster": Kind("clusters that lose nodes and disks", "python3 tests/cluster/run.py --binaries {bin}",
                     options="--only --seed", needs="@client", wants="@java e2fsprogs xfsprogs btrfs-progs bindfs"),
     "security": Kind("TLS, authentication, ACLs and quotas (long: every client with every mechanism)",
@@ -85,6 +87,6 @@ KINDS = {
     "asan": Kind("all unit tests, with ASan and UBSan", "tests/driver/unit.sh {build} unit", targets="tests",
                  preset="fuzz"),
     "tsan": Kind("real clients, with ThreadSanitizer", "tests/driver/tsan.sh {bin}", options=CLIENT_OPTIONS,
-                 targets=PROGRAMS.removesuffix(" moldau-operator"), preset="tsan", wants="@client @java"),
+                 targets=PROGRAMS.removesuffix(" moldau-operator moldau-services"), preset="tsan", wants="@client @java"),
 }
 ALIASES = {"lint": ["style", "analysis"]}
