@@ -17,9 +17,10 @@
 
 namespace gateway {
 
-// All gateways write with this producer ID, whose bytes spell "Moldau". Brokers assign IDs from
-// zero upwards and never get this far. See docs/decisions/0032-schemas-without-a-leader.md.
-inline constexpr std::int64_t kSchemaProducerId = 0x4d6f6c646175;
+// All gateways write with this producer ID, whose first bytes spell "Moldau". Brokers assign IDs
+// from zero upwards and never get this far, and it is above those by which Moldau's brokers raise
+// the next ID. See docs/decisions/0032-schemas-without-a-leader.md.
+inline constexpr std::int64_t kSchemaProducerId = 0x4d6f6c6461750000;
 
 // The epoch and the sequence number with which the next batch of that producer must begin.
 struct WritePosition {
