@@ -1,0 +1,78 @@
+#include "gateway/records/record_printer.h"
+
+#include <optional>
+#include <utility>
+
+#include "common/text/encode.h"
+#include "common/text/json_slices.h"
+#include "common/text/record_json.h"
+
+namespace gateway {
+namespace {
+
+// A key or value on its way to the output.
+struct ShownPart {
+  std::optional<std::string> json;     // It is set if a schema has decoded the part.
+  std::optional<std::string> content;  // It is the same without the quotes of a string.
+  std::string members;
+};
+
+ShownPart shown_part(Try<std::optional<Decoded>> decoded, Part part) {
+  const std::string prefix = ",\"" + std::string(name_of(part));
+  if (decoded && *decoded && !text::is_json((*decoded)->json))
+    decoded = fail(422, "The decoded " + std::string(name_of(part)) + " is not valid JSON.");
+  if (!decoded) return {.members = prefix + "_error\":" + to_text(decoded.error().message)};
+  if (!*decoded) return {};
+  const RegisteredSchema& schema = (*decoded)->schema;
+  ShownPart shown{.json = text::compact_json((*decoded)->json)};
+  shown.content = text::json_content(*shown.json);
+  shown.members = prefix + "_schema\":{\"id\":" + std::to_string(schema.id) + ",\"type\":\"" +
+                  std::string(schema::name_of(schema.schema->type())) +
+                  "\",\"name\":" + to_text(schema.schema->name()) + "}";
+  return shown;
+}
+
+// Text is cut between two characters, so that it stays text.
+std::string_view cut_to(std::string_view bytes, std::size_t size) {
+  for (std::size_t end = size; end > 0 && size - end < 4; --end) {
+    if ((bytes[end] & 0xC0) == 0x80) continue;
+    return bytes.substr(0, text::is_utf8(bytes.substr(0, end)) ? end : size);
+  }
+  return bytes.substr(0, size < 4 && text::is_utf8(bytes) ? 0 : size);
+}
+
+// Sets `bytes` to what is printed, and returns the JSON that replaces them, if any.
+std::optional<std::string_view> finish_part(ShownPart& shown, Part part, const PrintStyle& style,
+                                            std::optional<std::string_view>& bytes) {
+  if (shown.json) bytes = *shown.json;
+  if (bytes && bytes->size() > style.part_size_max) {
+    shown.members +=
+        ",\"" + std::string(name_of(part)) + "_size\":" + std::to_string(bytes->size());
+    bytes = cut_to(*bytes, style.part_size_max);
+    return std::nullopt;
+  }
+  return shown.json && style.decoding == PrintStyle::Decoding::kJson ? bytes : std::nullopt;
+}
+
+}  // namespace
+
+io::Task<bool> RecordPrinter::print(const client::FetchedRecord& record, std::string& out) {
+  client::FetchedRecord shown = record;
+  ShownPart key;
+  ShownPart value;
+  if (style_.decoding != PrintStyle::Decoding::kNone) {
+    key = shown_part(co_await decoder_.decode(record, Part::kKey), Part::kKey);
+    value = shown_part(co_await decoder_.decode(record, Part::kValue), Part::kValue);
+    if (key.json) shown.key = key.content;
+    if (value.json) shown.value = value.content;
+  }
+  if (!filter_.matches(shown)) co_return false;
+  text::RecordAdditions additions;
+  additions.key_json = finish_part(key, Part::kKey, style_, shown.key);
+  additions.value_json = finish_part(value, Part::kValue, style_, shown.value);
+  additions.members = key.members.append(value.members);
+  text::append_record_json(shown, out, additions);
+  co_return true;
+}
+
+}  // namespace gateway

@@ -1,0 +1,43 @@
+// Turns a fetched record into the JSON that a reader has asked for: it decodes, filters and cuts.
+// It serves one request or stream.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+
+#include "gateway/records/limits.h"
+#include "gateway/records/record_filter.h"
+#include "gateway/records/schema_codec.h"
+
+namespace gateway {
+
+struct PrintStyle {
+  enum class Decoding : std::uint8_t {
+    kNone,
+    kJson,  // A decoded key or value is JSON within the record.
+    kText,  // It is a string with that JSON, which keeps large numbers intact in JavaScript.
+  };
+  Decoding decoding = Decoding::kNone;
+  std::size_t part_size_max = kPrintedPartSizeMax;
+
+  friend bool operator==(const PrintStyle&, const PrintStyle&) = default;
+};
+
+class RecordPrinter {
+ public:
+  // `filter` outlives the printer.
+  RecordPrinter(SchemaSource& schemas, Caller& caller, PrintStyle style, const RecordFilter& filter)
+      : decoder_(schemas, caller, true), style_(style), filter_(filter) {}
+
+  // Appends the record as one line without its newline, or returns false if it does not match.
+  io::Task<bool> print(const client::FetchedRecord& record, std::string& out);
+  void forget_failures() { decoder_.forget_failures(); }
+
+ private:
+  SchemaDecoder decoder_;
+  const PrintStyle style_;
+  const RecordFilter& filter_;
+};
+
+}  // namespace gateway
