@@ -1,0 +1,72 @@
+// One Fetch request with a result for each partition, and copies of the records that it brought.
+// Unlike client::Fetcher it keeps no positions, so the readers of a caller can share connections.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "common/client/batch_walk.h"
+#include "gateway/records/record_printer.h"
+#include "gateway/records/topic_cache.h"
+
+namespace gateway {
+
+struct FetchAsk {
+  SharedTopic topic;
+  std::int32_t partition = 0;
+  std::int64_t offset = 0;
+  std::int32_t size_max = 1;
+};
+
+struct FetchOptions {
+  client::Lane lane = client::Lane::kFetch;
+  std::chrono::milliseconds wait{0};
+  std::int32_t size_max = 1;
+  bool read_committed = false;
+};
+
+struct Fetched {
+  std::optional<client::Error> error;
+  std::int64_t high_watermark = -1;
+  std::int64_t last_stable_offset = -1;
+  base::BytesView batches;
+  std::vector<client::AbortedRange> aborted;
+  std::shared_ptr<const void> response;  // It owns the batches.
+};
+
+// Asks one leader. Only the first partition that has records is sure to get a whole batch.
+// Partitions of one topic are next to each other in `asks`, which outlives the task.
+io::Task<std::vector<Fetched>> fetch(client::Client& kafka, std::int32_t leader,
+                                     const std::vector<FetchAsk>& asks, FetchOptions options);
+
+// Returns whether fresh metadata may end the error.
+bool may_pass(const client::Error& error);
+
+struct StoredRecord {
+  client::FetchedRecord record;  // Its views point into `bytes`.
+  std::string bytes;
+  // Streams share the text of a large record while any of them is writing it.
+  mutable std::weak_ptr<const std::string> printed;
+  mutable PrintStyle printed_style;
+};
+
+// All records that a reader sees from `start` up to `next`. It never moves.
+struct Chunk {
+  SharedTopic topic;
+  std::int64_t start = 0;
+  std::int64_t next = 0;
+  std::deque<StoredRecord> records;
+  std::size_t size = 0;
+};
+
+// Copies the records from `ask.offset` up to `end`, and stops after kChunkSizeMax.
+client::Try<std::shared_ptr<const Chunk>> read_chunk(const FetchAsk& ask, const Fetched& fetched,
+                                                     std::int64_t end);
+
+}  // namespace gateway

@@ -1,0 +1,50 @@
+// What a request for records or events asks for. Pure.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <initializer_list>
+#include <map>
+#include <optional>
+#include <string_view>
+
+#include "common/text/offset_spec.h"
+#include "gateway/api/call.h"
+#include "gateway/records/cursor.h"
+#include "gateway/records/record_printer.h"
+
+namespace gateway {
+
+struct ReadQuery {
+  bool is_stream = false;
+  text::OffsetSpec from;
+  std::optional<base::WallMs> until;
+  // It has the chosen partitions, or is empty for all. An offset replaces `from`.
+  std::map<std::int32_t, std::optional<std::int64_t>> partitions;
+  std::optional<Cursor> cursor;  // It decides the direction and the partitions.
+  bool is_backward = false;
+  // The newest `count_max` records are wanted, but the reader then continues forwards.
+  bool wants_last = false;
+  std::size_t count_max = kPageRecordsDefault;
+  std::size_t size_max = kPageSizeDefault;
+  std::chrono::milliseconds wait{0};
+  bool read_committed = true;
+  bool is_ndjson = false;
+  PrintStyle style;
+  RecordFilter filter;
+};
+
+// The failure is 400.
+Try<ReadQuery> parse_read_query(const http::Request& request, bool is_stream, base::WallMs now);
+
+// These serve all routes for records, and their failures are 400.
+std::unexpected<Failure> unknown_parameter(std::string_view name, std::string_view known);
+Try<std::int64_t> integer_in(std::string_view name, std::string_view value, std::int64_t min,
+                             std::int64_t max);
+Try<base::WallMs> time_in(std::string_view name, std::string_view value, base::WallMs now);
+// Returns the place of `value` among the choices.
+Try<std::size_t> choice_in(std::string_view name, std::string_view value,
+                           std::initializer_list<std::string_view> choices);
+
+}  // namespace gateway

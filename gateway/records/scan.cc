@@ -1,0 +1,261 @@
+#include "gateway/records/scan.h"
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <utility>
+
+namespace gateway {
+namespace {
+
+// A backward reader's first window has so many offsets. Windows, and the bytes asked of a partition
+// that got none, grow by the same factor.
+constexpr std::int64_t kGrowth = 8;
+
+// The progress in one partition. Records can only be fetched forwards, so a backward reader works
+// through windows of offsets that move towards the start. A forward reader has one window.
+struct PartitionScan {
+  ReadRange range;  // It is what is left, and a backward reader's window is at its end.
+  std::int64_t window_start = 0;
+  std::int64_t next = 0;
+  bool has_window = false;
+  std::int64_t span = kGrowth;
+  std::size_t window_size = 0;
+  std::int64_t fetch_size = kScanPartitionSizeMin;
+  std::optional<base::WallMs> window_timestamp;  // It is that of the window's first record.
+  std::optional<base::WallMs> frontier;          // It is that of the furthest record so far.
+  int progress_count = 0;
+  std::optional<base::Instant> failing_since;
+};
+
+class Scan {
+ public:
+  Scan(Reading& reading, Call& call, const ReadQuery& query, const ReadPlan& plan)
+      : call_(call),
+        kafka_(call.caller->client()),
+        query_(query),
+        plan_(plan),
+        topic_(plan.topic),
+        printer_(reading.schemas, *call.caller, query.style, query.filter),
+        page_(query.is_backward, query.count_max, query.size_max) {
+    for (const ReadRange& range : plan.ranges) partitions_.push_back({.range = range});
+  }
+
+  io::Task<Try<Scanned>> run() {
+    while (!call_.exchange.is_closed() && kafka_.now() < started_ + kTopicLookupTimeout) {
+      std::map<std::int32_t, std::vector<PartitionScan*>> by_leader;
+      for (PartitionScan& partition : partitions_) {
+        if (open_window(partition))
+          by_leader[topic_->leader_of(partition.range.partition)].push_back(&partition);
+      }
+      if (by_leader.empty()) break;
+      const int progress_before = progress_count_;
+      for (auto& [leader, partitions] : by_leader) {
+        if (const auto read = co_await read_from(leader, std::move(partitions)); !read)
+          co_return fail(read.error());
+      }
+      if (!std::exchange(is_stale_, false)) continue;
+      if (const auto fresh = co_await refresh(progress_count_ == progress_before); !fresh)
+        co_return std::unexpected(fresh.error());
+    }
+    co_return finish();
+  }
+
+ private:
+  // Returns whether the partition needs another fetch.
+  bool open_window(PartitionScan& partition) {
+    ReadRange& range = partition.range;
+    if (range.trouble || range.start >= range.end) return false;
+    if (query_.is_backward && partition.has_window) return true;
+    if (has_advanced_ && kafka_.now() >= started_ + kSearchTime) return false;
+    if (page_.first_dropped(range.partition) ||
+        (partition.frontier && !page_.has_room_for(range.partition, *partition.frontier))) {
+      return false;
+    }
+    partition.window_start =
+        query_.is_backward ? std::max(range.start, range.end - partition.span) : range.start;
+    partition.next = partition.window_start;
+    partition.has_window = true;
+    return true;
+  }
+
+  io::Task<client::Try<void>> read_from(std::int32_t leader,
+                                        std::vector<PartitionScan*> partitions) {
+    // The broker fills its response from the front.
+    std::ranges::sort(partitions, {}, [](const PartitionScan* each) {
+      return std::pair(each->progress_count, each->range.partition);
+    });
+    std::vector<FetchAsk> asks;
+    asks.reserve(partitions.size());
+    for (const PartitionScan* each : partitions) {
+      asks.push_back({.topic = topic_,
+                      .partition = each->range.partition,
+                      .offset = each->next,
+                      .size_max = static_cast<std::int32_t>(each->fetch_size)});
+    }
+    const auto results =
+        co_await fetch(kafka_, leader, asks,
+                       {.size_max = kScanFetchSizeMax, .read_committed = query_.read_committed});
+    const int progress_before = progress_count_;
+    for (std::size_t i = 0; i < asks.size(); ++i) {
+      const auto taken = co_await take(*partitions[i], asks[i], results[i]);
+      if (!taken && !may_pass(taken.error())) co_return taken;
+      if (!taken) note_trouble(*partitions[i], taken.error());
+    }
+    if (progress_count_ == progress_before && !results.front().error) {
+      note_trouble(*partitions.front(),
+                   {.what = client::partition_name(topic_->name, asks.front().partition) +
+                            " sent no records at offset " + std::to_string(asks.front().offset)});
+    }
+    co_return client::Try<void>();
+  }
+
+  io::Task<client::Try<void>> take(PartitionScan& partition, const FetchAsk& ask,
+                                   const Fetched& fetched) {
+    if (fetched.error && fetched.error->code == wire::ErrorCode::kOffsetOutOfRange)
+      co_return co_await skip_deleted(partition, *fetched.error);
+    if (fetched.error) co_return std::unexpected(*fetched.error);
+    const auto chunk = read_chunk(ask, fetched, partition.range.end);
+    if (!chunk) co_return std::unexpected(chunk.error());
+    const bool is_stuck = (*chunk)->next == partition.next;
+    partition.fetch_size = std::min<std::int64_t>(partition.fetch_size * (is_stuck ? kGrowth : 2),
+                                                  client::kFetchPartitionBytesMax);
+    if (is_stuck) co_return client::Try<void>();
+    partition.window_size += (*chunk)->size;
+    work_ += fetched.batches.size();
+    for (const StoredRecord& stored : (*chunk)->records) {
+      const client::FetchedRecord& record = stored.record;
+      if (!partition.window_timestamp) partition.window_timestamp = record.timestamp;
+      if (!query_.is_backward) partition.frontier = record.timestamp;
+      ++scanned_count_;
+      Page::Entry entry{record.partition, record.offset, record.timestamp, {}};
+      if (co_await printer_.print(record, entry.json)) page_.add(std::move(entry));
+      if (!query_.is_backward && page_.first_dropped(record.partition)) break;
+      work_ += stored.bytes.size() + kRecordOverhead;
+      if (work_ < kWorkPerTurn) continue;
+      work_ = 0;
+      if (auto paused = co_await kafka_.pause({}); !paused) co_return paused;
+    }
+    advance(partition, (*chunk)->next);
+    co_return client::Try<void>();
+  }
+
+  io::Task<client::Try<void>> skip_deleted(PartitionScan& partition, client::Error error) {
+    const auto first = co_await find_log_start(kafka_, topic_, partition.range.partition);
+    if (!first) co_return std::unexpected(first.error());
+    error.retriable = true;
+    if (*first <= partition.next) co_return std::unexpected(std::move(error));
+    const std::int64_t next = std::min(*first, partition.range.end);
+    if (!query_.is_backward) missed_count_ += next - partition.next;
+    partition.range.start = partition.window_start = next;
+    advance(partition, next);
+    co_return client::Try<void>();
+  }
+
+  void advance(PartitionScan& partition, std::int64_t next) {
+    partition.next = next;
+    partition.failing_since.reset();
+    ++partition.progress_count;
+    ++progress_count_;
+    if (query_.is_backward && next < partition.range.end) return;
+    has_advanced_ = true;
+    if (!query_.is_backward) {
+      partition.range.start = next;
+      return;
+    }
+    // The next window is as large as fits into a chunk, if its records are like the last ones.
+    const auto size = static_cast<std::int64_t>(std::exchange(partition.window_size, 0));
+    const std::int64_t size_per_offset = size / partition.span;
+    partition.span = std::min(partition.span, kUnknownEnd / kGrowth) * kGrowth;
+    if (size_per_offset > 0) {
+      partition.span = std::clamp<std::int64_t>(std::int64_t{kChunkSizeMax} / size_per_offset, 1,
+                                                partition.span);
+    }
+    if (partition.window_timestamp)
+      partition.frontier = std::exchange(partition.window_timestamp, {});
+    partition.range.end = partition.window_start;
+    partition.has_window = false;
+  }
+
+  void note_trouble(PartitionScan& partition, const client::Error& error) {
+    is_stale_ = true;
+    if (!partition.failing_since) partition.failing_since = kafka_.now();
+    if (kafka_.now() - *partition.failing_since >= kPartitionPatience ||
+        error.kind == client::Error::Kind::kTimedOut) {
+      partition.range.trouble = error;
+    }
+  }
+
+  io::Task<Try<void>> refresh(bool pauses) {
+    if (pauses && !co_await kafka_.pause(kPartitionRetryPause)) co_return fail(client::cancelled());
+    const auto fresh = co_await call_.caller->state<TopicCache>().reload(topic_->name, false);
+    if (!fresh) co_return fresh.error().retriable ? Try<void>() : fail(fresh.error());
+    if ((*fresh)->id != topic_->id) co_return std::unexpected(topic_was_replaced(topic_->name));
+    topic_ = *fresh;
+    co_return Try<void>();
+  }
+
+  Try<Scanned> finish() {
+    Scanned scanned{.cursor = plan_.cursor(query_.is_backward),
+                    .scanned_count = scanned_count_,
+                    .missed_count = plan_.missed_count + missed_count_};
+    scanned.cursor.is_backward = query_.is_backward;
+    for (PartitionScan& partition : partitions_) {
+      ReadRange& range = partition.range;
+      const auto dropped = page_.first_dropped(range.partition);
+      if (query_.is_backward) {
+        page_.forget_below(range.partition, range.end);  // They are of an unfinished window.
+        if (dropped) range.end = std::max(range.end, *dropped + 1);
+      } else if (dropped) {
+        range.start = *dropped;
+      }
+      scanned.cursor.offsets[static_cast<std::size_t>(range.partition)] =
+          query_.is_backward ? range.end : range.start;
+      if (range.trouble) {
+        scanned.unavailable.push_back(range.partition);
+      } else {
+        scanned.remaining_count += range.end - range.start;
+      }
+    }
+    scanned.records = page_.take();
+    if (scanned.records.empty() && !partitions_.empty() &&
+        scanned.unavailable.size() == partitions_.size()) {
+      return fail(503, failure_of(*partitions_.front().range.trouble).message);
+    }
+    return scanned;
+  }
+
+  Call& call_;
+  client::Client& kafka_;
+  const ReadQuery& query_;
+  const ReadPlan& plan_;
+  const base::Instant started_ = kafka_.now();
+  SharedTopic topic_;
+  RecordPrinter printer_;
+  Page page_;
+  std::vector<PartitionScan> partitions_;
+  bool is_stale_ = false;
+  bool has_advanced_ = false;
+  int progress_count_ = 0;
+  std::size_t work_ = 0;
+  std::int64_t scanned_count_ = 0;
+  std::int64_t missed_count_ = 0;
+};
+
+}  // namespace
+
+io::Task<Try<Scanned>> scan(Reading& reading, Call& call, const ReadQuery& query,
+                            const ReadPlan& plan) {
+  client::Client& kafka = call.caller->client();
+  Gate::Pass pass;
+  if (std::ranges::any_of(plan.ranges,
+                          [](const ReadRange& each) { return each.start < each.end; })) {
+    pass = co_await reading.scans.enter(kafka, kafka.now() + kTopicLookupTimeout);
+    if (pass == nullptr)
+      co_return fail(503, "Too many requests are reading records. Try again later.");
+  }
+  Scan running(reading, call, query, plan);
+  co_return co_await running.run();
+}
+
+}  // namespace gateway
