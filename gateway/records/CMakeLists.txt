@@ -1,3 +1,13 @@
+file(GLOB openapi_files CONFIGURE_DEPENDS openapi/*.json)
+set(embedded ${CMAKE_BINARY_DIR}/gen/gateway/records/openapi_parts.cc)
+add_custom_command(OUTPUT ${embedded}
+  COMMAND ${CMAKE_COMMAND} -DFOLDER=${CMAKE_CURRENT_SOURCE_DIR}/openapi -DOUTPUT=${embedded}
+    -P ${CMAKE_CURRENT_SOURCE_DIR}/embed_openapi.cmake
+  DEPENDS embed_openapi.cmake ${openapi_files}
+  COMMENT "Embedding the OpenAPI document")
+
 moldau_library(gateway_records
-  SOURCES partition_queue.cc produce.cc schema_codec.cc shared_producer.cc topic_cache.cc
-  DEPS gateway_api text)
+  SOURCES cursor.cc event_stream.cc fetch.cc openapi.cc page.cc partition_queue.cc produce.cc produce_request.cc
+    read_plan.cc read_query.cc reading.cc record_filter.cc record_printer.cc records_api.cc scan.cc schema_codec.cc
+    shared_producer.cc topic_cache.cc watch.cc ${embedded}
+  DEPS base_version gateway_api text)

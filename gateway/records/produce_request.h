@@ -1,0 +1,31 @@
+// Reads the records of a POST request from its body and its query. Pure.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "common/client/record.h"
+#include "gateway/api/call.h"
+
+namespace gateway {
+
+// The schema that encodes the keys or the values.
+struct SchemaChoice {
+  std::optional<std::int32_t> id;
+  std::optional<std::string> subject;
+  std::optional<std::int32_t> version;
+  std::string message_name;
+};
+
+struct ProduceInput {
+  std::vector<client::OutgoingRecord> records;  // A part that has a schema is still JSON.
+  std::optional<SchemaChoice> key_schema;
+  std::optional<SchemaChoice> value_schema;
+};
+
+// The failure is 400, 413 or 415, and names the record or the parameter.
+Try<ProduceInput> parse_produce_request(const http::Request& request, base::WallMs now);
+
+}  // namespace gateway
