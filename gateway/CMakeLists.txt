@@ -1,4 +1,5 @@
 moldau_library(gateway SOURCES authentication.cc dispatcher.cc gateway.cc
   DEPS gateway_api gateway_subjects
     gateway_console
+    gateway_records
     base_version)

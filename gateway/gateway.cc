@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "gateway/console/console_api.h"
+#include "gateway/records/records_api.h"
 #include "gateway/subjects/subjects_api.h"
 
 namespace gateway {
@@ -59,9 +60,10 @@ Gateway::~Gateway() {
 
 void Gateway::make_apis() {
   // The registry comes first, because the APIs for records use it.
-  add_api<SubjectsApi>("registry");
+  auto& schemas = add_api<SubjectsApi>("registry");
 
   // These read and write records.
+  add_api<RecordsApi>("records", schemas);
 
   if (!options_.settings.has_console) return;
   authentication_.add_routes(router_);
