@@ -6,7 +6,7 @@ set -euo pipefail
 declare -A groups=(
   [build]="cmake ninja-build ccache clang-19 lld-19 llvm-19 libclang-rt-19-dev pkg-config python3 protobuf-compiler
     libgtest-dev libgmock-dev librapidcheck-dev libisal-dev liblz4-dev libzstd-dev
-    libsnappy-dev zlib1g-dev libprotobuf-dev prometheus-cpp-dev libcpp-httplib-dev libyaml-cpp-dev
+    libsnappy-dev zlib1g-dev libprotobuf-dev libprotoc-dev prometheus-cpp-dev libcpp-httplib-dev libyaml-cpp-dev
     nlohmann-json3-dev libre2-dev libfmt-dev libcli11-dev libgrpc++-dev libssl-dev libjemalloc-dev librdkafka-dev
     libboost-dev libprotoc-dev"
   [client]="kcat librdkafka-dev python3-venv"

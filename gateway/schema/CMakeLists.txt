@@ -5,5 +5,12 @@ moldau_library(schema
     avro/decoder.cc
     json_schema/json_schema.cc json_schema/document.cc json_schema/model.cc json_schema/pattern.cc json_schema/builder.cc
     json_schema/validator.cc json_schema/compatibility.cc json_schema/keyword_compatibility.cc
+    protobuf/protobuf_schema.cc protobuf/builtins.cc protobuf/reader.cc protobuf/options.cc protobuf/printer.cc
+    protobuf/compatibility.cc protobuf/wire.cc protobuf/well_known.cc protobuf/encoder.cc protobuf/decoder.cc
   DEPS base gateway_json)
 target_link_libraries(schema PRIVATE PkgConfig::re2)
+
+pkg_check_modules(protobuf_full REQUIRED IMPORTED_TARGET protobuf)
+target_link_libraries(schema PRIVATE PkgConfig::protobuf_full)
+moldau_test(schema_protobuf_test PARSES SOURCES protobuf/protobuf_schema_test.cc protobuf/compatibility_test.cc
+  protobuf/decoder_test.cc DEPS schema PkgConfig::protobuf_full)

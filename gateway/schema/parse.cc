@@ -4,6 +4,7 @@
 #include "gateway/schema/avro/avro.h"
 #include "gateway/schema/json_schema/json_schema.h"
 #include "gateway/schema/limits.h"
+#include "gateway/schema/protobuf/protobuf_schema.h"
 #include "gateway/schema/schema.h"
 
 namespace schema {
@@ -24,7 +25,7 @@ Try<std::shared_ptr<const Schema>> parse(const Source& source) {
       return avro::parse(source);
 
     case Type::kProtobuf:
-      break;
+      return protobuf::parse(source);
 
     case Type::kJson:
       return json_schema::parse(source);
