@@ -1,1 +1,2 @@
-moldau_library(admin SOURCES configs.cc groups.cc partitions.cc requests.cc DEPS client proto)
+moldau_library(admin SOURCES configs.cc groups.cc health.cc partitions.cc requests.cc
+  DEPS client proto text)

@@ -1,18 +1,15 @@
 // moldau quorum status | add | remove.
 #include <fmt/format.h>
 
-#include <map>
-
 #include "cli/client/admin.h"
 #include "cli/command/admin_options.h"
 #include "cli/command/leaf.h"
 #include "cli/text/table.h"
+#include "common/admin/health.h"
 #include "proto/methods.h"
 
 namespace cli {
 namespace {
-
-constexpr std::int64_t kSilentMs = 2000;
 
 struct StatusOptions {
   WatchOptions watch;
@@ -23,23 +20,9 @@ struct VoterOptions {
   bool yes = false;
 };
 
-using Member = proto::DescribeQuorumReply::Member;
-
 std::string ago(std::int64_t ms) {
   if (ms < 0) return "never";
   return ms < 1000 ? "now" : fmt::format("{} s ago", (ms + 500) / 1000);
-}
-
-std::string state_of(const Member& member, const proto::DescribeQuorumReply& quorum) {
-  if (member.id() == quorum.leader_id()) return "leads";
-  return member.last_contact_ms() < 0 || member.last_contact_ms() > kSilentMs ? "away" : "follows";
-}
-
-// The usual term for a state. The states themselves are fixed for programs.
-std::string status_of(const std::string& state) {
-  const std::map<std::string, std::string> terms{
-      {"leads", "leader"}, {"follows", "follower"}, {"away", "down"}, {"reads", "observer"}};
-  return terms.contains(state) ? terms.at(state) : state;
 }
 
 // When a majority is down, waiting for a leader would only delay the list of those to start.
@@ -55,27 +38,20 @@ proto::DescribeQuorumReply describe_quorum(Context& context) {
                                                           proto::DescribeQuorumRequest(), "quorum");
 }
 
-Json quorum_json(const Member& member, std::string_view role, const std::string& state,
-                 std::int64_t lag) {
-  return {
-      {"id", member.id()},
-      {"role", role},
-      {"state", state},
-      {"status", status_of(state)},
-      {"address", member.host().empty() ? Json(nullptr)
-                                        : Json(fmt::format("{}:{}", member.host(), member.port()))},
-      {"end_offset", member.log_end_offset()},
-      {"lag", lag},
-      {"last_contact_ms", member.last_contact_ms()},
-      {"last_caught_up_ms", member.last_caught_up_ms()}};
+Json quorum_json(const admin::QuorumMember& member) {
+  return {{"id", member.id},
+          {"role", member.role},
+          {"state", member.state},
+          {"status", member.status()},
+          {"address", member.address ? Json(*member.address) : Json(nullptr)},
+          {"end_offset", member.end_offset},
+          {"lag", member.lag},
+          {"last_contact_ms", member.last_contact_ms},
+          {"last_caught_up_ms", member.last_caught_up_ms}};
 }
 
 View look_at_quorum(Context& context) {
   const auto quorum = describe_quorum(context);
-  std::int64_t end = quorum.high_watermark();
-  for (const auto& voter : quorum.voters()) {
-    if (voter.id() == quorum.leader_id()) end = voter.log_end_offset();
-  }
   Facts head;
   head.add("Leader", fmt::format("controller {}", quorum.leader_id()));
   head.add("Term", std::to_string(quorum.term()));
@@ -87,22 +63,16 @@ View look_at_quorum(Context& context) {
                {"LAG", true},
                {"LAST-CONTACT"}});
   Json members = Json::array();
-  const auto add = [&](const Member& member, std::string_view role, const std::string& state) {
-    const std::int64_t lag =
-        member.log_end_offset() < 0 ? -1 : std::max<std::int64_t>(0, end - member.log_end_offset());
+  for (const admin::QuorumMember& member : admin::members_of(quorum)) {
     // A node alone sends itself no heartbeats.
-    const bool is_self = state == "leads" || (state == "reads" && member.last_contact_ms() < 0);
-    table.add({fmt::format("{} {}", role, member.id()), status_of(state),
-               member.host().empty() ? "-" : fmt::format("{}:{}", member.host(), member.port()),
-               member.log_end_offset() < 0 ? "-" : std::to_string(member.log_end_offset()),
-               lag < 0 ? "-" : std::to_string(lag), is_self ? "-" : ago(member.last_contact_ms())});
-    members.push_back(quorum_json(member, role, state, lag));
-  };
-  for (const auto& voter : quorum.voters()) add(voter, "controller", state_of(voter, quorum));
-  for (const auto& observer : quorum.observers()) {
-    // Brokers have no address in the quorum; a controller that is about to vote has one.
-    const bool joins = !observer.host().empty();
-    add(observer, joins ? "controller" : "broker", joins ? "joining" : "reads");
+    const bool is_self =
+        member.state == "leads" || (member.state == "reads" && member.last_contact_ms < 0);
+    table.add({fmt::format("{} {}", member.role, member.id), member.status(),
+               member.address.value_or("-"),
+               member.end_offset < 0 ? "-" : std::to_string(member.end_offset),
+               member.lag < 0 ? "-" : std::to_string(member.lag),
+               is_self ? "-" : ago(member.last_contact_ms)});
+    members.push_back(quorum_json(member));
   }
   return {.text = head.draw(context.color()) + "\n" + table.draw(context.color()),
           .json = {{"leader", quorum.leader_id()},
