@@ -10,8 +10,7 @@
 #include "cli/command/topics/topic_lookup.h"
 #include "cli/text/shared.h"
 #include "cli/text/table.h"
-#include "common/wire/msg/describe_log_dirs_request.h"
-#include "common/wire/msg/describe_log_dirs_response.h"
+#include "common/admin/partitions.h"
 
 namespace cli {
 namespace {
@@ -31,10 +30,6 @@ struct TopicFacts {
   std::vector<wire::DescribeConfigsResponse::DescribeConfigsResourceResult> configs;
   std::vector<PartitionFacts> partitions;
 };
-
-bool is_under_replicated(const MetadataPartition& partition) {
-  return partition.isr_nodes.size() < partition.replica_nodes.size();
-}
 
 std::vector<PartitionFacts> gather_partitions(Cluster& cluster, const MetadataTopic& topic) {
   TopicInfo info{.name = topic.name.value_or(""), .id = topic.topic_id, .partitions = {}};
@@ -82,7 +77,7 @@ TopicFacts gather(const DescribeTopicOptions& options, Cluster& cluster,
   }
   facts.partitions = gather_partitions(cluster, topic);
   std::erase_if(facts.partitions, [&](const PartitionFacts& partition) {
-    if (options.under_replicated && !is_under_replicated(partition.metadata)) return true;
+    if (options.under_replicated && !admin::is_under_replicated(partition.metadata)) return true;
     return options.unavailable && partition.metadata.leader_id >= 0;
   });
   return facts;
@@ -161,29 +156,12 @@ std::string topic_text(const TopicFacts& facts, bool color) {
 }  // namespace
 
 ReplicaSizes replica_sizes(Cluster& cluster, std::int32_t broker, const TopicInfo* topic) {
-  Deadline until = cluster.deadline().within(std::chrono::milliseconds(5000));
-  auto connection = cluster.connect(Target::broker_id(broker), until);
-  if (!connection) return {};
-  wire::DescribeLogDirsRequest request;
-  request.topics.reset();
-  if (topic) {
-    // Partitions that the broker does not have are not in its answer: naming all is harmless.
-    auto& asked = request.topics.emplace().emplace_back();
-    asked.topic = topic->name;
-    for (std::size_t i = 0; i < topic->partitions.size(); ++i) {
-      asked.partitions.push_back(static_cast<std::int32_t>(i));
-    }
-  }
-  auto reply = Cluster::exchange<wire::DescribeLogDirsResponse>(**connection, request, until);
-  if (!reply) return {};
+  admin::PartitionSelection selection;
+  if (topic) selection.emplace()[topic->name] = partitions_in(*topic, {});
+  auto answers = cluster.run(admin::describe_log_dirs(cluster.client(), {broker}, selection));
   ReplicaSizes sizes;
-  for (const auto& directory : reply->body.results) {
-    for (const auto& held : directory.topics) {
-      for (const auto& partition : held.partitions) {
-        if (partition.is_future_key) continue;
-        sizes[{held.name, partition.partition_index}] = partition.partition_size;
-      }
-    }
+  if (Try<admin::Disks>& disks = answers.at(broker)) {
+    for (admin::Disk& disk : *disks) sizes.merge(disk.replicas);
   }
   return sizes;
 }
