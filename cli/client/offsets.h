@@ -7,10 +7,12 @@
 
 #include "cli/client/cluster.h"
 #include "cli/text/shared.h"
+#include "common/admin/seek.h"
 #include "common/client/offsets.h"
 
 namespace cli {
 
+using admin::ResolvedOffset;
 using client::kEarliest;
 using client::kLatest;
 using client::OffsetQuery;
@@ -21,12 +23,7 @@ client::Offsets list_offsets(Cluster& cluster, TopicInfo topic,
 client::Offsets list_offsets_leniently(Cluster& cluster, const TopicInfo& topic,
                                        std::int64_t timestamp);
 
-struct ResolvedOffset {
-  std::int64_t log_start = 0;
-  std::int64_t high_watermark = 0;
-  std::int64_t offset = 0;  // between the two
-};
-// Where `spec` is in each of the partitions. It is neither kStored nor kUntil. Throws Failure.
+// common/admin/seek.h describes this. It throws Failure.
 std::vector<ResolvedOffset> resolve_offsets(Cluster& cluster, const TopicInfo& topic,
                                             const std::vector<std::int32_t>& partitions,
                                             const OffsetSpec& spec);

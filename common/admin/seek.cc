@@ -1,0 +1,102 @@
+#include "common/admin/seek.h"
+
+#include <algorithm>
+
+#include "common/client/offsets.h"
+
+namespace admin {
+namespace {
+
+io::Task<Try<client::Offsets>> offsets_at(Client& client, const client::TopicInfo& topic,
+                                          const std::vector<std::int32_t>& partitions,
+                                          std::int64_t timestamp) {
+  std::vector<client::OffsetQuery> queries;
+  queries.reserve(partitions.size());
+  for (const std::int32_t partition : partitions) queries.push_back({partition, timestamp});
+  return client::list_offsets(client, topic, std::move(queries), false);
+}
+
+std::int64_t shifted(const ResolvedOffset& log, std::int64_t from, std::int64_t by) {
+  const std::int64_t end = std::max(log.log_start, log.high_watermark);
+  return from + std::clamp(by, log.log_start - from, end - from);
+}
+
+Error nothing_to_shift(const std::string& group, const client::TopicPartition& where) {
+  return {.what = "group " + group + " has no committed offset to shift in " +
+                  client::partition_name(where.first, where.second),
+          .retriable = false,
+          .code = wire::ErrorCode::kInvalidRequest};
+}
+
+}  // namespace
+
+io::Task<Try<std::vector<ResolvedOffset>>> resolve_offsets(Client& client, client::TopicInfo topic,
+                                                           std::vector<std::int32_t> partitions,
+                                                           text::OffsetSpec spec) {
+  using enum text::OffsetSpec::Kind;
+  const auto starts = co_await offsets_at(client, topic, partitions, client::kEarliest);
+  if (!starts) co_return std::unexpected(starts.error());
+  const auto ends = co_await offsets_at(client, topic, partitions, client::kLatest);
+  if (!ends) co_return std::unexpected(ends.error());
+  Try<client::Offsets> by_time = starts;
+  if (spec.kind == kTimestamp) {
+    // Negative times have special meanings in the request.
+    by_time = co_await offsets_at(client, topic, partitions, std::max<std::int64_t>(spec.value, 0));
+    if (!by_time) co_return std::unexpected(by_time.error());
+  }
+  std::vector<ResolvedOffset> all;
+  for (std::size_t i = 0; i < partitions.size(); ++i) {
+    const std::int64_t start = (*starts)[i].value_or(0);
+    const std::int64_t end = (*ends)[i].value_or(start);
+    std::int64_t wanted = (*by_time)[i].value_or(end);
+    if (spec.kind == kEnd) wanted = end;
+    if (spec.kind == kAbsolute) wanted = spec.value;
+    if (spec.kind == kFromEnd) wanted = end - spec.value;
+    all.push_back({start, end, std::max(start, std::min(wanted, end))});
+  }
+  co_return all;
+}
+
+io::Task<Try<OffsetMoves>> plan_seek(Client& client, Seek seek) {
+  const auto committed = co_await client::fetch_committed(client, seek.group, true);
+  if (!committed) co_return std::unexpected(committed.error());
+  if (seek.partitions.empty()) {
+    for (const auto& [where, position] : *committed)
+      seek.partitions[where.first].insert(where.second);
+  }
+  OffsetMoves moves;
+  for (const auto& [name, chosen] : seek.partitions) {
+    const auto topic = co_await client.topic(name);
+    if (!topic) co_return std::unexpected(topic.error());
+    std::vector<std::int32_t> partitions(chosen.begin(), chosen.end());
+    for (std::size_t i = 0; chosen.empty() && i < topic->partitions.size(); ++i)
+      partitions.push_back(static_cast<std::int32_t>(i));
+    const auto found = co_await resolve_offsets(client, *topic, partitions, seek.to);
+    if (!found) co_return std::unexpected(found.error());
+    for (std::size_t i = 0; i < partitions.size(); ++i) {
+      const client::TopicPartition where{name, partitions[i]};
+      OffsetMove& move = moves[where] = {.to = (*found)[i]};
+      if (const auto held = committed->find(where); held != committed->end())
+        move.from = held->second.offset;
+      if (!seek.shift_by) continue;
+      if (!move.from) co_return std::unexpected(nothing_to_shift(seek.group, where));
+      move.to.offset = shifted(move.to, *move.from, *seek.shift_by);
+    }
+  }
+  co_return moves;
+}
+
+bool is_nothing_to_shift(const Error& error) {
+  return error.code == wire::ErrorCode::kInvalidRequest && error.kind != Error::Kind::kRefused;
+}
+
+io::Task<Try<void>> commit_seek(Client& client, std::string group, client::Positions offsets) {
+  Try<void> done = co_await client.retry(client.deadline(), [&](base::Instant until) {
+    return client::try_commit(client, {.group = group}, offsets, until);
+  });
+  if (!done && done.error().code == wire::ErrorCode::kUnknownMemberId)
+    done.error().hint = "the group has active members; stop its consumers first";
+  co_return done;
+}
+
+}  // namespace admin

@@ -1,0 +1,51 @@
+// Resets the offsets of a group in two steps, so that people can see the new offsets first.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "common/admin/requests.h"
+#include "common/client/group_offsets.h"
+#include "common/text/offset_spec.h"
+
+namespace admin {
+
+struct ResolvedOffset {
+  std::int64_t log_start = 0;
+  std::int64_t high_watermark = 0;
+  std::int64_t offset = 0;  // It lies between the two.
+};
+// Returns where `spec` is in each of the partitions. Its kind is neither kStored nor kUntil.
+io::Task<Try<std::vector<ResolvedOffset>>> resolve_offsets(Client& client, client::TopicInfo topic,
+                                                           std::vector<std::int32_t> partitions,
+                                                           text::OffsetSpec spec);
+
+struct Seek {
+  std::string group;
+  text::OffsetSpec to;
+  std::optional<std::int64_t>
+      shift_by;  // It is added to the committed offsets, and overrides `to`.
+  // An empty set selects all partitions of the topic. An empty map selects all partitions in which
+  // the group has committed an offset.
+  std::map<std::string, std::set<std::int32_t>> partitions;
+};
+
+struct OffsetMove {
+  std::optional<std::int64_t> from;
+  ResolvedOffset to;
+};
+using OffsetMoves = std::map<client::TopicPartition, OffsetMove>;
+
+// Changes nothing. The new offsets lie within the log, as with Kafka's tool.
+io::Task<Try<OffsetMoves>> plan_seek(Client& client, Seek seek);
+// Returns whether planning failed because a partition has no committed offset to shift.
+bool is_nothing_to_shift(const Error& error);
+
+// The coordinator refuses this with kUnknownMemberId while the group has members.
+io::Task<Try<void>> commit_seek(Client& client, std::string group, client::Positions offsets);
+
+}  // namespace admin
