@@ -5,21 +5,14 @@
 #include <nlohmann/json.hpp>
 
 #include "cli/command/leaf.h"
-#include "cli/command/refusals.h"
 #include "cli/command/security/profile.h"
 #include "cli/text/table.h"
-#include "common/auth/shared_password.h"
+#include "common/admin/users.h"
 #include "common/host/entropy.h"
 #include "common/host/secret_file.h"
-#include "common/wire/msg/alter_user_scram_credentials_request.h"
-#include "common/wire/msg/alter_user_scram_credentials_response.h"
-#include "common/wire/msg/describe_user_scram_credentials_request.h"
-#include "common/wire/msg/describe_user_scram_credentials_response.h"
 
 namespace cli {
 namespace {
-
-using AlterUsers = wire::AlterUserScramCredentialsRequest;
 
 struct UserOptions {
   std::string name;
@@ -28,22 +21,9 @@ struct UserOptions {
   bool yes = false;
 };
 
-// Returns the SCRAM mechanisms of each user.
-std::map<std::string, std::vector<auth::Mechanism>> all_users(Context& context) {
-  const auto response = context.cluster().call<wire::DescribeUserScramCredentialsResponse>(
-      Target::any(), wire::DescribeUserScramCredentialsRequest(), whole_refusal("users"));
-  std::map<std::string, std::vector<auth::Mechanism>> users;
-  for (const auto& user : response.results) {
-    for (const auto& each : user.credential_infos)
-      users[user.user].push_back(static_cast<auth::Mechanism>(each.mechanism));
-  }
-  return users;
-}
-
-void alter_user(Context& context, const std::string& name, const AlterUsers& request) {
-  using Response = wire::AlterUserScramCredentialsResponse;
-  context.cluster().call<Response>(Target::controller(), request,
-                                   any_refusal("user " + name, &Response::results));
+admin::Users all_users(Context& context) {
+  Cluster& cluster = context.cluster();
+  return Cluster::value_of(cluster.run(admin::list_users(cluster.client())));
 }
 
 void list_users(const UserOptions&, Context& context) {
@@ -83,19 +63,11 @@ void set_password(const UserOptions& options, Context& context, bool is_new) {
         fmt::format("user {} {}", options.name, is_new ? "already exists" : "does not exist"),
         is_new ? "`moldau user password` changes the password" : "see `moldau user list`");
   }
-  const std::string password = new_password(options);
-  const auto bytes = [](const std::string& text) {
-    return base::Bytes(base::as_bytes(text).begin(), base::as_bytes(text).end());
-  };
-  // The order matters, because the first change revokes the old password for both mechanisms.
-  for (const auto mechanism : {auth::Mechanism::kScramSha512, auth::Mechanism::kScramSha256}) {
-    const auth::Credential credential{
-        mechanism, options.iterations,
-        auth::as_own_salt(auth::base36_digest(host::system_secret()))};
-    alter_user(context, options.name,
-               {.upsertions = {{options.name, std::to_underlying(mechanism), options.iterations,
-                                bytes(credential.salt), bytes(credential.salted(password))}}});
-  }
+  auto salted =
+      admin::salt_password(new_password(options), options.iterations, host::system_secret());
+  Cluster& cluster = context.cluster();
+  Cluster::value_of(
+      cluster.run(admin::set_password(cluster.client(), options.name, std::move(salted))));
   if (context.json()) return context.print_json({{"user", options.name}, {"created", is_new}});
   context.print(fmt::format("{} user {}\n", is_new ? "created" : "changed the password of",
                             escape_control(options.name)));
@@ -107,8 +79,8 @@ void delete_user(const UserOptions& options, Context& context) {
     throw Failure(fmt::format("user {} does not exist", options.name), "see `moldau user list`");
   context.confirm(options.yes, fmt::format("Delete user {}?", options.name),
                   "deleting user " + options.name + " needs confirmation");
-  for (const auth::Mechanism each : mechanisms)
-    alter_user(context, options.name, {.deletions = {{options.name, std::to_underlying(each)}}});
+  Cluster& cluster = context.cluster();
+  Cluster::value_of(cluster.run(admin::delete_user(cluster.client(), options.name, mechanisms)));
   if (context.json()) return context.print_json({{"user", options.name}, {"deleted", true}});
   context.print(fmt::format("deleted user {}\n", escape_control(options.name)));
   context.remark(fmt::format(
