@@ -243,15 +243,9 @@ io::Task<std::vector<Try<Group>>> describe_groups(Client& client, std::vector<Li
 }
 
 io::Task<std::vector<Try<client::CommittedOffsets>>> fetch_committed_of(
-    Client& client, std::vector<ListedGroup> groups, PartitionSelection selection,
-    base::Duration patience) {
+    Client& client, std::vector<ListedGroup> groups, base::Duration patience) {
   wire::OffsetFetchRequest::OffsetFetchRequestGroup wanted;
   wanted.topics.reset();
-  if (selection) {
-    auto& topics = wanted.topics.emplace();
-    for (const auto& [name, partitions] : *selection)
-      topics.push_back({.name = name, .partition_indexes = partitions});
-  }
   const std::vector<Batch> batches = batches_of(groups, all_indexes(groups.size()));
   std::vector<Message> messages;
   messages.reserve(batches.size());

@@ -76,8 +76,7 @@ io::Task<std::vector<Try<Group>>> describe_groups(Client& client, std::vector<Li
                                                   base::Duration patience = kPatience);
 // It needs OffsetFetch version 8, which Kafka has had since 3.0.
 io::Task<std::vector<Try<client::CommittedOffsets>>> fetch_committed_of(
-    Client& client, std::vector<ListedGroup> groups, PartitionSelection selection = std::nullopt,
-    base::Duration patience = kPatience);
+    Client& client, std::vector<ListedGroup> groups, base::Duration patience = kPatience);
 
 // Returns the sum of the lags. It returns nothing if nothing is committed, or if an end is unknown.
 std::optional<std::int64_t> lag_of(const client::CommittedOffsets& committed,
