@@ -33,9 +33,12 @@ Caller::Caller(io::Executor& executor, io::Net& net, base::Random random,
 
 Caller::~Caller() { client_.shut_down(); }
 
-std::unique_ptr<client::Client> Caller::open_client() {
+std::unique_ptr<client::Client> Caller::open_client(
+    std::optional<std::chrono::milliseconds> timeout) {
+  client::Client::Options options = client_.options();
+  options.timeout = timeout.value_or(options.timeout);
   return std::make_unique<client::Client>(executor_, net_, base::Random(client_.random().next()),
-                                          client_.options());
+                                          std::move(options));
 }
 
 std::optional<bool> Caller::known_answer(auth::Operation operation, std::string_view name,

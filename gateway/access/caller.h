@@ -3,6 +3,7 @@
 // std::shared_ptr and lives on one executor. Whoever runs a task on its client holds that pointer.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -34,8 +35,9 @@ class Caller : public std::enable_shared_from_this<Caller> {
   // waits for long may use it, and nobody may cancel() it.
   client::Client& client() { return client_; }
   // Returns a client with the same identity and connections of its own, for long polls and group
-  // membership. Its owner calls shut_down() to end its tasks.
-  std::unique_ptr<client::Client> open_client();
+  // membership. Its owner calls shut_down() to end its tasks. `timeout` limits its operations.
+  std::unique_ptr<client::Client> open_client(
+      std::optional<std::chrono::milliseconds> timeout = std::nullopt);
 
   // Returns whether the brokers allow the operation on a topic, which need not exist, or on the
   // cluster. The gateway needs this for what it stores itself. Answers are kept for a short time.
