@@ -1,1 +1,1 @@
-moldau_library(gateway_admin SOURCES listing.cc DEPS admin config gateway_api)
+moldau_library(gateway_admin SOURCES bodies.cc listing.cc DEPS admin config gateway_api)
