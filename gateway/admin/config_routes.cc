@@ -1,0 +1,111 @@
+#include "gateway/admin/config_routes.h"
+
+#include <algorithm>
+
+#include "common/text/quantity.h"
+#include "gateway/admin/bodies.h"
+#include "gateway/admin/routes.h"
+
+namespace gateway::console_api {
+namespace {
+
+using admin::Config;
+using admin::ConfigResource;
+
+// A config in milliseconds can inherit from one in hours or minutes, such as log.retention.hours.
+std::optional<std::string> in_unit_of(const Config& config, const std::string& name,
+                                      const std::optional<std::string>& value) {
+  const std::int64_t factor = name.ends_with(".hours")     ? 3'600'000
+                              : name.ends_with(".minutes") ? 60'000
+                                                           : 1;
+  if (factor == 1 || !config.name.ends_with(".ms")) return value;
+  const auto number = text::parse_integer(value.value_or(""));
+  if (!number || *number > INT32_MAX) return std::nullopt;
+  return std::to_string(*number < 0 ? -1 : *number * factor);
+}
+
+// The synonyms are in the order of their precedence.
+std::optional<std::string> default_of(const ConfigResource& resource, const Config& config) {
+  if (!admin::is_own_config(resource, config.config_source)) return config.value;
+  for (const auto& synonym : config.synonyms) {
+    if (!admin::is_own_config(resource, synonym.source))
+      return in_unit_of(config, synonym.name, synonym.value);
+  }
+  return std::nullopt;
+}
+
+Json configs_json(const ConfigResource& resource, const std::vector<Config>& configs) {
+  Json items = Json::array();
+  for (const Config& config : configs) items.push_back(config_json(resource, config));
+  return {{"configs", std::move(items)}};
+}
+
+bool shows(const ConfigResource& resource, const std::vector<Config>& configs,
+           const admin::ConfigChange& change) {
+  const auto found = std::ranges::find(configs, change.name, &Config::name);
+  if (found == configs.end()) return true;  // The broker does not list every config that it takes.
+  if (!admin::is_own_config(resource, found->config_source)) return !change.value;
+  return change.value && (found->is_sensitive || found->value == change.value);
+}
+
+Page get_configs(Context& context, ConfigResource resource) {
+  const auto configs = co_await admin::describe_configs(context.reads, resource, {}, true);
+  if (!configs) co_return fail(configs.error());
+  co_return configs_json(resource, *configs);
+}
+
+Page edit_configs(Context& context, ConfigResource resource) {
+  const auto edit = context.body(read_config_edit);
+  if (!edit) co_return std::unexpected(edit.error());
+  const auto done =
+      co_await admin::alter_configs(context.changes, resource, edit->changes, edit->validate_only);
+  if (!done) co_return fail(done.error());
+  for (VisibilityWait wait(context);;) {
+    const auto configs = co_await admin::describe_configs(context.reads, resource, {}, true);
+    if (!configs) {
+      context.warnings.add("The change was accepted, but cannot be read back", configs.error());
+      co_return configs_json(resource, {});
+    }
+    const auto is_shown = [&](const auto& change) { return shows(resource, *configs, change); };
+    if (edit->validate_only || std::ranges::all_of(edit->changes, is_shown) ||
+        !co_await wait.again()) {
+      co_return configs_json(resource, *configs);
+    }
+  }
+}
+
+}  // namespace
+
+Json config_json(const ConfigResource& resource, const Config& config) {
+  return {{"name", config.name},
+          {"value", or_null(config.value)},
+          {"source", admin::config_source_text(config.config_source)},
+          {"overridden", admin::is_own_config(resource, config.config_source)},
+          {"default", or_null(default_of(resource, config))},
+          {"type", admin::config_type_name(config.config_type)},
+          {"read_only", config.read_only},
+          {"sensitive", config.is_sensitive},
+          {"documentation", or_null(config.documentation)}};
+}
+
+Page get_topic_configs(Context& context) {
+  return get_configs(context, {ConfigResource::Kind::kTopic, context.call.path("topic")});
+}
+
+Page edit_topic_configs(Context& context) {
+  return edit_configs(context, {ConfigResource::Kind::kTopic, context.call.path("topic")});
+}
+
+Page get_broker_configs(Context& context) {
+  const auto id = co_await live_broker(context);
+  if (!id) co_return std::unexpected(id.error());
+  co_return co_await get_configs(context, {ConfigResource::Kind::kBroker, std::to_string(*id)});
+}
+
+Page edit_broker_configs(Context& context) {
+  const auto id = co_await live_broker(context);
+  if (!id) co_return std::unexpected(id.error());
+  co_return co_await edit_configs(context, {ConfigResource::Kind::kBroker, std::to_string(*id)});
+}
+
+}  // namespace gateway::console_api
