@@ -1,0 +1,253 @@
+// Lists and describes groups. One request to each broker lists them, and only the rows of a page
+// get their members and offsets, with many groups in each request.
+#include <algorithm>
+
+#include "common/admin/groups.h"
+#include "gateway/admin/routes.h"
+
+namespace gateway::console_api {
+namespace {
+
+using admin::ListedGroup;
+using Groups = std::vector<ListedGroup>;
+
+constexpr std::string_view kLagGap = "Some lags are unknown";
+// The offsets of this many groups are in memory at a time.
+constexpr std::size_t kGroupsPerRound = 2 * admin::kGroupsPerRequestMax;
+
+// What a row shows of a group's offsets.
+struct Progress {
+  std::optional<std::int64_t> lag;
+  std::optional<std::int64_t> topic_count;
+  std::vector<std::string> topics;  // These are the first ones.
+};
+
+Progress progress_of(const client::CommittedOffsets& committed,
+                     const admin::PartitionOffsets& ends) {
+  Progress progress{.lag = admin::lag_of(committed, ends), .topic_count = 0};
+  const std::string* previous = nullptr;
+  for (const auto& [where, position] : committed) {
+    if (previous != nullptr && *previous == where.first) continue;
+    previous = &where.first;
+    ++*progress.topic_count;
+    if (progress.topics.size() < kGroupTopicsShownMax) progress.topics.push_back(where.first);
+  }
+  return progress;
+}
+
+// With a topic, only the offsets in it count. `groups` outlives the task.
+io::Task<std::vector<Progress>> fetch_progress(Context& context, const Groups& groups,
+                                               std::optional<std::string> topic) {
+  std::vector<Progress> all;
+  for (auto start = groups.begin(); start != groups.end();) {
+    const auto end = std::ranges::next(start, kGroupsPerRound, groups.end());
+    auto committed =
+        co_await admin::fetch_committed_of(context.reads, Groups(start, end), kPatience);
+    start = end;
+    std::set<client::TopicPartition> partitions;
+    for (auto& offsets : committed) {
+      if (!offsets) {
+        context.warnings.add(kLagGap, offsets.error(), "Describe on some groups");
+        continue;
+      }
+      if (topic)
+        std::erase_if(*offsets, [&](const auto& each) { return each.first.first != topic; });
+      for (const auto& [where, position] : *offsets) partitions.insert(where);
+    }
+    const auto ends = co_await admin::fetch_ends(context.reads, std::move(partitions), kPatience);
+    context.warnings.add(kLagGap, ends.errors);
+    for (const auto& offsets : committed)
+      all.push_back(offsets ? progress_of(*offsets, ends) : Progress());
+  }
+  co_return all;
+}
+
+// No broker lists the groups whose partition of the offsets topic is offline.
+io::Task<void> warn_of_offline_groups(Context& context) {
+  const auto metadata = co_await topic_metadata(context, "__consumer_offsets");
+  if (metadata && std::ranges::any_of(metadata->topics.front().partitions, admin::is_offline)) {
+    context.warnings.add(
+        "Groups may be missing, because partitions of __consumer_offsets have no leader.");
+  }
+}
+
+io::Task<Try<Groups>> fetch_matching_groups(Context& context, const ListQuery& query) {
+  client::Try<admin::GroupListing> listing;
+  std::vector<io::Task<void>> tasks;
+  tasks.push_back(admin::store(admin::list_groups(context.reads, {}, kPatience), &listing));
+  tasks.push_back(warn_of_offline_groups(context));
+  co_await admin::run_all(std::move(tasks));
+  if (!listing) co_return fail(listing.error());
+  context.warnings.add("Groups may be missing", listing->errors);
+  std::erase_if(listing->groups, [&](const auto& group) { return !query.matches(group.name); });
+  co_return std::move(listing->groups);
+}
+
+Json row_json(const ListedGroup& group, const client::Try<admin::Group>& described,
+              const Progress& progress) {
+  return {{"name", group.name},
+          {"state", described ? described->state : group.state},
+          {"type", group.type},
+          {"protocol", group.protocol},
+          {"coordinator", group.coordinator},
+          {"members", described ? Json(described->members.size()) : Json()},
+          {"topics", progress.topics},
+          {"topic_count", or_null(progress.topic_count)},
+          {"lag", or_null(progress.lag)}};
+}
+
+// `known` has the progress of all groups, or is empty if the order does not depend on it.
+io::Task<Json> groups_page(Context& context, const ListQuery& query, const Groups& groups,
+                           const std::vector<Progress>& known) {
+  std::vector<SortKey> keys(groups.size());
+  for (std::size_t i = 0; i < groups.size(); ++i) {
+    if (query.sort == "name") keys[i].number = static_cast<std::int64_t>(i);
+    if (query.sort == "state") keys[i].text = groups[i].state;
+    if (query.sort == "lag") keys[i].number = known[i].lag;
+  }
+  Groups shown;
+  std::vector<Progress> progress;
+  for (const std::size_t index : page_of(keys, query)) {
+    shown.push_back(groups[index]);
+    if (!known.empty()) progress.push_back(known[index]);
+  }
+  std::vector<client::Try<admin::Group>> described;
+  std::vector<io::Task<void>> tasks;
+  tasks.push_back(
+      admin::store(admin::describe_groups(context.reads, shown, kPatience), &described));
+  if (known.empty())
+    tasks.push_back(admin::store(fetch_progress(context, shown, std::nullopt), &progress));
+  co_await admin::run_all(std::move(tasks));
+  Json items = Json::array();
+  for (std::size_t i = 0; i < shown.size(); ++i) {
+    if (!described[i] && described[i].error().code != wire::ErrorCode::kGroupIdNotFound)
+      context.warnings.add("Members are missing", described[i].error(), "Describe on some groups");
+    items.push_back(row_json(shown[i], described[i], progress[i]));
+  }
+  co_return list_json(query, groups.size(), std::move(items));
+}
+
+io::Task<Try<admin::Group>> fetch_group(Context& context) {
+  auto group =
+      co_await admin::describe_with_lag(context.reads, context.call.path("group"), kPatience);
+  if (!group) co_return fail(group.error());
+  context.warnings.add(kLagGap, group->errors);
+  co_return std::move(*group);
+}
+
+Json member_json(const admin::Member& member) {
+  Json assignment = Json::array();
+  for (const auto& [topic, partitions] : member.assignment)
+    assignment.push_back({{"topic", topic}, {"partitions", partitions}});
+  return {{"member_id", member.id},
+          {"instance_id", or_null(member.instance_id)},
+          {"client_id", member.client_id},
+          {"host", member.host},
+          {"assignment", std::move(assignment)}};
+}
+
+Json offset_json(const admin::Group& group, const client::TopicPartition& where,
+                 const admin::PartitionLag& partition) {
+  const admin::Member* member = group.member_of(partition);
+  return {{"topic", where.first},
+          {"partition", where.second},
+          {"committed_offset", or_null(partition.committed)},
+          {"end_offset", or_null(partition.end)},
+          {"lag", or_null(partition.lag())},
+          {"member_id", member != nullptr ? Json(member->id) : Json()},
+          {"client_id", member != nullptr ? Json(member->client_id) : Json()},
+          {"host", member != nullptr ? Json(member->host) : Json()}};
+}
+
+}  // namespace
+
+Page list_groups(Context& context) {
+  const auto query = list_query(context.call, {"name", "state", "lag"});
+  if (!query) co_return std::unexpected(query.error());
+  auto groups = co_await fetch_matching_groups(context, *query);
+  if (!groups) co_return std::unexpected(groups.error());
+  std::map<std::string, std::int64_t> counts;
+  for (const ListedGroup& group : *groups) ++counts[group.state];
+  if (const auto state = context.call.request.parameter("state").value_or(""); !state.empty())
+    std::erase_if(*groups, [&](const ListedGroup& group) { return group.state != state; });
+  std::vector<Progress> known;
+  if (query->sort == "lag") known = co_await fetch_progress(context, *groups, std::nullopt);
+  Json list = co_await groups_page(context, *query, *groups, known);
+  Json states = Json::object();
+  for (const auto& [state, count] : counts) append_member(states, state, count);
+  append_member(list, "states", std::move(states));
+  co_return list;
+}
+
+Page list_groups_of_topic(Context& context) {
+  const auto query = list_query(context.call, {"name", "state", "lag"});
+  if (!query) co_return std::unexpected(query.error());
+  const std::string& topic = context.call.path("topic");
+  if (const auto found = co_await topic_metadata(context, topic); !found)
+    co_return fail(found.error());
+  auto groups = co_await fetch_matching_groups(context, *query);
+  if (!groups) co_return std::unexpected(groups.error());
+  std::vector<Progress> all = co_await fetch_progress(context, *groups, topic);
+  Groups readers;
+  std::vector<Progress> known;
+  for (std::size_t i = 0; i < all.size(); ++i) {
+    if (all[i].topics.empty()) continue;
+    readers.push_back(std::move((*groups)[i]));
+    known.push_back(std::move(all[i]));
+  }
+  co_return co_await groups_page(context, *query, readers, known);
+}
+
+Page get_group(Context& context) {
+  const auto group = co_await fetch_group(context);
+  if (!group) co_return std::unexpected(group.error());
+  Json members = Json::array();
+  for (const admin::Member& member : group->members) members.push_back(member_json(member));
+  struct Sum {
+    std::int64_t partitions = 0;
+    std::optional<std::int64_t> lag;
+  };
+  std::map<std::string, Sum> sums;
+  bool has_lag = false;
+  for (const auto& [where, partition] : group->partitions) {
+    Sum& sum = sums[where.first];
+    ++sum.partitions;
+    if (const auto lag = partition.lag()) sum.lag = sum.lag.value_or(0) + *lag;
+    has_lag = has_lag || sum.lag;
+  }
+  Json topics = Json::array();
+  for (const auto& [topic, sum] : sums)
+    topics.push_back({{"topic", topic}, {"partitions", sum.partitions}, {"lag", or_null(sum.lag)}});
+  co_return Json{{"name", group->name},
+                 {"state", group->state},
+                 {"type", group->type},
+                 {"protocol", group->protocol},
+                 {"assignor", group->assignor},
+                 {"coordinator", null_if_negative(group->coordinator.value_or(-1))},
+                 {"lag", has_lag ? Json(group->total_lag()) : Json()},
+                 {"partitions_with_unknown_lag", group->unknown_lags()},
+                 {"members", std::move(members)},
+                 {"topics", std::move(topics)}};
+}
+
+Page list_group_offsets(Context& context) {
+  const auto query = list_query(context.call, {"topic", "lag"});
+  if (!query) co_return std::unexpected(query.error());
+  const auto group = co_await fetch_group(context);
+  if (!group) co_return std::unexpected(group.error());
+  const std::string_view topic = context.call.request.parameter("topic").value_or("");
+  std::vector<const std::pair<const client::TopicPartition, admin::PartitionLag>*> rows;
+  std::vector<SortKey> keys;
+  for (const auto& row : group->partitions) {
+    const std::string& name = row.first.first;
+    if ((!topic.empty() && name != topic) || !query->matches(name)) continue;
+    keys.push_back({query->sort == "lag" ? row.second.lag() : std::ssize(rows)});
+    rows.push_back(&row);
+  }
+  Json items = Json::array();
+  for (const std::size_t index : page_of(keys, *query))
+    items.push_back(offset_json(*group, rows[index]->first, rows[index]->second));
+  co_return list_json(*query, rows.size(), std::move(items));
+}
+
+}  // namespace gateway::console_api
