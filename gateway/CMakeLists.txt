@@ -1,5 +1,6 @@
 moldau_library(gateway SOURCES authentication.cc dispatcher.cc gateway.cc
   DEPS gateway_api gateway_subjects
+    gateway_admin
     gateway_console
     gateway_records
     base_version)

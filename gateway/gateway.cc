@@ -4,6 +4,7 @@
 #include <chrono>
 #include <utility>
 
+#include "gateway/admin/admin_api.h"
 #include "gateway/console/console_api.h"
 #include "gateway/records/records_api.h"
 #include "gateway/subjects/subjects_api.h"
@@ -68,6 +69,7 @@ void Gateway::make_apis() {
   if (!options_.settings.has_console) return;
   authentication_.add_routes(router_);
   dispatcher_.name_routes("console");
+  add_api<AdminApi>("console");
   add_api<ConsoleApi>("console");
 }
 

@@ -1,1 +1,4 @@
-moldau_library(gateway_admin SOURCES bodies.cc config_routes.cc listing.cc routes.cc topic_changes.cc topic_routes.cc group_changes.cc group_routes.cc cluster_routes.cc controller_queries.cc reassignment_routes.cc security_routes.cc DEPS admin config gateway_api)
+moldau_library(gateway_admin
+  SOURCES admin_api.cc bodies.cc cluster_routes.cc config_routes.cc controller_queries.cc group_changes.cc
+    group_routes.cc listing.cc reassignment_routes.cc routes.cc security_routes.cc topic_changes.cc topic_routes.cc
+  DEPS admin config gateway_api)

@@ -1,0 +1,120 @@
+#include "gateway/admin/admin_api.h"
+
+#include "common/text/encode.h"
+#include "gateway/admin/routes.h"
+
+namespace gateway {
+
+// A caller's clients for this API. They connect when they are first used.
+struct AdminApi::Clients {
+  explicit Clients(Caller& caller)
+      : reads(caller.open_client(console_api::kReadTimeout)),
+        controller(caller.open_client(console_api::kControllerPatience)),
+        changes(caller.open_client(console_api::kChangeTimeout)) {}
+
+  void shut_down() const {
+    for (const auto* each : {&reads, &controller, &changes}) (*each)->shut_down();
+  }
+
+  std::unique_ptr<client::Client> reads;
+  std::unique_ptr<client::Client> controller;
+  std::unique_ptr<client::Client> changes;
+};
+
+struct AdminApi::Endpoint {
+  std::string_view method;
+  std::string_view path;
+  console_api::Page (*handler)(console_api::Context&);
+  std::string_view permission;  // A denial names it, because Kafka's error codes do not.
+  Access access = Access::kRead;
+  int status = 200;
+};
+
+AdminApi::AdminApi(Services& services, Router& router) : services_(services) {
+  using namespace console_api;
+  constexpr Access kWrite = Access::kWrite;
+  constexpr std::string_view kDescribeCluster = "Describe on the cluster";
+  constexpr std::string_view kAlterCluster = "Describe and Alter on the cluster";
+  constexpr std::string_view kDescribeTopic = "Describe on the topic";
+  constexpr std::string_view kDescribeGroup = "Describe on the group";
+  static constexpr Endpoint kEndpoints[] = {
+      {"GET", "/overview", get_overview, kDescribeCluster},
+      {"GET", "/brokers", list_brokers, kDescribeCluster},
+      {"GET", "/brokers/{broker}", get_broker, kDescribeCluster},
+      {"GET", "/brokers/{broker}/configs", get_broker_configs, "DescribeConfigs on the cluster"},
+      {"PATCH", "/brokers/{broker}/configs", edit_broker_configs, "AlterConfigs on the cluster",
+       kWrite},
+      {"GET", "/quorum", get_quorum, kDescribeCluster},
+
+      {"GET", "/topics", list_topics, kDescribeTopic},
+      {"POST", "/topics", create_topic, "Create on the topic or the cluster", kWrite, 201},
+      {"GET", "/topics/{topic}", get_topic, kDescribeTopic},
+      {"DELETE", "/topics/{topic}", delete_topic, "Delete on the topic", kWrite},
+      {"GET", "/topics/{topic}/partitions", list_partitions, kDescribeTopic},
+      {"POST", "/topics/{topic}/partitions", add_partitions, "Alter on the topic", kWrite},
+      {"POST", "/topics/{topic}/delete-records", delete_records, "Delete on the topic", kWrite},
+      {"GET", "/topics/{topic}/configs", get_topic_configs, "DescribeConfigs on the topic"},
+      {"PATCH", "/topics/{topic}/configs", edit_topic_configs, "AlterConfigs on the topic", kWrite},
+      {"GET", "/topics/{topic}/groups", list_groups_of_topic, kDescribeTopic},
+
+      {"GET", "/groups", list_groups, kDescribeGroup},
+      {"GET", "/groups/{group}", get_group, kDescribeGroup},
+      {"DELETE", "/groups/{group}", delete_group, "Delete on the group", kWrite},
+      {"GET", "/groups/{group}/offsets", list_group_offsets, kDescribeGroup},
+      {"POST", "/groups/{group}/reset-preview", preview_reset,
+       "Describe on the group and its topics"},
+      {"POST", "/groups/{group}/reset", reset_offsets, "Read on the group and its topics", kWrite},
+
+      {"GET", "/reassignments", list_reassignments, kDescribeCluster},
+      {"POST", "/reassignments", start_reassignments, kAlterCluster, kWrite},
+      {"POST", "/reassignments/cancel", cancel_reassignments, kAlterCluster, kWrite},
+
+      {"GET", "/users", list_users, kDescribeCluster},
+      {"POST", "/users", create_user, kAlterCluster, kWrite, 201},
+      {"PUT", "/users/{user}/password", change_password, kAlterCluster, kWrite},
+      {"DELETE", "/users/{user}", delete_user, kAlterCluster, kWrite},
+      {"GET", "/acls", list_acls, kDescribeCluster},
+      {"POST", "/acls", create_acls, kAlterCluster, kWrite, 201},
+      {"POST", "/acls/delete", delete_acls, kAlterCluster, kWrite},
+  };
+  for (const Endpoint& endpoint : kEndpoints) {
+    router.add({.method = std::string(endpoint.method),
+                .path = "/console/api" + std::string(endpoint.path),
+                .access = endpoint.access},
+               [this, &endpoint](Call& call) { return serve(endpoint, call); });
+  }
+}
+
+io::Task<Answer> AdminApi::serve(const Endpoint& endpoint, Call& call) {
+  if (is_shut_down_) co_return fail(503, "The gateway is stopping.");
+  for (const auto& [name, value] : call.path_parameters) {
+    if (text::is_utf8(value) && value.size() <= console_api::kStringBytesMax) continue;
+    co_return fail(400, "The " + name + " in the path must be UTF-8 text of at most " +
+                            std::to_string(console_api::kStringBytesMax) + " bytes.");
+  }
+  Clients& clients = call.caller->state<Clients>();
+  console_api::Context context{call, services_, *clients.reads, *clients.controller,
+                               *clients.changes};
+  const auto entry = busy_.insert(&clients);
+  Try<Json> page = co_await endpoint.handler(context);
+  busy_.erase(entry);
+  if (!page) {
+    if (page.error().code == 403)
+      page.error().message +=
+          " This needs the permission " + std::string(endpoint.permission) + ".";
+    co_return std::unexpected(std::move(page.error()));
+  }
+  if (endpoint.method == "GET" || endpoint.method == "PATCH")
+    append_member(*page, "warnings", context.warnings.sentences());
+  http::Response response = json_response(*page, endpoint.status);
+  response.headers.emplace_back("Cache-Control", "no-store");
+  co_return response;
+}
+
+// The callers outlive this call, because only the pool of callers destroys them.
+void AdminApi::shut_down() {
+  is_shut_down_ = true;
+  for (const Clients* clients : std::set(busy_.begin(), busy_.end())) clients->shut_down();
+}
+
+}  // namespace gateway

@@ -1,0 +1,29 @@
+// The JSON API under /console/api, with which the web console shows and changes the cluster. It
+// always acts as the caller, keeps no data between requests, and also works with Apache Kafka.
+#pragma once
+
+#include <set>
+
+#include "gateway/api/router.h"
+#include "gateway/api/services.h"
+
+namespace gateway {
+
+class AdminApi final : public Api {
+ public:
+  AdminApi(Services& services, Router& router);
+
+  void shut_down() override;
+
+ private:
+  struct Clients;
+  struct Endpoint;
+
+  io::Task<Answer> serve(const Endpoint& endpoint, Call& call);
+
+  Services& services_;
+  std::multiset<Clients*> busy_;  // It has an entry for each request in progress.
+  bool is_shut_down_ = false;
+};
+
+}  // namespace gateway
