@@ -48,6 +48,11 @@ spec:
       name: Cluster-Id
       priority: 1
       type: string
+    - description: The URL of the HTTP gateway.
+      jsonPath: ".status.gateway.url"
+      name: Gateway
+      priority: 1
+      type: string
     - description: A summary of the conditions.
       jsonPath: ".status.message"
       name: Status
@@ -582,6 +587,261 @@ spec:
                 - Retain
                 - Delete
                 type: string
+              gateway:
+                description: "If set, the operator runs the HTTP gateway, which has the REST APIs, the schema registry and the web console."
+                properties:
+                  allowedHosts:
+                    description: "The names by which callers address the gateway, besides those of its Service and Ingress. The cluster's CA puts them into the certificate."
+                    items:
+                      maxLength: 253
+                      pattern: "^[A-Za-z0-9.:*-]+$"
+                      type: string
+                    maxItems: 32
+                    type: array
+                  allowedOrigins:
+                    description: "The origins of web pages that may call the gateway (CORS), such as https://app.example.com."
+                    items:
+                      maxLength: 300
+                      pattern: "^(\\*|https?://[^/, ]+)$"
+                      type: string
+                    maxItems: 32
+                    type: array
+                  config:
+                    additionalProperties:
+                      x-kubernetes-preserve-unknown-fields: true
+                    description: "Further configs of the gateway, such as schemas.compatibility."
+                    maxProperties: 100
+                    type: object
+                  console:
+                    default: Enabled
+                    description: "Whether the web console is served, and whether it can change anything."
+                    enum:
+                    - Enabled
+                    - ReadOnly
+                    - Disabled
+                    type: string
+                  image:
+                    description: "The container image to run. If unset, the gateway runs the nodes' image."
+                    maxLength: 512
+                    minLength: 1
+                    type: string
+                  ingress:
+                    description: "If set, the operator creates the Ingress NAME-gateway."
+                    properties:
+                      annotations:
+                        additionalProperties:
+                          maxLength: 4096
+                          type: string
+                        description: Annotations for the Ingress.
+                        maxProperties: 32
+                        type: object
+                      className:
+                        description: "The IngressClass. If unset, the default class is used."
+                        maxLength: 253
+                        pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
+                        type: string
+                      host:
+                        description: The host name of the Ingress.
+                        maxLength: 253
+                        pattern: "^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$"
+                        type: string
+                      labels:
+                        additionalProperties:
+                          maxLength: 4096
+                          type: string
+                        description: Additional labels for the Ingress.
+                        maxProperties: 32
+                        type: object
+                      tlsSecretName:
+                        description: The Secret with the certificate that the ingress controller presents.
+                        maxLength: 253
+                        pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
+                        type: string
+                    required:
+                    - host
+                    type: object
+                  listener:
+                    description: "The internal listener that the gateway connects to. If unset, it is the first one with authentication scram, or else serviceAccount, or else oauth."
+                    maxLength: 12
+                    minLength: 1
+                    type: string
+                  networkPolicyPeers:
+                    description: "The peers that may connect, as in `from` of a NetworkPolicy. If unset, those of the gateway's listener may connect."
+                    items:
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  readOnly:
+                    description: "If true, the gateway refuses every request that changes something."
+                    type: boolean
+                  replicas:
+                    default: 1
+                    description: The number of Pods.
+                    format: int32
+                    maximum: 100
+                    minimum: 1
+                    type: integer
+                  resources:
+                    description: The CPU and memory of each Pod.
+                    properties:
+                      limits:
+                        additionalProperties:
+                          anyOf:
+                          - type: integer
+                          - type: string
+                          pattern: "^([0-9]+(\\.[0-9]*)?|\\.[0-9]+)(([KMGTPE]i)|[numkMGTPE]|[eE][+-]?[0-9]+)?$"
+                          x-kubernetes-int-or-string: true
+                        description: "The resource limits, as in a container."
+                        type: object
+                      requests:
+                        additionalProperties:
+                          anyOf:
+                          - type: integer
+                          - type: string
+                          pattern: "^([0-9]+(\\.[0-9]*)?|\\.[0-9]+)(([KMGTPE]i)|[numkMGTPE]|[eE][+-]?[0-9]+)?$"
+                          x-kubernetes-int-or-string: true
+                        description: "The resource requests, as in a container."
+                        type: object
+                    type: object
+                  service:
+                    default: {}
+                    description: "The Service NAME-gateway, which has port 8081."
+                    properties:
+                      annotations:
+                        additionalProperties:
+                          maxLength: 4096
+                          type: string
+                        description: Annotations for the Service.
+                        maxProperties: 32
+                        type: object
+                      labels:
+                        additionalProperties:
+                          maxLength: 4096
+                          type: string
+                        description: Additional labels for the Service.
+                        maxProperties: 32
+                        type: object
+                      loadBalancerSourceRanges:
+                        description: The Service's loadBalancerSourceRanges.
+                        items:
+                          maxLength: 64
+                          type: string
+                        maxItems: 256
+                        type: array
+                      sessionAffinity:
+                        default: ClientIP
+                        description: "With ClientIP, a client stays with one replica. A consumer instance of the REST Proxy API needs that, because it exists in only one replica."
+                        enum:
+                        - ClientIP
+                        - None
+                        type: string
+                      type:
+                        default: ClusterIP
+                        description: The type of the Service.
+                        enum:
+                        - ClusterIP
+                        - NodePort
+                        - LoadBalancer
+                        type: string
+                    type: object
+                  template:
+                    default: {}
+                    description: Additional settings for the Pods. A change causes a rolling restart.
+                    properties:
+                      affinity:
+                        description: "The Pods' affinity. If unset, the Pods prefer different Kubernetes Nodes."
+                        type: object
+                        x-kubernetes-preserve-unknown-fields: true
+                      annotations:
+                        additionalProperties:
+                          maxLength: 65536
+                          type: string
+                        description: Additional Pod annotations.
+                        type: object
+                      container:
+                        description: "Fields to merge into the Moldau container, such as env or volumeMounts."
+                        type: object
+                        x-kubernetes-preserve-unknown-fields: true
+                      imagePullSecrets:
+                        description: "The Secrets used to pull the image. If unset, those of spec.brokers are used."
+                        items:
+                          properties:
+                            name:
+                              maxLength: 253
+                              type: string
+                          required:
+                          - name
+                          type: object
+                        type: array
+                        x-kubernetes-list-map-keys:
+                        - name
+                        x-kubernetes-list-type: map
+                      labels:
+                        additionalProperties:
+                          maxLength: 4096
+                          type: string
+                        description: Additional Pod labels. They cannot override the operator's labels.
+                        type: object
+                      nodeSelector:
+                        additionalProperties:
+                          maxLength: 4096
+                          type: string
+                        description: The Pods' nodeSelector.
+                        type: object
+                      pod:
+                        description: "Fields to merge into the Pod spec, such as securityContext, volumes or sidecar containers. Lists of named items are merged by name."
+                        type: object
+                        x-kubernetes-preserve-unknown-fields: true
+                      priorityClassName:
+                        description: The Pods' PriorityClass.
+                        maxLength: 253
+                        type: string
+                      terminationGracePeriodSeconds:
+                        default: 60
+                        description: How long a Pod may take to shut down.
+                        format: int32
+                        maximum: 3600
+                        minimum: 5
+                        type: integer
+                      tolerations:
+                        description: The Pods' tolerations.
+                        items:
+                          type: object
+                          x-kubernetes-preserve-unknown-fields: true
+                        type: array
+                        x-kubernetes-list-type: atomic
+                      topologySpreadConstraints:
+                        description: The Pods' topology spread constraints.
+                        items:
+                          type: object
+                          x-kubernetes-preserve-unknown-fields: true
+                        type: array
+                        x-kubernetes-list-type: atomic
+                    type: object
+                  tls:
+                    description: Whether and with which certificate the gateway serves HTTPS.
+                    properties:
+                      enabled:
+                        description: "If unset, the gateway serves HTTPS if the cluster is secured or secretName is set."
+                        type: boolean
+                      hostName:
+                        description: The name in your own certificate that the operator verifies. The default is NAME-gateway.NAMESPACE.svc.
+                        maxLength: 253
+                        pattern: "^[A-Za-z0-9.:*-]+$"
+                        type: string
+                      secretName:
+                        description: "A Secret with your own tls.crt and tls.key. If unset, the cluster's CA issues the certificate. For Schema resources, a private issuer's Secret needs the label moldau.dev/shared=true."
+                        maxLength: 253
+                        pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
+                        type: string
+                    type: object
+                  tokenSecretName:
+                    description: A Secret whose key token has the gateway's own access token. Only a listener with authentication oauth needs it.
+                    maxLength: 253
+                    pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
+                    type: string
+                type: object
               image:
                 description: The container image to run. It overrides version.
                 maxLength: 512
@@ -978,11 +1238,11 @@ spec:
                     x-kubernetes-list-type: map
                 type: object
               topicNamespaces:
-                description: "Other namespaces whose Topic resources may refer to this Cluster, and their limits. Removing an entry or lowering a limit changes no topic."
+                description: "Other namespaces whose Topic and Schema resources may refer to this Cluster, and their limits. Removing an entry or lowering a limit changes no topic."
                 items:
                   properties:
                     allowDeletion:
-                      description: "Whether Topics may set deletionPolicy: Delete. The default is true."
+                      description: "Whether Topics and Schemas may set deletionPolicy: Delete. The default is true."
                       type: boolean
                     allowedConfigs:
                       description: "If set, Topics may set only these configs, and those that maxRetention and maxRetentionBytes require."
@@ -1182,7 +1442,7 @@ spec:
                 description: The Kafka cluster ID.
                 type: string
               conditions:
-                description: The conditions of the resource. Every type is always present.
+                description: The conditions of the resource. Every type that applies is present.
                 items:
                   properties:
                     lastTransitionTime:
@@ -1208,7 +1468,7 @@ spec:
                       - Unknown
                       type: string
                     type:
-                      description: "One of Ready, Progressing, Degraded, UpgradeBlocked, Stable, Reconciling and Stalled. A Cluster also has Secured, and Locked with the same meaning."
+                      description: "One of Ready, Progressing, Degraded, UpgradeBlocked, Stable, Reconciling and Stalled. A Cluster also has Secured, Locked with the same meaning, and GatewayReady if it has a gateway."
                       type: string
                   required:
                   - type
@@ -1244,6 +1504,24 @@ spec:
                 description: The finalized feature version (moldau.version). An image must support it to run in this cluster.
                 format: int32
                 type: integer
+              gateway:
+                description: The state of the HTTP gateway.
+                properties:
+                  externalUrl:
+                    description: "The URL of the Ingress or the load balancer, if there is one."
+                    type: string
+                  ready:
+                    description: The number of ready Pods.
+                    format: int32
+                    type: integer
+                  replicas:
+                    description: The desired number of Pods.
+                    format: int32
+                    type: integer
+                  url:
+                    description: The URL for callers inside Kubernetes.
+                    type: string
+                type: object
               image:
                 description: The desired container image.
                 type: string

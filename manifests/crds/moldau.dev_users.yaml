@@ -520,7 +520,7 @@ spec:
                 description: When the client certificate in the Secret expires.
                 type: string
               conditions:
-                description: The conditions of the resource. Every type is always present.
+                description: The conditions of the resource. Every type that applies is present.
                 items:
                   properties:
                     lastTransitionTime:
@@ -546,7 +546,7 @@ spec:
                       - Unknown
                       type: string
                     type:
-                      description: "One of Ready, Progressing, Degraded, UpgradeBlocked, Stable, Reconciling and Stalled. A Cluster also has Secured, and Locked with the same meaning."
+                      description: "One of Ready, Progressing, Degraded, UpgradeBlocked, Stable, Reconciling and Stalled. A Cluster also has Secured, Locked with the same meaning, and GatewayReady if it has a gateway."
                       type: string
                   required:
                   - type

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "common/config/def.h"
+#include "operator/types/cluster_parts.h"
 #include "operator/types/secret_template.h"
 #include "operator/types/spellings.h"
 #include "operator/types/topic.h"
@@ -123,6 +124,7 @@ ClusterSpec spec_of(const Json& from) {
   out.config = config_texts(object_at(from, {"config"}));
   add_metrics(object_at(from, {"metrics"}), out);
   out.security = security_of(find(from, {"security"}));
+  if (const Json* gateway = find(from, {"gateway"})) out.gateway = read_gateway(*gateway, out);
   out.network_policy = object_at(from, {"networkPolicy"});
   out.topic_namespaces = list_at(from, {"topicNamespaces"});
   out.ca_secret_template = object_at(from, {"caSecretTemplate"});
@@ -267,6 +269,7 @@ std::vector<Problem> contradictions(const ClusterSpec& spec, const std::string& 
   if (std::min(spec.security.certificate_ms, spec.security.ca_lifetime_ms) < 60'000)
     out.push_back({"spec.security", "certificate and CA lifetimes must be at least 1m"});
   look_at_config(spec, out);
+  if (spec.gateway) check_gateway(*spec.gateway, spec.security.enabled, out);
   check_secret_template(spec.ca_secret_template, "spec.caSecretTemplate", out);
   return out;
 }

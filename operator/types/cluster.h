@@ -72,6 +72,17 @@ struct MaintenanceWindow {
   int minutes = 0;
 };
 
+// spec.gateway, with what it inherits from the rest of the spec filled in.
+struct GatewaySpec {
+  std::int32_t replicas = 0;
+  std::string listener;  // If it is empty, the first suitable listener is used.
+  bool has_tls = false;
+  std::string tls_secret;    // If it is empty, the cluster's CA issues the certificate.
+  std::string token_secret;  // It has the gateway's own token for an oauth listener.
+  std::map<std::string, std::string> config;
+  Json fields = Json::object();  // These are all fields, as in the spec.
+};
+
 struct ClusterSpec {
   std::string version;          // empty: not given
   std::string image;            // empty: not given
@@ -88,6 +99,7 @@ struct ClusterSpec {
   std::int64_t finalize_after_seconds = 0;  // and have been ready for so long
   bool follows_operator = true;
   SecuritySpec security;
+  std::optional<GatewaySpec> gateway;
   Json network_policy = Json::object();
   Json topic_namespaces = Json::array();     // read by topic_grant.h
   Json ca_secret_template = Json::object();  // labels, annotations

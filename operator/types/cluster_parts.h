@@ -1,6 +1,9 @@
 // These are parts of the schema of Cluster. Only this folder uses them.
 #pragma once
 
+#include <vector>
+
+#include "operator/types/cluster.h"
 #include "operator/types/schema.h"
 
 namespace kube {
@@ -8,5 +11,13 @@ namespace kube {
 Json listeners_schema();
 Json security_schema();
 Json network_policy_schema();
+Json resources_schema();
+Json pod_template_schema();
+Json gateway_schema();
+Json gateway_status_schema();
+
+// `fields` is spec.gateway, which has passed its schema. `cluster` is the rest of the spec.
+GatewaySpec read_gateway(const Json& fields, const ClusterSpec& cluster);
+void check_gateway(const GatewaySpec& gateway, bool is_secured, std::vector<Problem>& out);
 
 }  // namespace kube

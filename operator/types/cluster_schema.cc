@@ -187,6 +187,7 @@ Json spec() {
                {"topologyKey"})},
        {"listeners", listeners_schema()},
        {"security", security_schema()},
+       {"gateway", gateway_schema()},
        {"networkPolicy", network_policy_schema()},
        {"topicNamespaces", topic_namespaces_schema()},
        {"caSecretTemplate", secret_template_schema("the Secret NAME-cluster-ca-cert")},
@@ -245,6 +246,7 @@ Json status() {
                 "to run in this cluster.")},
        {"images", image_status()},
        {"security", security_status()},
+       {"gateway", gateway_status_schema()},
        {"bootstrapServers", text("The bootstrap address for clients inside Kubernetes.")},
        {"listeners",
         keyed_list("The address of each listener.", "name",
@@ -277,6 +279,9 @@ Json make() {
 }
 
 }  // namespace
+
+Json resources_schema() { return resources(); }
+Json pod_template_schema() { return pod_template(); }
 
 const Json& cluster_schema() {
   static const Json kSchema = make();

@@ -15,6 +15,28 @@ std::string said(std::string_view spec) {
   return made ? "" : describe(made.error());
 }
 
+// Goal: a gateway's fields that contradict each other or the operator are refused by name.
+TEST(ClusterSpec, ChecksTheGateway) {
+  const std::pair<std::string, const char*> refused[] = {
+      {R"({"replicas": 0})", "replicas"},
+      {R"({"tls": {"enabled": true}})", "tls.enabled: requires"},
+      {R"({"tls": {"enabled": false, "secretName": "own"}})", "tls.secretName: cannot"},
+      {R"({"tls": {"hostName": "a.example"}})", "tls.hostName: requires"},
+      {R"({"ingress": {}})", "ingress.host"},
+      {R"({"allowedHosts": ["a,b"]})", "allowedHosts[0]"},
+      {R"({"allowedOrigins": ["app.example"]})", "allowedOrigins[0]"},
+      {R"({"service": {"loadBalancerSourceRanges": ["10.0.0.0/8"]}})", "service.loadBalancer"},
+      {R"({"config": {"read.only": false}})", "config.read.only: cannot"},
+      {R"({"config": {"read.only=false": ""}})", "config.read.only=false: is not"},
+      {R"({"config": {"schemas.topic": "*"}})", "config.schemas.topic: must"}};
+  for (const auto& [gateway, words] : refused) {
+    EXPECT_THAT(said(R"({"gateway": )" + gateway + "}"),
+                testing::StartsWith(std::string("spec.gateway.") + words));
+  }
+  EXPECT_EQ(said(R"({"security": {}, "gateway": {"tls": {"enabled": true}}})"), "");
+  EXPECT_FALSE(cluster_spec(resource("{}"))->gateway);
+}
+
 // An empty spec is a whole cluster.
 TEST(ClusterSpec, HasDefaultsForEverything) {
   const auto spec = cluster_spec({{"metadata", {{"name", "demo"}}}});

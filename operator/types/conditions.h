@@ -15,8 +15,9 @@ inline constexpr std::string_view kProgressing = "Progressing";
 inline constexpr std::string_view kDegraded = "Degraded";
 inline constexpr std::string_view kUpgradeBlocked = "UpgradeBlocked";
 inline constexpr std::string_view kStable = "Stable";
-inline constexpr std::string_view kSecured = "Secured";  // of a Cluster
-inline constexpr std::string_view kLocked = "Locked";    // the older name of Secured
+inline constexpr std::string_view kSecured = "Secured";            // of a Cluster
+inline constexpr std::string_view kLocked = "Locked";              // the older name of Secured
+inline constexpr std::string_view kGatewayReady = "GatewayReady";  // of a Cluster with a gateway
 // They follow from the others, for Flux and whoever else goes by kstatus.
 inline constexpr std::string_view kReconciling = "Reconciling";
 inline constexpr std::string_view kStalled = "Stalled";
@@ -65,6 +66,10 @@ inline constexpr std::string_view kNameTaken = "NameTaken";
 inline constexpr std::string_view kPodRejected = "PodRejected";
 inline constexpr std::string_view kFieldsMissing = "FieldsMissing";
 inline constexpr std::string_view kReconciliationPaused = "ReconciliationPaused";
+inline constexpr std::string_view kGatewayStarting = "GatewayStarting";
+inline constexpr std::string_view kGatewayFailing = "GatewayFailing";
+inline constexpr std::string_view kGatewayNotInImage = "GatewayNotInImage";
+inline constexpr std::string_view kPermissionMissing = "PermissionMissing";
 // Of a Topic.
 inline constexpr std::string_view kClusterNotFound = "ClusterNotFound";
 inline constexpr std::string_view kClusterUnreachable = "ClusterUnreachable";
@@ -80,6 +85,12 @@ inline constexpr std::string_view kLimitExceeded = "LimitExceeded";
 // Of a User.
 inline constexpr std::string_view kNotAllowed = "NotAllowed";
 inline constexpr std::string_view kNoListener = "NoListener";
+// Of a Schema.
+inline constexpr std::string_view kNoGateway = "NoGateway";
+inline constexpr std::string_view kGatewayUnreachable = "GatewayUnreachable";
+inline constexpr std::string_view kIncompatible = "Incompatible";
+inline constexpr std::string_view kInvalidSchema = "InvalidSchema";
+inline constexpr std::string_view kWaitingForReference = "WaitingForReference";
 }  // namespace reason
 
 struct ReasonMeaning {

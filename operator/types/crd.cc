@@ -1,6 +1,7 @@
 #include "operator/types/crd.h"
 
 #include "operator/types/cluster.h"
+#include "operator/types/subject.h"
 #include "operator/types/topic.h"
 #include "operator/types/user.h"
 #include "operator/types/yaml.h"
@@ -92,6 +93,7 @@ Json cluster_crd() {
                 "Whether all clients must authenticate."},
                {"Controllers", ".status.controllersReady", "Ready and total controllers.", 1},
                {"Cluster-Id", ".status.clusterId", "The Kafka cluster ID.", 1},
+               {"Gateway", ".status.gateway.url", "The URL of the HTTP gateway.", 1},
                {"Status", ".status.message", "A summary of the conditions."},
                {"Age", kAgePath, "The time since the resource was created.", 0, "date"}}),
       {{"status", Json::object()},
@@ -125,8 +127,22 @@ Json user_crd() {
              {{"status", Json::object()}});
 }
 
+Json schema_crd() {
+  return crd(
+      {"Schema", "schema", "schemas", "ms"}, subject_schema(),
+      columns({{"Ready", kReadyPath, "Whether the schema is registered."},
+               {"Cluster", ".spec.clusterRef.name", "The Cluster whose gateway has the registry."},
+               {"Subject", ".status.subject", "The name of the subject."},
+               {"Id", ".status.id", "The ID of the schema.", 0, "integer"},
+               {"Version", ".status.version", "The version of the schema in its subject.", 0,
+                "integer"},
+               {"Status", ".status.message", "A summary of the conditions."},
+               {"Age", kAgePath, "The time since the resource was created.", 0, "date"}}),
+      {{"status", Json::object()}});
+}
+
 std::vector<CrdFile> crd_files() {
-  return {file_of(cluster_crd()), file_of(topic_crd()), file_of(user_crd())};
+  return {file_of(cluster_crd()), file_of(topic_crd()), file_of(user_crd()), file_of(schema_crd())};
 }
 
 }  // namespace kube

@@ -19,6 +19,7 @@ Json never_pruned();
 Json cluster_crd();
 Json topic_crd();
 Json user_crd();
+Json schema_crd();
 // As they stand in manifests/crds.
 std::vector<CrdFile> crd_files();
 

@@ -9,7 +9,8 @@ Json status_schema(schema::Fields more) {
   Json condition = object(
       "",
       {{"type", text("One of Ready, Progressing, Degraded, UpgradeBlocked, Stable, Reconciling and "
-                     "Stalled. A Cluster also has Secured, and Locked with the same meaning.")},
+                     "Stalled. A Cluster also has Secured, Locked with the same meaning, and "
+                     "GatewayReady if it has a gateway.")},
        {"status", text("Whether the condition holds.", {{"enum", {"True", "False", "Unknown"}}})},
        {"reason", text("A machine-readable reason for the status.")},
        {"message", text("A human-readable explanation.", {{"maxLength", 32768}})},
@@ -22,16 +23,17 @@ Json status_schema(schema::Fields more) {
          {"format", "date-time"},
          {"description", "When the status last changed."}}}},
       {"type", "status", "reason", "message", "lastTransitionTime"});
-  Json out = object(
-      "The observed state, which the operator writes.",
-      {{"observedGeneration",
-        {{"type", "integer"},
-         {"format", "int64"},
-         {"description", "The metadata.generation that this status describes."}}},
-       {"message", text("A one-line summary of the conditions.", {{"maxLength", 32768}})},
-       {"conditions", keyed_list("The conditions of the resource. Every type is always present.",
-                                 "type", std::move(condition))}},
-      {}, {{"default", {{"conditions", first_conditions()}}}});
+  Json out =
+      object("The observed state, which the operator writes.",
+             {{"observedGeneration",
+               {{"type", "integer"},
+                {"format", "int64"},
+                {"description", "The metadata.generation that this status describes."}}},
+              {"message", text("A one-line summary of the conditions.", {{"maxLength", 32768}})},
+              {"conditions",
+               keyed_list("The conditions of the resource. Every type that applies is present.",
+                          "type", std::move(condition))}},
+             {}, {{"default", {{"conditions", first_conditions()}}}});
   for (const auto& [name, field] : more) out["properties"][std::string(name)] = field;
   return out;
 }

@@ -42,7 +42,8 @@ Json grant_schema() {
                                "maxRetention and maxRetentionBytes require.",
                                text("", {{"maxLength", 100}}), {{"maxItems", 100}})},
        {"allowDeletion",
-        boolean("Whether Topics may set deletionPolicy: Delete. The default is true.")}},
+        boolean(
+            "Whether Topics and Schemas may set deletionPolicy: Delete. The default is true.")}},
       {"name", "prefix"});
 }
 
@@ -74,8 +75,8 @@ TopicGrant TopicGrant::read(const Json& entry) {
 
 Json topic_namespaces_schema() {
   return keyed_list(
-      "Other namespaces whose Topic resources may refer to this Cluster, and their limits. "
-      "Removing an entry or lowering a limit changes no topic.",
+      "Other namespaces whose Topic and Schema resources may refer to this Cluster, and their "
+      "limits. Removing an entry or lowering a limit changes no topic.",
       "name", grant_schema(), {{"maxItems", 500}});
 }
 

@@ -153,7 +153,7 @@ spec:
             description: "The observed state, which the operator writes."
             properties:
               conditions:
-                description: The conditions of the resource. Every type is always present.
+                description: The conditions of the resource. Every type that applies is present.
                 items:
                   properties:
                     lastTransitionTime:
@@ -179,7 +179,7 @@ spec:
                       - Unknown
                       type: string
                     type:
-                      description: "One of Ready, Progressing, Degraded, UpgradeBlocked, Stable, Reconciling and Stalled. A Cluster also has Secured, and Locked with the same meaning."
+                      description: "One of Ready, Progressing, Degraded, UpgradeBlocked, Stable, Reconciling and Stalled. A Cluster also has Secured, Locked with the same meaning, and GatewayReady if it has a gateway."
                       type: string
                   required:
                   - type
