@@ -5,7 +5,7 @@ moldau_library(operator_plan
     cluster/feature_versions.cc cluster/finalize.cc cluster/keep_up.cc cluster/nodes.cc cluster/pod_health.cc
     cluster/resource_quota.cc cluster/restart_cause.cc cluster/roll.cc cluster/saved_state.cc cluster/services.cc
     cluster/volumes.cc render/render_config.cc render/render_network.cc render/render_pod.cc render/render_security.cc
-    render/render_services.cc render/render_volume.cc security/certificates.cc security/cluster_ca.cc
+    render/render_services.cc render/render_volume.cc render/workload.cc security/certificates.cc security/cluster_ca.cc
     security/lost_fields.cc security/security_phase.cc topics/replicas.cc topics/topic.cc topics/topic_limits.cc
     users/user.cc users/user_marker.cc users/user_secret.cc
   DEPS base config operator_types)

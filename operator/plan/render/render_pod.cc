@@ -4,29 +4,14 @@
 #include "common/config/load/yaml_config.h"
 #include "operator/plan/labels.h"
 #include "operator/plan/render/render.h"
+#include "operator/plan/render/workload.h"
 
 namespace kube {
 namespace {
 
-constexpr std::int64_t kUser = 10001;
-
 // A stopped broker keeps its Pod's network for so long, until kube-proxy has learned that the Pod
 // is deselected (render_services.cc). It is not a config key, which earlier images would refuse.
 constexpr const char* kExitDelayMs = "2000";
-
-Json security() {
-  return {{"allowPrivilegeEscalation", false},
-          {"readOnlyRootFilesystem", true},
-          {"capabilities", {{"drop", Json::array({"ALL"})}}}};
-}
-
-Json pod_security(bool assigned_ids) {
-  Json out = {{"runAsNonRoot", true},
-              {"fsGroupChangePolicy", "OnRootMismatch"},
-              {"seccompProfile", {{"type", "RuntimeDefault"}}}};
-  if (!assigned_ids) out["runAsUser"] = out["runAsGroup"] = out["fsGroup"] = kUser;
-  return out;
-}
 
 // The address of a machine may be of IPv6, and one of IPv4 may stand in brackets too.
 std::string with_brackets(std::string text) {
@@ -35,13 +20,6 @@ std::string with_brackets(std::string text) {
     text.insert(at, "[");
   }
   return text;
-}
-
-Json probe(const char* path, int every_s, int failures, int timeout_s) {
-  return {{"httpGet", {{"path", path}, {"port", "http"}}},
-          {"periodSeconds", every_s},
-          {"failureThreshold", failures},
-          {"timeoutSeconds", timeout_s}};
 }
 
 Json ports(const ClusterSpec& spec, Role role) {
@@ -66,12 +44,12 @@ Json container(const ClusterSpec& spec, const Node& node, const NodePlan& plan) 
       {"command", Json::array({"/usr/bin/moldau-" + role})},
       {"args", Json::array({"--config", "/etc/moldau/" + role + ".yaml", "--log-format", "json"})},
       {"ports", ports(spec, node.role)},
-      {"securityContext", security()},
+      {"securityContext", container_security()},
       // A node that opens its logs for an hour is alive; only one whose threads do not turn
       // is not. So neither probe looks at whether it is ready.
-      {"startupProbe", probe("/livez", 1, 120, 5)},
-      {"livenessProbe", probe("/livez", 10, 6, 10)},
-      {"readinessProbe", probe("/readyz", 2, 3, 5)},
+      {"startupProbe", http_probe("/livez", 1, 120, 5)},
+      {"livenessProbe", http_probe("/livez", 10, 6, 10)},
+      {"readinessProbe", http_probe("/readyz", 2, 3, 5)},
       {"terminationMessagePolicy", "FallbackToLogsOnError"},
       {"volumeMounts",
        Json::array({{{"name", "data"}, {"mountPath", "/var/lib/moldau"}},
@@ -115,15 +93,6 @@ void add_additional_volumes(const Node& node, const NodePool& pool, Json& inside
     argument += "," + folder + "/logs";
   }
   broker["args"].push_back(argument);
-}
-
-// Different hosts where there are enough.
-Json apart(const Names& names, Role role) {
-  const Json term = {{"topologyKey", "kubernetes.io/hostname"},
-                     {"labelSelector", {{"matchLabels", names.selector(role)}}}};
-  return {{"podAntiAffinity",
-           {{"preferredDuringSchedulingIgnoredDuringExecution",
-             Json::array({{{"weight", 100}, {"podAffinityTerm", term}}})}}}};
 }
 
 void add_racks(const Names& names, const ClusterSpec& spec, Role role, Json& out) {
@@ -180,29 +149,17 @@ Json render_pod(const Names& names, const ClusterSpec& spec, const Node& node,
   annotations[annotation::kRevision] = revision(node, spec, plan);
   out["metadata"]["annotations"] = std::move(annotations);
   const bool broker = node.role == Role::kBroker;
-  Json inside = {
-      {"hostname", node.pod_name},
-      {"subdomain", broker ? names.brokers() : names.controllers()},
-      {"restartPolicy", "Always"},
-      {"automountServiceAccountToken", false},
-      // Variables of a Service named moldau-... would be taken for configuration.
-      {"enableServiceLinks", false},
-      {"securityContext", pod_security(plan.assigned_ids)},
-      {"terminationGracePeriodSeconds", number_at(more, {"terminationGracePeriodSeconds"}, 60)},
-      {"affinity", apart(names, node.role)},
-      {"containers", Json::array({container(spec, node, plan)})},
-      {"volumes", volumes(node)}};
-  for (const char* field : {"nodeSelector", "affinity", "tolerations", "topologySpreadConstraints",
-                            "imagePullSecrets", "priorityClassName"}) {
-    if (const Json* given = find(more, {field})) inside[field] = *given;
-  }
+  Json inside = pod_spec(names.selector(node.role), more, plan.assigned_ids);
+  inside["hostname"] = node.pod_name;
+  inside["subdomain"] = broker ? names.brokers() : names.controllers();
+  inside["containers"] = Json::array({container(spec, node, plan)});
+  inside["volumes"] = volumes(node);
   add_racks(names, spec, node.role, inside);
   add_additional_volumes(node, *plan.pool, inside);
   out["spec"] = std::move(inside);
   if (plan.saved->phase != SecurityPhase::kUnsecured)
     secure_pod(names, spec, node, *plan.saved, out);
-  overlay(out["spec"]["containers"][0], object_at(more, {"container"}));
-  overlay(out["spec"], object_at(more, {"pod"}));
+  overlay_template(more, out["spec"]);
   return out;
 }
 
