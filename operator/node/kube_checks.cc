@@ -4,6 +4,7 @@
 
 #include "operator/plan/cluster/resource_quota.h"
 #include "operator/plan/ownership.h"
+#include "operator/plan/status.h"
 
 namespace kube {
 namespace {
@@ -16,13 +17,6 @@ bool is_temporary(const ApiError& error) {
   return error.is_transient() || error.status == 401 || error.is_conflict() ||
          error.message.contains("serviceaccount \"default\" not found") ||
          error.message.contains("status unknown for quota");
-}
-
-std::string shortened(std::string text) {
-  if (text.size() <= kCauseBytesMax) return text;
-  std::size_t size = kCauseBytesMax;
-  while (size > 0 && (static_cast<unsigned char>(text[size]) & 0xC0) == 0x80) --size;
-  return text.substr(0, size) + "...";
 }
 
 }  // namespace
@@ -101,7 +95,7 @@ io::Task<std::optional<std::string>> ApiChecks::rejection(Json pod, Json present
   std::optional<std::string> cause;
   if (!tried) {
     const auto& error = tried.error();
-    cause = shortened(error.message.empty() ? error.to_string() : error.message);
+    cause = shortened(error.message.empty() ? error.to_string() : error.message, kCauseBytesMax);
   }
   if (!is_missing) cache_[key] = {.at = executor_.now(), .conflict = cause};
   co_return cause;

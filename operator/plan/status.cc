@@ -21,7 +21,11 @@ constexpr std::string_view kStalling[] = {reason::kInvalidSpec,
                                           reason::kVolumeDeleted,
                                           reason::kNameTaken,
                                           reason::kPodRejected,
-                                          reason::kFieldsMissing};
+                                          reason::kFieldsMissing,
+                                          reason::kGatewayNotInImage,
+                                          reason::kPermissionMissing,
+                                          reason::kIncompatible,
+                                          reason::kInvalidSchema};
 
 std::vector<Condition> with_kstatus(std::vector<Condition> all) {
   Condition reconciling{condition::kReconciling, false, reason::kAsWanted};
@@ -70,6 +74,14 @@ std::optional<base::WallMs> parse_timestamp(const std::string& text) {
   if (!date.ok()) return std::nullopt;
   const auto at = sys_days(date) + hours(hour) + minutes(minute) + seconds(second);
   return duration_cast<milliseconds>(at.time_since_epoch()).count();
+}
+
+std::string shortened(std::string text, std::size_t bytes_max) {
+  if (text.size() <= bytes_max) return text;
+  std::size_t size = bytes_max;
+  while (size > 0 && (static_cast<unsigned char>(text[size]) & 0xC0U) == 0x80) --size;
+  text.resize(size);
+  return text + "...";
 }
 
 const Json& condition_of(const Json& resource, std::string_view type) {
