@@ -16,6 +16,7 @@ struct Words {
   std::string operator()(const AnnotatePod& it) const { return "annotate " + called(it.pod); }
   std::string operator()(const AnnotateVolume& it) const { return "annotate " + called(it.volume); }
   std::string operator()(const AlterUser& it) const { return "alter user " + it.user; }
+  std::string operator()(const CallHttp& it) const { return it.what; }
   std::string operator()(const PatchStatus&) const { return "write the status"; }
   std::string operator()(const PatchFinalizers&) const { return "write the finalizers"; }
   std::string operator()(const EmitEvent& it) const { return "record event " + it.reason; }

@@ -176,11 +176,29 @@ struct AlterUser {
   friend bool operator==(const AlterUser&, const AlterUser&) = default;
 };
 
+// ---- at the HTTP API that the plan's resource is managed through
+
+// A status of 2xx is a success, and so is 404 for a DELETE.
+struct CallHttp {
+  std::string what;  // for logs and conditions: "register a version of subject orders-value"
+  std::string method;
+  std::string path;  // with the query, percent-encoded
+  Json body;         // null: none
+  friend bool operator==(const CallHttp&, const CallHttp&) = default;
+};
+
+// The response to a CallHttp.
+struct HttpAnswer {
+  int status = 0;     // 0: none came
+  Json body;          // null: it is not JSON
+  std::string error;  // why the call did not succeed, with the server's message; empty after 2xx
+};
+
 using Action = std::variant<ApplyObject, DeleteObject, PatchStatus, PatchFinalizers, EmitEvent,
                             DrainBroker, ResumeBroker, UnregisterBroker, AddVoter, RemoveVoter,
                             EvenOut, FinalizeFeatureVersion, AlterClusterConfigs, AlterTopicConfigs,
                             CreateTopic, CreatePartitions, Reassign, DeleteTopic, WriteSecret,
-                            AnnotatePod, AnnotateVolume, AlterUser>;
+                            AnnotatePod, AnnotateVolume, AlterUser, CallHttp>;
 
 // What the action is and what it concerns, for logs: "apply Pod demo-broker-1".
 std::string describe(const Action& action);

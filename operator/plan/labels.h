@@ -11,6 +11,8 @@ namespace label {
 inline constexpr const char* kCluster = "moldau.dev/cluster";  // on everything
 inline constexpr const char* kPool = "moldau.dev/pool";        // Pods and volumes
 inline constexpr const char* kNodeId = "moldau.dev/node-id";   // Pods and volumes
+// On the gateway's Pods, instead of kCluster, so that nothing which selects nodes selects them.
+inline constexpr const char* kGateway = "moldau.dev/gateway";
 // Put by people on a Secret of theirs that the operator may read.
 inline constexpr const char* kShared = "moldau.dev/shared";
 inline constexpr const char* kComponent = "app.kubernetes.io/component";
@@ -52,6 +54,7 @@ inline constexpr int kClient = 9092;
 inline constexpr int kInternal = 9091;
 inline constexpr int kController = 9094;
 inline constexpr int kHttp = 9644;
+inline constexpr int kGateway = 8081;
 }  // namespace port
 
 }  // namespace kube

@@ -42,6 +42,10 @@ class Names {
   std::string ca_secret() const { return cluster_ + "-authority"; }
   std::string trust() const { return cluster_ + "-cluster-ca-cert"; }  // as Strimzi calls it
   std::string operator_tls() const { return cluster_ + "-operator-tls"; }
+  // The gateway's Deployment, Service and User all have this name.
+  std::string gateway() const { return cluster_ + "-gateway"; }
+  std::string gateway_user_secret() const { return gateway() + "-user"; }
+  std::string gateway_secret() const { return gateway() + "-internal"; }
   static std::string tls(const std::string& pod) { return pod + "-tls"; }
   // In the certificates of nodes, and the audience of tokens.
   std::string uri() const { return "moldau://" + cluster_ + "." + name_space_; }

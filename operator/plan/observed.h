@@ -123,6 +123,11 @@ struct ClusterHave {
   std::map<std::string, SecretSeen> secrets;          // those of cluster_lookups()
   std::map<std::string, NodeReport> reports;  // by the Pod's uid; of those that answered lately
   bool may_keep_policies = true;  // rights written for an earlier release do not allow it
+  // The kinds that only a gateway needs are watched once there is one. These are not listed yet,
+  // and the operator may not list those in `denied_kinds`.
+  std::set<std::string> unlisted_kinds;
+  std::set<std::string> denied_kinds;
+  std::vector<Json> gateway_pods;  // They are read only while the gateway's rollout is incomplete.
   std::vector<Failure> failures;
   // The API server's answers to ClusterQuestions.
   std::set<std::string> taken;                       // "Kind/name" of foreign objects

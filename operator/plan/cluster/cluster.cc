@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "operator/plan/cluster/draft.h"
+#include "operator/plan/gateway/gateway.h"
 #include "operator/plan/labels.h"
 #include "operator/types/conditions.h"
 
@@ -71,6 +72,7 @@ void decide(Draft& draft) {
   roll(draft);
   finalize(draft);
   reconcile_disruption_budgets(draft);
+  reconcile_gateway(draft);
   skip_foreign_objects(draft);
 }
 
@@ -171,11 +173,13 @@ ClusterLookups cluster_lookups(const ClusterHave& have) {
   ClusterLookups out{{}, spec->rack_topology_key, tells(*spec, kNodeIp)};
   const Names names(have.resource);
   if (needs_ca_as_evidence(have)) out.secrets = {names.ca_secret()};
-  if (SavedState::of(have, *spec).phase == SecurityPhase::kUnsecured) return out;
-  out.secrets = {names.ca_secret(), names.trust(), names.operator_tls()};
-  if (!spec->security.own_ca_secret.empty()) out.secrets.push_back(spec->security.own_ca_secret);
-  for (const Node& each : nodes_of(names, have.objects))
-    out.secrets.push_back(Names::tls(each.pod_name));
+  if (SavedState::of(have, *spec).phase != SecurityPhase::kUnsecured) {
+    out.secrets = {names.ca_secret(), names.trust(), names.operator_tls()};
+    if (!spec->security.own_ca_secret.empty()) out.secrets.push_back(spec->security.own_ca_secret);
+    for (const Node& each : nodes_of(names, have.objects))
+      out.secrets.push_back(Names::tls(each.pod_name));
+  }
+  add_gateway_lookups(have, *spec, out);
   return out;
 }
 

@@ -47,6 +47,7 @@ struct ClusterLookups {
   std::vector<std::string> secrets;
   std::string rack_label;  // of Nodes
   bool node_addresses = false;
+  bool gateway_pods = false;
 };
 ClusterLookups cluster_lookups(const ClusterHave& have);
 

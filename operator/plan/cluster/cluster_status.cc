@@ -153,6 +153,15 @@ void note_refusals(Draft& draft) {
   if (!all.empty()) draft.progress.insert(draft.progress.begin(), {reason::kActionFailed, all});
 }
 
+// The gateway's notes come after those of the nodes, and never affect the condition Ready.
+void note_gateway(Draft& draft) {
+  if (!draft.gateway_note) return;
+  const Readiness& note = *draft.gateway_note;
+  const bool is_held = note.reason == reason::kPaused || note.reason == reason::kOutsideWindow;
+  std::vector<Note>& waiting = is_held ? draft.blocked : draft.progress;
+  (note.degraded ? draft.degraded : waiting).push_back({note.reason, note.message});
+}
+
 std::string volumes_that_stay(const Draft& draft) {
   for (const DraftNode& each : draft.nodes) {
     if (each.volume == nullptr || !each.lives()) continue;
@@ -208,6 +217,7 @@ Json status_of(Draft& draft) {
   }
   examine(draft, !draft.progress.empty());
   note_refusals(draft);
+  note_gateway(draft);
   std::vector<Condition> all = {ready(draft, brokers, controllers),
                                 of_notes(condition::kProgressing, draft.progress),
                                 of_notes(condition::kDegraded, draft.degraded),
@@ -218,6 +228,7 @@ Json status_of(Draft& draft) {
   all.push_back(draft.secured);
   all.push_back(
       {condition::kSecured, draft.secured.is_true, draft.secured.reason, draft.secured.message});
+  if (draft.gateway_ready) all.push_back(*draft.gateway_ready);
   if (!draft.problems.empty()) all[0].reason = reason::kInvalidSpec;
   tell(draft, all[2]);
   tell(draft, all[3]);
@@ -244,6 +255,9 @@ Json status_of(Draft& draft) {
               {"replicas", std::ranges::count_if(draft.nodes, [](const DraftNode& each) {
                  return each.role == Role::kBroker && each.pool == "broker" && each.lives();
                })}};
+  // A CRD that has pruned spec.gateway would refuse the whole status with this field.
+  if (draft.gateway_ready && find(resource, {"spec", "gateway"}) != nullptr)
+    out["gateway"] = draft.gateway_status;
   draft.feature_versions.put(out);
   put_what_was_told(draft, out);
   return out;

@@ -11,6 +11,7 @@
 #include "operator/plan/cluster/cluster.h"
 #include "operator/plan/cluster/feature_versions.h"
 #include "operator/plan/cluster/nodes.h"
+#include "operator/plan/readiness.h"
 #include "operator/plan/render/render.h"
 #include "operator/plan/status.h"
 #include "operator/types/cluster.h"
@@ -77,6 +78,11 @@ struct Draft {
   Condition secured{condition::kLocked};
   Json security;  // of the status; null: not known
   bool wants_reports = false;
+  // These three are set only for a Cluster with a gateway. The note is why it does not match its
+  // spec, which need not keep it from being ready.
+  std::optional<Condition> gateway_ready;
+  std::optional<Readiness> gateway_note;
+  Json gateway_status;
 
   // Questions are asked as if every wait were over.
   bool has_come(base::WallMs time) const { return now == 0 || now >= time; }
@@ -108,6 +114,9 @@ struct Draft {
 // unsecured, so that they never accept plaintext clients.
 ClusterSpec without_secured_listeners(ClusterSpec spec, const SavedState& saved);
 
+// Whether restarts may begin at `now`.
+bool is_open(const std::optional<MaintenanceWindow>& window, base::WallMs now);
+
 // The steps, in this order. Each reads what is there and adds to the draft.
 void decide_brokers(Draft& draft);      // who comes, who is to drain, who is retired
 void decide_controllers(Draft& draft);  // who founds, who joins, who leaves
@@ -121,6 +130,7 @@ void even_out(Draft& draft);       // replicas onto brokers that came later
 void roll(Draft& draft);           // at most one restart in a plan
 void finalize(Draft& draft);       // a new feature version, once all have run it
 void reconcile_disruption_budgets(Draft& draft);  // who may be evicted; before all other actions
+void reconcile_gateway(Draft& draft);             // after all that concerns the nodes
 void skip_foreign_objects(Draft& draft);  // drops the actions that need a name which is taken
 // The status that follows from all that, and events about what became worse.
 Json status_of(Draft& draft);

@@ -7,6 +7,7 @@
 #include "operator/plan/cluster/draft.h"
 #include "operator/plan/cluster/services.h"
 #include "operator/plan/cluster/volumes.h"
+#include "operator/plan/gateway/gateway.h"
 #include "operator/plan/labels.h"
 #include "operator/types/conditions.h"
 
@@ -125,7 +126,7 @@ void remove_rest(Draft& draft) {
   for (const Json& each : draft.have.objects) {
     const std::string kind = text_at(each, {"kind"});
     if (kind == "Pod" || kind == "PersistentVolumeClaim" || kind == "PodDisruptionBudget") continue;
-    if (!draft.names.owns(each) || is_ending(&each)) continue;
+    if (!draft.names.owns(each) || is_ending(&each) || is_gateway_object(each)) continue;
     if (draft.kept.contains(kind + "/" + text_at(each, {"metadata", "name"}))) continue;
     draft.remove(each, false);
   }

@@ -34,21 +34,6 @@ void tell_of_absence(Draft& draft, const Node& node) {
   draft.degraded.push_back({reason::kPodNotReady, message});
 }
 
-bool is_open(const std::optional<MaintenanceWindow>& window, base::WallMs now) {
-  if (!window) return true;
-  using namespace std::chrono;
-  const sys_time<milliseconds> at{milliseconds(now)};
-  // It may have begun yesterday.
-  for (const days back : {days(0), days(1)}) {
-    const sys_days day = floor<days>(at) - back;
-    const int week_day = static_cast<int>(weekday(day).c_encoding());
-    if (!window->days.empty() && std::ranges::count(window->days, week_day) == 0) continue;
-    const auto start = day + minutes(window->start_minute);
-    if (at >= start && at < start + minutes(window->minutes)) return true;
-  }
-  return false;
-}
-
 // False if the Pod has to stay, because it would get no replacement.
 bool restart(Draft& draft, const DraftNode& node, const std::string& why) {
   if (node.lacks_certificate && is_running(node)) return false;
@@ -284,6 +269,21 @@ Away due_of(Draft& draft, const Away& outdated) {
 }
 
 }  // namespace
+
+bool is_open(const std::optional<MaintenanceWindow>& window, base::WallMs now) {
+  if (!window) return true;
+  using namespace std::chrono;
+  const sys_time<milliseconds> at{milliseconds(now)};
+  // It may have begun yesterday.
+  for (const days back : {days(0), days(1)}) {
+    const sys_days day = floor<days>(at) - back;
+    const int week_day = static_cast<int>(weekday(day).c_encoding());
+    if (!window->days.empty() && std::ranges::count(window->days, week_day) == 0) continue;
+    const auto start = day + minutes(window->start_minute);
+    if (at >= start && at < start + minutes(window->minutes)) return true;
+  }
+  return false;
+}
 
 void roll(Draft& draft) {
   Away outdated;

@@ -61,12 +61,16 @@ void reconcile_services(Draft& draft) {
     draft.keep(std::move(each));
   }
   reconcile_node_services(draft);
-  // NetworkPolicies are additive. For an unsecured cluster, ours would admit clients that a user's
-  // own policy keeps out.
+  if (wants_network_policy(draft))
+    draft.keep(render_policy(draft.names, draft.spec, draft.settings.name_space));
+}
+
+// NetworkPolicies are additive. For an unsecured cluster, ours would admit clients that a user's
+// own policy keeps out.
+bool wants_network_policy(const Draft& draft) {
   const bool by_default =
       names_peers(draft.spec) || (draft.secured.is_true && draft.have.may_keep_policies);
-  if (flag_at(draft.spec.network_policy, {"enabled"}, by_default))
-    draft.keep(render_policy(draft.names, draft.spec, draft.settings.name_space));
+  return flag_at(draft.spec.network_policy, {"enabled"}, by_default);
 }
 
 Needs service_creations(const Draft& draft) {

@@ -10,4 +10,7 @@ void reconcile_services(Draft& draft);
 // created if one of them fails.
 Needs service_creations(const Draft& draft);
 
+// Whether the operator creates the NetworkPolicy of the nodes.
+bool wants_network_policy(const Draft& draft);
+
 }  // namespace kube

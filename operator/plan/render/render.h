@@ -35,6 +35,10 @@ std::vector<Json> render_services(const Names& names, const ClusterSpec& spec,
 Json render_route(const ListenerSpec& listener, const Json& service, const std::string& host);
 Json render_policy(const Names& names, const ClusterSpec& spec,
                    const std::string& operator_namespace);
+// A rule of a NetworkPolicy. Without peers, it admits everybody.
+Json ingress_rule(int port, const Json& peers);
+// The peer that selects the operator's Pods.
+Json operator_peer(const std::string& operator_namespace);
 // The spec says who may connect to some port.
 bool names_peers(const ClusterSpec& spec);
 // A budget that keeps so many.

@@ -1,20 +1,25 @@
 // Renders the routes of external listeners, and the NetworkPolicy.
 #include <algorithm>
 
+#include "operator/plan/gateway/gateway.h"
 #include "operator/plan/labels.h"
 #include "operator/plan/render/render.h"
 
 namespace kube {
-namespace {
 
-// A rule without peers admits everybody.
 Json ingress_rule(int port, const Json& peers) {
   Json out = {{"ports", Json::array({{{"port", port}, {"protocol", "TCP"}}})}};
   if (!peers.empty()) out["from"] = peers;
   return out;
 }
 
-}  // namespace
+Json operator_peer(const std::string& operator_namespace) {
+  Json out = {{"namespaceSelector", Json::object()}};
+  out["podSelector"]["matchLabels"] = {{label::kName, "moldau"}, {label::kComponent, "operator"}};
+  if (!operator_namespace.empty())
+    out["namespaceSelector"]["matchLabels"]["kubernetes.io/metadata.name"] = operator_namespace;
+  return out;
+}
 
 Json render_route(const ListenerSpec& listener, const Json& service, const std::string& host) {
   const std::string name = text_at(service, {"metadata", "name"});
@@ -49,17 +54,19 @@ Json render_policy(const Names& names, const ClusterSpec& spec,
                    const std::string& operator_namespace) {
   Json nodes;
   nodes["podSelector"]["matchLabels"][label::kCluster] = names.cluster();
-  Json ours = {{"namespaceSelector", Json::object()}};
-  ours["podSelector"]["matchLabels"] = {{label::kName, "moldau"}, {label::kComponent, "operator"}};
-  if (!operator_namespace.empty())
-    ours["namespaceSelector"]["matchLabels"]["kubernetes.io/metadata.name"] = operator_namespace;
+  const Json ours = operator_peer(operator_namespace);
   Json readers = list_at(spec.network_policy, {"metricsPeers"});
   if (!readers.empty()) readers.push_back(ours);
   Json rules = Json::array({ingress_rule(port::kInternal, Json::array({nodes})),
                             ingress_rule(port::kController, Json::array({nodes, ours})),
                             ingress_rule(port::kHttp, readers)});
-  for (const ListenerSpec& each : spec.listeners)
-    rules.push_back(ingress_rule(each.port, list_at(each.fields, {"networkPolicyPeers"})));
+  const ListenerSpec* used_by_gateway = gateway_listener(spec).value_or(nullptr);
+  for (const ListenerSpec& each : spec.listeners) {
+    Json peers = list_at(each.fields, {"networkPolicyPeers"});
+    if (!peers.empty() && &each == used_by_gateway)
+      peers.push_back({{"podSelector", {{"matchLabels", gateway_selector(names)}}}});
+    rules.push_back(ingress_rule(each.port, peers));
+  }
   Json out = names.object("networking.k8s.io/v1", "NetworkPolicy", names.cluster() + "-moldau");
   out["spec"] = {{"podSelector", nodes["podSelector"]},
                  {"policyTypes", Json::array({"Ingress"})},
