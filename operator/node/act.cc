@@ -7,6 +7,7 @@
 #include "operator/node/lease.h"
 #include "operator/plan/labels.h"
 #include "operator/plan/ownership.h"
+#include "operator/plan/status.h"
 
 namespace kube {
 namespace {
@@ -62,18 +63,10 @@ Json reference(const Json& object) {
           {"resourceVersion", meta_version(object)}};
 }
 
-std::string cut(std::string text, std::size_t most) {
-  if (text.size() <= most) return text;
-  text.resize(most);
-  // Not within a character.
-  while (!text.empty() && (static_cast<unsigned char>(text.back()) & 0xC0) == 0x80) text.pop_back();
-  if (!text.empty() && static_cast<unsigned char>(text.back()) >= 0xC0) text.pop_back();
-  return text + "...";
-}
-
 }  // namespace
 
-io::Task<Outcome> Actor::carry_out(Plan plan, JsonPtr resource, std::shared_ptr<Control> control) {
+io::Task<Outcome> Actor::carry_out(Plan plan, JsonPtr resource, std::shared_ptr<Control> control,
+                                   std::shared_ptr<const HttpPeer> peer) {
   Outcome out;
   std::set<std::string> undone;
   for (Action& action : plan.actions) {
@@ -90,7 +83,7 @@ io::Task<Outcome> Actor::carry_out(Plan plan, JsonPtr resource, std::shared_ptr<
     const bool is_object = std::holds_alternative<ApplyObject>(action) ||
                            std::holds_alternative<DeleteObject>(action) ||
                            std::holds_alternative<WriteSecret>(action);
-    auto result = co_await act(std::move(action), resource, control);
+    auto result = co_await act(std::move(action), resource, control, peer);
     if (!result) {
       seams_.diag.warn("act", "action failed",
                        {{"resource", meta_namespace(*resource) + "/" + meta_name(*resource)},
@@ -116,7 +109,8 @@ io::Task<Outcome> Actor::carry_out(Plan plan, JsonPtr resource, std::shared_ptr<
 }
 
 io::Task<Actor::Result> Actor::act(Action action, JsonPtr resource,
-                                   std::shared_ptr<Control> control) {
+                                   std::shared_ptr<Control> control,
+                                   std::shared_ptr<const HttpPeer> peer) {
   if (auto* each = std::get_if<ApplyObject>(&action))
     co_return co_await apply(std::move(*each), resource);
   if (auto* each = std::get_if<WriteSecret>(&action)) co_return co_await write(std::move(*each));
@@ -136,9 +130,11 @@ io::Task<Actor::Result> Actor::act(Action action, JsonPtr resource,
   if (auto* each = std::get_if<EmitEvent>(&action)) {
     co_return co_await emit(std::move(*each), resource);
   }
-  if (!control) co_return std::unexpected("no controller is reachable");
+  auto* http = peer ? std::get_if<CallHttp>(&action) : nullptr;
+  if (http == nullptr && !control) co_return std::unexpected("no controller is reachable");
   ++stats_.orders;
-  const auto result = co_await control->order(std::move(action));
+  auto order = http != nullptr ? peer->order(std::move(*http)) : control->order(std::move(action));
+  const auto result = co_await std::move(order);
   if (!result) co_return std::unexpected(result.error());
   co_return Step::kDone;
 }
@@ -363,15 +359,15 @@ io::Task<Actor::Result> Actor::emit(EmitEvent action, JsonPtr resource) {
   Json event = {{"apiVersion", kEvents.api_version()},
                 {"kind", std::string(kEvents.name)},
                 {"metadata",
-                 {{"generateName", cut(meta_name(*resource), 200) + "-"},
+                 {{"generateName", shortened(meta_name(*resource), 200) + "-"},
                   {"namespace", meta_namespace(*resource)}}},
                 {"eventTime", micro_time(seams_.clock.wall_ms())},
                 {"type", action.type == EmitEvent::Type::kWarning ? "Warning" : "Normal"},
                 {"reason", action.reason},
                 {"action", action.action.empty() ? action.reason : action.action},
-                {"note", cut(action.note, kNoteBytesMax)},
+                {"note", shortened(action.note, kNoteBytesMax)},
                 {"reportingController", "moldau.dev/operator"},
-                {"reportingInstance", cut(seams_.instance, 120)},
+                {"reportingInstance", shortened(seams_.instance, 120)},
                 {"regarding", reference(*resource)}};
   if (action.related) {
     event["related"] = {{"apiVersion", action.related->api_version},

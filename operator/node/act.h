@@ -18,6 +18,7 @@
 #include "common/io/executor.h"
 #include "operator/node/caches.h"
 #include "operator/node/control.h"
+#include "operator/node/http_peer.h"
 #include "operator/node/secrets.h"
 #include "operator/plan/action.h"
 #include "operator/plan/observed.h"
@@ -38,7 +39,7 @@ struct ActStats {
   std::uint64_t statuses = 0;
   std::uint64_t finalizers = 0;
   std::uint64_t events = 0;
-  std::uint64_t orders = 0;  // to controllers
+  std::uint64_t orders = 0;  // to controllers and gateways
 };
 
 class Actor {
@@ -54,16 +55,17 @@ class Actor {
   Actor(Seams seams, Caches& caches, Secrets& secrets)
       : seams_(std::move(seams)), caches_(caches), secrets_(secrets) {}
 
-  // `resource` is what the plan is for, as it was observed; `control` may be
-  // null.
-  io::Task<Outcome> carry_out(Plan plan, JsonPtr resource, std::shared_ptr<Control> control);
+  // `resource` is what the plan is for, as it was observed; `control` and `peer` may be null.
+  io::Task<Outcome> carry_out(Plan plan, JsonPtr resource, std::shared_ptr<Control> control,
+                              std::shared_ptr<const HttpPeer> peer = nullptr);
   const ActStats& stats() const { return stats_; }
 
  private:
   enum class Step : std::uint8_t { kDone, kNothing, kOutdated };
   using Result = std::expected<Step, std::string>;
 
-  io::Task<Result> act(Action action, JsonPtr resource, std::shared_ptr<Control> control);
+  io::Task<Result> act(Action action, JsonPtr resource, std::shared_ptr<Control> control,
+                       std::shared_ptr<const HttpPeer> peer);
   io::Task<Result> apply(ApplyObject action, JsonPtr resource);
   io::Task<Result> write(WriteSecret action);
   io::Task<Result> annotate(ObjectName object, Json annotations);

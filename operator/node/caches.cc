@@ -7,6 +7,9 @@
 namespace kube {
 namespace {
 
+// No namespace has a space in its name, so these index values differ from all others.
+constexpr const char* kNeeds = "needs ";
+
 std::vector<std::string> by_cluster(const Json& object) {
   const std::string cluster = Caches::cluster_of(object);
   if (cluster.empty()) return {};
@@ -24,15 +27,20 @@ std::vector<Store> resource_stores() {
     out.emplace_back([&kind](const Json& resource) -> std::vector<std::string> {
       if (!kind.is_dependent()) return {};
       const auto [ns, cluster] = kind.dependent.cluster_of(resource);
-      return {cluster_index(ns, cluster), subject_index_of(kind.dependent, resource)};
+      std::vector out{cluster_index(ns, cluster), subject_index_of(kind.dependent, resource)};
+      if (kind.dependent.needs_of == nullptr) return out;
+      for (const std::string& each : kind.dependent.needs_of(resource))
+        out.push_back(kNeeds + subject_index(ns, cluster, each));
+      return out;
     });
   }
   return out;
 }
 
-std::array<const Store*, 8> owned_stores(const Caches& caches) {
-  return {&caches.pods,    &caches.volume_claims, &caches.services, &caches.config_maps,
-          &caches.budgets, &caches.policies,      &caches.routes,   &caches.tls_routes};
+std::array<const Store*, 11> owned_stores(const Caches& caches) {
+  return {&caches.pods,        &caches.volume_claims, &caches.services,        &caches.config_maps,
+          &caches.budgets,     &caches.policies,      &caches.routes,          &caches.tls_routes,
+          &caches.deployments, &caches.ingresses,     &caches.service_accounts};
 }
 
 }  // namespace
@@ -55,10 +63,17 @@ Caches::Caches()
       budgets(by_cluster),
       policies(by_cluster),
       routes(by_cluster),
-      tls_routes(by_cluster) {}
+      tls_routes(by_cluster),
+      deployments(by_cluster),
+      ingresses(by_cluster),
+      service_accounts(by_cluster) {}
 
 std::vector<JsonPtr> Caches::same_subject(Sort sort, const Json& resource) const {
   return of(sort).of(subject_index_of(resource_kind(sort).dependent, resource));
+}
+
+std::vector<JsonPtr> Caches::waiting_for(Sort sort, const Json& resource) const {
+  return of(sort).of(kNeeds + subject_index_of(resource_kind(sort).dependent, resource));
 }
 
 Store* Caches::of(const Kind& kind) {
@@ -71,6 +86,9 @@ Store* Caches::of(const Kind& kind) {
   if (kind.name == kPolicies.name) return &policies;
   if (kind.name == kRoutes.name) return &routes;
   if (kind.name == kTlsRoutes.name) return &tls_routes;
+  if (kind.name == kDeployments.name) return &deployments;
+  if (kind.name == kIngresses.name) return &ingresses;
+  if (kind.name == kServiceAccounts.name) return &service_accounts;
   return nullptr;
 }
 

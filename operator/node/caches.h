@@ -13,7 +13,7 @@ namespace kube {
 
 // "ns/name": what objects of a cluster are indexed under.
 std::string cluster_index(const std::string& ns, const std::string& cluster);
-// What the resources that manage one topic or user of a cluster are indexed under.
+// What the resources that manage one topic, user or subject of a cluster are indexed under.
 std::string subject_index(const std::string& ns, const std::string& cluster,
                           const std::string& subject);
 
@@ -32,11 +32,16 @@ struct Caches {
   Store policies;
   Store routes;
   Store tls_routes;
+  Store deployments;
+  Store ingresses;
+  Store service_accounts;
 
   Store& of(Sort sort) { return resources[static_cast<std::size_t>(sort)]; }
   const Store& of(Sort sort) const { return resources[static_cast<std::size_t>(sort)]; }
   // All resources of that kind that manage the same thing as `resource`, which may be among them.
   std::vector<JsonPtr> same_subject(Sort sort, const Json& resource) const;
+  // All resources of that kind that wait for what `resource` manages.
+  std::vector<JsonPtr> waiting_for(Sort sort, const Json& resource) const;
   // Null when that kind is not followed.
   Store* of(const Kind& kind);
   // What the operator made for a cluster, all kinds.

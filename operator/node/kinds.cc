@@ -5,6 +5,7 @@
 
 #include "operator/node/proposal.h"
 #include "operator/plan/topics/topic.h"
+#include "operator/types/subject.h"
 #include "operator/types/user.h"
 
 namespace kube {
@@ -37,6 +38,16 @@ constexpr std::array kKinds = {
                                .poll = poll_listener_trust,
                                .sweep = sweep_users},
                  .expiries_of = status_part},
+    ResourceKind{.sort = Sort::kSchema,
+                 .api = &kSchemas,
+                 .reconciles_max = 32,
+                 .reconciles_per_cluster_max = 2,
+                 .is_optional = true,
+                 .dependent = {.cluster_of = home_of_topic,
+                               .subject_of = subject_name,
+                               .needs_of = referenced_subjects,
+                               .propose = propose_schema,
+                               .poll = poll_gateway}},
 };
 static_assert(std::ranges::all_of(kKinds, [](const ResourceKind& each) {
   return &kKinds.at(std::to_underlying(each.sort)) == &each;

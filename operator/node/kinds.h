@@ -22,14 +22,17 @@ struct Sources;
 struct SweepResult;
 
 // A value is the index of its kind's row in the table.
-enum class Sort : std::uint8_t { kCluster, kTopic, kUser };
+enum class Sort : std::uint8_t { kCluster, kTopic, kUser, kSchema };
 
 // These functions describe a kind whose resources refer to a Cluster.
 struct Dependent {
   // Returns the namespace and the name of the resource's Cluster.
   std::pair<std::string, std::string> (*cluster_of)(const Json& resource) = nullptr;
-  // Returns the name of the topic or user that it manages. Resources with the same name conflict.
+  // Returns the name of what it manages. Resources with the same name conflict.
   std::string (*subject_of)(const Json& resource) = nullptr;
+  // This optional function returns the names that it waits for. It is reconciled when a resource
+  // of its kind that manages one of them has changed something.
+  std::vector<std::string> (*needs_of)(const Json& resource) = nullptr;
   io::Task<Proposal> (*propose)(const Sources* sources, JsonPtr resource,
                                 std::vector<Failure> failures) = nullptr;
   // This optional function returns a hash of the plans' inputs that no watch reports. It is polled
@@ -43,9 +46,12 @@ struct ResourceKind {
   Sort sort = Sort::kCluster;
   const Kind* api = nullptr;
   std::size_t reconciles_max = 1;  // So many resources are reconciled concurrently.
-  bool is_optional = false;        // The CRDs or RBAC rules of an earlier release lack the kind.
-  bool needs_issuer = false;       // The kind is watched only with a CertificateIssuer.
-  Dependent dependent;             // It is empty for the kind Cluster.
+  // So many of these may refer to one Cluster, so that a slow one delays no other. Zero is no
+  // limit.
+  std::size_t reconciles_per_cluster_max = 0;
+  bool is_optional = false;   // The CRDs or RBAC rules of an earlier release lack the kind.
+  bool needs_issuer = false;  // The kind is watched only with a CertificateIssuer.
+  Dependent dependent;        // It is empty for the kind Cluster.
   // Returns the part of the status with the certificates' expiry times. It is null for a kind
   // without certificates.
   const Json& (*expiries_of)(const Json& resource) = nullptr;

@@ -4,7 +4,7 @@
 #include <functional>
 #include <utility>
 
-#include "operator/plan/labels.h"
+#include "operator/plan/gateway/gateway.h"
 
 namespace kube {
 namespace {
@@ -43,61 +43,13 @@ Operator::Operator(Seams seams, Config config)
               .may_write = [this] { return !stopping_ && seams_.may_write(); },
               .instance = config_.instance},
              caches_, secrets_) {
+  for (const ResourceKind& kind : resource_kinds())
+    lanes_.emplace_back(kind.reconciles_per_cluster_max);
   health_.on_fire([this] { watch_health(); });
   wake_.on_fire([this] { pump(); });
 }
 
 Operator::~Operator() { *alive_ = false; }
-
-void Operator::start() {
-  std::vector<std::string> namespaces = config_.namespaces;
-  if (namespaces.empty()) namespaces.emplace_back();
-  for (const std::string& ns : namespaces) {
-    // What was made for a Cluster is known before the Cluster is.
-    for (const Kind* each :
-         {&kPods, &kVolumeClaims, &kServices, &kConfigMaps, &kDisruptionBudgets}) {
-      follow(*each, ns, label::kCluster);
-    }
-    for (const ResourceKind& each : resource_kinds()) {
-      if (watches(each)) follow(*each.api, ns, "", each.is_optional);
-    }
-    follow(kPolicies, ns, label::kCluster, true);
-  }
-  watch_health();
-}
-
-void Operator::follow(const Kind& kind, const std::string& ns, const std::string& selector,
-                      bool is_optional) {
-  if (follower_of(kind, ns) != nullptr) return;
-  informers_.push_back(std::make_unique<Informer>(
-      seams_.executor, seams_.api, seams_.diag,
-      seams_.random.split(std::string(kind.plural) + "/" + ns),
-      Informer::Scope{
-          .kind = &kind, .ns = ns, .label_selector = selector, .is_optional = is_optional},
-      *caches_.of(kind),
-      [this, &kind](const Json& object, bool gone) { changed(kind, object, gone); }));
-  informers_.back()->start();
-}
-
-const Informer* Operator::follower_of(const Kind& kind, const std::string& ns) const {
-  for (const auto& each : informers_) {
-    if (each->scope().kind == &kind && (each->scope().ns.empty() || each->scope().ns == ns))
-      return each.get();
-  }
-  return nullptr;
-}
-
-// Most Kubernetes clusters have neither kind.
-void Operator::follow_routes(const Json& cluster) {
-  const std::string ns = config_.namespaces.empty() ? "" : meta_namespace(cluster);
-  for (const Json& each : list_at(cluster, {"spec", "listeners"})) {
-    const std::string type = text_at(each, {"type"});
-    const bool is_early = text_at(each, {"gateway", "routeVersion"}) == kEarlyTlsRoutes.version;
-    if (type == "route") follow(kRoutes, ns, label::kCluster, true);
-    if (type == "tlsRoute")
-      follow(is_early ? kEarlyTlsRoutes : kTlsRoutes, ns, label::kCluster, true);
-  }
-}
 
 void Operator::watch_health() {
   seams_.executor.timers().set(health_, seams_.executor.now() + kHealthEvery);
@@ -111,23 +63,6 @@ void Operator::watch_health() {
   }
 }
 
-bool Operator::synced() const {
-  return std::ranges::all_of(informers_, [](const auto& each) {
-    // What is not known of routes and policies is only applied once more.
-    return each->synced() || each->is_missing() ||
-           (each->scope().is_optional && resource_kind(*each->scope().kind) == nullptr);
-  });
-}
-
-std::string Operator::trouble() const {
-  for (const auto& each : informers_) {
-    if (!each->trouble().empty() && !each->scope().is_optional) {
-      return std::string(each->scope().kind->plural) + ": " + each->trouble();
-    }
-  }
-  return "";
-}
-
 void Operator::enqueue(Key::Sort sort, const std::string& ns, const std::string& name) {
   const base::Instant when = seams_.executor.now() + kSettle;
   queue_.add_at({sort, ns, name}, when);
@@ -137,9 +72,23 @@ void Operator::enqueue(Key::Sort sort, const std::string& ns, const std::string&
 }
 
 void Operator::enqueue_dependents(const std::string& ns, const std::string& cluster) {
-  for (const ResourceKind& kind : resource_kinds()) {
-    for (const JsonPtr& each : caches_.of(kind.sort).of(cluster_index(ns, cluster)))
-      enqueue(kind.sort, meta_namespace(*each), meta_name(*each));
+  for (const ResourceKind& kind : resource_kinds())
+    enqueue_all(kind.sort, caches_.of(kind.sort).of(cluster_index(ns, cluster)));
+}
+
+void Operator::enqueue_all(Sort sort, const std::vector<JsonPtr>& resources) {
+  for (const JsonPtr& each : resources) enqueue(sort, meta_namespace(*each), meta_name(*each));
+}
+
+// A watch does not report a version that the operator's own write has already cached.
+void Operator::enqueue_written(const Plan& plan) {
+  for (const Action& action : plan.actions) {
+    ObjectName written;
+    if (const auto* apply = std::get_if<ApplyObject>(&action)) written = name_of(apply->object);
+    if (const auto* removal = std::get_if<DeleteObject>(&action)) written = removal->object;
+    const Kind* kind = kind_named(written.kind);
+    if (const ResourceKind* own = kind != nullptr ? resource_kind(*kind) : nullptr)
+      enqueue(own->sort, written.name_space, written.name);
   }
 }
 
@@ -149,8 +98,8 @@ void Operator::changed(const Kind& kind, const Json& object, bool gone) {
     if (!own->is_dependent()) return cluster_changed(object, gone);
     enqueue(own->sort, ns, meta_name(object));
     // A rival that was second to it may be first now, and the other way round.
-    for (const JsonPtr& each : caches_.same_subject(own->sort, object))
-      enqueue(own->sort, meta_namespace(*each), meta_name(*each));
+    enqueue_all(own->sort, caches_.same_subject(own->sort, object));
+    if (is_gateway_object(object)) enqueue(Sort::kCluster, ns, Caches::cluster_of(object));
     if (!gone || own->dependent.sweep == nullptr) return;
     // Its finalizer may have been removed by hand.
     const auto [home, owner] = own->dependent.cluster_of(object);
@@ -195,11 +144,12 @@ void Operator::pump() {
     std::size_t& running = running_[static_cast<std::size_t>(sort)];
     const std::size_t most = kind.reconciles_max;
     while (running < most) {
-      const auto key = queue_.take(sort, now);
-      if (!key) break;
+      const auto turn = next_turn(kind, now);
+      if (!turn) break;
       ++running;
-      io::spawn(reconcile(*key), [this, key = *key] {
+      io::spawn(reconcile(turn->key), [this, key = turn->key, lane = turn->lane] {
         --running_[static_cast<std::size_t>(key.sort)];
+        lanes_[static_cast<std::size_t>(key.sort)].leave(lane);
         queue_.done(key, seams_.executor.now());
         if (stopping_) {
           if (queue_.working() == 0 && stopped_) stopped_();
@@ -213,6 +163,21 @@ void Operator::pump() {
     if (const auto due = queue_.next(sort); due && (!next || *due < *next)) next = due;
   }
   if (next && !stopping_) seams_.executor.timers().set(wake_, std::max(*next, now));
+}
+
+std::optional<Lanes::Turn> Operator::next_turn(const ResourceKind& kind, base::Instant now) {
+  Lanes& lanes = lanes_[static_cast<std::size_t>(kind.sort)];
+  if (auto turn = lanes.next()) return turn;
+  while (auto key = queue_.take(kind.sort, now)) {
+    Lanes::Turn turn{.key = std::move(*key)};
+    if (kind.reconciles_per_cluster_max == 0) return turn;
+    if (const JsonPtr resource = caches_.of(kind.sort).find(turn.key.ns, turn.key.name)) {
+      const auto [ns, cluster] = kind.dependent.cluster_of(*resource);
+      turn.lane = cluster_index(ns, cluster);
+    }
+    if (lanes.enter(turn)) return turn;
+  }
+  return std::nullopt;
 }
 
 io::Task<void> Operator::reconcile(Key key) {
@@ -241,7 +206,10 @@ std::vector<Failure> Operator::failures_of(const Key& key) const {
 }
 
 io::Task<void> Operator::reconcile_cluster(Key key, JsonPtr resource) {
-  auto view = co_await observer_.cluster(resource);
+  follow_gateway(*resource);
+  ClusterHave have{.resource = *resource};
+  note_unlisted_kinds(have);
+  auto view = co_await observer_.cluster(resource, std::move(have));
   // The view's objects are newer than `resource`. If the Cluster was deleted meanwhile, a plan
   // would create again what Kubernetes has removed with it.
   const JsonPtr latest = caches_.clusters.find(key.ns, key.name);
@@ -263,23 +231,29 @@ io::Task<void> Operator::reconcile_cluster(Key key, JsonPtr resource) {
     for (const JsonPtr& each : caches_.pods.of(cluster_index(key.ns, key.name)))
       reports_.ask(*each);
   }
+  if (outcome.changes > 0) enqueue_written(plan);
   take_outcome(key, plan, outcome);
   co_await maintain_dependents(resource, answers);
 }
 
 io::Task<void> Operator::maintain_dependents(JsonPtr cluster, bool is_reachable) {
   if (is_being_deleted(*cluster)) co_return;
-  std::string revision = hash_of({number_at(*cluster, {"metadata", "generation"}),
-                                  text_at(*cluster, {"status", "security", "revision"}),
-                                  list_at(*cluster, {"status", "listeners"})});
+  const std::string revision = hash_of({number_at(*cluster, {"metadata", "generation"}),
+                                        text_at(*cluster, {"status", "security", "revision"}),
+                                        list_at(*cluster, {"status", "listeners"})});
+  std::map<Sort, std::string> polled;
   for (const ResourceKind& kind : resource_kinds()) {
     if (!watches(kind) || kind.dependent.poll == nullptr) continue;
-    const std::string polled = co_await kind.dependent.poll(&sources_, cluster);
-    revision += polled;
+    std::string result = co_await kind.dependent.poll(&sources_, cluster);
+    polled[kind.sort] = std::move(result);
   }
   const auto at = followed_.find(cluster_index(meta_namespace(*cluster), meta_name(*cluster)));
   if (at == followed_.end()) co_return;
   Followed& followed = at->second;
+  for (const auto& [sort, result] : polled) {
+    if (std::exchange(followed.polled[sort], result) != result)
+      enqueue_all(sort, caches_.of(sort).of(at->first));
+  }
   const bool is_back = !std::exchange(followed.is_reachable, is_reachable) && is_reachable;
   if (std::exchange(followed.revision, revision) != revision || is_back) {
     enqueue_dependents(meta_namespace(*cluster), meta_name(*cluster));
@@ -310,7 +284,13 @@ io::Task<void> Operator::sweep(JsonPtr cluster) {
 io::Task<void> Operator::reconcile_dependent(Key key, JsonPtr resource) {
   const Dependent& kind = resource_kind(key.sort).dependent;
   const Proposal proposal = co_await kind.propose(&sources_, resource, failures_of(key));
-  const Outcome outcome = co_await actor_.carry_out(proposal.plan, resource, proposal.control);
+  const Outcome outcome =
+      co_await actor_.carry_out(proposal.plan, resource, proposal.control, proposal.peer);
+  if (outcome.changes > 0) {
+    enqueue_all(key.sort, caches_.waiting_for(key.sort, *resource));
+    if (is_gateway_object(*resource))
+      enqueue(Sort::kCluster, key.ns, Caches::cluster_of(*resource));
+  }
   take_outcome(key, proposal.plan, outcome);
 }
 
@@ -351,6 +331,9 @@ void Operator::stop(std::function<void()> done) {
   wake_.cancel();
   health_.cancel();
   informers_.clear();
+  for (Lanes& lanes : lanes_) {
+    for (const Key& each : lanes.drop_waiting()) queue_.done(each, seams_.executor.now());
+  }
   if (queue_.working() == 0) return done();
   stopped_ = std::move(done);
 }

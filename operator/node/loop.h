@@ -10,6 +10,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -49,6 +50,7 @@ class Operator {
     ConnectControl connect;
     std::function<bool()> may_write;  // asked before every write: do we lead?
     AskNode ask_node;
+    SendHttp send_http;
   };
   struct Config {
     std::vector<std::string> namespaces;  // empty: all
@@ -85,12 +87,17 @@ class Operator {
     return !kind.needs_issuer || config_.settings.issuer != nullptr;
   }
   void follow_routes(const Json& cluster);
+  void follow_gateway(const Json& cluster);
+  void note_unlisted_kinds(ClusterHave& have) const;
   void watch_health();
   void changed(const Kind& kind, const Json& object, bool gone);
   void cluster_changed(const Json& object, bool gone);
   void enqueue_dependents(const std::string& ns, const std::string& cluster);
+  void enqueue_all(Sort sort, const std::vector<JsonPtr>& resources);
+  void enqueue_written(const Plan& plan);
   void enqueue(Key::Sort sort, const std::string& ns, const std::string& name);
   void pump();
+  std::optional<Lanes::Turn> next_turn(const ResourceKind& kind, base::Instant now);
   io::Task<void> reconcile(Key key);
   io::Task<void> reconcile_cluster(Key key, JsonPtr resource);
   io::Task<void> maintain_dependents(JsonPtr cluster, bool is_reachable);
@@ -107,10 +114,11 @@ class Operator {
   Secrets secrets_{seams_.executor, seams_.api};
   Reports reports_{seams_.executor, seams_.ask_node};
   Queue queue_;
+  std::vector<Lanes> lanes_;  // by Sort
   Observer observer_;
   Actor actor_;
-  const Sources sources_{seams_.executor, seams_.api, seams_.clock, seams_.diag,
-                         caches_,         secrets_,   observer_,    config_.settings};
+  const Sources sources_{seams_.executor, seams_.api, seams_.clock,     seams_.diag,     caches_,
+                         secrets_,        observer_,  config_.settings, seams_.send_http};
   std::vector<std::unique_ptr<Informer>> informers_;
   base::Timer wake_;
   base::Timer health_;
@@ -125,10 +133,11 @@ class Operator {
   std::map<Key, std::size_t> last_plans_;
   // What the resources that refer to a Cluster last saw of it. A change reconciles them all.
   struct Followed {
-    bool is_present = false;    // seen, and not being deleted
-    bool is_reachable = false;  // a controller answered
-    std::string revision;       // a hash of the rest that they depend on
-    base::Instant sweep_at{};   // when to look for what deleted ones have left behind
+    bool is_present = false;             // seen, and not being deleted
+    bool is_reachable = false;           // a controller answered
+    std::string revision;                // a hash of the rest that they depend on
+    std::map<Sort, std::string> polled;  // the same for what only one kind depends on
+    base::Instant sweep_at{};            // when to look for what deleted ones have left behind
   };
   std::map<std::string, Followed> followed_;  // by cluster_index
 };

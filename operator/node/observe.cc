@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "operator/plan/gateway/gateway.h"
+#include "operator/plan/labels.h"
 #include "operator/plan/names.h"
 #include "operator/plan/ownership.h"
 
@@ -70,6 +72,8 @@ io::Task<void> Observer::identify(JsonPtr cluster) {
 std::vector<Json> Observer::objects_of(const Json& cluster) const {
   const Names names(cluster);
   std::vector<Json> out = caches_.owned(names.name_space(), names.cluster());
+  const JsonPtr user = caches_.of(Sort::kUser).find(names.name_space(), names.gateway());
+  if (user && is_gateway_object(*user)) out.push_back(*user);
   std::erase_if(out, [&](const Json& each) { return !is_ours(names, each); });
   return out;
 }
@@ -81,13 +85,19 @@ io::Task<void> Observer::look_up(ClusterHave& have) {
   if (wanted.node_addresses) have.node_addresses = co_await machines("");
   for (const std::string& each : wanted.secrets)
     have.secrets[each] = co_await secrets_.read(ns, each);
+  if (!wanted.gateway_pods) co_return;
+  // The Pods only explain a delay, so an error is ignored.
+  ApiCall request{.verb = Verb::kList, .kind = &kPods, .ns = ns};
+  request.label_selector = std::string(label::kGateway) + "=" + meta_name(have.resource);
+  const auto pods = co_await call(api_, std::move(request));
+  if (!pods) co_return;
+  for (const Json& each : list_at(*pods, {"items"})) have.gateway_pods.push_back(each);
 }
 
-io::Task<Observer::ClusterView> Observer::cluster(JsonPtr resource) {
+io::Task<Observer::ClusterView> Observer::cluster(JsonPtr resource, ClusterHave have) {
   const std::string ns = meta_namespace(*resource);
   const std::string name = meta_name(*resource);
-  ClusterView view;
-  view.have.resource = *resource;
+  ClusterView view{.have = std::move(have)};
   view.have.objects = objects_of(*resource);
   std::uint64_t changes = caches_.owned_changes();
   co_await look_up(view.have);

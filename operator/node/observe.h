@@ -34,8 +34,8 @@ class Observer {
     ClusterHave have;
     std::shared_ptr<Control> control;  // null: nobody to ask
   };
-  // `resource` is in the caches.
-  io::Task<ClusterView> cluster(JsonPtr resource);
+  // `resource` is in the caches. `have` has it, and what else the caller knows already.
+  io::Task<ClusterView> cluster(JsonPtr resource, ClusterHave have);
 
   // Null: nobody to ask.
   std::shared_ptr<Control> control(const std::string& ns, const std::string& cluster) {

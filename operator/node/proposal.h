@@ -25,12 +25,14 @@ struct Sources {
   Secrets& secrets;
   Observer& observer;
   const OperatorSettings& settings;
+  const SendHttp& send_http;
 };
 
 struct Proposal {
   Plan plan;
   // It sends the plan's requests to the controllers, and is null if no controller is running.
   std::shared_ptr<Control> control;
+  std::shared_ptr<const HttpPeer> peer;  // It sends the plan's CallHttp actions.
 };
 
 struct SweepResult {
@@ -43,6 +45,9 @@ io::Task<Proposal> propose_topic(const Sources* sources, JsonPtr resource,
                                  std::vector<Failure> failures);
 io::Task<Proposal> propose_user(const Sources* sources, JsonPtr resource,
                                 std::vector<Failure> failures);
+io::Task<Proposal> propose_schema(const Sources* sources, JsonPtr resource,
+                                  std::vector<Failure> failures);
+io::Task<std::string> poll_gateway(const Sources* sources, JsonPtr cluster);
 io::Task<std::string> poll_listener_trust(const Sources* sources, JsonPtr cluster);
 io::Task<SweepResult> sweep_users(const Sources* sources, Actor* actor, JsonPtr cluster);
 

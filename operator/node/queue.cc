@@ -1,6 +1,7 @@
 #include "operator/node/queue.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "common/base/backoff.h"
 #include "common/base/check.h"
@@ -71,6 +72,44 @@ std::size_t Queue::waiting(Key::Sort sort) const { return line(sort).size(); }
 int Queue::failures(const Key& key) const {
   const auto at = failures_.find(key);
   return at == failures_.end() ? 0 : at->second;
+}
+
+bool Lanes::enter(const Turn& turn) {
+  if (turn.lane.empty()) return true;
+  Lane& lane = lanes_[turn.lane];
+  if (lane.entered >= width_) {
+    lane.waiting.push_back(turn.key);
+    return false;
+  }
+  ++lane.entered;
+  return true;
+}
+
+void Lanes::leave(const std::string& lane) {
+  if (lane.empty()) return;
+  const auto at = lanes_.find(lane);
+  CHECK(at != lanes_.end() && at->second.entered > 0);
+  if (--at->second.entered == 0 && at->second.waiting.empty()) lanes_.erase(at);
+}
+
+std::optional<Lanes::Turn> Lanes::next() {
+  for (auto& [name, lane] : lanes_) {
+    if (lane.entered >= width_ || lane.waiting.empty()) continue;
+    Turn out{.key = std::move(lane.waiting.front()), .lane = name};
+    lane.waiting.pop_front();
+    ++lane.entered;
+    return out;
+  }
+  return std::nullopt;
+}
+
+std::vector<Key> Lanes::drop_waiting() {
+  std::vector<Key> out;
+  for (auto& [name, lane] : lanes_) {
+    out.insert(out.end(), lane.waiting.begin(), lane.waiting.end());
+    lane.waiting.clear();
+  }
+  return out;
 }
 
 }  // namespace kube

@@ -6,6 +6,7 @@
 
 #include <compare>
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <optional>
 #include <set>
@@ -80,6 +81,32 @@ class Queue {
   // Worked on, and when each shall come again afterwards.
   std::map<Key, std::optional<base::Instant>> working_;
   std::map<Key, int> failures_;
+};
+
+// Limits how many keys of one lane are worked on at once. The caller has taken them from a Queue,
+// and a key that waits here counts there as being worked on.
+class Lanes {
+ public:
+  struct Turn {
+    Key key;
+    std::string lane;  // The empty lane has no limit.
+  };
+  explicit Lanes(std::size_t width) : width_(width) {}
+
+  // Returns false if the lane is full. The key then waits for next().
+  bool enter(const Turn& turn);
+  void leave(const std::string& lane);
+  // Lets the longest waiting key of a lane that has room enter it.
+  std::optional<Turn> next();
+  std::vector<Key> drop_waiting();
+
+ private:
+  struct Lane {
+    std::size_t entered = 0;
+    std::deque<Key> waiting;
+  };
+  std::size_t width_;
+  std::map<std::string, Lane> lanes_;
 };
 
 }  // namespace kube

@@ -121,6 +121,9 @@ ApiResult<Json> TestServer::serve(const ApiCall& call) {
 }
 
 ApiResult<Json> TestServer::list(const ApiCall& call) {
+  if (const auto denial = unlistable.find(std::string(call.kind->plural));
+      denial != unlistable.end())
+    return refused(denial->second, "", "denied");
   Json items = Json::array();
   std::size_t skip = call.continue_token.empty() ? 0 : std::stoul(call.continue_token);
   std::size_t at = 0;
@@ -285,12 +288,6 @@ const Json* TestServer::find(const Kind& kind, const std::string& ns,
   if (all == objects_.end()) return nullptr;
   const auto at = all->second.find({ns, name});
   return at == all->second.end() ? nullptr : &at->second.object;
-}
-
-std::vector<Json> TestServer::all(const Kind& kind) const {
-  std::vector<Json> out;
-  for (const Json* each : view(kind)) out.push_back(*each);
-  return out;
 }
 
 std::vector<const Json*> TestServer::view(const Kind& kind) const {

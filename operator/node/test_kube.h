@@ -27,7 +27,11 @@ class TestServer {
               const std::function<void(Json&)>& edit);
   void remove(const Kind& kind, const std::string& ns, const std::string& name);  // at once
   const Json* find(const Kind& kind, const std::string& ns, const std::string& name) const;
-  std::vector<Json> all(const Kind& kind) const;
+  std::vector<Json> all(const Kind& kind) const {
+    std::vector<Json> out;
+    for (const Json* each : view(kind)) out.push_back(*each);
+    return out;
+  }
   // The same without copies. A pointer is valid until its object is removed.
   std::vector<const Json*> view(const Kind& kind) const;
   // Events before now cannot be had any more.
@@ -40,6 +44,7 @@ class TestServer {
   std::vector<std::string> log;  // "apply Pod demo-broker-0"
   // Called before a write is carried out; an answer refuses it.
   std::function<std::optional<ApiError>(const ApiCall&)> refuse;
+  std::map<std::string, int> unlistable;  // A list of such a plural fails with this status.
   // Validation and admission of a new Pod, in a dry run too; an answer rejects it.
   std::function<std::optional<ApiError>(const Json&)> reject_pod;
 

@@ -41,13 +41,19 @@ struct Instance {
                       at, [](const auto& each) { return !each.pod_ip.empty(); });
                   return any ? nodes.connect(executor, ns, name) : nullptr;
                 },
-                .may_write = [this] { return leads && !api.dead(); }},
+                .may_write = [this] { return leads && !api.dead(); },
+                .send_http =
+                    [this](HttpTarget target, io::HttpRequest request,
+                           std::function<void(io::HttpResult)> then) {
+                      send_http(std::move(target), std::move(request), std::move(then));
+                    }},
             Operator::Config{})) {}
   base::SilentDiag diag;
   sim::SimExecutor executor;
   TestApi api;
   sim::SimClock clock;
   bool leads = true;
+  SendHttp send_http;  // Only tests with a gateway set it.
   std::unique_ptr<Operator> loop;
 };
 

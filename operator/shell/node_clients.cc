@@ -54,4 +54,9 @@ std::string fetch_report(const std::string& pod_ip) {
   return response && response->status == 200 ? response->body : "";
 }
 
+io::HttpResult send_to(const HttpTarget& target, const io::HttpRequest& request) {
+  return host::make_http_client({.tls = {.ca_pem = target.ca_pem}, .connect_to = target.address})
+      ->send(request);
+}
+
 }  // namespace kube

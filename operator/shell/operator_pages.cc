@@ -168,7 +168,7 @@ void OperatorPages::add_resource_metrics() {
   };
   gauges("moldau_operator_resources", "Custom resources that the operator watches.", add_count);
   gauges("moldau_operator_resource_condition",
-         "1 if the resource's condition is True. Topics and Users report only Ready.",
+         "1 if the resource's condition is True. Other kinds than Cluster report only Ready.",
          add_conditions);
   gauges("moldau_operator_certificate_days_left",
          "Days until a certificate expires: a Cluster's CA (authority), or its earliest node "

@@ -11,6 +11,7 @@
 
 #include "common/base/mutex.h"
 #include "common/host/entropy.h"
+#include "common/host/reactor/blocking_pool.h"
 #include "common/host/reactor/reactor_pool.h"
 #include "common/host/reactor/signals.h"
 #include "operator/node/lease.h"
@@ -109,7 +110,8 @@ class Process {
               return connect(ns + "/" + cluster, addresses, identity);
             },
         .may_write = [this] { return may_write(); },
-        .ask_node = std::bind_front(&Process::ask_node, this)};
+        .ask_node = std::bind_front(&Process::ask_node, this),
+        .send_http = std::bind_front(&Process::send_http, this)};
   }
 
   std::shared_ptr<io::RpcClient> connect(const std::string& cluster,
@@ -130,6 +132,16 @@ class Process {
     const auto page = std::make_shared<std::string>();
     pool_[0].blocking([page, pod_ip] { *page = fetch_report(pod_ip); },
                       [page, then = std::move(then)] { then(*page); });
+  }
+
+  void send_http(HttpTarget target, io::HttpRequest request,
+                 std::function<void(io::HttpResult)> then) {
+    http_pool_.run([this, target = std::move(target), request = std::move(request),
+                    then = std::move(then)]() mutable {
+      pool_[0].post([result = send_to(target, request), then = std::move(then)]() mutable {
+        then(std::move(result));
+      });
+    });
   }
 
   bool may_write() const {
@@ -188,6 +200,9 @@ class Process {
   host::SystemClock& clock_;
   base::Random random_;
   host::ReactorPool pool_;
+  // Each reconcile of a Schema can have a thread, so a slow gateway delays no other call.
+  host::BlockingPool http_pool_{
+      {.threads_max = resource_kind(Sort::kSchema).reconciles_max, .follow_caller = false}};
   KubeHttp api_;
   KubeHttp lease_api_;
   std::unique_ptr<Lease> lease_;

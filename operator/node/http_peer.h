@@ -1,0 +1,39 @@
+// An HttpPeer calls the JSON API of a Service that the operator has created, such as a gateway's.
+// It runs on one executor.
+#pragma once
+
+#include <expected>
+#include <functional>
+#include <string>
+#include <utility>
+
+#include "common/io/http.h"
+#include "common/io/task.h"
+#include "operator/plan/action.h"
+
+namespace kube {
+
+struct HttpTarget {
+  // Connections go to this IP address, because DNS may not know a new Service yet. The URL's host
+  // is the one that is verified.
+  std::string address;
+  std::string ca_pem;  // If it is empty, the system's CAs are trusted.
+};
+
+// Sends one request away from the executor. `then` is called once, on the executor.
+using SendHttp = std::function<void(HttpTarget target, io::HttpRequest request,
+                                    std::function<void(io::HttpResult)> then)>;
+
+// It holds credentials, so it is never printed.
+struct HttpPeer {
+  SendHttp send;
+  HttpTarget target;
+  std::string origin;
+  std::string authorization;  // If it is empty, the header is left out.
+
+  // The peer must outlive both tasks.
+  io::Task<HttpAnswer> ask(CallHttp call) const;
+  io::Task<std::expected<void, std::string>> order(CallHttp call) const;
+};
+
+}  // namespace kube

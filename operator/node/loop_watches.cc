@@ -1,0 +1,105 @@
+// This part of Operator decides which kinds are watched, and reports on those watches.
+#include <algorithm>
+#include <array>
+
+#include "operator/node/loop.h"
+#include "operator/plan/labels.h"
+
+namespace kube {
+namespace {
+
+constexpr std::array kGatewayKinds = {&kDeployments, &kIngresses, &kServiceAccounts};
+
+}  // namespace
+
+void Operator::start() {
+  std::vector<std::string> namespaces = config_.namespaces;
+  if (namespaces.empty()) namespaces.emplace_back();
+  for (const std::string& ns : namespaces) {
+    // What was made for a Cluster is known before the Cluster is.
+    for (const Kind* each :
+         {&kPods, &kVolumeClaims, &kServices, &kConfigMaps, &kDisruptionBudgets}) {
+      follow(*each, ns, label::kCluster);
+    }
+    for (const ResourceKind& each : resource_kinds()) {
+      if (watches(each)) follow(*each.api, ns, "", each.is_optional);
+    }
+    follow(kPolicies, ns, label::kCluster, true);
+  }
+  watch_health();
+}
+
+void Operator::follow(const Kind& kind, const std::string& ns, const std::string& selector,
+                      bool is_optional) {
+  if (follower_of(kind, ns) != nullptr) return;
+  informers_.push_back(std::make_unique<Informer>(
+      seams_.executor, seams_.api, seams_.diag,
+      seams_.random.split(std::string(kind.plural) + "/" + ns),
+      Informer::Scope{
+          .kind = &kind, .ns = ns, .label_selector = selector, .is_optional = is_optional},
+      *caches_.of(kind),
+      [this, &kind](const Json& object, bool gone) { changed(kind, object, gone); }));
+  informers_.back()->start();
+}
+
+const Informer* Operator::follower_of(const Kind& kind, const std::string& ns) const {
+  for (const auto& each : informers_) {
+    if (each->scope().kind == &kind && (each->scope().ns.empty() || each->scope().ns == ns))
+      return each.get();
+  }
+  return nullptr;
+}
+
+// Most Kubernetes clusters have neither kind.
+void Operator::follow_routes(const Json& cluster) {
+  const std::string ns = config_.namespaces.empty() ? "" : meta_namespace(cluster);
+  for (const Json& each : list_at(cluster, {"spec", "listeners"})) {
+    const std::string type = text_at(each, {"type"});
+    const bool is_early = text_at(each, {"gateway", "routeVersion"}) == kEarlyTlsRoutes.version;
+    if (type == "route") follow(kRoutes, ns, label::kCluster, true);
+    if (type == "tlsRoute")
+      follow(is_early ? kEarlyTlsRoutes : kTlsRoutes, ns, label::kCluster, true);
+  }
+}
+
+// Each watch costs a connection, so these begin with the first gateway. The Service is the last
+// object of a gateway to be removed.
+void Operator::follow_gateway(const Json& cluster) {
+  const Names names(cluster);
+  if (find(cluster, {"spec", "gateway"}) == nullptr &&
+      find(cluster, {"status", "gateway"}) == nullptr &&
+      !caches_.services.find(names.name_space(), names.gateway()))
+    return;
+  for (const Kind* each : kGatewayKinds)
+    follow(*each, config_.namespaces.empty() ? "" : names.name_space(), label::kCluster, true);
+}
+
+void Operator::note_unlisted_kinds(ClusterHave& have) const {
+  const auto note = [&](const Kind& kind) {
+    const Informer* informer = follower_of(kind, meta_namespace(have.resource));
+    if (informer != nullptr && informer->synced()) return;
+    const bool is_denied = informer != nullptr && informer->is_missing();
+    (is_denied ? have.denied_kinds : have.unlisted_kinds).emplace(kind.name);
+  };
+  for (const Kind* each : kGatewayKinds) note(*each);
+  if (watches(resource_kind(Sort::kUser))) note(kUsers);
+}
+
+bool Operator::synced() const {
+  return std::ranges::all_of(informers_, [](const auto& each) {
+    // What is not known of routes and policies is only applied once more.
+    return each->synced() || each->is_missing() ||
+           (each->scope().is_optional && resource_kind(*each->scope().kind) == nullptr);
+  });
+}
+
+std::string Operator::trouble() const {
+  for (const auto& each : informers_) {
+    if (!each->trouble().empty() && !each->scope().is_optional) {
+      return std::string(each->scope().kind->plural) + ": " + each->trouble();
+    }
+  }
+  return "";
+}
+
+}  // namespace kube
