@@ -23,3 +23,4 @@ data:
     return {status = health, message = status.message}
   resource.customizations.health.moldau.dev_Topic: *health
   resource.customizations.health.moldau.dev_User: *health
+  resource.customizations.health.moldau.dev_Schema: *health

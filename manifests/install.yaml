@@ -54,13 +54,13 @@ metadata:
     app.kubernetes.io/part-of: moldau
 rules:
   - apiGroups: [moldau.dev]
-    resources: [clusters, topics, users]
+    resources: [clusters, topics, users, schemas]
     verbs: [get, list, watch, patch]
   - apiGroups: [moldau.dev]
-    resources: [clusters/status, topics/status, users/status]
+    resources: [clusters/status, topics/status, users/status, schemas/status]
     verbs: [patch]
   - apiGroups: [moldau.dev]
-    resources: [clusters/finalizers, topics/finalizers, users/finalizers]
+    resources: [clusters/finalizers, topics/finalizers, users/finalizers, schemas/finalizers]
     verbs: [update]
   - apiGroups: [""]
     resources: [pods, persistentvolumeclaims, services, configmaps]
@@ -75,6 +75,19 @@ rules:
   - apiGroups: [networking.k8s.io]
     resources: [networkpolicies]
     verbs: [list, watch, create, patch, delete]
+  # Only a Cluster with spec.gateway needs the next four rules.
+  - apiGroups: [apps]
+    resources: [deployments]
+    verbs: [list, watch, create, patch, delete]
+  - apiGroups: [networking.k8s.io]
+    resources: [ingresses]
+    verbs: [list, watch, create, patch, delete]
+  - apiGroups: [""]
+    resources: [serviceaccounts]
+    verbs: [list, watch, create, patch, delete]
+  - apiGroups: [moldau.dev]
+    resources: [users]
+    verbs: [create, delete]
   - apiGroups: [gateway.networking.k8s.io]
     resources: [tlsroutes]
     verbs: [list, watch, create, patch, delete]
@@ -105,7 +118,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
   - apiGroups: [moldau.dev]
-    resources: [clusters, topics, users]
+    resources: [clusters, topics, users, schemas]
     verbs: [get, list, watch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -122,7 +135,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
   - apiGroups: [moldau.dev]
-    resources: [clusters, topics, users]
+    resources: [clusters, topics, users, schemas]
     verbs: [create, update, patch, delete, deletecollection]
   - apiGroups: [moldau.dev]
     resources: [clusters/scale]

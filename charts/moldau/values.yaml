@@ -25,14 +25,14 @@ nodeImage: ""
 # The number of operator Pods. One holds the Lease and reconciles; the others stand by.
 replicas: 1
 
-# The namespaces whose Clusters, Topics and Users the operator manages. If the list is empty, it manages all namespaces
+# The namespaces whose Moldau resources the operator manages. If the list is empty, it manages all namespaces
 # with a ClusterRole. Otherwise it gets only a Role in each one, and the namespaces must exist. A Cluster with spec.rack
 # also needs permission to read Nodes.
 watchNamespaces: []
 
 crds:
   # Install and upgrade the CRDs. They are kept when the release is uninstalled, because deleting them would delete
-  # every Cluster, Topic and User.
+  # every Cluster, Topic, User and Schema.
   enabled: true
   # Install admission policies that keep `helm rollback` from removing fields from the CRDs, and so from your resources.
   # They are kept with the CRDs. With auto, they are installed on Kubernetes 1.30 and later, unless rbac.create or
@@ -42,7 +42,7 @@ crds:
 rbac:
   # Create the operator's roles and their bindings.
   create: true
-  # Let users who may view or edit a namespace also view or edit its Clusters, Topics and Users.
+  # Let users who may view or edit a namespace also view or edit its Moldau resources.
   aggregate: true
   # Install an admission policy that lets the operator change only its own Secrets. With auto, it is installed on
   # Kubernetes 1.30 and later, unless the release has no other cluster-scoped resources.

@@ -55,6 +55,43 @@ spec:
         - {sourceLabels: [__meta_kubernetes_pod_label_app_kubernetes_io_component], targetLabel: component}
         - {sourceLabels: [__meta_kubernetes_pod_label_moldau_dev_pool], targetLabel: pool}
         - {sourceLabels: [__meta_kubernetes_pod_label_moldau_dev_node_id], targetLabel: node_id}
+---
+apiVersion: monitoring.coreos.com/v1
+kind: PodMonitor
+metadata:
+  name: {{ include "moldau.name" $ }}-gateways
+  namespace: {{ $.Release.Namespace }}
+  labels:
+    {{- include "moldau.labels" $ | nindent 4 }}
+    {{- with .labels }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
+spec:
+  namespaceSelector:
+    {{- if $.Values.watchNamespaces }}
+    matchNames: {{- toYaml $.Values.watchNamespaces | nindent 6 }}
+    {{- else }}
+    any: true
+    {{- end }}
+  selector:
+    matchExpressions:
+      - {key: moldau.dev/gateway, operator: Exists}
+  # A gateway has one port, which is named after its scheme.
+  podMetricsEndpoints:
+    {{- $interval := .interval }}
+    {{- range list "http" "https" }}
+    - port: {{ . }}
+      scheme: {{ . }}
+      {{- if eq . "https" }}
+      # Each cluster has its own CA, and no certificate names a Pod's address. The scrape sends no credentials.
+      tlsConfig: {insecureSkipVerify: true}
+      {{- end }}
+      path: /metrics
+      interval: {{ $interval }}
+      relabelings:
+        - {sourceLabels: [__meta_kubernetes_pod_label_moldau_dev_gateway], targetLabel: moldau_cluster}
+        - {targetLabel: component, replacement: gateway}
+    {{- end }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -41,6 +41,8 @@ automountServiceAccountToken: false
 ---
 # CustomResourceDefinition/clusters.moldau.dev: manifests/crds
 ---
+# CustomResourceDefinition/schemas.moldau.dev: manifests/crds
+---
 # CustomResourceDefinition/topics.moldau.dev: manifests/crds
 ---
 # CustomResourceDefinition/users.moldau.dev: manifests/crds
@@ -60,13 +62,13 @@ metadata:
     helm.sh/chart: moldau-0.3.0
 rules:
   - apiGroups: [moldau.dev]
-    resources: [clusters, topics, users]
+    resources: [clusters, topics, users, schemas]
     verbs: [get, list, watch, patch]
   - apiGroups: [moldau.dev]
-    resources: [clusters/status, topics/status, users/status]
+    resources: [clusters/status, topics/status, users/status, schemas/status]
     verbs: [patch]
   - apiGroups: [moldau.dev]
-    resources: [clusters/finalizers, topics/finalizers, users/finalizers]
+    resources: [clusters/finalizers, topics/finalizers, users/finalizers, schemas/finalizers]
     verbs: [update]
   - apiGroups: [""]
     resources: [pods, persistentvolumeclaims, services, configmaps]
@@ -81,6 +83,19 @@ rules:
   - apiGroups: [networking.k8s.io]
     resources: [networkpolicies]
     verbs: [list, watch, create, patch, delete]
+  # Only a Cluster with spec.gateway needs the next four rules.
+  - apiGroups: [apps]
+    resources: [deployments]
+    verbs: [list, watch, create, patch, delete]
+  - apiGroups: [networking.k8s.io]
+    resources: [ingresses]
+    verbs: [list, watch, create, patch, delete]
+  - apiGroups: [""]
+    resources: [serviceaccounts]
+    verbs: [list, watch, create, patch, delete]
+  - apiGroups: [moldau.dev]
+    resources: [users]
+    verbs: [create, delete]
   - apiGroups: [gateway.networking.k8s.io]
     resources: [tlsroutes]
     verbs: [list, watch, create, patch, delete]
@@ -114,7 +129,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
   - apiGroups: [moldau.dev]
-    resources: [clusters, topics, users]
+    resources: [clusters, topics, users, schemas]
     verbs: [get, list, watch]
 ---
 # Source: moldau/templates/rbac.yaml
@@ -134,7 +149,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
   - apiGroups: [moldau.dev]
-    resources: [clusters, topics, users]
+    resources: [clusters, topics, users, schemas]
     verbs: [create, update, patch, delete, deletecollection]
   - apiGroups: [moldau.dev]
     resources: [clusters/scale]
@@ -323,6 +338,7 @@ spec:
         resources: [customresourcedefinitions]
         resourceNames:
           - clusters.moldau.dev
+          - schemas.moldau.dev
           - topics.moldau.dev
           - users.moldau.dev
         operations: [UPDATE]

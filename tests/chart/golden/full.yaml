@@ -92,6 +92,27 @@ data:
 apiVersion: v1
 kind: ConfigMap
 metadata:
+  name: moldau-dashboard-gateway
+  namespace: monitoring
+  labels:
+    app.kubernetes.io/name: moldau
+    app.kubernetes.io/instance: moldau
+    app.kubernetes.io/component: operator
+    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/part-of: moldau
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: moldau-0.3.0
+    grafana_dashboard: "1"
+  annotations:
+    grafana_folder: Moldau
+data:
+  moldau-gateway.json: |-
+    # charts/moldau/dashboards
+---
+# Source: moldau/templates/dashboards.yaml
+apiVersion: v1
+kind: ConfigMap
+metadata:
   name: moldau-dashboard-groups
   namespace: monitoring
   labels:
@@ -153,6 +174,8 @@ data:
 ---
 # CustomResourceDefinition/clusters.moldau.dev: manifests/crds
 ---
+# CustomResourceDefinition/schemas.moldau.dev: manifests/crds
+---
 # CustomResourceDefinition/topics.moldau.dev: manifests/crds
 ---
 # CustomResourceDefinition/users.moldau.dev: manifests/crds
@@ -172,13 +195,13 @@ metadata:
     helm.sh/chart: moldau-0.3.0
 rules:
   - apiGroups: [moldau.dev]
-    resources: [clusters, topics, users]
+    resources: [clusters, topics, users, schemas]
     verbs: [get, list, watch, patch]
   - apiGroups: [moldau.dev]
-    resources: [clusters/status, topics/status, users/status]
+    resources: [clusters/status, topics/status, users/status, schemas/status]
     verbs: [patch]
   - apiGroups: [moldau.dev]
-    resources: [clusters/finalizers, topics/finalizers, users/finalizers]
+    resources: [clusters/finalizers, topics/finalizers, users/finalizers, schemas/finalizers]
     verbs: [update]
   - apiGroups: [""]
     resources: [pods, persistentvolumeclaims, services, configmaps]
@@ -193,6 +216,19 @@ rules:
   - apiGroups: [networking.k8s.io]
     resources: [networkpolicies]
     verbs: [list, watch, create, patch, delete]
+  # Only a Cluster with spec.gateway needs the next four rules.
+  - apiGroups: [apps]
+    resources: [deployments]
+    verbs: [list, watch, create, patch, delete]
+  - apiGroups: [networking.k8s.io]
+    resources: [ingresses]
+    verbs: [list, watch, create, patch, delete]
+  - apiGroups: [""]
+    resources: [serviceaccounts]
+    verbs: [list, watch, create, patch, delete]
+  - apiGroups: [moldau.dev]
+    resources: [users]
+    verbs: [create, delete]
   - apiGroups: [gateway.networking.k8s.io]
     resources: [tlsroutes]
     verbs: [list, watch, create, patch, delete]
@@ -226,7 +262,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
   - apiGroups: [moldau.dev]
-    resources: [clusters, topics, users]
+    resources: [clusters, topics, users, schemas]
     verbs: [get, list, watch]
 ---
 # Source: moldau/templates/rbac.yaml
@@ -246,7 +282,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
   - apiGroups: [moldau.dev]
-    resources: [clusters, topics, users]
+    resources: [clusters, topics, users, schemas]
     verbs: [create, update, patch, delete, deletecollection]
   - apiGroups: [moldau.dev]
     resources: [clusters/scale]
@@ -499,6 +535,46 @@ spec:
         - {sourceLabels: [__meta_kubernetes_pod_label_moldau_dev_pool], targetLabel: pool}
         - {sourceLabels: [__meta_kubernetes_pod_label_moldau_dev_node_id], targetLabel: node_id}
 ---
+# Source: moldau/templates/monitors.yaml
+apiVersion: monitoring.coreos.com/v1
+kind: PodMonitor
+metadata:
+  name: moldau-gateways
+  namespace: moldau-system
+  labels:
+    app.kubernetes.io/name: moldau
+    app.kubernetes.io/instance: moldau
+    app.kubernetes.io/component: operator
+    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/part-of: moldau
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: moldau-0.3.0
+    release: prometheus
+spec:
+  namespaceSelector:
+    any: true
+  selector:
+    matchExpressions:
+      - {key: moldau.dev/gateway, operator: Exists}
+  # A gateway has one port, which is named after its scheme.
+  podMetricsEndpoints:
+    - port: http
+      scheme: http
+      path: /metrics
+      interval: 15s
+      relabelings:
+        - {sourceLabels: [__meta_kubernetes_pod_label_moldau_dev_gateway], targetLabel: moldau_cluster}
+        - {targetLabel: component, replacement: gateway}
+    - port: https
+      scheme: https
+      # Each cluster has its own CA, and no certificate names a Pod's address. The scrape sends no credentials.
+      tlsConfig: {insecureSkipVerify: true}
+      path: /metrics
+      interval: 15s
+      relabelings:
+        - {sourceLabels: [__meta_kubernetes_pod_label_moldau_dev_gateway], targetLabel: moldau_cluster}
+        - {targetLabel: component, replacement: gateway}
+---
 # Source: moldau/templates/prometheusrule.yaml
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
@@ -540,6 +616,7 @@ spec:
         resources: [customresourcedefinitions]
         resourceNames:
           - clusters.moldau.dev
+          - schemas.moldau.dev
           - topics.moldau.dev
           - users.moldau.dev
         operations: [UPDATE]
