@@ -1,6 +1,7 @@
 """What the Grafana dashboards show: charts/dashboards.py writes their JSON. A dashboard is a list of rows, and a row is a
 title and panels (charts/panels.py). Only the first row is open; it answers the first question that a reader has."""
 
+from gateway_board import GATEWAY
 from health_row import HEALTH, unhealthy
 from panels import NODE, graph, needs_quorum, number, quantile, rate, table
 
@@ -228,5 +229,6 @@ BOARDS = {
     "cluster": ("Moldau / Cluster", "cluster", CLUSTER),
     "topics": ("Moldau / Topics", "topic", TOPICS),
     "groups": ("Moldau / Consumer groups", "group", GROUPS),
+    "gateway": ("Moldau / Gateway", "gateway", GATEWAY),
     "operator": ("Moldau / Operator", "operator", OPERATOR),
 }

@@ -29,8 +29,9 @@ def variables(kind):
     source = {"name": "datasource", "label": "Data source", "type": "datasource", "query": "prometheus", "refresh": 1}
     if kind == "operator":
         return [source, variable("namespace", "Namespace", "label_values(moldau_operator_leader, namespace)")]
-    chosen = [source, variable("namespace", "Namespace", "label_values(moldau_led_partitions, namespace)"),
-              variable("cluster", "Cluster", 'label_values(moldau_led_partitions{namespace="$namespace"}, moldau_cluster)')]
+    metric = "moldau_gateway_ready" if kind == "gateway" else "moldau_led_partitions"
+    chosen = [source, variable("namespace", "Namespace", f"label_values({metric}, namespace)"),
+              variable("cluster", "Cluster", f'label_values({metric}{{namespace="$namespace"}}, moldau_cluster)')]
     within = SELECTORS["$S"]
     # The label that names a node: the last of the two that there is. A plain scrape has no pod.
     # It is also needed while every node is down.

@@ -6,7 +6,8 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
 PAGE = ROOT / "docs/reference/metrics.md"
-PARTS = {"common": "Every program", "broker": "Brokers", "controller": "Controllers", "operator": "The operator"}
+PARTS = {"common": "Every program", "broker": "Brokers", "controller": "Controllers", "gateway": "The HTTP gateway",
+         "operator": "The operator"}
 STRING = r'"((?:[^"\\]|\\.)*)"'
 METRIC = re.compile(rf'"((?:moldau|process)_\w+)",\s*((?:{STRING}\s*)+)')
 ALIAS = re.compile(r'alias\("(\w+)",\s*"(\w+)"\)')
@@ -14,7 +15,8 @@ HEAD = """# Metrics
 
 <!-- Written by charts/metrics_reference.py. -->
 
-Each program serves its metrics at `/metrics` on `moldau.http.listen`. The single node of `moldau dev` serves those of a
+Each program serves its metrics at `/metrics` on `moldau.http.listen`, and the gateway on its only port.
+The single node of `moldau dev` serves those of a
 broker and a controller. Names that end in `_total` are counters.
 `moldau.metrics.kafka.names: true` adds the names that Strimzi's dashboards use.
 """

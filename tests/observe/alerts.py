@@ -3,6 +3,7 @@ cluster in health)}. A series is (name and labels, values in promtool's notation
 
 NODE = 'namespace="ns",moldau_cluster="demo",pod="demo-broker-1",component="broker"'
 CONTROLLER = 'namespace="ns",moldau_cluster="demo",pod="demo-controller-{}",component="controller"'
+GATEWAY = 'namespace="ns",moldau_cluster="demo",pod="demo-gateway-{}",component="gateway"'
 OPERATOR = 'namespace="moldau",pod="moldau-0",component="operator"'
 RESOURCE = OPERATOR + ',kind="Cluster",exported_namespace="ns",name="demo",condition="{}"'
 
@@ -21,6 +22,14 @@ def controller(metric, *values):
 
 def operator(metric, values, more=""):
     return (f"{metric}{{{OPERATOR}{more}}}", values)
+
+
+def gateway(metric: str, values: str, more: str = "", number: int = 1) -> tuple[str, str]:
+    return (f"{metric}{{{GATEWAY.format(number)}{more}}}", values)
+
+
+def responses(code: int, per_minute: int, api: str = "registry") -> tuple[str, str]:
+    return gateway("moldau_gateway_requests_total", f"0+{per_minute}x60", f',api="{api}",code="{code}"')
 
 
 def condition(name, value):
@@ -86,6 +95,12 @@ FIRES = {
     "MoldauGroupLagUnknown": ([node("moldau_groups_without_lag", "2x60")], 15, [node("moldau_groups_without_lag", "0x60")]),
     "MoldauCoordinatorLoading": ([node("moldau_group_shards_loading", "1x60"), node("moldau_txn_shards_loading", "0x60")], 10,
                                  [node("moldau_group_shards_loading", "0x60"), node("moldau_txn_shards_loading", "0x60")]),
+    "MoldauGatewayDown": ([gateway("up", "0x60")], 2,
+                          [gateway("up", "0x60"), gateway("moldau_gateway_ready", "1x60", number=2)]),
+    "MoldauGatewayErrors": ([responses(503, 6), responses(200, 100, "records")], 12,
+                            [responses(503, 4), responses(404, 96), responses(503, 60, "gateway")]),
+    "MoldauSchemaTopicUnreadable": ([gateway("moldau_gateway_schema_topic_readable", "0x60")], 5,
+                                    [gateway("moldau_gateway_schema_topic_readable", "1x60")]),
     "MoldauOperatorDown": ([operator("moldau_operator_leader", "0x60")], 5, [operator("moldau_operator_leader", "1x60")]),
     "MoldauReconcileFailing": ([operator("moldau_operator_reconcile_errors_total", "0+2x60", ',kind="Cluster"')], 17,
                                [operator("moldau_operator_reconcile_errors_total", "7x60", ',kind="Cluster"')]),

@@ -20,6 +20,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import deps
 from harness.checks import Failed, check, equal
 from harness.dev import THREE_AND_THREE, Dev
+from harness.gateway import Gateway
 from harness.process import kill_all, spawn
 from harness.suite import Suite
 from harness.tree import ROOT, import_script
@@ -41,6 +42,7 @@ FAULTS = {
     "restarts": {"MoldauRestarting"},
     "controller": {"MoldauControllerDown"},
     "quorum": {"MoldauNoActiveController"},
+    "gateway": {"MoldauGatewayDown"},
 }
 
 
@@ -126,15 +128,19 @@ class Watched:
 
     def __init__(self, folder, binaries, more):
         self.dev = Dev(folder, os.path.join(binaries, "moldau"), {"moldau.metrics.kafka.names": "true"}, flags=THREE_AND_THREE)
-        self.folder, self.more = folder, more
-        self.load = self.prometheus = self.plain = self.slow = None
+        self.folder, self.binaries, self.more = folder, binaries, more
+        self.gateway = self.load = self.prometheus = self.plain = self.slow = None
 
     def start(self):
         self.dev.start()
         self.load = spawn([deps.python(), os.path.join(HERE, "load.py"), self.dev.all_brokers()], stdin=subprocess.PIPE,
                           stdout=subprocess.PIPE, text=True)
         equal(self.load.stdout.readline(), "under load\n", "the load")
-        targets = [(each["http"], labels_of(each)) for each in self.dev.members()] + self.more
+        self.gateway = Gateway(self.folder, self.binaries, self.dev.all_brokers())
+        self.gateway.start()
+        self.gateway.call("GET", "/subjects")
+        members = [*self.dev.members(), {"role": "gateway", "id": 1, "http": f"127.0.0.1:{self.gateway.port}"}]
+        targets = [(each["http"], labels_of(each)) for each in members] + self.more
         self.prometheus = prometheus.Prometheus(os.path.join(self.folder, "prometheus"), [write_without_delays(self.folder)], targets)
         self.prometheus.start()
         self.plain = prometheus.Prometheus(os.path.join(self.folder, "plain"), [], [(each, {}) for each, _ in targets])
@@ -293,6 +299,14 @@ def the_quorum_is_lost(watched):
     return fired
 
 
+def the_gateway_dies(watched: Watched) -> str:
+    board = Screen(watched.prometheus, "gateway")
+    board.expect({"Ready replicas": 1})
+    watched.gateway.kill()
+    board.expect({"Ready replicas": 0})
+    return watched.until_firing(FAULTS["gateway"])
+
+
 def told(watched, test):
     """A failure says what the foreground said: which node died, and when."""
     try:
@@ -319,7 +333,8 @@ def run_cluster(suite, binaries, more):
                 suite.run("observe: every metric of an operator's alert is there", lambda: alerts_have_data(watched, True))
             for name, test in (("nothing fires in health", nothing_fires), ("a broker dies", a_broker_dies),
                                ("a broker restarts again and again", a_broker_restarts),
-                               ("a controller dies", a_controller_dies), ("the quorum is lost", the_quorum_is_lost)):
+                               ("a controller dies", a_controller_dies), ("the quorum is lost", the_quorum_is_lost),
+                               ("the gateway dies", the_gateway_dies)):
                 suite.run(f"observe: alerts: {name}", lambda test=test: told(watched, test))
         finally:
             watched.stop()

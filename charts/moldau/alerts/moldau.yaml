@@ -254,6 +254,41 @@ groups:
           description: "Their clients get COORDINATOR_LOAD_IN_PROGRESS and retry. Check the broker's log."
           runbook: docs/operations/alerts.md#moldaucoordinatorloading
           runbook_url: docs/operations/alerts.md#moldaucoordinatorloading
+  - name: moldau-gateway
+    rules:
+      - alert: MoldauGatewayDown
+        expr: >-
+          (sum by (namespace, moldau_cluster) (moldau_gateway_ready)
+          or 0 * count by (namespace, moldau_cluster) (up{component="gateway"})) == 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "The HTTP gateway of {{ $labels.moldau_cluster }} has no ready Pod"
+          description: "Its callers get errors, and serializers cannot look up schemas that they have not cached."
+          runbook: docs/operations/alerts.md#moldaugatewaydown
+          runbook_url: docs/operations/alerts.md#moldaugatewaydown
+      # Probes and scrapes have api="gateway". The "or" covers an API that has only ever failed.
+      - alert: MoldauGatewayErrors
+        expr: >-
+          1 - (sum by (namespace, moldau_cluster, api) (rate(moldau_gateway_requests_total{api!="gateway",code!~"5.."}[5m]))
+          or 0 * sum by (namespace, moldau_cluster, api) (moldau_gateway_requests_total{api!="gateway"}))
+          / sum by (namespace, moldau_cluster, api) (rate(moldau_gateway_requests_total{api!="gateway"}[5m])) > 0.05
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value | humanizePercentage }} of the {{ $labels.api }} requests to the gateway of {{ $labels.moldau_cluster }} fail"
+          description: "The gateway answers with a status of 500 or above, usually because brokers are unavailable or a limit is reached."
+          runbook: docs/operations/alerts.md#moldaugatewayerrors
+          runbook_url: docs/operations/alerts.md#moldaugatewayerrors
+      - alert: MoldauSchemaTopicUnreadable
+        expr: min by (namespace, moldau_cluster, pod) (moldau_gateway_schema_topic_readable) == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.pod }} cannot read the topic of the schema registry"
+          description: "It does not learn of new schemas, and registrations fail."
+          runbook: docs/operations/alerts.md#moldauschematopicunreadable
+          runbook_url: docs/operations/alerts.md#moldauschematopicunreadable
   - name: moldau-operator
     rules:
       - alert: MoldauOperatorDown
