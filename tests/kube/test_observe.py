@@ -9,6 +9,7 @@ import tempfile
 from harness.checks import check, equal
 from harness.tree import ROOT, import_script
 from kube.steps import cluster
+from kube.test_gateway import apply_schema, await_schema, record
 from kube.world import SYSTEM, ready, until
 from observe import screen
 from observe.prometheus import Prometheus
@@ -24,25 +25,27 @@ def discovered(world):
         for name, value in meta.get("labels", {}).items():
             labels["__meta_kubernetes_pod_label_" + re.sub(r"\W", "_", name)] = value
         for port in [port for container in pod["spec"]["containers"] for port in container.get("ports", [])]:
-            out.append({**labels, "__meta_kubernetes_pod_container_port_number": str(port["containerPort"])})
+            out.append({**labels, "__meta_kubernetes_pod_container_port_number": str(port["containerPort"]),
+                        "__meta_kubernetes_pod_container_port_name": port.get("name", "")})
     return out
 
 
-def documented_job(world):
+def documented_job(world, index, port):
     """The scrape configuration that docs/operations/kubernetes.md gives, led through the API server."""
     yaml = import_script("charts/crd_reference.py").yaml
     with open(os.path.join(ROOT, "docs/operations/kubernetes.md"), encoding="utf-8") as file:
         text = re.search(r"^    scrape_configs:\n(?:     .*\n)+", file.read(), re.M).group(0)
-    job = yaml.safe_load(text)["scrape_configs"][0]
-    job["job_name"] = "documented"
+    job = yaml.safe_load(text)["scrape_configs"][index]
+    job["job_name"] = f"documented-{index}"
     # Debian's Prometheus is built without Kubernetes' discovery: it is given what that would find.
     equal(job.pop("kubernetes_sd_configs"), [{"role": "pod"}], "how docs/operations/kubernetes.md finds Pods")
     job["static_configs"] = [{"targets": ["found"], "labels": labels} for labels in discovered(world)]
     job.update(scheme="https", tls_config={"insecure_skip_verify": True}, authorization={"credentials": world.api.token})
     pod = ["__meta_kubernetes_namespace", "__meta_kubernetes_pod_name"]
     job["relabel_configs"] += [
-        {"source_labels": pod, "regex": "(.+);(.+)", "target_label": "__metrics_path__",
-         "replacement": "/api/v1/namespaces/$1/pods/$2:9644/proxy/metrics"},
+        {"source_labels": [*pod, "__meta_kubernetes_pod_container_port_name"], "regex": "(.+);(.+);(.+)",
+         "target_label": "__metrics_path__", "replacement": f"/api/v1/namespaces/$1/pods/$3:$2:{port}/proxy/metrics"},
+        {"target_label": "__scheme__", "replacement": "https"},
         {"source_labels": pod, "target_label": "instance"},
         {"target_label": "__address__", "replacement": f"127.0.0.1:{world.lab.port}"}]
     return job
@@ -51,8 +54,8 @@ def documented_job(world):
 class Watched:
     def __init__(self, world, namespace, folder):
         self.world, self.namespace = world, namespace
-        job = documented_job(world)
-        self.prometheus = Prometheus(folder, [write_without_delays(folder)], [], jobs=[job])
+        jobs = [documented_job(world, 0, 9644), documented_job(world, 1, 8081)]
+        self.prometheus = Prometheus(folder, [write_without_delays(folder)], [], jobs=jobs)
 
     def ask_all(self, questions, within=120):
         left = dict(questions)
@@ -80,7 +83,7 @@ class Watched:
 
 
 def boards(watched):
-    """All four boards and all alerts' metrics."""
+    """All boards and all alerts' metrics."""
     count = watched.ask_all({what: question for name in import_script("charts/dashboards.py").BOARDS
                              for what, question in watched.panels(name).items()})
     return count, watched.ask_all(watched.alert_metrics())
@@ -97,8 +100,11 @@ def make_ailing(world, namespace):
 
 def observed(world, namespace):
     """Every board and alert over a cluster in Kubernetes under load; each of the operator's alerts fires."""
-    world.api.apply(cluster(namespace, config={"moldau.metrics.kafka.names": True}, security={"plainClients": "Allow"}))
+    world.api.apply(cluster(namespace, config={"moldau.metrics.kafka.names": True}, security={"plainClients": "Allow"},
+                            gateway={}))
     world.await_cluster(namespace, "demo")
+    apply_schema(world, namespace, "orders-value", record("Order"))
+    await_schema(world, namespace, "orders-value")
     start = ("import os, runpy, sys; os.dup2(os.pipe()[0], 0); "  # whose end never comes
              "sys.argv = ['load', 'demo-bootstrap:9092']; runpy.run_path('/opt/client/load.py', run_name='__main__')")
     world.client_pod(namespace, "load", "-c", start, command=["python3"])
