@@ -39,6 +39,9 @@ Progress progress_of(const client::CommittedOffsets& committed,
 io::Task<std::vector<Progress>> fetch_progress(Context& context, const Groups& groups,
                                                std::optional<std::string> topic) {
   std::vector<Progress> all;
+  // Each end is asked for once, so that a silent leader does not delay every round.
+  std::set<client::TopicPartition> asked;
+  admin::PartitionOffsets ends;
   for (auto start = groups.begin(); start != groups.end();) {
     const auto end = std::ranges::next(start, kGroupsPerRound, groups.end());
     auto committed =
@@ -52,10 +55,13 @@ io::Task<std::vector<Progress>> fetch_progress(Context& context, const Groups& g
       }
       if (topic)
         std::erase_if(*offsets, [&](const auto& each) { return each.first.first != topic; });
-      for (const auto& [where, position] : *offsets) partitions.insert(where);
+      for (const auto& [where, position] : *offsets) {
+        if (asked.insert(where).second) partitions.insert(where);
+      }
     }
-    const auto ends = co_await admin::fetch_ends(context.reads, std::move(partitions), kPatience);
-    context.warnings.add(kLagGap, ends.errors);
+    auto more = co_await admin::fetch_ends(context.reads, std::move(partitions), kPatience);
+    context.warnings.add(kLagGap, more.errors);
+    ends.offsets.merge(more.offsets);
     for (const auto& offsets : committed)
       all.push_back(offsets ? progress_of(*offsets, ends) : Progress());
   }
