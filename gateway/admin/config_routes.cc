@@ -34,6 +34,38 @@ std::optional<std::string> default_of(const ConfigResource& resource, const Conf
   return std::nullopt;
 }
 
+// Kafka omits the synonyms in other units, so an overridden retention.ms seems to have no default.
+// This asks a broker for them. If the caller may not do that, the default stays unknown.
+io::Task<void> add_omitted_synonyms(Context& context, const ConfigResource& resource,
+                                    std::vector<Config>& configs) {
+  constexpr std::pair<std::string_view, std::string_view> kSynonyms[] = {
+      {"retention.ms", "log.retention.minutes"},
+      {"retention.ms", "log.retention.hours"},
+      {"segment.ms", "log.roll.hours"},
+      {"segment.jitter.ms", "log.roll.jitter.hours"}};
+  std::vector<std::pair<Config*, std::string>> omitted;
+  std::vector<std::string> names;
+  for (const auto& [name, synonym] : kSynonyms) {
+    const auto config = std::ranges::find(configs, name, &Config::name);
+    if (config == configs.end() || default_of(resource, *config)) continue;
+    omitted.emplace_back(&*config, synonym);
+    names.emplace_back(synonym);
+  }
+  if (omitted.empty()) co_return;
+  const auto metadata =
+      co_await admin::fetch_metadata(context.reads, std::vector<std::string>(), kPatience);
+  if (!metadata || metadata->brokers.empty()) co_return;
+  const ConfigResource broker{ConfigResource::Kind::kBroker,
+                              std::to_string(metadata->brokers.front().node_id)};
+  const auto inherited = co_await admin::describe_configs(context.reads, broker, std::move(names));
+  if (!inherited) co_return;
+  for (const auto& [config, synonym] : omitted) {
+    const auto found = std::ranges::find(*inherited, synonym, &Config::name);
+    if (found != inherited->end() && found->value)
+      config->synonyms.push_back({synonym, found->value, found->config_source});
+  }
+}
+
 Json configs_json(const ConfigResource& resource, const std::vector<Config>& configs) {
   Json items = Json::array();
   for (const Config& config : configs) items.push_back(config_json(resource, config));
@@ -49,8 +81,9 @@ bool shows(const ConfigResource& resource, const std::vector<Config>& configs,
 }
 
 Page get_configs(Context& context, ConfigResource resource) {
-  const auto configs = co_await admin::describe_configs(context.reads, resource, {}, true);
+  auto configs = co_await admin::describe_configs(context.reads, resource, {}, true);
   if (!configs) co_return fail(configs.error());
+  co_await add_omitted_synonyms(context, resource, *configs);
   co_return configs_json(resource, *configs);
 }
 
@@ -61,7 +94,7 @@ Page edit_configs(Context& context, ConfigResource resource) {
       co_await admin::alter_configs(context.changes, resource, edit->changes, edit->validate_only);
   if (!done) co_return fail(done.error());
   for (VisibilityWait wait(context);;) {
-    const auto configs = co_await admin::describe_configs(context.reads, resource, {}, true);
+    auto configs = co_await admin::describe_configs(context.reads, resource, {}, true);
     if (!configs) {
       context.warnings.add("The change was accepted, but cannot be read back", configs.error());
       co_return configs_json(resource, {});
@@ -69,6 +102,7 @@ Page edit_configs(Context& context, ConfigResource resource) {
     const auto is_shown = [&](const auto& change) { return shows(resource, *configs, change); };
     if (edit->validate_only || std::ranges::all_of(edit->changes, is_shown) ||
         !co_await wait.again()) {
+      co_await add_omitted_synonyms(context, resource, *configs);
       co_return configs_json(resource, *configs);
     }
   }
