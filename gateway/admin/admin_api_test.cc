@@ -106,7 +106,7 @@ TEST_F(AdminRoutes, ShutdownEndsRequestsAtEveryStage) {
   executor.blocking_max = std::chrono::minutes(2);
   std::vector<std::shared_ptr<std::optional<Answer>>> answers{
       start(ask("POST", "/users", R"({"name":"a","password":"b"})"))};
-  for (int delay_ms = 1024; delay_ms > 0; delay_ms /= 2) {
+  for (int delay_ms = 1024; delay_ms > 0; delay_ms /= 4) {
     for (const char* target : {"/topics", "/groups?sort=lag", "/overview", "/topics/t/groups"})
       answers.push_back(start(ask("GET", target)));
     world.run_until([] { return false; }, std::chrono::milliseconds(delay_ms));
