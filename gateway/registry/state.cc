@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "common/base/base64.h"
-#include "common/base/mutant.h"
 #include "common/base/text.h"
 #include "gateway/registry/records.h"
 #include "gateway/registry/subject_name.h"
@@ -169,7 +168,7 @@ State::Problem State::apply_deletion(std::string_view subject, const Json& value
 
 void State::apply_checkpoint(const Json& value) {
   const Json* highest = member(value, kHighestIds);
-  if (highest == nullptr || !highest->is_object() || MUTANT("registry-forgets-deleted-ids")) return;
+  if (highest == nullptr || !highest->is_object()) return;
   for (const auto& [context, id] : highest->get_ref<const Json::object_t&>()) {
     if (id.is_number_unsigned() && id <= INT32_MAX)
       raise_highest_id(context, id.get<std::int32_t>());

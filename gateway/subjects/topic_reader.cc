@@ -18,6 +18,8 @@
 namespace gateway {
 namespace {
 
+using Level = base::Diag::Level;
+
 constexpr std::string_view kComponent = "schemas";
 
 std::unexpected<client::Error> try_again(std::string why) {
@@ -32,6 +34,11 @@ std::unexpected<client::Error> refused(const std::string& topic, wire::ErrorCode
   if (code == wire::ErrorCode::kTopicAuthorizationFailed)
     error.hint = "the gateway's own user needs Read, Write, Create and DescribeConfigs on it";
   return std::unexpected(std::move(error));
+}
+
+// Returns whether compaction has removed records between `offset` and the batch's end.
+bool follows_gap(const record::BatchView& batch, std::int64_t offset) {
+  return batch.base_offset().value() > offset || batch.count() <= batch.last_offset_delta();
 }
 
 }  // namespace
@@ -193,13 +200,14 @@ io::Task<client::Try<void>> TopicReader::find_leader() {
     if (topic_ || !waiters_.empty()) {
       if (auto confirmed = co_await confirm_absence(); !confirmed) co_return confirmed;
     }
-    if (topic_) start_over("The topic of the schemas was deleted, and with it all schemas.");
+    if (topic_)
+      start_over(Level::kError, "The topic of the schemas was deleted, and with it all schemas.");
     topic_.reset();
     co_return client::Try<void>();
   }
   const client::TopicInfo topic = std::move(**found);
   if (topic_ && topic_->id != topic.id) {
-    start_over("The topic of the schemas was deleted and created again.");
+    start_over(Level::kError, "The topic of the schemas was deleted and created again.");
   } else if (topic_ && topic.partitions[0].leader_epoch < topic_->partitions[0].leader_epoch &&
              !has_failed_for(kOlderEpochsAfter)) {
     co_return try_again("the broker's metadata is out of date");
@@ -246,7 +254,8 @@ io::Task<client::Try<std::int64_t>> TopicReader::fetch(bool waits) {
   const auto& data = body.responses[0].partitions[0];
   if (data.error_code == wire::ErrorCode::kOffsetOutOfRange ||
       data.diverging_epoch.end_offset >= 0) {
-    start_over("The topic of the schemas has lost records, and is read again from its start.");
+    start_over(Level::kError,
+               "The topic of the schemas has lost records, and is read again from its start.");
     co_return try_again("it was truncated");
   }
   if (data.error_code != wire::ErrorCode::kNone) co_return refused(name_, data.error_code);
@@ -260,6 +269,13 @@ client::Try<void> TopicReader::apply(base::BytesView batches) {
   while (!batches.empty()) {
     const auto batch = record::BatchView::parse(batches);
     if (!batch && batch.error() == record::ParseError::kIncomplete) break;
+    if (batch && is_loaded_ && follows_gap(*batch, next_offset_) &&
+        !MUTANT("registry-misses-tombstones")) {
+      start_over(Level::kInfo,
+                 "Records of the schemas were compacted before the gateway read them. "
+                 "They may have been deletions, so the topic is read again from its start.");
+      return try_again("it is being read again");
+    }
     const bool is_own = batch && batch->producer_id().value() == kSchemaProducerId;
     const auto on_record = [&](const client::FetchedRecord& record) {
       if (is_own && record.value == watched_) has_seen_watched_ = true;
@@ -289,8 +305,8 @@ client::Try<void> TopicReader::apply(base::BytesView batches) {
   return {};
 }
 
-void TopicReader::start_over(const std::string& why) {
-  diag_.error(kComponent, why, {{"topic", name_}, {"offset", std::to_string(next_offset_)}});
+void TopicReader::start_over(Level level, std::string_view why) {
+  diag_.write(level, kComponent, why, {{"topic", name_}, {"offset", std::to_string(next_offset_)}});
   state_.clear();
   next_offset_ = committed_end_ = 0;
   last_leader_epoch_ = -1;

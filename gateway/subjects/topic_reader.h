@@ -8,6 +8,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "common/base/bytes.h"
@@ -84,7 +85,7 @@ class TopicReader {
   // Returns the high watermark.
   io::Task<client::Try<std::int64_t>> fetch(bool waits);
   client::Try<void> apply(base::BytesView batches);
-  void start_over(const std::string& why);
+  void start_over(base::Diag::Level level, std::string_view why);
 
   client::Client& client_;
   base::Diag& diag_;

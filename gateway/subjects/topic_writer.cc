@@ -162,8 +162,11 @@ io::Task<registry::Try<bool>> TopicWriter::append(registry::Records records, bas
   const std::uint64_t generation = reader_.generation();
   const std::string token = base::Uuid::random(client_.random()).to_string();
   records.push_back(registry::checkpoint_record(reader_.state(), token));
+  if (MUTANT("registry-forgets-deleted-ids")) records.back().value = token;
   reader_.watch_for(*records.back().value);
   base::Bytes batch = batch_of(records, position);
+  if (MUTANT("registry-ignores-other-writers"))
+    batch = batch_of(records, {.epoch = static_cast<std::int16_t>(position.epoch + 1)});
   std::int16_t epoch = position.epoch;
   base::Instant new_epoch_at = client_.now() + kNewEpochAfter;
   bool was_unanswered = false;
@@ -180,7 +183,9 @@ io::Task<registry::Try<bool>> TopicWriter::append(registry::Records records, bas
     if (reader_.has_seen_watched() || (sent && MUTANT("registry-trusts-acknowledgement")))
       co_return true;
     if (!read) co_return outcome_unknown(read.error());
-    if (reader_.position() != position || reader_.generation() != generation) co_return false;
+    if (reader_.generation() != generation)
+      co_return outcome_unknown({.what = "the topic had to be read again"});
+    if (reader_.position() != position) co_return false;
 
     if (!is_taken) new_epoch_at = client_.now() + kNewEpochAfter;
     // A new epoch is accepted without a condition, so its first batch must change nothing.
