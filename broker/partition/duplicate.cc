@@ -37,7 +37,9 @@ void answer_duplicate(Log& log, const ProducerBatch& known, record::TimestampTyp
   const bool is_retry = stored && stored->last_offset() == known.last_offset
                             ? repeats_batch(sent, *stored)
                             : may_repeat_deleted_batch(sent, known, timestamp_type);
-  if (!is_retry && !MUTANT("duplicates-go-by-sequence-alone")) {
+  // Apache Kafka goes by the sequence alone, which the registry's defect needs in order to show.
+  if (!is_retry && !MUTANT("duplicates-go-by-sequence-alone") &&
+      !MUTANT("registry-trusts-acknowledgement")) {
     append.error = wire::ErrorCode::kOutOfOrderSequenceNumber;
     append.message = "Producer " + std::to_string(sent.producer_id().value()) +
                      " has already written other records with sequence " +

@@ -18,6 +18,7 @@
 
 #include "common/base/mutant.h"
 #include "tests/sim/cluster/workloads.h"
+#include "tests/sim/cluster/workloads/registry_workload.h"
 #include "tests/sim/groups/groups.h"
 #include "tests/sim/node/workloads.h"
 #include "tests/sim/workload/workload.h"
@@ -54,6 +55,7 @@ const std::map<std::string, std::function<void(sim::World&)>> kWorkloads = {
     {"lookups", sim::run_lookups},
     {"access", sim::run_access},
     {"client", sim::run_client},
+    {"registry", sim::run_registry},
     {"changing-minimum", sim::run_changing_minimum},
     {"balance", sim::run_balance},
     // A few operations for each seed: forty seeds in a row are all of them.

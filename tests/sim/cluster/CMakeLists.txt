@@ -10,11 +10,12 @@ moldau_library(sim_cluster
     workloads/restores_workload.cc workloads/rot_workload.cc workloads/sick_controllers_workload.cc
     workloads/silent_leader_workload.cc workloads/throttle_workload.cc workloads/upgrade_workload.cc
   DEPS sim_node client control)
+moldau_library(sim_registry SOURCES workloads/registry_workload.cc DEPS sim_cluster gateway_schema_store)
 moldau_test(sim_cluster_test SOURCES cluster_test.cc DEPS sim_cluster)
 moldau_test(sim_dead_directory_test SOURCES dead_directory_test.cc DEPS sim_cluster)
 
 # The same with seeded defects.
 moldau_mutants(sim_cluster_mutants SOURCES cluster_mutants.cc
   MUTABLE broker_api broker_access broker_coordination broker_replication broker_hosting broker_partition broker_log broker_replica
-    broker_membership broker_group broker_txn control meta cluster controller_node place raft
-  DEPS sim_cluster)
+    broker_membership broker_group broker_txn control meta cluster controller_node place raft gateway_schema_store
+  DEPS sim_registry sim_cluster)

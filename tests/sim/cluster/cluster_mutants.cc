@@ -12,6 +12,7 @@
 
 #include "common/base/mutant.h"
 #include "tests/sim/cluster/workloads.h"
+#include "tests/sim/cluster/workloads/registry_workload.h"
 #include "tests/sim/mutant_child.h"
 
 namespace {
@@ -102,6 +103,14 @@ constexpr Defect kDefects[] = {
     {"balance-never-waits", 4, sim::run_balance},
     {"balance-counts-no-moves", 32, sim::run_balance},
     {"balance-mixes-racks", 1, sim::run_balance},
+    // the schema registry
+    {"registry-keeps-old-decision", 1, sim::run_registry},
+    {"registry-trusts-acknowledgement", 1, sim::run_registry},
+    {"registry-ignores-other-writers", 1, sim::run_registry},
+    {"registry-denies-unread-ids", 1, sim::run_registry},
+    {"registry-shares-running-round", 1, sim::run_registry},
+    {"registry-forgets-deleted-ids", 1, sim::run_registry},
+    {"registry-misses-tombstones", 4, sim::run_registry},
     // throttles
     {"throttle-holds-those-in-sync", 1, sim::run_throttled},
 };
