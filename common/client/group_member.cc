@@ -45,12 +45,12 @@ std::optional<Data> decode_versioned(const base::Bytes& bytes) {
 
 io::Task<Try<Assignment>> GroupMember::join() {
   // Another member's rebalance may take its whole timeout, and this member's may follow.
-  const base::Instant deadline = client_.now() + 2 * options_.rebalance_timeout +
-                                 std::chrono::milliseconds(client_.timeout_ms());
+  const base::Instant deadline = client_->now() + 2 * options_.rebalance_timeout +
+                                 std::chrono::milliseconds(client_->timeout_ms());
   auto assignment =
-      co_await client_.retry(deadline, [this](base::Instant until) { return try_join(until); });
-  next_heartbeat_ = client_.now() + options_.heartbeat_interval;
-  session_end_ = client_.now() + options_.session_timeout;
+      co_await client_->retry(deadline, [this](base::Instant until) { return try_join(until); });
+  next_heartbeat_ = client_->now() + options_.heartbeat_interval;
+  session_end_ = client_->now() + options_.session_timeout;
   co_return assignment;
 }
 
@@ -87,6 +87,7 @@ io::Task<Try<Assignment>> GroupMember::try_sync(wire::JoinGroupResponse joined,
   request.member_id = member_id_;
   request.protocol_type = kProtocolType;
   request.protocol_name = kProtocol;
+  assigned_counts_.clear();
   if (joined.leader == member_id_ && !joined.skip_assignment) {
     const auto assigned = co_await assign(std::move(joined), until);
     if (!assigned) co_return std::unexpected(assigned.error());
@@ -132,39 +133,41 @@ io::Task<Try<std::map<std::string, Assignment>>> GroupMember::assign(wire::JoinG
                        .topics = subscription->topics});
   }
   for (auto& [topic, count] : partition_counts) {
-    const auto found = co_await client_.try_topic(topic, false, until);
+    const auto found = co_await client_->try_topic(topic, false, until);
     if (found) {
       count = static_cast<std::int32_t>(found->partitions.size());
     } else if (found.error().code != ErrorCode::kUnknownTopicOrPartition) {
       co_return std::unexpected(found.error());
     }
   }
+  assigned_counts_ = partition_counts;
   co_return assign_ranges(members, partition_counts);
 }
 
 io::Task<Try<Membership>> GroupMember::heartbeat() {
-  if (client_.now() < next_heartbeat_) co_return Membership::kKept;
-  next_heartbeat_ = client_.now() + options_.heartbeat_interval;
+  if (client_->now() < next_heartbeat_) co_return Membership::kKept;
+  next_heartbeat_ = client_->now() + options_.heartbeat_interval;
   wire::HeartbeatRequest request;
   request.group_id = group_;
   request.generation_id = generation_;
   request.member_id = member_id_;
-  const auto reply = co_await ask<wire::HeartbeatResponse>(std::move(request), next_heartbeat_);
+  const base::Instant until =
+      client_->now() + options_.heartbeat_timeout.value_or(options_.heartbeat_interval);
+  const auto reply = co_await ask<wire::HeartbeatResponse>(std::move(request), until);
   if (reply && reply->body.error_code == ErrorCode::kNone) {
-    session_end_ = client_.now() + options_.session_timeout;
+    session_end_ = client_->now() + options_.session_timeout;
   } else if (reply) {
     if (must_rejoin_after(reply->body.error_code)) co_return Membership::kLost;
     Error error = error_for(reply->body.error_code);
     if (!error.retriable) co_return std::unexpected(std::move(error));
   }
   // A coordinator that cannot be reached costs nothing until the session ends.
-  co_return client_.now() < session_end_ ? Membership::kKept : Membership::kLost;
+  co_return client_->now() < session_end_ ? Membership::kKept : Membership::kLost;
 }
 
 io::Task<Try<Membership>> GroupMember::commit(Positions offsets) {
-  const Committer committer{.group = group_, .generation = generation_, .member_id = member_id_};
-  for (Retry pauses(client_, client_.now(), client_.deadline());;) {
-    Try<void> done = co_await try_commit(client_, committer, offsets, pauses.deadline());
+  for (Retry pauses(*client_, client_->now(), client_->deadline());;) {
+    Try<void> done = co_await try_commit(*client_, committer(), offsets, pauses.deadline());
     if (done) co_return Membership::kKept;
     if (must_rejoin_after(done.error().code)) co_return Membership::kLost;
     done = co_await pauses.after(done.error());
@@ -179,7 +182,7 @@ io::Task<void> GroupMember::leave() {
   request.member_id = std::exchange(member_id_, {});
   request.members.push_back({.member_id = request.member_id});
   std::ignore =
-      co_await ask<wire::LeaveGroupResponse>(std::move(request), client_.now() + kLeaveTimeout);
+      co_await ask<wire::LeaveGroupResponse>(std::move(request), client_->now() + kLeaveTimeout);
 }
 
 Error GroupMember::error_for(ErrorCode code) {
@@ -187,7 +190,7 @@ Error GroupMember::error_for(ErrorCode code) {
   if (must_rejoin_after(code) || code == ErrorCode::kMemberIdRequired) error.retriable = true;
   if (code == ErrorCode::kInconsistentGroupProtocol)
     error.hint = "the other members of the group do not use the range assignor";
-  client_.forget_after(Target::coordinator(group_), error);
+  client_->forget_after(Target::coordinator(group_), error);
   return error;
 }
 

@@ -46,6 +46,8 @@ class GroupMemberTest : public TestCluster {
 // Method: join after each of the two errors.
 TEST_F(GroupMemberTest, JoinsAgainWithTheRightId) {
   EXPECT_EQ(run(member.join()).value(), (Assignment{{"t", {0}}}));
+  EXPECT_EQ(member.assigned_counts(), (std::map<std::string, std::int32_t>{{"t", 1}}));
+  EXPECT_EQ(member.committer().member_id, "m");
   code = Code::kRebalanceInProgress;
   EXPECT_EQ(heartbeat_after(4), Membership::kLost);
   ASSERT_TRUE(run(member.join()));

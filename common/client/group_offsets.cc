@@ -61,6 +61,13 @@ io::Task<Try<CommittedOffsets>> fetch_committed(Client& client, std::string grou
 
 io::Task<Try<void>> try_commit(Client& client, Committer committer, Positions offsets,
                                base::Instant until) {
+  CommittedOffsets plain;
+  for (const auto& [where, offset] : offsets) plain[where].offset = offset;
+  return try_commit_with_metadata(client, std::move(committer), std::move(plain), until);
+}
+
+io::Task<Try<void>> try_commit_with_metadata(Client& client, Committer committer,
+                                             CommittedOffsets offsets, base::Instant until) {
   if (offsets.empty()) co_return Try<void>();
   wire::OffsetCommitRequest request;
   request.group_id = committer.group;
@@ -70,9 +77,9 @@ io::Task<Try<void>> try_commit(Client& client, Committer committer, Positions of
     if (request.topics.empty() || request.topics.back().name != where.first)
       request.topics.emplace_back().name = where.first;
     request.topics.back().partitions.push_back({.partition_index = where.second,
-                                                .committed_offset = offset,
-                                                .committed_leader_epoch = -1,
-                                                .committed_metadata = ""});
+                                                .committed_offset = offset.offset,
+                                                .committed_leader_epoch = offset.leader_epoch,
+                                                .committed_metadata = offset.metadata});
   }
   const Target target = Target::coordinator(committer.group);
   const auto reply = co_await client.try_call<wire::OffsetCommitResponse>(

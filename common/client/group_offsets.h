@@ -33,5 +33,8 @@ struct Committer {
 // Makes one attempt to commit. The error's code says whether a member has lost its membership.
 io::Task<Try<void>> try_commit(Client& client, Committer committer, Positions offsets,
                                base::Instant until);
+// Does the same with a leader epoch and metadata for each offset.
+io::Task<Try<void>> try_commit_with_metadata(Client& client, Committer committer,
+                                             CommittedOffsets offsets, base::Instant until);
 
 }  // namespace client
