@@ -3,4 +3,5 @@ moldau_library(gateway SOURCES authentication.cc dispatcher.cc gateway.cc
     gateway_admin
     gateway_console
     gateway_records
+    gateway_proxy
     base_version)

@@ -6,6 +6,7 @@
 
 #include "gateway/admin/admin_api.h"
 #include "gateway/console/console_api.h"
+#include "gateway/proxy/proxy_api.h"
 #include "gateway/records/records_api.h"
 #include "gateway/subjects/subjects_api.h"
 
@@ -65,6 +66,7 @@ void Gateway::make_apis() {
 
   // These read and write records.
   add_api<RecordsApi>("records", schemas);
+  add_api<ProxyApi>("proxy", schemas);
 
   if (!options_.settings.has_console) return;
   authentication_.add_routes(router_);
