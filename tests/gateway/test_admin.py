@@ -188,8 +188,9 @@ def protects_live_groups(stack: Stack) -> None:
         member = classic.Member(connection, "admin-live-a", "admin-live", 300_000, 300_000)
         assignment = b"\0\0" + wire.array([wire.string("admin-live") + struct.pack(">ii", 1, 0)]) + wire.octets(b"")
         equal((member.join(), member.sync(assignment)), (0, 0), "joining")
-    beat = Peer(stack.node.port).ask("ConsumerGroupHeartbeat", 1, GroupId="admin-live-c", MemberId="new", MemberEpoch=0,
-                                     RebalanceTimeoutMs=300_000, SubscribedTopicNames=["admin-live"], TopicPartitions=[])
+    beat = Peer(stack.node.port).ask(
+        "ConsumerGroupHeartbeat", 1, GroupId="admin-live-c", MemberId="new", MemberEpoch=0, RebalanceTimeoutMs=300_000,
+        SubscribedTopicNames=["admin-live"], TopicPartitions=[])
     equal(beat["ErrorCode"], 0, "joining with the consumer protocol")
     equal(whole(gateway, "/groups/admin-live-c")["type"], "consumer", "the type of the group")
     page = whole(gateway, "/groups?search=admin-live&sort=lag&order=desc")
@@ -273,9 +274,10 @@ def serves_a_denied_user(stack: Stack) -> None:
     secured, commands = stack.secured, stack.secured.commands
     for topic in "admin-own", "admin-seen", "admin-secret":
         fill(commands, topic, [3])
-    commands.run("group", "seek", "admin-own", "--topic", "admin-own", "--topic", "admin-seen", "--to", "1", "--execute")
+    commands.run("group", "seek", "admin-own", "--topic", "admin-own", "--topic", "admin-seen", "--to=1", "--execute")
     secured.node.add_users("admin-guest")
-    secured.node.allow(acl("admin-guest", "Read", "topic", "admin-own"), acl("admin-guest", "Read", "group", "admin-own"),
+    secured.node.allow(acl("admin-guest", "Read", "topic", "admin-own"),
+                       acl("admin-guest", "Read", "group", "admin-own"),
                        acl("admin-guest", "Describe", "topic", "admin-seen"))
     guest = secured.user("admin-guest")
     until_equal("the guest's topics", WITHIN,

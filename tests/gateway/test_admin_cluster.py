@@ -110,7 +110,7 @@ def explains_a_stopped_broker(stack: Stack) -> None:
         equal((page["healthy"], page["brokers"], page["brokers_live"], page["offline_partitions"]), (False, 2, 1, 1),
               "the overview")
         until("the other topics", WITHIN, lambda: shows_the_rest(gateway))
-        equal(column(gateway.call("GET", f"{API}/topics?sort=health"), "name"), ["second", "both", "first"], "the order")
+        equal(column(gateway.call("GET", f"{API}/topics?sort=health"), "name"), ["second", "both", "first"], "order")
         equal(column(whole(gateway, "/brokers"), "state"), ["up", "fenced"], "the brokers")
         check(warns(gateway, "/brokers/2", "down or fenced"), "the broker's page has no warning")
         refused(gateway, "GET", "/brokers/2/configs", None, 503, "down or fenced")
@@ -161,8 +161,9 @@ def keeps_pages_small(stack: Stack) -> str:
         crowd(node, 5000, 10_000)
         notes = []
         with running(stack.new_gateway(node.bootstrap)) as gateway:
-            for path, total in [("/overview", None), ("/topics", 5000), ("/groups", 10_000), ("/topics?sort=size", 5000),
-                                ("/groups?sort=lag", 10_000), ("/topics/topic-04999/groups", 2)]:
+            for path, total in [("/overview", None), ("/topics", 5000), ("/groups", 10_000),
+                                ("/topics?sort=size", 5000), ("/groups?sort=lag", 10_000),
+                                ("/topics/topic-04999/groups", 2)]:
                 equal(whole(gateway, path).get("total"), total, f"the total of {path}")
                 began = time.monotonic()
                 size = len(gateway.request("GET", API + path).body)
