@@ -26,6 +26,17 @@ client::Try<void> check_topic(const std::string& name, const Results& results) {
                          results.front().error_message);
 }
 
+// Brokers allow these changes for every topic, but groups, transactions or schemas would be lost.
+io::Task<Try<wire::MetadataResponse>> unprotected_topic(Context& context, const std::string& name) {
+  auto metadata = co_await topic_metadata(context, name);
+  if (!metadata) co_return fail(metadata.error());
+  if (!metadata->topics.front().is_internal && name != context.services.settings.schemas_topic)
+    co_return std::move(*metadata);
+  co_return fail(400, "The topic " + name +
+                          " holds the state of the cluster or of the schema registry, so the "
+                          "console does not delete it, empty it or add partitions to it.");
+}
+
 // With a count of 0, it waits until the topic is gone.
 io::Task<void> await_partition_count(Context& context, std::string name, std::int32_t count) {
   VisibilityWait wait(context);
@@ -90,6 +101,8 @@ Page create_topic(Context& context) {
 
 Page delete_topic(Context& context) {
   const std::string& name = context.call.path("topic");
+  if (const auto found = co_await unprotected_topic(context, name); !found)
+    co_return std::unexpected(found.error());
   wire::DeleteTopicsRequest request{.timeout_ms = context.changes.timeout_ms()};
   request.topics.push_back({.name = name});
   request.topic_names.push_back(name);
@@ -105,6 +118,8 @@ Page add_partitions(Context& context) {
   const auto count = context.body(read_partition_count);
   if (!count) co_return std::unexpected(count.error());
   const std::string& name = context.call.path("topic");
+  if (const auto found = co_await unprotected_topic(context, name); !found)
+    co_return std::unexpected(found.error());
   wire::CreatePartitionsRequest request{.timeout_ms = context.changes.timeout_ms()};
   request.topics.push_back({.name = name, .count = *count, .assignments = std::nullopt});
   const auto check = [&](const auto& response) { return check_topic(name, response.results); };
@@ -120,8 +135,8 @@ Page delete_records(Context& context) {
   auto deletion = context.body(read_record_deletion);
   if (!deletion) co_return std::unexpected(deletion.error());
   const std::string& name = context.call.path("topic");
-  const auto metadata = co_await topic_metadata(context, name);
-  if (!metadata) co_return fail(metadata.error());
+  const auto metadata = co_await unprotected_topic(context, name);
+  if (!metadata) co_return std::unexpected(metadata.error());
   const auto& partitions = metadata->topics.front().partitions;
   if (deletion->empty()) {
     for (const auto& partition : partitions) (*deletion)[partition.partition_index] = -1;

@@ -207,6 +207,9 @@ def protects_live_groups(stack: Stack) -> None:
     equal(preview["members"], 1, "the members in the preview")
     refused(gateway, "POST", "/groups/admin-live-a/reset", preview, 409, "active members")
     refused(gateway, "DELETE", "/groups/admin-live-a", None, 409, "active members")
+    for method, path, body in [("DELETE", "", None), ("POST", "/delete-records", {}),
+                               ("POST", "/partitions", {"count": 99})]:
+        refused(gateway, method, f"/topics/__consumer_offsets{path}", body, 400, "holds the state")
     equal(committed(commands, "admin-live-a"), [7], "the offset")
 
 
