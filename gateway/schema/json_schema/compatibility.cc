@@ -108,6 +108,11 @@ std::vector<std::size_t> JsonComparer::likely_partners(const Node& sought, const
 
 bool JsonComparer::reads_with_all(const Node& reader, const Node& writer) {
   const bool is_paired = writer.form == Form::kAllOf;
+  // The reader may correspond to one part of the writer, which then has the unevaluated keywords.
+  if (is_paired && (reader.unevaluated_properties || reader.unevaluated_items) &&
+      std::ranges::any_of(writer.parts,
+                          [&](const Node* part) { return reads_quietly(&reader, part); }))
+    return true;
   const std::vector<std::size_t> likely = likely_partners(reader, is_paired ? writer : anything_);
   bool verdict = true;
   for (std::size_t index = 0; index < reader.parts.size(); ++index) {
