@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <set>
 
 #include "common/base/text.h"
 #include "gateway/schema/limits.h"
@@ -111,6 +112,26 @@ bool index_names(Document& document, const Json& json, Resource* resource) {
   return true;
 }
 
+// As in Confluent's registry, a schema can also name the dependencies of its dependencies.
+bool index_dependencies(Document& document) {
+  std::vector<const Document*> documents = {&document};
+  std::set<const Document*> seen;
+  for (std::size_t index = 0; index < documents.size(); ++index) {
+    for (const auto& [name, dependency] : documents[index]->dependencies) {
+      const bool is_new = seen.insert(dependency.get()).second;
+      if (is_new) documents.push_back(dependency.get());
+      if (seen.size() > kDependenciesMax) return false;
+      if (!is_new && index > 0) continue;
+      const std::string_view uri = split_fragment(name).first;
+      document.by_uri.try_emplace(std::string(uri), &dependency->root());
+      document.by_uri.try_emplace(resolve_uri(document.root().uri, uri), &dependency->root());
+    }
+  }
+  for (const Document* known : documents)
+    document.by_uri.try_emplace(known->root().uri, &known->root());
+  return true;
+}
+
 }  // namespace
 
 Try<std::shared_ptr<const Document>> Document::parse(std::string_view text,
@@ -119,10 +140,6 @@ Try<std::shared_ptr<const Document>> Document::parse(std::string_view text,
   if (!json) return std::unexpected("The schema is not valid JSON: " + json.error() + ".");
   if (!json->is_object() && !json->is_boolean())
     return std::unexpected("The schema must be an object, but it is " + described(*json) + ".");
-  if (dependencies.size() > kDependenciesMax) {
-    return std::unexpected("The schema refers to more than " + std::to_string(kDependenciesMax) +
-                           " schemas.");
-  }
   auto document = std::make_shared<Document>();
   document->json = std::move(*json);
   document->draft = draft_of(document->json);
@@ -131,13 +148,10 @@ Try<std::shared_ptr<const Document>> Document::parse(std::string_view text,
     return std::unexpected("The schema has more than " + std::to_string(kSchemaIdsMax) +
                            " IDs, or one of more than " + std::to_string(kNameSizeMax) + " bytes.");
   }
-  for (const auto& [name, dependency] : document->dependencies) {
-    const std::string_view uri = split_fragment(name).first;
-    document->by_uri.try_emplace(std::string(uri), &dependency->root());
-    document->by_uri.try_emplace(resolve_uri(document->root().uri, uri), &dependency->root());
+  if (!index_dependencies(*document)) {
+    return std::unexpected("The schema refers to more than " + std::to_string(kDependenciesMax) +
+                           " schemas.");
   }
-  for (const auto& [name, dependency] : document->dependencies)
-    document->by_uri.try_emplace(dependency->root().uri, &dependency->root());
   return document;
 }
 
