@@ -7,7 +7,7 @@ moldau_library(schema
     json_schema/validator.cc json_schema/compatibility.cc json_schema/keyword_compatibility.cc
     protobuf/protobuf_schema.cc protobuf/builtins.cc protobuf/reader.cc protobuf/options.cc protobuf/printer.cc
     protobuf/compatibility.cc protobuf/wire.cc protobuf/well_known.cc protobuf/encoder.cc protobuf/decoder.cc
-  DEPS base gateway_json)
+  DEPS base text gateway_json)
 target_link_libraries(schema PRIVATE PkgConfig::re2)
 
 pkg_check_modules(protobuf_full REQUIRED IMPORTED_TARGET protobuf)

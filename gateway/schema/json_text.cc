@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "common/base/check.h"
-#include "common/base/text.h"
 
 namespace schema {
 namespace {
@@ -174,15 +173,6 @@ std::string compact_exactly(std::string_view document, KeyOrder order) {
   CHECK(tagged.has_value());
   std::string text;
   append_tree(text, *tagged, order, true);
-  return text;
-}
-
-std::string without_white_space(std::string_view document) {
-  std::string text;
-  for (std::size_t at = 0, end = 0; at < document.size(); at = end) {
-    end = document[at] == '"' ? end_of_string(document, at) : at + 1;
-    if (!base::kWhitespace.contains(document[at])) text += document.substr(at, end - at);
-  }
   return text;
 }
 

@@ -26,9 +26,6 @@ void append_json(std::string& to, const Json& value, KeyOrder order);
 // Returns a valid document without white space. Its numbers keep all of their digits.
 std::string compact_exactly(std::string_view document, KeyOrder order);
 
-// Returns a valid document on one line, with its strings and numbers as they were written.
-std::string without_white_space(std::string_view document);
-
 // Replaces the comments of C++ with spaces, so that errors still name the right line and column.
 std::string without_comments(std::string_view document);
 

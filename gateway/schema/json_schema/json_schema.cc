@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/base/check.h"
+#include "common/text/json_slices.h"
 #include "gateway/schema/json_schema/compatibility.h"
 #include "gateway/schema/json_schema/model.h"
 #include "gateway/schema/json_schema/validator.h"
@@ -66,7 +67,7 @@ class JsonSchema final : public Schema {
   Try<std::string> decode(std::string_view payload,
                           const CodecOptions& /*options*/) const override {
     if (const Try<Json> value = parse_value(payload); !value) return std::unexpected(value.error());
-    return without_white_space(without_byte_order_mark(payload));
+    return text::compact_json(without_byte_order_mark(payload));
   }
 
  private:
