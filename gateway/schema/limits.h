@@ -29,7 +29,9 @@ inline constexpr std::size_t kIncompatibilitiesMax = 100;
 // Checking a value may take this many steps, and `kValueStepsPerByte` more for each of its bytes.
 // Alternatives in a schema would otherwise make the time exponential.
 inline constexpr std::size_t kValueStepsBase = 200'000;
-inline constexpr std::size_t kValueStepsPerByte = 8;
+inline constexpr std::size_t kValueStepsPerByte = 32;
+// No value takes more steps than this, because other requests wait meanwhile.
+inline constexpr std::size_t kValueStepsMax = 10'000'000;
 
 // Field names and defaults let a small input grow. This bounds the JSON that a payload decodes to,
 // and the payload that JSON encodes to.

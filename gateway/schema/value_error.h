@@ -2,6 +2,7 @@
 // value. The path grows as the recursion unwinds, so a valid value costs nothing. Pure.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <string>
 #include <string_view>
@@ -16,7 +17,7 @@ namespace schema {
 class ValueError {
  public:
   explicit ValueError(std::size_t input_size)
-      : steps_max_(kValueStepsBase + kValueStepsPerByte * input_size) {}
+      : steps_max_(std::min(kValueStepsMax, kValueStepsBase + kValueStepsPerByte * input_size)) {}
 
   // The problem continues a sentence whose subject is the field.
   bool set(std::string problem) {

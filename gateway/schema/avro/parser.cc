@@ -161,9 +161,13 @@ class Parser {
     return &node;
   }
 
+  bool check_size(const Name& name) {
+    return std::max(name.simple.size(), name.space.size()) <= kNameSizeMax ||
+           fail("has a name of more than " + std::to_string(kNameSizeMax) + " bytes");
+  }
+
   bool check_name(std::string_view what, const Name& name) {
-    if (name.simple.size() > kNameSizeMax || name.space.size() > kNameSizeMax)
-      return fail("has a name of more than " + std::to_string(kNameSizeMax) + " bytes");
+    if (!check_size(name)) return false;
     if (!is_strict_) return true;
     if (is_identifier(name.simple) &&
         (name.space.empty() || std::ranges::all_of(base::split(name.space, '.'), is_identifier)))
@@ -216,7 +220,8 @@ class Parser {
     std::set<Name> seen;
     for (const std::string_view text : texts) {
       const Name alias = Name::of(text, node.name.space);
-      if (!check_name("alias", {{}, alias.simple})) return false;
+      // Java does not check the characters of an alias's namespace.
+      if (!check_size(alias) || !check_name("alias", {{}, alias.simple})) return false;
       if (seen.insert(alias).second) node.aliases.push_back(alias);
     }
     return true;

@@ -302,7 +302,7 @@ class Builder {
   const Pattern* pattern_of(std::string_view text) {
     if (!error_.empty()) return nullptr;
     const auto [known, is_new] = model_.patterns.try_emplace(text, text);
-    if (is_new) instruction_count_ += known->second.instruction_count();
+    if (is_new) instruction_count_ += known->second.compile_cost();
     if (model_.patterns.size() > kPatternsMax) exceed(kPatternsMax, "regular expressions");
     if (instruction_count_ > kPatternInstructionsMax)
       exceed(kPatternInstructionsMax, "instructions in its compiled regular expressions");

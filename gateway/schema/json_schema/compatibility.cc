@@ -4,6 +4,7 @@
 #include <limits>
 
 #include "gateway/schema/json_schema/validator.h"
+#include "gateway/schema/limits.h"
 
 namespace schema::json_schema {
 namespace {

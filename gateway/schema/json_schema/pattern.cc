@@ -56,12 +56,21 @@ bool Pattern::is_malformed() const {
 
 bool Pattern::is_supported() const { return program_ && program_->ok(); }
 
-std::size_t Pattern::instruction_count() const {
+std::size_t Pattern::compile_cost() const {
   constexpr std::size_t kInstructionSize = 8;
-  if (is_supported()) return text_.size() + static_cast<std::size_t>(program_->ProgramSize());
+  constexpr std::size_t kUnicodeClassCost = 1000;  // It is parsed even if the program drops it.
   if (!program_) return 0;
-  const bool is_too_large = program_->error_code() == RE2::ErrorPatternTooLarge;
-  return is_too_large ? kPatternMemoryMax / kInstructionSize : text_.size();
+  std::size_t cost = text_.size();
+  for (std::size_t at = 1; at < text_.size(); ++at) {
+    if (text_[at - 1] == '\\' && (text_[at] == 'p' || text_[at] == 'P')) cost += kUnicodeClassCost;
+  }
+  if (program_->error_code() == RE2::ErrorPatternTooLarge)
+    return cost + kPatternMemoryMax / kInstructionSize;
+  return cost + instruction_count();
+}
+
+std::size_t Pattern::instruction_count() const {
+  return is_supported() ? static_cast<std::size_t>(program_->ProgramSize()) : 0;
 }
 
 bool Pattern::matches(std::string_view subject) const {

@@ -22,7 +22,8 @@ class Pattern {
   // It is true if no dialect of regular expressions accepts the text.
   bool is_malformed() const;
   bool is_supported() const;
-  std::size_t instruction_count() const;
+  // Returns the work of compiling it, as a number of RE2's instructions.
+  std::size_t compile_cost() const;
 
   // Searches anywhere in the subject. A pattern that is not supported matches nothing.
   bool matches(std::string_view subject) const;
@@ -30,6 +31,8 @@ class Pattern {
   std::size_t steps_for(std::string_view subject) const;
 
  private:
+  std::size_t instruction_count() const;
+
   std::string_view text_;
   std::unique_ptr<const re2::RE2> program_;
 };
