@@ -66,7 +66,8 @@ class Schema {
   virtual Try<std::vector<Incompatibility>> check_reading(const Schema& writer,
                                                           Comparison comparison) const = 0;
 
-  // These convert between JSON text and a payload, and check the value against the schema.
+  // These convert between JSON text and a payload, and check the value against the schema. Only
+  // the decoding of a JSON schema's payload accepts any JSON, because serializers rarely validate.
   virtual Try<std::string> encode(std::string_view json, const CodecOptions& options) const = 0;
   virtual Try<std::string> decode(std::string_view payload, const CodecOptions& options) const = 0;
 };
