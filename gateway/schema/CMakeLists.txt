@@ -9,6 +9,10 @@ moldau_library(schema
     protobuf/compatibility.cc protobuf/wire.cc protobuf/well_known.cc protobuf/encoder.cc protobuf/decoder.cc
   DEPS base text gateway_json)
 target_link_libraries(schema PRIVATE PkgConfig::re2)
+moldau_test(schema_test PARSES
+  SOURCES json_text_test.cc avro/parser_test.cc avro/compatibility_test.cc avro/encoder_test.cc avro/avro_test.cc
+    json_schema/validator_test.cc json_schema/compatibility_test.cc json_schema/json_schema_test.cc
+  DEPS schema)
 
 pkg_check_modules(protobuf_full REQUIRED IMPORTED_TARGET protobuf)
 target_link_libraries(schema PRIVATE PkgConfig::protobuf_full)
