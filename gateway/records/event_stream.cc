@@ -179,20 +179,17 @@ class EventStream {
     for (; next != chunk.records.end(); ++next) {
       if (is_turn_over()) co_return;
       // Only a stream without a filter knows that it wants a text which another one has printed.
-      if (query_.filter.empty() && next->printed_style == query_.style)
-        large_ = next->printed.lock();
-      if (large_ == nullptr && reading_.large_events_size >= kLargeEventsSizeMax &&
-          std::min(next->bytes.size(), query_.style.part_size_max) > kEventWriteSize) {
-        co_return;
-      }
+      const bool may_share = query_.filter.empty() && next->printed_style == query_.style;
+      if (may_share) large_ = next->printed_large.lock();
       std::string json;
-      const bool is_match = large_ != nullptr || co_await printer_.print(next->record, json);
-      if (json.size() > kEventWriteSize) share(*next, std::exchange(json, {}));
-      if (is_match) {
-        end_event(false);
-        out_.append("data: ").append(json);
-        has_open_event_ = true;
-        ++reading_.services.records.consumed;
+      if (large_ != nullptr || (may_share && !next->printed.empty())) {
+        add_record(next->printed);
+      } else if (reading_.large_events_size >= kLargeEventsSizeMax &&
+                 std::min(next->bytes.size(), query_.style.part_size_max) > kEventWriteSize) {
+        co_return;
+      } else if (co_await printer_.print(next->record, json)) {
+        share(*next, json);
+        add_record(json);
       }
       ++scanned_count_;
       work_ += next->bytes.size() + kRecordOverhead;
@@ -201,7 +198,8 @@ class EventStream {
     move_to(partition, chunk.next);
   }
 
-  void share(const StoredRecord& stored, std::string json) {
+  // A large text moves to `large_`.
+  void share(const StoredRecord& stored, std::string& json) {
     struct Counted {
       Counted(std::string printed, std::size_t& all) : json(std::move(printed)), total(all) {
         total += json.capacity();
@@ -210,10 +208,16 @@ class EventStream {
       const std::string json;
       std::size_t& total;
     };
-    const auto counted = std::make_shared<Counted>(std::move(json), reading_.large_events_size);
-    large_ = std::shared_ptr<const std::string>(counted, &counted->json);
-    stored.printed = large_;
+    const bool is_large = json.size() > kEventWriteSize;
+    const bool is_kept = !is_large && json.size() <= 2 * (stored.bytes.size() + kRecordOverhead);
+    stored.printed = is_kept ? json : "";
+    stored.printed_large.reset();
     stored.printed_style = query_.style;
+    if (!is_large) return;
+    const auto counted =
+        std::make_shared<Counted>(std::exchange(json, {}), reading_.large_events_size);
+    large_ = std::shared_ptr<const std::string>(counted, &counted->json);
+    stored.printed_large = large_;
   }
 
   // --- events
@@ -233,6 +237,13 @@ class EventStream {
       id_sent_at_ = kafka_.now();
     }
     out_ += "\n\n";
+  }
+
+  void add_record(std::string_view json) {
+    end_event(false);
+    out_.append("data: ").append(json);
+    has_open_event_ = true;
+    ++reading_.services.records.consumed;
   }
 
   // Another event waits while a large record is still to be written.

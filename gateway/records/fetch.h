@@ -51,8 +51,9 @@ bool may_pass(const client::Error& error);
 struct StoredRecord {
   client::FetchedRecord record;  // Its views point into `bytes`.
   std::string bytes;
-  // Streams share the text of a large record while any of them is writing it.
-  mutable std::weak_ptr<const std::string> printed;
+  // Streams share the record's text. A large one exists only while one of them is writing it.
+  mutable std::string printed;
+  mutable std::weak_ptr<const std::string> printed_large;
   mutable PrintStyle printed_style;
 };
 

@@ -98,8 +98,9 @@ inline constexpr std::size_t kEventStreamsMax = 5000;
 inline constexpr std::size_t kEventWriteSize = 16 << 10;
 // Streams share the text of larger records. They wait while all such texts together have this size.
 inline constexpr std::size_t kLargeEventsSizeMax = 16 << 20;
-// Streams share the records that they have fetched. The oldest are dropped beyond this size.
-inline constexpr std::size_t kStreamCacheSizeMax = 12 << 20;
+// Streams share the records that they have fetched. The oldest are dropped beyond this size. Their
+// texts can take twice as much again.
+inline constexpr std::size_t kStreamCacheSizeMax = 8 << 20;
 // So many fetches of streams run at once, each for at most so many partitions and bytes.
 inline constexpr std::size_t kStreamFetchesMax = 4;
 inline constexpr std::size_t kStreamFetchPartitionsMax = 64;
