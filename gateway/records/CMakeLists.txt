@@ -11,3 +11,7 @@ moldau_library(gateway_records
     read_plan.cc read_query.cc reading.cc record_filter.cc record_printer.cc records_api.cc scan.cc schema_codec.cc
     shared_producer.cc topic_cache.cc watch.cc ${embedded}
   DEPS base_version gateway_api text)
+moldau_test(gateway_records_test
+  SOURCES cursor_test.cc page_test.cc produce_request_test.cc read_query_test.cc record_filter_test.cc
+    records_api_test.cc shared_producer_test.cc
+  DEPS gateway_records sim_world)

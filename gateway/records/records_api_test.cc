@@ -1,0 +1,141 @@
+#include <gmock/gmock.h>
+
+#include "gateway/records/test_topic.h"
+
+namespace gateway {
+namespace {
+
+using std::chrono::seconds;
+using testing::ElementsAre;
+using testing::HasSubstr;
+using RecordsApiTest = TestTopic;
+
+std::vector<std::string> values_in(const Json& page) {
+  std::vector<std::string> values;
+  for (const Json& record : page.at("records")) values.push_back(record.at("value"));
+  return values;
+}
+
+// Goal: pages return every matching record once and in the order of its partition, in both
+// directions. Method: logs with gaps, shuffled timestamps and mixed sizes, and several limits.
+TEST_F(RecordsApiTest, PagesMissAndRepeatNothing) {
+  logs = {{}, {.leader = 2}, {}, {}};
+  std::map<int, std::vector<std::string>> written;
+  for (int batch = 0; batch < 12; ++batch) {
+    const std::size_t partition = random.below(3);
+    std::vector<std::pair<base::WallMs, std::string>> records(1 + random.below(6));
+    for (auto& [timestamp, value] : records) {
+      timestamp = random.between(0, 50);
+      value = std::to_string(random.next()) + std::string(random.chance(1, 5) ? 700 : 0, 'x');
+      if (value.contains("7")) written[static_cast<int>(partition)].push_back(value);
+    }
+    append(partition, records, random.chance(1, 3) ? 1000 : 1);
+  }
+  for (const std::string order : {"oldest", "newest"}) {
+    for (const std::string limit : {"limit=1", "limit=7", "max_bytes=900", "limit=1000"}) {
+      std::map<int, std::vector<std::string>> read;
+      Json page = {{"cursor", ""}, {"at_end", false}};
+      for (int count = 0; count < 100 && page["at_end"] == false; ++count) {
+        page = get("contains=7&order=" + order + "&" + limit +
+                   "&cursor=" + page["cursor"].get<std::string>());
+        for (const Json& record : page.at("records")) {
+          auto& values = read[record["partition"].get<int>()];
+          values.insert(order == "oldest" ? values.end() : values.begin(), record["value"]);
+        }
+      }
+      EXPECT_EQ(read, written) << order << " " << limit;
+    }
+  }
+}
+
+// Goal: a partition without a leader is named, and the cursor keeps its place.
+TEST_F(RecordsApiTest, ReadsAroundAnUnavailablePartition) {
+  logs.resize(2);
+  append(0, {{1, "a"}});
+  append(1, {{2, "b"}});
+  for (const std::string order : {"oldest", "newest"}) {
+    logs[0].leader = -1;
+    const Json page = get("order=" + order);
+    EXPECT_THAT(values_in(page), ElementsAre("b"));
+    EXPECT_EQ(page["unavailable"], Json::array({0}));
+    EXPECT_EQ(get("from=latest")["error_code"], 503);
+    logs[0].leader = 1;
+    EXPECT_THAT(values_in(get("cursor=" + page["cursor"].get<std::string>())), ElementsAre("a"));
+  }
+}
+
+// Goal: a long poll ends with the first record, its time or its client, and then nothing runs on.
+TEST_F(RecordsApiTest, LongPollsEnd) {
+  const Pending expiring = begin("GET", "records?wait=1s");
+  const Pending abandoned = begin("GET", "records?wait=60s");
+  const Pending waiting = begin("GET", "records?wait=60s");
+  EXPECT_THAT(values_in(finish(expiring)), ElementsAre());
+  abandoned->close();
+  EXPECT_TRUE(abandoned->answer && !waiting->answer);
+  append(0, {{1, "a"}});
+  world.run_for(seconds(1));
+  ASSERT_TRUE(waiting->answer);
+  EXPECT_THAT(values_in(finish(waiting)), ElementsAre("a"));
+  world.run_for(kWatchLinger + seconds(1));
+  EXPECT_EQ(caller.use_count(), 1);
+}
+
+// Goal: streams share their fetches and connections.
+TEST_F(RecordsApiTest, StreamsFetchARecordOnce) {
+  std::vector<Pending> streams(50);
+  for (Pending& stream : streams) stream = begin("GET", "events");
+  world.run_for(seconds(1));
+  append(0, {{1, "a"}, {1, std::string(3 * kEventWriteSize, 'b')}, {1, "c"}});
+  world.run_for(seconds(1));
+  EXPECT_THAT(streams.front()->streamed, HasSubstr(R"("value":"c")"));
+  for (const Pending& stream : streams) EXPECT_EQ(stream->streamed, streams.front()->streamed);
+  EXPECT_EQ(data_fetch_count, 1);
+  EXPECT_LE(one.connection_count, 4);
+  EXPECT_EQ(services.records.consumed, 150U);
+}
+
+// Goal: a stream says what happens to its topic, and keeps its connection alive.
+TEST_F(RecordsApiTest, StreamsReportOutagesDeletionsAndTruncation) {
+  logs.resize(2);
+  const Pending stream = begin("GET", "events");
+  const auto sent_within = [&](base::Duration span) {
+    world.run_for(span);
+    return std::exchange(stream->streamed, "");
+  };
+  EXPECT_THAT(sent_within(seconds(1)), HasSubstr("event: position"));
+  logs[0].leader = -1;
+  EXPECT_THAT(sent_within(seconds(4)), HasSubstr("Partition t-0 is unavailable"));
+  append(0, {{1, "deleted"}});
+  append(0, {{1, "kept"}});
+  logs[0].start = 1;
+  logs[0].leader = 2;
+  const std::string resumed = sent_within(seconds(1));
+  EXPECT_THAT(resumed, HasSubstr("1 offsets were deleted"));
+  EXPECT_THAT(resumed, HasSubstr(R"("value":"kept")"));
+  EXPECT_EQ(sent_within(kKeepAliveInterval + seconds(1)), ": keep-alive\n\n");
+  logs[0].end = 1;
+  EXPECT_THAT(sent_within(seconds(1)), HasSubstr(R"(truncated to offset 1.","is_final":false)"));
+  EXPECT_TRUE(stream->answer);
+}
+
+// Goal: only values that name a schema are decoded, and each schema is looked up once.
+TEST_F(RecordsApiTest, DecodesBySchema) {
+  using namespace std::string_literals;
+  append(0, {{1, "\0\0\0\0\7\2a"s},
+             {1, "\0\0\0\0\7\4é"s},
+             {1, "\0\0\0\0\7\77"s},
+             {1, "\0\0\0\0\10"s},
+             {1, "\0\0\0\0\0\0\0\1"s}});
+  Json records = get("decode=true")["records"];
+  EXPECT_EQ(schemas.lookup_count, 2);
+  EXPECT_EQ(records[0]["value"], "a");
+  EXPECT_EQ(records[1]["value_schema"]["id"], 7);
+  EXPECT_THAT(records[2].value("value_error", ""), HasSubstr("does not fit schema 7"));
+  EXPECT_EQ(records[3]["value_error"], "Schema not found.");
+  EXPECT_FALSE(records[4].contains("value_error"));
+  EXPECT_THAT(values_in(get("decode=text&filter=value=a")), ElementsAre(R"("a")"));
+  EXPECT_THAT(values_in(get("decode=true&truncate=2&from=1&limit=1")), ElementsAre("\""));
+}
+
+}  // namespace
+}  // namespace gateway
