@@ -5,3 +5,4 @@ moldau_library(gateway SOURCES authentication.cc dispatcher.cc gateway.cc
     gateway_records
     gateway_proxy
     base_version)
+moldau_test(gateway_test SOURCES openapi_test.cc DEPS gateway sim_world)
