@@ -8,7 +8,8 @@ from typing import Any
 PRIMITIVES = ["null", "boolean", "int", "long", "float", "double", "bytes", "string"]
 DEFAULTS: dict[str, list[Any]] = {
     "null": [None], "boolean": [True], "int": [0, -7], "long": [2**63 - 1], "float": [1, 0.1, "NaN"],
-    "double": [3, 1e-5, 12345678.9, "2.5"], "bytes": ["\xff\x00"], "string": ["", "é\x1f\"/"], "array": [[]], "map": [{}]}
+    "double": [3, 1e-5, 12345678.9, "2.5"], "bytes": ["\xff\x00"], "string": ["", "é\x1f\"/"],
+    "array": [[]], "map": [{}]}
 PROPERTIES: list[dict[str, Any]] = [
     {}, {}, {}, {"doc": "a\nline"}, {"doc": ""}, {"z": 1e21, "a": {"y": [None, 0.5], "x": "\U0001f600"}}]
 
@@ -79,4 +80,5 @@ class SchemaMaker:
 def make_pair(seed: int) -> tuple[str, str]:
     """Returns the texts of a reader and a writer."""
     kinds = ["record"] * 4 + ["union"]
-    return (json.dumps(SchemaMaker(seed, 0.06).type("R", "", kinds)), json.dumps(SchemaMaker(seed, 0).type("R", "", kinds)))
+    reader, writer = (json.dumps(SchemaMaker(seed, change_rate).type("R", "", kinds)) for change_rate in (0.06, 0))
+    return reader, writer
