@@ -12,6 +12,9 @@ const INDENT_MAX = 24;
 // A larger comparison shows its changed part as removed and added.
 const COMPARISON_CELLS_MAX = 4_000_000;
 
+// A difference shows this many unchanged lines around each change.
+const CONTEXT_LINES = 6;
+
 const JSON_TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|\{\s*\}|\[\s*\]|[{}[\],:]|[^\s{}[\],:"]+/g;
 const JSON_COLORS = /(?<string>"[^"\\]*(?:\\.[^"\\]*)*"?)(?<colon>\s*:)?|(?<number>-?\d[\d.eE+-]*)|(?<word>true|false|null)/g;
 const PROTOBUF_WORDS = "syntax|edition|package|import|option|message|enum|oneof|repeated|optional|required|reserved|map";
@@ -79,7 +82,7 @@ export function hexDump(data) {
   return lines.join("\n");
 }
 
-/** @typedef {["span" | "del" | "ins", string]} Line A line that is kept, removed or added. */
+/** @typedef {["span" | "del" | "ins" | "small", string]} Line It is kept, removed or added, or it stands for a fold. */
 
 /** Keeps a longest common subsequence. @param {string[]} before @param {string[]} after @returns {Line[]} */
 function compare(before, after) {
@@ -122,4 +125,18 @@ export function difference(beforeText, afterText) {
   while (same < before.length && before[same] === after[same]) same += 1;
   const head = before.splice(0, same).map(kept);
   return [...head, ...compare(before, after.slice(same)), ...tail];
+}
+
+/** Replaces each run of lines that are far from every change by one line that counts them. @param {Line[]} lines */
+export function folded(lines) {
+  /** @type {Line[]} */
+  const shown = [];
+  let hiddenCount = 0;
+  lines.forEach((line, index) => {
+    const isNear = lines.slice(Math.max(index - CONTEXT_LINES, 0), index + CONTEXT_LINES + 1).some(([tag]) => tag !== "span");
+    if (!isNear && hiddenCount > 0) shown.pop();
+    hiddenCount = isNear ? 0 : hiddenCount + 1;
+    shown.push(hiddenCount > 1 ? ["small", `${hiddenCount} lines are unchanged.`] : line);
+  });
+  return shown;
 }

@@ -26,7 +26,7 @@ const PAGE_SIZE = 50;
 function heading({ title, kind, sort }, order) {
   if (!order || !sort) return h("th", { class: kind, scope: "col" }, h("span", { class: kind === "actions" && "unseen" }, title));
   const isCurrent = order.by === sort;
-  const onclick = () => order.change(sort, isCurrent ? !order.isDescending : kind === "number");
+  const onclick = () => order.change(sort, isCurrent ? !order.isDescending : kind === "number" || sort === "health");
   return h("th", { class: kind, scope: "col", "aria-sort": isCurrent && (order.isDescending ? "descending" : "ascending") },
     h("button", { type: "button", onclick }, title, icon(isCurrent ? (order.isDescending ? "down" : "up") : "sort")));
 }
@@ -70,11 +70,12 @@ function filterControl({ label, choices }, value, changed) {
  * @property {Child} nothing It is shown if there are no rows although nothing is filtered.
  * @property {string} [search] The label of the search box. Without it, there is none.
  * @property {Filter[]} [filters] `load` finds their values in the view's query.
+ * @property {Child} [legend]
  * @property {Child} [actions]
  */
 
 /** Returns a card with a list, once its first page has been loaded. @template Row @param {View} view @param {ListOptions<Row>} options */
-export async function list(view, { label, columns, load, nothing, search, filters = [], actions }) {
+export async function list(view, { label, columns, load, nothing, search, filters = [], legend, actions }) {
   const content = h("div", {}, skeleton());
   const announcement = h("span", { class: "unseen", role: "status" });
   let latest = 0;
@@ -113,7 +114,7 @@ export async function list(view, { label, columns, load, nothing, search, filter
 
   await update();
   return h("div", "card",
-    (search || filters.length > 0 || actions) && h("div", "card-head",
+    (search || filters.length > 0 || legend || actions) && h("div", "card-head", legend,
       search && searchBox(search, view.query.search ?? "", (text) => change({ search: text })),
       filters.map((filter) => filterControl(filter, view.query[filter.name], (value) => change({ [filter.name]: value }))),
       actions && h("div", "row push", actions)),

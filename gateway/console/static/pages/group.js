@@ -25,11 +25,14 @@ const PREVIEW_ROWS_MAX = 500;
 const TARGETS = { earliest: "The earliest offset", latest: "The latest offset", timestamp: "A time", offset: "An offset",
   shift: "A shift by some records" };
 
+/** Brokers put a slash before the address, as Java prints it. @param {{host: string | null}} member */
+const hostOf = ({ host }) => host?.replace(/^\//, "");
+
 /** @type {Column<Position>[]} */
 const offsetColumns = [
   { title: "Topic", kind: "name", sort: "topic", cell: ({ topic }) => link(topic, ["topics", topic]) },
   { title: "Partition", cell: ({ partition }) => partition },
-  { title: "Consumer", kind: "name", cell: (row) => (row.client_id === null ? muted("None") : [row.client_id, " ", muted(row.host)]) },
+  { title: "Consumer", kind: "name", cell: (row) => (row.client_id === null ? muted("None") : [row.client_id, " ", muted(hostOf(row))]) },
   { title: "Committed offset", kind: "number", cell: ({ topic, partition, committed_offset: offset }) =>
     (offset === null ? number(null) : link(number(offset), ["topics", topic, "records"], { start: "offset", partition, offset })) },
   { title: "End offset", kind: "number", cell: (row) => number(row.end_offset) },
@@ -39,7 +42,7 @@ const offsetColumns = [
 /** @type {Column<Member>[]} */
 const memberColumns = [
   { title: "Client", kind: "name", cell: (member) => [member.client_id, h("small", {}, member.member_id)] },
-  { title: "Host", cell: ({ host }) => h("span", "mono", host) },
+  { title: "Host", cell: (member) => h("span", "mono", hostOf(member)) },
   { title: "Instance", cell: (member) => member.instance_id ?? number(null) },
   { title: "Assignment", kind: "name", cell: ({ assignment }) => (assignment.length === 0 ? muted("None")
     : assignment.map(({ topic, partitions }) => h("div", {}, link(topic, ["topics", topic]), " ", muted(partitions.join(", "))))) },
@@ -91,12 +94,14 @@ function resetFields(group) {
 function resetOffsets(group) {
   const target = path`/console/api/groups/${group.name}`;
   const { fields, request } = resetFields(group);
-  const preview = h("div", { class: "stack tight", "aria-live": "polite" });
+  const preview = h("div", { class: "stack tight", tabindex: -1 });
   /** @type {Change[] | null} */
   let reviewed = null;
   let edits = 0;
   const { form, submit } = dialog({ title: "Reset offsets", submit: "Preview", isWide: true, content: [fields, preview], action });
   form.addEventListener("input", forget);
+  // Neither a double click nor a second Enter may commit a preview that nobody has read.
+  submit.addEventListener("click", (event) => event.detail > 1 && event.preventDefault());
 
   function forget() {
     edits += 1;
@@ -122,6 +127,7 @@ function resetOffsets(group) {
       session.read_only && notice("info", "The console is read-only, so it cannot apply this."),
       h("div", "card", table("Preview", changeColumns, partitions.slice(0, PREVIEW_ROWS_MAX)),
         more > 0 && h("div", "card-foot", `The reset also covers ${count(more, "more partition")}.`)));
+    preview.focus();
     if (members === 0 && partitions.length > 0 && !session.read_only) {
       reviewed = partitions;
       submit.textContent = `Reset ${count(partitions.length, "partition")}`;

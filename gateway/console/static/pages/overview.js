@@ -5,7 +5,7 @@ import { h } from "../lib/dom.js";
 import { bytes, count, number } from "../lib/format.js";
 import { icon } from "../lib/icons.js";
 import { table } from "../lib/table.js";
-import { card, copyButton, empty, later, link, muted, pageHead, refreshButton, stats, status, warningsOf } from "../lib/widgets.js";
+import { card, copyButton, empty, later, link, meter, muted, pageHead, refreshButton, stats, status, warningsOf } from "../lib/widgets.js";
 import { brokerColumns } from "./brokers.js";
 import { topicColumns } from "./topics.js";
 
@@ -51,14 +51,15 @@ const badIfAny = (value) => h("span", { class: value > 0 && "toned bad" }, numbe
 /** @param {View} view */
 async function brokers(view) {
   const { items } = await view.get("/console/api/brokers", { limit: SHOWN_COUNT });
-  const columns = brokerColumns.filter(({ title }) => ["Broker", "Status", "Leaders", "Size"].includes(title));
+  const columns = brokerColumns.filter(({ title }) => ["Broker", "Status", "Disk", "Leaders"].includes(title));
   return card("Brokers", table("Brokers", columns, items), link("All brokers", ["brokers"]));
 }
 
 /** @param {View} view */
 async function largestTopics(view) {
   const { items } = await view.get("/console/api/topics", { limit: SHOWN_COUNT, sort: "size", order: "desc" });
-  const columns = topicColumns.filter(({ title }) => ["Name", "Records", "Size"].includes(title));
+  const columns = topicColumns.filter(({ title }) => ["Name", "Records"].includes(title));
+  columns.splice(1, 0, { title: "Size", cell: ({ size_bytes: size }) => meter((size ?? 0) / items[0].size_bytes, bytes(size)) });
   return card("Largest topics",
     items.length ? table("Largest topics", columns, items) : empty("topic", "There are no topics yet", "Create one on the page of topics."),
     link("All topics", ["topics"]));

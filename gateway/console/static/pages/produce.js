@@ -36,8 +36,8 @@ function partFields(part, topic) {
   return { fields, member, query };
 }
 
-/** @param {import("./topics.js").Topic} topic */
-export function produce({ name, partitions }) {
+/** @param {import("./topics.js").Topic} topic @param {() => void} done */
+export function produce({ name, partitions }, done) {
   const key = partFields("key", name);
   const value = partFields("value", name);
   const partition = integerInput(0, { max: partitions - 1, placeholder: "By the key" });
@@ -46,6 +46,7 @@ export function produce({ name, partitions }) {
     title: `Produce to ${name}`,
     submit: "Produce",
     isWide: true,
+    done,
     content: [key.fields, value.fields, h("div", "fields part", field("Partition", partition), field("Headers", headers))],
     async action() {
       const list = pairsOf(headers.value).map((pair) => ({ key: pair[0], value: pair[1] }));

@@ -60,6 +60,7 @@ class Search extends Results {
   found = 0;
   scanned = 0;
   remaining = 0;
+  missed = 0;
   isAtEnd = false;
   /** @type {number[]} */
   unavailable = [];
@@ -77,6 +78,7 @@ class Search extends Results {
         this.cursor = page.cursor;
         this.found += page.records.length;
         this.scanned += page.scanned;
+        this.missed += page.missed ?? 0;
         this.remaining = page.remaining;
         this.isAtEnd = page.at_end;
         this.unavailable = page.unavailable ?? [];
@@ -91,12 +93,19 @@ class Search extends Results {
     fill(this.action);
   }
 
+  /** The button that asked for more goes away, so the focus moves to the row above it. */
+  runAgain() {
+    [...this.table.tBodies].at(-1)?.querySelector("button")?.focus({ preventScroll: true });
+    return this.run();
+  }
+
   summary() {
-    const left = this.isAtEnd ? "There are no more." : `About ${number(this.remaining)} more ${this.remaining === 1 ? "is" : "are"} left.`;
+    const left = this.isAtEnd ? "There are no more." : `About ${number(this.remaining)} ${this.remaining === 1 ? "is" : "are"} left.`;
     return [
-      this.isFiltered ? `The search found ${number(this.found)} in ${count(this.scanned, "record")}. `
+      this.isFiltered ? `The search looked at ${count(this.scanned, "record")} and found ${number(this.found)}. `
         : `${count(this.found, "record")} ${this.found === 1 ? "was" : "were"} read. `,
       left,
+      this.missed > 0 && ` Retention deleted ${count(this.missed, "offset")} before they were read.`,
       this.found > ROWS_MAX && ` The table keeps the last ${number(ROWS_MAX)}.`,
       this.unavailable.length > 0 && h("span", "toned bad", ` These partitions could not be read: ${this.unavailable.join(", ")}.`),
     ];
@@ -104,7 +113,8 @@ class Search extends Results {
 
   /** @returns {Child} */
   ending() {
-    if (!this.isAtEnd) return h("div", "card-foot", button(this.isFiltered ? "Continue the search" : "Load more", () => this.run(), { icon: "down" }));
+    const label = this.isFiltered ? "Continue the search" : "Load more";
+    if (!this.isAtEnd) return h("div", "card-foot", button(label, () => this.runAgain(), { icon: "down" }));
     if (this.found > 0) return null;
     return this.isFiltered ? empty("search", "No record matches", "The search has looked at the whole range.")
       : empty("topic", "There are no records here", "The topic is empty, or the chosen range has no records.");

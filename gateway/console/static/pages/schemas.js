@@ -119,7 +119,8 @@ const columns = [
 /** The registry has no totals, so one more row than fits shows that there is a next page. @param {View} view */
 function loader(view) {
   return async (/** @type {import("../lib/table.js").PageRequest} */ { search, offset, limit }) => {
-    const query = { subjectPrefix: search, offset, limit: limit + 1 };
+    // The prefix :*: includes the subjects of every context.
+    const query = { subjectPrefix: search.startsWith(":") ? search : `:*:${search}`, offset, limit: limit + 1 };
     const rows = view.query.deleted
       ? (await view.get("/subjects", { ...query, deletedOnly: true })).map((/** @type {string} */ subject) => ({ subject }))
       : await view.get("/schemas", { ...query, latestOnly: true });

@@ -1,7 +1,7 @@
 // One subject: the text of each version, its differences from another, and its references.
 
 import { call, path } from "../lib/api.js";
-import { codeBlock, difference, highlighted, indented } from "../lib/code.js";
+import { codeBlock, difference, folded, highlighted, indented } from "../lib/code.js";
 import { h } from "../lib/dom.js";
 import { count, number, words } from "../lib/format.js";
 import { confirm, select } from "../lib/forms.js";
@@ -48,7 +48,8 @@ function schemaText(shown, other) {
   const [added, removed] = ["ins", "del"].map((kind) => lines.filter(([tag]) => tag === kind).length);
   return [
     h("div", "progress", `Compared with version ${other.version}, this version adds ${count(added, "line")} and removes ${number(removed)}.`),
-    codeBlock("Differences", lines.map(([tag, line]) => h(tag, {}, highlighted(line, language))), "difference"),
+    codeBlock("Differences",
+      folded(lines).map(([tag, line]) => h(tag, {}, tag === "small" ? line : highlighted(line, language))), "difference"),
   ];
 }
 
@@ -56,7 +57,7 @@ function schemaText(shown, other) {
 function referenceCard(title, rows, nothing) {
   return card(title, rows.length === 0 ? h("p", "card-body muted", nothing) : table(title, [
     { title: "Subject", kind: "name", cell: (row) =>
-      [link(row.subject, ["schemas", row.subject], { version: row.version }), "name" in row && h("small", {}, String(row.name))] },
+      [link(row.subject, ["schemas", row.subject], { version: row.version }), "name" in row && row.name !== row.subject && h("small", {}, String(row.name))] },
     { title: "Version", kind: "number", cell: ({ version }) => version },
   ], rows));
 }
@@ -83,7 +84,7 @@ function versionCard(shown, other, all, active) {
     select(newestFirst.map((each) => [String(each), label(each)]), String(version),
       { "aria-label": "Version", onchange: (event) => go(["schemas", subject], { version: event.target.value }) }),
     all.length > 1 && select(
-      [["", "Compare with\u2026"], ...newestFirst.filter((each) => each !== version).map((each) => [String(each), label(each)])],
+      [["", "Compare with\u2026"], ...newestFirst.filter((each) => each !== version).map((each) => [String(each), `Compared with ${each}`])],
       String(other?.version),
       { "aria-label": "Compare with", onchange: (event) => go(["schemas", subject], { version, compare: event.target.value }) }),
     copyButton("Copy the schema", () => shown.schema),

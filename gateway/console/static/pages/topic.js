@@ -5,7 +5,7 @@ import { h } from "../lib/dom.js";
 import { bytes, count, number } from "../lib/format.js";
 import { confirm, dialog, field, integerInput } from "../lib/forms.js";
 import { fromServer, list } from "../lib/table.js";
-import { go } from "../lib/view.js";
+import { go, refresh } from "../lib/view.js";
 import { badge, changeButton, empty, later, notice, pageHead, refreshButton, stats, status, tabs, warningsOf } from "../lib/widgets.js";
 import { configList } from "./configs.js";
 import { groupColumns } from "./groups.js";
@@ -104,6 +104,7 @@ function partitionList(view, topic) {
     columns,
     load: fromServer(view, path`/console/api/topics/${topic.name}/partitions`),
     nothing: null,
+    legend: h("div", "row tight", badge("Leader", "info"), badge("In sync"), badge("Out of sync", "warning"), badge("Offline", "bad")),
     actions: changeButton("Add partitions", () => addPartitions(topic), { icon: "plus" }),
   });
 }
@@ -134,9 +135,10 @@ export async function show(view) {
       badges: [topicHealth(topic), topic.internal && badge("Internal")],
       actions: [
         refreshButton(),
-        changeButton("Empty", () => emptyTopic(topic), { kind: "danger" }),
+        changeButton("Delete records", () => emptyTopic(topic), { kind: "danger" }),
         changeButton("Delete", () => deleteTopic(topic), { icon: "trash", kind: "danger" }),
-        changeButton("Produce", () => produce(topic), { icon: "send", kind: "primary" }),
+        // A live tail shows the new record by itself, and would miss it if it started again.
+        changeButton("Produce", () => produce(topic, () => view.query.start === "live" || refresh()), { icon: "send", kind: "primary" }),
       ],
     }),
     warningsOf(topic),
