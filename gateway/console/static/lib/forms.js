@@ -149,7 +149,7 @@ export function dialog({ title, content, submit: label, action, done = refresh, 
   box.append(form);
   document.body.append(box);
   box.showModal();
-  const first = form.querySelector(":is(input, select, textarea):enabled");
+  const first = form.querySelector(":is(input, select, textarea):enabled:not([readonly])");
   (first instanceof HTMLElement ? first : cancel).focus();
   return { form, submit };
 }

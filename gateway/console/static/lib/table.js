@@ -26,17 +26,18 @@ const PAGE_SIZE = 50;
 function heading({ title, kind, sort }, order) {
   if (!order || !sort) return h("th", { class: kind, scope: "col" }, h("span", { class: kind === "actions" && "unseen" }, title));
   const isCurrent = order.by === sort;
-  const onclick = () => order.change(sort, isCurrent ? !order.isDescending : kind === "number" || sort === "health");
+  const onclick = () => order.change(sort, isCurrent ? !order.isDescending : kind === "number");
   return h("th", { class: kind, scope: "col", "aria-sort": isCurrent && (order.isDescending ? "descending" : "ascending") },
     h("button", { type: "button", onclick }, title, icon(isCurrent ? (order.isDescending ? "down" : "up") : "sort")));
 }
 
 /** @template Row @param {string} label @param {Column<Row>[]} columns @param {Row[]} rows @param {Order} [order] */
 export function table(label, columns, rows, order) {
-  return h("div", { class: "scroll", tabindex: 0, role: "group", "aria-label": label },
+  return h("div", { class: "scroll rows", tabindex: 0, role: "group", "aria-label": label },
     h("table", { "aria-label": label },
       h("thead", {}, h("tr", {}, columns.map((column) => heading(column, order)))),
-      h("tbody", {}, rows.map((row) => h("tr", {}, columns.map(({ kind, cell }) => h("td", { class: kind }, cell(row))))))));
+      h("tbody", {}, rows.map((row) => h("tr", {}, columns.map(({ title, kind, cell }) =>
+        h("td", { class: kind, "data-title": title }, cell(row))))))));
 }
 
 /**

@@ -27,8 +27,8 @@ function findingItem({ title, bad, broker, message, command, partitions, count: 
       h("p", "muted", message),
       (topics.length > 0 || broker !== null) && h("div", "row",
         broker !== null && link(`Broker ${broker}`, ["brokers", broker]),
-        topics.slice(0, SHOWN_COUNT).map((topic) => link(topic, ["topics", topic, "partitions"], { sort: "health", order: "desc" })),
-        hasMore && link("More topics", ["topics"], { sort: "health", order: "desc", internal: true })),
+        topics.slice(0, SHOWN_COUNT).map((topic) => link(topic, ["topics", topic, "partitions"], { sort: "health" })),
+        hasMore && link("More topics", ["topics"], { sort: "health", internal: true })),
       command && h("div", "command", codeBlock("Command", command), copyButton("Copy the command", () => command))));
 }
 

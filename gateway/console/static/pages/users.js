@@ -10,14 +10,14 @@ import { badge, changeButton, empty, link, notice, pageHead, refreshButton } fro
 
 /** Creates a user, or changes the password of `existing`. @param {string} [existing] */
 function setPassword(existing) {
-  const name = input({ required: true });
+  const name = input({ required: true, autocomplete: "username", value: existing, readonly: existing !== undefined });
   const password = input({ required: true, type: "password", autocomplete: "new-password" });
   const repeated = input({ required: true, type: "password", autocomplete: "new-password" });
   dialog({
-    title: existing === undefined ? "Create a user" : `Change the password of ${existing}`,
+    title: existing === undefined ? "Create a user" : "Change the password",
     submit: existing === undefined ? "Create" : "Change",
     content: [
-      existing === undefined && field("Name", name),
+      field("Name", name),
       field("Password", password),
       field("Repeat the password", repeated),
       existing === session.user && notice("warning", "This is your own user. Sign out and in again after the change."),
