@@ -41,6 +41,7 @@ BUDGETS = {
         "build": 900,
         "examples": 240,
         "gateway": 300,
+        "console": 240,
         "rolling": 120,
         "compare": 900,
         "crash": 420,

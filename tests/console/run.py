@@ -1,0 +1,151 @@
+#!/usr/bin/env python3
+"""Tests the web console in headless Chromium, against real brokers and gateways.
+
+This script runs the processes. The tests are in the modules test_NAME.mjs, which browser.mjs runs one at a time."""
+
+import argparse
+import functools
+import json
+import os
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+from typing import Any
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+from console import sample
+from gateway.stack import Stack, running
+from harness import deps
+from harness.checks import check
+from harness.cluster import Cluster
+from harness.gateway import Gateway
+from harness.process import spawn
+from harness.suite import Suite
+from harness.wait import until
+from security.secured_node import PASSWORD, acl
+
+HERE = Path(__file__).resolve().parent
+MARKUP = """<img src=x onerror=alert(1)><script>alert(2)</script>"'&amp;/?#%41"""
+SETTINGS = {"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+            "super.users": "User:ANONYMOUS", "moldau.reactors": "1"}
+
+
+class Browser:
+    """Sends one line of JSON to browser.mjs for each test, and reads one line with its result."""
+
+    def __init__(self, suite: Suite) -> None:
+        chromium = shutil.which(os.environ.get("CHROMIUM", "chromium"))
+        if not chromium:
+            raise deps.Missing("chromium is not installed")
+        node, packages = deps.npm_packages("console", str(HERE))
+        suite.logs.mkdir(parents=True, exist_ok=True)
+        self.suite = suite
+        self.process = spawn([node, HERE / "browser.mjs", chromium, packages, suite.logs],
+                             stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
+        self.tests: dict[str, list[str]] = self.read()
+
+    def read(self) -> Any:
+        line = self.process.stdout.readline() if self.process.stdout else ""
+        check(line, "browser.mjs has exited")
+        return json.loads(line)
+
+    def run(self, group: str, name: str, **arguments: object) -> str:
+        print(json.dumps({"group": group, "name": name, **arguments}), file=self.process.stdin, flush=True)
+        result = self.read()
+        check("error" not in result, result.get("error"))
+        return str(result.get("note", ""))
+
+    def wants(self, *groups: str) -> bool:
+        return any(self.suite.wants(f"{group}: {name}") for group in groups for name in self.tests[group])
+
+    def run_group(self, group: str, **arguments: object) -> None:
+        for name in self.tests[group]:
+            self.suite.run(f"{group}: {name}", functools.partial(self.run, group, name, **arguments))
+
+    def close(self) -> None:
+        self.process.communicate(timeout=60)
+
+
+def start_shop(stack: Stack) -> tuple[Cluster, Gateway]:
+    cluster = Cluster(stack.new_folder(), stack.binaries, settings=SETTINGS)
+    for broker, rack in zip(cluster.brokers, ("zone-a", "zone-b", "zone-c"), strict=True):
+        broker.settings["broker.rack"] = rack
+    cluster.start()
+    gateway = stack.new_gateway(cluster.bootstrap)
+    gateway.start()
+    sample.fill_shop(gateway, cluster.brokers)
+    until("a healthy cluster", 60, lambda: gateway.call("GET", "/console/api/overview")["healthy"])
+    return cluster, gateway
+
+
+def test_shop(browser: Browser, stack: Stack, screenshots: Path | None) -> None:
+    cluster, gateway = start_shop(stack)
+    browser.run_group("pages", url=gateway.url, screenshots=screenshots and str(screenshots))
+    if browser.wants("read-only"):
+        with running(stack.new_gateway(cluster.bootstrap, {"console.read.only": "true"})) as read_only:
+            browser.run_group("read-only", url=read_only.url)
+    for topic, group, offset in (("timed", "rewound", 3), ("markup", MARKUP, 0)):
+        gateway.call("POST", "/console/api/topics", {"name": topic, "partitions": 1}, status=201)
+        sample.commit(cluster.brokers, group, topic, [offset])
+    for group in ("topics", "records", "groups", "schemas", "security", "keyboard", "markup"):
+        browser.run_group(group, url=gateway.url, markup=MARKUP)
+    if browser.wants("degraded"):
+        gateway.call("POST", "/console/api/topics", {"name": "stranded", "replication_factor": 1}, status=201)
+        gateway.call("POST", "/console/api/reassignments",
+                     {"partitions": [{"topic": "stranded", "partition": 0, "replicas": [1]}]})
+        until("the end of all moves", 60, lambda: not gateway.call("GET", "/console/api/reassignments")["total"])
+        cluster.broker(3).stop()
+        until("an unhealthy cluster", 60, lambda: gateway.call("GET", "/console/api/overview")["healthy"] is False)
+        browser.run_group("degraded", url=gateway.url, screenshots=screenshots and str(screenshots))
+    for process in (gateway, *cluster.members()):
+        process.kill()
+
+
+def test_secured(browser: Browser, stack: Stack, screenshots: Path | None) -> None:
+    secured = stack.secured
+    for topic in ("public", "private"):
+        secured.commands.run("topic", "create", topic)
+    secured.node.add_users("bob")
+    secured.node.allow(acl("bob", "Read", "topic", "public"))
+    browser.run_group("secured", url=secured.gateway.url, password=PASSWORD, token=stack.world.signer.token("alice"),
+                      screenshots=screenshots and str(screenshots))
+
+
+def test_large(browser: Browser, stack: Stack) -> None:
+    sample.fill_large(stack.node, topic_count=5000, group_count=10_000)
+    browser.run_group("large", url=stack.gateway.url)
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--binaries", type=Path, default=Path("build/release/bin"))
+    parser.add_argument("--only", default="", help="Run only the tests whose names contain one of these words.")
+    parser.add_argument("--screenshots", type=Path, help="Save a picture of every page in this folder.")
+    parser.add_argument("--picture", type=Path, help="Run no tests, but save the manual's picture in this file.")
+    parser.add_argument("--serve", action="store_true", help="Run no tests, but serve the sample shop until Ctrl-C.")
+    arguments = parser.parse_args()
+    with tempfile.TemporaryDirectory(prefix="moldau-console-") as folder, Suite("console", arguments.only) as suite:
+        stack = Stack(Path(folder), arguments.binaries.resolve(), is_kafka=False, long=True)
+        if arguments.serve:
+            print(f"{start_shop(stack)[1].url}/console/", flush=True)
+            signal.pause()
+        browser = Browser(suite)
+        with stack.cleanups:
+            stack.cleanups.callback(browser.close)
+            if arguments.picture:
+                browser.run("manual", "picture", url=start_shop(stack)[1].url, file=str(arguments.picture))
+                return 0
+            if browser.wants(*set(browser.tests) - {"manual", "secured", "large"}):
+                test_shop(browser, stack, arguments.screenshots)
+            if browser.wants("secured"):
+                test_secured(browser, stack, arguments.screenshots)
+            if browser.wants("large"):
+                test_large(browser, stack)
+    return suite.finish(must_pass_one=True)
+
+
+if __name__ == "__main__":
+    sys.exit(main())
