@@ -35,6 +35,7 @@ async function run({ group, name, ...options }) {
   }
 }
 
-console.log(JSON.stringify(Object.fromEntries(Object.entries(groups).map(([group, tests]) => [group, Object.keys(tests)]))));
+console.log(JSON.stringify(Object.fromEntries(Object.entries(groups).map(([group, tests]) =>
+  [group, Object.keys(tests)]))));
 for await (const line of createInterface({ input: process.stdin })) console.log(JSON.stringify(await run(JSON.parse(line))));
 await browser.close();

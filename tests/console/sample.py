@@ -40,8 +40,11 @@ ORDER_FIELDS: list[dict[str, Any]] = [
     {"name": "address", "type": "shop.Address"},
     {"name": "currency", "type": "string", "default": "EUR", "doc": "This is an ISO 4217 code."},
 ]
-PAYMENT = 'syntax = "proto3";\npackage shop;\nmessage Payment { int64 order = 1; double amount = 2; string method = 3; }'
+PAYMENT = 'syntax = "proto3"; package shop; message Payment { int64 order = 1; double amount = 2; string method = 3; }'
 CUSTOMER = {"type": "object", "properties": {"name": {"type": "string"}}, "additionalProperties": False}
+# Each group has a topic, the share of it that it has read, and whether it has a member.
+GROUPS = [("billing", "orders", 0.97, True), ("fraud-detection", "payments", 1, True),
+          ("warehouse", "orders", 0.6, False), ("analytics", "page-views", 0.8, True)]
 CITIES = [("Prague", "CZ"), ("Vienna", "AT"), ("Dresden", "DE"), ("Lyon", "FR"), ("Porto", "PT")]
 NAMES = ["anna", "bruno", "clara", "david", "elena", "filip", "greta", "hugo"]
 
@@ -117,8 +120,7 @@ def fill_shop(gateway: HttpClient, brokers: Sequence[Node]) -> None:
             "name": name, "partitions": partitions, "replication_factor": len(brokers), "configs": configs})
     register_schemas(gateway)
     produce_records(gateway)
-    for group, topic, share, is_running in [("billing", "orders", 0.97, True), ("fraud-detection", "payments", 1, True),
-                                            ("warehouse", "orders", 0.6, False), ("analytics", "page-views", 0.8, True)]:
+    for group, topic, share, is_running in GROUPS:
         partitions = gateway.call("GET", f"/console/api/topics/{topic}/partitions")["items"]
         coordinator = commit(brokers, group, topic, [int(each["end_offset"] * share) for each in partitions])
         if is_running:
@@ -129,7 +131,8 @@ def fill_shop(gateway: HttpClient, brokers: Sequence[Node]) -> None:
         {"principal": user, "operation": operation, "resource_type": kind, "resource_name": name, "pattern": pattern}
         for user, operation, kind, name, pattern in [
             ("checkout", "Write", "Topic", "orders", "Prefixed"), ("billing", "Read", "Topic", "orders", "Literal"),
-            ("billing", "Read", "Group", "billing", "Literal"), ("warehouse", "Read", "Topic", "inventory.", "Prefixed")]]})
+            ("billing", "Read", "Group", "billing", "Literal"),
+            ("warehouse", "Read", "Topic", "inventory.", "Prefixed")]]})
 
 
 def fill_large(node: Node, topic_count: int, group_count: int) -> None:
@@ -137,7 +140,8 @@ def fill_large(node: Node, topic_count: int, group_count: int) -> None:
     names = [f"department-{index % 50:02}.events-{index:05}" for index in range(topic_count)]
     with wire.Connection(node, 300) as connection:
         for start in range(0, topic_count, 500):
-            topics = [string(name) + struct.pack(">ih", 1, 1) + array([]) + array([]) for name in names[start:start + 500]]
+            topics = [string(name) + struct.pack(">ih", 1, 1) + array([]) + array([])
+                      for name in names[start:start + 500]]
             connection.ask(19, 2, array(topics) + struct.pack(">i?", 240_000, False))
         commit([node], "consumer-00000", names[-1], [0])
         pending = list(range(group_count))

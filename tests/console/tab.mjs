@@ -101,7 +101,8 @@ export class Tab {
     for (const [label, value] of Object.entries(values)) {
       const control = (await this.scope()).getByLabel(label, { exact: true }).locator("visible=true").first();
       if (typeof value === "boolean") await control.setChecked(value);
-      else if (await control.evaluate((element) => element.tagName === "SELECT")) await control.selectOption({ label: value });
+      else if (await control.evaluate((element) =>
+        element.tagName === "SELECT")) await control.selectOption({ label: value });
       else await control.fill(String(value));
     }
   }
@@ -116,6 +117,7 @@ export class Tab {
   async submit(label) {
     await this.press(label);
     await this.page.locator("dialog").waitFor({ state: "detached" });
+    await this.settle();
   }
 
   async sees(text) {
@@ -141,7 +143,8 @@ export class Tab {
     await this.page.evaluate(`window.axe ? undefined : void eval(${JSON.stringify(this.axeSource)})`);
     for (const colorScheme of ["light", "dark"]) {
       await this.page.emulateMedia({ colorScheme });
-      const violations = await this.page.evaluate(async () => (await window.axe.run({ preload: false, resultTypes: ["violations"] }))
+      const violations = await this.page.evaluate(async () =>
+        (await window.axe.run({ preload: false, resultTypes: ["violations"] }))
         .violations.map(({ id, nodes }) => `${id}: ${nodes[0].html.slice(0, 200)} ${nodes[0].failureSummary}`));
       this.problems.push(...violations.map((violation) => `${name}, ${colorScheme}: ${violation}`));
       if (this.screenshots) {
@@ -149,6 +152,7 @@ export class Tab {
         await this.page.screenshot({ path: `${this.screenshots}/${name}-${this.page.viewportSize().width}-${colorScheme}.png` });
       }
     }
-    if (await this.page.evaluate(() => document.documentElement.scrollWidth > innerWidth)) this.problems.push(`${name} is wider than the window.`);
+    if (await this.page.evaluate(() =>
+      document.documentElement.scrollWidth > innerWidth)) this.problems.push(`${name} is wider than the window.`);
   }
 }

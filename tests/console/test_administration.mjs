@@ -57,9 +57,9 @@ const topics = {
       await tab.open(`${route}?search=${name}`);
       await tab.act(`Edit ${name}`, { Value: "3d" }, "Save");
       await tab.sees("259200000 (3 days)");
-      assert.equal((await configOf(tab, owner, name)).overridden, true);
+      await eventually(async () => assert.equal((await configOf(tab, owner, name)).overridden, true));
       await tab.act(`Reset ${name}`, {}, "Reset");
-      assert.equal((await configOf(tab, owner, name)).overridden, false);
+      await eventually(async () => assert.equal((await configOf(tab, owner, name)).overridden, false));
     }
   },
 
@@ -67,13 +67,15 @@ const topics = {
     await tab.createTopic("moved");
     await tab.open("topics/moved/partitions");
     await tab.act("Reassign partition 0", { Brokers: "2, 1" }, "Reassign");
-    await eventually(async () => assert.deepEqual((await tab.api("GET", "/console/api/topics/moved/partitions")).items[0].replicas, [2, 1]));
+    await eventually(async () =>
+      assert.deepEqual((await tab.api("GET", "/console/api/topics/moved/partitions")).items[0].replicas, [2, 1]));
   },
 };
 
 const consumerGroups = {
   async "a reset commits exactly its preview"(tab) {
-    await tab.produce("timed", [0, 1, 2, 3].map((minute) => ({ value: "x", timestamp: Date.UTC(2024, 5, 1, 10, minute) })));
+    await tab.produce("timed",
+      [0, 1, 2, 3].map((minute) => ({ value: "x", timestamp: Date.UTC(2024, 5, 1, 10, minute) })));
     let current = 3;
     for (const [values, offset] of [
       [{ "Reset to": "The earliest offset" }, 0],
@@ -150,7 +152,8 @@ const schemas = {
     await tab.act("New version", { Schema: avro({ name: "code", type: "long" }) }, "Register");
     await tab.fill({ "Compare with": "Compared with 1" });
     await tab.sees("adds 1 line and removes 1");
-    assert.deepEqual((await tab.page.locator("del, ins").allInnerTexts()).map((line) => line.trim()), ['"name": "id",', '"name": "code",']);
+    assert.deepEqual((await tab.page.locator("del, ins").allInnerTexts()).map((line) => line.trim()),
+      ['"name": "id",', '"name": "code",']);
     await tab.act("Compatibility", { Level: "The registry's default" }, "Save");
     await tab.sees("Backward");
     await tab.fill({ Version: "Version 1" });
@@ -175,7 +178,8 @@ const schemas = {
   },
 
   async "the default level is changed, and subjects are searched and paged"(tab) {
-    for (let index = 10; index < 62; index += 1) await tab.api("POST", `/subjects/paged-${index}/versions`, { schema: '"int"' });
+    for (let index = 10; index < 62; index += 1) await tab.api("POST", `/subjects/paged-${index}/versions`,
+      { schema: '"int"' });
     await tab.open("schemas");
     await tab.act("Compatibility", { Level: "Backward transitive" }, "Save");
     await tab.sees("The default compatibility is backward transitive.");
@@ -195,7 +199,8 @@ const security = {
     await tab.sees("The two passwords differ");
     await tab.fill({ "Repeat the password": "first-secret" });
     await tab.submit("Create");
-    await tab.act("Change the password of dora", { Password: "second-secret", "Repeat the password": "second-secret" }, "Change");
+    await tab.act("Change the password of dora", { Password: "second-secret", "Repeat the password": "second-secret" },
+      "Change");
     await tab.act("Delete dora", {}, "Delete");
     await tab.sees("Nothing matches");
   },
@@ -203,7 +208,8 @@ const security = {
   async "ACLs are created, filtered and deleted one by one"(tab) {
     await tab.open("users?search=checkout");
     await tab.follow("Show ACLs");
-    await tab.act("Create ACLs", { Permission: "Deny", "Resource type": "Cluster", Alter: true, Create: true }, "Create");
+    await tab.act("Create ACLs", { Permission: "Deny", "Resource type": "Cluster", Alter: true, Create: true },
+      "Create");
     await tab.fill({ "Type of resource": "Cluster" });
     await tab.hasColumn("ACLs", "Permission", ["Deny", "Deny"]);
     await tab.act(/^Delete: Deny Alter/, {}, "Delete");

@@ -161,7 +161,7 @@ const large = {
 
 const manual = {
   async picture(tab, { file }) {
-    await tab.page.setViewportSize({ width: 1400, height: 960 });
+    await tab.page.setViewportSize({ width: 1400, height: 887 });
     await tab.open("topics/orders");
     await tab.page.getByRole("button", { name: /^Details of offset/ }).nth(1).click();
     await tab.sees("trace-id");

@@ -11,7 +11,8 @@ const shown = (tab, part) => tab.page.getByRole("group", { name: part, exact: tr
 const records = {
   async "reading starts at either end, an offset or a time"(tab) {
     await tab.createTopic("minutes");
-    await tab.produce("minutes", range(0, 120).map((minute) => ({ value: `minute ${minute}`, timestamp: Date.UTC(2024, 5, 1, 10, minute) })));
+    await tab.produce("minutes",
+      range(0, 120).map((minute) => ({ value: `minute ${minute}`, timestamp: Date.UTC(2024, 5, 1, 10, minute) })));
     await tab.open("topics/minutes");
     await hasOffsets(tab, range(70, 120).toReversed());
     assert.equal((await tab.column("Records", "Timestamp"))[0], "2024-06-01 13:59:00.000");
@@ -94,7 +95,8 @@ const records = {
     await tab.fill({ Value: value });
     await tab.submit("Produce");
     const [record] = (await tab.api("GET", "/v1/topics/written/records")).records;
-    assert.deepEqual([record.key, record.value, record.partition, record.headers], ["k", value, 2, [{ key: "origin", value: "a=b" }]]);
+    assert.deepEqual([record.key, record.value, record.partition, record.headers],
+      ["k", value, 2, [{ key: "origin", value: "a=b" }]]);
     await tab.press(/^Details/);
     const formatted = '{\n  "b": 12345678901234567890.10,\n  "1": [],\n  "text": "a, {b}: \\"c\\""\n}';
     assert.equal(await shown(tab, "Value"), formatted);

@@ -6,7 +6,8 @@ import { TOUR } from "./test_pages.mjs";
 
 const CHANGES = /^(Create|Delete|Produce|Add partitions|Edit|Reset|Reassign|Stop|Register|New version|Compatibility|Change)/;
 
-const focused = (tab) => tab.page.evaluate(() => document.activeElement.ariaLabel ?? document.activeElement.textContent);
+const focused = (tab) => tab.page.evaluate(() => document.activeElement.ariaLabel
+  ?? document.activeElement.textContent);
 
 async function tabTo(tab, label) {
   for (let presses = 0; await focused(tab) !== label; presses += 1) {
@@ -62,15 +63,20 @@ const keyboard = {
 const text = {
   async "names and records stay text on every page"(tab, { markup }) {
     const name = encodeURIComponent(markup);
-    await tab.produce("markup", [{ key: markup, value: JSON.stringify({ [markup]: markup }), headers: { [markup]: markup } }]);
-    await tab.api("POST", `/subjects/${name}/versions`, { schemaType: "JSON", schema: JSON.stringify({ title: markup }) });
+    await tab.produce("markup",
+      [{ key: markup, value: JSON.stringify({ [markup]: markup }), headers: { [markup]: markup } }]);
+    await tab.api("POST", `/subjects/${name}/versions`,
+      { schemaType: "JSON", schema: JSON.stringify({ title: markup }) });
     await tab.api("POST", "/console/api/users", { name: markup, password: "not-a-secret" });
-    await tab.api("POST", "/console/api/acls", { acls: [{ principal: markup, resource_type: "Group", resource_name: markup, operation: "Read" }] });
+    await tab.api("POST", "/console/api/acls",
+      { acls: [{ principal: markup, resource_type: "Group", resource_name: markup, operation: "Read" }] });
     tab.expectedStatuses.add(400).add(404);
     for (const [route, step] of [
       ["topics/markup", () => tab.press(/^Details/)], [`topics/markup?filters=key%3D${name}`], ["topics/markup/consumers"], [`topics/${name}`],
-      ["groups", () => tab.follow(markup).then(() => tab.sees("Committed offset"))], [`groups/${name}`, () => tab.press("Delete")],
-      ["schemas", () => tab.follow(markup).then(() => tab.sees("Active versions"))], [`schemas/${name}`, () => tab.press("Delete")],
+      ["groups", () => tab.follow(markup).then(() => tab.sees("Committed offset"))],
+        [`groups/${name}`, () => tab.press("Delete")],
+      ["schemas", () => tab.follow(markup).then(() => tab.sees("Active versions"))],
+        [`schemas/${name}`, () => tab.press("Delete")],
       ["users", () => tab.act(`Delete ${markup}`, {}, "Delete")], [`acls?principal=User:${name}`],
     ]) {
       await tab.open(route);

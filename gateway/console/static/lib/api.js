@@ -1,6 +1,8 @@
 // Calls the gateway's APIs, and holds the session.
 
-/** @typedef {{authentication: boolean, anonymous: boolean, user: string | null, read_only: boolean, version: string}} Session */
+/**
+ * @typedef {{authentication: boolean, anonymous: boolean, user: string | null, read_only: boolean, version: string}} Session
+ */
 /** @typedef {Record<string, string | string[] | number | boolean | null | undefined>} Query */
 /**
  * @typedef {object} Options

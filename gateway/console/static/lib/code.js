@@ -92,7 +92,8 @@ function compare(before, after) {
   for (let i = isTooLarge ? -1 : before.length - 1; i >= 0; i -= 1) {
     for (let j = after.length - 1; j >= 0; j -= 1) {
       const cell = i * width + j;
-      common[cell] = before[i] === after[j] ? common[cell + width + 1] + 1 : Math.max(common[cell + width], common[cell + 1]);
+      common[cell] = before[i] === after[j] ? common[cell + width + 1] + 1
+        : Math.max(common[cell + width], common[cell + 1]);
     }
   }
   /** @type {Line[]} */
@@ -133,7 +134,8 @@ export function folded(lines) {
   const shown = [];
   let hiddenCount = 0;
   lines.forEach((line, index) => {
-    const isNear = lines.slice(Math.max(index - CONTEXT_LINES, 0), index + CONTEXT_LINES + 1).some(([tag]) => tag !== "span");
+    const isNear = lines.slice(Math.max(index - CONTEXT_LINES, 0),
+      index + CONTEXT_LINES + 1).some(([tag]) => tag !== "span");
     if (!isNear && hiddenCount > 0) shown.pop();
     hiddenCount = isNear ? 0 : hiddenCount + 1;
     shown.push(hiddenCount > 1 ? ["small", `${hiddenCount} lines are unchanged.`] : line);

@@ -28,7 +28,8 @@ export const textArea = (rows, attributes, text) => h("textarea", { rows, spellc
  */
 export function select(choices, chosen, attributes) {
   const pairs = Array.isArray(choices) ? choices : Object.entries(choices);
-  return h("select", attributes, pairs.map(([value, label]) => h("option", { value, selected: value === chosen }, label)));
+  return h("select", attributes,
+    pairs.map(([value, label]) => h("option", { value, selected: value === chosen }, label)));
 }
 
 /** @param {string} label @param {HTMLElement} control @param {Child} [hint] */
@@ -61,7 +62,11 @@ export function shownFor(choice, values, element) {
   return element;
 }
 
-/** @param {string} label @param {string} value @param {(text: string) => void} changed It runs when the typing pauses. */
+/**
+ * @param {string} label
+ * @param {string} value
+ * @param {(text: string) => void} changed It runs when the typing pauses.
+ */
 export function searchBox(label, value, changed) {
   let timer = 0;
   const box = input({ type: "search", placeholder: label, "aria-label": label, value, oninput() {
@@ -143,7 +148,8 @@ export function dialog({ title, content, submit: label, action, done = refresh, 
     (isOnSamePage ? done : refresh)();
   });
   fill(form,
-    h("div", "dialog-head", h("h2", { id }, title), button("Close", () => box.close(), { icon: "close", kind: "quiet" })),
+    h("div", "dialog-head", h("h2", { id }, title),
+      button("Close", () => box.close(), { icon: "close", kind: "quiet" })),
     h("div", "dialog-body stack", content, problem),
     h("div", "dialog-foot row", cancel, buttons, submit));
   box.append(form);

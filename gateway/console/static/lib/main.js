@@ -31,7 +31,8 @@ const THEME_KEY = "moldau-theme";
 
 const main = h("main", { class: "stack", tabindex: -1 });
 const menu = h("button", { class: "side-item menu", "aria-label": "Menu", "aria-expanded": "false" }, icon("menu"));
-const links = SECTIONS.map((section) => h("a", { class: "side-item", href: href([section.name]) }, icon(section.icon), section.label));
+const links = SECTIONS.map((section) =>
+  h("a", { class: "side-item", href: href([section.name]) }, icon(section.icon), section.label));
 let visit = new AbortController();
 let shownParts = [""];
 
@@ -120,7 +121,8 @@ async function showPage() {
     if (!page) throw new ApiError("The console has no page with this address.", 404);
     content = await (await page()).show(view);
   } catch (error) {
-    const back = section && view.parts.length > 1 ? /** @type {[string, string[]]} */ ([section.label, [section.name]]) : undefined;
+    const back = section && view.parts.length > 1 ? /** @type {[string, string[]]} */ ([section.label, [section.name]])
+      : undefined;
     content = [pageHead(view.parts[1] || section?.label || "Unknown page", { back }), h("div", "card", failure(error))];
   }
   if (view.signal.aborted) return;

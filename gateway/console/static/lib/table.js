@@ -18,16 +18,20 @@ import { button, empty, failure, skeleton, warningsOf } from "./widgets.js";
  */
 /** @typedef {{by: string, isDescending: boolean, change: (by: string, isDescending: boolean) => void}} Order */
 /** @typedef {{search: string, sort: string, order: string, offset: number, limit: number}} PageRequest */
-/** @typedef {{name: string, label: string, choices?: Record<string, string>}} Filter It is a checkbox or has choices. */
+/**
+ * @typedef {{name: string, label: string, choices?: Record<string, string>}} Filter It is a checkbox or has choices.
+ */
 
 const PAGE_SIZE = 50;
 
 /** @template Row @param {Column<Row>} column @param {Order} [order] */
 function heading({ title, kind, sort }, order) {
-  if (!order || !sort) return h("th", { class: kind, scope: "col" }, h("span", { class: kind === "actions" && "unseen" }, title));
+  if (!order || !sort) return h("th", { class: kind, scope: "col" },
+    h("span", { class: kind === "actions" && "unseen" }, title));
   const isCurrent = order.by === sort;
   const onclick = () => order.change(sort, isCurrent ? !order.isDescending : kind === "number");
-  return h("th", { class: kind, scope: "col", "aria-sort": isCurrent && (order.isDescending ? "descending" : "ascending") },
+  return h("th", { class: kind, scope: "col",
+    "aria-sort": isCurrent && (order.isDescending ? "descending" : "ascending") },
     h("button", { type: "button", onclick }, title, icon(isCurrent ? (order.isDescending ? "down" : "up") : "sort")));
 }
 
@@ -59,7 +63,8 @@ function pager(page, rowCount, total, hasMore, turn) {
 /** @param {Filter} filter @param {string} value @param {(value: string) => void} changed */
 function filterControl({ label, choices }, value, changed) {
   if (choices) return select(choices, value, { "aria-label": label, onchange: (event) => changed(event.target.value) });
-  return checkbox(label, input({ checked: value === "true", onchange: (event) => changed(event.target.checked ? "true" : "") }));
+  return checkbox(label, input({ checked: value === "true",
+    onchange: (event) => changed(event.target.checked ? "true" : "") }));
 }
 
 /**
@@ -75,7 +80,12 @@ function filterControl({ label, choices }, value, changed) {
  * @property {Child} [actions]
  */
 
-/** Returns a card with a list, once its first page has been loaded. @template Row @param {View} view @param {ListOptions<Row>} options */
+/**
+ * Returns a card with a list, once its first page has been loaded.
+ * @template Row
+ * @param {View} view
+ * @param {ListOptions<Row>} options
+ */
 export async function list(view, { label, columns, load, nothing, search, filters = [], legend, actions }) {
   const content = h("div", {}, skeleton());
   const announcement = h("span", { class: "unseen", role: "status" });
@@ -100,7 +110,8 @@ export async function list(view, { label, columns, load, nothing, search, filter
       if (!rows.length && page > 1) return await change({});
       announcement.textContent = `${label}: ${number(total ?? rows.length)}`;
       const isFiltered = text || filters.some(({ name, choices }) => choices && view.query[name]);
-      fill(content, warnings?.length ? h("div", "card-body stack tight", warningsOf({ warnings })) : null, rows.length ? [
+      fill(content, warnings?.length ? h("div", "card-body stack tight", warningsOf({ warnings })) : null,
+        rows.length ? [
         table(label, columns, rows, { by: sort || (columns[0].sort ?? ""), isDescending: order === "desc",
           change: (by, isDescending) => change({ sort: by, order: isDescending ? "desc" : "" }) }),
         pager(page, rows.length, total, hasMore ?? offset + rows.length < (total ?? 0),
@@ -117,7 +128,8 @@ export async function list(view, { label, columns, load, nothing, search, filter
   return h("div", "card",
     (search || filters.length > 0 || legend || actions) && h("div", "card-head", legend,
       search && searchBox(search, view.query.search ?? "", (text) => change({ search: text })),
-      filters.map((filter) => filterControl(filter, view.query[filter.name], (value) => change({ [filter.name]: value }))),
+      filters.map((filter) => filterControl(filter, view.query[filter.name],
+        (value) => change({ [filter.name]: value }))),
       actions && h("div", "row push", actions)),
     content, announcement);
 }
@@ -139,7 +151,8 @@ export function inMemory(rows, textOf = () => "") {
  */
 export function fromServer(view, target, filters = [], loaded) {
   return async (/** @type {PageRequest} */ request) => {
-    const answer = await view.get(target, { ...request, ...Object.fromEntries(filters.map((name) => [name, view.query[name]])) });
+    const answer = await view.get(target,
+      { ...request, ...Object.fromEntries(filters.map((name) => [name, view.query[name]])) });
     loaded?.(answer);
     return { rows: answer.items, total: answer.total, warnings: answer.warnings };
   };

@@ -8,11 +8,18 @@ import { href, refresh } from "./view.js";
 /** @import { Child } from "./dom.js" */
 /** @import { IconName } from "./icons.js" */
 /** @typedef {"good" | "warning" | "bad" | "info" | "neutral"} Tone */
-/** @typedef {{icon?: IconName, kind?: "primary" | "danger" | "quiet"}} ButtonLook A quiet button shows only its icon. */
+/**
+ * @typedef {{icon?: IconName, kind?: "primary" | "danger" | "quiet"}} ButtonLook A quiet button shows only its icon.
+ */
 
 const TOAST_MS = 6000;
 
-/** A failure of `action` is shown as a toast. @param {string} label @param {() => unknown} action @param {ButtonLook} [look] */
+/**
+ * A failure of `action` is shown as a toast.
+ * @param {string} label
+ * @param {() => unknown} action
+ * @param {ButtonLook} [look]
+ */
 export function button(label, action, look = {}) {
   const hiddenLabel = look.kind === "quiet" && label;
   const onclick = async () => {
@@ -121,7 +128,10 @@ export function skeleton() {
     [1, 2, 3, 4, 5].map(() => h("i")));
 }
 
-/** Shows a placeholder until the content is there, so that a slow part does not delay its page. @param {Promise<Child>} content */
+/**
+ * Shows a placeholder until the content is there, so that a slow part does not delay its page.
+ * @param {Promise<Child>} content
+ */
 export function later(content) {
   const place = h("div", "stack", skeleton());
   content.then((child) => fill(place, child), (error) => fill(place, h("div", "card", failure(error))));

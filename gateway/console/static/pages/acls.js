@@ -16,7 +16,8 @@ import { badge, changeButton, empty, link, pageHead, refreshButton, status } fro
 const OPERATIONS = {
   Topic: ["Read", "Write", "Describe", "Create", "Delete", "Alter", "DescribeConfigs", "AlterConfigs", "All"],
   Group: ["Read", "Describe", "Delete", "DescribeConfigs", "AlterConfigs", "All"],
-  Cluster: ["Describe", "Create", "Alter", "DescribeConfigs", "AlterConfigs", "ClusterAction", "IdempotentWrite", "All"],
+  Cluster: ["Describe", "Create", "Alter", "DescribeConfigs", "AlterConfigs", "ClusterAction", "IdempotentWrite",
+    "All"],
   TransactionalId: ["Write", "Describe", "All"],
 };
 const TYPES = { Topic: "Topic", Group: "Group", Cluster: "Cluster", TransactionalId: "Transactional ID" };
@@ -30,7 +31,8 @@ function createAcls(knownPrincipal) {
   const name = input({ required: true });
   const host = input({ required: true, value: "*" });
   const operations = h("div", "choices");
-  const showOperations = () => fill(operations, OPERATIONS[type.value].map((value) => checkbox(value, input({ value }))));
+  const showOperations = () =>
+    fill(operations, OPERATIONS[type.value].map((value) => checkbox(value, input({ value }))));
   type.addEventListener("change", showOperations);
   showOperations();
   const named = ["Topic", "Group", "TransactionalId"];
@@ -79,12 +81,14 @@ function deleteAcl(acl) {
 
 /** @type {import("../lib/table.js").Column<Acl>[]} */
 const columns = [
-  { title: "Principal", kind: "name", sort: "principal", cell: ({ principal }) => link(principal, ["acls"], { principal }) },
+  { title: "Principal", kind: "name", sort: "principal",
+    cell: ({ principal }) => link(principal, ["acls"], { principal }) },
   { title: "Permission", cell: ({ permission }) => status(permission, permission === "Allow" ? "good" : "bad") },
   { title: "Operation", cell: ({ operation }) => operation },
   { title: "Type", cell: (acl) => badge(acl.resource_type) },
   { title: "Resource", kind: "name", sort: "resource",
-    cell: (acl) => [h("span", "mono", acl.resource_name), acl.pattern === "Prefixed" && [" ", badge("Prefix", "info")]] },
+    cell: (acl) => [h("span", "mono", acl.resource_name),
+      acl.pattern === "Prefixed" && [" ", badge("Prefix", "info")]] },
   { title: "Host", cell: ({ host }) => h("span", "mono", host) },
   { title: "Actions", kind: "actions",
     cell: (acl) => changeButton(`Delete: ${describe(acl)}`, () => deleteAcl(acl), { icon: "trash", kind: "quiet" }) },
@@ -93,10 +97,12 @@ const columns = [
 /** @param {import("../lib/view.js").View} view */
 export async function show(view) {
   const { principal } = view.query;
-  const create = h("span", {}, changeButton("Create ACLs", () => createAcls(principal), { icon: "plus", kind: "primary" }));
+  const create = h("span", {},
+    changeButton("Create ACLs", () => createAcls(principal), { icon: "plus", kind: "primary" }));
   return [
     pageHead("ACLs", {
-      about: principal ? [`These ACLs name ${principal}. `, link("Show all", ["acls"])] : "ACLs decide what each principal may do. Deny wins over Allow.",
+      about: principal ? [`These ACLs name ${principal}. `, link("Show all", ["acls"])]
+        : "ACLs decide what each principal may do. Deny wins over Allow.",
       actions: [refreshButton(), create],
     }),
     await list(view, {
@@ -104,8 +110,10 @@ export async function show(view) {
       columns,
       search: "Search principals and resources",
       filters: [{ name: "resource_type", label: "Type of resource", choices: { "": "All types", ...TYPES } }],
-      load: fromServer(view, "/console/api/acls", ["principal", "resource_type"], ({ enabled }) => (create.hidden = !enabled)),
-      nothing: empty("shield", "There are no ACLs", "An ACL allows or denies one operation on a resource to one principal."),
+      load: fromServer(view, "/console/api/acls", ["principal", "resource_type"],
+        ({ enabled }) => (create.hidden = !enabled)),
+      nothing: empty("shield", "There are no ACLs",
+        "An ACL allows or denies one operation on a resource to one principal."),
     }),
   ];
 }

@@ -16,7 +16,8 @@ import { configList } from "./configs.js";
 /** @type {import("../lib/table.js").Column<Disk>[]} */
 const diskColumns = [
   { title: "Path", kind: "name", cell: (disk) => h("span", "mono", disk.path) },
-  { title: "Status", cell: ({ error }) => (error ? [status("Failed", "bad"), h("small", {}, error)] : status("Online", "good")) },
+  { title: "Status", cell: ({ error }) =>
+    (error ? [status("Failed", "bad"), h("small", {}, error)] : status("Online", "good")) },
   { title: "Disk", cell: (disk) => diskUse(disk.total_bytes, disk.usable_bytes) },
   { title: "Replicas", kind: "number", cell: (disk) => number(disk.replicas) },
   { title: "Size", kind: "number", cell: (disk) => bytes(disk.size_bytes) },

@@ -25,7 +25,8 @@ export const addressOf = ({ host, port }) => (host === null ? number(null) : `${
 export function diskUse(total, usable) {
   if (!total || usable === null) return number(null);
   const used = 1 - usable / total;
-  return meter(used, `${Math.round(used * 100)}% of ${bytes(total)}`, used > 0.9 ? "bad" : used > 0.8 ? "warning" : "info");
+  return meter(used, `${Math.round(used * 100)}% of ${bytes(total)}`,
+    used > 0.9 ? "bad" : used > 0.8 ? "warning" : "info");
 }
 
 /** @type {import("../lib/table.js").Column<Broker>[]} */

@@ -50,7 +50,8 @@ function restoreDefault(target, config) {
   dialog({
     title: `Reset ${config.name}?`,
     submit: "Reset",
-    content: h("p", {}, "This removes the override. ", config.default !== null && ["The value becomes ", h("code", {}, config.default), "."]),
+    content: h("p", {}, "This removes the override. ",
+      config.default !== null && ["The value becomes ", h("code", {}, config.default), "."]),
     async action() {
       await call("PATCH", target, { body: { configs: { [config.name]: null } } });
       return `The config ${config.name} was reset.`;
@@ -69,7 +70,8 @@ export async function configList(view, target) {
     { title: "Value", kind: "name", cell: valueCell },
     { title: "Source", cell: ({ source, overridden }) => badge(words(source), overridden ? "info" : "neutral") },
     { title: "Actions", kind: "actions", cell: (config) => !config.read_only && [
-      config.overridden && changeButton(`Reset ${config.name}`, () => restoreDefault(target, config), { icon: "rewind", kind: "quiet" }),
+      config.overridden && changeButton(`Reset ${config.name}`, () => restoreDefault(target, config),
+        { icon: "rewind", kind: "quiet" }),
       changeButton(`Edit ${config.name}`, () => edit(target, config), { icon: "edit", kind: "quiet" }),
     ] },
   ];

@@ -6,7 +6,8 @@ import { count, number, words } from "../lib/format.js";
 import { confirm, dialog, field, input, integerInput, integersOf, select, shownFor } from "../lib/forms.js";
 import { fromServer, inMemory, list, table } from "../lib/table.js";
 import { go } from "../lib/view.js";
-import { button, changeButton, empty, later, link, muted, notice, pageHead, refreshButton, stats, tabs, warningsOf } from "../lib/widgets.js";
+import { button, changeButton, empty, later, link, muted, notice, pageHead, refreshButton, stats, tabs,
+  warningsOf } from "../lib/widgets.js";
 import { groupStatus, lagOf } from "./groups.js";
 
 /** @import { Column } from "../lib/table.js" */
@@ -22,7 +23,8 @@ import { groupStatus, lagOf } from "./groups.js";
  */
 
 const PREVIEW_ROWS_MAX = 500;
-const TARGETS = { earliest: "The earliest offset", latest: "The latest offset", timestamp: "A time", offset: "An offset",
+const TARGETS = { earliest: "The earliest offset", latest: "The latest offset", timestamp: "A time",
+  offset: "An offset",
   shift: "A shift by some records" };
 
 /** Brokers put a slash before the address, as Java prints it. @param {{host: string | null}} member */
@@ -32,9 +34,11 @@ const hostOf = ({ host }) => host?.replace(/^\//, "");
 const offsetColumns = [
   { title: "Topic", kind: "name", sort: "topic", cell: ({ topic }) => link(topic, ["topics", topic]) },
   { title: "Partition", cell: ({ partition }) => partition },
-  { title: "Consumer", kind: "name", cell: (row) => (row.client_id === null ? muted("None") : [row.client_id, " ", muted(hostOf(row))]) },
+  { title: "Consumer", kind: "name",
+    cell: (row) => (row.client_id === null ? muted("None") : [row.client_id, " ", muted(hostOf(row))]) },
   { title: "Committed offset", kind: "number", cell: ({ topic, partition, committed_offset: offset }) =>
-    (offset === null ? number(null) : link(number(offset), ["topics", topic, "records"], { start: "offset", partition, offset })) },
+    (offset === null ? number(null)
+      : link(number(offset), ["topics", topic, "records"], { start: "offset", partition, offset })) },
   { title: "End offset", kind: "number", cell: (row) => number(row.end_offset) },
   { title: "Lag", kind: "number", sort: "lag", cell: lagOf },
 ];
@@ -45,14 +49,16 @@ const memberColumns = [
   { title: "Host", cell: (member) => h("span", "mono", hostOf(member)) },
   { title: "Instance", cell: (member) => member.instance_id ?? number(null) },
   { title: "Assignment", kind: "name", cell: ({ assignment }) => (assignment.length === 0 ? muted("None")
-    : assignment.map(({ topic, partitions }) => h("div", {}, link(topic, ["topics", topic]), " ", muted(partitions.join(", "))))) },
+    : assignment.map(({ topic, partitions }) =>
+      h("div", {}, link(topic, ["topics", topic]), " ", muted(partitions.join(", "))))) },
 ];
 
 /** @param {Change} change */
 function effectOf({ current_offset: current, new_offset: next }) {
   if (current === null) return muted("First commit");
   if (current === next) return muted("No change");
-  return next > current ? h("span", "toned warning", `Skips ${number(next - current)}`) : `Repeats ${number(current - next)}`;
+  return next > current ? h("span", "toned warning", `Skips ${number(next - current)}`)
+    : `Repeats ${number(current - next)}`;
 }
 
 /** @type {Column<Change>[]} */
@@ -64,7 +70,10 @@ const changeColumns = [
   { title: "Effect", kind: "number", cell: effectOf },
 ];
 
-/** Returns the fields that say where a reset leads, and a function that makes a request from them. @param {Group} group */
+/**
+ * Returns the fields that say where a reset leads, and a function that makes a request from them.
+ * @param {Group} group
+ */
 function resetFields(group) {
   const to = select(TARGETS);
   const moment = input({ type: "datetime-local", step: 1, required: true });
@@ -77,13 +86,15 @@ function resetFields(group) {
       shownFor(to, ["timestamp"], field("Local time", moment)),
       shownFor(to, ["offset"], field("Offset", offset)),
       shownFor(to, ["shift"], field("Records", shift))),
-    h("div", "fields", field("Topic", topic), shownFor(topic, group.topics.map((each) => each.topic), field("Partitions", partitions))),
+    h("div", "fields", field("Topic", topic),
+      shownFor(topic, group.topics.map((each) => each.topic), field("Partitions", partitions))),
   ];
   function request() {
     const chosen = topic.value ? integersOf(partitions.value, "partitions") : [];
     return {
       to: to.value,
-      value: { timestamp: Date.parse(moment.value), offset: Number(offset.value), shift: Number(shift.value) }[to.value],
+      value: { timestamp: Date.parse(moment.value), offset: Number(offset.value),
+        shift: Number(shift.value) }[to.value],
       topics: topic.value ? [{ topic: topic.value, partitions: chosen.length ? chosen : undefined }] : undefined,
     };
   }
@@ -98,7 +109,8 @@ function resetOffsets(group) {
   /** @type {Change[] | null} */
   let reviewed = null;
   let edits = 0;
-  const { form, submit } = dialog({ title: "Reset offsets", submit: "Preview", isWide: true, content: [fields, preview], action });
+  const { form, submit } = dialog({ title: "Reset offsets", submit: "Preview", isWide: true,
+    content: [fields, preview], action });
   form.addEventListener("input", forget);
   // Neither a double click nor a second Enter may commit a preview that nobody has read.
   submit.addEventListener("click", (event) => event.detail > 1 && event.preventDefault());
@@ -123,7 +135,8 @@ function resetOffsets(group) {
     if (edits !== editsBefore) return undefined;
     const more = partitions.length - PREVIEW_ROWS_MAX;
     fill(preview,
-      members > 0 && notice("warning", `The group has ${count(members, "member")}. Stop its consumers, and then preview again.`),
+      members > 0 && notice("warning",
+        `The group has ${count(members, "member")}. Stop its consumers, and then preview again.`),
       session.read_only && notice("info", "The console is read-only, so it cannot apply this."),
       h("div", "card", table("Preview", changeColumns, partitions.slice(0, PREVIEW_ROWS_MAX)),
         more > 0 && h("div", "card-foot", `The reset also covers ${count(more, "more partition")}.`)));
@@ -184,7 +197,8 @@ export async function show(view) {
       actions: [
         refreshButton(),
         changeButton("Delete", () => deleteGroup(group), { icon: "trash", kind: "danger" }),
-        button(session.read_only ? "Preview a reset" : "Reset offsets", () => resetOffsets(group), { icon: "rewind", kind: "primary" }),
+        button(session.read_only ? "Preview a reset" : "Reset offsets", () => resetOffsets(group),
+          { icon: "rewind", kind: "primary" }),
       ],
     }),
     warningsOf(group),
@@ -194,7 +208,8 @@ export async function show(view) {
       ["Topics", number(group.topics.length)],
       ["Protocol", words(group.type)],
       ["Assignor", group.assignor || "None"],
-      ["Coordinator", group.coordinator === null ? "None" : link(`Broker ${group.coordinator}`, ["brokers", group.coordinator])],
+      ["Coordinator", group.coordinator === null ? "None"
+        : link(`Broker ${group.coordinator}`, ["brokers", group.coordinator])],
     ]),
     tabs(["groups", group.name], { offsets: "Offsets", members: "Members" }, tab),
     later(tabContent(view, group, tab)),

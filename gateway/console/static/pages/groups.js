@@ -24,7 +24,8 @@ export const lagOf = ({ lag }) => (lag ? h("strong", {}, number(lag)) : muted(nu
 /** @param {GroupSummary} group */
 function topicsOf({ topics, topic_count: total }) {
   const more = (total ?? 0) - SHOWN_TOPIC_COUNT;
-  return [topics.slice(0, SHOWN_TOPIC_COUNT).join(", ") || number(null), more > 0 && muted(` and ${number(more)} more`)];
+  return [topics.slice(0, SHOWN_TOPIC_COUNT).join(", ") || number(null),
+    more > 0 && muted(` and ${number(more)} more`)];
 }
 
 /** @type {import("../lib/table.js").Column<GroupSummary>[]} */
@@ -48,7 +49,8 @@ export async function show(view) {
       search: "Search groups",
       filters: [{ name: "state", label: "State", choices: { "": "All states", ...states } }],
       load: fromServer(view, "/console/api/groups", ["state"]),
-      nothing: empty("group", "There are no consumer groups", "A group appears here when a consumer joins it or commits an offset."),
+      nothing: empty("group", "There are no consumer groups",
+        "A group appears here when a consumer joins it or commits an offset."),
     }),
   ];
 }

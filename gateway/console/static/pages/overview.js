@@ -5,7 +5,8 @@ import { h } from "../lib/dom.js";
 import { bytes, count, number } from "../lib/format.js";
 import { icon } from "../lib/icons.js";
 import { table } from "../lib/table.js";
-import { card, copyButton, empty, later, link, meter, muted, pageHead, refreshButton, stats, status, warningsOf } from "../lib/widgets.js";
+import { card, copyButton, empty, later, link, meter, muted, pageHead, refreshButton, stats, status,
+  warningsOf } from "../lib/widgets.js";
 import { brokerColumns } from "./brokers.js";
 import { topicColumns } from "./topics.js";
 
@@ -43,7 +44,8 @@ function health(isHealthy, findings) {
 }
 
 /** @param {number | null} live @param {number | null} all */
-const liveOf = (live, all) => h("span", { class: live !== all && "toned bad" }, all === null ? number(all) : `${number(live)} of ${all}`);
+const liveOf = (live, all) =>
+  h("span", { class: live !== all && "toned bad" }, all === null ? number(all) : `${number(live)} of ${all}`);
 
 /** @param {number} value */
 const badIfAny = (value) => h("span", { class: value > 0 && "toned bad" }, number(value));
@@ -59,9 +61,11 @@ async function brokers(view) {
 async function largestTopics(view) {
   const { items } = await view.get("/console/api/topics", { limit: SHOWN_COUNT, sort: "size", order: "desc" });
   const columns = topicColumns.filter(({ title }) => ["Name", "Records"].includes(title));
-  columns.splice(1, 0, { title: "Size", cell: ({ size_bytes: size }) => meter((size ?? 0) / items[0].size_bytes, bytes(size)) });
+  columns.splice(1, 0, { title: "Size",
+    cell: ({ size_bytes: size }) => meter((size ?? 0) / items[0].size_bytes, bytes(size)) });
   return card("Largest topics",
-    items.length ? table("Largest topics", columns, items) : empty("topic", "There are no topics yet", "Create one on the page of topics."),
+    items.length ? table("Largest topics", columns, items)
+      : empty("topic", "There are no topics yet", "Create one on the page of topics."),
     link("All topics", ["topics"]));
 }
 
@@ -71,7 +75,8 @@ export async function show(view) {
   return [
     pageHead("Overview", {
       about: [`${cluster.product} cluster `, h("span", "mono", cluster.cluster_id)],
-      badges: cluster.healthy !== null && (cluster.healthy ? status("Healthy", "good") : status("Needs attention", "bad")),
+      badges: cluster.healthy !== null
+        && (cluster.healthy ? status("Healthy", "good") : status("Needs attention", "bad")),
       actions: refreshButton(),
     }),
     warningsOf(cluster),

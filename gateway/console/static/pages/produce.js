@@ -5,7 +5,8 @@ import { isJson } from "../lib/code.js";
 import { h } from "../lib/dom.js";
 import { dialog, field, input, integerInput, integerOf, pairsOf, select, shownFor, textArea } from "../lib/forms.js";
 
-const FORMATS = { text: "Text", json: "JSON", schema: "JSON, encoded by a schema", base64: "Bytes in Base64", none: "Null" };
+const FORMATS = { text: "Text", json: "JSON", schema: "JSON, encoded by a schema", base64: "Bytes in Base64",
+  none: "Null" };
 
 /** The fields of a record's key or value. @param {"key" | "value"} part @param {string} topic */
 function partFields(part, topic) {
@@ -20,7 +21,8 @@ function partFields(part, topic) {
       field(`${title} format`, format),
       shownFor(format, ["text", "json", "schema", "base64"], field(title, text))),
     shownFor(format, ["schema"], h("div", "fields",
-      field(`${title} subject`, subject), field(`${title} version`, version), field(`${title} message (Protobuf)`, message))));
+      field(`${title} subject`, subject), field(`${title} version`, version),
+        field(`${title} message (Protobuf)`, message))));
 
   /** Returns the record's member as JSON text. JSON for a schema is not parsed, which would round its numbers. */
   function member() {
@@ -31,7 +33,8 @@ function partFields(part, topic) {
   }
 
   const query = () => format.value === "schema" && {
-    [`${part}_subject`]: subject.value, [`${part}_schema`]: version.value || "latest", [`${part}_message`]: message.value,
+    [`${part}_subject`]: subject.value, [`${part}_schema`]: version.value || "latest",
+      [`${part}_message`]: message.value,
   };
   return { fields, member, query };
 }
@@ -47,7 +50,8 @@ export function produce({ name, partitions }, done) {
     submit: "Produce",
     isWide: true,
     done,
-    content: [key.fields, value.fields, h("div", "fields part", field("Partition", partition), field("Headers", headers))],
+    content: [key.fields, value.fields,
+      h("div", "fields part", field("Partition", partition), field("Headers", headers))],
     async action() {
       const list = pairsOf(headers.value).map((pair) => ({ key: pair[0], value: pair[1] }));
       const { records: [written] } = await call("POST", path`/v1/topics/${name}/records`, {

@@ -14,10 +14,14 @@ import { changeButton, empty, link, meter, pageHead, refreshButton } from "../li
 
 /** @param {number} id @param {string} role @param {import("../lib/widgets.js").Tone} tone */
 export function replicaBadge(id, role, tone) {
-  return h("span", { class: `badge replica ${tone}`, title: `Broker ${id} is ${role}.` }, id, h("span", "unseen", ` is ${role}.`));
+  return h("span", { class: `badge replica ${tone}`, title: `Broker ${id} is ${role}.` }, id,
+    h("span", "unseen", ` is ${role}.`));
 }
 
-/** Throws if a change failed for some of its partitions. @param {{partitions: {partition: number, error: string | null}[]}} answer */
+/**
+ * Throws if a change failed for some of its partitions.
+ * @param {{partitions: {partition: number, error: string | null}[]}} answer
+ */
 export function throwFirstError({ partitions }) {
   const failed = partitions.filter(({ error }) => error);
   if (failed.length) {
@@ -38,7 +42,8 @@ export function reassign(current) {
       field("Brokers", replicas, "List the IDs of the brokers that should hold it. The first is the preferred leader."),
     ],
     async action() {
-      const move = { topic: topic.value.trim(), partition: Number(partition.value), replicas: integersOf(replicas.value, "brokers") };
+      const move = { topic: topic.value.trim(), partition: Number(partition.value),
+        replicas: integersOf(replicas.value, "brokers") };
       throwFirstError(await call("POST", "/console/api/reassignments", { body: { partitions: [move] } }));
       return "The reassignment was started.";
     },
@@ -69,13 +74,18 @@ function progress({ size_bytes: size, copied_bytes: copied }) {
 const columns = [
   { title: "Topic", kind: "name", sort: "topic", cell: ({ topic }) => link(topic, ["topics", topic, "partitions"]) },
   { title: "Partition", cell: ({ partition }) => partition },
-  { title: "From", cell: ({ replicas, adding, removing }) => h("div", "row tight", replicas.filter((id) => !adding.includes(id))
-    .map((id) => (removing.includes(id) ? replicaBadge(id, "being removed", "warning") : replicaBadge(id, "kept", "neutral")))) },
-  { title: "To", cell: ({ replicas, adding, removing }) => h("div", "row tight", replicas.filter((id) => !removing.includes(id))
-    .map((id) => (adding.includes(id) ? replicaBadge(id, "being added", "good") : replicaBadge(id, "kept", "neutral")))) },
+  { title: "From", cell: ({ replicas, adding, removing }) =>
+    h("div", "row tight", replicas.filter((id) => !adding.includes(id))
+    .map((id) => (removing.includes(id) ? replicaBadge(id, "being removed", "warning")
+      : replicaBadge(id, "kept", "neutral")))) },
+  { title: "To", cell: ({ replicas, adding, removing }) =>
+    h("div", "row tight", replicas.filter((id) => !removing.includes(id))
+    .map((id) => (adding.includes(id) ? replicaBadge(id, "being added", "good")
+      : replicaBadge(id, "kept", "neutral")))) },
   { title: "Copied", cell: progress },
   { title: "Actions", kind: "actions", cell: (move) =>
-    changeButton(`Stop moving partition ${move.partition} of ${move.topic}`, () => cancel(move), { icon: "close", kind: "quiet" }) },
+    changeButton(`Stop moving partition ${move.partition} of ${move.topic}`, () => cancel(move),
+      { icon: "close", kind: "quiet" }) },
 ];
 
 /** @param {import("../lib/view.js").View} view */
@@ -84,7 +94,8 @@ export async function show(view) {
   return [
     pageHead("Reassignments", {
       about: "These partitions are moving between brokers.",
-      actions: [refreshButton(), stopAll, changeButton("Reassign a partition", () => reassign(), { icon: "move", kind: "primary" })],
+      actions: [refreshButton(), stopAll,
+        changeButton("Reassign a partition", () => reassign(), { icon: "move", kind: "primary" })],
     }),
     await list(view, {
       label: "Reassignments",

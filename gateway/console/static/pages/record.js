@@ -27,7 +27,12 @@ function bytesOf(holder, part) {
   return Uint8Array.from(atob(base64), (character) => character.charCodeAt(0));
 }
 
-/** Returns the beginning of a key or a value. @param {Record<string, any>} holder @param {Part} part @param {number} length */
+/**
+ * Returns the beginning of a key or a value.
+ * @param {Record<string, any>} holder
+ * @param {Part} part
+ * @param {number} length
+ */
 function preview(holder, part, length) {
   if (`${part}_base64` in holder) return [badge("Binary"), " ", hexOf(bytesOf(holder, part).subarray(0, length))];
   if (holder[part] === null) return muted("null");
@@ -38,7 +43,8 @@ function preview(holder, part, length) {
 /** Reads the record again, whole. @param {View} view @param {KafkaRecord} record @param {boolean} isDecoded */
 async function readAgain(view, { topic, partition, offset }, isDecoded) {
   const { records: [found] } = await view.get(path`/v1/topics/${topic}/records`,
-    { offsets: `${partition}:${offset}`, limit: 1, max_bytes: RECORD_SIZE_MAX, decode: isDecoded && "text", isolation: "read_uncommitted" });
+    { offsets: `${partition}:${offset}`, limit: 1, max_bytes: RECORD_SIZE_MAX, decode: isDecoded && "text",
+      isolation: "read_uncommitted" });
   if (found?.offset !== offset) throw new ApiError("The record has been deleted from the topic.", 404);
   return /** @type {KafkaRecord} */ (found);
 }
@@ -74,7 +80,8 @@ function payload(view, listed, part) {
       const isFormatted = wanted === "formatted" && isJson(text);
       shown = isFormatted ? indented(text) : text;
       fill(content, codeBlock(title, isFormatted ? highlighted(shown, "json") : shown, data ? "hex" : ""),
-        data && data.length > HEX_SIZE_MAX && h("div", "card-foot", `These are the first ${bytes(HEX_SIZE_MAX)}. Download it to see the rest.`));
+        data && data.length > HEX_SIZE_MAX
+          && h("div", "card-foot", `These are the first ${bytes(HEX_SIZE_MAX)}. Download it to see the rest.`));
     } catch (cause) {
       fill(content, failure(cause, draw));
     }
@@ -86,7 +93,8 @@ function payload(view, listed, part) {
       : muted(bytes(listed[`${part}_size`] ?? bytesOf(listed, part).length)),
     mode,
     copyButton(`Copy the ${part}`, () => shown),
-    button(`Download the ${part}`, async () => download(`${listed.topic}-${listed.partition}-${listed.offset}.${part}`, await stored()),
+    button(`Download the ${part}`,
+      async () => download(`${listed.topic}-${listed.partition}-${listed.offset}.${part}`, await stored()),
       { icon: "download", kind: "quiet" }),
   ]);
 }
@@ -106,9 +114,14 @@ function details(view, record) {
       ]))))));
 }
 
-/** Returns a row group, so that a record and its details move and go together. @param {View} view @param {KafkaRecord} record */
+/**
+ * Returns a row group, so that a record and its details move and go together.
+ * @param {View} view
+ * @param {KafkaRecord} record
+ */
 export function recordRows(view, record) {
-  const toggle = button(`Details of offset ${record.offset} in partition ${record.partition}`, () => {}, { icon: "right", kind: "quiet" });
+  const toggle = button(`Details of offset ${record.offset} in partition ${record.partition}`, () => {},
+    { icon: "right", kind: "quiet" });
   toggle.ariaExpanded = "false";
   // The button's click reaches the row too.
   function onclick(/** @type {MouseEvent} */ event) {

@@ -8,7 +8,8 @@ import { button } from "../lib/widgets.js";
 
 const STARTS = { newest: "Newest first", oldest: "Oldest first", offset: "From an offset", since: "From a time",
   before: "Before a time", live: "Live tail" };
-const OPERATORS = { "=": "equals", "!=": "does not equal", "~": "contains", "!~": "does not contain", ">": "is greater than",
+const OPERATORS = { "=": "equals", "!=": "does not equal", "~": "contains", "!~": "does not contain",
+  ">": "is greater than",
   ">=": "is at least", "<": "is less than", "<=": "is at most", "": "exists" };
 // A list gets only the beginning of a long key or value. Its details read the rest.
 const TRUNCATE_SIZE = 4096;
@@ -52,7 +53,8 @@ function addFilter(add) {
       h("div", "fields", field("Part", part),
         shownFor(part, ["key", "value"], field("JSON field", member, "Without one, the whole part counts.")),
         shownFor(part, ["header"], field("Header name", header))),
-      h("div", "fields", field("Condition", operator), shownFor(operator, Object.keys(OPERATORS).filter(Boolean), field("Compared with", operand))),
+      h("div", "fields", field("Condition", operator),
+        shownFor(operator, Object.keys(OPERATORS).filter(Boolean), field("Compared with", operand))),
     ],
     async action() {
       const name = (part.value === "header" ? header : member).value.trim();
@@ -69,8 +71,10 @@ export function controls(view, partitionCount, changed) {
   const start = select(STARTS, query.start);
   const offset = integerInput(0, { value: query.offset ?? 0, required: true, class: "short" });
   const time = input({ type: "datetime-local", step: 1, value: localTime(query.time), required: true });
-  const partition = integerInput(0, { max: partitionCount - 1, placeholder: "All", value: query.partition, class: "short" });
-  const contains = input({ type: "search", placeholder: "Text in the key, the value or a header", value: query.contains });
+  const partition = integerInput(0,
+    { max: partitionCount - 1, placeholder: "All", value: query.partition, class: "short" });
+  const contains = input({ type: "search", placeholder: "Text in the key, the value or a header",
+    value: query.contains });
   const decodes = input({ checked: !query.raw, onchange: () => form.requestSubmit() });
   const chips = h("div", "row chips");
 
@@ -92,7 +96,8 @@ export function controls(view, partitionCount, changed) {
   function drawChips() {
     const filters = filtersOf(view);
     fill(chips, filters.map((filter) => h("span", "badge info chip", h("span", "mono", filter),
-      button(`Remove the filter ${filter}`, () => apply(filters.filter((each) => each !== filter)), { icon: "close", kind: "quiet" }))));
+      button(`Remove the filter ${filter}`, () => apply(filters.filter((each) => each !== filter)),
+        { icon: "close", kind: "quiet" }))));
   }
 
   const text = field("Contains", contains);

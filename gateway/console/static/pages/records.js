@@ -100,14 +100,16 @@ class Search extends Results {
   }
 
   summary() {
-    const left = this.isAtEnd ? "There are no more." : `About ${number(this.remaining)} ${this.remaining === 1 ? "is" : "are"} left.`;
+    const left = this.isAtEnd ? "There are no more."
+      : `About ${number(this.remaining)} ${this.remaining === 1 ? "is" : "are"} left.`;
     return [
       this.isFiltered ? `The search looked at ${count(this.scanned, "record")} and found ${number(this.found)}. `
         : `${count(this.found, "record")} ${this.found === 1 ? "was" : "were"} read. `,
       left,
       this.missed > 0 && ` Retention deleted ${count(this.missed, "offset")} before they were read.`,
       this.found > ROWS_MAX && ` The table keeps the last ${number(ROWS_MAX)}.`,
-      this.unavailable.length > 0 && h("span", "toned bad", ` These partitions could not be read: ${this.unavailable.join(", ")}.`),
+      this.unavailable.length > 0
+        && h("span", "toned bad", ` These partitions could not be read: ${this.unavailable.join(", ")}.`),
     ];
   }
 
@@ -173,7 +175,8 @@ class Tail extends Results {
       this.add(this.waiting.splice(0).map((data) => JSON.parse(data)), "first", LIVE_ROWS_MAX);
       fill(this.below);
     }
-    const state = this.interruption ? status("Waiting", "warning") : this.isPaused ? status("Paused", "neutral") : status("Live", "good");
+    const state = this.interruption ? status("Waiting", "warning") : this.isPaused ? status("Paused", "neutral")
+      : status("Live", "good");
     const text = this.interruption || `${count(this.received, "record")} arrived.${
       this.received > LIVE_ROWS_MAX ? ` The table keeps the newest ${LIVE_ROWS_MAX}.` : ""}`;
     if (this.report.textContent !== `${state.textContent} ${text}`) fill(this.report, state, " ", text);
@@ -190,7 +193,8 @@ export function recordBrowser(view, { name, partitions }) {
   function begin() {
     current.abort();
     current = new AbortController();
-    const results = new (view.query.start === "live" ? Tail : Search)(view, name, AbortSignal.any([view.signal, current.signal]));
+    const results = new (view.query.start === "live" ? Tail : Search)(view, name,
+      AbortSignal.any([view.signal, current.signal]));
     fill(report, results.report);
     fill(action, results.action);
     fill(content, results.rows, results.below);

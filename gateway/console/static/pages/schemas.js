@@ -30,7 +30,12 @@ const LEVELS = {
 /** @param {{schemaType?: string}} version */
 export const typeOf = ({ schemaType = "AVRO" }) => SCHEMA_TYPES[schemaType] ?? schemaType;
 
-/** Returns `otherwise` if the registry does not know what was asked for. @template T @param {Promise<T>} answer @param {T} otherwise */
+/**
+ * Returns `otherwise` if the registry does not know what was asked for.
+ * @template T
+ * @param {Promise<T>} answer
+ * @param {T} otherwise
+ */
 export function unlessMissing(answer, otherwise) {
   return answer.catch((error) => {
     if (error instanceof ApiError && error.status === 404) return otherwise;
@@ -68,7 +73,8 @@ function referencesOf(text) {
 
 /** Registers a schema, as the first of a new subject or as the successor of `base`. @param {Version} [base] */
 export function register(base) {
-  const subject = input({ required: true, placeholder: "orders-value", value: base?.subject, disabled: base !== undefined });
+  const subject = input({ required: true, placeholder: "orders-value", value: base?.subject,
+    disabled: base !== undefined });
   const type = select(SCHEMA_TYPES, base?.schemaType);
   const text = textArea(13, { required: true }, base?.schema);
   const references = textArea(2, { placeholder: "name=subject@version" },
@@ -80,9 +86,11 @@ export function register(base) {
     if (!form.reportValidity()) return;
     try {
       /** @type {{is_compatible: boolean, messages?: string[]}} */
-      const answer = await call("POST", path`/compatibility/subjects/${subject.value}/versions`, { query: { verbose: true }, body: body() });
+      const answer = await call("POST", path`/compatibility/subjects/${subject.value}/versions`,
+        { query: { verbose: true }, body: body() });
       fill(verdict, answer.is_compatible ? notice("good", "The schema is valid and compatible.") : notice("bad",
-        h("strong", {}, "The schema cannot be registered."), h("ul", {}, answer.messages?.map((message) => h("li", {}, message)))));
+        h("strong", {}, "The schema cannot be registered."),
+          h("ul", {}, answer.messages?.map((message) => h("li", {}, message)))));
     } catch (error) {
       fill(verdict, notice("bad", messageOf(error)));
     }
@@ -122,7 +130,8 @@ function loader(view) {
     // The prefix :*: includes the subjects of every context.
     const query = { subjectPrefix: search.startsWith(":") ? search : `:*:${search}`, offset, limit: limit + 1 };
     const rows = view.query.deleted
-      ? (await view.get("/subjects", { ...query, deletedOnly: true })).map((/** @type {string} */ subject) => ({ subject }))
+      ? (await view.get("/subjects", { ...query, deletedOnly: true })).map((/** @type {string} */ subject) =>
+        ({ subject }))
       : await view.get("/schemas", { ...query, latestOnly: true });
     return { rows: rows.slice(0, limit), hasMore: rows.length > limit };
   };
@@ -139,7 +148,8 @@ export async function show(view) {
       search: "Search by prefix",
       filters: [{ name: "deleted", label: "State", choices: { "": "Active subjects", true: "Deleted subjects" } }],
       load: loader(view),
-      nothing: empty("schema", "There are no schemas yet", `Register one here, or set your serializers' schema.registry.url to ${location.origin}.`),
+      nothing: empty("schema", "There are no schemas yet",
+        `Register one here, or set your serializers' schema.registry.url to ${location.origin}.`),
     }),
   ]);
   return [

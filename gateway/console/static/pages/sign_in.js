@@ -14,7 +14,8 @@ export function signInPage(signedIn) {
   const submit = h("button", "button primary", "Sign in");
   const form = h("form", "card stack");
   const problem = onSubmit(form, submit, async () => {
-    const body = method.value === "token" ? { token: token.value.trim() } : { user: user.value, password: password.value };
+    const body = method.value === "token" ? { token: token.value.trim() }
+      : { user: user.value, password: password.value };
     Object.assign(session, await call("POST", SESSION_PATH, { body }));
     signedIn();
   });

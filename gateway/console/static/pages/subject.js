@@ -7,7 +7,8 @@ import { count, number, words } from "../lib/format.js";
 import { confirm, select } from "../lib/forms.js";
 import { table } from "../lib/table.js";
 import { go } from "../lib/view.js";
-import { card, changeButton, copyButton, later, link, muted, pageHead, refreshButton, stats, status } from "../lib/widgets.js";
+import { card, changeButton, copyButton, later, link, muted, pageHead, refreshButton, stats,
+  status } from "../lib/widgets.js";
 import { register, setCompatibility, typeOf, unlessMissing } from "./schemas.js";
 
 /** @import { View } from "../lib/view.js" */
@@ -22,7 +23,12 @@ async function readVersion(view, subject, version) {
   return { ...found, schema: found.schemaType === "PROTOBUF" ? found.schema.trimEnd() : indented(found.schema) };
 }
 
-/** Deletes a subject, or one version of it. @param {string} subject @param {boolean} isPermanent @param {number} [version] */
+/**
+ * Deletes a subject, or one version of it.
+ * @param {string} subject
+ * @param {boolean} isPermanent
+ * @param {number} [version]
+ */
 function remove(subject, isPermanent, version) {
   const what = version === undefined ? `the subject ${subject}` : `version ${version} of ${subject}`;
   confirm({
@@ -32,7 +38,8 @@ function remove(subject, isPermanent, version) {
     name: isPermanent ? subject : undefined,
     submit: "Delete",
     async action() {
-      const target = version === undefined ? path`/subjects/${subject}` : path`/subjects/${subject}/versions/${version}`;
+      const target = version === undefined ? path`/subjects/${subject}`
+        : path`/subjects/${subject}/versions/${version}`;
       await call("DELETE", target, { query: { permanent: isPermanent } });
       return `The registry deleted ${what}.`;
     },
@@ -49,7 +56,8 @@ function schemaText(shown, other) {
   return [
     h("div", "progress", `Compared with version ${other.version}, this version adds ${count(added, "line")} and removes ${number(removed)}.`),
     codeBlock("Differences",
-      folded(lines).map(([tag, line]) => h(tag, {}, tag === "small" ? line : highlighted(line, language))), "difference"),
+      folded(lines).map(([tag, line]) => h(tag, {}, tag === "small" ? line : highlighted(line, language))),
+        "difference"),
   ];
 }
 
@@ -57,7 +65,8 @@ function schemaText(shown, other) {
 function referenceCard(title, rows, nothing) {
   return card(title, rows.length === 0 ? h("p", "card-body muted", nothing) : table(title, [
     { title: "Subject", kind: "name", cell: (row) =>
-      [link(row.subject, ["schemas", row.subject], { version: row.version }), "name" in row && row.name !== row.subject && h("small", {}, String(row.name))] },
+      [link(row.subject, ["schemas", row.subject], { version: row.version }),
+        "name" in row && row.name !== row.subject && h("small", {}, String(row.name))] },
     { title: "Version", kind: "number", cell: ({ version }) => version },
   ], rows));
 }
@@ -66,7 +75,8 @@ function referenceCard(title, rows, nothing) {
 async function referrers(view, { subject, version }) {
   /** @type {number[]} */
   const ids = await view.get(path`/subjects/${subject}/versions/${version}/referencedby`);
-  const found = await Promise.all(ids.slice(0, REFERRERS_MAX).map((id) => view.get(path`/schemas/ids/${id}/versions`, { subject })));
+  const found = await Promise.all(ids.slice(0,
+    REFERRERS_MAX).map((id) => view.get(path`/schemas/ids/${id}/versions`, { subject })));
   return [
     referenceCard("Referenced by", found.flat(), "No schema refers to this version."),
     ids.length > REFERRERS_MAX && muted(`These are the first ${REFERRERS_MAX} of ${number(ids.length)} schemas.`),
@@ -84,9 +94,11 @@ function versionCard(shown, other, all, active) {
     select(newestFirst.map((each) => [String(each), label(each)]), String(version),
       { "aria-label": "Version", onchange: (event) => go(["schemas", subject], { version: event.target.value }) }),
     all.length > 1 && select(
-      [["", "Compare with\u2026"], ...newestFirst.filter((each) => each !== version).map((each) => [String(each), `Compared with ${each}`])],
+      [["", "Compare with\u2026"],
+        ...newestFirst.filter((each) => each !== version).map((each) => [String(each), `Compared with ${each}`])],
       String(other?.version),
-      { "aria-label": "Compare with", onchange: (event) => go(["schemas", subject], { version, compare: event.target.value }) }),
+      { "aria-label": "Compare with",
+        onchange: (event) => go(["schemas", subject], { version, compare: event.target.value }) }),
     copyButton("Copy the schema", () => shown.schema),
     all.length > 1 && changeButton(`Delete version ${version}${isDeleted ? " permanently" : ""}`,
       () => remove(subject, isDeleted, version), { icon: "trash", kind: "quiet" }),
@@ -115,11 +127,13 @@ export async function show(view) {
       actions: [
         refreshButton(),
         changeButton("Compatibility", () => setCompatibility(level, subject), { icon: "edit" }),
-        changeButton(isDeleted ? "Delete permanently" : "Delete", () => remove(subject, isDeleted), { icon: "trash", kind: "danger" }),
+        changeButton(isDeleted ? "Delete permanently" : "Delete", () => remove(subject, isDeleted),
+          { icon: "trash", kind: "danger" }),
         changeButton("New version", () => register(shown), { icon: "plus", kind: "primary" }),
       ],
     }),
-    stats([["Type", typeOf(shown)], ["Version", version], ["Schema ID", shown.id], ["Active versions", active.length], ["Compatibility", words(level)]]),
+    stats([["Type", typeOf(shown)], ["Version", version], ["Schema ID", shown.id], ["Active versions", active.length],
+      ["Compatibility", words(level)]]),
     h("div", "split",
       versionCard(shown, other, all, active),
       h("div", "stack",

@@ -6,7 +6,8 @@ import { bytes, count, number } from "../lib/format.js";
 import { confirm, dialog, field, integerInput } from "../lib/forms.js";
 import { fromServer, list } from "../lib/table.js";
 import { go, refresh } from "../lib/view.js";
-import { badge, changeButton, empty, later, notice, pageHead, refreshButton, stats, status, tabs, warningsOf } from "../lib/widgets.js";
+import { badge, changeButton, empty, later, notice, pageHead, refreshButton, stats, status, tabs,
+  warningsOf } from "../lib/widgets.js";
 import { configList } from "./configs.js";
 import { groupColumns } from "./groups.js";
 import { produce } from "./produce.js";
@@ -72,7 +73,8 @@ function addPartitions({ name, partitions }) {
 /** @param {Partition} partition */
 function partitionHealth({ leader, isr, replicas }) {
   if (leader === null) return status("Offline", "bad");
-  return isr.length < replicas.length ? status(`${isr.length} of ${replicas.length} in sync`, "warning") : status("In sync", "good");
+  return isr.length < replicas.length ? status(`${isr.length} of ${replicas.length} in sync`, "warning")
+    : status("In sync", "good");
 }
 
 /** @param {Partition} partition */
@@ -104,7 +106,8 @@ function partitionList(view, topic) {
     columns,
     load: fromServer(view, path`/console/api/topics/${topic.name}/partitions`),
     nothing: null,
-    legend: h("div", "row tight", badge("Leader", "info"), badge("In sync"), badge("Out of sync", "warning"), badge("Offline", "bad")),
+    legend: h("div", "row tight", badge("Leader", "info"), badge("In sync"), badge("Out of sync", "warning"),
+      badge("Offline", "bad")),
     actions: changeButton("Add partitions", () => addPartitions(topic), { icon: "plus" }),
   });
 }
@@ -138,7 +141,8 @@ export async function show(view) {
         changeButton("Delete records", () => emptyTopic(topic), { kind: "danger" }),
         changeButton("Delete", () => deleteTopic(topic), { icon: "trash", kind: "danger" }),
         // A live tail shows the new record by itself, and would miss it if it started again.
-        changeButton("Produce", () => produce(topic, () => view.query.start === "live" || refresh()), { icon: "send", kind: "primary" }),
+        changeButton("Produce", () => produce(topic, () => view.query.start === "live" || refresh()),
+          { icon: "send", kind: "primary" }),
       ],
     }),
     warningsOf(topic),

@@ -43,7 +43,8 @@ function createTopic() {
   const name = input({ required: true, maxlength: 249 });
   const partitions = integerInput(1, { placeholder: "Default" });
   const replicas = integerInput(1, { placeholder: "Default" });
-  const policy = select({ "": "Default", delete: "Delete", compact: "Compact", "compact,delete": "Compact and delete" });
+  const policy = select({ "": "Default", delete: "Delete", compact: "Compact",
+    "compact,delete": "Compact and delete" });
   const keep = input({ placeholder: "Default" });
   const more = textArea(3, { placeholder: "min.insync.replicas=2" });
   dialog({
@@ -52,11 +53,13 @@ function createTopic() {
     content: [
       field("Name", name, "A name has letters, digits, dots, underscores and hyphens."),
       h("div", "fields", field("Partitions", partitions), field("Replication factor", replicas)),
-      h("div", "fields", field("Cleanup policy", policy), field("Retention", keep, "Examples are 12h, 7d, and -1 for ever.")),
+      h("div", "fields", field("Cleanup policy", policy),
+        field("Retention", keep, "Examples are 12h, 7d, and -1 for ever.")),
       field("More configs", more, "Write one name=value on each line."),
     ],
     async action() {
-      const chosen = [["cleanup.policy", policy.value], ["retention.ms", keep.value.trim()]].filter(([, value]) => value);
+      const chosen = [["cleanup.policy", policy.value],
+        ["retention.ms", keep.value.trim()]].filter(([, value]) => value);
       await call("POST", "/console/api/topics", { body: {
         name: name.value.trim(),
         partitions: integerOf(partitions),
@@ -72,14 +75,16 @@ function createTopic() {
 /** @param {import("../lib/view.js").View} view */
 export async function show(view) {
   return [
-    pageHead("Topics", { actions: [refreshButton(), changeButton("Create topic", createTopic, { icon: "plus", kind: "primary" })] }),
+    pageHead("Topics", { actions: [refreshButton(),
+      changeButton("Create topic", createTopic, { icon: "plus", kind: "primary" })] }),
     await list(view, {
       label: "Topics",
       columns: topicColumns,
       search: "Search topics",
       filters: [{ name: "internal", label: "Show internal topics" }],
       load: fromServer(view, "/console/api/topics", ["internal"]),
-      nothing: empty("topic", "There are no topics yet", "A topic holds records. Create one, and produce to it from here or from any Kafka client."),
+      nothing: empty("topic", "There are no topics yet",
+        "A topic holds records. Create one, and produce to it from here or from any Kafka client."),
     }),
   ];
 }

@@ -49,9 +49,12 @@ function deleteUser(name) {
 
 /** @type {import("../lib/table.js").Column<User>[]} */
 const columns = [
-  { title: "Name", kind: "name", sort: "name", cell: ({ name }) => [h("strong", {}, name), name === session.user && [" ", badge("You", "info")]] },
-  { title: "Mechanisms", cell: ({ mechanisms }) => h("div", "row tight", mechanisms.map((mechanism) => badge(mechanism))) },
-  { title: "Permissions", kind: "nowrap", cell: ({ name }) => link("Show ACLs", ["acls"], { principal: `User:${name}` }) },
+  { title: "Name", kind: "name", sort: "name",
+    cell: ({ name }) => [h("strong", {}, name), name === session.user && [" ", badge("You", "info")]] },
+  { title: "Mechanisms", cell: ({ mechanisms }) =>
+    h("div", "row tight", mechanisms.map((mechanism) => badge(mechanism))) },
+  { title: "Permissions", kind: "nowrap",
+    cell: ({ name }) => link("Show ACLs", ["acls"], { principal: `User:${name}` }) },
   { title: "Actions", kind: "actions", cell: ({ name }) => [
     changeButton(`Change the password of ${name}`, () => setPassword(name), { icon: "edit", kind: "quiet" }),
     changeButton(`Delete ${name}`, () => deleteUser(name), { icon: "trash", kind: "quiet" }),
