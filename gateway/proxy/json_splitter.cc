@@ -8,8 +8,8 @@ namespace gateway::proxy {
 
 void JsonSplitter::feed(std::string_view part) {
   buffer_.erase(0, start_);
+  if (start_ > buffer_.size()) buffer_.shrink_to_fit();
   at_ -= std::exchange(start_, 0);
-  if (buffer_.empty()) buffer_.shrink_to_fit();
   buffer_.append(part);
 }
 

@@ -20,6 +20,8 @@ class JsonSplitter {
   // Returns the next object, which is valid until feed() is called, or nothing if it needs more
   // bytes. A failure is final, because the start of the next object is then unknown.
   Try<std::optional<std::string_view>> next();
+  // Returns how many bytes it holds. feed() drops those of the objects that were returned.
+  std::size_t size() const { return buffer_.size(); }
   // Returns whether next() has stopped in the middle of an object.
   bool is_in_object() const { return depth_ > 0; }
 

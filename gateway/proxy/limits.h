@@ -75,6 +75,9 @@ inline constexpr std::size_t kStreamBatchRecordsMax = 1000;
 inline constexpr std::size_t kStreamBatchBytes = 1 << 20;
 // The reports for a body of known length are collected up to this size, and then streamed.
 inline constexpr std::size_t kCollectedReportBytesMax = 8 << 20;
+// All of these requests together hold so many bytes of objects and reports. A request that needs
+// more ends with the error 503.
+inline constexpr std::size_t kAllStreamsBytesMax = 128 << 20;
 // A request remembers so many schema lookups, and then forgets them all.
 inline constexpr std::size_t kRememberedSchemasMax = 16;
 

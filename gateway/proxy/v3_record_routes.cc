@@ -1,5 +1,6 @@
 // The routes of version 3 for producing one record, a stream of records, or a batch.
-#include <algorithm>
+#include <memory>
+#include <utility>
 
 #include "common/text/when.h"
 #include "gateway/proxy/codec.h"
@@ -130,9 +131,10 @@ class Reports {
     head["error_code"] = 200;
     text_.append(to_text(completed(std::move(head), report))).append("\r\n");
   }
-  // Returns false once the client is gone.
+  std::size_t size() const { return text_.size(); }
+  // Returns false once a stream cannot go on. A stopping gateway still finishes a collected body.
   io::Task<bool> flush() {
-    if (is_collecting_ && text_.size() < kCollectedReportBytesMax) co_return !exchange_.is_closed();
+    if (is_collecting_ && text_.size() < kCollectedReportBytesMax) co_return true;
     if (text_.empty()) co_return true;
     is_collecting_ = false;
     if (!std::exchange(has_begun_, true))
@@ -165,26 +167,42 @@ io::Task<Try<void>> produce_objects(Destination to, JsonSplitter& splitter, Repo
     if (!object) co_return std::unexpected(object.error());
     if (!co_await reports.flush()) co_return fail(503, "The gateway is stopping.");
     if (!*object) co_return Try<void>();
+    // Records that are all refused wait for nothing, so the other connections get a turn here.
+    if (!co_await to.call.caller->client().pause(base::Duration()))
+      co_return fail(503, "The gateway is stopping.");
   }
 }
 
-io::Task<Answer> post_v3_records(Destination to) {
+// `all_held` counts the bytes that all of these requests hold.
+io::Task<Answer> post_v3_records(Destination to, std::shared_ptr<std::size_t> all_held) {
   if (auto good = check_topic_name(to.call); !good) co_return std::unexpected(good.error());
   JsonSplitter splitter(kStreamObjectBytesMax);
   Reports reports(to.call);
   Try<void> good;
   std::size_t waiting_size = 0;
+  std::size_t held = 0;
+  const auto hold = [&](std::size_t size) {
+    *all_held = *all_held - std::exchange(held, size) + size;
+  };
   for (bool is_end = false; good && !is_end;) {
     const auto part = co_await to.call.exchange.read_part();
     is_end = !part || part->empty();
     if (part) splitter.feed(*part);
     if (part) waiting_size += part->size();
+    hold(splitter.size() + reports.size());
+    const bool is_full = *all_held > kAllStreamsBytesMax;
     // A client that is not waiting for reports gets larger batches.
-    if (!is_end && reports.is_collecting() && waiting_size < kStreamBatchBytes) continue;
+    if (!is_end && !is_full && reports.is_collecting() && waiting_size < kStreamBatchBytes)
+      continue;
     waiting_size = 0;
     good = co_await produce_objects(to, splitter, reports);
     if (good && !part) good = fail(part.error().status, part.error().message);
+    splitter.feed({});  // This frees the objects that were produced.
+    hold(splitter.size() + reports.size());
+    if (good && !is_end && held > 0 && *all_held > kAllStreamsBytesMax)
+      good = fail(503, "The gateway holds too many unfinished records. Send the rest again.");
   }
+  hold(0);
   if (good && splitter.is_in_object())
     good = fail(400, "The body ends in the middle of an object.");
   if (!good) reports.add(std::unexpected(good.error()));
@@ -213,9 +231,10 @@ io::Task<Answer> post_v3_batch(Destination to) {
 // As in Confluent's proxy, these routes accept any cluster ID.
 void add_v3_record_routes(Services& services, Router& router, SchemaSource& schemas) {
   const std::string path = "/v3/clusters/{cluster_id}/topics/{topic_name}/records";
-  router.add(
-      {.method = "POST", .path = path, .streams_body = true},
-      [&services, &schemas](Call& call) { return post_v3_records({services, schemas, call}); });
+  router.add({.method = "POST", .path = path, .streams_body = true},
+             [&services, &schemas, held = std::make_shared<std::size_t>()](Call& call) {
+               return post_v3_records({services, schemas, call}, held);
+             });
   router.add({.method = "POST", .path = path + ":batch"}, [&services, &schemas](Call& call) {
     return post_v3_batch({services, schemas, call});
   });

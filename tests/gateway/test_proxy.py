@@ -2,6 +2,7 @@
 
 import functools
 import json
+import select
 import socket
 import struct
 from typing import Any
@@ -12,7 +13,7 @@ from harness.wait import until, until_equal
 
 from gateway.proxy_clients import (WITHIN, Instance, b64, create_topic, kcat, media_type, offset_of, post, post_texts,
                                    read_back, refused)
-from gateway.stack import Stack
+from gateway.stack import Stack, running
 
 AVRO = json.dumps({"type": "record", "name": "Visit", "namespace": "web",
                    "fields": [{"name": "page", "type": "string"}, {"name": "count", "type": "int"}]})
@@ -186,6 +187,23 @@ def v3_stream(stack: Stack) -> None:
           "the values")
 
 
+def v3_stream_limits(stack: Stack) -> None:
+    """Seventeen unfinished records of almost 8 MiB exceed what the gateway holds for all streams."""
+    path = f"/v3/clusters/c/topics/{create_topic(stack, 'proxy-limits')}/records"
+    with running(stack.new_gateway()) as gateway:
+        refused(gateway, "POST", path, text_record("x" * (8 << 20)), 413, "longer than")
+        unfinished = b'{"key":"' + b"x" * 8_000_000
+        connections = [gateway.connect() for _ in range(17)]
+        for connection in connections:
+            connection.request("POST", path, unfinished, {"Content-Length": str(len(unfinished) + 1)})
+        [answered, *_] = until("a refusal", WITHIN, lambda: [each for each in connections
+                                                             if select.select([each.sock], [], [], 0)[0]])
+        equal(json.load(answered.getresponse())["error_code"], 503, "the refusal")
+        for connection in connections:
+            connection.close()
+        until("the bytes are free again", WITHIN, lambda: gateway.request("POST", path, unfinished).status == 400)
+
+
 def v3_batch(stack: Stack) -> None:
     http, topic = stack.gateway, create_topic(stack, "proxy-batch")
     path = f"/v3/clusters/c/topics/{topic}/records:batch"
@@ -263,5 +281,7 @@ def run_proxy(suite: Suite, stack: Stack) -> None:
         ("v3 produces a batch whose entries fail alone", v3_batch),
         ("v3 links all its resources", v3_reads),
     ]
+    if stack.long:
+        tests.append(("v3 limits the memory of its streams", v3_stream_limits))
     for name, test in tests:
         suite.run(f"proxy: {name}", functools.partial(test, stack))
