@@ -69,8 +69,10 @@ io::Task<Try<void>> ConsumerInstance::subscribe(Subscription subscription) {
                    "its subscription first, which also ends the assignment.");
   }
   // Some clients subscribe before every poll, which must not cause a rebalance.
-  if (subscription_ && !subscription_->pattern && subscription.topics == topics_)
+  if (subscription_ && subscription_->topics == subscription.topics &&
+      subscription_->pattern_text == subscription.pattern_text) {
     co_return Try<void>();
+  }
   acknowledge();
   topics_ = subscription.topics;
   subscription_ = std::move(subscription);

@@ -101,7 +101,7 @@ io::Task<void> ConsumerInstance::rejoin(Link link) {
     // A request may have brought new credentials or another subscription in the meantime.
     const bool is_outdated = link != link_ || join_by_ || !subscription_;
     if (!is_outdated && error.kind != client::Error::Kind::kCancelled) {
-      is_paused_ = true;
+      is_paused_ = !error.retriable;
       failure_ = fail_as_v2(error).error();
     }
     request_join();

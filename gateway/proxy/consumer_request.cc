@@ -95,6 +95,7 @@ Try<Subscription> parse_subscription(std::string_view text) {
     verdict.refuse(40903, "A subscription has either topics or a topic_pattern, but not both.");
   if (!pattern && !body.raw("topics"))
     verdict.refuse("A subscription needs the member topics or topic_pattern.");
+  subscription.pattern_text = pattern;
   if (pattern) subscription.pattern = compile_pattern(body, *pattern);
   return verdict.on(std::move(subscription));
 }

@@ -35,6 +35,7 @@ struct Subscription {
   std::vector<std::string> topics;  // They are sorted and distinct.
   // If this is set, it selects the topics instead.
   std::function<bool(const std::string&)> pattern;
+  std::optional<std::string> pattern_text;
 };
 Try<Subscription> parse_subscription(std::string_view body);
 

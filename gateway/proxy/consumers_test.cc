@@ -244,6 +244,22 @@ TEST_F(ConsumersTest, RebalancesOnlyForAChange) {
             R"({"partitions":[{"topic":"t","partition":0},{"topic":"t","partition":1}]})");
 }
 
+// Goal: an instance returns to its group after an outage without a request, and keeps its pattern's
+// partitions when the client repeats it. Method: the coordinator is away for longer than a join.
+TEST_F(ConsumersTest, JoinsAgainAfterAnOutage) {
+  const std::string pattern = R"({"topic_pattern":"t.*"})";
+  join_code = Code::kCoordinatorLoadInProgress;
+  ASSERT_EQ(code_of("POST", "", R"({"name":"i"})"), 200);
+  ASSERT_EQ(code_of("POST", "/instances/i/subscription", pattern), 204);
+  world.run_for(seconds(200));
+  join_code = Code::kNone;
+  world.run_for(seconds(5));
+  const std::int32_t joined = generation;
+  EXPECT_EQ(code_of("POST", "/instances/i/subscription", pattern), 204);
+  EXPECT_EQ(poll(), (Offsets{10, 11, 12}));
+  EXPECT_EQ(generation, joined);
+}
+
 // Goal: a poll reports a refused join, which is repeated only for a request.
 TEST_F(ConsumersTest, ReportsARefusedJoin) {
   join_code = Code::kGroupAuthorizationFailed;
