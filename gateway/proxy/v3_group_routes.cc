@@ -72,7 +72,26 @@ void add_group(Listing& listing, const admin::Group& group) {
   listing.add(resource);
 }
 
-// A partial list would look complete, so a silent broker fails the request.
+// A partial list would look complete, so a broker that is silent or still loading fails it.
+io::Task<client::Try<std::vector<admin::Group>>> try_describe_all_groups(client::Client& kafka) {
+  auto listed = co_await admin::list_groups(kafka);
+  if (!listed) co_return std::unexpected(listed.error());
+  if (!listed->errors.empty()) co_return std::unexpected(listed->errors.front());
+  std::erase_if(listed->groups, [](const admin::ListedGroup& group) {
+    return !group.protocol.empty() && group.protocol != "consumer";
+  });
+  std::vector<admin::Group> groups;
+  for (auto& group : co_await admin::describe_groups(kafka, std::move(listed->groups))) {
+    if (group) {
+      groups.push_back(std::move(*group));
+    } else if (group.error().code != wire::ErrorCode::kGroupIdNotFound &&
+               group.error().code != wire::ErrorCode::kGroupAuthorizationFailed) {
+      co_return std::unexpected(group.error());
+    }
+  }
+  co_return groups;
+}
+
 io::Task<Try<void>> list_consumer_groups(Listing& listing) {
   if (listing.parameter("consumer_group_id")) {
     const auto group = co_await group_in_path(listing, false);
@@ -80,20 +99,11 @@ io::Task<Try<void>> list_consumer_groups(Listing& listing) {
     add_group(listing, *group);
     co_return Try<void>();
   }
-  auto listed = co_await admin::list_groups(listing.client());
-  if (!listed) co_return fail_as_v3(listed.error());
-  if (!listed->errors.empty()) co_return fail_as_v3(listed->errors.front());
-  std::erase_if(listed->groups, [](const admin::ListedGroup& group) {
-    return !group.protocol.empty() && group.protocol != "consumer";
-  });
-  for (const auto& group : co_await admin::describe_groups(listing.client(), listed->groups)) {
-    if (group) {
-      add_group(listing, *group);
-    } else if (group.error().code != wire::ErrorCode::kGroupIdNotFound &&
-               group.error().code != wire::ErrorCode::kGroupAuthorizationFailed) {
-      co_return fail_as_v3(group.error());
-    }
-  }
+  client::Client& kafka = listing.client();
+  const auto groups = co_await kafka.retry(
+      kafka.deadline(), [&](base::Instant /*until*/) { return try_describe_all_groups(kafka); });
+  if (!groups) co_return fail_as_v3(groups.error());
+  for (const admin::Group& group : *groups) add_group(listing, group);
   co_return Try<void>();
 }
 
