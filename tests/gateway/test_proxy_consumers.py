@@ -127,7 +127,8 @@ def automatic_commits(stack: Stack) -> None:
         equal(instance.values(1, "max_bytes=1"), ["c"], "the second poll")
         equal(gateway.metric("moldau_gateway_consumer_instances"), 1, "the metric")
         refused(stack.gateway, "GET", instance.path + "/records", None, 40403, "load balancer")
-    equal(members_of(stack.gateway, topic), [], "the members after the gateway has stopped")
+    # A member that had not left would stay for its session of 30 s.
+    until_equal("the members after the gateway has stopped", 25, lambda: members_of(stack.gateway, topic), [])
     # The client has not acknowledged c, and has never seen d and e.
     instance = Instance(stack.gateway, topic).subscribe(topic)
     equal(instance.values(2, "max_bytes=2"), ["c", "d"], "the records of the next instance")
