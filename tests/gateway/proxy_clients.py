@@ -33,9 +33,8 @@ def refused(http: HttpClient, method: str, path: str, body: Any, code: int, word
 def create_topic(stack: Stack, name: str, partitions: int = 1, *options: str) -> str:
     """Returns the name once every partition answers."""
     stack.commands.run("topic", "create", name, "--partitions", str(partitions), *options)
-    for partition in range(partitions):
-        path = f"/topics/{name}/partitions/{partition}/offsets"
-        until(path, WITHIN, lambda path=path: stack.gateway.request("GET", path).status == 200, every=0.02)
+    paths = [f"/topics/{name}/partitions/{partition}/offsets" for partition in range(partitions)]
+    until(name, WITHIN, lambda: all(stack.gateway.request("GET", path).status == 200 for path in paths), every=0.02)
     return name
 
 

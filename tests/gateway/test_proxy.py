@@ -29,8 +29,8 @@ def framed(schema_id: int, payload: bytes) -> bytes:
 def v2_plain_formats(stack: Stack) -> None:
     http, topic = stack.gateway, create_topic(stack, "proxy-plain")
     reply = post(http, topic, "binary", {"records": [{"key": b64(b"\xff"), "value": b64(b"\0\1")}, {"key": ""}]})
-    equal(reply, {"offsets": [{"partition": 0, "offset": offset, "error_code": None, "error": None} for offset in (0, 1)],
-                  "key_schema_id": None, "value_schema_id": None}, "the response")
+    offsets = [{"partition": 0, "offset": offset, "error_code": None, "error": None} for offset in (0, 1)]
+    equal(reply, {"offsets": offsets, "key_schema_id": None, "value_schema_id": None}, "the response")
     post(http, topic, "json", '{"records": [{"key": "k", "value": {"sum": 19999999999999999.99}}]}')
     post(http, topic, "text", {"records": [{"value": "Grüße", "headers": [{"key": "h", "value": b64(b"v")}]}]})
     equal([record[1:4] for record in read_back(stack, topic)],
@@ -42,9 +42,11 @@ def v2_partitions(stack: Stack) -> None:
     http, topic = stack.gateway, create_topic(stack, "proxy-partitions", 3)
     keys = [f"key-{number}" for number in range(12)]
     post(http, topic, "text", {"records": [{"key": key, "value": "http"} for key in keys]})
-    kcat(stack, "-P", "-t", topic, "-K:", "-X", "partitioner=murmur2", given="".join(f"{k}:kcat\n" for k in keys).encode())
+    kcat(stack, "-P", "-t", topic, "-K:", "-X", "partitioner=murmur2",
+         given="".join(f"{k}:kcat\n" for k in keys).encode())
     records = read_back(stack, topic)
-    equal(*({r.key: r.partition for r in records if r.value == value} for value in (b"http", b"kcat")), "the partitions")
+    ours, kcats = ({r.key: r.partition for r in records if r.value == value} for value in (b"http", b"kcat"))
+    equal((len(ours), ours), (len(keys), kcats), "the partitions")
     reply = post(http, topic, "text", {"records": [{"value": "a", "partition": 2}, {"value": "b", "partition": 3}]})
     equal([(each["partition"], each["error_code"]) for each in reply["offsets"]], [(2, None), (None, 40402)],
           "the results of a request that partly fails")
@@ -73,7 +75,8 @@ def v2_schemas(stack: Stack) -> None:
 
 def v2_key_schemas(stack: Stack) -> None:
     http, topic = stack.gateway, create_topic(stack, "proxy-keys")
-    reply = post(http, topic, "avro", {"key_schema": '"long"', "value_schema": AVRO, "records": [{"key": 7, "value": VISIT}]})
+    reply = post(http, topic, "avro", {"key_schema": '"long"', "value_schema": AVRO,
+                                       "records": [{"key": 7, "value": VISIT}]})
     equal(read_back(stack, topic)[0].key, framed(reply["key_schema_id"], b"\x0e"), "the key")
     http.call("POST", f"/v3/clusters/any/topics/{topic}/records",
               {"key": {"type": "STRING", "data": "plain"}, "value": {"data": VISIT}})
@@ -115,7 +118,8 @@ def v2_reads(stack: Stack) -> None:
           (topic, "86400001", partitions), "the topic")
     equal(http.call("GET", f"/topics/{topic}/partitions"), partitions, "the partitions")
     equal(http.call("GET", f"/topics/{topic}/partitions/1"), partitions[1], "one partition")
-    equal(http.call("GET", f"/topics/{topic}/partitions/1/offsets"), {"beginning_offset": 0, "end_offset": 2}, "offsets")
+    equal(http.call("GET", f"/topics/{topic}/partitions/1/offsets"), {"beginning_offset": 0, "end_offset": 2},
+          "the offsets")
     refused(http, "GET", "/topics/proxy-missing", None, 40401, "proxy-missing")
     refused(http, "GET", f"/topics/{topic}/partitions/2/offsets", None, 40402, "no partition 2")
     check("proxy-missing" not in http.call("GET", "/topics"), "a read has created a topic")
@@ -240,8 +244,10 @@ def v3_reads(stack: Stack) -> None:
     partition = find(topic, "partitions", "KafkaPartition", partition_id=1)
     replica = find(partition, "replicas", "KafkaReplica", is_leader=True, is_in_sync=True)
     equal([get(partition["leader"]["related"]),
-           find(broker, "partition_replicas", "KafkaReplica", topic_name=name, partition_id=1)], [replica] * 2, "the leader")
-    equal([get(each["partition_reassignments"]["related"])["data"] for each in (cluster, topic)], [[], []], "reassignments")
+           find(broker, "partition_replicas", "KafkaReplica", topic_name=name, partition_id=1)],
+          [replica] * 2, "the leader")
+    equal([get(each["partition_reassignments"]["related"])["data"] for each in (cluster, topic)], [[], []],
+          "the reassignments")
 
     post_texts(http, name, 1, *"abcde")
     instance = Instance(http, "proxy%2Flinks", {"auto.commit.enable": "false"}).subscribe(name)

@@ -14,8 +14,8 @@ from harness.suite import Suite
 from harness.wait import until, until_equal
 from security.secured_node import acl
 
-from gateway.proxy_clients import (WITHIN, Instance, b64, create_topic, kcat, media_type, offset_of, partitions_of, post,
-                                   post_texts, refused)
+from gateway.proxy_clients import (WITHIN, Instance, b64, create_topic, kcat, media_type, offset_of, partitions_of,
+                                   post, post_texts, refused)
 from gateway.stack import Stack, running
 
 MANUAL = {"auto.commit.enable": "false"}
@@ -41,17 +41,19 @@ def lifecycle(stack: Stack) -> None:
     equal(instance.records(1, "max_bytes=1"),
           [{"topic": topic, "key": "plain", "value": {"n": 1.1}, "partition": 0, "offset": 0}], "the first poll")
     [second] = instance.records(1, "headers=true")
-    equal((second["key"], second["value"], second["headers"]), ("k", 2, [{"key": "h", "value": b64(b"v")}]), "the second")
+    equal((second["key"], second["value"], second["headers"]), ("k", 2, [{"key": "h", "value": b64(b"v")}]),
+          "the second poll")
     equal(instance.committed(), {}, "the offsets before a commit")
     instance.commit(offset_of(topic, 0, 0, metadata="m"))
     equal(instance.get("/offsets", partitions_of(topic, 0, 1)), offset_of(topic, 0, 1, metadata="m"), "the commit")
     instance.refuses("POST", "/offsets", offset_of(topic, 1, 0), 40903, "not assigned")
     instance.change("/subscription", method="DELETE")
-    equal((instance.get("/subscription"), instance.partitions(), members_of(stack.gateway, topic)), ({"topics": []}, [], []),
-          "the state after unsubscribing")
+    equal((instance.get("/subscription"), instance.partitions(), members_of(stack.gateway, topic)),
+          ({"topics": []}, [], []), "the state after unsubscribing")
     instance.delete()
     instance.refuses("GET", "/records", None, 40403, "lives in the gateway that created it")
-    equal(kcat(stack, "-C", "-t", topic, "-p0", "-o", "stored", "-X", f"group.id={topic}", "-c1"), b"2\n", "kcat's record")
+    equal(kcat(stack, "-C", "-t", topic, "-p0", "-o", "stored", "-X", f"group.id={topic}", "-c1"), b"2\n",
+          "kcat's record")
 
 
 def forwarded_uri(stack: Stack) -> None:
