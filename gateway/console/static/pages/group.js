@@ -50,7 +50,7 @@ const memberColumns = [
   { title: "Instance", cell: (member) => member.instance_id ?? number(null) },
   { title: "Assignment", kind: "name", cell: ({ assignment }) => (assignment.length === 0 ? muted("None")
     : assignment.map(({ topic, partitions }) =>
-      h("div", {}, link(topic, ["topics", topic]), " ", muted(partitions.join(", "))))) },
+      [link(topic, ["topics", topic]), h("small", {}, `Partitions ${partitions.join(", ")}`)])) },
 ];
 
 /** @param {Change} change */
