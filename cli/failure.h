@@ -10,11 +10,12 @@ namespace cli {
 
 enum class Exit : int {
   kOk = 0,
-  kFailure = 1,     // the cluster refused, or could not be reached in time
-  kUsage = 2,       // the command line is wrong
-  kBadConfig = 3,   // moldau dev: the configuration is wrong
-  kDataLocked = 4,  // moldau dev: another process owns the data directory
-  kCorrupt = 5,     // log dump: the file is damaged
+  kFailure = 1,         // the cluster refused, or could not be reached in time
+  kUsage = 2,           // the command line is wrong
+  kBadConfig = 3,       // moldau dev: the configuration is wrong
+  kDataLocked = 4,      // moldau dev: another process owns the data directory
+  kCorrupt = 5,         // log dump: the file is damaged
+  kRejectedSchema = 6,  // A schema is incompatible or invalid.
 };
 
 class Failure : public std::exception {

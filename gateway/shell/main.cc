@@ -8,6 +8,7 @@
 #include "common/base/text.h"
 #include "common/base/version.h"
 #include "common/host/node_exit.h"
+#include "gateway/shell/command/session.h"
 #include "gateway/shell/gateway_process.h"
 
 namespace {
@@ -40,6 +41,7 @@ int refuse(const std::string& why) {
 // The options are few, and CLI11 would be a tenth of this program's size and build time.
 int main(int argc, char** argv) {
   const std::vector<std::string> words(argv + 1, argv + argc);
+  if (words.size() == 1 && words[0] == "client") return gateway::command::serve_moldau();
   const std::map<std::string, std::string> prefixes{{"--bootstrap-server", "bootstrap.servers="},
                                                     {"--listen", "http.listen="},
                                                     {"--set", ""},

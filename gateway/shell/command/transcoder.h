@@ -1,0 +1,60 @@
+// Converts keys and values between JSON and the form of Confluent's serializers, with schemas from
+// a registry. A returned error concerns one record. An error of the registry that is not about one
+// schema is thrown as a cli::Failure, because every later record would have it too.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "gateway/schema/schema.h"
+#include "gateway/shell/command/registry_client.h"
+
+namespace gateway::command {
+
+class Transcoder {
+ public:
+  explicit Transcoder(RegistryClient& registry) : registry_(registry) {}
+
+  // Looks up the schema for the "part" that `choice` names, by "id" or by "subject" and "version".
+  void choose(const Properties& choice);
+  // A key that does not fit as JSON is also tried as the content of a string.
+  schema::Try<std::string> encode(const std::string& part, std::string_view json) const;
+
+  struct Decoded {
+    std::string json;
+    std::string_view schema_json;  // It is valid until the next call.
+  };
+  // `header` is that of the record with the schema's GUID, or empty.
+  schema::Try<Decoded> decode(const std::string& subject, std::string_view header,
+                              std::string_view bytes);
+  void use_plain_unions() { plain_unions_ = true; }
+
+ private:
+  struct Found {
+    std::shared_ptr<const schema::Schema> schema;
+    std::int64_t id = 0;
+    std::string json;  // It describes the schema in a printed record.
+  };
+  struct Chosen {
+    std::shared_ptr<const schema::Schema> schema;
+    std::string prefix;
+    schema::CodecOptions options;
+  };
+
+  schema::Try<Found> find(const std::string& target, const std::string& subject, std::int64_t id,
+                          std::size_t depth);
+  schema::Try<Found> parse(const Json& reply, const std::string& subject, std::int64_t id,
+                           std::size_t depth);
+  const schema::Try<Found>& cached(const std::string& target, const std::string& subject,
+                                   std::int64_t id, std::size_t depth);
+
+  RegistryClient& registry_;
+  std::map<std::string, schema::Try<Found>> cache_;  // The key is the target of the request.
+  std::map<std::string, Chosen> chosen_;
+  std::size_t lookups_ = 0;  // It counts the requests for the current record.
+  bool plain_unions_ = false;
+};
+
+}  // namespace gateway::command
