@@ -44,6 +44,7 @@ std::vector<std::string> choices_of(const CLI::Option& option) {
 // What a value names, by the word that stands for it in the help.
 std::string live_names(const std::string& value_name) {
   if (value_name == "TOPIC") return "topics";
+  if (value_name == "SUBJECT") return "subjects";
   return value_name == "GROUP" ? "groups" : "";
 }
 
@@ -306,11 +307,14 @@ bool is_safe_to_complete(const std::string& name) {
 void add_complete_names_command(CLI::App& root, Context& context) {
   auto what = std::make_shared<std::string>();
   CLI::App* command = root.add_subcommand("complete-names", "Names for completion")->group("");
-  command->add_option("WHAT", *what)->required()->check(CLI::IsMember({"topics", "groups"}));
+  command->add_option("WHAT", *what)
+      ->required()
+      ->check(CLI::IsMember({"topics", "groups", "subjects"}));
   command->callback([what, &context] {
     context.set_timeout("1s");
-    for (const std::string& name :
-         *what == "topics" ? topic_names(context) : group_names(context)) {
+    for (const std::string& name : *what == "topics"   ? topic_names(context)
+                                   : *what == "groups" ? group_names(context)
+                                                       : subject_names(context)) {
       if (is_safe_to_complete(name)) context.print(name + "\n");
     }
   });

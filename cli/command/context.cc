@@ -96,6 +96,7 @@ Cluster& Context::cluster() {
                         "write it as 500ms, 10s or 5m");
   }
   Security security = security_of(profile, stderr_is_terminal_);
+  settings_ = profile;
   if (client_id_) security.client_id = *client_id_;
   cluster_ = std::make_unique<Cluster>(Cluster::Options{
       .bootstrap = std::move(*addresses), .timeout = *timeout, .security = std::move(security)});

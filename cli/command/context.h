@@ -11,6 +11,7 @@
 
 #include "cli/client/cluster.h"
 #include "cli/failure.h"
+#include "cli/text/properties.h"
 #include "common/base/time.h"
 
 namespace cli {
@@ -42,6 +43,9 @@ class Context {
   Cluster& cluster();
   // The same for service Admin of the active controller.
   Admin& admin();
+
+  // Returns the profile's settings with those of -X, once cluster() has been called.
+  const Properties& profile() const { return settings_; }
 
   // The options that lead another command to the same cluster, each after a blank.
   const std::string& connection_words() const { return connection_words_; }
@@ -76,6 +80,7 @@ class Context {
   std::string brokers_;
   std::string controllers_;
   std::string profile_;
+  Properties settings_;
   std::string connection_words_;
   std::vector<std::string> sets_;
   std::string timeout_ = "30s";
@@ -95,6 +100,7 @@ void add_dev_command(CLI::App& root, Context& context);
 void add_topic_commands(CLI::App& root, Context& context);
 void add_produce_command(CLI::App& root, Context& context);
 void add_consume_command(CLI::App& root, Context& context);
+void add_schema_commands(CLI::App& root, Context& context);
 void add_config_commands(CLI::App& root, Context& context);
 void add_cluster_commands(CLI::App& root, Context& context);
 void add_broker_commands(CLI::App& root, Context& context);
@@ -124,6 +130,8 @@ bool matches_any(const std::vector<std::string>& patterns, const std::string& na
 // Names of all topics but the cluster's own, and of all groups. Throw Failure.
 std::vector<std::string> topic_names(Context& context);
 std::vector<std::string> group_names(Context& context);
+// Returns the subjects of the schema registry. Throws Failure.
+std::vector<std::string> subject_names(Context& context);
 // Of the users that have a password. Throws Failure.
 std::vector<std::string> user_names(Context& context);
 

@@ -14,6 +14,8 @@ std::expected<Outgoing, std::string> parse_line(std::string_view line, const Lin
     return text::parse_record_json(
         line, format.defaults,
         {.raw_timestamps = format.raw_timestamps,
+         .is_key_json = format.is_key_json,
+         .is_value_json = format.is_value_json,
          .unknown_field_advice = "; to send each line as the value, omit --format and take the key "
                                  "with --key-field"});
   }

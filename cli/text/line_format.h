@@ -22,6 +22,9 @@ struct LineFormat {
   std::string key_field;
   // A "timestamp" of ten digits is milliseconds too, not seconds.
   bool raw_timestamps = false;
+  // A schema will encode the part, so in the JSON format a string keeps its quotes.
+  bool is_key_json = false;
+  bool is_value_json = false;
 };
 
 // The record of one line (without its newline). The error says what is wrong with the line.

@@ -13,8 +13,10 @@ std::expected<std::optional<Outgoing>, std::string> RecordReader::add(std::strin
   if (++lines_ <= options_.skip_lines) return std::nullopt;
   if (options_.csv) return add_csv(line);
   if (record_line_ < options_.first_line) return std::nullopt;
-  if (is_structured() && line.find_first_not_of(" \t\r") == std::string_view::npos)
-    return std::nullopt;
+  // A schema for the keys alone leaves the values plain text, which may be blank.
+  const LineFormat& format = options_.format;
+  const bool needs_json = format.json || format.is_value_json || !format.key_field.empty();
+  if (needs_json && line.find_first_not_of(" \t\r") == std::string_view::npos) return std::nullopt;
   auto record = parse_line(line, options_.format);
   if (!record) return std::unexpected(std::move(record.error()));
   return std::optional(std::move(*record));

@@ -25,7 +25,8 @@ class RecordReader {
 
   // Whether the format can have invalid lines.
   bool is_structured() const {
-    return options_.csv || options_.format.json || !options_.format.key_field.empty();
+    return options_.csv || options_.format.json || !options_.format.key_field.empty() ||
+           options_.format.is_key_json || options_.format.is_value_json;
   }
 
   // Takes the next line. Returns nothing if it ends no record, as with a blank line of structured

@@ -185,7 +185,7 @@ void consume_alone(const ConsumeOptions& options, const Span& span, TopicSelecti
     // All records of a topic that is created meanwhile are new.
     if (!options.exit_at_end && !span.until) assign(selection.find_new(), {});
     fetcher.poll(milliseconds(1000), [&](const Message& message) { return printer.show(message); });
-    context.flush();
+    printer.flush();
   }
 }
 
@@ -230,7 +230,7 @@ class GroupConsumer {
     context_.require_reader();
     fetcher_.poll(milliseconds(250),
                   [&](const Message& message) { return printer_.show(message); });
-    context_.flush();
+    printer_.flush();
     shown_ = fetcher_.positions();
     if (next_commit_.passed() && !store()) return join();
     const bool has_new_topics = !bounded_ && !selection_.find_new().empty();
@@ -243,7 +243,7 @@ class GroupConsumer {
 
   // Commits what was printed. False when our place in the group is lost.
   bool store() {
-    context_.flush();
+    printer_.flush();
     shown_ = fetcher_.positions();
     next_commit_ = Deadline::in(kCommitInterval);
     if (options_.no_commit || shown_ == committed_) return true;
@@ -286,7 +286,23 @@ void consume(const ConsumeOptions& options, Context& context) {
     }
   } catch (const Interrupted&) {
     // Ctrl-C is how one stops; what was read is printed.
+  } catch (const Failure&) {
+    printer.flush();
+    throw;
   }
+}
+
+void add_decode_options(CLI::App& command, ConsumeOptions& options) {
+  const auto add = [&](const char* name, bool& to, const char* about) {
+    return command.add_flag(name, to, about)->group("Schemas");
+  };
+  add("-d,--decode", options.decode, "Print keys and values that name a registered schema as JSON");
+  command.add_option("--decode-only", options.decode_only, "Decode only this part of each record")
+      ->check(CLI::IsMember({"key", "value"}))
+      ->group("Schemas");
+  add("--plain-unions", options.plain_unions,
+      "Decode, and print the value of an Avro union without the object that names its type");
+  add_registry_option(command, options.registry);
 }
 
 }  // namespace
@@ -333,6 +349,7 @@ void add_consume_command(CLI::App& root, Context& context) {
       ->add_option("--isolation", options->isolation,
                    "The isolation level; uncommitted includes open and aborted transactions")
       ->check(CLI::IsMember({"committed", "uncommitted"}));
+  add_decode_options(*command, *options);
   command->footer(
       "Formats: %t topic, %p partition, %o offset, %k key, %v value, %h headers, %T timestamp in\n"
       "ms, %d timestamp as a date, %K %V sizes of key and value (-1: null), %e leader epoch, %%;\n"

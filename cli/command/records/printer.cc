@@ -38,21 +38,109 @@ Printer::Printer(const PrintOptions& options, Context& context)
   } else if (!context.json() && options.format != "json") {
     text_ = text_format_of(options);
   }
+  if (!options.decode && options.decode_only.empty() && !options.plain_unions) {
+    if (!options.registry.empty()) throw usage_failure("--registry needs --decode");
+    return;
+  }
+  const bool hides_keys = text_ && options.format == "text" && !options.keys;
+  decode_only_ = options.decode_only.empty() && hides_keys ? "value" : options.decode_only;
+  link_ =
+      std::make_unique<RegistryLink>(context, options.registry, RegistryLink::Purpose::kRecords);
+  if (options.plain_unions) link_->call("plain-unions", {});
 }
 
 bool Printer::show(const Message& message) {
+  if (left_ > 0) --left_;
+  if (!link_) {
+    print(message, {});
+    return left_ != 0;
+  }
+  Waiting& copy = waiting_.emplace_back(
+      Waiting{message, request_decoding(message, true), request_decoding(message, false)});
+  const auto keep = [&](std::string_view& view) {
+    waiting_size_ += view.size() + sizeof(std::string);
+    view = bytes_.emplace_back(view);
+  };
+  keep(copy.message.topic);
+  if (copy.message.key) keep(*copy.message.key);
+  if (copy.message.value) keep(*copy.message.value);
+  for (auto& [name, value] : copy.message.headers) {
+    keep(name);
+    if (value) keep(*value);
+  }
+  if (waiting_.size() >= kRegistryBatchCountMax || waiting_size_ >= kRegistryBatchSizeMax)
+    print_waiting();
+  return left_ != 0;
+}
+
+void Printer::flush() {
+  if (!waiting_.empty()) print_waiting();
+  context_.flush();
+}
+
+// Returns whether the part names a schema, by a header or by its first five bytes. No schema has
+// the ID 0, with which small numbers begin.
+bool Printer::request_decoding(const Message& message, bool is_key) {
+  const std::string part = is_key ? "key" : "value";
+  const std::optional<std::string_view>& bytes = is_key ? message.key : message.value;
+  if (!bytes || (!decode_only_.empty() && decode_only_ != part)) return false;
+  std::string_view header;
+  for (const auto& [name, value] : message.headers) {
+    if (name == (is_key ? "__key_schema_id" : "__value_schema_id")) header = value.value_or("");
+  }
+  const bool has_id =
+      bytes->size() >= 5 && bytes->front() == 0 && bytes->find_first_not_of('\0') < 5;
+  if (header.empty() && !has_id) return false;
+  if (request_.empty()) request_.emplace_back("decode");
+  request_.push_back(std::string(message.topic) + "-" + part);
+  request_.emplace_back(header);
+  request_.emplace_back(*bytes);
+  return true;
+}
+
+void Printer::print_waiting() {
+  // After a failure, nothing is left for another flush to print twice.
+  std::vector<Waiting> batch = std::exchange(waiting_, {});
+  const std::deque<std::string> bytes = std::exchange(bytes_, {});
+  waiting_size_ = 0;
+  if (!request_.empty()) link_->send(std::exchange(request_, {}));
+  for (auto& [message, decodes_key, decodes_value] : batch) {
+    Frame replies[2];
+    std::string members;
+    text::RecordAdditions additions;
+    for (const bool is_key : {true, false}) {
+      if (!(is_key ? decodes_key : decodes_value)) continue;
+      const Frame& reply = replies[is_key ? 0 : 1] = link_->receive();
+      const std::string_view part = is_key ? "key" : "value";
+      const bool is_decoded = reply[0] == "ok";
+      members += fmt::format(",\"{}_{}\":{}", part, is_decoded ? "schema" : "error", reply.at(2));
+      if (is_decoded) {
+        (is_key ? message.key : message.value) = reply[1];
+        (is_key ? additions.key_json : additions.value_json) = reply[1];
+        continue;
+      }
+      context_.remark(fmt::format(
+          "error: the {} at offset {} of {} partition {} is printed without decoding: {}", part,
+          message.offset, message.topic, message.partition, escape_control(reply[1])));
+      context_.end_with(static_cast<int>(Exit::kFailure));
+    }
+    additions.members = members;
+    print(message, additions);
+  }
+}
+
+void Printer::print(const Message& message, const text::RecordAdditions& additions) {
   line_.clear();
   if (text_) {
     text_->append(message, line_, context_.stdout_is_terminal());
   } else if (!csv_) {
-    append_json_line(message, line_);
+    text::append_record_json(message, line_, additions);
+    line_ += '\n';
   } else if (const auto warning = csv_->append(message, line_)) {
     context_.remark("warning: " + escape_control(*warning));
   }
   if (!text_ && context_.stdout_is_terminal()) line_ = escape_for_terminal(line_);
   print_unescaped(line_);  // A format string may have escape sequences of its own.
-  if (left_ > 0) --left_;
-  return left_ != 0;
 }
 
 }  // namespace cli

@@ -1,9 +1,14 @@
 // Prints consumed records in the form that was asked for, and counts them.
 #pragma once
 
+#include <deque>
+#include <memory>
+
 #include "cli/command/context.h"
+#include "cli/command/records/registry_link.h"
 #include "cli/text/csv.h"
 #include "cli/text/message_format.h"
+#include "common/text/record_json.h"
 
 namespace cli {
 
@@ -13,23 +18,48 @@ struct PrintOptions {
   std::vector<std::string> columns;
   bool keys = false;
   bool headers = false;
+  bool decode = false;
+  std::string decode_only;
+  bool plain_unions = false;
+  std::string registry;
 };
 
 class Printer {
  public:
-  // Throws a usage Failure.
+  // Throws Failure.
   Printer(const PrintOptions& options, Context& context);
 
-  // Returns false if this was the last record that was asked for.
+  // Returns false if this was the last record that was asked for. Records are decoded in batches,
+  // so one may wait for flush().
   bool show(const Message& message);
+  // Writes all that was shown to the standard output.
+  void flush();
   bool enough() const { return left_ == 0; }
 
  private:
+  // A record whose views point into `bytes_`.
+  struct Waiting {
+    Message message;
+    bool decodes_key = false;
+    bool decodes_value = false;
+  };
+
+  bool request_decoding(const Message& message, bool is_key);
+  void print_waiting();
+  void print(const Message& message, const text::RecordAdditions& additions);
+
   Context& context_;
   std::optional<MessageFormat> text_;  // Without this and csv_, records are printed as JSON.
   std::optional<CsvWriter> csv_;
   std::int64_t left_;  // A negative count means no limit.
   std::string line_;
+
+  std::string decode_only_;  // If it is empty, both keys and values are decoded.
+  std::unique_ptr<RegistryLink> link_;
+  Frame request_;
+  std::vector<Waiting> waiting_;
+  std::deque<std::string> bytes_;
+  std::size_t waiting_size_ = 0;
 };
 
 }  // namespace cli

@@ -35,6 +35,7 @@ struct ProduceOptions {
   std::string format = "text";
   bool empty_is_null = false;
   bool verbose = false;
+  EncodeOptions schemas;
 };
 
 LineFormat line_format_of(const ProduceOptions& options) {
@@ -42,6 +43,8 @@ LineFormat line_format_of(const ProduceOptions& options) {
   format.json = options.format == "json";
   format.key_delimiter = options.raw ? options.key_delimiter : unescaped(options.key_delimiter);
   format.raw_timestamps = options.raw;
+  format.is_key_json = options.schemas.key.is_made();
+  format.is_value_json = options.schemas.value.is_made();
   format.key_field = options.key_field;
   if (!options.key_delimiter.empty() && (options.format == "csv" || !options.key_field.empty()))
     throw usage_failure("--key-delimiter applies only to lines of text",
@@ -174,6 +177,11 @@ void produce(const ProduceOptions& options, Context& context) {
     context.remark(fmt::format("error: line {} was skipped: {}", line, error.what));
     context.end_with(static_cast<int>(Exit::kFailure));
   };
+  if (options.schemas.key.is_made() || options.schemas.value.is_made()) {
+    input.encode_with(std::make_unique<RecordEncoder>(context, options.schemas, options.topic));
+  } else if (!options.schemas.registry.empty()) {
+    throw usage_failure("--registry needs a schema to encode by", "add --value-schema latest");
+  }
   input.check();
   if (options.file.ends_with(".csv") && options.format == "text" && !options.raw) {
     context.remark(
@@ -223,6 +231,7 @@ void add_produce_command(CLI::App& root, Context& context) {
       options, [](ProduceOptions& set, Context& run_context) { produce(set, run_context); });
   command->add_option("TOPIC", options->topic, "The topic to write to")->required();
   add_input_options(*command, *options);
+  add_encode_options(*command, options->schemas);
   auto raw = options.get();
   command
       ->add_option_function<std::string>(
@@ -268,6 +277,7 @@ void add_produce_command(CLI::App& root, Context& context) {
       "Examples:\n"
       "  echo hello | moldau produce greetings\n"
       "  moldau produce orders orders.csv -f csv --key-field id\n"
+      "  moldau produce orders orders.jsonl --value-schema latest\n"
       "  printf 'k1:v1\\nk2:v2\\n' | moldau produce orders -K : -H source=shell -z zstd -v");
 }
 

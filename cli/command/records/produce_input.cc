@@ -52,16 +52,39 @@ Failure ProduceInput::wrong_line(std::uint64_t line, const std::string& why,
   return Failure(fmt::format("line {} of {}: {}", line, name_, why), std::move(hint));
 }
 
+bool ProduceInput::hold(Outgoing&& record, const RecordReader& reader) {
+  if (batch_.empty()) batch_size_ = 0;
+  batch_size_ += (record.key ? record.key->size() : 0) + (record.value ? record.value->size() : 0);
+  batch_.push_back({std::move(record), reader.line(), reader.next_line()});
+  return !encoder_ || batch_.size() >= kRegistryBatchCountMax ||
+         batch_size_ >= kRegistryBatchSizeMax;
+}
+
+void ProduceInput::check_batch() {
+  if (batch_.empty()) return;
+  encoder_->encode(batch_);
+  for (const InputRecord& each : batch_) {
+    if (!each.error.empty()) throw wrong_line(each.line, each.error, kNothingSent);
+  }
+  batch_.clear();
+}
+
 void ProduceInput::check() {
   RecordReader reader(reading_);
   const off_t start = is_file_ && reader.is_structured() ? lseek(descriptor_, 0, SEEK_CUR) : -1;
   if (start < 0) return;
   LineInput lines(descriptor_, form_);
   for (std::string line; lines.next(line, std::nullopt) == LineInput::State::kLine;) {
-    const auto record = reader.add(line);
-    if (!record) throw wrong_line(reader.line(), record.error(), kNothingSent);
-    if (*record) highest_partition_ = std::max(highest_partition_, (*record)->partition);
+    auto record = reader.add(line);
+    if (!record) {
+      check_batch();
+      throw wrong_line(reader.line(), record.error(), kNothingSent);
+    }
+    if (!*record) continue;
+    highest_partition_ = std::max(highest_partition_, (*record)->partition);
+    if (encoder_ && hold(std::move(**record), reader)) check_batch();
   }
+  check_batch();
   if (const auto finished = reader.finish(); !finished)
     throw wrong_line(reader.line(), finished.error(), kNothingSent);
   if (lseek(descriptor_, start, SEEK_SET) < 0) {
@@ -78,34 +101,49 @@ Failure ProduceInput::stop_at(std::uint64_t line, const std::string& why, Produc
   return wrong_line(line, why, "");
 }
 
+// The key decides the partition, so it is encoded before a record is compared with --resume.
+void ProduceInput::send_batch(Producer& producer) {
+  if (encoder_ && !batch_.empty()) encoder_->encode(batch_);
+  for (auto& [record, line, next_line, error] : batch_) {
+    if (!error.empty()) throw stop_at(line, error, producer);
+    const bool is_due =
+        resume_.sent_through.empty() || !resume_.was_sent(line, producer.partition_of(record));
+    if (is_due && record.partition.value_or(0) >= producer.partition_count()) {
+      producer.flush();
+      producer.check_partition(*record.partition);
+    }
+    next_line_ = next_line;
+    if (!is_due) continue;
+    if (producer.empty()) linger_ = Deadline::in(kLinger);
+    producer.add(std::move(record), Context::now(), line);
+  }
+  batch_.clear();
+}
+
 // Reads while lines are available, and sends when it would have to wait for one.
 void ProduceInput::pump(RecordReader& reader, Producer& producer, Context& context) {
   LineInput lines(descriptor_, form_);
   std::string line;
-  Deadline linger = Deadline::in(kLinger);
   while (true) {
-    const auto state =
-        producer.empty() ? lines.next(line, std::nullopt) : lines.next(line, linger.left());
+    const auto state = !batch_.empty()    ? lines.next(line, std::chrono::milliseconds(0))
+                       : producer.empty() ? lines.next(line, std::nullopt)
+                                          : lines.next(line, linger_.left());
     if (state == LineInput::State::kEnd) break;
-    if (state == LineInput::State::kNothingYet) {
+    if (state == LineInput::State::kNothingYet && !batch_.empty()) {
+      send_batch(producer);
+    } else if (state == LineInput::State::kNothingYet) {
       producer.flush();
       context.flush();
-      continue;
+    } else if (auto record = reader.add(line); !record) {
+      send_batch(producer);
+      throw stop_at(reader.line(), record.error(), producer);
+    } else if (*record) {
+      if (hold(std::move(**record), reader)) send_batch(producer);
+    } else if (batch_.empty()) {
+      next_line_ = reader.next_line();
     }
-    auto record = reader.add(line);
-    if (!record) throw stop_at(reader.line(), record.error(), producer);
-    const bool is_due =
-        *record && (resume_.sent_through.empty() ||
-                    !resume_.was_sent(reader.line(), producer.partition_of(**record)));
-    if (is_due && (*record)->partition.value_or(0) >= producer.partition_count()) {
-      producer.flush();
-      producer.check_partition(*(*record)->partition);
-    }
-    next_line_ = reader.next_line();
-    if (!is_due) continue;
-    if (producer.empty()) linger = Deadline::in(kLinger);
-    producer.add(std::move(**record), Context::now(), reader.line());
   }
+  send_batch(producer);
   if (const auto finished = reader.finish(); !finished)
     throw stop_at(reader.line(), finished.error(), producer);
   producer.flush();
@@ -140,7 +178,7 @@ void ProduceInput::send(Producer& producer, Context& context) {
     pump(reader, producer, context);
   } catch (const Interrupted&) {
     // After Ctrl-C at the prompt, all that was typed has been sent.
-    if (!is_file_ && producer.empty()) return;
+    if (!is_file_ && producer.empty() && batch_.empty()) return;
     context.remark("interrupted: " + resume_advice(producer));
     throw;
   } catch (const Failure& failure) {

@@ -56,7 +56,7 @@ void check_key(const std::string& key, const std::string& where) {
       "sasl.username",       "sasl.password",      "sasl.password.file",
       "sasl.token.file",     "sasl.jaas.config",   "ssl.keystore.type",
       "ssl.truststore.type", "ssl.protocol",       "ssl.enabled.protocols",
-      "ssl.cipher.suites"};
+      "ssl.cipher.suites",   "schema.registry.url"};
   for (const auto& each : config::kClientTlsKeys) known.emplace_back(each.first);
   if (std::ranges::count(known, key) > 0 || has_no_effect(key)) return;
   const auto near = base::nearest(key, known);
@@ -327,6 +327,7 @@ void add_profile_commands(CLI::App& root, Context& context) {
   sasl.username=alice
 
 The password comes from sasl.password.file, MOLDAU_PASSWORD, sasl.password or the terminal.
+The schema registry is at schema.registry.url.
 For OAuth, set sasl.token.file. For mutual TLS, set ssl.keystore.location (PEM, PKCS12, JKS or a directory).
 --profile also takes the properties file of a Java or librdkafka client.)");
   add_create_profile(*profile, context);
