@@ -320,11 +320,16 @@ TEST_F(Permitted, AProducerRegistersItsSchemasAndTheirImports) {
   add("common.avsc", avro_record("Common"));
   become(auth::Operation::kWrite);
   const std::string field = R"({"name":"a","type":"int","default":0})";
-  EXPECT_EQ(add("part.avsc", avro_record("Part")), 3);
-  EXPECT_EQ(add("mine-value", record_with("Mine", "Part"), reference_to("Part", "part.avsc")), 4);
-  EXPECT_EQ(add("part.avsc", avro_record("Part", field)), 5);
+  EXPECT_EQ(add("part.proto", avro_record("Part")), 3);
+  EXPECT_EQ(add("mine-value", record_with("Mine", "Part"), reference_to("Part", "part.proto")), 4);
+  EXPECT_EQ(add("part.proto", avro_record("Part", field)), 5);
   EXPECT_EQ(add("common.avsc", avro_record("Common")), 2);
+  EXPECT_EQ(add("mine-Own", record_with("Own", "Common"), reference_to("Common", "common.avsc")),
+            6);
   EXPECT_EQ(add("common.avsc", avro_record("Common", field)), 40301);
+  EXPECT_EQ(add("shop.Other", record_with("Other", "Part"), reference_to("Part", "part.proto")), 7);
+  EXPECT_EQ(add("part.proto", avro_record("Part", R"({"name":"b","type":"int","default":0})")),
+            40301);
   EXPECT_EQ(add("mine-key", record_with("Key", "Secret"), reference_to("Secret", "theirs-value")),
             40301);
   EXPECT_EQ(configure("mine-value", R"({"compatibility":"BACKWARD"})"),

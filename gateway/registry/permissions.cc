@@ -22,6 +22,8 @@ std::string acl_name_of(std::string_view subject) {
   return name;
 }
 
+bool is_import(std::string_view subject) { return subject.ends_with(".proto"); }
+
 std::string_view acl_operation(Operation operation) {
   if (operation == Operation::kWrite) return "Write";
   if (operation == Operation::kDelete) return "Delete";
@@ -92,8 +94,9 @@ Try<void> Permissions::check_reading(std::string_view subject) {
 }
 
 // Serializers register a schema's imports, and with some strategies the schema itself, under names
-// that no topic has. Any producer may create such a subject. It may add versions if it can write to
-// every topic that depends on the subject.
+// that no topic has. Any producer may create such a subject. Only an import may get more versions
+// in this way, and only from someone who can write to every topic that depends on it. Otherwise a
+// producer could gain that right by referring to a subject.
 Try<void> Permissions::check_registering(std::string_view subject) {
   const auto allowed = check(Operation::kWrite, subject);
   if (allowed || topic_of(subject) || has_questions()) return allowed;
@@ -102,10 +105,11 @@ Try<void> Permissions::check_registering(std::string_view subject) {
     versions.insert({std::string(subject), number});
   if (versions.empty())
     return ask({Resource::kSomeTopic, Operation::kWrite}) ? Try<void>() : allowed;
+  if (!is_import(subject)) return allowed;
   std::vector<bool> answers;
   for (const std::string_view referrer : subjects_that_refer_to(std::move(versions))) {
-    if (const auto topic = topic_of(referrer))
-      answers.push_back(ask({.operation = Operation::kWrite, .topic = std::string(*topic)}));
+    if (!is_import(referrer))
+      answers.push_back(ask({.operation = Operation::kWrite, .topic = acl_name_of(referrer)}));
   }
   return answers.empty() || std::ranges::count(answers, false) > 0 ? allowed : Try<void>();
 }
