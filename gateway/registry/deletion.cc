@@ -1,10 +1,7 @@
 // The operations that delete subjects and versions. A soft deletion hides a version and keeps its
 // ID readable. A permanent deletion needs a soft one first.
-#include <set>
-
 #include "gateway/registry/replies.h"
 #include "gateway/registry/settings.h"
-#include "gateway/registry/subject_name.h"
 
 namespace registry {
 namespace {
@@ -24,16 +21,6 @@ Try<void> check_unreferenced(const State& state, const SubjectVersion& which, bo
     }
   }
   return {};
-}
-
-// Once compaction has removed an ID's first record, a skipped record with the same ID would win.
-void add_tombstones_of_duplicates(Records& records, const State& state, const Version& version) {
-  for (const auto& [which, duplicate] : state.duplicates()) {
-    if (duplicate.id == version.schema->id &&
-        context_of(which.subject) == version.schema->context && state.find(which) == nullptr) {
-      add_tombstones(records, which, duplicate.spellings);
-    }
-  }
 }
 
 void add_tombstones_of_settings(Records& records, const State& state, const std::string& subject) {
@@ -74,7 +61,7 @@ Try<Decision> delete_subject(Registry& registry, const Request& request) {
       return std::unexpected(unused.error());
     numbers.push_back(number);
     if (!request.permanent) continue;
-    add_tombstones_of_duplicates(records, state, version);
+    add_tombstones_of_duplicates(records, state, *version.schema);
     add_tombstones(records, which, version.spellings);
   }
   if (request.permanent) {
@@ -105,7 +92,7 @@ Try<Decision> delete_version(Registry& registry, const Request& request) {
   if (auto unused = check_unreferenced(state, *which, request.permanent, false); !unused)
     return std::unexpected(unused.error());
   Records records;
-  add_tombstones_of_duplicates(records, state, version);
+  add_tombstones_of_duplicates(records, state, *version.schema);
   if (request.permanent) {
     add_tombstones(records, *which, version.spellings);
     if (state.versions_of(subject).size() == 1) add_tombstones_of_settings(records, state, subject);

@@ -1,6 +1,7 @@
 #include "gateway/registry/records.h"
 
 #include "common/base/base64.h"
+#include "gateway/registry/subject_name.h"
 
 namespace registry {
 namespace {
@@ -65,6 +66,15 @@ void add_tombstones(Records& records, std::string_view keytype, const Settings& 
   if (found == settings.end()) return;
   records.push_back({.key = setting_key(keytype, scope)});
   for (const std::string& key : found->second.spellings) records.push_back({.key = key});
+}
+
+void add_tombstones_of_duplicates(Records& records, const State& state,
+                                  const StoredSchema& schema) {
+  for (const auto& [which, duplicate] : state.duplicates()) {
+    if (duplicate.id == schema.id && context_of(which.subject) == schema.context &&
+        state.find(which) == nullptr)
+      add_tombstones(records, which, duplicate.spellings);
+  }
 }
 
 Record checkpoint_record(const State& state, std::string_view token) {

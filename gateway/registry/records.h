@@ -42,6 +42,10 @@ void add_tombstones(Records& records, const SubjectVersion& which, const Spellin
 void add_tombstones(Records& records, std::string_view keytype, const Settings& settings,
                     std::string_view scope);
 
+// A write that replaces a record of the schema needs these, because after compaction a skipped
+// record with the same ID would come first.
+void add_tombstones_of_duplicates(Records& records, const State& state, const StoredSchema& schema);
+
 // Returns the record that ends every write. It keeps the highest IDs, whose own records compaction
 // removes after a permanent deletion. `token` lets the writer recognize it.
 Record checkpoint_record(const State& state, std::string_view token);

@@ -115,6 +115,7 @@ Try<Decision> add_version(const State& state, const Candidate& candidate,
   if (context != kDefaultContext &&
       (known == state.contexts().end() || known->second.schemas.empty()))
     decision.records.push_back(context_record(context));
+  if (shared != nullptr) add_tombstones_of_duplicates(decision.records, state, *shared);
   decision.records.push_back(version_record({candidate.subject, *number}, *id, content));
   return decision;
 }

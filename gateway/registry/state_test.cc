@@ -125,6 +125,15 @@ TEST(State, KeepsTheFirstSchemaOfADuplicateIdThroughCompaction) {
   EXPECT_EQ(everything(*registry.compacted()), everything(registry));
 }
 
+TEST(State, KeepsTheFirstSchemaOfADuplicateIdWhenItIsRegisteredAgain) {
+  TestRegistry registry;
+  registry.append(stored("a", 1, 1, R"("int")"));
+  registry.append(stored("b", 1, 1, R"("long")"));
+  registry.run(delete_subject, {.subject = "a"});
+  EXPECT_EQ(registry.add("a", R"("int")"), 1);
+  EXPECT_EQ(everything(*registry.compacted()), everything(registry));
+}
+
 TEST(State, SkipsWhatItCannotUnderstandButReservesItsId) {
   TestRegistry registry;
   registry.append({"[]", "{}"});
