@@ -183,12 +183,15 @@ io::Task<client::Try<void>> TopicReader::confirm_absence() {
   request.timeout_ms = client::Client::leave_time_to_answer(kSchemaAttemptTimeout);
   request.validate_only = true;
   const auto reply = co_await client_.try_call<wire::CreateTopicsResponse>(
-      client::Target::any(), std::move(request), client_.now() + kSchemaAttemptTimeout, {.min = 1});
+      client::Target::controller(), std::move(request), client_.now() + kSchemaAttemptTimeout,
+      {.min = 1});
   if (!reply) co_return std::unexpected(reply.error());
   for (const auto& topic : reply->body.topics) {
     if (topic.error_code == wire::ErrorCode::kTopicAlreadyExists)
       co_return try_again("it exists, but the broker does not know it yet");
-    if (wire::retriable(topic.error_code)) co_return refused(name_, topic.error_code);
+    if (!wire::retriable(topic.error_code)) continue;
+    client_.forget_after(client::Target::controller(), {.code = topic.error_code});
+    co_return refused(name_, topic.error_code);
   }
   co_return client::Try<void>();
 }

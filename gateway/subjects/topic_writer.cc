@@ -36,7 +36,8 @@ client::Try<void> outcome_of(const std::string& topic, ErrorCode code,
                              const std::optional<std::string>& message) {
   if (code == ErrorCode::kNone) return {};
   client::Error error = client::refusal("topic " + topic, code, message);
-  if (code == ErrorCode::kUnknownTopicOrPartition) error.retriable = true;
+  if (code == ErrorCode::kUnknownTopicOrPartition || code == ErrorCode::kUnknownServerError)
+    error.retriable = true;
   if (code == ErrorCode::kTopicAuthorizationFailed)
     error.hint = "the gateway's own user needs Read, Write, Create and DescribeConfigs on it";
   return std::unexpected(std::move(error));
@@ -114,11 +115,12 @@ io::Task<client::Try<void>> TopicWriter::create_topic(base::Instant until) {
                             .replication_factor = replicas,
                             .configs = {{.name = "cleanup.policy", .value = "compact"}}});
   const auto reply = co_await client_.try_call<wire::CreateTopicsResponse>(
-      client::Target::any(), std::move(request), until);
+      client::Target::controller(), std::move(request), until);
   if (!reply) co_return std::unexpected(reply.error());
   for (const auto& topic : reply->body.topics) {
     if (topic.error_code == ErrorCode::kTopicAlreadyExists) break;
     auto created = outcome_of(reader_.name(), topic.error_code, topic.error_message);
+    client_.forget_after(client::Target::controller(), {.code = topic.error_code});
     // The missing brokers may be starting.
     if (topic.error_code == ErrorCode::kInvalidReplicationFactor) created.error().retriable = true;
     if (!created) co_return created;
