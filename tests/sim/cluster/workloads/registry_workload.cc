@@ -269,7 +269,12 @@ class RegistryRun {
     if (!all || !await(agrees, "a gateway does not follow the topic")) return;
     const Outcome other =
         insist([&] { return gateways_[1]->run(registry::list_schemas, {.deleted = true}); });
-    if (other && other->body != all->body) return cluster_.facts.wrong("the gateways disagree");
+    if (other && other->body != all->body) {
+      const auto at = std::ranges::mismatch(all->body, other->body);
+      return cluster_.facts.wrong(
+          "the gateways disagree: " + std::string(at.in1, all->body.end()).substr(0, 100) +
+          " against " + std::string(at.in2, other->body.end()).substr(0, 100));
+    }
     check_state(gateways_[0]->store.state());
   }
 
