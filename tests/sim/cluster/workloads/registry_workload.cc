@@ -85,7 +85,7 @@ class RegistryRun {
       broker->given = {{"min.insync.replicas", {"2"}},
                        {"log.roll.ms", {"1000"}},
                        {"log.cleaner.backoff.ms", {"500"}},
-                       {"log.cleaner.delete.retention.ms", {"100"}},
+                       {"log.cleaner.delete.retention.ms", {has_broker_faults_ ? "600000" : "100"}},
                        {"log.cleaner.min.cleanable.ratio", {"0.01"}}};
     }
   }
@@ -138,12 +138,12 @@ class RegistryRun {
     const std::size_t victim = random_.below(2);
     if (random_.chance(1, 3)) network.cut_one_way(broker.host(), host_of(random_.below(2)));
     if (random_.chance(1, 6)) network.cut(host_of(random_.below(2)), broker.host());
-    if (random_.chance(1, 4))
+    if (has_broker_faults_ && random_.chance(1, 3))
       network.cut(broker.host(), cluster_.brokers[random_.below(3)]->host());
     if (random_.chance(1, 4)) gateways_[victim]->executor.freeze();
     world_.run_for(milliseconds(random_.between(0, 500)));
     if (random_.chance(1, 2)) restart(victim);
-    if (random_.chance(1, 3)) broker.crash(random_.chance(1, 2));
+    if (has_broker_faults_ && random_.chance(1, 2)) broker.crash(random_.chance(1, 2));
     world_.run_for(milliseconds(random_.between(100, 6000)));
     network.heal();
     if (gateways_[victim]->executor.frozen()) gateways_[victim]->executor.thaw();
@@ -293,6 +293,9 @@ class RegistryRun {
 
   World& world_;
   base::Random random_;
+  // A replica that is away for longer than delete.retention.ms misses tombstones, as in Kafka. So
+  // tombstones expire quickly only in seeds whose brokers stay well.
+  const bool has_broker_faults_ = random_.chance(2, 3);
   Cluster cluster_;
   std::array<std::unique_ptr<GatewayProcess>, 2> gateways_;
   int lives_ = 0;
