@@ -42,7 +42,8 @@ ORDER_PROTO = """name: "shop/order.proto" package: "shop" syntax: "proto3"
     message_type { name: "First" }
     message_type { name: "ProtoOrder"
       field { name: "price" number: 1 type: TYPE_MESSAGE type_name: ".shop.Money" label: LABEL_OPTIONAL }
-      field { name: "at" number: 2 type: TYPE_MESSAGE type_name: ".google.protobuf.Timestamp" label: LABEL_OPTIONAL } }"""
+      field { name: "at" number: 2 type: TYPE_MESSAGE type_name: ".google.protobuf.Timestamp" label: LABEL_OPTIONAL }
+    }"""
 
 
 def registry(user: str) -> SchemaRegistryClient:

@@ -27,12 +27,14 @@ def serves_a_subject(stack: Stack) -> None:
     ids = [register(gateway, subject, body) for body in (first, second, first)]
     equal(ids[2], ids[0], "the ID of a schema that is registered again")
     equal(gateway.call("GET", versions), [1, 2], "the versions")
-    equal(gateway.call("GET", f"{versions}/latest"), {"subject": subject, "version": 2, "id": ids[1], **second}, "latest")
+    equal(gateway.call("GET", f"{versions}/latest"),
+          {"subject": subject, "version": 2, "id": ids[1], **second}, "latest")
     equal(gateway.request("GET", f"{versions}/1/schema").text, first["schema"], "the bare text")
     reply = gateway.request("GET", f"/schemas/ids/{ids[0]}")
     equal((reply.json(), reply.headers["Content-Type"]), (first, "application/vnd.schemaregistry.v1+json"), "by ID")
     equal(gateway.call("GET", "/subjects?subjectPrefix=life"), [subject], "the subjects")
-    equal([each["version"] for each in gateway.call("GET", "/schemas?subjectPrefix=life&offset=1&limit=1")], [2], "a page")
+    page = gateway.call("GET", "/schemas?subjectPrefix=life&offset=1&limit=1")
+    equal([each["version"] for each in page], [2], "a page")
 
     incompatible = record("Life", {"name": "price", "type": "int"})
     check("price" in refused(gateway, "POST", versions, incompatible, 40901), "the reason names the field")
@@ -56,7 +58,8 @@ def suits_real_clients(stack: Stack) -> None:
         equal(list(reply), ["id"], "the members for an old client")
     guid = str(uuid.UUID(bytes=hashlib.md5(body["schema"].encode(), usedforsecurity=False).digest()))
     for header in ("Confluent-Accept-Unknown-Properties", "Confluent-Client-Version"):
-        equal(gateway.call("GET", f"/schemas/ids/{reply['id']}?subject=other", None, {header: "true"})["guid"], guid, header)
+        found = gateway.call("GET", f"/schemas/ids/{reply['id']}?subject=other", None, {header: "true"})
+        equal(found["guid"], guid, header)
     equal(gateway.call("GET", f"/schemas/guids/{guid}"), body, "by GUID")
     refused(gateway, "GET", "/config/habits", None, 40408)
     equal(gateway.call("PUT", "/config/habits", {"compatibility": "FULL"}), {"compatibility": "FULL"}, "the echo")
@@ -107,7 +110,8 @@ def follows_the_acls(stack: Stack) -> None:
     alice, writer, reader, stranger = map(stack.secured.user, ("alice", "writer", "reader", "stranger"))
     subject, body = "ser.absent-value", record("Guarded")
     equal(stack.secured.gateway.request("GET", "/subjects").status, 401, "the status without credentials")
-    check("Write on topic 'ser.absent'" in refused(reader, "POST", path_of(subject, "/versions"), body, 40301), "the ACL")
+    message = refused(reader, "POST", path_of(subject, "/versions"), body, 40301)
+    check("Write on topic 'ser.absent'" in message, message)
     id_ = register(writer, subject, body)
     equal(reader.call("GET", f"/schemas/ids/{id_}"), body, "the reader's schema")
     check(subject in reader.call("GET", "/subjects"), "the reader sees the subject")
