@@ -167,8 +167,6 @@ io::Task<registry::Try<bool>> TopicWriter::append(registry::Records records, bas
   if (MUTANT("registry-forgets-deleted-ids")) records.back().value = token;
   reader_.watch_for(*records.back().value);
   base::Bytes batch = batch_of(records, position);
-  if (MUTANT("registry-ignores-other-writers"))
-    batch = batch_of(records, {.epoch = static_cast<std::int16_t>(position.epoch + 1)});
   std::int16_t epoch = position.epoch;
   base::Instant new_epoch_at = client_.now() + kNewEpochAfter;
   bool was_unanswered = false;

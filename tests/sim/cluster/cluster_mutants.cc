@@ -106,11 +106,10 @@ constexpr Defect kDefects[] = {
     // the schema registry
     {"registry-keeps-old-decision", 1, sim::run_registry},
     {"registry-trusts-acknowledgement", 1, sim::run_registry},
-    {"registry-ignores-other-writers", 1, sim::run_registry},
     {"registry-denies-unread-ids", 1, sim::run_registry},
-    {"registry-shares-running-round", 1, sim::run_registry},
+    {"registry-shares-running-round", 2, sim::run_registry},
     {"registry-forgets-deleted-ids", 1, sim::run_registry},
-    {"registry-misses-tombstones", 4, sim::run_registry},
+    {"registry-misses-tombstones", 2, sim::run_registry},
     // throttles
     {"throttle-holds-those-in-sync", 1, sim::run_throttled},
 };

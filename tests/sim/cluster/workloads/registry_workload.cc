@@ -243,7 +243,8 @@ class RegistryRun {
     succeeded(*outcome);
   }
 
-  // The highest ID is deleted, and a new gateway reads the topic after its compaction.
+  // The highest ID is deleted while one gateway is frozen. That one and a new one read the topic
+  // after its compaction.
   void check_end() {
     const auto add = [this](const char* subject, std::uint64_t size) {
       return insist(
@@ -252,14 +253,18 @@ class RegistryRun {
     const auto change = [this](registry::Operation operation, const Request& request) {
       return insist([&] { return gateways_[0]->run(operation, request); });
     };
-    if (!add("highest", 998) || !change(registry::delete_subject, {.subject = "highest"}) ||
+    if (!add("highest", 998)) return;
+    world_.run_for(milliseconds(1100));
+    gateways_[1]->executor.freeze();
+    if (!change(registry::delete_subject, {.subject = "highest"}) ||
         !change(registry::delete_subject, {.subject = "highest", .permanent = true})) {
       return;
     }
-    for (int segment = 0; segment < 3; ++segment) {
+    for (int segment = 0; segment < 5; ++segment) {
       world_.run_for(milliseconds(1100));
       if (!change(registry::put_mode, {.body = {{"mode", "READWRITE"}}})) return;
     }
+    gateways_[1]->executor.thaw();
     restart(0);
     if (!add("last", 999)) return;
     const Outcome all = change(registry::list_schemas, {.deleted = true});
