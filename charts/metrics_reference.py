@@ -9,7 +9,7 @@ PAGE = ROOT / "docs/reference/metrics.md"
 PARTS = {"common": "Every program", "broker": "Brokers", "controller": "Controllers", "gateway": "The HTTP gateway",
          "operator": "The operator"}
 STRING = r'"((?:[^"\\]|\\.)*)"'
-METRIC = re.compile(rf'"((?:moldau|process)_\w+)",\s*((?:{STRING}\s*)+)')
+METRIC = re.compile(rf'"((?:moldau|process)_\w+)",\s*(?:\.help = )?((?:{STRING}\s*)+)')
 ALIAS = re.compile(r'alias\("(\w+)",\s*"(\w+)"\)')
 HEAD = """# Metrics
 
