@@ -9,7 +9,7 @@ add_custom_command(OUTPUT ${embedded}
 moldau_library(gateway_records
   SOURCES cursor.cc event_stream.cc fetch.cc openapi.cc page.cc partition_queue.cc produce.cc produce_request.cc
     read_plan.cc read_query.cc reading.cc record_filter.cc record_printer.cc records_api.cc scan.cc schema_codec.cc
-    shared_producer.cc topic_cache.cc watch.cc ${embedded}
+    shared_producer.cc stream_source.cc topic_cache.cc watch.cc ${embedded}
   DEPS base_version gateway_api text)
 moldau_test(gateway_records_test
   SOURCES cursor_test.cc page_test.cc produce_request_test.cc read_query_test.cc record_filter_test.cc

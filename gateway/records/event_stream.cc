@@ -7,8 +7,9 @@
 #include <utility>
 #include <vector>
 
+#include "common/base/crc32c.h"
 #include "gateway/records/scan.h"
-#include "gateway/records/watch.h"
+#include "gateway/records/stream_source.h"
 
 namespace gateway {
 namespace {
@@ -37,6 +38,11 @@ bool can_resume_after(const Failure& failure) {
   return failure.code == 410 || failure.code == 416 || failure.code == 503;
 }
 
+auto first_from(const Chunk& chunk, std::int64_t offset) {
+  return std::ranges::lower_bound(chunk.records, offset, {},
+                                  [](const StoredRecord& each) { return each.record.offset; });
+}
+
 class EventStream {
  public:
   EventStream(Reading& reading, Call& call, const ReadQuery& query, const SharedTopic& topic,
@@ -47,11 +53,8 @@ class EventStream {
         query_(query),
         reader_(reading.services.executor, call, topic),
         topic_(reader_.topic()),
-        printer_(reading.schemas, *call.caller, query.style, query.filter),
-        cursor_(std::move(cursor)) {
-    if (topic_.cache_source == 0) topic_.cache_source = ++reading.last_source;
-    source_ = 2 * topic_.cache_source + (query.read_committed ? 1 : 0);
-  }
+        source_(reading, call, query, topic_),
+        cursor_(std::move(cursor)) {}
 
   // `notices` are events that come before any record.
   io::Task<void> run(std::string notices) {
@@ -59,7 +62,8 @@ class EventStream {
     out_ = std::string(kReconnectField) + notices;
     add_position();
     for (bool is_open = co_await flush(); is_open;) {
-      const bool has_advanced = co_await step();
+      const bool was_behind = topic_.is_ahead_of(cursor_, query_.read_committed);
+      const bool has_advanced = was_behind && co_await step();
       if (const auto& failure = failure_ ? failure_ : topic_.failure) {
         add_failure(*failure, !can_resume_after(*failure));
         co_await flush();
@@ -67,8 +71,13 @@ class EventStream {
       }
       add_idle_events();
       if (!co_await flush()) break;
+      if (has_advanced) {
+        is_open = co_await yield_if_due();
+        continue;
+      }
+      work_ = 0;
       if (topic_.failure || topic_.is_ahead_of(cursor_, query_.read_committed)) {
-        const auto pause = has_advanced ? base::Duration() : kPartitionRetryPause;
+        const auto pause = was_behind ? kPartitionRetryPause : base::Duration();
         is_open = co_await kafka_.pause(pause) && !call_.exchange.is_closed();
       } else {
         is_open = co_await reader_.wait(kafka_.now() + kPositionInterval);
@@ -80,29 +89,33 @@ class EventStream {
   bool is_behind(std::size_t partition) const {
     return topic_.is_ahead_of(partition, cursor_.offsets[partition], query_.read_committed);
   }
-  std::shared_ptr<const Chunk> cached(std::size_t partition) const {
-    return reading_.chunks.find(source_, static_cast<std::int32_t>(partition),
-                                cursor_.offsets[partition]);
+  // All streams together delay other requests by about the same time, however many they are.
+  std::size_t work_max() const {
+    return std::clamp(kStreamsWorkPerTurn / reading_.stream_count, kEventWriteSize, kWorkPerTurn);
+  }
+  io::Task<bool> yield_if_due() {
+    if (work_ < work_max()) co_return !call_.exchange.is_closed();
+    work_ = 0;
+    co_return co_await kafka_.pause({}) && !call_.exchange.is_closed();
   }
   bool is_turn_over() const {
-    return out_.size() >= kEventWriteSize || large_ != nullptr || work_ >= kWorkPerTurn;
+    return out_.size() >= kEventWriteSize || large_ != nullptr || work_ >= work_max();
   }
 
   // Prints about one write of events. The partitions take turns, and at most one fetch is made.
   io::Task<bool> step() {
     if (cursor_.offsets.size() < topic_.ends.size())
       cursor_.offsets.resize(topic_.ends.size(), cursor_.follows_new_partitions ? 0 : kNotRead);
-    work_ = 0;
     bool has_advanced = false;
     bool has_fetched = false;
     const std::size_t count = cursor_.offsets.size();
     for (std::size_t i = 0; i < count && !is_turn_over(); ++i, turn_ = (turn_ + 1) % count) {
       if (!is_behind(turn_)) continue;
       const std::int64_t before = cursor_.offsets[turn_];
-      std::shared_ptr<const Chunk> chunk = cached(turn_);
+      std::shared_ptr<const Chunk> chunk = source_.cached(cursor_, turn_);
       if (chunk == nullptr) {
         // What is printed already does not wait for a broker.
-        if (std::exchange(has_fetched, true) || !out_.empty()) co_return true;
+        if (std::exchange(has_fetched, true) || !out_.empty()) break;
         chunk = co_await load(turn_);
       }
       if (chunk != nullptr) co_await print(turn_, *chunk);
@@ -111,113 +124,38 @@ class EventStream {
     co_return has_advanced;
   }
 
-  // Returns what to ask of the partition's leader, with this partition first.
-  std::vector<FetchAsk> asks_from(std::size_t first) const {
-    const client::TopicInfo& info = *topic_.info;
-    std::vector<FetchAsk> asks;
-    for (std::size_t i = 0; i < cursor_.offsets.size() && asks.size() < kStreamFetchPartitionsMax;
-         ++i) {
-      const std::size_t index = (first + i) % cursor_.offsets.size();
-      const auto partition = static_cast<std::int32_t>(index);
-      if (i > 0 && (info.leader_of(partition) != info.leader_of(asks.front().partition) ||
-                    !is_behind(index) || cached(index) != nullptr)) {
-        continue;
-      }
-      asks.push_back({.topic = topic_.info,
-                      .partition = partition,
-                      .offset = cursor_.offsets[index],
-                      .size_max = kStreamFetchSizeMax});
-    }
-    return asks;
-  }
-
   // Returns null if the partition cannot be read now.
   io::Task<std::shared_ptr<const Chunk>> load(std::size_t partition) {
-    const base::Instant until = kafka_.now() + kBrokerSilenceMax;
-    const Gate::Pass of_topic = co_await topic_.fetching.enter(kafka_, until);
-    if (of_topic == nullptr || call_.exchange.is_closed()) co_return nullptr;
-    if (auto chunk = cached(partition)) co_return chunk;
-    const Gate::Pass of_gateway = co_await reading_.stream_fetches.enter(kafka_, until);
-    if (of_gateway == nullptr) co_return nullptr;
-    const std::vector<FetchAsk> asks = asks_from(partition);
-    const auto results =
-        co_await fetch(kafka_, topic_.info->leader_of(asks.front().partition), asks,
-                       {.size_max = kStreamFetchSizeMax, .read_committed = query_.read_committed});
-    if (const auto& error = results.front().error) {
-      co_await recover(asks.front(), *error);
+    const auto chunk = co_await source_.load(cursor_, partition);
+    if (chunk) co_return *chunk;
+    if (chunk.error().code != wire::ErrorCode::kOffsetOutOfRange) {
+      if (!may_pass(chunk.error())) failure_ = failure_of(chunk.error());
+      topic_.refresh_at = kafka_.now();
       co_return nullptr;
     }
-    std::shared_ptr<const Chunk> first;
-    std::size_t size = 0;
-    for (std::size_t i = 0; i < asks.size() && size < kChunkSizeMax; ++i) {
-      const auto chunk = read_chunk(asks[i], results[i], kUnknownEnd);
-      if (!chunk && i == 0) failure_ = failure_of(chunk.error());
-      if (!chunk || (*chunk)->next == (*chunk)->start) continue;
-      if (i == 0) first = *chunk;
-      size += (*chunk)->size;
-      reading_.chunks.add(source_, asks[i].partition, *chunk);
+    const auto first =
+        co_await find_log_start(kafka_, topic_.info, static_cast<std::int32_t>(partition));
+    if (first && *first > cursor_.offsets[partition]) {
+      add_failure(records_were_missed(*first - cursor_.offsets[partition]), false);
+      move_to(partition, *first);
     }
-    co_return first;
-  }
-
-  io::Task<void> recover(FetchAsk ask, client::Error error) {
-    if (error.code != wire::ErrorCode::kOffsetOutOfRange) {
-      if (!may_pass(error)) failure_ = failure_of(error);
-      topic_.refresh_at = kafka_.now();
-      co_return;
-    }
-    const auto first = co_await find_log_start(kafka_, ask.topic, ask.partition);
-    if (!first || *first <= ask.offset) co_return;
-    add_failure(records_were_missed(*first - ask.offset), false);
-    move_to(static_cast<std::size_t>(ask.partition), *first);
+    co_return nullptr;
   }
 
   io::Task<void> print(std::size_t partition, const Chunk& chunk) {
-    auto next =
-        std::ranges::lower_bound(chunk.records, cursor_.offsets[partition], {},
-                                 [](const StoredRecord& each) { return each.record.offset; });
-    for (; next != chunk.records.end(); ++next) {
+    for (auto next = first_from(chunk, cursor_.offsets[partition]); next != chunk.records.end();
+         ++next) {
       if (is_turn_over()) co_return;
-      // Only a stream without a filter knows that it wants a text which another one has printed.
-      const bool may_share = query_.filter.empty() && next->printed_style == query_.style;
-      if (may_share) large_ = next->printed_large.lock();
-      std::string json;
-      if (large_ != nullptr || (may_share && !next->printed.empty())) {
-        add_record(next->printed);
-      } else if (reading_.large_events_size >= kLargeEventsSizeMax &&
-                 std::min(next->bytes.size(), query_.style.part_size_max) > kEventWriteSize) {
-        co_return;
-      } else if (co_await printer_.print(next->record, json)) {
-        share(*next, json);
-        add_record(json);
-      }
+      auto printed = co_await source_.print(*next);
+      if (printed.has_to_wait) co_return;
+      large_ = std::move(printed.large);
+      large_place_ = {partition, next->record.offset};
+      if (large_ != nullptr || !printed.small.empty()) add_record(printed.small);
       ++scanned_count_;
       work_ += next->bytes.size() + kRecordOverhead;
       move_to(partition, next->record.offset + 1);
     }
     move_to(partition, chunk.next);
-  }
-
-  // A large text moves to `large_`.
-  void share(const StoredRecord& stored, std::string& json) {
-    struct Counted {
-      Counted(std::string printed, std::size_t& all) : json(std::move(printed)), total(all) {
-        total += json.capacity();
-      }
-      ~Counted() { total -= json.capacity(); }
-      const std::string json;
-      std::size_t& total;
-    };
-    const bool is_large = json.size() > kEventWriteSize;
-    const bool is_kept = !is_large && json.size() <= 2 * (stored.bytes.size() + kRecordOverhead);
-    stored.printed = is_kept ? json : "";
-    stored.printed_large.reset();
-    stored.printed_style = query_.style;
-    if (!is_large) return;
-    const auto counted =
-        std::make_shared<Counted>(std::exchange(json, {}), reading_.large_events_size);
-    large_ = std::shared_ptr<const std::string>(counted, &counted->json);
-    stored.printed_large = large_;
   }
 
   // --- events
@@ -261,7 +199,7 @@ class EventStream {
     const base::Instant now = kafka_.now();
     if (now >= check_at_) {
       check_at_ = now + kPositionInterval;
-      printer_.forget_failures();
+      source_.forget_failures();
       report_unavailable();
     }
     if (!out_.empty()) return;
@@ -286,16 +224,55 @@ class EventStream {
     has_reported_outage_ = false;
   }
 
-  io::Task<bool> flush() {
-    if (const auto large = std::exchange(large_, nullptr)) {
-      if (!co_await call_.exchange.write(std::exchange(out_, {}))) co_return false;
-      for (std::size_t at = 0; at < large->size(); at += kEventWriteSize) {
-        if (!co_await call_.exchange.write(std::string_view(*large).substr(at, kEventWriteSize)) ||
-            !co_await kafka_.pause({})) {
-          co_return false;
-        }
+  // --- writing
+
+  // A slow client must not keep other streams from their large records. When room is short, this
+  // stream gives its text up after a while, and prints it again when the client can take more.
+  io::Task<bool> write_large() {
+    const std::size_t size = large_->size();
+    const std::uint32_t checksum = base::crc32c(base::as_bytes(*large_));
+    base::TimerWheel& timers = reading_.services.executor.timers();
+    base::Timer hold;
+    hold.on_fire([&] {
+      if (source_.is_short_of_room()) large_ = nullptr;
+      if (large_ != nullptr) timers.set(hold, kafka_.now() + kLargeEventHoldTime);
+    });
+    timers.set(hold, kafka_.now() + kLargeEventHoldTime);
+    if (!co_await call_.exchange.write(std::exchange(out_, {}))) co_return false;
+    for (std::size_t at = 0; at < size; at += kEventWriteSize) {
+      if (large_ == nullptr) {
+        co_await print_again();
+        // The client drops the unfinished event, and resumes before it.
+        if (large_ == nullptr || base::crc32c(base::as_bytes(*large_)) != checksum) co_return false;
+        timers.set(hold, kafka_.now() + kLargeEventHoldTime);
       }
+      work_ += kEventWriteSize;
+      const std::string part = large_->substr(at, kEventWriteSize);
+      if (!co_await call_.exchange.write(part) || !co_await yield_if_due()) co_return false;
     }
+    large_ = nullptr;
+    co_return true;
+  }
+
+  io::Task<void> print_again() {
+    const auto [partition, offset] = large_place_;
+    Cursor before{.offsets = std::vector(partition + 1, kNotRead)};
+    before.offsets[partition] = offset;
+    do {
+      client::Try<std::shared_ptr<const Chunk>> chunk = source_.cached(before, partition);
+      if (*chunk == nullptr) chunk = co_await source_.load(before, partition);
+      if (!chunk) co_return;
+      if (*chunk == nullptr) continue;
+      const auto found = first_from(**chunk, offset);
+      if (found == (*chunk)->records.end()) co_return;
+      const auto printed = co_await source_.print(*found);
+      large_ = printed.large;
+      if (!printed.has_to_wait) co_return;
+    } while (co_await kafka_.pause(kPartitionRetryPause) && !call_.exchange.is_closed());
+  }
+
+  io::Task<bool> flush() {
+    if (large_ != nullptr && !co_await write_large()) co_return false;
     end_event(true);
     const std::string bytes = std::exchange(out_, {}) + std::exchange(later_, {});
     if (bytes.empty()) co_return true;
@@ -309,9 +286,8 @@ class EventStream {
   const ReadQuery& query_;
   Watch::Reader reader_;
   WatchedTopic& topic_;
-  RecordPrinter printer_;
+  StreamSource source_;
   Cursor cursor_;
-  std::uint64_t source_ = 0;
   std::size_t turn_ = 0;
   std::size_t work_ = 0;
   std::int64_t scanned_count_ = 0;
@@ -321,6 +297,7 @@ class EventStream {
   std::string out_;
   std::shared_ptr<const std::string> large_;
   std::string later_;
+  std::pair<std::size_t, std::int64_t> large_place_;  // It has the partition and the offset.
   bool has_open_event_ = false;
   bool is_id_behind_ = false;
   bool has_reported_outage_ = false;

@@ -92,12 +92,16 @@ inline constexpr std::size_t kDecoderSchemasMax = 64;
 
 // --- streams
 
-// Further streams get 503. Each can hold about 64 KiB for a client that reads slowly.
+// Further streams get 503. Each can hold about 50 KiB for a client that reads slowly.
 inline constexpr std::size_t kEventStreamsMax = 5000;
 // A stream writes about so much at a time.
-inline constexpr std::size_t kEventWriteSize = 16 << 10;
+inline constexpr std::size_t kEventWriteSize = 8 << 10;
+// Streams divide this much work in each turn among them.
+inline constexpr std::size_t kStreamsWorkPerTurn = 4 << 20;
 // Streams share the text of larger records. They wait while all such texts together have this size.
-inline constexpr std::size_t kLargeEventsSizeMax = 16 << 20;
+inline constexpr std::size_t kLargeEventsSizeMax = 8 << 20;
+// A stream then gives up a text that it has held for this long.
+inline constexpr std::chrono::milliseconds kLargeEventHoldTime{500};
 // Streams share the records that they have fetched. The oldest are dropped beyond this size. Their
 // texts can take twice as much again.
 inline constexpr std::size_t kStreamCacheSizeMax = 8 << 20;

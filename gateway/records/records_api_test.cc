@@ -94,6 +94,28 @@ TEST_F(RecordsApiTest, StreamsFetchARecordOnce) {
   EXPECT_EQ(services.records.consumed, 150U);
 }
 
+// Goal: a slow client in the middle of a large record holds up no other stream, and still gets it
+// whole. Method: that record's text alone takes all the room for large ones.
+TEST_F(RecordsApiTest, SlowStreamsGiveUpLargeTexts) {
+  const std::string huge(kLargeEventsSizeMax / 6 + 1, '\1');
+  append(0, {{1, huge}});
+  append(0, {{1, std::string(2 * kEventWriteSize, 'b')}});
+  const Pending slow = begin("GET", "events?from=0");
+  slow->stall = [this] { return caller->client().pause(seconds(10)); };
+  world.run_for(seconds(10) + kLargeEventHoldTime / 2);
+  const Pending eager = begin("GET", "events?from=1");
+  world.run_for(2 * kLargeEventHoldTime);
+  EXPECT_THAT(eager->streamed, HasSubstr("bbb\",\"headers\":[]}\nid: "));
+  EXPECT_LT(slow->streamed.size(), kEventWriteSize);
+  slow->stall = nullptr;
+  world.run_for(seconds(11));
+  const std::size_t start = slow->streamed.find("data: {\"topic");
+  const std::size_t end = slow->streamed.find('\n', start);
+  EXPECT_TRUE(parse_json(slow->streamed.substr(start + 6, end - start - 6)).value()["value"] ==
+              huge);
+  EXPECT_TRUE(slow->streamed.contains("bbb"));
+}
+
 // Goal: a stream says what happens to its topic, and keeps its connection alive.
 TEST_F(RecordsApiTest, StreamsReportOutagesDeletionsAndTruncation) {
   logs.resize(2);

@@ -59,6 +59,7 @@ class RecordedExchange final : public http::Exchange {
   void begin_stream(http::Response) override {}
   io::Task<bool> write(std::string_view bytes) override {
     streamed += bytes;
+    if (stall) co_await stall();
     co_return !is_closed_;
   }
   bool is_closed() const override { return is_closed_; }
@@ -70,6 +71,7 @@ class RecordedExchange final : public http::Exchange {
 
   http::Request asked;
   std::string streamed;
+  std::function<io::Task<client::Try<void>>()> stall;  // Each write waits for it.
   std::optional<Answer> answer;
 
  private:
@@ -118,7 +120,8 @@ class TestTopic : public client::TestCluster {
               const std::vector<std::pair<base::WallMs, std::string>>& records,
               std::int32_t step = 1) {
     Log& log = logs[partition];
-    record::BatchBuilder builder({.base_offset = base::Offset(log.end)});
+    record::BatchBuilder builder(
+        {.base_offset = base::Offset(log.end), .codec = record::Codec::kZstd});
     for (const auto& [timestamp, value] : records)
       builder.add_at(builder.count() * step, timestamp, std::nullopt, base::as_bytes(value));
     log.end += (builder.count() - 1) * std::int64_t{step} + 1;
