@@ -9,12 +9,12 @@ moldau_library(schema
     protobuf/compatibility.cc protobuf/wire.cc protobuf/well_known.cc protobuf/encoder.cc protobuf/decoder.cc
   DEPS base text gateway_json)
 target_link_libraries(schema PRIVATE PkgConfig::re2)
-moldau_test(schema_test PARSES
+moldau_test(schema_test
   SOURCES json_text_test.cc avro/parser_test.cc avro/compatibility_test.cc avro/encoder_test.cc avro/avro_test.cc
     json_schema/validator_test.cc json_schema/compatibility_test.cc json_schema/json_schema_test.cc
   DEPS schema)
 
 pkg_check_modules(protobuf_full REQUIRED IMPORTED_TARGET protobuf)
 target_link_libraries(schema PRIVATE PkgConfig::protobuf_full)
-moldau_test(schema_protobuf_test PARSES SOURCES protobuf/protobuf_schema_test.cc protobuf/compatibility_test.cc
+moldau_test(schema_protobuf_test SOURCES protobuf/protobuf_schema_test.cc protobuf/compatibility_test.cc
   protobuf/decoder_test.cc DEPS schema PkgConfig::protobuf_full)

@@ -51,6 +51,7 @@ BUDGETS = {
         "kube": 3600,
         "sim": 1800,
         "analysis": 1500,
+        "gateway-fuzz": 80,
         "asan": 600,
         "tsan": 600,
     },

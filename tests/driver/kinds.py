@@ -87,6 +87,8 @@ KINDS = {
     "recovery": Kind("every operator mistake of the chaos suite, once",
                      "python3 tests/chaos/run.py --bin {bin} --only operator --once", options="--seed --keep",
                      needs="@chaos", root=True),
+    "gateway-fuzz": Kind("the gateway's fuzz targets", "python3 tests/lint/fuzz_smoke.py {build}/gateway",
+                         targets="fuzz_gateway", preset="fuzz"),
     "asan": Kind("all unit tests, with ASan and UBSan", "tests/driver/unit.sh {build} unit", targets="tests",
                  preset="fuzz"),
     "tsan": Kind("real clients, with ThreadSanitizer", "tests/driver/tsan.sh {bin}", options=CLIENT_OPTIONS,
