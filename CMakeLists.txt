@@ -17,10 +17,11 @@ set(moldau_folders
   gateway/json gateway/schema gateway/registry gateway/http gateway/access gateway/api gateway/subjects gateway/records
   gateway/proxy gateway/admin gateway/console gateway gateway/shell
   operator/types operator/plan operator/node operator/shell packaging/services
-  tests/support tests/sim/disk tests/sim tests/sim/groups tests/sim/node tests/sim/cluster tests/fuzz tests/bench)
+  tests/support tests/sim/disk tests/sim tests/sim/groups tests/sim/node tests/sim/cluster tests/fuzz
+  tests/fuzz/gateway tests/bench)
 if(MOLDAU_BATCHES)
   find_package(Python3 3.9 REQUIRED COMPONENTS Interpreter)
-  file(GLOB_RECURSE sources broker/*.cc cli/*.cc common/*.cc controller/*.cc operator/*.cc tests/*.cc)
+  file(GLOB_RECURSE sources broker/*.cc cli/*.cc common/*.cc controller/*.cc gateway/*.cc operator/*.cc tests/*.cc)
   execute_process(COMMAND ${Python3_EXECUTABLE} -B cmake/batches.py ${sources} WORKING_DIRECTORY ${CMAKE_SOURCE_DIR}
     OUTPUT_FILE ${CMAKE_BINARY_DIR}/batches.cmake COMMAND_ERROR_IS_FATAL ANY)
   include(${CMAKE_BINARY_DIR}/batches.cmake)
