@@ -6,6 +6,7 @@
 
 #include <csignal>
 #include <cstdio>
+#include <fstream>
 
 #include "cli/dev/dev_security.h"
 #include "cli/dev/dev_texts.h"
@@ -90,7 +91,8 @@ void check_gateway_port(const DevOptions& options) {
 }
 
 DevGateway::DevGateway(const DevOptions& options, const DevBrokers& brokers)
-    : log_(brokers.data_dir + "/gateway.log") {
+    : log_(brokers.data_dir + "/gateway.log"), url_file_(brokers.data_dir + "/gateway.url") {
+  std::remove(url_file_.c_str());
   if (options.gateway.is_off) return;
   const std::string& build = options.gateway.build_command;
   std::string why_not = why_no_gateway(options, brokers);
@@ -116,12 +118,14 @@ DevGateway::DevGateway(const DevOptions& options, const DevBrokers& brokers)
   std::vector<std::string> arguments = gateway_arguments(options, brokers, port);
   arguments.insert(arguments.begin(), gateway_program());
   std::remove(log_.c_str());  // The log would otherwise grow with every start.
+  std::ofstream(url_file_) << brokers.addresses << ' ' << url_ << '\n';
   thread_ = std::thread([this, arguments, build] { supervise(arguments, build); });
 }
 
 DevGateway::~DevGateway() {
   stop_.set_value();
   if (thread_.joinable()) thread_.join();
+  std::remove(url_file_.c_str());
 }
 
 bool DevGateway::is_stopped_within(milliseconds span) const {

@@ -54,6 +54,7 @@ class DevGateway {
   std::string greeting_;
   std::string url_;
   std::string log_;
+  std::string url_file_;  // It tells `moldau schema` where the gateway of these brokers is.
   std::promise<void> stop_;
   std::shared_future<void> stopped_ = stop_.get_future().share();
   std::thread thread_;

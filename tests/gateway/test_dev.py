@@ -57,6 +57,7 @@ def taken_default_port(stack: Stack) -> None:
         with dev(stack) as node:
             check("port 8081 is in use" in node.log(), node.log())
             equal(node.client().call("GET", "/subjects"), [], "the subjects")
+            equal(Path(node.data, "gateway.url").read_text(), f"{node.bootstrap} {node.client().url}\n", "its address")
             pid = node.gateway_pid()
             equal(node.stop().status, 0, node.log())
             check(has_exited(pid), "the gateway outlived moldau dev")
