@@ -17,8 +17,8 @@ inline constexpr std::size_t kAllBodiesBytesMax = 256 << 20;
 // The server reads only so much of a body before a handler asks for it, which bounds the memory
 // that a client without credentials can use.
 inline constexpr std::size_t kReadAheadBytesMax = 64 << 10;
-// A handler waits while its client is behind by more than this.
-inline constexpr std::size_t kQueuedBytesMax = 32 << 10;
+// A handler waits while its client is behind by more than this, beyond the kernel's buffer.
+inline constexpr std::size_t kQueuedBytesMax = 8 << 10;
 // A connection yields to the others after so many pipelined requests.
 inline constexpr int kRequestsPerTurnMax = 16;
 // Further connections get 503.
