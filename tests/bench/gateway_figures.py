@@ -68,7 +68,7 @@ def wrk(stack: Stack, url: str, script: str, seconds: int) -> int:
     """Returns the number of requests, all of which succeeded. `script` is Lua, and may define request()."""
     file = stack.folder / "load.lua"
     file.write_text(script)
-    output = run(["wrk", "-t1", f"-c{CONNECTIONS}", f"-d{seconds}s", "--timeout=30s", "-s", file, url]).text
+    output = run(["wrk", "-t1", f"-c{CONNECTIONS}", f"-d{seconds}s", "--timeout=30s", "-s", file, url]).out
     check("Non-2xx" not in output and "Socket errors" not in output, output)
     return int(re.findall(r"(\d+) requests in", output)[0])
 
@@ -119,7 +119,7 @@ def produce(stack: Stack) -> Figures:
                    f"queue.buffering.max.messages={CONNECTIONS}", *settings)
         output = run([stack.binaries / "bench_load", "produce", "--bootstrap", stack.node.bootstrap, "--topic", "in",
                       "--size", RECORD_SIZE, "--warm", 5000, "--records", 100_000,
-                      *(word for each in options for word in ("--set", each))], timeout=300).text
+                      *(word for each in options for word in ("--set", each))], timeout=300).out
         return float(100_000 / json.loads(output.splitlines()[-1])["seconds"])
 
     stack.commands.run("topic", "create", "in", "-p", "1")
@@ -175,7 +175,7 @@ def streams(stack: Stack) -> Figures:
 
 def console(stack: Stack) -> Figures:
     output = run([sys.executable, ROOT / "tests/console/run.py", "--binaries", stack.binaries, "--only", "first table"],
-                 timeout=900).text
+                 timeout=900).out
     found = re.findall(r"first table of (\S+ \w+) .*?\)  (\d+) ms\D+([\d.]+) KB", output)
     check(len(found) == 2, output)
     return {f"console, first table of {what}: {unit}": float(value) for what, *values in found

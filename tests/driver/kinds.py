@@ -44,7 +44,7 @@ KINDS = {
     "unit": Kind("unit tests, with a few simulator seeds", "tests/driver/unit.sh {build} unit", targets="tests"),
     "client": Kind("client libraries, Kafka's tools, Streams and Connect", CLIENT, options=CLIENT_OPTIONS,
                    wants="@client @java"),
-    "gateway": Kind("the HTTP gateway (long: more clients and more load)", "python3 tests/gateway/run.py --binaries {bin}",
+    "gateway": Kind("the gateway (long: more clients and load)", "python3 tests/gateway/run.py --binaries {bin}",
                     long="--long", options="--only --against", needs="@client openssl curl", wants="@java"),
     "cluster": Kind("clusters that lose nodes and disks", "python3 tests/cluster/run.py --binaries {bin}",
                     options="--only --seed", needs="@client", wants="@java e2fsprogs xfsprogs btrfs-progs bindfs"),
@@ -92,6 +92,7 @@ KINDS = {
     "asan": Kind("all unit tests, with ASan and UBSan", "tests/driver/unit.sh {build} unit", targets="tests",
                  preset="fuzz"),
     "tsan": Kind("real clients, with ThreadSanitizer", "tests/driver/tsan.sh {bin}", options=CLIENT_OPTIONS,
-                 targets=PROGRAMS.removesuffix(" moldau-operator moldau-services"), preset="tsan", wants="@client @java"),
+                 targets=PROGRAMS.removesuffix(" moldau-operator moldau-services"), preset="tsan",
+                 wants="@client @java"),
 }
 ALIASES = {"lint": ["style", "analysis"]}

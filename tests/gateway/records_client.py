@@ -97,7 +97,8 @@ class Topic:
     def call(self, method: str, body: Any, headers: Headers, status: int, query: dict[str, Any]) -> Any:
         reply = self.http.call(method, self.path(**query), body, headers, status)
         response = f"{RECORDS}/{method.lower()}/responses/{200 if status == 200 else 'default'}"
-        keep(ERROR if (method, status != 200) == ("GET", True) else f"{response}/content/application~1json/schema", reply)
+        is_plain_error = method == "GET" and status != 200
+        keep(ERROR if is_plain_error else f"{response}/content/application~1json/schema", reply)
         if status == 200:
             PARAMETERS_USED.update(("records", method.lower(), name.removesuffix("_")) for name in query)
         return reply

@@ -61,7 +61,8 @@ def taken_default_port(stack: Stack) -> None:
             pid = node.gateway_pid()
             equal(node.stop().status, 0, node.log())
             check(has_exited(pid), "the gateway outlived moldau dev")
-        refused = subprocess.run([*node.command(), "--gateway-port", "8081"], capture_output=True, text=True, timeout=60)
+        refused = subprocess.run([*node.command(), "--gateway-port", "8081"], capture_output=True, text=True,
+                                 timeout=60)
         check(refused.returncode == 1 and "--gateway-port 8081: the port is in use" in refused.stderr, refused)
 
 

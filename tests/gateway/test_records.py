@@ -61,7 +61,8 @@ def partitioning(stack: Stack) -> None:
     kcat(stack, "-P", "-t", topic.name, "-K:", "-X", "partitioner=murmur2",
          given="".join(f"{key}:kcat\n" for key in keys).encode())
     equal({each["key"]: each["partition"] for each in topic.records(filter="value=kcat")},
-          {key: each["partition"] for key, each in zip(keys, reply["records"])}, "the partitions of the keys")
+          {key: each["partition"] for key, each in zip(keys, reply["records"], strict=True)},
+          "the partitions of the keys")
     check(len({topic.post("x")["records"][0]["partition"] for _ in range(30)}) > 1, "records without keys are spread")
 
 
@@ -126,7 +127,8 @@ def long_poll(stack: Stack) -> None:
 
 TRANSACTIONS = """
 import sys, confluent_kafka
-producer = confluent_kafka.Producer({"bootstrap.servers": sys.argv[1], "transactional.id": "records", "retry.backoff.ms": 10})
+producer = confluent_kafka.Producer({"bootstrap.servers": sys.argv[1], "transactional.id": "records",
+                                     "retry.backoff.ms": 10})
 producer.init_transactions(60)
 for value, end in [("kept", producer.commit_transaction), ("aborted", producer.abort_transaction), ("open", None)]:
     producer.begin_transaction()
@@ -172,8 +174,8 @@ def schemas(stack: Stack) -> None:
               {"value_base64": encoded(framed[1][:7])}, {"value": "\0\0\1\1\1unknown"})
     records = topic.records(decode="true")
     equal([each.get("value") for each in records[:5]], [order, order, None, order, "plain"], "the decoded values")
-    equal((records[0]["key"], records[0]["value_schema"]), ("k", {"id": known["id"], "type": "AVRO", "name": "shop.Order"}),
-          "the decoded key and the schema")
+    equal((records[0]["key"], records[0]["value_schema"]),
+          ("k", {"id": known["id"], "type": "AVRO", "name": "shop.Order"}), "the decoded key and the schema")
     check(all("value_error" in each for each in records[5:]), f"records that cannot be decoded: {records[5:]}")
     equal([json.loads(each) for each in topic.values(decode="text", filter=[f"value.id={2**62 + 1}", "key=k"])],
           [order, order], "a search in decoded records")
@@ -210,7 +212,8 @@ def streams(stack: Stack) -> None:
     equal(topic.post("again", key="k")["records"][0]["offset"], 0, "the first offset of the new topic")
     says(topic.get(cursor=start, status=410), "created again")
     with topic.events(start) as resumed:
-        equal(([notice["error_code"] for notice in resumed.notices], resumed.values(1)), ([410], ["again"]), "a new topic")
+        equal(([notice["error_code"] for notice in resumed.notices], resumed.values(1)), ([410], ["again"]),
+              "a new topic")
     until_equal("the streams are closed", WITHIN, lambda: stack.gateway.metric("moldau_gateway_event_streams"), 0)
 
 

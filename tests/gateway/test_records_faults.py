@@ -102,7 +102,8 @@ def cluster_faults(stack: Stack) -> None:
             with concurrent.futures.ThreadPoolExecutor(1) as pool:
                 stuck = pool.submit(single.post, "never", partition=lost, status=503)
                 for _ in range(20):
-                    check(single.post("keyless")["records"][0]["partition"] != lost, "a leaderless partition was chosen")
+                    check(single.post("keyless")["records"][0]["partition"] != lost,
+                          "a leaderless partition was chosen")
                 check(not stuck.done(), "other requests were answered only after the one that could not succeed")
                 equal(stuck.result()["records"][0]["may_be_written"], False, "the fate of a record without a leader")
             cluster.broker(2).start()
