@@ -163,6 +163,12 @@ void Dispatcher::decorate(const http::Request& request, http::Response& response
   }
 }
 
+// A failed liveness probe would restart a gateway that is only full, and end all its streams.
+bool Dispatcher::is_always_served(const http::Request& request) const {
+  const std::vector<std::string>& path = request.segments;
+  return path.size() == 1 && (path.front() == "healthz" || path.front() == "metrics");
+}
+
 void Dispatcher::name_routes(const std::string& api) {
   api_of_route_.resize(router_.entries().size(), &*durations_.try_emplace(api).first);
 }

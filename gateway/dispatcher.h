@@ -23,6 +23,7 @@ class Dispatcher final : public http::Application {
   io::Task<http::Response> handle(http::Exchange& exchange) override;
   http::Response explain(const http::Rejection& rejection) override;
   void decorate(const http::Request& request, http::Response& response) override;
+  bool is_always_served(const http::Request& request) const override;
 
   // Gives a name, for metrics, to the API whose routes were added since the last call.
   void name_routes(const std::string& api);

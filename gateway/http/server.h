@@ -24,6 +24,8 @@ class Application {
   virtual Response explain(const Rejection& rejection) = 0;
   // Adds the headers that every response has, before it is sent.
   virtual void decorate(const Request& request, Response& response) = 0;
+  // Returns whether the request is handled although the server has too many connections.
+  virtual bool is_always_served(const Request& request) const = 0;
 };
 
 class ServerConnection;

@@ -79,7 +79,7 @@ io::Task<void> ServerConnection::serve(std::shared_ptr<ServerConnection> self) {
   ++server.running_count_;
   if (server.options_.requires_tls && !self->uses_tls_) {
     self->respond(server.application_.explain({400, "This port requires TLS. Use https://."}));
-  } else if (self->is_too_many_) {
+  } else if (self->is_too_many_ && !server.application_.is_always_served(self->request_)) {
     self->respond(server.application_.explain(
         {503, "The gateway has reached its limit of " +
                   std::to_string(server.options_.connections_max) + " connections."}));

@@ -59,6 +59,7 @@ class ServerTest : public testing::Test, public Application {
     return {.status = rejection.status, .body = rejection.message};
   }
   void decorate(const Request& /*request*/, Response& /*response*/) override {}
+  bool is_always_served(const Request& request) const override { return request.flag("probe"); }
 
   std::shared_ptr<TestPeer> send(std::string text) {
     auto peer = TestPeer::connect(*client_net, address, std::move(text));
@@ -128,6 +129,9 @@ TEST_F(ServerTest, EndsRequestsThatDoNotArriveAndRefusesTooManyConnections) {
   const auto slow_head = send("GET /");
   const auto slow_body = send(post("/echo", 1));
   EXPECT_THAT(send(post("/echo", 0))->received, HasSubstr("limit of 3 connections"));
+  const auto probe = send(post("/echo?probe=true", 0));
+  EXPECT_THAT(probe->received, StartsWith("HTTP/1.1 200"));
+  EXPECT_TRUE(probe->is_closed);
   world.run_for(kBodyTimeout + kDiscardTimeout);
   EXPECT_TRUE(silent->is_closed);
   EXPECT_THAT(slow_head->received, StartsWith("HTTP/1.1 408"));
