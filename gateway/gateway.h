@@ -34,6 +34,8 @@ class Gateway {
     return server_.accept(std::move(stream));
   }
 
+  // Makes /readyz fail, so that load balancers stop sending requests. Everything else still works.
+  void announce_stop() { is_stopping_ = true; }
   // Ends streams, and lets other requests finish and the APIs release what they hold. It takes a
   // few seconds at most, and is called once.
   io::Task<void> drain();

@@ -108,6 +108,7 @@ void serve_until_signal(host::Reactor& reactor, Gateway& gateway, base::Diag& di
   const host::Signals signals(reactor, [&](int number) {
     if (number == SIGHUP || std::exchange(is_stopping, true)) return;
     diag.info(kComponent, "the gateway is stopping");
+    gateway.announce_stop();
     reactor.timers().set(stop, reactor.now() + delay);
   });
   reactor.run();

@@ -134,6 +134,17 @@ def bad_requests(stack: Stack) -> None:
     until("the errors are counted", 30, lambda: gateway.metric("moldau_gateway_requests_total", 'code="413"') >= 1)
 
 
+def delayed_shutdown(stack: Stack) -> None:
+    gateway = stack.new_gateway(settings={"shutdown.delay.ms": "600000"})
+    gateway.start()
+    try:
+        gateway.process.terminate()
+        until_equal("the gateway is not ready", 30, lambda: gateway.request("GET", "/readyz").status, 503)
+        gateway.call("GET", "/subjects")
+    finally:
+        gateway.kill()
+
+
 def run_access(suite: Suite, stack: Stack) -> None:
     for name, test in (("the brokers' ACLs decide for Basic and Bearer callers", acls_decide),
                        ("a subject has the permissions of a topic that does not exist yet", subject_before_its_topic),
@@ -141,5 +152,6 @@ def run_access(suite: Suite, stack: Stack) -> None:
                        ("other sites' hosts and origins are refused", other_sites),
                        ("a read-only gateway refuses every change", read_only),
                        ("TLS on both sides", with_tls),
+                       ("a stopping gateway serves, but is not ready", delayed_shutdown),
                        ("bad requests get an answer that names the cause", bad_requests)):
         suite.run(f"access: {name}", functools.partial(test, stack))
