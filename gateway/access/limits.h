@@ -7,7 +7,7 @@
 namespace gateway {
 
 // Each caller has connections to the brokers. Beyond this number the longest idle one is dropped,
-// and if none is idle, a new one gets 503.
+// and if none is idle, a new one gets 429.
 inline constexpr std::size_t kCallersMax = 1000;
 inline constexpr std::chrono::minutes kCallerIdleTimeout{5};
 // An authentication costs milliseconds of CPU, so only so many run at once. Others get 429.
