@@ -178,8 +178,7 @@ TEST_F(GatewayTest, FollowsSecurityInBothDirections) {
   EXPECT_EQ(config("ssl.truststore.location"), "/run/moldau/internal/ca.crt");
   EXPECT_FALSE(is_within(spec_of("Service")["selector"], open["metadata"]["labels"]));
   EXPECT_EQ(spec_of("User")["acls"], Json::parse(R"({"allow": [
-      {"topic": "_schemas", "operations": ["Read", "Write", "Create", "DescribeConfigs"]},
-      {"transactionalId": "moldau-gateway-_schemas", "operations": ["Write"]}]})"));
+      {"topic": "_schemas", "operations": ["Read", "Write", "Create", "DescribeConfigs"]}]})"));
   watch = [this] {
     if (!config("security.protocol").empty()) return;
     for (const char* each : {"demo-broker-1", "demo-broker-2"}) {

@@ -185,15 +185,13 @@ Json render_gateway_user(const GatewayPlan& plan) {
   const Json on_topic = {
       {"topic", topic},
       {"operations", Json::array({"Read", "Write", "Create", "DescribeConfigs"})}};
-  const Json on_transactions = {{"transactionalId", "moldau-gateway-" + topic},
-                                {"operations", Json::array({"Write"})}};
   Json out = gateway_object(plan.names, kApiVersion, "User", plan.names.gateway());
   Json& spec = out["spec"];
   spec["clusterRef"]["name"] = plan.names.cluster();
   spec["authentication"]["type"] = plan.has_service_account() ? "serviceAccount" : "scram-sha-512";
   spec["listener"] = plan.listener.name;
   spec["secretName"] = plan.names.gateway_user_secret();
-  spec["acls"]["allow"] = Json::array({on_topic, on_transactions});
+  spec["acls"]["allow"] = Json::array({on_topic});
   return out;
 }
 
