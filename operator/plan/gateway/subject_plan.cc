@@ -111,6 +111,24 @@ class SubjectPlan {
     return std::nullopt;
   }
 
+  // The registry applies a request for an alias to its target, where the operator may do anything.
+  // A tenant that may configure its own subjects could thereby change those of others.
+  std::optional<Readiness> check_alias() {
+    if (!is_guest_topic(have_.resource)) return std::nullopt;
+    const auto answer = ask_for_config();
+    if (!answer) return answer.error();
+    if (text_at((*answer)->body, {"alias"}).empty()) return std::nullopt;
+    return Readiness::failed(reason::kNotAllowed,
+                             "The subject " + subject_ +
+                                 " is an alias, which Schemas in this namespace may not manage.");
+  }
+
+  std::expected<const HttpAnswer*, Readiness> ask_for_config() {
+    return ask({.what = "read the subject's configuration",
+                .method = "GET",
+                .path = "/config/" + path_segment(subject_)});
+  }
+
   bool wants_deletion() const {
     return text_at(have_.resource, {"spec", "deletionPolicy"}) == "Delete";
   }
@@ -123,7 +141,9 @@ class SubjectPlan {
                          !check_grant() && have_.rivals.empty() &&
                          find(have_.resource, {"status", "id"}) != nullptr;
     if (deletes && have_.no_access) return have_.no_access;
-    if (deletes) {
+    std::optional<Readiness> refusal = deletes ? check_alias() : std::nullopt;
+    if (refusal && refusal->reason != reason::kNotAllowed) return refusal;
+    if (deletes && !refusal) {
       Readiness deleting =
           change({.what = "delete subject " + subject_, .method = "DELETE", .path = path_},
                  reason::kDeleting, "The subject is being deleted.");
@@ -173,6 +193,7 @@ class SubjectPlan {
       return have_.failures.empty() ? std::nullopt : std::optional(Readiness());
     }
     if (have_.no_access) return have_.no_access;
+    if (auto refusal = check_alias()) return refusal;
     // The level is set first, because it decides whether the schema is accepted.
     if (auto pending = reconcile_level()) return pending;
     auto body = registration();
@@ -184,8 +205,7 @@ class SubjectPlan {
     const std::string owned = text_at(have_.resource, {"status", "compatibility"});
     if (wanted.empty() && owned.empty()) return std::nullopt;
     const std::string path = "/config/" + path_segment(subject_);
-    const auto answer =
-        ask({.what = "read the compatibility level", .method = "GET", .path = path});
+    const auto answer = ask_for_config();
     if (!answer) return answer.error();
     const std::string level = text_at((*answer)->body, {"compatibilityLevel"});
     const char* message = "The compatibility level is being changed.";

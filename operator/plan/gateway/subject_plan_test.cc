@@ -170,6 +170,22 @@ TEST_F(SubjectPlanTest, StaysWithinItsGrant) {
   EXPECT_THAT(ready(), HasSubstr("LimitExceeded"));
 }
 
+// Goal: a Schema of another namespace neither registers nor deletes through an alias.
+TEST_F(SubjectPlanTest, FollowsNoAliasForAnotherNamespace) {
+  spec()["clusterRef"]["namespace"] = "kafka";
+  spec()["deletionPolicy"] = "Delete";
+  have.grant = {{"prefix", "ord"}};
+  plan();
+  EXPECT_THAT(plan(), ElementsAre("POST /subjects/orders/versions?normalize=false"));
+  answer("GET /config/orders", 200, R"({"alias": "secret-value"})");
+  EXPECT_THAT(plan(), IsEmpty());
+  EXPECT_THAT(ready(), HasSubstr("NotAllowed: The subject orders is an alias"));
+  have.resource["status"]["id"] = 7;
+  have.resource["metadata"]["deletionTimestamp"] = "2026-01-01T00:00:00Z";
+  EXPECT_THAT(plan(), IsEmpty());
+  EXPECT_FALSE(has_finalizer(have.resource, kSchemaFinalizer));
+}
+
 // Goal: a subject is deleted only by the one Schema that has registered it and asks for that.
 TEST_F(SubjectPlanTest, DeletesOnlyWhatIsItsOwn) {
   register_version();
