@@ -1,5 +1,6 @@
 #include "operator/plan/gateway/subject_plan.h"
 
+#include <algorithm>
 #include <chrono>
 #include <string_view>
 #include <utility>
@@ -30,6 +31,24 @@ std::string path_segment(std::string_view text) {
     }
   }
   return out;
+}
+
+// Returns the topic whose ACLs the registry applies to the subject: TOPIC for TOPIC-key,
+// TOPIC-value and TOPIC-RECORD, and otherwise the subject's own name.
+std::string topic_of_subject(const std::string& subject) {
+  const std::size_t hyphen = subject.rfind('-');
+  if (hyphen == std::string::npos || hyphen + 1 == subject.size()) return subject;
+  const std::string_view rest = std::string_view(subject).substr(hyphen + 1);
+  const auto is_capital = [](char each) { return each >= 'A' && each <= 'Z'; };
+  const auto is_in_name = [&](char each) {
+    return is_capital(each) || (each >= 'a' && each <= 'z') || (each >= '0' && each <= '9') ||
+           each == '_' || each == '.';
+  };
+  const bool is_file =
+      rest.ends_with(".proto") || rest.ends_with(".json") || rest.ends_with(".avsc");
+  const bool is_record = !is_file && std::ranges::all_of(rest, is_in_name) &&
+                         (is_capital(rest.front()) || rest.contains('.'));
+  return is_record || rest == "key" || rest == "value" ? subject.substr(0, hyphen) : subject;
 }
 
 class SubjectPlan {
@@ -325,14 +344,14 @@ std::optional<Readiness> check_subject_grant(const Json& resource, const std::st
     return Readiness::failed(reason::kNotAllowed, "spec.topicNamespaces of Cluster " +
                                                       cluster_of_topic(resource) +
                                                       " does not list this namespace.");
-  std::string topic = subject;
-  if (topic.ends_with("-key") || topic.ends_with("-value")) topic.resize(topic.rfind('-'));
+  const std::string topic = topic_of_subject(subject);
   const TopicGrant granted = TopicGrant::read(grant);
   if (granted.covers(topic) && !topic.starts_with(':')) return std::nullopt;
   return Readiness::failed(reason::kNotAllowed,
                            "Schemas in this namespace may use only the subjects of topics whose "
                            "names start with \"" +
-                               granted.prefix + "\", which rules out the subject " + subject + ".");
+                               granted.prefix + "\", which rules out the subject " + subject +
+                               (topic == subject ? "." : ", whose topic is " + topic + "."));
 }
 
 }  // namespace kube

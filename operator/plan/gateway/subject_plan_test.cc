@@ -155,8 +155,10 @@ TEST_F(SubjectPlanTest, StaysWithinItsGrant) {
   const auto allows = [this](const char* prefix, const char* subject) {
     return !check_subject_grant(have.resource, subject, {{"prefix", prefix}});
   };
-  EXPECT_TRUE(allows("pay-", "pay-orders-value") && allows("pay-", "pay-Common") &&
+  EXPECT_TRUE(allows("pay-", "pay-orders-value") && allows("pay-", "pay-common") &&
+              allows("pay-", "pay-orders-com.acme.Order") && allows("pay-", "pay-money.proto") &&
               allows("", "a"));
+  EXPECT_FALSE(allows("pay-", "pay-Order") || allows("pay-", "pay-com.acme.Order"));
   EXPECT_FALSE(allows("pay-", "pay-value") || allows("pay-", "web-key") ||
                allows("", "__x-value") || allows("", ":.eu:a"));
   EXPECT_THAT(plan(), IsEmpty());
