@@ -277,6 +277,22 @@ TEST_F(GatewayTest, ObeysTheUpdatePolicy) {
   EXPECT_EQ(config("read.only"), "true");
 }
 
+// Goal: a new password does not wait for the maintenance window, while other changes do.
+TEST_F(GatewayTest, TakesANewPasswordOutsideTheWindow) {
+  apply(R"({"security": {}, "gateway": {}})");
+  // The world's clock begins on a Friday.
+  apply(R"({"updatePolicy": {"maintenanceWindow":
+      {"days": ["Wednesday"], "start": "03:00", "minutes": 60}}})");
+  const Json before = pod();
+  password = "second";
+  play_kubernetes();
+  apply("{}");
+  EXPECT_NE(pod(), before);
+  apply(R"({"gateway": {"readOnly": true}})");
+  EXPECT_EQ(config("read.only"), "");
+  EXPECT_EQ(world.condition("UpgradeBlocked"), "True OutsideMaintenanceWindow");
+}
+
 // Goal: the condition names the cause when the gateway cannot run, and the cluster stays ready.
 TEST_F(GatewayTest, SaysWhyItDoesNotRun) {
   apply("{}");

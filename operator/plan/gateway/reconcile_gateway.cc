@@ -120,7 +120,7 @@ class GatewayStep {
     Json deployment = render_deployment(workload);
     if (rollout_of(&deployment).revision != rollout_.revision) {
       if (unprepared) return unprepared;
-      if (auto held = why_held()) return held;
+      if (auto held = why_held(); held && !must_follow_password(plan)) return held;
       rollout_ = {.ready = rollout_.ready};
     }
     if (existing("Service") != nullptr) draft_.keep(render_gateway_service(plan));
@@ -157,6 +157,16 @@ class GatewayStep {
       return Readiness::pending(reason::kOutsideWindow,
                                 "The gateway's update is waiting for the maintenance window.");
     return std::nullopt;
+  }
+
+  // The previous password can expire before the next maintenance window, so an update that changes
+  // nothing else does not wait for it.
+  bool must_follow_password(GatewayPlan plan) const {
+    if (deployment_ == nullptr || draft_.spec.paused) return false;
+    plan.password_digest =
+        text_at(*deployment_, {"spec", "template", "metadata", "annotations", kPasswordDigest});
+    const Json with_old_password = render_deployment(gateway_workload(plan));
+    return rollout_of(&with_old_password).revision == rollout_.revision;
   }
 
   // The API server rewrites parts of a Pod template, such as quantities. So only the hash is
