@@ -63,12 +63,14 @@ void Operator::follow_routes(const Json& cluster) {
 }
 
 // Each watch costs a connection, so these begin with the first gateway. The Service is the last
-// object of a gateway to be removed.
+// object of a gateway to be removed. An operator of an earlier release deletes that Service, but
+// leaves the Deployment and the budget.
 void Operator::follow_gateway(const Json& cluster) {
   const Names names(cluster);
   if (find(cluster, {"spec", "gateway"}) == nullptr &&
       find(cluster, {"status", "gateway"}) == nullptr &&
-      !caches_.services.find(names.name_space(), names.gateway()))
+      !caches_.services.find(names.name_space(), names.gateway()) &&
+      !caches_.budgets.find(names.name_space(), names.gateway()))
     return;
   for (const Kind* each : kGatewayKinds)
     follow(*each, config_.namespaces.empty() ? "" : names.name_space(), label::kCluster, true);

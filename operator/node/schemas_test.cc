@@ -184,6 +184,19 @@ TEST_F(Schemas, LoseTheirGatewayWhileTheOperatorIsAway) {
   EXPECT_EQ(server.find(kDeployments, "n", "demo-gateway"), nullptr);
 }
 
+// Goal: the operator removes the Deployment that an earlier release has left after a rollback.
+TEST_F(Schemas, LoseTheirGatewayDuringARollback) {
+  apply_with_gateway("demo");
+  Instance& first = install();
+  start_gateway("demo");
+  end(first);
+  apply_with_gateway("demo", false);
+  server.change(kClusters, "n", "demo", [](Json& object) { object["status"].erase("gateway"); });
+  EXPECT_TRUE(server.serve({Verb::kDelete, &kServices, "n", "demo-gateway"}));
+  install();
+  EXPECT_TRUE(until([&] { return server.find(kDeployments, "n", "demo-gateway") == nullptr; }));
+}
+
 // Goal: with the RBAC rules and CRDs of an earlier release, everything else is still reconciled,
 // and the gateway starts once they are upgraded.
 TEST_F(Schemas, AreOptionalForTheOperator) {
