@@ -4,6 +4,7 @@
 
 #include "operator/node/loop.h"
 #include "operator/plan/labels.h"
+#include "operator/plan/names.h"
 
 namespace kube {
 namespace {
