@@ -99,13 +99,17 @@ def go_tool(install):
 
 
 def go(install):
-    sources = sorted(glob.glob(os.path.join(CLIENTS, "go/*")))
-    folder = os.path.join(CACHE, "go-" + digest(*sources))
+    return go_program("go", os.path.join(CLIENTS, "go"), install)
+
+
+def go_program(name, source, install=True, cgo=False):
+    """Builds the Go module in the folder `source`, and returns the program."""
+    folder = os.path.join(CACHE, f"{name}-{digest(*sorted(glob.glob(os.path.join(source, '*'))))}")
     tool = go_tool(install)
     with once(folder) as fill:
         if fill:
-            call(tool, "build", "-o", os.path.join(folder, "client"), ".", cwd=os.path.join(CLIENTS, "go"),
-                 env={**os.environ, "GOFLAGS": "-mod=readonly", "GOTOOLCHAIN": "local", "CGO_ENABLED": "0"})
+            call(tool, "build", "-o", os.path.join(folder, "client"), ".", cwd=source,
+                 env={**os.environ, "GOFLAGS": "-mod=readonly", "GOTOOLCHAIN": "local", "CGO_ENABLED": str(int(cgo))})
     return os.path.join(folder, "client")
 
 
@@ -158,9 +162,9 @@ def fetched(pom):
                     ).strip().splitlines()[-1]
 
 
-def compiled(lib, name):
-    """The class path of the programs of that folder of sources."""
-    sources = sorted(glob.glob(os.path.join(CLIENTS, name, "*.java")))
+def compiled(lib, name, source=None):
+    """The class path of the programs in the folder `source`, which by default is tests/client/NAME."""
+    sources = sorted(glob.glob(os.path.join(source or os.path.join(CLIENTS, name), "*.java")))
     folder = os.path.join(CACHE, f"{name}-{digest(*sources)}")
     with once(folder) as fill:
         if fill:
