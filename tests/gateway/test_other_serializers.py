@@ -69,13 +69,13 @@ TEXTS = {
                   json_order("string", {"$ref": "money.json"}), "money.json",
                   json.dumps({"$id": "money.json", **JSON_MONEY})),
     "PROTOBUF": Texts(proto_order("string", PROTO_MONEY), proto_order("int32", PROTO_MONEY),
-                      proto_order("string", 'import "shop/money.proto";'), "shop/money.proto",
+                      proto_order("string", 'import "shop/price.proto";'), "shop/price.proto",
                       f'syntax = "proto3"; package shop; {PROTO_MONEY}'),
 }
 DESCRIPTORS = {"file": [
-    {"name": "shop/money.proto", "package": "shop", "syntax": "proto3",
+    {"name": "shop/price.proto", "package": "shop", "syntax": "proto3",
      "messageType": [{"name": "Money", "field": [proto_field("cents", 1, "TYPE_INT32")]}]},
-    {"name": "shop/order.proto", "package": "shop", "syntax": "proto3", "dependency": ["shop/money.proto"],
+    {"name": "shop/order.proto", "package": "shop", "syntax": "proto3", "dependency": ["shop/price.proto"],
      "messageType": [{"name": "First"}, {"name": "Order", "field": [
          proto_field("name", 1, "TYPE_STRING"), proto_field("price", 2, "TYPE_MESSAGE", typeName=".shop.Money")]}]},
 ]}
