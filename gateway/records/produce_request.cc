@@ -151,7 +151,7 @@ class ProduceParser {
         .is_value_json = input_.value_schema.has_value(),
         .unknown_field_advice = "; to send the object as the value, leave out format=records",
         .headers_max = kRecordHeadersMax};
-    while (!base::trim(rest).empty()) {
+    while (rest.find_first_not_of(base::kWhitespace) != std::string_view::npos) {
       const std::string_view start = rest;
       const auto json = text::take_json_value(rest);
       if (!json) return not_json(start);

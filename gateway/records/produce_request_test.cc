@@ -43,6 +43,14 @@ TEST(ProduceRequest, SplitsBodies) {
   for (const Posted& each : cases) EXPECT_EQ(outcome_of(each), each.wanted) << each.body;
 }
 
+// Goal: blanks at the end of a body are not read again for each value. That would take hours here.
+TEST(ProduceRequest, ReadsTrailingBlanksOnce) {
+  std::string body;
+  for (int i = 0; i < 200'000; ++i) body += "[]";
+  body.append("{}").append(4'000'000, ' ');
+  EXPECT_EQ(outcome_of({"", "format=records", body, ""}), "-=-;");
+}
+
 // Goal: a refusal names its cause.
 TEST(ProduceRequest, SaysWhatIsWrong) {
   std::string many;
