@@ -185,6 +185,8 @@ class ProduceParser {
     for (const auto& [name, value] : record.headers) {
       if (!text::is_utf8(name)) return refuse("the name of a header is not UTF-8");
     }
+    // A short key that has replaced the query's long one still has the memory of that.
+    if (record.key) record.key->shrink_to_fit();
     size_ += waiting_size_of(record);
     if (input_.records.size() == kRecordsPerRequestMax || size_ > kRequestRecordsSizeMax) {
       return fail(413, "A request can have " + std::to_string(kRecordsPerRequestMax) +

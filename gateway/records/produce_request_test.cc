@@ -51,6 +51,14 @@ TEST(ProduceRequest, ReadsTrailingBlanksOnce) {
   EXPECT_EQ(outcome_of({"", "format=records", body, ""}), "-=-;");
 }
 
+// Goal: a record with its own key does not hold the memory of the query's key, which no limit
+// counts.
+TEST(ProduceRequest, FreesAReplacedKey) {
+  http::Request request{.body = R"({"key":"a"})"};
+  ASSERT_TRUE(http::parse_target("/?format=records&key=" + std::string(5000, 'k'), request));
+  EXPECT_LT(parse_produce_request(request, 0).value().records.at(0).key.value().capacity(), 100U);
+}
+
 // Goal: a refusal names its cause.
 TEST(ProduceRequest, SaysWhatIsWrong) {
   std::string many;
