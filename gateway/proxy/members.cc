@@ -112,9 +112,11 @@ std::vector<std::string_view> Members::list(std::string_view name, std::size_t c
 
 std::vector<Members> Members::objects(std::string_view name, std::size_t count_max) const {
   std::vector<Members> found;
-  for (const std::string_view element : list(name, count_max))
+  for (const std::string_view element : list(name, count_max)) {
+    if (is_refused()) break;
     found.emplace_back(element, path_of(name) + "[" + std::to_string(found.size()) + "]",
                        *verdict_);
+  }
   return found;
 }
 

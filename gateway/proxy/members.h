@@ -67,8 +67,10 @@ class Members {
   std::optional<Members> object(std::string_view name) const;
   // Returns the elements of an array, which must not be more than `count_max`.
   std::vector<std::string_view> list(std::string_view name, std::size_t count_max) const;
+  // Does the same for objects, but stops once the request has been refused.
   std::vector<Members> objects(std::string_view name, std::size_t count_max) const;
 
+  bool is_refused() const { return verdict_->is_refused(); }
   // Returns a copy whose accessors report to another verdict.
   Members judged_by(Verdict& verdict) const;
 

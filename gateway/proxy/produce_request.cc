@@ -24,6 +24,7 @@ client::OutgoingRecord record_in(const Members& object, std::string_view partiti
                                 .timestamp = object.timestamp("timestamp")};
   for (const Members& header : object.objects("headers", kHeadersPerRecordMax)) {
     header.require(header_name);
+    if (header.is_refused()) break;
     const auto json = header.raw("value");
     auto bytes = json ? encode_plain(Format::kBinary, *json) : std::nullopt;
     if (json && !bytes) header.refuse("value", "must be a string in base64");

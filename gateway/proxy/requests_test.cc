@@ -6,6 +6,7 @@
 #include "gateway/proxy/json_splitter.h"
 #include "gateway/proxy/limits.h"
 #include "gateway/proxy/links.h"
+#include "gateway/proxy/members.h"
 #include "gateway/proxy/produce_request.h"
 
 namespace gateway::proxy {
@@ -31,6 +32,15 @@ std::string repeated(std::string_view element, std::size_t count) {
   std::string list(element);
   while (--count > 0) list.append(",").append(element);
   return list;
+}
+
+// Goal: a refused request causes no work for the rest of its elements.
+TEST(Members, StopAtTheFirstRefusal) {
+  Verdict verdict(422);
+  const Members body = Members::of_body(R"({"a":[{},0,0,0],"b":[{}]})", verdict);
+  EXPECT_EQ(body.objects("a", 10).size(), 2U);
+  EXPECT_TRUE(body.objects("b", 10).empty());
+  EXPECT_EQ(verdict.on(0).error().message, "The member a[1] must be a JSON object.");
 }
 
 // Goal: a configuration is read in the spellings of Confluent's and Strimzi's clients.
