@@ -111,7 +111,11 @@ Json completed(Json head, const Report& report) {
   return head;
 }
 
-Try<void> check_topic_name(const Call& call) {
+Try<void> check_path(const Call& call) {
+  // Each report repeats the ID.
+  if (call.path("cluster_id").size() > kNameBytesMax)
+    return fail(404,
+                "No cluster has an ID of more than " + std::to_string(kNameBytesMax) + " bytes.");
   if (is_topic_name(call.path("topic_name"))) return {};
   return fail(40403, "No topic can have the name " + call.path("topic_name") + ".");
 }
@@ -175,7 +179,7 @@ io::Task<Try<void>> produce_objects(Destination to, JsonSplitter& splitter, Repo
 
 // `all_held` counts the bytes that all of these requests hold.
 io::Task<Answer> post_v3_records(Destination to, std::shared_ptr<std::size_t> all_held) {
-  if (auto good = check_topic_name(to.call); !good) co_return std::unexpected(good.error());
+  if (auto good = check_path(to.call); !good) co_return std::unexpected(good.error());
   JsonSplitter splitter(kStreamObjectBytesMax);
   Reports reports(to.call);
   Try<void> good;
@@ -211,7 +215,7 @@ io::Task<Answer> post_v3_records(Destination to, std::shared_ptr<std::size_t> al
 }
 
 io::Task<Answer> post_v3_batch(Destination to) {
-  if (auto good = check_topic_name(to.call); !good) co_return std::unexpected(good.error());
+  if (auto good = check_path(to.call); !good) co_return std::unexpected(good.error());
   auto batch = parse_v3_batch(to.call.request.body);
   if (!batch) co_return std::unexpected(batch.error());
   const std::vector<Report> reports = co_await produce_v3(to, std::move(batch->records));

@@ -217,6 +217,7 @@ def v3_batch(stack: Stack) -> None:
     equal([(each["id"], each["offset"]) for each in reply["successes"]], [("a", 0), ("c", 1)], "the successes")
     equal([(each["id"], each["error_code"]) for each in reply["failures"]], [("b", 400)], "the failures")
     refused(http, "POST", path, {"entries": [entries[0]] * 2}, 400, "entries[1].id")
+    refused(http, "POST", path.replace("/c/", f"/{'c' * 256}/"), {"entries": entries}, 404, "255 bytes")
     equal([record.value for record in read_back(stack, topic)], [b"a", b'"c"'], "the values")
 
 
