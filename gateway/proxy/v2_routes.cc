@@ -7,6 +7,7 @@
 #include "gateway/proxy/members.h"
 #include "gateway/proxy/routes.h"
 #include "gateway/proxy/topic_metadata.h"
+#include "gateway/records/partition_queue.h"
 #include "gateway/records/produce.h"
 
 namespace gateway::proxy {
@@ -23,21 +24,25 @@ Try<Format> produced_format(const http::Request& request) {
                   std::string(kFormatNames) + ".");
 }
 
-Try<std::vector<client::OutgoingRecord>> encode_all(V2Request& request, const Codec& keys,
-                                                    const Codec& values) {
+io::Task<Try<std::vector<client::OutgoingRecord>>> encode_all(Services& services, Caller& caller,
+                                                              V2Request& request, const Codec& keys,
+                                                              const Codec& values) {
+  EncodingBudget budget(services, caller);
   std::vector<client::OutgoingRecord> records;
   records.reserve(request.records.size());
   for (RecordToEncode& each : request.records) {
     const std::string path = "records[" + std::to_string(records.size()) + "]";
     auto key = keys.encode(each.key, path + ".key");
-    if (!key) return std::unexpected(key.error());
+    if (!key) co_return std::unexpected(key.error());
     auto value = values.encode(each.value, path + ".value");
-    if (!value) return std::unexpected(value.error());
+    if (!value) co_return std::unexpected(value.error());
     each.record.key = std::move(*key);
     each.record.value = std::move(*value);
     records.push_back(std::move(each.record));
+    const Try<void> spent = co_await budget.spend(waiting_size_of(records.back()));
+    if (!spent) co_return std::unexpected(spent.error());
   }
-  return records;
+  co_return records;
 }
 
 int record_error_code(const NotProduced& error) {
@@ -92,7 +97,7 @@ io::Task<Answer> post_v2_records(Services& services, SchemaSource& schemas, Call
   if (!keys) co_return std::unexpected(keys.error());
   const auto values = co_await finder.find(request->value, Part::kValue, false);
   if (!values) co_return std::unexpected(values.error());
-  auto records = encode_all(*request, *keys, *values);
+  auto records = co_await encode_all(services, *call.caller, *request, *keys, *values);
   if (!records) co_return std::unexpected(records.error());
 
   const auto results =

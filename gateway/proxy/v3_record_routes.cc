@@ -9,6 +9,7 @@
 #include "gateway/proxy/members.h"
 #include "gateway/proxy/routes.h"
 #include "gateway/proxy/topic_metadata.h"
+#include "gateway/records/partition_queue.h"
 #include "gateway/records/produce.h"
 
 namespace gateway::proxy {
@@ -69,20 +70,34 @@ Json success_report(const Call& call, const Produced& produced, Json parts) {
   return report;
 }
 
+// Returns the start of a report for each record, and moves the encoded ones to `outgoing`.
+io::Task<std::vector<Report>> encode_all_v3(Destination to, std::vector<Try<V3Record>> records,
+                                            std::vector<client::OutgoingRecord>& outgoing) {
+  CodecFinder finder(to.schemas, *to.call.caller, to.call.path("topic_name"));
+  EncodingBudget budget(to.services, *to.call.caller);
+  std::vector<Report> reports;
+  Try<void> spent;
+  for (Try<V3Record>& record : records) {
+    if (!record || !spent) {
+      reports.emplace_back(std::unexpected(record ? spent.error() : record.error()));
+      continue;
+    }
+    Report report = co_await encode_v3(finder, *record);
+    const std::size_t size =
+        report ? waiting_size_of(record->data.record) : report.error().message.size();
+    spent = co_await budget.spend(size);
+    if (report && !spent) report = std::unexpected(spent.error());
+    if (report) outgoing.push_back(std::move(record->data.record));
+    reports.push_back(std::move(report));
+  }
+  co_return reports;
+}
+
 // Returns a report for each record, in their order.
 io::Task<std::vector<Report>> produce_v3(Destination to, std::vector<Try<V3Record>> records) {
   const std::string& topic = to.call.path("topic_name");
-  CodecFinder finder(to.schemas, *to.call.caller, topic);
-  std::vector<Report> reports;
   std::vector<client::OutgoingRecord> outgoing;
-  for (Try<V3Record>& record : records) {
-    if (!record) {
-      reports.emplace_back(std::unexpected(record.error()));
-      continue;
-    }
-    reports.push_back(co_await encode_v3(finder, *record));
-    if (reports.back()) outgoing.push_back(std::move(record->data.record));
-  }
+  std::vector<Report> reports = co_await encode_all_v3(to, std::move(records), outgoing);
   if (outgoing.empty()) co_return reports;
   const auto results =
       co_await produce(to.services, *to.call.caller, topic, std::move(outgoing), &to.call.exchange);

@@ -33,6 +33,10 @@ inline constexpr std::size_t kRecordsPerRequestMax = 100'000;
 inline constexpr std::size_t kRecordHeadersMax = 1000;
 // Keys and headers of the query are copied into each record, so a request can outgrow its body.
 inline constexpr std::size_t kRequestRecordsSizeMax = 48 << 20;
+// A schema can make even a tiny value slow to convert. A task that encodes or decodes records lets
+// others run after the first time, and a request gives up encoding after the second.
+inline constexpr std::chrono::milliseconds kTimePerTurn{4};
+inline constexpr std::chrono::seconds kEncodingTimeMax{20};
 // A waiting record takes this much memory beside its bytes, and a header the second value.
 inline constexpr std::size_t kRecordOverhead = 256;
 inline constexpr std::size_t kRecordHeaderOverhead = 80;

@@ -24,6 +24,14 @@ io::Task<client::Try<SharedTopic>> topic_for(Caller& caller, std::string name,
   co_return topic;
 }
 
+Try<void> check_room(const Services& services, const SharedProducer& producer) {
+  if (producer.unacknowledged_size >= kCallerUnacknowledgedSizeMax)
+    return fail(429, "Too many of your records are waiting for the brokers. Try again later.");
+  if (services.records.unacknowledged_size >= kUnacknowledgedSizeMax)
+    return fail(503, "Too many records are waiting for the brokers. Try again later.");
+  return {};
+}
+
 }  // namespace
 
 io::Task<Try<std::vector<ProduceResult>>> produce(Services& services, Caller& caller,
@@ -31,10 +39,7 @@ io::Task<Try<std::vector<ProduceResult>>> produce(Services& services, Caller& ca
                                                   std::vector<client::OutgoingRecord> records,
                                                   const http::Exchange* exchange) {
   SharedProducer& producer = caller.state<SharedProducer>();
-  if (producer.unacknowledged_size >= kCallerUnacknowledgedSizeMax)
-    co_return fail(429, "Too many of your records are waiting for the brokers. Try again later.");
-  if (services.records.unacknowledged_size >= kUnacknowledgedSizeMax)
-    co_return fail(503, "Too many records are waiting for the brokers. Try again later.");
+  if (auto room = check_room(services, producer); !room) co_return std::unexpected(room.error());
   std::size_t size = 0;
   const base::WallMs now = services.clock.wall_ms();
   for (client::OutgoingRecord& record : records) {
@@ -69,6 +74,34 @@ io::Task<Try<std::vector<ProduceResult>>> produce(Services& services, Caller& ca
     }
   }
   co_return results;
+}
+
+EncodingBudget::~EncodingBudget() {
+  caller_.state<SharedProducer>().unacknowledged_size -= size_;
+  services_.records.unacknowledged_size -= size_;
+}
+
+io::Task<Try<void>> EncodingBudget::spend(std::size_t size) {
+  SharedProducer& producer = caller_.state<SharedProducer>();
+  if (size_ + size > kRequestRecordsSizeMax) {
+    co_return fail(413, "The encoded records take more than " +
+                            std::to_string(kRequestRecordsSizeMax >> 20) +
+                            " MiB. Send them in several requests.");
+  }
+  if (auto room = check_room(services_, producer); !room) co_return room;
+  size_ += size;
+  producer.unacknowledged_size += size;
+  services_.records.unacknowledged_size += size;
+  const base::Instant now = services_.clock.now();
+  if (now - resumed_ < kTimePerTurn) co_return Try<void>();
+  if (now - started_ >= kEncodingTimeMax) {
+    co_return fail(503, "The records were not encoded within " +
+                            std::to_string(kEncodingTimeMax.count()) +
+                            " s. Send them in several requests.");
+  }
+  if (!co_await caller_.client().pause({})) co_return fail(client::cancelled());
+  resumed_ = services_.clock.now();
+  co_return Try<void>();
 }
 
 }  // namespace gateway

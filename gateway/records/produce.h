@@ -2,6 +2,7 @@
 // producer and its batches. Keys are partitioned as Java's producer does it.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <expected>
 #include <string>
@@ -38,5 +39,26 @@ io::Task<Try<std::vector<ProduceResult>>> produce(Services& services, Caller& ca
                                                   std::string topic,
                                                   std::vector<client::OutgoingRecord> records,
                                                   const http::Exchange* exchange = nullptr);
+
+// Bounds the memory and the time that the encoding of one request takes. The defaults of a schema
+// can make a record much longer than its JSON. The records count as waiting while the budget
+// exists, so it is destroyed before they are produced. Its arguments outlive it.
+class EncodingBudget {
+ public:
+  EncodingBudget(Services& services, Caller& caller) : services_(services), caller_(caller) {}
+  EncodingBudget(const EncodingBudget&) = delete;
+  EncodingBudget& operator=(const EncodingBudget&) = delete;
+  ~EncodingBudget();
+
+  // Counts more bytes, and lets other tasks run if that is due. The failure is 413, 429 or 503.
+  io::Task<Try<void>> spend(std::size_t size);
+
+ private:
+  Services& services_;
+  Caller& caller_;
+  const base::Instant started_ = services_.clock.now();
+  base::Instant resumed_ = started_;
+  std::size_t size_ = 0;
+};
 
 }  // namespace gateway

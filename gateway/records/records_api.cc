@@ -7,6 +7,7 @@
 
 #include "gateway/records/event_stream.h"
 #include "gateway/records/openapi.h"
+#include "gateway/records/partition_queue.h"
 #include "gateway/records/produce.h"
 #include "gateway/records/produce_request.h"
 #include "gateway/records/scan.h"
@@ -18,15 +19,14 @@ namespace {
 // --- producing
 
 io::Task<Try<void>> encode_parts(SchemaSource& schemas, Call& call, SchemaChoice choice, Part part,
-                                 std::vector<client::OutgoingRecord>& records) {
+                                 std::vector<client::OutgoingRecord>& records,
+                                 EncodingBudget& budget) {
   const std::string subject = choice.subject.value_or(subject_of(call.path("topic"), part));
   const auto found =
       co_await (choice.id ? schemas.by_id(*call.caller, *choice.id, subject)
                           : schemas.by_subject(*call.caller, subject, choice.version));
   if (!found) co_return std::unexpected(found.error());
   const schema::CodecOptions options{.message_name = choice.message_name};
-  std::size_t work = 0;
-  std::size_t size = 0;
   for (std::size_t i = 0; i < records.size(); ++i) {
     std::optional<std::string>& bytes = part == Part::kKey ? records[i].key : records[i].value;
     if (!bytes) continue;
@@ -37,16 +37,24 @@ io::Task<Try<void>> encode_parts(SchemaSource& schemas, Call& call, SchemaChoice
                               std::to_string(found->id) + ": " + encoded.error().message +
                               " Nothing was written.");
     }
-    // The defaults of a schema can make a record much longer than its JSON.
-    if (size += encoded->size(); size > kRequestRecordsSizeMax)
-      co_return fail(413, "The encoded records are too large. Send them in several requests.");
-    work += bytes->size() + encoded->size() + kRecordOverhead;
+    const std::size_t growth = encoded->size() - std::min(encoded->size(), bytes->size());
     bytes = std::move(*encoded);
-    if (work < kWorkPerTurn) continue;
-    work = 0;
-    if (!co_await call.caller->client().pause({})) co_return fail(client::cancelled());
+    if (auto spent = co_await budget.spend(growth); !spent) co_return spent;
   }
   co_return Try<void>();
+}
+
+io::Task<Try<void>> encode_input(Reading& reading, Call& call, ProduceInput& input) {
+  EncodingBudget budget(reading.services, *call.caller);
+  std::size_t size = 0;
+  for (const client::OutgoingRecord& record : input.records) size += waiting_size_of(record);
+  Try<void> good = co_await budget.spend(size);
+  for (const Part part : {Part::kKey, Part::kValue}) {
+    const auto& choice = part == Part::kKey ? input.key_schema : input.value_schema;
+    if (good && choice)
+      good = co_await encode_parts(reading.schemas, call, *choice, part, input.records, budget);
+  }
+  co_return good;
 }
 
 std::string failure_members(int code, const std::string& message) {
@@ -185,11 +193,8 @@ RecordsApi::RecordsApi(Services& services, Router& router, SchemaSource& schemas
 io::Task<Answer> RecordsApi::post_records(Call& call) {
   auto input = parse_produce_request(call.request, services_.clock.wall_ms());
   if (!input) co_return std::unexpected(input.error());
-  for (const Part part : {Part::kKey, Part::kValue}) {
-    const auto& choice = part == Part::kKey ? input->key_schema : input->value_schema;
-    if (!choice) continue;
-    const auto encoded =
-        co_await encode_parts(reading_.schemas, call, *choice, part, input->records);
+  if (input->key_schema || input->value_schema) {
+    const auto encoded = co_await encode_input(reading_, call, *input);
     if (!encoded) co_return std::unexpected(encoded.error());
   }
   const std::string& topic = call.path("topic");

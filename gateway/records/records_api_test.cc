@@ -159,5 +159,17 @@ TEST_F(RecordsApiTest, DecodesBySchema) {
   EXPECT_THAT(values_in(get("decode=true&truncate=2&from=1&limit=1")), ElementsAre("\""));
 }
 
+// Goal: slow encoding lets other tasks run, counts its records as waiting, and ends in time.
+TEST_F(RecordsApiTest, BoundsSlowEncoding) {
+  std::string lines;
+  for (int i = 0; i < 100; ++i) lines += "\"a\"\n";
+  clock.step = seconds(1);
+  const Pending request = begin("POST", "records?format=lines&value_schema=latest", lines);
+  EXPECT_FALSE(request->answer);
+  EXPECT_GT(services.records.unacknowledged_size, 0U);
+  EXPECT_THAT(finish(request).value("message", ""), HasSubstr("not encoded within 20 s"));
+  EXPECT_EQ(services.records.unacknowledged_size, 0U);
+}
+
 }  // namespace
 }  // namespace gateway

@@ -79,6 +79,26 @@ class RecordedExchange final : public http::Exchange {
   std::function<void()> closed_;
 };
 
+// Each reading is later than the one before by `step`, as if the code between them were slow.
+class SteppingClock final : public io::Clock {
+ public:
+  explicit SteppingClock(const sim::World& world) : clock_(world) {}
+
+  base::Instant now() const override {
+    if (on_reading) on_reading();
+    ahead_ += step;
+    return clock_.now() + ahead_;
+  }
+  base::WallMs wall_ms() const override { return clock_.wall_ms(); }
+
+  base::Duration step{};
+  std::function<void()> on_reading;
+
+ private:
+  sim::SimClock clock_;
+  mutable base::Duration ahead_{};
+};
+
 class TestTopic : public client::TestCluster {
  protected:
   struct Log {
@@ -131,7 +151,7 @@ class TestTopic : public client::TestCluster {
   std::vector<Log> logs{1};
   base::Uuid topic_id{1, 1};
   int data_fetch_count = 0;
-  sim::SimClock clock{world};
+  SteppingClock clock{world};
   base::SilentDiag diag;
   base::Random random{1};
   Settings settings;

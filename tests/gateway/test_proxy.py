@@ -221,6 +221,18 @@ def v3_batch(stack: Stack) -> None:
     equal([record.value for record in read_back(stack, topic)], [b"a", b'"c"'], "the values")
 
 
+def growing_records(stack: Stack) -> None:
+    """A default makes each empty object 500 KB long. The partition is missing, so nothing is written."""
+    http, topic = stack.gateway, create_topic(stack, "proxy-growing")
+    schema = json.dumps({"type": "record", "name": "Big",
+                         "fields": [{"name": "text", "type": "string", "default": "x" * 500_000}]})
+    refused(http, "POST", f"/topics/{topic}/partitions/9", {"value_schema": schema, "records": [{"value": {}}] * 200},
+            413, "48 MiB", {"Content-Type": media_type("avro")})
+    entries = [{"id": str(number), "partition_id": 9, "value": {"data": {}}} for number in range(200)]
+    reply = http.call("POST", f"/v3/clusters/c/topics/{topic}/records:batch", {"entries": entries}, status=207)
+    equal([each["error_code"] for each in reply["failures"]], [40403] * 100 + [413] * 100, "the failures")
+
+
 def v3_reads(stack: Stack) -> None:
     """Finds every resource by the links of another, and reads it again by its own link."""
     http, name = stack.gateway, create_topic(stack, "proxy-links", 2, "--config", "retention.ms=86400002")
@@ -286,6 +298,7 @@ def run_proxy(suite: Suite, stack: Stack) -> None:
         ("v3 produces with every choice of a schema", v3_single_records),
         ("v3 answers a stream record by record", v3_stream),
         ("v3 produces a batch whose entries fail alone", v3_batch),
+        ("records that a schema makes long are limited", growing_records),
         ("v3 links all its resources", v3_reads),
     ]
     if stack.long:
