@@ -6,6 +6,7 @@
 #include "common/client/offsets.h"
 #include "gateway/proxy/consumer_instance.h"
 #include "gateway/proxy/topic_metadata.h"
+#include "gateway/records/limits.h"
 
 namespace gateway::proxy {
 namespace {
@@ -227,6 +228,8 @@ io::Task<Try<std::string>> ConsumerInstance::deliver(Poll options, SchemaDecoder
   std::string json = "[";
   std::size_t count = 0;
   std::size_t size = 0;
+  const base::Instant until = now() + kPollDecodingTimeMax;
+  base::Instant resumed = services_.clock.now();
   for (const ConsumedRecord& record : reading->records) {
     size += record.data_size();
     if (count > 0 && (size > options.bytes_max || json.size() > kPollResponseBytesMax)) break;
@@ -235,6 +238,10 @@ io::Task<Try<std::string>> ConsumerInstance::deliver(Poll options, SchemaDecoder
     if (!text && count == 0) co_return text;
     if (!text) break;
     json.append(count++ == 0 ? "" : ",").append(*text);
+    if (services_.clock.now() - resumed < kTimePerTurn) continue;
+    std::ignore = co_await reading->link->pause({});
+    if (reading != reading_ || options.is_abandoned() || now() >= until) break;
+    resumed = services_.clock.now();
   }
   if (reading != reading_ || options.is_abandoned()) co_return "";
   for (std::size_t i = 0; i < count; ++i) {

@@ -54,6 +54,8 @@ inline constexpr std::chrono::seconds kPollJoinWaitMax{10};
 inline constexpr std::size_t kPollBytesDefault = 1 << 20;
 // Decoding can make records much larger, so a response also ends once it has this size.
 inline constexpr std::size_t kPollResponseBytesMax = 16 << 20;
+// It also ends after this time, because a schema can make records slow to decode.
+inline constexpr std::chrono::seconds kPollDecodingTimeMax{10};
 
 // An instance fetches so many bytes from a broker at a time.
 inline constexpr std::int32_t kInstanceFetchBytes = 1 << 20;

@@ -146,13 +146,14 @@ class EventStream {
     for (auto next = first_from(chunk, cursor_.offsets[partition]); next != chunk.records.end();
          ++next) {
       if (is_turn_over()) co_return;
+      const base::Instant began = reading_.services.clock.now();
       auto printed = co_await source_.print(*next);
       if (printed.has_to_wait) co_return;
       large_ = std::move(printed.large);
       large_place_ = {partition, next->record.offset};
       if (large_ != nullptr || !printed.small.empty()) add_record(printed.small);
       ++scanned_count_;
-      work_ += next->bytes.size() + kRecordOverhead;
+      work_ += work_of(*next, reading_.services.clock.now() - began);
       move_to(partition, next->record.offset + 1);
     }
     move_to(partition, chunk.next);

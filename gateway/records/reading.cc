@@ -1,5 +1,6 @@
 #include "gateway/records/reading.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace gateway {
@@ -31,6 +32,12 @@ void ChunkCache::add(std::uint64_t source, std::int32_t partition,
     size_ -= chunks_.extract(ages_.front()).mapped()->size + kChunkOverhead;
     ages_.pop_front();
   }
+}
+
+std::size_t work_of(const StoredRecord& stored, base::Duration printing_time) {
+  const base::Duration time = std::min<base::Duration>(printing_time, kTimePerTurn);
+  const auto by_time = static_cast<std::size_t>(time * std::int64_t{kWorkPerTurn} / kTimePerTurn);
+  return std::max(stored.bytes.size() + kRecordOverhead, by_time);
 }
 
 }  // namespace gateway

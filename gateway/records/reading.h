@@ -29,6 +29,10 @@ class ChunkCache {
   std::size_t size_ = 0;
 };
 
+// Returns what a record counts towards kWorkPerTurn. Decoding and filters can make a small one
+// slow.
+std::size_t work_of(const StoredRecord& stored, base::Duration printing_time);
+
 struct Reading {
   Services& services;
   SchemaSource& schemas;

@@ -171,5 +171,18 @@ TEST_F(RecordsApiTest, BoundsSlowEncoding) {
   EXPECT_EQ(services.records.unacknowledged_size, 0U);
 }
 
+// Goal: a page of slow records can end within a batch, and its cursor loses nothing. Method: the
+// exchange is closed while the first record is printed, as when the gateway stops.
+TEST_F(RecordsApiTest, EndsASlowPageEarly) {
+  append(0, {{1, "a"}, {2, "b"}, {3, "c"}});
+  const Pending request = begin("GET", "records");
+  clock.step = kTimePerTurn;
+  clock.on_reading = [request] { request->close(); };
+  const Json page = finish(request);
+  clock.on_reading = nullptr;
+  EXPECT_THAT(values_in(page), ElementsAre("a"));
+  EXPECT_THAT(values_in(get("cursor=" + page["cursor"].get<std::string>())), ElementsAre("b", "c"));
+}
+
 }  // namespace
 }  // namespace gateway

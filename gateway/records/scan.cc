@@ -33,6 +33,7 @@ class Scan {
   Scan(Reading& reading, Call& call, const ReadQuery& query, const ReadPlan& plan)
       : call_(call),
         kafka_(call.caller->client()),
+        clock_(reading.services.clock),
         query_(query),
         plan_(plan),
         topic_(plan.topic),
@@ -42,7 +43,7 @@ class Scan {
   }
 
   io::Task<Try<Scanned>> run() {
-    while (!call_.exchange.is_closed() && kafka_.now() < started_ + kTopicLookupTimeout) {
+    while (!must_end()) {
       std::map<std::int32_t, std::vector<PartitionScan*>> by_leader;
       for (PartitionScan& partition : partitions_) {
         if (open_window(partition))
@@ -62,6 +63,10 @@ class Scan {
   }
 
  private:
+  bool must_end() const {
+    return call_.exchange.is_closed() || kafka_.now() >= started_ + kTopicLookupTimeout;
+  }
+
   // Returns whether the partition needs another fetch.
   bool open_window(PartitionScan& partition) {
     ReadRange& range = partition.range;
@@ -101,6 +106,7 @@ class Scan {
       const auto taken = co_await take(*partitions[i], asks[i], results[i]);
       if (!taken && !may_pass(taken.error())) co_return taken;
       if (!taken) note_trouble(*partitions[i], taken.error());
+      if (progress_count_ != progress_before && must_end()) break;
     }
     if (progress_count_ == progress_before && !results.front().error) {
       note_trouble(*partitions.front(),
@@ -123,20 +129,27 @@ class Scan {
     if (is_stuck) co_return client::Try<void>();
     partition.window_size += (*chunk)->size;
     work_ += fetched.batches.size();
+    std::int64_t next = (*chunk)->next;
     for (const StoredRecord& stored : (*chunk)->records) {
       const client::FetchedRecord& record = stored.record;
       if (!partition.window_timestamp) partition.window_timestamp = record.timestamp;
       if (!query_.is_backward) partition.frontier = record.timestamp;
       ++scanned_count_;
       Page::Entry entry{record.partition, record.offset, record.timestamp, {}};
+      const base::Instant began = clock_.now();
       if (co_await printer_.print(record, entry.json)) page_.add(std::move(entry));
+      work_ += work_of(stored, clock_.now() - began);
+      if (work_ >= kWorkPerTurn) {
+        work_ = 0;
+        if (auto paused = co_await kafka_.pause({}); !paused) co_return paused;
+      }
       if (!query_.is_backward && page_.first_dropped(record.partition)) break;
-      work_ += stored.bytes.size() + kRecordOverhead;
-      if (work_ < kWorkPerTurn) continue;
-      work_ = 0;
-      if (auto paused = co_await kafka_.pause({}); !paused) co_return paused;
+      if (must_end()) {
+        next = record.offset + 1;
+        break;
+      }
     }
-    advance(partition, (*chunk)->next);
+    advance(partition, next);
     co_return client::Try<void>();
   }
 
@@ -227,6 +240,7 @@ class Scan {
 
   Call& call_;
   client::Client& kafka_;
+  const io::Clock& clock_;
   const ReadQuery& query_;
   const ReadPlan& plan_;
   const base::Instant started_ = kafka_.now();
