@@ -322,7 +322,9 @@ void TcpConnection::finish() {
   queue_.clear();
   if (is_tls_client_ && handler_ != nullptr) report_tls_failure(*handler_);
   if (const auto tls = std::move(tls_)) tls->shutdown();
-  socket_.reset();  // leaves epoll with it
+  // Closing does not remove the socket from epoll while a forked child still has a copy of it.
+  if (handler_ != nullptr) reactor_.remove(socket_.get());
+  socket_.reset();
   if (const auto handler = std::move(handler_)) handler->on_closed(error_);
 }
 

@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 #include <array>
 
@@ -13,6 +14,11 @@
 
 namespace host {
 namespace {
+
+struct IgnoringHandler final : io::ConnectionHandler {
+  std::size_t on_data(base::MutableBytes in) override { return in.size(); }
+  void on_closed(const std::string&) override {}
+};
 
 class TcpConnectionTest : public testing::Test {
  protected:
@@ -49,10 +55,6 @@ class TcpConnectionTest : public testing::Test {
   TlsStream& peer() { return *peer_; }
 
  private:
-  struct IgnoringHandler final : io::ConnectionHandler {
-    std::size_t on_data(base::MutableBytes in) override { return in.size(); }
-    void on_closed(const std::string&) override {}
-  };
   static KeyStore issued(const std::string& name, const KeyStore* by) {
     const base::WallMs now = SystemClock().wall_ms();
     return issue({name, {"localhost"}, now - 3'600'000, now + 3'600'000, by == nullptr}, by);
@@ -93,6 +95,28 @@ TEST_F(TcpConnectionTest, CountsUnsentCiphertextAsQueued) {
   }
   EXPECT_TRUE(is_closed);
   EXPECT_EQ(received_size, kMessageSize);
+}
+
+// Goal: epoll forgets a closed connection, although a forked child may have a copy of its socket.
+// Method: keep a copy, and adopt it under the same number, which epoll refuses while it knows it.
+TEST(TcpConnection, LeavesEpollAlthoughItsSocketHasACopy) {
+  BlockingPool pool;
+  Reactor reactor(pool);
+  std::array<int, 2> ends{};
+  ASSERT_EQ(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, ends.data()), 0);
+  const Descriptor peer(ends[0]);
+  const Descriptor copy(dup(ends[1]));
+  for (int round = 0; round < 2; ++round) {
+    ASSERT_EQ(dup2(copy.get(), ends[1]), ends[1]);
+    reactor.adopt(ends[1], [](const std::shared_ptr<io::Connection>& made) {
+      made->close();
+      return std::make_shared<IgnoringHandler>();
+    });
+    reactor.run_once();
+    EXPECT_EQ(reactor.connection_count(), 0U);
+  }
+  reactor.stop();
+  reactor.run();
 }
 
 }  // namespace
