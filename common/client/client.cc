@@ -83,7 +83,8 @@ io::Task<Client::Connected> Client::connect_bootstrap(base::Instant until) {
     }
     if (connection || connection.error().kind == Error::Kind::kCancelled) co_return connection;
     if (has_next && now() >= limit) notify(Notice::Kind::kSkippedAddress, address.to_string());
-    last = std::move(connection.error());
+    // A server that is down must not hide that another one has refused the credentials.
+    if (last.kind != Error::Kind::kAuthentication) last = std::move(connection.error());
   }
   skip_after_ = std::min(2 * skip_after_, kConnectTimeout);  // All of them may only be far away.
   if (!has_ever_connected_ && last.kind == Error::Kind::kNetwork) {

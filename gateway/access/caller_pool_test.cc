@@ -66,6 +66,21 @@ TEST_F(CallerPoolTest, SharesOneConnectionButNeverAcrossPasswords) {
   EXPECT_EQ(pool.size(), 1U);
 }
 
+TEST_F(CallerPoolTest, RefusesAnOldPasswordWhileAnotherBootstrapServerIsDown) {
+  options.bootstrap.push_back({"two", 1});
+  CallerPool other(executor, *net, base::Random(2),
+                   {.client = options,
+                    .password_mechanism = auth::Mechanism::kPlain,
+                    .entropy = [] { return std::string(32, 'e'); }});
+  const Presented presented{.user = "al", .secret = "right"};
+  EXPECT_TRUE(run(other.authenticate(presented)));
+  password = "changed";
+  world.run_for(kCredentialsTrustedFor + seconds(1));
+  const auto refused = run(other.authenticate(presented));
+  ASSERT_FALSE(refused);
+  EXPECT_EQ(refused.error().kind, client::Error::Kind::kAuthentication);
+}
+
 TEST_F(CallerPoolTest, AChangedPasswordStopsWorkingAlthoughTheConnectionStaysOpen) {
   const auto caller = log_in("al").value();
   world.run_for(kCredentialsTrustedFor);
