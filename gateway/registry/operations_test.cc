@@ -217,6 +217,14 @@ TEST_F(Operations, NormalizesOnlyOnRequest) {
   EXPECT_EQ(add(request), 3);
 }
 
+TEST_F(Operations, RepliesToADescriptorWithADescriptor) {
+  Request request = with_schema("s", "IgMKAU0=", R"({"schemaType":"PROTOBUF"})");
+  request.accepts_new_members = true;
+  for (int attempt = 0; attempt < 2; ++attempt)
+    EXPECT_THAT(run(register_schema, request), HasSubstr(R"("schema":"IgMKAU0=")"));
+  EXPECT_THAT(run(get_schema_text, {.id = "1"}), HasSubstr("message M"));
+}
+
 TEST_F(Operations, FindsButDoesNotAddASchemaThatIsNoLongerValid) {
   const std::string text = avro_record("R", R"({"name":"a","type":"int","default":"one"})");
   append(version_record({"old", 1}, 5, {.text = " " + text}));

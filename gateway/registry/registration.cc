@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/base/base64.h"
 #include "common/base/text.h"
 #include "gateway/registry/candidate.h"
 #include "gateway/registry/limits.h"
@@ -31,14 +32,17 @@ Try<Choice> read_choice(const Json& body) {
   return choice;
 }
 
-Decision registered(const Request& request, std::int32_t id, std::int32_t version,
-                    const Content& content, const Digest& guid) {
+Decision registered(const Request& request, const Candidate& candidate, std::int32_t id,
+                    std::int32_t version, const Content& content, const Digest& guid) {
   Json object = Json::object();
   append_member(object, "id", id);
   if (request.accepts_new_members) {
     append_member(object, "version", version);
     append_member(object, "guid", to_guid(guid));
     append_content(object, content);
+    // Python's client caches this text under the ID, and its deserializer decodes it as base64.
+    if (content.type == "PROTOBUF" && base::from_any_base64(candidate.given_text))
+      object["schema"] = candidate.given_text;
   }
   return {.body = gateway::to_text(object), .id = id, .version = version};
 }
@@ -52,7 +56,7 @@ std::optional<Decision> find_registered(Registry& registry, const Candidate& can
   const StoredSchema& schema = *version->schema;
   if (choice.id.value_or(schema.id) != schema.id || !is_same(registry, candidate, schema))
     return std::nullopt;
-  return registered(request, schema.id, *number, schema.content, schema.guid);
+  return registered(request, candidate, schema.id, *number, schema.content, schema.guid);
 }
 
 // Returns the schema whose ID the candidate shares, from a deleted version or another subject.
@@ -109,7 +113,7 @@ Try<Decision> add_version(const State& state, const Candidate& candidate,
   if (!number) return std::unexpected(number.error());
   // Confluent's registry skips a record whose text differs from the one that its ID has.
   const Content& content = shared != nullptr ? shared->content : candidate.content;
-  Decision decision = registered(request, *id, *number, content,
+  Decision decision = registered(request, candidate, *id, *number, content,
                                  shared != nullptr ? shared->guid : digest_of(content));
   const auto known = state.contexts().find(context);
   if (context != kDefaultContext &&
