@@ -157,7 +157,9 @@ State::Problem State::apply_version(const SubjectVersion& which, const TopicReco
 }
 
 State::Problem State::apply_deletion(std::string_view subject, const Json& value) {
-  const auto last = int32_member(value, "version");
+  // Redpanda names only the subject, and means all its versions.
+  const bool is_whole = member(value, "subject") != nullptr && member(value, "version") == nullptr;
+  const auto last = is_whole ? std::optional(INT32_MAX) : int32_member(value, "version");
   if (!last) return "Its value is no JSON object with a version.";
   if (const auto found = subjects_.find(subject); found != subjects_.end()) {
     for (auto& [number, version] : found->second)

@@ -113,6 +113,16 @@ TEST(State, SkipsTheLosersOfRedpandasRacesEvenInACopy) {
   }
 }
 
+TEST(State, AppliesRedpandasDeletionOfASubject) {
+  TestRegistry registry;
+  registry.append(stored("s", 1, 1, R"("int")"));
+  registry.append({R"({"keytype":"DELETE_SUBJECT","subject":"s","magic":0,"seq":1,"node":0})",
+                   R"({"subject":"s"})"});
+  registry.append(stored("s", 2, 2, R"("long")"));
+  EXPECT_EQ(registry.run(list_versions, {.subject = "s"}), "[2]");
+  EXPECT_THAT(registry.problems, ElementsAre());
+}
+
 TEST(State, KeepsTheFirstSchemaOfADuplicateIdThroughCompaction) {
   TestRegistry registry;
   registry.append(stored("a", 1, 1, R"({"type":"array","items":"int"})"));
