@@ -188,9 +188,7 @@ Try<Candidate> read_candidate(Registry& registry, const std::string& subject,
     std::tie(content.type, content.text, content.references) =
         std::tie(latest->type, latest->text, latest->references);
   }
-  if (content.text.size() + content.metadata.size() + content.rules.size() > kSchemaBytesMax)
-    return fail(Code::kTooLarge,
-                "A schema has at most " + std::to_string(kSchemaBytesMax) + " bytes.");
+  if (auto fits = check_size(content); !fits) return std::unexpected(fits.error());
   if (auto resolved = resolve_references(registry, candidate); !resolved)
     return std::unexpected(resolved.error());
   auto parsed = registry.parsed.parse(content, context_of(subject), true);

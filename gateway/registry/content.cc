@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "common/base/bytes.h"
+#include "gateway/registry/limits.h"
 
 namespace registry {
 namespace {
@@ -245,6 +246,18 @@ std::string merged_rules(const std::string& lower, const std::string& upper) {
     own = std::move(list);
   }
   return read_rules(&merged).value_or(upper);
+}
+
+Try<void> check_size(const Content& content) {
+  if (content.references.size() > kReferencedSchemasMax) {
+    return fail(Code::kTooLarge,
+                "A schema has at most " + std::to_string(kReferencedSchemasMax) + " references.");
+  }
+  std::size_t size = content.text.size() + content.metadata.size() + content.rules.size();
+  for (const Reference& each : content.references) size += each.name.size() + each.subject.size();
+  if (size <= kSchemaBytesMax) return {};
+  return fail(Code::kTooLarge,
+              "A schema has at most " + std::to_string(kSchemaBytesMax) + " bytes.");
 }
 
 std::optional<std::string> property_of(const Content& content, std::string_view name) {

@@ -48,6 +48,9 @@ Try<std::string> read_rules(const Json* value);
 std::string merged_metadata(const std::string& lower, const std::string& upper);
 std::string merged_rules(const std::string& lower, const std::string& upper);
 
+// Fails if the content exceeds kSchemaBytesMax or has too many references.
+Try<void> check_size(const Content& content);
+
 std::optional<std::string> property_of(const Content& content, std::string_view name);
 
 // Returns the MD5 that is the schema's GUID.

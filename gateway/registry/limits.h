@@ -6,7 +6,8 @@
 
 namespace registry {
 
-// A schema's text, metadata and rules become one record, and brokers accept about 1 MiB by default.
+// A schema's text, references, metadata and rules become one record, and brokers accept about 1 MiB
+// by default.
 inline constexpr std::size_t kSchemaBytesMax = 1'000'000;
 // The name of a topic and the full name of a record fit together.
 inline constexpr std::size_t kSubjectBytesMax = 1000;

@@ -90,6 +90,8 @@ TEST_F(Operations, RefusesBadRequestsWithConfluentsCodes) {
       {register_schema, with_schema("s", kLong, R"({"ruleSet":{"domainRules":[{}]}})"), "42210"},
       {register_schema, with_schema("s", "{}", R"({"schemaType":"JSON"})"), "40901"},
       {register_schema, with_schema("s", std::string(kSchemaBytesMax + 1, 'x')), "42209"},
+      {register_schema,
+       with_schema("s", kLong, reference_to(std::string(kSchemaBytesMax, 'x'), "s")), "42209"},
       {put_config, with_body("s", R"({"compatibility":"SIDEWAYS"})"), "42203"},
       {put_config, with_body("s", R"({"normalize":"yes"})"), "42203"},
       {put_config, with_body("s", "{}"), "42203"},

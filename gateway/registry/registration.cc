@@ -84,11 +84,8 @@ Try<std::int32_t> next_version(const State& state, const std::string& subject) {
 }
 
 Try<void> check_room(const State& state, const Candidate& candidate) {
-  const Content& content = candidate.content;
   const std::string_view context = context_of(candidate.subject);
-  if (content.text.size() + content.metadata.size() + content.rules.size() > kSchemaBytesMax)
-    return fail(Code::kTooLarge,
-                "A schema has at most " + std::to_string(kSchemaBytesMax) + " bytes.");
+  if (auto fits = check_size(candidate.content); !fits) return fits;
   if (state.versions_of(candidate.subject).size() >= kVersionsMax) {
     return fail(Code::kNotPermitted, "A subject has at most " + std::to_string(kVersionsMax) +
                                          " versions. Delete old ones permanently.");
