@@ -102,12 +102,21 @@ io::Task<registry::Try<void>> TopicWriter::prepare(base::Instant until) {
   }
 }
 
+// Metadata leaves out brokers that are restarting, so only the controller knows what fits.
 io::Task<client::Try<void>> TopicWriter::create_topic(base::Instant until) {
-  constexpr std::size_t kReplicas = 3;
-  std::int16_t replicas = replication_factor_;
-  if (replicas < 1)
-    replicas =
-        static_cast<std::int16_t>(std::clamp<std::size_t>(reader_.broker_count(), 1, kReplicas));
+  constexpr std::int16_t kReplicas = 3;
+  if (replication_factor_ >= 1) co_return co_await create_with(replication_factor_, until);
+  const std::size_t fewest = std::max<std::size_t>(reader_.broker_count(), 1);
+  for (std::int16_t replicas = kReplicas;; --replicas) {
+    auto created = co_await create_with(replicas, until);
+    if (created || created.error().code != ErrorCode::kInvalidReplicationFactor ||
+        std::cmp_less_equal(replicas, fewest)) {
+      co_return created;
+    }
+  }
+}
+
+io::Task<client::Try<void>> TopicWriter::create_with(std::int16_t replicas, base::Instant until) {
   wire::CreateTopicsRequest request;
   request.timeout_ms = client::Client::leave_time_to_answer(kSchemaAttemptTimeout);
   request.topics.push_back({.name = reader_.name(),

@@ -34,6 +34,7 @@ class TopicWriter {
 
  private:
   io::Task<client::Try<void>> create_topic(base::Instant until);
+  io::Task<client::Try<void>> create_with(std::int16_t replicas, base::Instant until);
   io::Task<client::Try<void>> check_topic(base::Instant until);
   base::Bytes batch_of(const registry::Records& records, WritePosition position) const;
   io::Task<client::Try<void>> produce(base::BytesView batch, base::Instant until);
