@@ -234,12 +234,11 @@ std::optional<std::int32_t> find_under_subject(Registry& registry, const Candida
       if (at->second.is_deleted == is_deleted && matcher.is_identical(*at->second.schema))
         return at->first;
     }
-    std::size_t parsed_bytes = 0;
+    const std::size_t parsed_before = registry.parsed.parsed_bytes();
     for (auto at = versions.rbegin(); at != versions.rend(); ++at) {
       const StoredSchema& stored = *at->second.schema;
       if (at->second.is_deleted != is_deleted) continue;
-      if (stored.reprinted == nullptr) parsed_bytes += stored.content.text.size();
-      if (parsed_bytes > kComparedBytesMax) break;
+      if (registry.parsed.parsed_bytes() - parsed_before > kComparedBytesMax) break;
       if (matcher.is_equivalent(stored)) return at->first;
     }
   }
@@ -258,11 +257,13 @@ Try<std::vector<std::string>> find_incompatibilities(Registry& registry, const C
           .value_or(Level{.is_backward = true});
   if (!level.is_backward && !level.is_forward) return {};
   std::size_t compared_bytes = 0;
+  const std::size_t parsed_before = registry.parsed.parsed_bytes();
   for (const std::int32_t number :
        only ? std::vector(1, *only) : versions_to_compare(registry.state, candidate, level)) {
     compared_bytes += candidate.content.text.size() +
                       registry.state.find({candidate.subject, number})->schema->content.text.size();
-    if (compared_bytes > kComparedBytesMax) {
+    const std::size_t parsed_bytes = registry.parsed.parsed_bytes() - parsed_before;
+    if (std::max(compared_bytes, parsed_bytes) > kComparedBytesMax) {
       return fail(Code::kTooLarge,
                   "A transitive check compares at most " + std::to_string(kComparedBytesMax) +
                       " bytes of schemas. Delete old versions, or choose another level.");

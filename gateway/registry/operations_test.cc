@@ -207,6 +207,24 @@ TEST_F(Operations, KeepsABoundedNumberOfParsedSchemas) {
   EXPECT_EQ(parsed.size(), std::size_t{kKept});
 }
 
+TEST_F(Operations, ParsesALargeReferenceOnceAndBoundsManyOfThem) {
+  constexpr int kCount = kComparedBytesMax / kParsedBytesMax + 2;
+  const std::string large = std::string(kParsedBytesMax, ' ') + avro_record("Part");
+  const std::string text = record_with("Whole", "Part");
+  for (int n = 1; n <= kCount; ++n) {
+    append(version_record({"part", n}, n, {.text = large}));
+    append(
+        version_record({"one", n}, 100 + n, {.text = text, .references = {{"Part", "part", 1}}}));
+    append(
+        version_record({"all", n}, 200 + n, {.text = text, .references = {{"Part", "part", n}}}));
+  }
+  configure("", R"({"compatibility":"BACKWARD_TRANSITIVE"})");
+  const std::string references = reference_to("Part", "part");
+  EXPECT_THAT(run(test_compatibility, with_schema("one", text, references)), HasSubstr("true"));
+  EXPECT_LT(parsed.parsed_bytes(), 2 * large.size());
+  EXPECT_EQ(run(test_compatibility, with_schema("all", text, references)), "42209");
+}
+
 TEST_F(Operations, NormalizesOnlyOnRequest) {
   const std::string json = R"({"schemaType":"JSON"})";
   EXPECT_EQ(add("s", R"({"type":"string","minLength":1})", json), 1);

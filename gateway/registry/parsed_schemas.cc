@@ -61,6 +61,9 @@ Try<Parsed> ParsedSchemas::get(const StoredSchema& stored, Walk& walk) {
     entries_.splice(entries_.begin(), entries_, kept->second);
     return walk.done[stored.serial] = kept->second->parsed;
   }
+  if (const auto dropped = dropped_.find(stored.serial); dropped != dropped_.end()) {
+    if (Parsed alive = dropped->second.lock()) return walk.done[stored.serial] = std::move(alive);
+  }
   auto parsed = parse(stored.content, stored.context, false, walk);
   if (parsed) keep(stored, walk.done[stored.serial] = *parsed);
   return parsed;
@@ -91,6 +94,7 @@ Try<Parsed> ParsedSchemas::parse(const Content& content, std::string_view contex
     if (!dependency) return dependency;
     source.dependencies.push_back({.name = reference.name, .schema = std::move(*dependency)});
   }
+  parsed_bytes_ += content.text.size();
   auto parsed = schema::parse(source);
   if (!parsed) return fail(Code::kInvalidSchema, "The schema is invalid. " + parsed.error());
   return std::move(*parsed);
@@ -98,7 +102,9 @@ Try<Parsed> ParsedSchemas::parse(const Content& content, std::string_view contex
 
 void ParsedSchemas::keep(const StoredSchema& stored, Parsed parsed) {
   const std::size_t weight = std::max(stored.content.text.size(), kParsedBytesMin);
+  std::erase_if(dropped_, [](const auto& each) { return each.second.expired(); });
   while (!entries_.empty() && weight_ + weight > kParsedBytesMax) {
+    dropped_[entries_.back().serial] = entries_.back().parsed;
     weight_ -= entries_.back().weight;
     by_serial_.erase(entries_.back().serial);
     entries_.pop_back();

@@ -25,6 +25,8 @@ class ParsedSchemas {
   Try<Parsed> parse(const Content& content, std::string_view context, bool is_new);
 
   std::size_t size() const { return entries_.size(); }
+  // Returns how much text has been parsed so far, including that of references.
+  std::size_t parsed_bytes() const { return parsed_bytes_; }
 
  private:
   struct Entry {
@@ -45,7 +47,10 @@ class ParsedSchemas {
   const State& state_;
   std::list<Entry> entries_;  // The first one was used last.
   std::map<std::uint64_t, std::list<Entry>::iterator> by_serial_;
+  // These have left the cache but may still be in use, for example as references of others.
+  std::map<std::uint64_t, std::weak_ptr<const schema::Schema>> dropped_;
   std::size_t weight_ = 0;
+  std::size_t parsed_bytes_ = 0;
 };
 
 }  // namespace registry
