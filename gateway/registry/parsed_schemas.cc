@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "gateway/registry/limits.h"
 
@@ -97,7 +98,12 @@ Try<Parsed> ParsedSchemas::parse(const Content& content, std::string_view contex
   parsed_bytes_ += content.text.size();
   auto parsed = schema::parse(source);
   if (!parsed) return fail(Code::kInvalidSchema, "The schema is invalid. " + parsed.error());
-  return std::move(*parsed);
+  if (source.dependencies.empty()) return std::move(*parsed);
+  // The result also owns its references, so that get() finds them for as long as it lives.
+  const schema::Schema* result = parsed->get();
+  source.dependencies.push_back({.schema = std::move(*parsed)});
+  return Parsed(std::make_shared<std::vector<schema::Dependency>>(std::move(source.dependencies)),
+                result);
 }
 
 void ParsedSchemas::keep(const StoredSchema& stored, Parsed parsed) {
