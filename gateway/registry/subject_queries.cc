@@ -103,10 +103,13 @@ Try<Decision> get_version_with_properties(Registry& registry, const Request& req
   const Versions& versions = registry.state.versions_of(subject);
   if (!latest_of(versions, request.deleted)) return subject_not_found(subject);
   for (auto at = versions.rbegin(); at != versions.rend(); ++at) {
+    if (!is_selected(at->second, request)) continue;
+    const Json metadata = parse_printed(at->second.schema->content.metadata);
+    const Json* all = gateway::member(metadata, "properties");
     const auto has_property = [&](const auto& wanted) {
-      return property_of(at->second.schema->content, wanted.first) == wanted.second;
+      return all != nullptr && gateway::string_member(*all, wanted.first) == wanted.second;
     };
-    if (is_selected(at->second, request) && std::ranges::all_of(request.properties, has_property))
+    if (std::ranges::all_of(request.properties, has_property))
       return version_reply(registry, {subject, at->first}, request);
   }
   return fail(Code::kSchemaNotFound,
