@@ -95,6 +95,28 @@ std::string text_of(const Option& option) {
   return text + number_text(real, std::bit_cast<std::uint64_t>(option.double_value()));
 }
 
+// Returns whether a message value can name an extension or the type of an Any, or nests lists.
+// libprotobuf aborts if such an extension belongs to another message or shares its number, and it
+// recurses without a bound over nested lists. An Any can have any type, so its work is unknown.
+bool has_unchecked_parts(const Option& option) {
+  const std::string_view value = option.aggregate_value();
+  char quote = 0;
+  for (std::size_t at = 0; at < value.size(); ++at) {
+    if (quote != 0) {
+      if (value[at] == quote) quote = 0;
+      if (value[at] == '\\') ++at;
+    } else if (value[at] == '"' || value[at] == '\'') {
+      quote = value[at];
+    } else if (value[at] == '[') {
+      // The parser has put one space between the tokens.
+      if (!value.substr(0, at).ends_with(": ") && !value.substr(at).starts_with("[ {")) return true;
+    }
+  }
+  return option.has_aggregate_value() &&
+         std::any_of(option.name().begin() + 1, option.name().end(),
+                     [](const Option::NamePart& part) { return part.is_extension(); });
+}
+
 // Finds the declarations of custom options in a file that was built without them.
 class Resolver {
  public:
@@ -114,8 +136,7 @@ class Resolver {
   // Returns false for an option that must be kept as text. Otherwise its name becomes a full one.
   bool resolve(const Site& site, Option& option) {
     const Field* field = option.name(0).is_extension() ? find(site, option) : nullptr;
-    // The value of an Any can have any type, so the work for it has no known bound.
-    if (field == nullptr || option.aggregate_value().contains("[ type . google")) return false;
+    if (field == nullptr || has_unchecked_parts(option)) return false;
     option.mutable_name(0)->set_name_part("." + field->full_name());
     if (field->message_type() == nullptr || is_over_limit()) return true;
     const auto messages = std::ranges::count_if(option.aggregate_value(),

@@ -164,6 +164,24 @@ TEST(ProtobufSchema, KeepsUnknownOptionsAndImportsConfluentsOwn) {
   EXPECT_EQ(proto(schema->formatted("serialized"))->canonical(), schema->canonical());
 }
 
+// Each of the values ends the process if libprotobuf interprets it.
+TEST(ProtobufSchema, KeepsOptionsAsTextThatLibprotobufCannotInterpret) {
+  const Dependency base{"base.proto", proto(R"(import "google/protobuf/descriptor.proto";
+      extend google.protobuf.FileOptions { optional N n = 5000; }
+      message N { repeated string s = 1; reserved "old"; extensions 9; }
+      extend N { optional int64 a = 9; })")};
+  const auto canonical = [&](const std::string& text) {
+    return proto("import 'base.proto'; " + text, {base})->canonical();
+  };
+  const std::pair<std::string, std::string> cases[] = {
+      {"option (n) = { [n] {} };", "(n) = { [ n ] { } };"},
+      {"extend N { repeated string b = 9; } option (n) = { [a]: 8 [b]: 'x' };", "[ b ] : 'x' };"},
+      {"option (n) = { old: " + std::string(100'000, '[') + " };", "(n) = { old : [ [ ["},
+  };
+  for (const auto& [text, expected] : cases) EXPECT_THAT(canonical(text), HasSubstr(expected));
+  EXPECT_THAT(canonical(R"(option (n) = { s: ['\'[', "["] };)"), HasSubstr("(n) = {\n  s: [\n"));
+}
+
 TEST(ProtobufSchema, ImportsReferencesTransitivelyAndThroughADiamond) {
   const Dependency base{"base.proto", proto(proto3("package b; message Id { int32 n = 1; }"))};
   const auto side = [&](const std::string& name) {
