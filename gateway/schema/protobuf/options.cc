@@ -137,18 +137,26 @@ class Resolver {
   bool resolve(const Site& site, Option& option) {
     const Field* field = option.name(0).is_extension() ? find(site, option) : nullptr;
     if (field == nullptr || has_unchecked_parts(option)) return false;
+    if (field->message_type() != nullptr && !is_over_limit()) {
+      const auto messages = std::ranges::count_if(option.aggregate_value(),
+                                                  [](char c) { return c == '{' || c == '<'; });
+      const Reach reach = reach_of(*field->message_type());
+      work_ += reach.field_count * static_cast<std::size_t>(messages + 1);
+      if (static_cast<std::size_t>(option.name_size()) > kNestingMax) work_ += kOptionFieldsMax + 1;
+      if (reach.has_weak_field) return false;
+    }
     option.mutable_name(0)->set_name_part("." + field->full_name());
-    if (field->message_type() == nullptr || is_over_limit()) return true;
-    const auto messages = std::ranges::count_if(option.aggregate_value(),
-                                                [](char c) { return c == '{' || c == '<'; });
-    work_ += reachable_fields(*field->message_type()) * static_cast<std::size_t>(messages + 1);
-    if (static_cast<std::size_t>(option.name_size()) > kNestingMax) work_ += kOptionFieldsMax + 1;
     return true;
   }
 
   bool is_over_limit() const { return work_ > kOptionFieldsMax; }
 
  private:
+  struct Reach {
+    std::size_t field_count = 0;
+    bool has_weak_field = false;  // libprotobuf aborts when a value sets one.
+  };
+
   const Field* find(const Site& site, const Option& option) const {
     const std::string& name = option.name(0).name_part();
     if (name.size() > kFullNameSizeMax) return nullptr;
@@ -165,24 +173,25 @@ class Resolver {
   }
 
   // libprotobuf recurses over these types, so too many of them exceed the limit at once.
-  std::size_t reachable_fields(const pb::Descriptor& root) const {
+  Reach reach_of(const pb::Descriptor& root) const {
     std::set<const pb::Descriptor*> seen{&root};
     std::vector<const pb::Descriptor*> open{&root};
-    std::size_t count = 0;
+    Reach reach;
     while (!open.empty()) {
-      if (seen.size() > kRecursionDepthMax) return kOptionFieldsMax + 1;
+      if (seen.size() > kRecursionDepthMax) return {.field_count = kOptionFieldsMax + 1};
       const pb::Descriptor& type = *open.back();
       open.pop_back();
       std::vector<const Field*> fields;
       if (type.extension_range_count() > 0) pool_.FindAllExtensions(&type, &fields);
       for (int i = 0; i < type.field_count(); ++i) fields.push_back(type.field(i));
-      count += fields.size();
+      reach.field_count += fields.size();
       for (const Field* field : fields) {
+        reach.has_weak_field = reach.has_weak_field || field->options().weak();
         if (field->message_type() != nullptr && seen.insert(field->message_type()).second)
           open.push_back(field->message_type());
       }
     }
-    return count;
+    return reach;
   }
 
   const pb::DescriptorPool& pool_;

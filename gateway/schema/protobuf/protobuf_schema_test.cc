@@ -174,6 +174,10 @@ TEST(ProtobufSchema, KeepsOptionsAsTextThatLibprotobufCannotInterpret) {
     return proto("import 'base.proto'; " + text, {base})->canonical();
   };
   const std::pair<std::string, std::string> cases[] = {
+      {"import 'google/protobuf/descriptor.proto'; option (w) = { i: 1 };"
+       "extend google.protobuf.FileOptions { optional W w = 5001; }"
+       "message W { optional int32 i = 1 [weak = true]; }",
+       "(w) = { i : 1 };"},
       {"option (n) = { [n] {} };", "(n) = { [ n ] { } };"},
       {"extend N { repeated string b = 9; } option (n) = { [a]: 8 [b]: 'x' };", "[ b ] : 'x' };"},
       {"option (n) = { old: " + std::string(100'000, '[') + " };", "(n) = { old : [ [ ["},
