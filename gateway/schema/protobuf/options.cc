@@ -160,12 +160,14 @@ class Resolver {
   const Field* find(const Site& site, const Option& option) const {
     const std::string& name = option.name(0).name_part();
     if (name.size() > kFullNameSizeMax) return nullptr;
+    // An extension of a schema's own copy of descriptor.proto could set a standard option.
+    const pb::Descriptor* extendee = builtin_pool().FindMessageTypeByName(site.type->full_name());
     std::string scope = name.starts_with('.') ? "" : site.scope;
     while (true) {
       const Field* field = pool_.FindExtensionByName(
           scope.empty() ? name.substr(name.starts_with('.') ? 1 : 0) : scope + "." + name);
       if (field != nullptr && visible_.contains(field->file()) &&
-          field->containing_type()->full_name() == site.type->full_name())
+          field->containing_type() == extendee)
         return field;
       if (scope.empty()) return nullptr;
       scope.resize(scope.contains('.') ? scope.rfind('.') : 0);
@@ -270,6 +272,9 @@ Try<void> resolve_options(Draft& draft, const pb::DescriptorPool& imports) {
   bool has_meta = false;
   for (const Site& site : sites.all) {
     for (const Option& option : *site.options) {
+      // If a schema redefines the options of google.protobuf, libprotobuf uses its types unchecked.
+      if (is_standard(site, option) && (option.has_aggregate_value() || option.name_size() > 1))
+        return refuse("The option " + option.name(0).name_part() + " does not take a message.");
       has_custom = has_custom || !is_standard(site, option);
       has_meta = has_meta || is_meta_option(option);
     }

@@ -215,6 +215,10 @@ TEST(ProtobufSchema, RefusesBadAndOversizedSchemasWithTheCause) {
       {proto3("message A { bool a = 1; bool b = 1; }"), "already been used"},
       {proto3("import 'x.proto';"), "no reference"},
       {proto3("option (confluent.file_meta).nothing = 1;"), "nothing"},
+      {"package google.protobuf; message E { option map_entry = true; }"
+       "message N { repeated E e = 1; } message FileOptions { optional N java_package = 1; }"
+       "option java_package = { e {} };",
+       "java_package does not take a message"},
       {repeated_text("message A {", 20'000), "nesting is deeper"},
       {repeated_text("{ >", 20'000), "nesting is deeper"},
       {"option (a) = {" + repeated_text("a <", 20'000), "nesting is deeper"},
