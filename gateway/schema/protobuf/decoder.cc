@@ -130,6 +130,11 @@ class Decoder {
     std::string storage;
     Entry entry = own.empty() ? Entry() : own.back();
     if (member.message_type() != nullptr) entry.bytes = merged(own, storage);
+    merged_size_ += storage.size();
+    if (merged_size_ > kConvertedSizeMax) {
+      return fail("comes in parts that take more than " + std::to_string(kConvertedSizeMax) +
+                  " bytes to merge");
+    }
     return value(member, entry, depth);
   }
 
@@ -222,6 +227,7 @@ class Decoder {
   const pb::DescriptorPool& pool_;
   std::string out_;
   std::size_t absent_fields_ = 0;  // They take time, although they print nothing.
+  std::size_t merged_size_ = 0;    // Each level of nesting can copy the payload again.
   std::string problem_;
   std::string path_;
   std::optional<std::string> type_;

@@ -137,7 +137,14 @@ TEST(ProtobufCodec, HandlesGroupsExtensionsAndRequiredFields) {
 TEST(ProtobufCodec, RefusesBadPayloadsWithTheCause) {
   std::string deep;
   for (int i = 0; i < 200; ++i) put_bytes(deep, 15, std::exchange(deep, ""));
+  std::string in_parts;
+  put_bytes(in_parts, 13, std::string(400'000, 'a'));
+  for (int i = 0; i < 50; ++i) {
+    const std::string inner = std::exchange(in_parts, "\x7a\0"s);
+    put_bytes(in_parts, 15, inner);
+  }
   const std::pair<std::string, const char*> cases[] = {
+      {'\0' + in_parts, "bytes to merge"},
       {"", "message indexes"},
       {"\2\x10", "no message with the index 8"},
       {"\0\x62\5a"s, "truncated"},
