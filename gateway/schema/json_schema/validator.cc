@@ -54,6 +54,7 @@ class Validator {
 
   bool check_all(const Node& node, const Json& value, Marks marks) {
     for (std::size_t index = 0; node.dynamic_anchor && index < scopes_.size(); ++index) {
+      if (!error_.spend(1 + node.dynamic_anchor->size() / 64)) return false;
       const auto found = scopes_[index]->find(*node.dynamic_anchor);
       if (found != scopes_[index]->end()) return check(found->second, value, marks);
     }
@@ -162,10 +163,12 @@ class Validator {
     if (!check_bounds(node, Measure::kProperties, static_cast<Number>(value.size()))) return false;
     if (node.required.empty() && node.dependent_required.empty() && node.dependent_schemas.empty())
       return true;
-    if (!error_.spend(value.size())) return false;
     std::vector<std::string_view> names;
     names.reserve(value.size());
-    for (const auto& [name, member] : members_of(value)) names.push_back(name);
+    for (const auto& [name, member] : members_of(value)) {
+      if (!error_.spend(1 + name.size() / 64)) return false;
+      names.push_back(name);
+    }
     std::ranges::sort(names);
     const auto has_all = [&](const Names& required) {
       for (const std::string_view name : required) {

@@ -72,6 +72,20 @@ TEST(JsonSchemaValidator, BoundsRecursionAndWork) {
               HasSubstr("steps with this schema"));
 }
 
+TEST(JsonSchemaValidator, CountsLongNamesAndDynamicScopesAsWork) {
+  const std::string name(50'000, 'a');
+  const Parsed required =
+      parsed(Type::kJson, "{'anyOf':[" + repeated("{'required':['b']}", 3000) + "]}");
+  EXPECT_THAT(error_of(required->encode(json("{'" + name + "1':1,'" + name + "2':1}"), {})),
+              HasSubstr("steps with this schema"));
+  const Parsed scopes =
+      parsed(Type::kJson, "{" + kDraft2020 + "'$ref':'0','$defs':{" +
+                              repeated("'@':{'$id':'@','$dynamicAnchor':'a','$ref':'^'}", 200) +
+                              ",'200':{'$id':'200','$defs':{'n':{'$dynamicAnchor':'n'}},'allOf':[" +
+                              repeated("{'$dynamicRef':'#n'}", 2000) + "]}}}");
+  EXPECT_THAT(error_of(scopes->encode("1", {})), HasSubstr("steps with this schema"));
+}
+
 TEST(JsonSchemaValidator, KeepsTheBytesOfAValueAndDecodesToOneLine) {
   const Parsed schema = parsed(Type::kJson, "{'type':'array'}");
   const std::string value = "[1.50,\n \"a \\\" b\"]";
