@@ -48,6 +48,9 @@ inline constexpr std::size_t kSchemaIdsMax = 10'000;
 inline constexpr std::size_t kPatternsMax = 1000;
 inline constexpr std::size_t kPatternSizeMax = 10'000;
 inline constexpr std::size_t kPatternMemoryMax = 1024 * 1024;
+// Matching fills the rest of a pattern's memory with a cache that stays, so a small one gets less.
+inline constexpr std::size_t kPatternMemoryBase = 32 * 1024;
+inline constexpr std::size_t kPatternMemoryPerInstruction = 128;
 // The time to compile them grows with the size of their programs, so its sum is bounded too.
 inline constexpr std::size_t kPatternInstructionsMax = 500'000;
 

@@ -2,6 +2,7 @@
 
 #include <re2/re2.h>
 
+#include <cstdint>
 #include <string>
 
 #include "gateway/schema/limits.h"
@@ -41,8 +42,15 @@ Pattern::Pattern(std::string_view text) : text_(text) {
   options.set_never_capture(true);
   options.set_max_mem(kPatternMemoryMax);
   // Parsing a class such as \pL takes kilobytes, which the bound on the program does not cover.
-  if (text.size() <= kPatternSizeMax)
-    program_ = std::make_unique<RE2>(in_re2_syntax(text), options);
+  if (text.size() > kPatternSizeMax) return;
+  const std::string rewritten = in_re2_syntax(text);
+  program_ = std::make_unique<RE2>(rewritten, options);
+  // The size of the program is known only now, and RE2 takes its budget only when it compiles.
+  const std::size_t memory =
+      kPatternMemoryBase + kPatternMemoryPerInstruction * instruction_count();
+  if (!is_supported() || memory >= kPatternMemoryMax) return;
+  options.set_max_mem(static_cast<std::int64_t>(memory));
+  program_ = std::make_unique<RE2>(rewritten, options);
 }
 
 Pattern::~Pattern() = default;

@@ -86,6 +86,19 @@ TEST(JsonSchemaValidator, CountsLongNamesAndDynamicScopesAsWork) {
   EXPECT_THAT(error_of(scopes->encode("1", {})), HasSubstr("steps with this schema"));
 }
 
+TEST(JsonSchemaValidator, MatchesPatternsWhoseStatesExceedTheirMemory) {
+  std::string text;
+  for (int number = 0; number < 300; ++number) {
+    for (int bit = 0; bit < 9; ++bit) text += (number >> bit & 1) != 0 ? 'a' : 'b';
+  }
+  for (const std::string pattern : {"a[ab]{20}c", "a[ab]{20}c$", "^\\\\pL+a[ab]{1,20}c"}) {
+    const Parsed schema = parsed(Type::kJson, "{'pattern':'" + pattern + "'}");
+    EXPECT_EQ(error_of(schema->encode(json("'" + text + std::string(21, 'a') + "c'"), {})),
+              "no error");
+    EXPECT_THAT(error_of(schema->encode(json("'" + text + "'"), {})), HasSubstr("does not match"));
+  }
+}
+
 TEST(JsonSchemaValidator, KeepsTheBytesOfAValueAndDecodesToOneLine) {
   const Parsed schema = parsed(Type::kJson, "{'type':'array'}");
   const std::string value = "[1.50,\n \"a \\\" b\"]";
