@@ -213,6 +213,12 @@ Try<Decision> put_config(Registry& registry, const Request& request) {
   if (!good) return std::unexpected(good.error());
   if (member(*changes, "alias") != nullptr && local_name_of(scope).empty())
     return fail(Code::kInvalidConfig, "Only a subject can have an alias.");
+  // An alias sends other callers' changes to its target, with their permissions.
+  if (const auto alias = gateway::string_member(*changes, "alias"); alias && !alias->empty()) {
+    good = registry.permissions.check(auth::Operation::kAlterConfigs,
+                                      resolved_in(context_of(scope), *alias));
+    if (!good) return std::unexpected(good.error());
+  }
 
   Json config = Json::object();
   Json echo = Json::object();
