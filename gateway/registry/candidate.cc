@@ -137,7 +137,7 @@ std::vector<std::int32_t> versions_to_compare(const State& state, const Candidat
 }
 
 Try<std::vector<std::string>> compare(Registry& registry, const Candidate& candidate,
-                                      std::int32_t number, Level level) {
+                                      std::int32_t number, Level level, std::size_t& step_count) {
   const SubjectVersion which{candidate.subject, number};
   const StoredSchema& stored = *registry.state.find(which)->schema;
   const std::string version = "version " + std::to_string(number);
@@ -157,7 +157,8 @@ Try<std::vector<std::string>> compare(Registry& registry, const Candidate& candi
     if (!(is_reader_new ? level.is_backward : level.is_forward)) continue;
     const schema::Comparison how{
         .is_reader_new = is_reader_new,
-        .is_lenient = string_member(candidate.config, "compatibilityPolicy") == "LENIENT"};
+        .is_lenient = string_member(candidate.config, "compatibilityPolicy") == "LENIENT",
+        .step_count = &step_count};
     const auto found = is_reader_new ? candidate.parsed->check_reading(**old, how)
                                      : (*old)->check_reading(*candidate.parsed, how);
     if (!found) return fail(Code::kInvalidSchema, found.error());
@@ -257,18 +258,21 @@ Try<std::vector<std::string>> find_incompatibilities(Registry& registry, const C
           .value_or(Level{.is_backward = true});
   if (!level.is_backward && !level.is_forward) return {};
   std::size_t compared_bytes = 0;
+  std::size_t step_count = 0;
   const std::size_t parsed_before = registry.parsed.parsed_bytes();
   for (const std::int32_t number :
        only ? std::vector(1, *only) : versions_to_compare(registry.state, candidate, level)) {
     compared_bytes += candidate.content.text.size() +
                       registry.state.find({candidate.subject, number})->schema->content.text.size();
     const std::size_t parsed_bytes = registry.parsed.parsed_bytes() - parsed_before;
-    if (std::max(compared_bytes, parsed_bytes) > kComparedBytesMax) {
+    if (std::max(compared_bytes, parsed_bytes) > kComparedBytesMax ||
+        step_count > kComparedStepsMax) {
       return fail(Code::kTooLarge,
                   "A transitive check compares at most " + std::to_string(kComparedBytesMax) +
-                      " bytes of schemas. Delete old versions, or choose another level.");
+                      " bytes of schemas, in " + std::to_string(kComparedStepsMax) +
+                      " steps. Delete old versions, or choose another level.");
     }
-    auto reasons = compare(registry, candidate, number, level);
+    auto reasons = compare(registry, candidate, number, level, step_count);
     if (!reasons || !reasons->empty()) return reasons;
   }
   return {};

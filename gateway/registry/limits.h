@@ -24,6 +24,8 @@ inline constexpr std::size_t kReferenceDepthMax = 32;
 inline constexpr std::size_t kReferencedSchemasMax = 1000;
 // One request parses at most so much text of earlier versions, which takes about half a second.
 inline constexpr std::size_t kComparedBytesMax = 16 << 20;
+// All comparisons of one request together take about as long at this many steps.
+inline constexpr std::size_t kComparedStepsMax = 2'000'000;
 // An answer has at most so many reasons for an incompatibility.
 inline constexpr std::size_t kReasonsMax = 50;
 

@@ -225,6 +225,17 @@ TEST_F(Operations, ParsesALargeReferenceOnceAndBoundsManyOfThem) {
   EXPECT_EQ(run(test_compatibility, with_schema("all", text, references)), "42209");
 }
 
+TEST_F(Operations, BoundsTheStepsOfATransitiveCheck) {
+  std::string text = R"({"oneOf":[{"minimum":0})";
+  for (int n = 1; n < 300; ++n) text += R"(,{"minimum":)" + std::to_string(n) + "}";
+  text += "]}";
+  for (int n = 1; n <= 200; ++n)
+    append(version_record({"s", n}, n, {.type = "JSON", .text = text}));
+  configure("", R"({"compatibility":"FULL_TRANSITIVE"})");
+  EXPECT_EQ(add("s", R"({"title":"new",)" + text.substr(1), R"({"schemaType":"JSON"})"), 42209);
+  EXPECT_THAT(message, HasSubstr("steps"));
+}
+
 TEST_F(Operations, NormalizesOnlyOnRequest) {
   const std::string json = R"({"schemaType":"JSON"})";
   EXPECT_EQ(add("s", R"({"type":"string","minLength":1})", json), 1);
@@ -373,12 +384,15 @@ TEST_F(Permitted, AnOwnerChangesOnlyItsOwnSettings) {
   EXPECT_EQ(set_mode("mine-key", "READONLY"), R"({"mode":"READONLY"})");
   EXPECT_EQ(set_mode("mine-key", "IMPORT"), "40301");
   EXPECT_EQ(configure(":.x:", R"({"compatibility":"NONE"})"), "40301");
-  EXPECT_EQ(configure("mine-value", R"({"alias":"theirs-value"})"), R"({"alias":"theirs-value"})");
-  EXPECT_EQ(versions("mine-value"), "40301");
+  const std::string alias = R"({"alias":"theirs-value"})";
+  EXPECT_EQ(configure("mine-value", alias), "40301");
   allows = [](const Question& question) {
     return question.resource == Question::Resource::kSchemaTopic;
   };
+  EXPECT_EQ(configure("mine-value", alias), alias);
   EXPECT_EQ(run(delete_subject, {.subject = "theirs-value"}), "[1]");
+  become(auth::Operation::kAlterConfigs);
+  EXPECT_EQ(versions("mine-value"), "40301");
 }
 
 }  // namespace

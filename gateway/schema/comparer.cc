@@ -5,6 +5,7 @@
 namespace schema {
 
 Try<std::vector<Incompatibility>> Comparer::take_result() {
+  if (comparison_.step_count != nullptr) *comparison_.step_count += steps_;
   if (!error_.empty()) return std::unexpected(std::move(error_));
   return std::move(reasons_);
 }

@@ -2,6 +2,7 @@
 // conversion of its records from and to JSON. A schema never changes. Pure.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <expected>
 #include <memory>
@@ -31,7 +32,8 @@ struct Incompatibility {
 struct Comparison {
   // It decides whether a description calls the reader "the new schema" or "the old schema".
   bool is_reader_new = true;
-  bool is_lenient = false;  // It is true for compatibilityPolicy=LENIENT of JSON Schema.
+  bool is_lenient = false;            // It is true for compatibilityPolicy=LENIENT of JSON Schema.
+  std::size_t* step_count = nullptr;  // The comparison adds its work to this, unless it is null.
 };
 
 // A payload is what follows the schema's ID in a record. For Protobuf it begins with the indexes of

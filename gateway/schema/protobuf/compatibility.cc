@@ -75,6 +75,7 @@ class Comparer {
     }
     return std::move(found_);
   }
+  std::size_t step_count() const { return steps_; }
 
  private:
   using Pair = std::pair<const pb::Descriptor*, const pb::Descriptor*>;
@@ -208,7 +209,10 @@ class Comparer {
 
 Try<std::vector<Incompatibility>> compare(const pb::FileDescriptor& reader,
                                           const pb::FileDescriptor& writer, Comparison comparison) {
-  return Comparer(comparison).run(reader, writer);
+  Comparer comparer(comparison);
+  auto result = comparer.run(reader, writer);
+  if (comparison.step_count != nullptr) *comparison.step_count += comparer.step_count();
+  return result;
 }
 
 }  // namespace schema::protobuf
