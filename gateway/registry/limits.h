@@ -33,6 +33,9 @@ inline constexpr std::size_t kReasonsMax = 50;
 // were used longest ago are dropped. Each schema counts as at least kParsedBytesMin.
 inline constexpr std::size_t kParsedBytesMax = 512 << 10;
 inline constexpr std::size_t kParsedBytesMin = 1 << 10;
+// A parsed schema keeps or copies what it refers to. That text counts only at this fraction, so
+// that several schemas with the same large imports fit.
+inline constexpr std::size_t kReferenceDiscount = 4;
 
 // GET /schemas builds its answer in memory. Larger listings need `offset` and `limit`.
 inline constexpr std::size_t kListingBytesMax = 64 << 20;

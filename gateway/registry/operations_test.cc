@@ -222,6 +222,7 @@ TEST_F(Operations, ParsesALargeReferenceOnceAndBoundsManyOfThem) {
   const std::string references = reference_to("Part", "part");
   EXPECT_THAT(run(test_compatibility, with_schema("one", text, references)), HasSubstr("true"));
   EXPECT_LT(parsed.parsed_bytes(), 2 * large.size());
+  EXPECT_LE(parsed.size(), kReferenceDiscount);
   EXPECT_EQ(run(test_compatibility, with_schema("all", text, references)), "42209");
 }
 

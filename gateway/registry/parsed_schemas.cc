@@ -1,6 +1,7 @@
 #include "gateway/registry/parsed_schemas.h"
 
 #include <algorithm>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -39,6 +40,23 @@ Try<std::size_t> height_of(const State& state, const Content& content, std::stri
   }
   if (height > kReferenceDepthMax) return too_deep();
   return height;
+}
+
+// Returns the size of all texts that a schema refers to, directly or through others.
+std::size_t referenced_size(const State& state, const StoredSchema& root) {
+  std::size_t size = 0;
+  std::set<std::uint64_t> seen;
+  for (std::vector open{&root}; !open.empty();) {
+    const StoredSchema& stored = *open.back();
+    open.pop_back();
+    for (const Reference& reference : stored.content.references) {
+      const Version* version = state.find(target_of(reference, stored.context));
+      if (version == nullptr || !seen.insert(version->schema->serial).second) continue;
+      size += version->schema->content.text.size();
+      open.push_back(&*version->schema);
+    }
+  }
+  return size;
 }
 
 }  // namespace
@@ -107,7 +125,9 @@ Try<Parsed> ParsedSchemas::parse(const Content& content, std::string_view contex
 }
 
 void ParsedSchemas::keep(const StoredSchema& stored, Parsed parsed) {
-  const std::size_t weight = std::max(stored.content.text.size(), kParsedBytesMin);
+  const std::size_t weight =
+      std::max(stored.content.text.size() + referenced_size(state_, stored) / kReferenceDiscount,
+               kParsedBytesMin);
   std::erase_if(dropped_, [](const auto& each) { return each.second.expired(); });
   while (!entries_.empty() && weight_ + weight > kParsedBytesMax) {
     dropped_[entries_.back().serial] = entries_.back().parsed;
