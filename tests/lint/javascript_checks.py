@@ -1,4 +1,5 @@
-"""Checks the console's JavaScript: oxlint reads it and its tests, and tsc checks its JSDoc types.
+"""Checks JavaScript: oxlint reads the console, its tests and the gateway's test clients, and tsc checks
+the console's JSDoc types.
 
 The folder javascript/ has the tools' pinned versions and their configuration."""
 
@@ -12,12 +13,12 @@ sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 from harness import deps
 
 TOOLS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "javascript")
-FOLDERS = ("gateway/console/", "tests/console/")
+FOLDERS = ("gateway/console/", "tests/console/", "tests/gateway/clients/")
 
 
 def check(root: str, files: list[str]) -> Iterator[tuple[str, list[str] | None]]:
     """As every check of run.py, it yields a name with what is wrong, or with None if the check could not run."""
-    lint, types = "javascript: oxlint finds nothing in the console", "javascript: the console's types fit"
+    lint, types = "javascript: oxlint finds nothing", "javascript: the console's types fit"
     try:
         node, folder = deps.npm_packages("lint-js", TOOLS)
     except (deps.Missing, RuntimeError) as error:

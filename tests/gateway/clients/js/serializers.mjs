@@ -64,7 +64,7 @@ async function perform(library, step) {
   }
 }
 
-const library = await { "confluent-js": confluent, kafkajs }[job.library]();
+const chosen = await { "confluent-js": confluent, kafkajs }[job.library]();
 const results = [];
-for (const step of job.steps) results.push(await perform(library, step));
+for (const step of job.steps) results.push(await perform(chosen, step));
 console.log(JSON.stringify(results));
