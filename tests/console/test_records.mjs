@@ -121,6 +121,10 @@ const records = {
     await tab.open("topics/odd");
     await tab.press("Details of offset 2 in partition 0");
     assert.ok(await shown(tab, "Value") === large);
+    await tab.produce("odd", [{ value_base64: Buffer.from(`${"a".repeat(5000)}\u00ff`, "latin1").toString("base64") }]);
+    await tab.open("topics/odd");
+    await tab.press("Details of offset 3 in partition 0");
+    assert.match(await shown(tab, "Value"), /61 ff +a+\.$/);
   },
 
   async "a record is encoded and decoded by its schema"(tab) {

@@ -73,9 +73,10 @@ function payload(view, listed, part) {
   async function draw() {
     const wanted = mode.value;
     try {
-      const data = wanted === "hex" ? await stored() : null;
-      const text = data ? hexDump(data.subarray(0, HEX_SIZE_MAX))
-        : (isCut ? await readAgain(view, listed, Boolean(schema)) : listed)[part] ?? "";
+      const whole = isCut && wanted !== "hex" ? await readAgain(view, listed, Boolean(schema)) : listed;
+      // The beginning that the list has can be text although the rest is not.
+      const data = wanted === "hex" ? await stored() : `${part}_base64` in whole ? bytesOf(whole, part) : null;
+      const text = data ? hexDump(data.subarray(0, HEX_SIZE_MAX)) : whole[part] ?? "";
       if (wanted !== mode.value) return;
       const isFormatted = wanted === "formatted" && isJson(text);
       shown = isFormatted ? indented(text) : text;
