@@ -87,6 +87,16 @@ const pages = {
     await tab.sees("There are no records here");
   },
 
+  async "a page whose script could not be loaded can be tried again"(tab) {
+    await tab.open("topics");
+    await tab.page.context().setOffline(true);
+    await tab.follow("Users");
+    await tab.sees("The gateway did not send this page");
+    await tab.page.context().setOffline(false);
+    await tab.press("Try again");
+    await tab.sees("SCRAM-SHA-512");
+  },
+
   async "the gateway's address leads to the console"(tab, { url }) {
     await tab.page.goto(url);
     await tab.sees("Brokers up");

@@ -3,7 +3,7 @@
 import { ApiError, call, messageOf, session, SESSION_PATH } from "./api.js";
 import { fill, h } from "./dom.js";
 import { icon } from "./icons.js";
-import { href, View } from "./view.js";
+import { href, refresh, View } from "./view.js";
 import { failure, pageHead, skeleton, toast, toasts } from "./widgets.js";
 
 /** @import { Child } from "./dom.js" */
@@ -117,13 +117,20 @@ async function showPage() {
   if (isOtherPage || isFirst) fill(main, skeleton());
   main.ariaBusy = "true";
   let content;
+  let retry = refresh;
   try {
     if (!page) throw new ApiError("The console has no page with this address.", 404);
-    content = await (await page()).show(view);
+    const loaded = await page().catch(() => {
+      // A browser remembers that a module could not be loaded, until the document is loaded again.
+      retry = () => location.reload();
+      throw new ApiError("The gateway did not send this page. Check that it is running.", 0);
+    });
+    content = await loaded.show(view);
   } catch (error) {
     const back = section && view.parts.length > 1 ? /** @type {[string, string[]]} */ ([section.label, [section.name]])
       : undefined;
-    content = [pageHead(view.parts[1] || section?.label || "Unknown page", { back }), h("div", "card", failure(error))];
+    content = [pageHead(view.parts[1] || section?.label || "Unknown page", { back }),
+      h("div", "card", failure(error, retry))];
   }
   if (view.signal.aborted) return;
   fill(main, content);
