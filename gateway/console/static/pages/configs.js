@@ -31,7 +31,7 @@ function valueCell(config) {
 /** @param {string} target @param {Config} config */
 function edit(target, config) {
   const value = config.type === "BOOLEAN" ? select({ true: "true", false: "false" }, config.value ?? "")
-    : input({ value: config.value ?? "", type: config.sensitive && "password" });
+    : input({ value: config.value ?? "", type: config.sensitive && "password", required: config.sensitive });
   const unitHint = config.name.endsWith(".ms") ? "You can use a unit, as in 12h or 7d."
     : config.name.endsWith(".bytes") && "You can use a unit, as in 512MiB.";
   dialog({
