@@ -84,15 +84,18 @@ export function register(base) {
 
   async function check() {
     if (!form.reportValidity()) return;
+    // An edit removes this element, so a late answer does not appear under another schema.
+    const place = h("div");
+    fill(verdict, place);
     try {
       /** @type {{is_compatible: boolean, messages?: string[]}} */
       const answer = await call("POST", path`/compatibility/subjects/${subject.value}/versions`,
         { query: { verbose: true }, body: body() });
-      fill(verdict, answer.is_compatible ? notice("good", "The schema is valid and compatible.") : notice("bad",
+      fill(place, answer.is_compatible ? notice("good", "The schema is valid and compatible.") : notice("bad",
         h("strong", {}, "The schema cannot be registered."),
           h("ul", {}, answer.messages?.map((message) => h("li", {}, message)))));
     } catch (error) {
-      fill(verdict, notice("bad", messageOf(error)));
+      fill(place, notice("bad", messageOf(error)));
     }
     verdict.scrollIntoView({ block: "nearest" });
   }
