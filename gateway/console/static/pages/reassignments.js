@@ -55,7 +55,8 @@ export function reassign(current) {
 function cancel(move) {
   confirm({
     title: move ? `Stop moving partition ${move.partition} of ${move.topic}?` : "Stop all reassignments?",
-    text: "The old replicas remain, and the data that was already copied is deleted.",
+    text: [!move && "This includes those that a search hides or that are on other pages. ",
+      "The old replicas remain, and the data that was already copied is deleted."],
     submit: "Stop",
     async action() {
       const body = move ? { partitions: [{ topic: move.topic, partition: move.partition }] } : { all: true };
