@@ -169,6 +169,7 @@ const secured = {
     await tab.sees("private");
     await tab.page.context().clearCookies();
     await tab.follow("Users");
+    await tab.sees("Your session has ended");
     await signIn(tab, "alice", password);
     await tab.hasColumn("Users", "Name", ["alice You", "bob", "gateway"]);
   },

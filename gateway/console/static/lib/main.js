@@ -80,7 +80,7 @@ function showFrame() {
         session.user !== null && h("div", "side-note", icon("user"), session.user),
         themeButton(),
         session.authentication && (session.user === null
-          ? h("button", { class: "side-item", onclick: showSignIn }, icon("user"), "Sign in")
+          ? h("button", { class: "side-item", onclick: () => showSignIn() }, icon("user"), "Sign in")
           : h("button", { class: "side-item", onclick: signOut }, icon("leave"), "Sign out")),
         h("div", "side-note version", `Version ${session.version}`))));
   fill(main);
@@ -88,12 +88,13 @@ function showFrame() {
   return showPage();
 }
 
-async function showSignIn() {
+/** @param {string} [reason] It tells the user why the page appears. */
+async function showSignIn(reason) {
   visit.abort();
   session.user = null;
   const { signInPage } = await import("../pages/sign_in.js");
   document.title = "Sign in \u00b7 Moldau";
-  fill(document.body, signInPage(showFrame));
+  fill(document.body, signInPage(showFrame, reason));
   document.querySelector("input")?.focus();
 }
 
@@ -161,5 +162,6 @@ addEventListener("hashchange", () => {
   showPage();
 });
 addEventListener("refresh", showPage);
-addEventListener("signedout", () => main.isConnected && showSignIn());
+addEventListener("signedout", () => main.isConnected
+  && showSignIn("Your session has ended, so the gateway refused the last request."));
 start();

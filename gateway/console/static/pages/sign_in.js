@@ -3,10 +3,10 @@
 import { call, session, SESSION_PATH } from "../lib/api.js";
 import { fill, h } from "../lib/dom.js";
 import { field, input, onSubmit, select, shownFor } from "../lib/forms.js";
-import { button } from "../lib/widgets.js";
+import { button, notice } from "../lib/widgets.js";
 
-/** @param {() => unknown} signedIn */
-export function signInPage(signedIn) {
+/** @param {() => unknown} signedIn @param {string} [reason] */
+export function signInPage(signedIn, reason) {
   const method = select({ password: "User name and password", token: "OAuth token" });
   const user = input({ required: true, autocomplete: "username", autocapitalize: "none" });
   const password = input({ required: true, type: "password", autocomplete: "current-password" });
@@ -24,6 +24,7 @@ export function signInPage(signedIn) {
       h("img", { src: "/console/static/images/logo.svg", alt: "", width: 44, height: 44 }),
       h("h1", {}, "Sign in to Moldau"),
       h("p", "muted", "Use your credentials for the cluster. Its ACLs decide what you can see and change.")),
+    reason && notice("warning", reason),
     h("div", "stack tight",
       field("Method", method),
       shownFor(method, ["password"], field("User name", user)),
