@@ -8,7 +8,6 @@
 namespace registry {
 namespace {
 
-using auth::Operation;
 using Resource = Question::Resource;
 
 // A subject that names no topic is governed by the ACLs of a topic with its own name, which need
@@ -24,13 +23,13 @@ std::string acl_name_of(std::string_view subject) {
 
 bool is_import(std::string_view subject) { return subject.ends_with(".proto"); }
 
-std::string_view acl_operation(Operation operation) {
-  if (operation == Operation::kWrite) return "Write";
-  if (operation == Operation::kDelete) return "Delete";
-  return operation == Operation::kAlterConfigs ? "AlterConfigs" : "Read, Write or Describe";
+std::string_view acl_operation(auth::Operation operation) {
+  if (operation == auth::Operation::kWrite) return "Write";
+  if (operation == auth::Operation::kDelete) return "Delete";
+  return operation == auth::Operation::kAlterConfigs ? "AlterConfigs" : "Read, Write or Describe";
 }
 
-std::unexpected<Failure> denied(Operation operation, std::string_view subject) {
+std::unexpected<Failure> denied(auth::Operation operation, std::string_view subject) {
   return fail(Code::kDenied, "Access to subject '" + std::string(subject) +
                                  "' is denied. It needs " + std::string(acl_operation(operation)) +
                                  " on topic '" + acl_name_of(subject) + "'.");
@@ -90,7 +89,7 @@ std::set<std::string_view> Permissions::subjects_that_refer_to(
 
 Try<void> Permissions::check_reading(std::string_view subject) {
   if (may_read(subject)) return {};
-  return denied(Operation::kDescribe, subject);
+  return denied(auth::Operation::kDescribe, subject);
 }
 
 // Serializers register a schema's imports, and with some strategies the schema itself, under names
@@ -98,23 +97,24 @@ Try<void> Permissions::check_reading(std::string_view subject) {
 // in this way, and only from someone who can write to every topic that depends on it. Otherwise a
 // producer could gain that right by referring to a subject.
 Try<void> Permissions::check_registering(std::string_view subject) {
-  const auto allowed = check(Operation::kWrite, subject);
+  const auto allowed = check(auth::Operation::kWrite, subject);
   if (allowed || topic_of(subject) || has_questions()) return allowed;
   std::set<SubjectVersion> versions;
   for (const auto& [number, version] : state_.versions_of(subject))
     versions.insert({std::string(subject), number});
   if (versions.empty())
-    return ask({Resource::kSomeTopic, Operation::kWrite}) ? Try<void>() : allowed;
+    return ask({Resource::kSomeTopic, auth::Operation::kWrite}) ? Try<void>() : allowed;
   if (!is_import(subject)) return allowed;
   std::vector<bool> answers;
   for (const std::string_view referrer : subjects_that_refer_to(std::move(versions))) {
     if (!is_import(referrer))
-      answers.push_back(ask({.operation = Operation::kWrite, .topic = acl_name_of(referrer)}));
+      answers.push_back(
+          ask({.operation = auth::Operation::kWrite, .topic = acl_name_of(referrer)}));
   }
   return answers.empty() || std::ranges::count(answers, false) > 0 ? allowed : Try<void>();
 }
 
-Try<void> Permissions::check(Operation operation, std::string_view scope) {
+Try<void> Permissions::check(auth::Operation operation, std::string_view scope) {
   if (local_name_of(scope).empty()) return check_administering("Changing a whole context");
   if (ask({.operation = operation, .topic = acl_name_of(scope)})) return {};
   if (!topic_of(scope) && !has_questions() && check_administering("")) return {};
@@ -122,7 +122,7 @@ Try<void> Permissions::check(Operation operation, std::string_view scope) {
 }
 
 Try<void> Permissions::check_administering(std::string_view action) {
-  if (ask({Resource::kCluster, Operation::kAlterConfigs})) return {};
+  if (ask({Resource::kCluster, auth::Operation::kAlterConfigs})) return {};
   return fail(Code::kDenied, std::string(action) + " needs AlterConfigs on the cluster.");
 }
 
