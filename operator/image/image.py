@@ -21,7 +21,7 @@ ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)
 PROGRAMS = ["moldau", "moldau-broker", "moldau-controller", "moldau-operator", "moldau-ask", "moldau-gateway"]
 # These are names of the one file moldau-services, which earlier releases lack. The links are hard, because
 # `moldau dev` recognizes its nodes by /proc/PID/exe.
-SERVICES = ["moldau-ask", "moldau-broker", "moldau-controller", "moldau-operator"]
+SERVICES = ["moldau", "moldau-ask", "moldau-broker", "moldau-controller", "moldau-operator"]
 BYTES_MAX = 60 * 1000 * 1000
 USER = 10001
 
