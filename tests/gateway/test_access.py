@@ -97,7 +97,7 @@ def other_sites(stack: Stack) -> None:
 
 def read_only(stack: Stack) -> None:
     """Every route that changes something is found in the OpenAPI document, so a new one cannot be forgotten."""
-    reads = ("/compatibility/", "/console/api/session", "/preview")
+    reads = ("/compatibility/", "/console/api/session", "/reset-preview")
     with running(stack.new_gateway(settings={"read.only": "true"})) as gateway:
         changes = [(method.upper(), path) for path, item in gateway.call("GET", "/openapi.json")["paths"].items()
                    for method in item if method in ("post", "put", "patch", "delete")
