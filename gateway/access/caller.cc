@@ -148,7 +148,7 @@ io::Task<client::Try<bool>> Caller::may(auth::Operation operation, std::string t
   if (topic != kCluster) {
     if (const auto known = known_answer(operation, topic, false)) co_return *known;
   }
-  const auto allowed = co_await may_each(operation, std::vector(1, std::move(topic)));
+  const auto allowed = co_await may_each(operation, std::vector(1, topic));
   if (!allowed) co_return std::unexpected(allowed.error());
   co_return static_cast<bool>(allowed->front());
 }

@@ -59,14 +59,14 @@ std::unexpected<Failure> v3_produce_failure(const Failure& failure) {
   return fail(failure.code == 404 ? 40403 : with_proxy_code(failure).code, failure.message);
 }
 
-Json success_report(const Call& call, const Produced& produced, Json parts) {
+Json success_report(const Call& call, const Produced& produced, const Json& parts) {
   Json report = Json::object();
   report["cluster_id"] = call.path("cluster_id");
   report["topic_name"] = call.path("topic_name");
   report["partition_id"] = produced.partition;
   report["offset"] = produced.offset;
   report["timestamp"] = text::format_when(produced.timestamp);
-  report.update(std::move(parts));
+  report.update(parts);
   return report;
 }
 
@@ -107,7 +107,7 @@ io::Task<std::vector<Report>> produce_v3(Destination to, std::vector<Try<V3Recor
     if (!results) {
       report = v3_produce_failure(results.error());
     } else if (const ProduceResult& result = (*results)[index++]) {
-      report = success_report(to.call, *result, std::move(*report));
+      report = success_report(to.call, *result, *report);
     } else {
       report = v3_produce_failure(result.error().failure);
     }

@@ -182,6 +182,7 @@ class FilePrinter {
   template <class Type>
   Lines reserved_lines(const Type& type, int end_offset, int max) const {
     std::vector<Range> ranges;
+    ranges.reserve(static_cast<std::size_t>(type.reserved_range_count()));
     Lines names;
     for (int i = 0; i < type.reserved_range_count(); ++i)
       ranges.emplace_back(type.reserved_range(i)->start, type.reserved_range(i)->end - end_offset);
@@ -238,6 +239,7 @@ class FilePrinter {
       if (message.field(i)->real_containing_oneof() == nullptr) fields.push_back(message.field(i));
     }
     std::vector<Range> extensions;
+    extensions.reserve(static_cast<std::size_t>(message.extension_range_count()));
     for (int i = 0; i < message.extension_range_count(); ++i)
       extensions.emplace_back(message.extension_range(i)->start,
                               message.extension_range(i)->end - 1);
