@@ -104,6 +104,10 @@ function pageOf({ parts: [name, item] }) {
   return { section, page: item === undefined ? section?.list : section?.detail };
 }
 
+/** Even a repeated import() lets the browser lay the page out first, which delays the page's request.
+ * @type {Map<Function, {show: (view: View) => any}>} */
+const loadedPages = new Map();
+
 async function showPage() {
   if (!main.isConnected) return;
   visit.abort();
@@ -121,7 +125,7 @@ async function showPage() {
   let retry = refresh;
   try {
     if (!page) throw new ApiError("The console has no page with this address.", 404);
-    const loaded = await page().catch(() => {
+    const loaded = loadedPages.get(page) ?? await page().catch(() => {
       // A browser remembers that a module could not be loaded, until the document is loaded again.
       retry = () => location.reload();
       throw new ApiError("The gateway did not send this page. Check that it is running.", 0);
@@ -146,13 +150,15 @@ async function showPage() {
 async function start() {
   applyTheme();
   // The first page's module loads while the session does. If that fails, showPage() reports it.
-  pageOf(new View(visit.signal)).page?.().catch(() => {});
+  const { page } = pageOf(new View(visit.signal));
+  const loading = page?.().then((loaded) => loadedPages.set(page, loaded), () => {});
   try {
     Object.assign(session, await call("GET", SESSION_PATH));
   } catch (error) {
     fill(document.body, h("main", "entrance", h("div", "card", h("h1", "unseen", "Moldau"), failure(error, start))));
     return;
   }
+  await loading;
   await (session.anonymous || session.user !== null ? showFrame() : showSignIn());
 }
 
