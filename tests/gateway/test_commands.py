@@ -30,6 +30,13 @@ def raw(value: bytes, **more: Any) -> str:
     return json.dumps({"value_base64": base64.b64encode(value).decode(), **more}) + "\n"
 
 
+def bytes_of(printed: dict[str, Any], part: str) -> Any:
+    """A schema's ID decides whether a key or a value happens to be UTF-8. A decoded part is returned as it is."""
+    if part not in printed:
+        return base64.b64decode(printed[part + "_base64"])
+    return printed[part].encode() if isinstance(printed[part], str) else printed[part]
+
+
 class Shell:
     """Runs `moldau` with the URL of a gateway in its environment, so that it never guesses one."""
 
@@ -95,12 +102,13 @@ def protobuf_with_references(stack: Stack) -> None:
     decoded = shell.records("cli-orders --decode", 3)
     equal([(each["key"], each["value"]) for each in decoded], [("a", value), (None, {"reason": "r"}), (None, None)],
           "the decoded records")
-    equal(shell.records("cli-orders --decode-only value", 1)[0]["key"][0], "\0", "a key that is not decoded")
+    equal(bytes_of(shell.records("cli-orders --decode-only value", 1)[0], "key")[0], 0, "a key that is not decoded")
     equal(decoded[0]["value_schema"], {"id": order["id"], "type": "PROTOBUF", "name": "shop.Order"}, "the schema")
     shell.run("produce cli-orders-copy -f json --key-subject cli-orders-key --value-schema-id " + str(order["id"]),
               json.dumps(decoded[0]))
     copy, original = (shell.records(topic, 1)[0] for topic in ("cli-orders-copy", "cli-orders"))
-    equal((copy["key"], copy["value"]), (original["key"], original["value"]), "the bytes of a copy through JSON")
+    for part in "key", "value":
+        equal(bytes_of(copy, part), bytes_of(original, part), "the bytes of a copy through JSON")
 
     found = stack.gateway.call("GET", "/subjects/cli-orders-value/versions/1",
                                headers={"Confluent-Accept-Unknown-Properties": "true"})
@@ -126,8 +134,8 @@ def bad_records(stack: Stack) -> None:
     shell.run("produce cli-bad -f json", raw(prefix) + raw(b"\0\x7f\0\0\0") + raw(b"plain") + raw(prefix + b"\2"))
     done = shell.run("consume cli-bad -d -o 2499 -n 4 --json", code=1)
     printed = [json.loads(line) for line in done.stdout.splitlines()]
-    equal([("value_error" in each, each["value"]) for each in printed],
-          [(True, prefix.decode()), (True, "\0\x7f\0\0\0"), (False, "plain"), (False, {"id": 1})], "the records")
+    equal([("value_error" in each, bytes_of(each, "value")) for each in printed],
+          [(True, prefix), (True, b"\0\x7f\0\0\0"), (False, b"plain"), (False, {"id": 1})], "the records")
     check("offset 2499" in done.stderr and "offset 2500" in done.stderr, done.stderr)
 
 
@@ -146,6 +154,7 @@ def groups(stack: Stack) -> None:
             equal([reader.stdout.readline() for _ in range(2)], ["1\n", "2\n"], "the values")
         finally:
             os.killpg(reader.pid, signal.SIGINT)
+        reader.wait(60)  # Leaving the block closes the pipe, which would end the reader with SIGPIPE.
     equal(reader.returncode, 0, "the exit status after Ctrl-C")
     shell.run("produce cli-group --value-schema latest", "3\n")
     equal(shell.run("consume cli-group -d -g cli-readers -n 1").stdout, "3\n", "the record after the committed offset")
