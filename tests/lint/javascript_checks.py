@@ -4,12 +4,10 @@ the console's JSDoc types.
 The folder javascript/ has the tools' pinned versions and their configuration."""
 
 import os
-import sys
 from collections.abc import Iterator
 
 from python_checks import lines_of
 
-sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 from harness import deps
 
 TOOLS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "javascript")
