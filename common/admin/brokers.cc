@@ -53,23 +53,23 @@ std::string BrokerFacts::state() const {
 bool ClusterFacts::is_moldau() const { return features.contains(std::string(base::kLevelFeature)); }
 
 io::Task<ClusterFacts> describe_cluster(Client& client, const wire::MetadataResponse& metadata,
-                                        base::Duration patience) {
+                                        base::Duration timeout) {
   ClusterFacts facts{.id = metadata.cluster_id.value_or(""), .controller = metadata.controller_id};
   for (const auto& broker : metadata.brokers) {
     facts.brokers[broker.node_id] = {
         .id = broker.node_id, .host = broker.host, .port = broker.port, .rack = broker.rack};
   }
-  co_await add_fenced(client, facts, client.now() + patience);
+  co_await add_fenced(client, facts, client.now() + timeout);
   count_partitions(metadata, facts);
   co_return facts;
 }
 
-io::Task<void> add_disks(Client& client, ClusterFacts& facts, base::Duration patience) {
+io::Task<void> add_disks(Client& client, ClusterFacts& facts, base::Duration timeout) {
   std::vector<std::int32_t> live;
   for (const auto& [id, broker] : facts.brokers) {
     if (!broker.fenced) live.push_back(id);
   }
-  auto answers = co_await describe_log_dirs(client, std::move(live), std::nullopt, patience);
+  auto answers = co_await describe_log_dirs(client, std::move(live), std::nullopt, timeout);
   for (auto& [id, disks] : answers) {
     BrokerFacts& broker = facts.brokers.at(id);
     if (disks) {

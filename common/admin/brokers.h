@@ -46,10 +46,11 @@ struct ClusterFacts {
 // Adds the fenced brokers to those of `metadata`, and counts its partitions. `metadata` outlives
 // the task.
 io::Task<ClusterFacts> describe_cluster(Client& client, const wire::MetadataResponse& metadata,
-                                        base::Duration patience = kPatience);
+                                        base::Duration timeout = kBrokerTimeout);
 
 // Asks each broker that is up for its disks and sizes. `facts` outlives the task.
-io::Task<void> add_disks(Client& client, ClusterFacts& facts, base::Duration patience = kPatience);
+io::Task<void> add_disks(Client& client, ClusterFacts& facts,
+                         base::Duration timeout = kBrokerTimeout);
 
 // Adds what only the controller knows about the brokers.
 void add_draining(const Health& health, ClusterFacts& facts);

@@ -172,8 +172,8 @@ io::Task<Try<Group>> try_describe_group(Client& client, std::string name, base::
 }  // namespace
 
 io::Task<Try<GroupListing>> list_groups(Client& client, std::vector<std::string> states,
-                                        base::Duration patience) {
-  const auto metadata = co_await fetch_metadata(client, std::vector<std::string>(), patience);
+                                        base::Duration timeout) {
+  const auto metadata = co_await fetch_metadata(client, std::vector<std::string>(), timeout);
   if (!metadata) co_return std::unexpected(metadata.error());
   client::Versions versions;
   if (!states.empty()) versions.min = 4;
@@ -182,7 +182,7 @@ io::Task<Try<GroupListing>> list_groups(Client& client, std::vector<std::string>
   messages.reserve(metadata->brokers.size());
   for (const auto& broker : metadata->brokers)
     messages.push_back(message(Target::broker_id(broker.node_id), request, versions));
-  const auto arrivals = co_await send_all(client, std::move(messages), client.now() + patience);
+  const auto arrivals = co_await send_all(client, std::move(messages), client.now() + timeout);
   GroupListing listing;
   for (std::size_t i = 0; i < arrivals.size(); ++i) {
     const std::int32_t broker = metadata->brokers[i].node_id;
@@ -206,14 +206,14 @@ io::Task<Try<GroupListing>> list_groups(Client& client, std::vector<std::string>
 }
 
 io::Task<std::vector<Try<Group>>> describe_groups(Client& client, std::vector<ListedGroup> groups,
-                                                  base::Duration patience) {
+                                                  base::Duration timeout) {
   std::vector<Try<Group>> results(groups.size());
   std::vector<Batch> batches = batches_of(groups, all_indexes(groups.size()));
   std::vector<Message> classic;
   classic.reserve(batches.size());
   for (const Batch& batch : batches)
     classic.push_back(message(batch.target, wire::DescribeGroupsRequest{.groups = batch.names}));
-  auto arrivals = co_await send_all(client, std::move(classic), client.now() + patience);
+  auto arrivals = co_await send_all(client, std::move(classic), client.now() + timeout);
   take_groups<wire::DescribeGroupsResponse>(client, batches, arrivals, classic_group, results);
 
   // DescribeGroups does not know the groups of the consumer protocol.
@@ -226,7 +226,7 @@ io::Task<std::vector<Try<Group>>> describe_groups(Client& client, std::vector<Li
     consumer.push_back(
         message(batch.target, wire::ConsumerGroupDescribeRequest{.group_ids = batch.names}));
   }
-  arrivals = co_await send_all(client, std::move(consumer), client.now() + patience);
+  arrivals = co_await send_all(client, std::move(consumer), client.now() + timeout);
   take_groups<wire::ConsumerGroupDescribeResponse>(client, batches, arrivals, consumer_group,
                                                    results);
   for (std::size_t i = 0; i < groups.size(); ++i) {
@@ -243,7 +243,7 @@ io::Task<std::vector<Try<Group>>> describe_groups(Client& client, std::vector<Li
 }
 
 io::Task<std::vector<Try<client::CommittedOffsets>>> fetch_committed_of(
-    Client& client, std::vector<ListedGroup> groups, base::Duration patience) {
+    Client& client, std::vector<ListedGroup> groups, base::Duration timeout) {
   wire::OffsetFetchRequest::OffsetFetchRequestGroup wanted;
   wanted.topics.reset();
   const std::vector<Batch> batches = batches_of(groups, all_indexes(groups.size()));
@@ -257,7 +257,7 @@ io::Task<std::vector<Try<client::CommittedOffsets>>> fetch_committed_of(
     // From version 10 on, topics are named only by their ID.
     messages.push_back(message(batch.target, std::move(request), {.min = 8, .max = 9}));
   }
-  const auto arrivals = co_await send_all(client, std::move(messages), client.now() + patience);
+  const auto arrivals = co_await send_all(client, std::move(messages), client.now() + timeout);
   std::vector<Try<client::CommittedOffsets>> results(groups.size());
   take_groups<wire::OffsetFetchResponse>(client, batches, arrivals, committed_offsets, results);
   co_return results;
@@ -300,7 +300,7 @@ io::Task<Try<Group>> describe_group(Client& client, std::string name) {
   });
 }
 
-io::Task<Try<Group>> describe_with_lag(Client& client, std::string name, base::Duration patience) {
+io::Task<Try<Group>> describe_with_lag(Client& client, std::string name, base::Duration timeout) {
   Try<Group> group = co_await describe_group(client, name);
   if (!group) co_return group;
   const auto committed = co_await client::fetch_committed(client, name, false);
@@ -315,7 +315,7 @@ io::Task<Try<Group>> describe_with_lag(Client& client, std::string name, base::D
   }
   std::set<TopicPartition> wanted;
   for (const auto& [where, partition] : group->partitions) wanted.insert(where);
-  PartitionOffsets ends = co_await fetch_ends(client, std::move(wanted), patience);
+  PartitionOffsets ends = co_await fetch_ends(client, std::move(wanted), timeout);
   for (auto& [where, partition] : group->partitions) partition.end = ends.find(where);
   group->errors = std::move(ends.errors);
   co_return group;

@@ -28,7 +28,7 @@ struct GroupListing {
 
 // Asks every broker once for the groups that it coordinates. Empty `states` select all groups.
 io::Task<Try<GroupListing>> list_groups(Client& client, std::vector<std::string> states = {},
-                                        base::Duration patience = kPatience);
+                                        base::Duration timeout = kBrokerTimeout);
 
 struct Member {
   std::string id;
@@ -73,10 +73,10 @@ struct Group {
 // Returns the members and no partitions. A group that does not exist, or that is neither a classic
 // nor a consumer group (KIP-848), has the error kGroupIdNotFound.
 io::Task<std::vector<Try<Group>>> describe_groups(Client& client, std::vector<ListedGroup> groups,
-                                                  base::Duration patience = kPatience);
+                                                  base::Duration timeout = kBrokerTimeout);
 // It needs OffsetFetch version 8, which Kafka has had since 3.0.
 io::Task<std::vector<Try<client::CommittedOffsets>>> fetch_committed_of(
-    Client& client, std::vector<ListedGroup> groups, base::Duration patience = kPatience);
+    Client& client, std::vector<ListedGroup> groups, base::Duration timeout = kBrokerTimeout);
 
 // Returns the sum of the lags. It returns nothing if nothing is committed, or if an end is unknown.
 std::optional<std::int64_t> lag_of(const client::CommittedOffsets& committed,
@@ -85,9 +85,9 @@ std::optional<std::int64_t> lag_of(const client::CommittedOffsets& committed,
 // The remaining functions are about one group, and try again until the client's timeout.
 
 io::Task<Try<Group>> describe_group(Client& client, std::string name);
-// Also fills the partitions. It waits for their leaders only for `patience`.
+// Also fills the partitions. It waits for their leaders only for `timeout`.
 io::Task<Try<Group>> describe_with_lag(Client& client, std::string name,
-                                       base::Duration patience = kPatience);
+                                       base::Duration timeout = kBrokerTimeout);
 io::Task<Try<void>> delete_group(Client& client, std::string name);
 
 }  // namespace admin

@@ -9,7 +9,7 @@ namespace admin {
 
 // A description must work on a cluster with a dead broker. By default it waits this long for a
 // broker, and then does without what only that broker knows.
-inline constexpr std::chrono::milliseconds kPatience{5000};
+inline constexpr std::chrono::milliseconds kBrokerTimeout{5000};
 
 // A leader that was just elected may not know it yet, so it is asked this often.
 inline constexpr int kLeaderAttemptsMax = 4;

@@ -11,8 +11,8 @@
 namespace admin {
 namespace {
 
-base::Instant end_of(const Client& client, base::Duration patience) {
-  return std::min(client.deadline(), client.now() + patience);
+base::Instant end_of(const Client& client, base::Duration timeout) {
+  return std::min(client.deadline(), client.now() + timeout);
 }
 
 std::vector<Message> offset_requests(const Client& client, const Leaders& leaders,
@@ -78,7 +78,7 @@ Try<Disks> disks_in(const Arrival& arrival, std::int32_t broker) {
 }  // namespace
 
 io::Task<Try<wire::MetadataResponse>> fetch_metadata(Client& client, Client::TopicNames topics,
-                                                     base::Duration patience) {
+                                                     base::Duration timeout) {
   wire::MetadataRequest request;
   request.allow_auto_topic_creation = false;
   request.topics.reset();
@@ -88,7 +88,7 @@ io::Task<Try<wire::MetadataResponse>> fetch_metadata(Client& client, Client::Top
   }
   // From version 4 on, a request can forbid the broker to create the topics.
   auto response = decode<wire::MetadataResponse>(co_await send(
-      client, message(Target::any(), std::move(request), {.min = 4}), end_of(client, patience)));
+      client, message(Target::any(), std::move(request), {.min = 4}), end_of(client, timeout)));
   if (response && response->error_code == wire::ErrorCode::kNone) co_return response;
   if (!response &&
       (!response.error().retriable || response.error().kind == Error::Kind::kCancelled))
@@ -102,7 +102,7 @@ std::optional<std::int64_t> PartitionOffsets::find(const TopicPartition& partiti
 }
 
 io::Task<PartitionOffsets> list_offsets_of(Client& client, Leaders leaders, std::int64_t timestamp,
-                                           base::Duration patience) {
+                                           base::Duration timeout) {
   PartitionOffsets result;
   for (const auto& [where, leader] : leaders) {
     if (leader >= 0) continue;
@@ -111,7 +111,7 @@ io::Task<PartitionOffsets> list_offsets_of(Client& client, Leaders leaders, std:
          .code = wire::ErrorCode::kLeaderNotAvailable});
   }
   std::erase_if(leaders, [](const auto& each) { return each.second < 0; });
-  const base::Instant until = end_of(client, patience);
+  const base::Instant until = end_of(client, timeout);
   for (int attempt = 1; !leaders.empty(); ++attempt) {
     const auto arrivals =
         co_await send_all(client, offset_requests(client, leaders, timestamp), until);
@@ -133,13 +133,13 @@ io::Task<PartitionOffsets> list_offsets_of(Client& client, Leaders leaders, std:
 }
 
 io::Task<PartitionOffsets> fetch_ends(Client& client, std::set<TopicPartition> partitions,
-                                      base::Duration patience) {
+                                      base::Duration timeout) {
   if (partitions.empty()) co_return PartitionOffsets();
   std::vector<std::string> topics;
   for (const auto& [topic, partition] : partitions) {
     if (topics.empty() || topics.back() != topic) topics.push_back(topic);
   }
-  const auto metadata = co_await fetch_metadata(client, std::move(topics), patience);
+  const auto metadata = co_await fetch_metadata(client, std::move(topics), timeout);
   if (!metadata) co_return PartitionOffsets{.errors = {metadata.error()}};
   Leaders leaders;
   for (const TopicMetadata& topic : metadata->topics) {
@@ -148,13 +148,13 @@ io::Task<PartitionOffsets> fetch_ends(Client& client, std::set<TopicPartition> p
       if (partitions.contains(where)) leaders.emplace(std::move(where), partition.leader_id);
     }
   }
-  co_return co_await list_offsets_of(client, std::move(leaders), client::kLatest, patience);
+  co_return co_await list_offsets_of(client, std::move(leaders), client::kLatest, timeout);
 }
 
 io::Task<std::map<std::int32_t, Try<Disks>>> describe_log_dirs(Client& client,
                                                                std::vector<std::int32_t> brokers,
                                                                PartitionSelection selection,
-                                                               base::Duration patience) {
+                                                               base::Duration timeout) {
   wire::DescribeLogDirsRequest request;
   request.topics.reset();
   if (selection) {
@@ -168,7 +168,7 @@ io::Task<std::map<std::int32_t, Try<Disks>>> describe_log_dirs(Client& client,
   std::vector<Message> messages;
   messages.reserve(brokers.size());
   for (const std::int32_t id : brokers) messages.push_back(message(Target::broker_id(id), request));
-  const auto arrivals = co_await send_all(client, std::move(messages), end_of(client, patience));
+  const auto arrivals = co_await send_all(client, std::move(messages), end_of(client, timeout));
   std::map<std::int32_t, Try<Disks>> disks;
   for (std::size_t i = 0; i < brokers.size(); ++i)
     disks.emplace(brokers[i], disks_in(arrivals[i], brokers[i]));

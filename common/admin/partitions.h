@@ -26,9 +26,9 @@ inline bool is_under_replicated(const PartitionMetadata& partition) {
 }
 
 // Does what Client::metadata() does, but turns to another broker if the first is silent for
-// `patience`.
+// `timeout`.
 io::Task<Try<wire::MetadataResponse>> fetch_metadata(Client& client, Client::TopicNames topics,
-                                                     base::Duration patience = kPatience);
+                                                     base::Duration timeout = kBrokerTimeout);
 
 // The leader of each partition, or -1.
 using Leaders = std::map<TopicPartition, std::int32_t>;
@@ -42,12 +42,12 @@ struct PartitionOffsets {
 
 // `timestamp` is client::kEarliest or client::kLatest.
 io::Task<PartitionOffsets> list_offsets_of(Client& client, Leaders leaders, std::int64_t timestamp,
-                                           base::Duration patience = kPatience);
+                                           base::Duration timeout = kBrokerTimeout);
 
 // Finds the leaders, and asks them for the high watermarks. A partition that no longer exists has
 // neither an offset nor an error.
 io::Task<PartitionOffsets> fetch_ends(Client& client, std::set<TopicPartition> partitions,
-                                      base::Duration patience = kPatience);
+                                      base::Duration timeout = kBrokerTimeout);
 
 using ReplicaSizes = std::map<TopicPartition, std::int64_t>;
 
@@ -65,9 +65,8 @@ using Disks = std::vector<Disk>;
 using PartitionSelection = std::optional<std::map<std::string, std::vector<std::int32_t>>>;
 
 // Returns the disks of each broker, with those of the selected replicas that they hold.
-io::Task<std::map<std::int32_t, Try<Disks>>> describe_log_dirs(Client& client,
-                                                               std::vector<std::int32_t> brokers,
-                                                               PartitionSelection selection,
-                                                               base::Duration patience = kPatience);
+io::Task<std::map<std::int32_t, Try<Disks>>> describe_log_dirs(
+    Client& client, std::vector<std::int32_t> brokers, PartitionSelection selection,
+    base::Duration timeout = kBrokerTimeout);
 
 }  // namespace admin

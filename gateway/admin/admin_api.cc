@@ -9,7 +9,7 @@ namespace gateway {
 struct AdminApi::Clients {
   explicit Clients(Caller& caller)
       : reads(caller.open_client(console_api::kReadTimeout)),
-        controller(caller.open_client(console_api::kControllerPatience)),
+        controller(caller.open_client(console_api::kControllerTimeout)),
         changes(caller.open_client(console_api::kChangeTimeout)) {}
 
   void shut_down() const {

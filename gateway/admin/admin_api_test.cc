@@ -15,7 +15,7 @@
 namespace gateway {
 namespace {
 
-using console_api::kPatience;
+using console_api::kBrokerTimeout;
 
 // The routes use only the request, whose body is complete.
 class CompleteExchange final : public http::Exchange {
@@ -92,7 +92,7 @@ TEST_F(AdminRoutes, SilentBrokerCostsOneWaitAndLeavesWarning) {
   for (const char* target : {"/topics", "/topics/t/partitions", "/overview", "/brokers"}) {
     const base::Instant began = world.now();
     EXPECT_THAT(to_text(get(target).at("warnings")), testing::ContainsRegex("timed out|Sizes"));
-    EXPECT_LT(world.now() - began, kPatience * 3 / 2) << target;
+    EXPECT_LT(world.now() - began, kBrokerTimeout * 3 / 2) << target;
   }
   const Json groups = get("/groups");
   EXPECT_EQ(groups.at("total"), 1500);

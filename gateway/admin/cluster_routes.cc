@@ -20,15 +20,15 @@ struct Cluster {
 io::Task<Try<Cluster>> fetch_cluster(Context& context, bool with_topics) {
   client::Client::TopicNames topics;
   if (!with_topics) topics.emplace();
-  auto metadata = co_await admin::fetch_metadata(context.reads, std::move(topics), kPatience);
+  auto metadata = co_await admin::fetch_metadata(context.reads, std::move(topics), kBrokerTimeout);
   if (!metadata) co_return fail(metadata.error());
   Cluster cluster{.metadata = std::move(*metadata)};
-  cluster.facts = co_await admin::describe_cluster(context.reads, cluster.metadata, kPatience);
+  cluster.facts = co_await admin::describe_cluster(context.reads, cluster.metadata, kBrokerTimeout);
   co_return cluster;
 }
 
 io::Task<void> fetch_disks(Context& context, admin::ClusterFacts& facts) {
-  co_await admin::add_disks(context.reads, facts, kPatience);
+  co_await admin::add_disks(context.reads, facts, kBrokerTimeout);
   context.warnings.add("Sizes are missing", facts.errors, kDescribeCluster);
 }
 
@@ -222,7 +222,7 @@ Page get_overview(Context& context) {
   std::vector<io::Task<void>> tasks;
   tasks.push_back(admin::store(examine(context, *cluster), &examination));
   tasks.push_back(fetch_disks(context, cluster->facts));
-  tasks.push_back(admin::store(admin::list_groups(context.reads, {}, kPatience), &listing));
+  tasks.push_back(admin::store(admin::list_groups(context.reads, {}, kBrokerTimeout), &listing));
   co_await admin::run_all(std::move(tasks));
   std::optional<std::int64_t> group_count;
   if (listing) group_count = std::ssize(listing->groups);

@@ -53,7 +53,7 @@ io::Task<void> add_omitted_synonyms(Context& context, const ConfigResource& reso
   }
   if (omitted.empty()) co_return;
   const auto metadata =
-      co_await admin::fetch_metadata(context.reads, std::vector<std::string>(), kPatience);
+      co_await admin::fetch_metadata(context.reads, std::vector<std::string>(), kBrokerTimeout);
   if (!metadata || metadata->brokers.empty()) co_return;
   const ConfigResource broker{ConfigResource::Kind::kBroker,
                               std::to_string(metadata->brokers.front().node_id)};

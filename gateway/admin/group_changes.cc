@@ -34,7 +34,7 @@ io::Task<Try<void>> check_topics(Context& context, const Preview& preview) {
   std::vector<std::string> names;
   names.reserve(highest.size());
   for (const auto& [name, partition] : highest) names.push_back(name);
-  const auto metadata = co_await admin::fetch_metadata(context.reads, names, kPatience);
+  const auto metadata = co_await admin::fetch_metadata(context.reads, names, kBrokerTimeout);
   if (!metadata) co_return fail(metadata.error());
   for (const admin::TopicMetadata& topic : metadata->topics) {
     const std::string name = topic.name.value_or("");

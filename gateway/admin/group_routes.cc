@@ -45,7 +45,7 @@ io::Task<std::vector<Progress>> fetch_progress(Context& context, const Groups& g
   for (auto start = groups.begin(); start != groups.end();) {
     const auto end = std::ranges::next(start, kGroupsPerRound, groups.end());
     auto committed =
-        co_await admin::fetch_committed_of(context.reads, Groups(start, end), kPatience);
+        co_await admin::fetch_committed_of(context.reads, Groups(start, end), kBrokerTimeout);
     start = end;
     std::set<client::TopicPartition> partitions;
     for (auto& offsets : committed) {
@@ -59,7 +59,7 @@ io::Task<std::vector<Progress>> fetch_progress(Context& context, const Groups& g
         if (asked.insert(where).second) partitions.insert(where);
       }
     }
-    auto more = co_await admin::fetch_ends(context.reads, std::move(partitions), kPatience);
+    auto more = co_await admin::fetch_ends(context.reads, std::move(partitions), kBrokerTimeout);
     context.warnings.add(kLagGap, more.errors);
     ends.offsets.merge(more.offsets);
     for (const auto& offsets : committed)
@@ -80,7 +80,7 @@ io::Task<void> warn_of_offline_groups(Context& context) {
 io::Task<Try<Groups>> fetch_matching_groups(Context& context, const ListQuery& query) {
   client::Try<admin::GroupListing> listing;
   std::vector<io::Task<void>> tasks;
-  tasks.push_back(admin::store(admin::list_groups(context.reads, {}, kPatience), &listing));
+  tasks.push_back(admin::store(admin::list_groups(context.reads, {}, kBrokerTimeout), &listing));
   tasks.push_back(warn_of_offline_groups(context));
   co_await admin::run_all(std::move(tasks));
   if (!listing) co_return fail(listing.error());
@@ -120,7 +120,7 @@ io::Task<Json> groups_page(Context& context, const ListQuery& query, const Group
   std::vector<client::Try<admin::Group>> described;
   std::vector<io::Task<void>> tasks;
   tasks.push_back(
-      admin::store(admin::describe_groups(context.reads, shown, kPatience), &described));
+      admin::store(admin::describe_groups(context.reads, shown, kBrokerTimeout), &described));
   if (known.empty())
     tasks.push_back(admin::store(fetch_progress(context, shown, std::nullopt), &progress));
   co_await admin::run_all(std::move(tasks));
@@ -135,7 +135,7 @@ io::Task<Json> groups_page(Context& context, const ListQuery& query, const Group
 
 io::Task<Try<admin::Group>> fetch_group(Context& context) {
   auto group =
-      co_await admin::describe_with_lag(context.reads, context.call.path("group"), kPatience);
+      co_await admin::describe_with_lag(context.reads, context.call.path("group"), kBrokerTimeout);
   if (!group) co_return fail(group.error());
   context.warnings.add(kLagGap, group->errors);
   co_return std::move(*group);

@@ -8,9 +8,9 @@
 namespace gateway::console_api {
 
 // A page waits this long for a broker, and then shows what the others know, with a warning.
-inline constexpr std::chrono::milliseconds kPatience{2000};
+inline constexpr std::chrono::milliseconds kBrokerTimeout{2000};
 // The same applies to the controller. An election of a new one usually fits into this time.
-inline constexpr std::chrono::milliseconds kControllerPatience{3000};
+inline constexpr std::chrono::milliseconds kControllerTimeout{3000};
 // What a page cannot do without is tried for this long. The page then fails with status 503.
 inline constexpr std::chrono::milliseconds kReadTimeout{6000};
 // A change is tried for this long, which stays below the 30 s after which many proxies give up.

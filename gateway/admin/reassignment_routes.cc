@@ -92,7 +92,7 @@ Page list_reassignments(Context& context) {
   for (const std::size_t index : shown)
     (*selection)[rows[index]->first.first].push_back(rows[index]->first.second);
   const auto metadata =
-      co_await admin::fetch_metadata(context.reads, std::vector<std::string>(), kPatience);
+      co_await admin::fetch_metadata(context.reads, std::vector<std::string>(), kBrokerTimeout);
   if (!metadata) co_return fail(metadata.error());
   const SizesByBroker sizes = co_await fetch_sizes(context, *metadata, std::move(selection));
   Json items = Json::array();

@@ -25,7 +25,8 @@ Try<Json> PartitionResults::take() {
 }
 
 io::Task<client::Try<wire::MetadataResponse>> topic_metadata(Context& context, std::string name) {
-  auto metadata = co_await admin::fetch_metadata(context.reads, std::vector(1, name), kPatience);
+  auto metadata =
+      co_await admin::fetch_metadata(context.reads, std::vector(1, name), kBrokerTimeout);
   if (!metadata) co_return metadata;
   if (metadata->topics.size() != 1)
     co_return std::unexpected(admin::missing_from_response("topic " + name));
@@ -47,7 +48,7 @@ io::Task<SizesByBroker> fetch_sizes(Context& context, const wire::MetadataRespon
   brokers.reserve(metadata.brokers.size());
   for (const auto& broker : metadata.brokers) brokers.push_back(broker.node_id);
   const auto answers = co_await admin::describe_log_dirs(context.reads, std::move(brokers),
-                                                         std::move(selection), kPatience);
+                                                         std::move(selection), kBrokerTimeout);
   for (const auto& [broker, disks] : answers) {
     if (!disks) {
       context.warnings.add("Sizes are missing", disks.error(), "Describe on the cluster");
@@ -82,7 +83,7 @@ io::Task<TopicConfigs> fetch_topic_configs(Context& context, std::vector<std::st
   }
   const auto response = admin::decode<wire::DescribeConfigsResponse>(
       co_await admin::send(context.reads, admin::message(client::Target::any(), std::move(request)),
-                           context.reads.now() + kPatience));
+                           context.reads.now() + kBrokerTimeout));
   if (!response) {
     context.warnings.add(gap, response.error());
     co_return configs;

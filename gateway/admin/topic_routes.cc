@@ -42,11 +42,12 @@ io::Task<Details> fetch_details(Context& context, const wire::MetadataResponse& 
   std::vector<std::string> names{"cleanup.policy", "retention.ms"};
   Details details;
   std::vector<io::Task<void>> tasks;
-  tasks.push_back(
-      admin::store(admin::list_offsets_of(context.reads, leaders, client::kEarliest, kPatience),
-                   &details.starts));
   tasks.push_back(admin::store(
-      admin::list_offsets_of(context.reads, leaders, client::kLatest, kPatience), &details.ends));
+      admin::list_offsets_of(context.reads, leaders, client::kEarliest, kBrokerTimeout),
+      &details.starts));
+  tasks.push_back(
+      admin::store(admin::list_offsets_of(context.reads, leaders, client::kLatest, kBrokerTimeout),
+                   &details.ends));
   tasks.push_back(
       admin::store(fetch_sizes(context, metadata, std::move(selection)), &details.sizes));
   tasks.push_back(admin::store(
@@ -157,7 +158,7 @@ Page list_topics(Context& context) {
   const auto query =
       list_query(context.call, {"name", "partitions", "replication_factor", "size", "health"});
   if (!query) co_return std::unexpected(query.error());
-  const auto metadata = co_await admin::fetch_metadata(context.reads, std::nullopt, kPatience);
+  const auto metadata = co_await admin::fetch_metadata(context.reads, std::nullopt, kBrokerTimeout);
   if (!metadata) co_return fail(metadata.error());
   const bool shows_internal = context.call.request.flag("internal");
   Topics matching;

@@ -214,7 +214,7 @@ class EventStream {
   void report_unavailable() {
     for (std::size_t i = 0; i < std::min(topic_.ends.size(), cursor_.offsets.size()); ++i) {
       const auto& since = topic_.ends[i].failing_since;
-      if (cursor_.offsets[i] == kNotRead || !since || kafka_.now() < *since + kPartitionPatience)
+      if (cursor_.offsets[i] == kNotRead || !since || kafka_.now() < *since + kPartitionTimeout)
         continue;
       if (std::exchange(has_reported_outage_, true)) return;
       const std::string name =

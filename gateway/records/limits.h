@@ -75,7 +75,7 @@ inline constexpr std::chrono::seconds kLongPollMax{60};
 // kTopicLookupTimeout.
 inline constexpr std::chrono::seconds kSearchTime{2};
 // A partition that fails for this long is reported as unavailable, and the others are returned.
-inline constexpr std::chrono::seconds kPartitionPatience{2};
+inline constexpr std::chrono::seconds kPartitionTimeout{2};
 // So many requests hold fetched records at once. Others wait, and get 503 after the lookup timeout.
 inline constexpr std::size_t kScansMax = 16;
 // These limit one fetch of a page. A broker always sends at least one whole batch.
@@ -116,7 +116,7 @@ inline constexpr std::int32_t kStreamFetchSizeMax = 256 << 10;
 // Every event has an ID if the topic has at most so many partitions. Longer IDs would outweigh the
 // records, and come only with the last event of a write.
 inline constexpr std::size_t kEventIdPartitionsMax = 32;
-// A stream that has only passed over records reports its position at this interval.
+// A stream that has only skipped records reports its position at this interval.
 inline constexpr std::chrono::seconds kPositionInterval{1};
 // Proxies close connections that are silent for 30 s or more.
 inline constexpr std::chrono::seconds kKeepAliveInterval{15};

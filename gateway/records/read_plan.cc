@@ -94,7 +94,7 @@ class Planner {
   // the reader cannot do without it.
   io::Task<Try<Offsets>> ask(std::int64_t timestamp, bool read_committed) {
     client::Client& kafka = caller_.client();
-    const base::Instant patient_until = kafka.now() + kPartitionPatience;
+    const base::Instant patient_until = kafka.now() + kPartitionTimeout;
     Offsets offsets(plan_.ranges.size());
     std::vector<std::size_t> open;
     for (std::size_t i = 0; i < offsets.size(); ++i) {

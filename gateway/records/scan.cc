@@ -193,7 +193,7 @@ class Scan {
   void note_trouble(PartitionScan& partition, const client::Error& error) {
     is_stale_ = true;
     if (!partition.failing_since) partition.failing_since = kafka_.now();
-    if (kafka_.now() - *partition.failing_since >= kPartitionPatience ||
+    if (kafka_.now() - *partition.failing_since >= kPartitionTimeout ||
         error.kind == client::Error::Kind::kTimedOut) {
       partition.range.trouble = error;
     }

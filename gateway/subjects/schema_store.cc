@@ -7,7 +7,7 @@
 
 namespace gateway {
 
-using Patience = TopicReader::Patience;
+using WaitMode = TopicReader::WaitMode;
 
 SchemaStore::SchemaStore(io::Executor& executor, client::Client& client, const io::Clock& clock,
                          base::Diag& diag, std::string topic, std::int16_t replication_factor)
@@ -22,14 +22,14 @@ SchemaStore::Result SchemaStore::execute(Decide decide, bool may_be_final) {
     if (decision ? decision->is_final : MUTANT("registry-denies-unread-ids")) co_return decision;
   }
   const base::Instant until = client_.now() + kSchemaRequestTimeout;
-  auto read = co_await reader_.catch_up(until, Patience::kShort);
+  auto read = co_await reader_.catch_up(until, WaitMode::kShort);
   // During an outage, what is in memory can prove that something exists, but not that it does not.
   if (!read && reader_.is_loaded()) {
     auto decision = co_await decide();
     if (decision && decision->records.empty()) co_return decision;
   }
   while (true) {
-    if (!read) read = co_await reader_.catch_up(until, Patience::kFull);
+    if (!read) read = co_await reader_.catch_up(until, WaitMode::kFull);
     if (!read) co_return unreadable(reader_, read.error());
     auto decision = co_await decide();
     if (!reader_.is_loaded()) {  // The state was cleared while `decide` waited.
@@ -72,7 +72,7 @@ SchemaStore::Result SchemaStore::write(const Decide* decide, registry::Decision 
       auto fresh = co_await (*decide)();
       if (reader_.is_loaded() && (!fresh || fresh->records.empty())) co_return fresh;
       if (!reader_.is_loaded()) {
-        if (const auto read = co_await reader_.catch_up(until, Patience::kFull); !read)
+        if (const auto read = co_await reader_.catch_up(until, WaitMode::kFull); !read)
           co_return unreadable(reader_, read.error());
         continue;
       }

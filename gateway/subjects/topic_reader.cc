@@ -48,10 +48,10 @@ TopicReader::TopicReader(client::Client& client, base::Diag& diag, std::string t
   io::spawn(follow());
 }
 
-io::Task<client::Try<void>> TopicReader::catch_up(base::Instant until, Patience patience) {
-  if (patience == Patience::kShort && has_failed_for(kStaleAnswersAfter))
+io::Task<client::Try<void>> TopicReader::catch_up(base::Instant until, WaitMode wait_mode) {
+  if (wait_mode == WaitMode::kShort && has_failed_for(kStaleAnswersAfter))
     co_return std::unexpected(last_error_);
-  const auto waiter = std::make_shared<Waiter>(patience, round_ + 1);
+  const auto waiter = std::make_shared<Waiter>(wait_mode, round_ + 1);
   if (MUTANT("registry-shares-running-round")) waiter->round = round_;
   const auto place = waiters_.insert(waiters_.end(), waiter);
   demand_->notify();
@@ -100,7 +100,7 @@ io::Task<client::Try<void>> TopicReader::read_round() {
   if (!knows_leader_) {
     if (auto found = co_await find_leader(); !found || !topic_) co_return found;
   }
-  bool waits = std::ranges::count(waiters_, Patience::kExpectsMore, &Waiter::patience) > 0;
+  bool waits = std::ranges::count(waiters_, WaitMode::kExpectsMore, &Waiter::wait_mode) > 0;
   std::optional<std::int64_t> end;
   while (!end || next_offset_ < *end) {
     const std::int64_t before = next_offset_;
@@ -137,7 +137,7 @@ void TopicReader::finish_round(const client::Try<void>& result) {
   std::vector<std::shared_ptr<client::Signal>> finished;
   std::erase_if(waiters_, [&](const std::shared_ptr<Waiter>& waiter) {
     const bool gives_up =
-        is_lasting && (!last_error_.retriable || waiter->patience == Patience::kShort);
+        is_lasting && (!last_error_.retriable || waiter->wait_mode == WaitMode::kShort);
     if (waiter->round > round_ || (!result && !gives_up)) return false;
     waiter->result = result;
     finished.push_back(waiter->signal);

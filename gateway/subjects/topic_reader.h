@@ -38,13 +38,13 @@ class TopicReader {
   TopicReader(const TopicReader&) = delete;
   TopicReader& operator=(const TopicReader&) = delete;
 
-  enum class Patience : std::uint8_t {
+  enum class WaitMode : std::uint8_t {
     kShort,        // It also fails once the topic has been unreadable for kStaleAnswersAfter.
     kFull,         // It fails at the deadline, or for an error that is not retriable.
     kExpectsMore,  // It does the same, and waits briefly for a batch that is about to be committed.
   };
   // Succeeds once the state has every record that was acknowledged before the call.
-  io::Task<client::Try<void>> catch_up(base::Instant until, Patience patience);
+  io::Task<client::Try<void>> catch_up(base::Instant until, WaitMode wait_mode);
 
   const registry::State& state() const { return state_; }
   const std::string& name() const { return name_; }
@@ -68,7 +68,7 @@ class TopicReader {
 
  private:
   struct Waiter {
-    Patience patience = Patience::kFull;
+    WaitMode wait_mode = WaitMode::kFull;
     std::uint64_t round = 0;  // It is the first round that begins after the waiter's arrival.
     std::shared_ptr<client::Signal> signal = std::make_shared<client::Signal>();
     std::optional<client::Try<void>> result;

@@ -22,7 +22,7 @@ namespace {
 
 using registry::Code;
 using wire::ErrorCode;
-using Patience = TopicReader::Patience;
+using WaitMode = TopicReader::WaitMode;
 
 std::string phrase_of(const client::Error& error) {
   return error.what + (error.hint.empty() ? "" : "; " + error.hint);
@@ -97,7 +97,7 @@ io::Task<registry::Try<void>> TopicWriter::prepare(base::Instant until) {
     if (!done && (!done.error().retriable || client_.now() + kSchemaPauseMax >= until))
       co_return unwritable(done.error());
     std::ignore = co_await client_.pause(backoff.next());
-    if (const auto read = co_await reader_.catch_up(until, Patience::kFull); !read)
+    if (const auto read = co_await reader_.catch_up(until, WaitMode::kFull); !read)
       co_return unreadable(reader_, read.error());
   }
 }
@@ -188,7 +188,7 @@ io::Task<registry::Try<bool>> TopicWriter::append(registry::Records records, bas
     if (!is_taken) reader_.forget_leader();
     was_unanswered = was_unanswered || sent || !is_taken;
     const auto read = co_await reader_.catch_up(
-        until, is_taken && !sent ? Patience::kExpectsMore : Patience::kFull);
+        until, is_taken && !sent ? WaitMode::kExpectsMore : WaitMode::kFull);
     if (reader_.has_seen_watched() || (sent && MUTANT("registry-trusts-acknowledgement")))
       co_return true;
     if (!read) co_return outcome_unknown(read.error());
