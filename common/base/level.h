@@ -29,8 +29,10 @@ inline constexpr std::int16_t kUsersLevel = 5;
 // The metadata records unclean elections, and whether a broker's process has served. Followers
 // refuse to truncate committed records without such an election.
 inline constexpr std::int16_t kTruncationGuardLevel = 6;
+// The metadata has cluster links and mirror topics.
+inline constexpr std::int16_t kLinkLevel = 7;
 // This is the newest version that this release supports.
-inline constexpr std::int16_t kLevelMax = 6;
+inline constexpr std::int16_t kLevelMax = 7;
 
 // When a broker is refused for being too old, these words precede its version. The operator
 // searches for them.

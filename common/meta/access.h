@@ -26,6 +26,8 @@ struct Access {
   PersistentMap<auth::Acl, std::monostate> acls;
   PersistentMap<std::pair<std::string, auth::Mechanism>, auth::Credential> credentials;
   PersistentMap<auth::QuotaKey, double> quotas;
+  // These are the ACLs that cluster links have created, by the link's name.
+  PersistentMap<std::pair<std::string, auth::Acl>, std::monostate> link_acls;
   friend bool operator==(const Access& a, const Access& b);
 };
 

@@ -30,10 +30,11 @@ struct Delta {
   std::set<std::string> broker_configs;  // resource names: broker id, "" = defaults of all
   std::set<std::string> group_configs;   // group names
   bool features_changed = false;
+  bool links_changed = false;
 
   bool empty() const {
     return topics.empty() && brokers.empty() && broker_configs.empty() && group_configs.empty() &&
-           !features_changed;
+           !features_changed && !links_changed;
   }
 };
 

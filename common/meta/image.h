@@ -7,12 +7,14 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "common/base/ids.h"
 #include "common/base/uuid.h"
+#include "common/meta/link.h"
 #include "common/meta/persistent_map.h"
 #include "common/meta/persistent_vector.h"
 
@@ -105,7 +107,11 @@ struct Topic {
   bool is_internal = false;
   PersistentVector<Partition> partitions;  // by partition number, none missing
   Configs configs;
+  std::optional<Mirror> mirror;  // It stays after the promotion.
   friend bool operator==(const Topic&, const Topic&) = default;
+
+  // Returns whether only a cluster link may write the topic.
+  bool is_mirror() const { return mirror && !mirror->is_promoted(); }
 };
 using TopicPtr = std::shared_ptr<const Topic>;
 using BrokerPtr = std::shared_ptr<const Broker>;
@@ -178,11 +184,20 @@ class Image {
 
   // First id of the next block to hand out.
   std::int64_t next_producer_id() const { return next_producer_id_; }
+  // This cluster has handed out the IDs below this one in the range that all clusters begin with.
+  std::int64_t shared_range_end() const { return shared_range_end_; }
   // The controller evens out replicas and leaders over the brokers.
   bool balancing() const { return balancing_; }
   Relocation relocation() const { return relocation_; }
   // Never null. The same pointer for as long as none of it changes.
   const std::shared_ptr<const Access>& access() const { return access_; }
+  // Never null. The same pointer for as long as no link's settings change.
+  const std::shared_ptr<const Links>& links() const { return links_; }
+  // Null when unknown.
+  const Link* link(std::string_view name) const {
+    const auto found = links_->find(name);
+    return found == links_->end() ? nullptr : &found->second;
+  }
   const LaterFields& later_fields() const { return later_fields_; }
 
   // All that an image says, compared by value. What is derived from the rest counts too.
@@ -204,10 +219,12 @@ class Image {
   ConfigMap group_configs_;
   std::shared_ptr<const Features> features_ = std::make_shared<Features>();
   std::int64_t next_producer_id_ = 0;
+  std::int64_t shared_range_end_ = 0;
   bool balancing_ = false;
   std::int64_t partition_count_ = 0;
   Relocation relocation_ = Relocation::kBefore;
   std::shared_ptr<const Access> access_ = no_access();
+  std::shared_ptr<const Links> links_ = std::make_shared<Links>();
   LaterFields later_fields_;
 };
 using ImagePtr = std::shared_ptr<const Image>;

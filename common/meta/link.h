@@ -1,0 +1,93 @@
+// Describes cluster links and their mirror topics as the metadata has them. These are values. See
+// docs/internals/links.md.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "common/base/ids.h"
+#include "common/base/time.h"
+#include "common/base/uuid.h"
+
+namespace proto {
+class LinkRecord;
+class MirrorRecord;
+}  // namespace proto
+
+namespace meta {
+
+// The fields are those of LinkRecord in proto/records.proto.
+struct Link {
+  std::string name;
+  std::vector<std::string> source;
+  std::string credentials;
+  std::vector<std::string> topics;
+  std::vector<std::string> excluded_topics;
+  std::vector<std::string> groups;
+  std::vector<std::string> excluded_groups;
+  bool acls = false;
+  bool forward_writes = false;
+  std::int64_t bytes_per_second = 0;
+  bool paused = false;
+  bool reverse = false;
+  std::string source_cluster_id;
+  friend bool operator==(const Link&, const Link&) = default;
+};
+using Links = std::map<std::string, Link, std::less<>>;
+
+// These numbers are in the metadata log.
+enum class MirrorState : std::uint8_t {
+  kMirroring = 0,
+  kResyncing = 1,  // Leaders may truncate or skip records to agree with the source again.
+  kPromoting = 2,  // Leaders hold forwarded writes, and copy the source's last records.
+  kPromoted = 3,
+  kFailedOver = 4,  // The topic was made writable without asking the source.
+};
+
+struct Mirror {
+  std::string link;  // After the promotion, the link may not exist any more.
+  base::Uuid source_topic_id;
+  MirrorState state = MirrorState::kMirroring;
+  // Each partition's copy begins at this offset, the source's log start offset when it was added.
+  std::vector<std::int64_t> first_offsets;
+  // This grows whenever the state becomes kResyncing or kPromoting, so that the controller can
+  // tell which reports of leaders are about the present attempt.
+  std::int32_t attempt = 0;
+  // All partitions got this leader epoch at the last promotion, or it is 0. Batches of earlier
+  // epochs came from the source. It stays when a reverse link makes the topic a mirror again.
+  base::LeaderEpoch promoted_epoch{0};
+  base::WallMs created_ms = 0;
+  friend bool operator==(const Mirror&, const Mirror&) = default;
+
+  bool is_promoted() const {
+    return state == MirrorState::kPromoted || state == MirrorState::kFailedOver;
+  }
+};
+
+// A mirror's leader epoch is above those of its batches. The controller raises it by this much more
+// than necessary, so that few elections at the source need one here.
+inline constexpr std::int32_t kMirrorEpochMargin = 1000;
+// A promotion raises the leader epoch by this much. A source that lives on does not get as far, so
+// an epoch still identifies one leader's records when a reverse link compares the two logs.
+inline constexpr std::int32_t kPromotionEpochMargin = 100'000;
+
+// Every cluster begins to hand out producer IDs at 0, as Kafka does. With its first link it moves to
+// a range of its own, which it draws at random. IDs stay below 2^53, which JSON parsers keep exact.
+inline constexpr int kProducerIdRangeBits = 36;
+inline constexpr std::int64_t kFirstOwnProducerIdRange = 16;
+inline constexpr std::int64_t kProducerIdRangeCount = std::int64_t{1} << 17;
+// Returns 0 for the range that all clusters share.
+constexpr std::int64_t producer_id_range(std::int64_t id) {
+  const std::int64_t range = id >> kProducerIdRangeBits;
+  return range < kFirstOwnProducerIdRange ? 0 : range;
+}
+
+Link link_of(const proto::LinkRecord& record);
+proto::LinkRecord record_of(const Link& link);
+Mirror mirror_of(const proto::MirrorRecord& record);
+proto::MirrorRecord record_of(base::Uuid topic_id, const Mirror& mirror);
+
+}  // namespace meta
