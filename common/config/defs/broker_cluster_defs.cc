@@ -117,6 +117,29 @@ constexpr Def kDefs[] = {
      .documentation =
          "The period in which a broker verifies the checksums of all its old records in the "
          "background. A damaged batch is repaired from another replica. 0 disables this."},
+    {.name = "moldau.link.credentials.dir",
+     .type = Type::kString,
+     .default_value = "/etc/moldau/links",
+     .level = 7,
+     .store = to<&BrokerConfig::link_credentials_dir>,
+     .documentation = "The directory with the credentials of cluster links. The credentials NAME "
+                      "are the Kafka client properties in the file NAME.properties."},
+    {.name = "moldau.link.fetchers",
+     .type = Type::kInt,
+     .default_value = "8",
+     .allowed = {.min = 1, .max = 64},
+     .level = 7,
+     .store = to<&BrokerConfig::link_fetchers>,
+     .documentation = "The most connections over which a cluster link fetches from one broker of "
+                      "its source. Each partition uses one of them."},
+    {.name = "moldau.link.fetch.max.bytes",
+     .type = Type::kInt,
+     .default_value = "8388608",
+     .allowed = {.min = 1024, .max = 67'108'864},
+     .level = 7,
+     .store = to<&BrokerConfig::link_fetch_max_bytes>,
+     .documentation = "The most bytes that a cluster link asks for in one request. A connection "
+                      "copies at most this much in each round trip, or one larger batch."},
     {.name = "num.replica.fetchers",
      .type = Type::kInt,
      .default_value = "1",
