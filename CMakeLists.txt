@@ -12,7 +12,8 @@ set(moldau_folders
   common/control common/client common/text common/admin
   controller/raft controller/cluster controller/place controller/node controller controller/shell
   broker/producer broker/replica broker/group broker/txn broker/fetch broker/log broker/membership
-  broker/access broker/node broker/partition broker/hosting broker/replication broker/coordination broker/api broker
+  broker/access broker/node broker/partition broker/hosting broker/replication broker/coordination broker/link
+  broker/api broker
   broker/shell cli/dev cli
   gateway/json gateway/schema gateway/registry gateway/http gateway/access gateway/api gateway/subjects gateway/records
   gateway/proxy gateway/admin gateway/console gateway gateway/shell

@@ -17,6 +17,7 @@
 #include "broker/hosting/hosting.h"
 #include "broker/hosting/partition_table.h"
 #include "broker/hosting/size_report.h"
+#include "broker/link/source_security.h"
 #include "broker/log/directories/log_directories.h"
 #include "broker/membership/recall.h"
 #include "broker/membership/recent_losses.h"
@@ -58,6 +59,8 @@ struct Seams {
   std::string secret;                                        // that nobody can guess
   std::map<std::string, KeySource*> token_keys;              // by listener
   std::function<void(std::int32_t)> set_background_threads;  // may be empty
+  // Without it, links reach their sources through the reactors' networks and do not authenticate.
+  LoadSourceSecurity load_source_security;
 };
 
 class Broker {

@@ -25,6 +25,7 @@ class AccessControl;
 class GroupCoordinators;
 class Hosting;
 class LeaderCheck;
+class Links;
 class LogDirectories;
 class Partition;
 class PartitionTable;
@@ -55,6 +56,7 @@ struct Node {
   LeaderCheck* leader_check = nullptr;      // on any reactor
   Hosting* hosting = nullptr;               // what is said there
   ProducerIds* producer_ids = nullptr;      // any thread
+  Links* links = nullptr;                   // see its header
   // A partition has a change of its ISR to propose: Partition::take_isr_proposal(). Any thread.
   std::function<void(std::shared_ptr<Partition>)> isr_change_wanted;
   LogDirectories* directories = nullptr;  // any thread

@@ -17,6 +17,9 @@
 
 namespace broker {
 
+// Clients do not retry after this error, and show its message.
+inline constexpr wire::ErrorCode kMirrorIsReadOnly = wire::ErrorCode::kPolicyViolation;
+
 // One batch to append: bytes of one validated record batch; base offset and leader epoch are
 // written into it. The results are filled by append().
 struct BatchAppend {

@@ -56,6 +56,10 @@ struct PartitionRole {
   // Committed records of this leader epoch or a later one are never truncated. Unset while the
   // metadata does not record unclean elections.
   std::optional<base::LeaderEpoch> protected_from;
+  // The leader stores the batches of a cluster link's source, and takes no others.
+  bool is_mirror = false;
+  // The topic was a mirror before this leader epoch. Earlier transactions have no coordinator here.
+  std::optional<base::LeaderEpoch> promoted_epoch;
 };
 
 // What replicas of one broker share. All of it outlives them.
@@ -223,6 +227,23 @@ class Partition final : public Flushable, public std::enable_shared_from_this<Pa
   // Set while this follower refuses to truncate committed records.
   std::optional<Divergence> divergence();
 
+  // ---- leading a mirror (partition_mirror.cc)
+  // This takes no lock. append() refuses every batch of a mirror with kMirrorIsReadOnly.
+  bool is_mirror() const { return is_mirror_.load(std::memory_order_acquire); }
+  // Tells `listener` once the source's records below `end` are committed here, as
+  // await_committed() does. It gets an error if this replica stops leading the mirror before it has
+  // them, because other records may then get those offsets.
+  bool await_mirrored(base::Offset end, io::Executor& home,
+                      std::shared_ptr<PartitionListener> listener, std::uint64_t tag);
+  // Returns where to fetch from the source. `following` is set while this replica leads the mirror.
+  FollowState mirror_state();
+  // Appends the source's batches as they are, and follows its log start offset. The leader epoch of
+  // `answer` is this partition's, and batches of that epoch or a later one are left out.
+  Followed take_from_source(const LeaderAnswer& answer);
+  // Does what repair() does, for the leader of a mirror.
+  void repair_mirror(LeaderAnswer answer, io::Executor& home,
+                     std::move_only_function<void(Followed)> done);
+
   // ---- leading
   // The change of the ISR to ask the controller for, once until it was answered.
   std::optional<IsrProposal> take_isr_proposal(base::Instant now);
@@ -379,6 +400,7 @@ class Partition final : public Flushable, public std::enable_shared_from_this<Pa
   std::uint32_t works_under_way_ MOLDAU_GUARDED_BY(mutex_) = 0;  // flushes and cuts
   io::Executor* quiet_home_ MOLDAU_GUARDED_BY(mutex_) = nullptr;
   io::Executor::Work on_quiet_ MOLDAU_GUARDED_BY(mutex_);
+  std::atomic<bool> is_mirror_{false};  // written under the lock
   std::atomic<std::uint64_t> produced_bytes_{0};
   std::atomic<std::uint64_t> produced_records_{0};
   std::atomic<std::uint64_t> fetched_bytes_{0};

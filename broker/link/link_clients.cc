@@ -1,0 +1,59 @@
+#include "broker/link/link_clients.h"
+
+#include <utility>
+#include <vector>
+
+#include "broker/link/core/limits.h"
+#include "common/client/address.h"
+#include "common/meta/peer_listener.h"
+
+namespace broker {
+namespace {
+
+// The controller has checked the addresses.
+std::vector<io::Address> source_addresses(const meta::Link& link) {
+  std::vector<io::Address> addresses;
+  for (const std::string& text : link.source) {
+    const auto parsed = client::parse_addresses(text);
+    if (parsed) addresses.insert(addresses.end(), parsed->begin(), parsed->end());
+  }
+  return addresses;
+}
+
+std::vector<io::Address> own_address(const Node& node) {
+  const auto image = node.image();
+  const meta::Broker* self = image->broker(node.broker_id);
+  const meta::Listener* listener =
+      self == nullptr ? nullptr : self->listener(meta::peer_listener(node.config, *image));
+  if (listener == nullptr) return {};
+  return {io::Address{listener->host, listener->port}};
+}
+
+}  // namespace
+
+client::ConnectionOptions source_connection_options(const meta::Link& link,
+                                                    const SourceSecurity& security) {
+  return {.client_id = "moldau-link-" + link.name,
+          .response_bytes_max = kSourceResponseBytesMax,
+          .credentials = security.credentials};
+}
+
+LinkClients::LinkClients(Node& node, const meta::Link& link, SourceSecurityPtr security,
+                         base::Random random, std::chrono::milliseconds timeout)
+    : security_(std::move(security)),
+      source_(node.reactors[0]->executor, *security_->nets[0], random.split("source"),
+              {.bootstrap = source_addresses(link),
+               .timeout = timeout,
+               .connection = source_connection_options(link, *security_)}),
+      local_(node.reactors[0]->executor, node.reactors[0]->net, random.split("local"),
+             {.bootstrap = own_address(node),
+              .timeout = timeout,
+              .connection = {.client_id = "broker-" + std::to_string(node.broker_id.value()) +
+                                          "-link"}}) {}
+
+void LinkClients::shut_down() {
+  source_.shut_down();
+  local_.shut_down();
+}
+
+}  // namespace broker
