@@ -1,0 +1,215 @@
+"""The two ends of a cluster link, the commands of `moldau link`, and a comparison of logs that uses neither."""
+
+import functools
+import json
+import struct
+import tempfile
+import types
+from collections.abc import Callable, Iterable
+from pathlib import Path
+from typing import Any, NamedTuple
+
+from harness import deps, wire
+from harness.checks import Failed, check, equal
+from harness.cluster import Cluster, Commands
+from harness.node import FAST_GROUPS, Kafka, Moldau, Node, Settings
+from harness.process import kill_all, run
+from harness.suite import Suite
+from harness.wait import until
+
+PATIENCE = 90  # This many seconds only end a wait that is stuck.
+
+
+class QuickKafka(Kafka):
+    """It starts sooner, because its JVM compiles less."""
+
+    jvm_flags = ("-Xmx512M", "-XX:TieredStopAtLevel=1")
+
+
+class Sites:
+    """Makes the clusters of a test. The methods `new_*` return them not yet started."""
+
+    def __init__(self, folder: Path, binaries: Path, long: bool) -> None:
+        self.folder, self.binaries, self.long = folder, binaries, long
+        self.made: list[Node] = []
+
+    def new_folder(self) -> str:
+        return tempfile.mkdtemp(dir=self.folder)
+
+    def new_moldau(self, settings: Settings | None = None) -> Moldau:
+        node = Moldau(self.new_folder(), self.binaries / "moldau", settings)
+        self.made.append(node)
+        return node
+
+    def new_cluster(self, brokers: int = 3, controllers: int = 1, settings: Settings | None = None) -> Cluster:
+        cluster = Cluster(self.new_folder(), self.binaries, brokers, controllers, {**FAST_GROUPS, **(settings or {})})
+        self.made += cluster.members()
+        return cluster
+
+    def new_kafka(self, settings: Settings | None = None) -> Kafka:
+        return QuickKafka(self.new_folder(), deps.kafka_lib(True), settings)
+
+    def commands(self, bootstrap: str) -> Commands:
+        """Most `moldau` commands also work against Apache Kafka."""
+        return Commands(str(self.binaries), bootstrap)
+
+    def link(self, bootstrap: str, name: str) -> "Link":
+        return Link(self.binaries, bootstrap, name)
+
+    def run(self, suite: Suite, name: str, test: Callable[["Sites"], object], long: bool = False) -> None:
+        """Runs a test, and then kills every process. The report of a failure has the ends of Moldau's logs."""
+        if (long and not self.long) or not suite.wants(name):
+            return
+        self.made = []
+        try:
+            if not suite.run(name, functools.partial(test, self)):
+                logs = "".join(f"--- {node.name} {node.bootstrap}\n{node.whole_log()[-20000:]}" for node in self.made)
+                suite.logs.mkdir(parents=True, exist_ok=True)
+                (suite.logs / (name.replace(" ", "_").replace(":", "") + ".nodes.log")).write_text(logs)
+        finally:
+            kill_all()
+
+
+class Link:
+    """Runs `moldau link VERB NAME` against the cluster at `bootstrap`, which has the mirrors."""
+
+    def __init__(self, binaries: Path, bootstrap: str, name: str) -> None:
+        self.program, self.bootstrap, self.name = binaries / "moldau", bootstrap, name
+
+    def attempt(self, verb: str, *words: str) -> Any:
+        return run([self.program, "link", verb, self.name, *words], timeout=2 * PATIENCE, ok=False,
+                   env={"MOLDAU_BROKERS": self.bootstrap})
+
+    def run(self, verb: str, *words: str, code: int | None = 0) -> str:
+        """Returns standard output and then standard error. A `code` of None accepts any exit status."""
+        result = self.attempt(verb, *words)
+        check(code in (None, result.status), f"the exit status should be {code}\n{result.text()}")
+        return result.out + result.err
+
+    def json(self, verb: str, *words: str, code: int | None = 0) -> Any:
+        result = self.attempt(verb, *words, "--json")
+        check(code in (None, result.status) and result.out, f"the exit status should be {code}\n{result.text()}")
+        return json.loads(result.out)
+
+    def describe(self) -> str:
+        return self.run("status", "--wide", code=None)
+
+    def until(self, what: str, condition: Callable[[], Any]) -> Any:
+        """Waits as `until` does. A failure shows the link's status."""
+        return until(what, PATIENCE, condition, explain=self.describe, retry_on=(Failed, OSError, wire.Closed))
+
+    def await_same_logs(self, source: str, topics: Iterable[str]) -> None:
+        """Waits until the mirrors have the batches of the cluster at `source`, byte for byte."""
+        for topic in topics:
+            self.until(f"the mirror of {topic}", functools.partial(check_same_logs, source, self.bootstrap, topic))
+
+
+class Batch(NamedTuple):
+    offset: int
+    last_offset: int
+    leader_epoch: int
+    producer_id: int
+    is_marker: bool
+    data: bytes
+
+
+def connect(address: str) -> wire.Connection:
+    return wire.Connection(types.SimpleNamespace(port=int(address.rsplit(":", 1)[1])))
+
+
+def leaders(bootstrap: str, topic: str) -> list[str]:
+    """Returns the address of each partition's leader, as the first broker that answers knows them."""
+    for address in bootstrap.split(","):
+        try:
+            with connect(address) as connection:
+                return leaders_in(connection.ask(wire.METADATA, 4, wire.array([wire.string(topic)]) + b"\0"), topic)
+        except (OSError, wire.Closed):
+            continue
+    raise Failed(f"no broker of {bootstrap} answers")
+
+
+def leaders_in(answer: bytes, topic: str) -> list[str]:
+    at = 4
+
+    def take(layout: str) -> Any:
+        nonlocal at
+        value, = struct.unpack_from(">" + layout, answer, at)
+        at += struct.calcsize(">" + layout)
+        return value
+
+    def text() -> str:
+        return take(f"{max(take('h'), 0)}s").decode()
+
+    brokers = {}
+    for _ in range(take("i")):
+        number, host, port, _ = take("i"), text(), take("i"), text()
+        brokers[number] = f"{host}:{port}"
+    _, _, _, error, _, _ = text(), take("i"), take("i"), take("h"), text(), take("?")
+    equal(error, 0, f"the error in the metadata of {topic}")
+    found = {}
+    for _ in range(take("i")):
+        _, index, leader = take("h"), take("i"), take("i")
+        take(f"{4 * take('i')}s")  # These are the replicas, and then the in-sync replicas.
+        take(f"{4 * take('i')}s")
+        check(leader in brokers, f"{topic}-{index} has no leader")
+        found[index] = brokers[leader]
+    return [found[index] for index in sorted(found)]
+
+
+def list_offset(connection: wire.Connection, topic: str, partition: int, timestamp: int) -> int:
+    wanted = wire.string(topic) + wire.array([struct.pack(">iq", partition, timestamp)])
+    answer = connection.ask(wire.LIST_OFFSETS, 1, struct.pack(">i", -1) + wire.array([wanted]))
+    error, _, offset = struct.unpack(">hqq", answer[-18:])
+    equal(error, 0, f"the error of ListOffsets for {topic}-{partition}")
+    return offset
+
+
+def offsets(bootstrap: str, topic: str) -> list[tuple[int, int]]:
+    """Returns each partition's log start offset and high watermark."""
+    found = []
+    for partition, leader in enumerate(leaders(bootstrap, topic)):
+        with connect(leader) as connection:
+            found.append((list_offset(connection, topic, partition, -2), list_offset(connection, topic, partition, -1)))
+    return found
+
+
+def end_offsets(bootstrap: str, topic: str) -> list[int]:
+    return [end for _, end in offsets(bootstrap, topic)]
+
+
+def batches(bootstrap: str, topic: str, partition: int) -> list[Batch]:
+    """Returns all batches of a partition, markers and aborted ones included."""
+    found: list[Batch] = []
+    with connect(leaders(bootstrap, topic)[partition]) as connection:
+        offset, end = (list_offset(connection, topic, partition, which) for which in (-2, -1))
+        while offset < end:
+            error, _, data = wire.fetch(connection, topic, offset, partition=partition, bytes_max=8 << 20)
+            equal(error, 0, f"the error of Fetch for {topic}-{partition} at {offset}")
+            whole = split_batches(data)
+            check(whole, f"{topic}-{partition} has no batch at {offset}, but ends at {end}")
+            found += whole
+            offset = whole[-1].last_offset + 1
+    return found
+
+
+def split_batches(data: bytes) -> list[Batch]:
+    found, at = [], 0
+    while at + 61 <= len(data):
+        offset, size, epoch, _, _, attributes, delta, _, _, producer = struct.unpack_from(">qiibIhiqqq", data, at)
+        if at + 12 + size > len(data):
+            break
+        found.append(Batch(offset, offset + delta, epoch, producer, bool(attributes & 0x20), data[at:at + 12 + size]))
+        at += 12 + size
+    return found
+
+
+def check_same_logs(source: str, target: str, topic: str) -> bool:
+    """Raises Failed unless both clusters have the same offsets and bytes in a topic."""
+    ranges = offsets(source, topic)
+    equal(offsets(target, topic), ranges, f"the start and end offsets of {topic}")
+    for partition in range(len(ranges)):
+        theirs, ours = batches(source, topic, partition), batches(target, topic, partition)
+        for their, our in zip(theirs, ours, strict=False):
+            check(their == our, f"{topic}-{partition} has the batch {our[:5]} where the source has {their[:5]}")
+        equal(len(ours), len(theirs), f"the number of batches in {topic}-{partition}")
+    return True
