@@ -10,4 +10,4 @@ moldau_library(broker_link
 
     # check
 
-  DEPS broker_replication client)
+  DEPS broker_replication client admin)

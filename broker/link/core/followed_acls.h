@@ -1,0 +1,50 @@
+// Decides which ACLs of a link's source this cluster gets, and in which form. It is pure.
+//
+// A link must not open or close topics that it does not mirror. A prefixed or wildcard ACL is
+// therefore narrowed if it covers more than the link's patterns, or a topic of this cluster's own.
+#pragma once
+
+#include <set>
+#include <string>
+#include <vector>
+
+#include "broker/link/core/followed_topics.h"
+#include "common/auth/acl.h"
+#include "common/config/security_config.h"
+#include "common/meta/image.h"
+
+namespace broker {
+
+struct SourceAcls {
+  std::vector<auth::Acl> acls;
+  // These are the source's topics whose plan is kCreate, kFollow or kTakeOver.
+  std::set<std::string> topics;
+  // These are the source's groups. They are needed only if acls_need_groups() says so.
+  std::vector<std::string> groups;
+};
+
+// Returns whether a group pattern of the link has a form that no ACL can express, such as `*-eu`.
+bool acls_need_groups(const meta::Link& link);
+
+struct FollowedAcls {
+  std::set<auth::Acl> acls;  // This cluster should have these.
+  std::vector<SkippedItem> skipped;
+  // It is false if there would be too many. `acls` is empty then, and nothing may be removed.
+  bool is_complete = true;
+};
+// The link need not be in the image. The function does not look at `link.acls`.
+FollowedAcls followed_acls(const meta::Link& link, const meta::Image& image,
+                           const config::SecurityConfig& security, const SourceAcls& source);
+
+struct AclChange {
+  auth::Acl acl;
+  bool is_removal = false;
+  friend bool operator==(const AclChange&, const AclChange&) = default;
+};
+// Returns what makes the image agree with `followed`. Only ACLs that the link has created are
+// removed, and none that a promoted topic needs. The order is such that no prefix of the changes
+// allows what is denied both before and after them.
+std::vector<AclChange> acl_changes(const meta::Link& link, const meta::Image& image,
+                                   const FollowedAcls& followed);
+
+}  // namespace broker

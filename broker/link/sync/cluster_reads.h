@@ -1,0 +1,80 @@
+// Reads the topics, configs, groups and ACLs of Apache Kafka 2.8 or newer, or of Moldau. Each
+// function batches its requests, asks all brokers at once, and gives up after the client's timeout
+// at the latest. The client outlives the tasks.
+//
+// Functions about many items return a result for each, so that one denied item fails no other.
+// admin::list_groups() lists the groups, and admin::describe_groups() returns their members.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "broker/link/core/followed_topics.h"
+#include "common/admin/groups.h"
+#include "common/auth/acl.h"
+#include "common/client/client.h"
+#include "common/client/group_offsets.h"
+
+namespace broker {
+
+// Returns whether the cluster refused because the user lacks a permission.
+bool is_denied(wire::ErrorCode code);
+inline bool is_denied(const client::Error& error) { return is_denied(error.code); }
+
+struct TopicListing {
+  std::string cluster_id;
+  std::vector<ListedTopic> topics;  // They are sorted by name.
+
+  // Returns null if the topic is not listed.
+  const ListedTopic* find(std::string_view name) const;
+};
+// Without names, it returns all topics that the user may describe; a cluster hides the others
+// without an error. A topic that is named and is denied or unknown has an `error`.
+io::Task<client::Try<TopicListing>> read_topics(client::Client& client,
+                                                client::Client::TopicNames names = std::nullopt);
+
+// A question to the leader of one partition.
+struct OffsetQuestion {
+  client::TopicPartition partition;
+  ListedTopic::Partition leader;  // The leader refuses if it has another epoch, unless this is -1.
+  // It is client::kEarliest or client::kLatest for read_offsets(), and a leader epoch for
+  // read_epoch_ends().
+  std::int64_t what = client::kLatest;
+};
+using OffsetAnswers = std::map<client::TopicPartition, client::Try<std::int64_t>>;
+
+// Appends a question for each partition of the topic.
+void ask_each_partition(const ListedTopic& topic, std::int64_t what,
+                        std::vector<OffsetQuestion>& questions);
+// These two make one attempt, and return an entry for each question. A partition may be named once.
+// Returns log start offsets or high watermarks.
+io::Task<OffsetAnswers> read_offsets(client::Client& client, std::vector<OffsetQuestion> questions);
+// Returns the offset at which the records of later leader epochs begin.
+io::Task<OffsetAnswers> read_epoch_ends(client::Client& client,
+                                        std::vector<OffsetQuestion> questions);
+
+// The results have the order of `topics`.
+io::Task<std::vector<client::Try<SourceConfigs>>> read_topic_configs(
+    client::Client& client, std::vector<std::string> topics);
+
+struct GroupOffsets {
+  client::CommittedOffsets committed;
+  // An open transaction may still change the offsets of these partitions, so they are not above.
+  std::set<client::TopicPartition> unstable;
+};
+// Returns the stable offsets in the order of `groups`, in one attempt. It finds the coordinators
+// that are -1. A cluster hides the topics that the user may not describe.
+io::Task<std::vector<client::Try<GroupOffsets>>> read_group_offsets(
+    client::Client& client, std::vector<admin::ListedGroup> groups);
+
+// Returns all ACLs, or nothing if the cluster has no authorizer.
+io::Task<client::Try<std::optional<std::vector<auth::Acl>>>> read_acls(client::Client& client);
+
+// Returns the topics that are or were mirrors in the cluster. Apache Kafka has none.
+io::Task<client::Try<SourceMirrors>> read_source_mirrors(client::Client& client);
+
+}  // namespace broker
