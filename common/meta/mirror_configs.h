@@ -1,0 +1,16 @@
+// Tells which topic configs of a mirror belong to this cluster. All others follow the source.
+#pragma once
+
+#include <string_view>
+
+namespace meta {
+
+// These keys describe how this cluster replicates and stores the topic. A cluster link neither
+// copies nor compares them, and administrators may change them on a mirror.
+constexpr bool is_local_topic_config(std::string_view key) {
+  return key == "min.insync.replicas" || key == "unclean.leader.election.enable" ||
+         key == "leader.replication.throttled.replicas" ||
+         key == "follower.replication.throttled.replicas" || key.starts_with("moldau.");
+}
+
+}  // namespace meta
