@@ -18,10 +18,11 @@ bool operator==(const Access& a, const Access& b) {
   const auto same = [](const auto& x, const auto& y) {
     return x.key == y.key && x.value == y.value;
   };
-  const auto& [acls, credentials, quotas] = a;
+  const auto& [acls, credentials, quotas, link_acls] = a;
   return std::ranges::equal(acls, b.acls, same) &&
          std::ranges::equal(credentials, b.credentials, same) &&
-         std::ranges::equal(quotas, b.quotas, same);
+         std::ranges::equal(quotas, b.quotas, same) &&
+         std::ranges::equal(link_acls, b.link_acls, same);
 }
 
 auth::AclFilter filter_of(const proto::AclRecord& record) {
@@ -106,8 +107,13 @@ void put_access(const Access& access, proto::Snapshot& out) {
     *out.add_records()->mutable_quota() = record_of(key, value);
 }
 
-ApplyResult<void> Builder::apply_access(const proto::Record& record) {
+Access& Builder::change_access() {
   if (access_ == nullptr) next_->access_ = access_ = std::make_shared<Access>(*base_->access_);
+  return *access_;
+}
+
+ApplyResult<void> Builder::apply_access(const proto::Record& record) {
+  Access& access = change_access();
   const auto put = [](auto& map, bool removed, const auto& key, const auto& value) {
     if (removed) {
       map.erase(key);
@@ -116,16 +122,21 @@ ApplyResult<void> Builder::apply_access(const proto::Record& record) {
     }
   };
   if (record.has_acl()) {
-    put(access_->acls, record.acl().removed(), acl_of(record.acl()), std::monostate());
+    const auth::Acl acl = acl_of(record.acl());
+    put(access.acls, record.acl().removed(), acl, std::monostate());
+    // If somebody creates the same ACL later, no link may remove it.
+    if (record.acl().removed()) {
+      for (const auto& [name, link] : *next_->links_) access.link_acls.erase(std::pair(name, acl));
+    }
   } else if (record.has_credential()) {
     const auth::Credential credential = credential_of(record.credential());
-    put(access_->credentials, record.credential().removed(),
+    put(access.credentials, record.credential().removed(),
         std::pair(record.credential().user(), credential.mechanism), credential);
   } else {
     const auth::QuotaKey key = quota_of(record.quota());
     if (key.kind > auth::QuotaKind::kConnection)
       return too_new("a quota type that this release does not support");
-    put(access_->quotas, !record.quota().has_value(), key, record.quota().value());
+    put(access.quotas, !record.quota().has_value(), key, record.quota().value());
   }
   return {};
 }

@@ -61,6 +61,12 @@ ApplyResult<void> Builder::apply_known(const proto::Record& record) {
     case proto::Record::kCredential:
     case proto::Record::kQuota:
       return apply_access(record);
+    case proto::Record::kLink:
+      return apply_link(record.link());
+    case proto::Record::kLinkAcl:
+      return apply_link_acl(record.link_acl());
+    case proto::Record::kMirror:
+      return apply_mirror(record.mirror());
     case proto::Record::KIND_NOT_SET:
       break;
   }

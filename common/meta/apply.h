@@ -51,12 +51,17 @@ class Builder {
   ApplyResult<void> apply_producer_ids(const proto::ProducerIdsRecord& record);
   ApplyResult<void> apply_access(const proto::Record& record);
   ApplyResult<void> apply_relocation(const proto::RelocationRecord& record);
+  ApplyResult<void> apply_link(const proto::LinkRecord& record);
+  ApplyResult<void> apply_link_acl(const proto::LinkAclRecord& record);
+  ApplyResult<void> apply_mirror(const proto::MirrorRecord& record);
 
   // The topic, copied once per batch so that it can be changed; null when unknown.
   Topic* change_topic(base::Uuid id);
   // A map of overrides under one resource name, copied once per batch.
   Configs& change_configs(std::map<std::string, std::shared_ptr<Configs>>& changed,
                           const Image::ConfigMap& base, const std::string& name);
+  // Returns the ACLs, users and quotas, which are copied once per batch.
+  Access& change_access();
 
   ImagePtr base_;
   std::shared_ptr<Image> next_;
@@ -66,6 +71,7 @@ class Builder {
   std::map<std::string, std::shared_ptr<Configs>> group_configs_;
   std::optional<Features> features_;
   std::shared_ptr<Access> access_;  // null: not changed
+  std::shared_ptr<Links> links_;    // null: not changed
 };
 
 // One entry of the log: a serialized proto::RecordBatch (empty bytes: no records).

@@ -22,7 +22,9 @@ void put_cluster(const Image& image, proto::Snapshot& out) {
     out.add_records()->mutable_balancing()->set_active(image.balancing());
   }
   if (image.next_producer_id() > 0 && !MUTANT("snapshot-forgets-producer-ids")) {
-    out.add_records()->mutable_producer_ids()->set_next_id(image.next_producer_id());
+    auto* record = out.add_records()->mutable_producer_ids();
+    record->set_next_id(image.next_producer_id());
+    record->set_shared_range_end(image.shared_range_end());
   }
 }
 
@@ -114,6 +116,7 @@ ApplyResult<void> Builder::apply_producer_ids(const proto::ProducerIdsRecord& re
                   std::to_string(record.next_id()));
   }
   next_->next_producer_id_ = record.next_id();
+  if (record.shared_range_end() != 0) next_->shared_range_end_ = record.shared_range_end();
   return {};
 }
 

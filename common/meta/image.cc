@@ -26,8 +26,8 @@ bool same_values(const Map& a, const Map& b) {
 bool operator==(const Image& a, const Image& b) {
   // A new member does not compile until it is compared.
   const auto& [offset, epoch, cluster, topics, by_id, collisions, brokers, broker_configs,
-               group_configs, features, producer_id, balancing, partitions, relocation, access,
-               later] = a;
+               group_configs, features, producer_id, shared_range_end, balancing, partitions,
+               relocation, access, links, later] = a;
   return offset == b.offset_ && epoch == b.epoch_ && cluster == b.cluster_id_ &&
          same_values(topics, b.topics_) && same_values(by_id, b.topics_by_id_) &&
          std::ranges::equal(
@@ -37,6 +37,7 @@ bool operator==(const Image& a, const Image& b) {
          same_values(group_configs, b.group_configs_) && *features == *b.features_ &&
          producer_id == b.next_producer_id_ && balancing == b.balancing_ &&
          partitions == b.partition_count_ && relocation == b.relocation_ && *access == *b.access_ &&
+         shared_range_end == b.shared_range_end_ && *links == *b.links_ &&
          same_values(later, b.later_fields_);
 }
 

@@ -54,11 +54,36 @@ std::string key_subject(const char* kind, const google::protobuf::MessageLite& k
   return kind + std::to_string(key.ByteSizeLong()) + " " + key.SerializeAsString();
 }
 
-void with_access_subject(const proto::Record& record, const auto& visit) {
+// Link names have no slash either.
+std::string link_subject(const std::string& name) { return "link " + name + "/"; }
+
+std::string link_acl_subject(const std::string& link, const proto::AclRecord& acl) {
+  return link_subject(link) + key_subject("acl ", record_of(acl_of(acl)));
+}
+
+void with_link_subject(const proto::Record& record, const Image& image, const auto& visit) {
+  if (record.has_link()) {
+    visit(record.link(), record.link().removed() ? Does::kRemove : Does::kState,
+          [](const auto& of) { return link_subject(of.name()); });
+  } else if (record.has_link_acl()) {
+    visit(record.link_acl(), Does::kState,
+          [](const auto& of) { return link_acl_subject(of.link(), of.acl()); });
+  } else {
+    visit(record.mirror(), Does::kState,
+          [&](const auto& of) { return topic_subject(of.topic_id(), image) + "mirror"; });
+  }
+}
+
+void with_access_subject(const proto::Record& record, const Image& image, const auto& visit) {
   const auto does = [](bool removes) { return removes ? Does::kRemove : Does::kState; };
   if (record.has_acl()) {
     visit(record.acl(), does(record.acl().removed()),
           [](const auto& of) { return key_subject("acl ", record_of(acl_of(of))); });
+    if (!record.acl().removed()) return;
+    for (const auto& link : *image.links()) {
+      visit(record.acl(), Does::kRemove,
+            [&](const auto& of) { return link_acl_subject(link.first, of); });
+    }
   } else if (record.has_credential()) {
     visit(record.credential(), does(record.credential().removed()), [](const auto& of) {
       return key_subject("user ",
@@ -117,7 +142,11 @@ void with_subject(const proto::Record& record, const Image& image, const auto& v
     case proto::Record::kAcl:
     case proto::Record::kCredential:
     case proto::Record::kQuota:
-      return with_access_subject(record, visit);
+      return with_access_subject(record, image, visit);
+    case proto::Record::kLink:
+    case proto::Record::kLinkAcl:
+    case proto::Record::kMirror:
+      return with_link_subject(record, image, visit);
     case proto::Record::kReplicaDirectories:  // It has many subjects, and is in no snapshot.
     case proto::Record::KIND_NOT_SET:
       return;

@@ -17,6 +17,7 @@ proto::Snapshot to_snapshot(const Image& image) {
     put_configs(proto::CONFIG_RESOURCE_GROUP, name, *configs, out);
   }
   put_access(*image.access(), out);
+  put_links(image, out);
   put_later_fields(image, out);
   return out;
 }

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "common/base/random.h"
+#include "common/meta/access.h"
 #include "common/meta/apply.h"
 #include "proto/levels.pb.h"
 
@@ -65,9 +66,26 @@ bool fill_access(proto::Record::KindCase kind, const std::string& fields, proto:
   return kind == proto::Record::kAcl ? added(out.mutable_acl()) : added(out.mutable_credential());
 }
 
+// The kinds come in the order of their numbers, so `image` has an ACL, and later a link.
+bool fill_link(proto::Record::KindCase kind, const std::string& fields, const Image& image,
+               proto::Record& out) {
+  if (kind == proto::Record::kLink) {
+    parsed(*out.mutable_link(), fields);
+    out.mutable_link()->clear_removed();
+  } else if (kind == proto::Record::kLinkAcl) {
+    parsed(*out.mutable_link_acl(), fields);
+    out.mutable_link_acl()->set_link(image.links()->begin()->first);
+    *out.mutable_link_acl()->mutable_acl() = record_of(image.access()->acls.begin()->key);
+  } else {
+    parsed(*out.mutable_mirror(), fields);
+    to_proto(kTopic, out.mutable_mirror()->mutable_topic_id());
+  }
+  return true;
+}
+
 // A record of this kind with all fields set, but for what it must fit to. False when there is none
 // of the kind.
-bool fill(proto::Record::KindCase kind, base::Random& random, std::int32_t partitions,
+bool fill(proto::Record::KindCase kind, base::Random& random, const Image& image,
           proto::Record& out) {
   const std::string fields = every_field(random);
   const auto parse = [&](auto* record) { return parsed(*record, fields); };
@@ -82,20 +100,20 @@ bool fill(proto::Record::KindCase kind, base::Random& random, std::int32_t parti
     case proto::Record::kCredential:
     case proto::Record::kQuota:
       return fill_access(kind, fields, out);
-    case proto::Record::kTopic:
-      return false;  // the test makes one
+    case proto::Record::kLink:
+    case proto::Record::kLinkAcl:
+    case proto::Record::kMirror:
+      return fill_link(kind, fields, image, out);
     case proto::Record::kPartition:
       parse(out.mutable_partition());
       to_proto(kTopic, out.mutable_partition()->mutable_topic_id());
-      out.mutable_partition()->set_partition(partitions);
+      out.mutable_partition()->set_partition(static_cast<std::int32_t>(image.partition_count()));
       return true;
     case proto::Record::kPartitionChange:
       parse(out.mutable_partition_change());
       to_proto(kTopic, out.mutable_partition_change()->mutable_topic_id());
       out.mutable_partition_change()->set_partition(0);
       return true;
-    case proto::Record::kRemoveTopic:
-      return false;
     case proto::Record::kConfig:
       parse(out.mutable_config());
       out.mutable_config()->set_resource(random.chance(1, 2) ? proto::CONFIG_RESOURCE_BROKER
@@ -112,14 +130,15 @@ bool fill(proto::Record::KindCase kind, base::Random& random, std::int32_t parti
       out.mutable_broker_change()->set_broker_id(1);
       out.mutable_broker_change()->set_broker_epoch(1);
       return true;
-    case proto::Record::kRemoveBroker:
-      return false;
     case proto::Record::kBalancing:
       return parse(out.mutable_balancing());
     case proto::Record::kReplicaDirectories:
       return parse(out.mutable_replica_directories());
     case proto::Record::kRelocation:
       return parse(out.mutable_relocation());
+    case proto::Record::kTopic:  // the test makes one
+    case proto::Record::kRemoveTopic:
+    case proto::Record::kRemoveBroker:
     case proto::Record::KIND_NOT_SET:
       return false;
   }
@@ -143,8 +162,7 @@ TEST(Snapshot, HoldsEveryFieldOfEveryRecord) {
     int applied = 0;
     for (int kind = 1; kind < 40; ++kind) {
       proto::RecordBatch batch;
-      const auto count = static_cast<std::int32_t>(image->topic("t")->partitions.size());
-      if (!fill(kind_of(static_cast<std::uint64_t>(kind)), random, count, *batch.add_records())) {
+      if (!fill(kind_of(static_cast<std::uint64_t>(kind)), random, *image, *batch.add_records())) {
         continue;
       }
       step = apply_entry(image, base::Offset(kind + 1), 1, batch.SerializeAsString());

@@ -49,6 +49,7 @@ void put_topic(const Topic& topic, proto::Snapshot& out) {
     }
   }
   put_configs(proto::CONFIG_RESOURCE_TOPIC, topic.name, topic.configs, out);
+  if (topic.mirror) *out.add_records()->mutable_mirror() = record_of(topic.id, *topic.mirror);
 }
 
 ApplyResult<void> Builder::apply_topic(const proto::TopicRecord& record) {
