@@ -12,11 +12,7 @@
 #include "cli/command/leaf.h"
 #include "cli/text/shared.h"
 #include "cli/text/table.h"
-#include "common/auth/jaas.h"
-#include "common/base/suggest.h"
-#include "common/base/text.h"
-#include "common/config/client_tls.h"
-#include "common/config/def.h"
+#include "common/config/load/client_properties.h"
 #include "common/config/load/text_file.h"
 #include "common/host/secret_file.h"
 #include "common/host/tls/tls_context.h"
@@ -24,45 +20,17 @@
 namespace cli {
 namespace {
 
-using Tls = config::TlsSettings;
-
-// The files of Java clients have these keys. They are for brokers, or tune what has no counterpart
-// here, so nothing is less secure without them.
-bool has_no_effect(std::string_view key) {
-  constexpr std::string_view kStarts[] = {"sasl.enabled.mechanisms",
-                                          "sasl.kerberos.",
-                                          "sasl.login.connect.timeout.ms",
-                                          "sasl.login.read.timeout.ms",
-                                          "sasl.login.refresh.",
-                                          "sasl.login.retry.",
-                                          "sasl.mechanism.controller.protocol",
-                                          "sasl.mechanism.inter.broker.protocol",
-                                          "ssl.client.auth",
-                                          "ssl.keymanager.algorithm",
-                                          "ssl.principal.mapping.rules",
-                                          "ssl.provider",
-                                          "ssl.secure.random.implementation",
-                                          "ssl.trustmanager.algorithm"};
-  return std::ranges::any_of(kStarts, [&](std::string_view each) {
-    return each.ends_with('.') ? key.starts_with(each) : key == each;
-  });
+template <class Value>
+Value or_usage_failure(std::expected<Value, config::ClientPropertyError> result) {
+  if (!result) throw usage_failure(result.error().what, result.error().hint);
+  return *std::move(result);
 }
 
-// A file may have keys for other clients. They are ignored, unless they concern security.
 void check_key(const std::string& key, const std::string& where) {
-  std::vector<std::string> known{
-      "bootstrap.servers",   "moldau.controllers", "moldau.node.tls.location",
-      "security.protocol",   "sasl.mechanism",     "sasl.mechanisms",
-      "sasl.username",       "sasl.password",      "sasl.password.file",
-      "sasl.token.file",     "sasl.jaas.config",   "ssl.keystore.type",
-      "ssl.truststore.type", "ssl.protocol",       "ssl.enabled.protocols",
-      "ssl.cipher.suites",   "schema.registry.url"};
-  for (const auto& each : config::kClientTlsKeys) known.emplace_back(each.first);
-  if (std::ranges::count(known, key) > 0 || has_no_effect(key)) return;
-  const auto near = base::nearest(key, known);
-  if (!near && where != "-X" && !key.starts_with("ssl.") && !key.starts_with("sasl.")) return;
-  throw usage_failure(fmt::format("{}: unknown key {}", where, key.substr(0, key.find(' '))),
-                      near ? "did you mean " + *near + "?" : "see `moldau profile --help`");
+  const auto known = config::check_client_key(key, where != "-X");
+  if (known) return;
+  const auto& [what, hint] = known.error();
+  throw usage_failure(where + ": " + what, hint.empty() ? "see `moldau profile --help`" : hint);
 }
 
 std::string profiles_file() {
@@ -81,58 +49,29 @@ Sections read_sections(const std::string& path) {
   return *std::move(sections);
 }
 
-std::string value_in(const Properties& profile, std::string_view key,
-                     const std::string& otherwise = "") {
+std::string value_in(const Properties& profile, std::string_view key) {
   const auto at = profile.find(key);
-  return at == profile.end() ? otherwise : at->second;
+  return at == profile.end() ? "" : at->second;
 }
 
-// Authentication uses TLS unless security.protocol says otherwise.
-std::string protocol_in(const Properties& profile) {
-  const auto has = [&](std::string_view start) {
-    return std::ranges::any_of(profile,
-                               [&](const auto& each) { return each.first.starts_with(start); });
-  };
-  return base::to_upper(value_in(profile, "security.protocol",
-                                 has("sasl.")  ? "SASL_SSL"
-                                 : has("ssl.") ? "SSL"
-                                               : "PLAINTEXT"));
+std::string user_in(const Properties& profile) {
+  return or_usage_failure(config::client_sasl_value(profile, "username"));
 }
 
-std::string sasl_value(const Properties& profile, const std::string& part) {
-  const auto jaas = auth::parse_jaas(value_in(profile, "sasl.jaas.config", "Module required;"));
-  if (!jaas)
-    throw usage_failure("sasl.jaas.config cannot be parsed",
-                        R"(its form is: Module required username="..." password="...";)");
-  return value_in(profile, "sasl." + part, value_in(*jaas, part));
-}
-
-void read_sasl(const Properties& profile, bool may_ask, Security& to) {
-  to.token_file = value_in(profile, "sasl.token.file");
-  const std::string mechanism =
-      value_in(profile, "sasl.mechanism", to.token_file.empty() ? "SCRAM-SHA-512" : "OAUTHBEARER");
-  to.mechanism = auth::mechanism_named(base::to_upper(mechanism));
-  if (!to.mechanism)
-    throw usage_failure("sasl.mechanism " + mechanism + " is not known",
-                        "use SCRAM-SHA-512, SCRAM-SHA-256, PLAIN or OAUTHBEARER");
-  if (to.mechanism == auth::Mechanism::kOauthBearer) {
-    if (to.token_file.empty()) throw usage_failure("OAUTHBEARER needs sasl.token.file");
-    return;
-  }
-  to.user = sasl_value(profile, "username");
-  if (to.user.empty()) throw usage_failure(mechanism + " needs sasl.username");
+std::string password_of(const config::ClientSecurity& settings, bool may_ask) {
   const char* given = std::getenv("MOLDAU_PASSWORD");
-  to.password = given != nullptr && *given != '\0' ? given : sasl_value(profile, "password");
-  if (profile.contains("sasl.password.file")) {
-    const auto read = host::read_secret(value_in(profile, "sasl.password.file"));
+  std::string password = given != nullptr && *given != '\0' ? given : settings.password;
+  if (settings.password_file) {
+    const auto read = host::read_secret(*settings.password_file);
     if (!read) throw usage_failure("sasl.password.file: " + read.error());
-    to.password = *read;
+    password = *read;
   }
-  if (to.password.empty() && may_ask)
-    to.password = ask_secret("Password of " + to.user + ": ").value_or("");
-  if (to.password.empty())
-    throw usage_failure("the password of " + to.user + " is missing",
+  if (password.empty() && may_ask)
+    password = ask_secret("Password of " + settings.user + ": ").value_or("");
+  if (password.empty())
+    throw usage_failure("the password of " + settings.user + " is missing",
                         "pass -X sasl.password.file=FILE, or set MOLDAU_PASSWORD");
+  return password;
 }
 
 void list_profiles(Context& context) {
@@ -141,8 +80,8 @@ void list_profiles(Context& context) {
   for (const auto& [title, profile] :
        access(profiles_file().c_str(), F_OK) == 0 ? read_sections(profiles_file()) : Sections()) {
     if (title.empty()) continue;
-    const std::vector row{title, value_in(profile, "bootstrap.servers"), protocol_in(profile),
-                          sasl_value(profile, "username")};
+    const std::vector row{title, value_in(profile, "bootstrap.servers"),
+                          config::client_protocol(profile), user_in(profile)};
     table.add(row);
     all.push_back(
         {{"profile", row[0]}, {"brokers", row[1]}, {"protocol", row[2]}, {"user", row[3]}});
@@ -152,16 +91,6 @@ void list_profiles(Context& context) {
     return context.remark("there are no profiles in " + profiles_file() +
                           "; `moldau profile create` creates one");
   context.print(table.draw(context.color()));
-}
-
-void put_setting(Properties& to, const std::string& key, const std::string& value) {
-  for (const auto& [name, member] : config::kClientTlsKeys) {
-    if (name != key) continue;
-    for (const auto& other : config::kClientTlsKeys) {
-      if (other.second == member) to.erase(std::string(other.first));
-    }
-  }
-  to[key == "sasl.mechanisms" ? "sasl.mechanism" : key] = value;
 }
 
 struct NewProfile {
@@ -181,7 +110,7 @@ Properties settings_of(const NewProfile& wanted) {
   if (const auto addresses = parse_addresses(settings["bootstrap.servers"]); !addresses)
     throw usage_failure("bootstrap.servers: " + addresses.error());
   for (auto& [key, value] : settings) {
-    if (value.empty() || (!key.ends_with(".location") && !key.ends_with(".file"))) continue;
+    if (value.empty() || !config::is_client_path_key(key)) continue;
     value = std::filesystem::absolute(value).lexically_normal().string();
   }
   return settings;
@@ -260,7 +189,7 @@ Properties load_profile(const std::string& profile, const std::vector<std::strin
       throw usage_failure(path + " has [sections]", "such profiles belong in " + profiles_file());
     for (const auto& [key, value] : found->second) {
       check_key(key, path);
-      put_setting(all, key, value);
+      config::put_client_property(all, key, value);
     }
   }
   for (const std::string& each : sets) {
@@ -274,34 +203,28 @@ Properties load_profile(const std::string& profile, const std::vector<std::strin
                           "put it into a profile, or use sasl.password.file or MOLDAU_PASSWORD");
     }
     if (key == "sasl.username" &&
-        pair->second != sasl_value(all, "username")) {  // The password belongs to another user.
+        pair->second != user_in(all)) {  // The password belongs to another user.
       all.erase("sasl.password");
       all.erase("sasl.jaas.config");
     }
-    put_setting(all, key, pair->second);
+    config::put_client_property(all, key, pair->second);
   }
   return all;
 }
 
 Security security_of(const Properties& profile, bool may_ask) {
-  Security security{.node_folder = value_in(profile, "moldau.node.tls.location")};
-  const std::string protocol = protocol_in(profile);
-  if (protocol != "PLAINTEXT" && protocol != "SSL" && protocol != "SASL_PLAINTEXT" &&
-      protocol != "SASL_SSL") {
-    throw usage_failure("security.protocol " + protocol + " is not known",
-                        "use PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL");
-  }
-  if (protocol.ends_with("SSL")) {
-    Tls tls{.protocols = config::split_list(value_in(profile, "ssl.enabled.protocols")),
-            .cipher_suites = config::split_list(value_in(profile, "ssl.cipher.suites"))};
-    for (const auto& [key, member] : config::kClientTlsKeys)
-      tls.*member = value_in(profile, key, tls.*member);
-    if (tls.endpoint_identification == "none") tls.endpoint_identification.clear();
-    const auto made = host::TlsContext::make(std::move(tls), host::TlsContext::Side::kClient);
+  const config::ClientSecurity settings = or_usage_failure(config::client_security(profile));
+  Security security{.mechanism = settings.mechanism,
+                    .user = settings.user,
+                    .token_file = settings.token_file,
+                    .node_folder = value_in(profile, "moldau.node.tls.location")};
+  if (settings.tls) {
+    const auto made = host::TlsContext::make(*settings.tls, host::TlsContext::Side::kClient);
     if (!made) throw usage_failure(made.error());
     security.tls = *made;
   }
-  if (protocol.starts_with("SASL")) read_sasl(profile, may_ask, security);
+  if (settings.mechanism && settings.mechanism != auth::Mechanism::kOauthBearer)
+    security.password = password_of(settings, may_ask);
   return security;
 }
 
