@@ -4,6 +4,7 @@
 #include <thread>
 #include <utility>
 
+#include "broker/shell/source_credentials.h"
 #include "common/host/allocator.h"
 #include "common/host/descriptor_limit.h"
 #include "common/host/disk/timed_disk.h"
@@ -42,6 +43,13 @@ std::shared_ptr<io::Disk> disk_of_logs(const config::BrokerConfig& config) {
   const auto file_systems = host::by_file_system(config.log_dirs);
   if (file_systems.size() < 2 || config.disk_timeout_ms == 0) return disk;
   return host::timed_disk(disk, file_systems, std::chrono::milliseconds(config.disk_timeout_ms));
+}
+
+LoadSourceSecurity source_security_loader(const std::string& directory, host::ReactorPool& pool) {
+  std::vector<io::Net*> reactors(pool.size());
+  for (std::size_t i = 0; i < pool.size(); ++i) reactors[i] = &pool[i];
+  return [credentials = std::make_shared<SourceCredentials>(directory, std::move(reactors))](
+             const meta::Link& link) { return credentials->load(link); };
 }
 
 }  // namespace
@@ -102,7 +110,8 @@ void RealBroker::start(const std::string& cluster_id, io::RpcClient& controller,
             .secret = host::system_secret(),
             .token_keys = keyring_.token_keys,
             .set_background_threads =
-                [this](std::int32_t count) { pool_.blocking().allow_threads(threads_for(count)); }},
+                [this](std::int32_t count) { pool_.blocking().allow_threads(threads_for(count)); },
+            .load_source_security = source_security_loader(config_.link_credentials_dir, pool_)},
       config_);
   progress_timer_.on_fire([this] { log_progress(); });
   pool_[0].timers().set(progress_timer_, pool_[0].now() + kProgressEvery);
