@@ -9,5 +9,6 @@ moldau_library(broker_link
     # sync
 
     # check
+    check/link_checks.cc
 
   DEPS broker_replication client admin)

@@ -19,4 +19,9 @@ inline constexpr std::int32_t kSourceResponseBytesMax = 128 << 20;
 
 // ---- previews and verification
 
+// Each call holds a few rounds of batches, so further calls get a retriable error.
+inline constexpr std::size_t kLinkChecksAtOnceMax = 4;
+// The largest cursor fits, beside a link's patterns. A larger request is refused.
+inline constexpr std::size_t kLinkCheckRequestBytesMax = 8 << 20;
+
 }  // namespace broker
