@@ -30,6 +30,7 @@
 #include "broker/log/durability/flusher.h"
 #include "broker/log/log.h"
 #include "broker/partition/append_and_read.h"
+#include "broker/partition/role_and_follow.h"
 #include "broker/partition/stalled_followers.h"
 #include "broker/partition/waiters.h"
 #include "broker/producer/txn_guards.h"
@@ -48,20 +49,6 @@ namespace broker {
 class LogDirectory;
 class Partition;
 
-// What the metadata makes of this replica.
-struct PartitionRole {
-  base::BrokerId leader{-1};  // -1: the partition has none
-  ReplicaSet set;
-  std::shared_ptr<const LiveBrokers> live;
-  // Committed records of this leader epoch or a later one are never truncated. Unset while the
-  // metadata does not record unclean elections.
-  std::optional<base::LeaderEpoch> protected_from;
-  // The leader stores the batches of a cluster link's source, and takes no others.
-  bool is_mirror = false;
-  // The topic was a mirror before this leader epoch. Earlier transactions have no coordinator here.
-  std::optional<base::LeaderEpoch> promoted_epoch;
-};
-
 // What replicas of one broker share. All of it outlives them.
 struct ReplicaServices {
   base::BrokerId self;
@@ -79,49 +66,6 @@ struct ReplicaServices {
   std::function<void(std::shared_ptr<Partition>)> start_moved;
   // A follower does not get past this offset of the leader's log. Any thread, no lock held.
   std::function<void(PartitionName, base::Offset)> follower_stalled;
-};
-
-// Where a follower goes on.
-struct FollowState {
-  bool following = false;
-  bool throttled = false;  // what it copies counts against the follower's throttle
-  bool full = false;       // its disk is full: it fetches only to learn the log start offset
-  bool repairing = false;  // repair() is at work: what follows but the leader is not known
-  base::BrokerId leader{-1};
-  base::LeaderEpoch leader_epoch;
-  // The end of what this replica holds: durably under moldau.durability=fsync. Behind `end`, it
-  // is worth an await_flushed(end) before the next fetch.
-  base::Offset fetch_offset{0};
-  std::optional<base::LeaderEpoch> last_fetched_epoch;  // of the record before fetch_offset
-  base::Offset end{0};
-  base::Offset log_start{0};      // as the leader may be told: a crash does not lower it
-  bool start_is_pending = false;  // a later one is being made durable
-  base::Offset high_watermark{0};
-};
-
-// What a leader answered to a fetch.
-struct LeaderAnswer {
-  base::LeaderEpoch leader_epoch;  // in which it was asked (current_leader_epoch)
-  base::Offset fetch_offset{-1};   // from where: what agrees up to there
-  base::BytesView records;
-  base::Offset high_watermark{-1};
-  base::Offset log_start{-1};
-  std::optional<EpochEnd> diverging;
-  bool out_of_range = false;               // OFFSET_OUT_OF_RANGE: start over at log_start
-  std::optional<base::Offset> damaged_at;  // this batch is taken although its checksum is wrong
-};
-struct Followed {
-  enum class Kind : std::uint8_t {
-    kAppended,         // up to `end`
-    kNothing,          // nothing new; high watermark and start were taken
-    kStale,            // the role is another one by now: ask follow_state()
-    kNeedsTruncation,  // the logs have parted: call repair() with the same answer
-    kRepaired,         // by repair(): ask follow_state() and fetch from there
-    kFailed,           // `why`; records that must not be appended, or the disk. Back off
-  };
-  Kind kind = Kind::kNothing;
-  base::Offset end{-1};
-  std::string why;
 };
 
 class Partition final : public Flushable, public std::enable_shared_from_this<Partition> {
