@@ -66,5 +66,24 @@ TEST(Deletion, EndsWithTheLeadership) {
   EXPECT_EQ(ear->heard, (Heard{{1, ErrorCode::kNotLeaderOrFollower}}));
 }
 
+// Goal: a follower that has nothing catches up although the leader's log starts inside a batch.
+// Method: the start moves to the second of three records before the follower fetches.
+TEST(Deletion, EmptyFollowerCopiesTheBatchThatHoldsTheStart) {
+  Replicas replicas(1);
+  Replica &one = replicas.at(1), &two = replicas.at(2);
+  replicas.append(one, "a");
+  record::BatchBuilder builder({});
+  for (const char* value : {"b", "c", "d"}) builder.add(1000, std::nullopt, base::as_bytes(value));
+  base::Bytes bytes = builder.build();
+  BatchAppend batch{.batch = bytes};
+  one.partition->append(batch, 1000);
+  one.partition->with_log([](Log& log) { ASSERT_TRUE(log.advance_start(Offset(2))); });
+
+  replicas.catch_up(two);
+  EXPECT_FALSE(replicas.world.failed());
+  EXPECT_EQ(two.partition->bounds().start, Offset(2));
+  EXPECT_EQ(two.content(), one.content());
+}
+
 }  // namespace
 }  // namespace broker

@@ -338,6 +338,8 @@ class Partition final : public Flushable, public std::enable_shared_from_this<Pa
   base::Offset leader_watermark_ MOLDAU_GUARDED_BY(mutex_){0};   // not cut to what we hold
   std::optional<base::Offset> parted_at_
       MOLDAU_GUARDED_BY(mutex_);  // from the leader's log, by records behind our fetch
+  // The other log starts here, inside a batch. This log was emptied to start at that batch.
+  std::optional<base::Offset> other_start_ MOLDAU_GUARDED_BY(mutex_);
   std::optional<base::LeaderEpoch> protected_from_ MOLDAU_GUARDED_BY(mutex_);
   std::optional<Divergence> divergence_ MOLDAU_GUARDED_BY(mutex_);
   wire::ErrorCode closed_ MOLDAU_GUARDED_BY(mutex_) = wire::ErrorCode::kNone;

@@ -65,6 +65,7 @@ FollowState Partition::follow_state() {
   if (state.fetch_offset > start) {
     state.last_fetched_epoch = log_->epochs().epoch_at(state.fetch_offset - 1);
   }
+  if (other_start_ > state.end) state.fetch_offset = state.end = *other_start_;
   return state;
 }
 
@@ -215,6 +216,9 @@ Followed Partition::cut_log(const LeaderAnswer& answer) {
     work_ended_locked();
     if (cut.fully && carried_out) high_watermark_ = cut.to;
     high_watermark_ = std::min(high_watermark_, log_->end_offset());
+    // A fetch below the other log's start would be out of range, and would undo this cut.
+    const bool is_inside_batch = cut.fully && !answer.out_of_range && !answer.diverging;
+    other_start_ = is_inside_batch ? std::optional(bounds_before_cut_.start) : std::nullopt;
     parted_at_.reset();
     if (config_after_cut_) log_->set_config(*std::exchange(config_after_cut_, std::nullopt));
     if (closed_ == ErrorCode::kNone) {

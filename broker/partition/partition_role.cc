@@ -42,6 +42,7 @@ void Partition::become_locked(const PartitionRole& role, base::Instant now, Woke
     leading_.reset();
     guards_.break_everything();
     parted_at_.reset();
+    other_start_.reset();
     if (leads) divergence_.reset();
     if (leads) {
       log_->assign_epoch(leader_epoch_, log_->end_offset());
