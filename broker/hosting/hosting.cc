@@ -121,7 +121,7 @@ void Hosting::plan_topic(Round& round, const meta::TopicDelta& topic) {
     const auto index = static_cast<std::int32_t>(i);
     const bool is_damaged = pending_.is_damaged({topic.after->id, index});
     if (is_open && !is_damaged) {
-      here->partitions[i]->become(role_of({topic.after->id, index}, state), home_.now());
+      here->partitions[i]->become(role_of(*topic.after, index), home_.now());
     } else {
       if (is_open) round.unreadable.push_back(here->partitions[i]);
       plan_opening(round, *topic.after, index, config);
@@ -142,22 +142,27 @@ void Hosting::plan_opening(Round& round, const meta::Topic& topic, std::int32_t 
                             .how = how,
                             .is_at_start = !compared_,
                             .is_replaceable = pending_.is_replaceable(state),
-                            .role = role_of({topic.id, index}, state),
+                            .role = role_of(topic, index),
                             .config = std::move(config)});
 }
 
 // While the metadata is behind what the log knows, it is given no leader.
-PartitionRole Hosting::role_of(const ReplicaKey& key, const meta::Partition& state) const {
+PartitionRole Hosting::role_of(const meta::Topic& topic, std::int32_t index) const {
+  const meta::Partition& state = topic.partitions[static_cast<std::size_t>(index)];
+  const bool is_promoted = topic.mirror && topic.mirror->is_promoted();
   const bool is_guarded = level_ >= base::kTruncationGuardLevel;
-  return {.leader = pending_.is_ahead(key) ? meta::kNoBroker : state.leader,
-          .set = {.leader_epoch = state.leader_epoch,
-                  .partition_epoch = state.partition_epoch,
-                  .replicas = state.replicas,
-                  .isr = state.isr,
-                  .adding = state.adding.size(),
-                  .elr = state.elr},
-          .live = live_for(state),
-          .protected_from = is_guarded ? std::optional(state.unclean_leader_epoch) : std::nullopt};
+  return {
+      .leader = pending_.is_ahead({topic.id, index}) ? meta::kNoBroker : state.leader,
+      .set = {.leader_epoch = state.leader_epoch,
+              .partition_epoch = state.partition_epoch,
+              .replicas = state.replicas,
+              .isr = state.isr,
+              .adding = state.adding.size(),
+              .elr = state.elr},
+      .live = live_for(state),
+      .protected_from = is_guarded ? std::optional(state.unclean_leader_epoch) : std::nullopt,
+      .is_mirror = topic.is_mirror(),
+      .promoted_epoch = is_promoted ? std::optional(topic.mirror->promoted_epoch) : std::nullopt};
 }
 
 // Before any role of the same change: who may join an ISR now.
@@ -332,7 +337,7 @@ meta::Delta Hosting::serve_reached() {
     const meta::Topic* topic = image_->topic(key.first);
     const auto index = static_cast<std::size_t>(key.second);
     if (here == nullptr || topic == nullptr || here->partitions[index] == nullptr) continue;
-    here->partitions[index]->become(role_of(key, topic->partitions[index]), home_.now());
+    here->partitions[index]->become(role_of(*topic, key.second), home_.now());
     meta::TopicDelta& again = served.topics[key.first];
     again.partitions.insert(key.second);
     again.after = image_->topic_ptr(key.first);

@@ -134,7 +134,7 @@ class Hosting {
   void plan_topic(Round& round, const meta::TopicDelta& topic);
   void plan_opening(Round& round, const meta::Topic& topic, std::int32_t index,
                     std::shared_ptr<const config::TopicConfig> config);
-  PartitionRole role_of(const ReplicaKey& key, const meta::Partition& state) const;
+  PartitionRole role_of(const meta::Topic& topic, std::int32_t index) const;
   void apply_live(const Change& change);
   ReplicaServices replica_services(LogDirectory& directory);
   std::shared_ptr<const LiveBrokers> live_for(const meta::Partition& state) const;

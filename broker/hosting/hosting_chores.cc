@@ -250,6 +250,8 @@ void Hosting::advance_in(LogDirectory& directory, std::vector<Advance>& advances
     if (advance.partition->directory() != &directory) continue;
     const base::Offset visible = advance.partition->bounds().visible;
     const bool is_open = advance.partition->with_open_log([&](Log& log) {
+      // A mirror deletes what its source has deleted, and nothing else.
+      if (!advance.to && advance.partition->is_mirror()) advance.to = base::Offset(0);
       // A follower's start may have moved with its leader's already.
       const base::Offset to = std::max(
           advance.to ? *advance.to : retention_start(log, now, visible), log.start_offset());

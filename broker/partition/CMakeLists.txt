@@ -1,13 +1,13 @@
 # One replica of a partition.
 moldau_library(broker_partition
   SOURCES compaction.cc duplicate.cc follower.cc log_config.cc log_reader.cc partition.cc partition_follow.cc
-    partition_move.cc partition_role.cc partition_txn.cc partition_upkeep.cc partition_waiting.cc
-    replication_throttle.cc waiters.cc
+    partition_mirror.cc partition_move.cc partition_role.cc partition_txn.cc partition_upkeep.cc
+    partition_waiting.cc replication_throttle.cc waiters.cc
   DEPS broker_log broker_producer broker_replica config record wire io base)
 
 # Replicas of one partition, over logs on disks that crash.
 moldau_test(partition_replication_test SOURCES partition_replication_test.cc deletion_test.cc early_batch_test.cc
-    sealing_test.cc truncation_guard_test.cc waiters_test.cc
+    mirror_test.cc sealing_test.cc truncation_guard_test.cc waiters_test.cc
   DEPS broker_partition sim_world sim_disk)
 
 # The same with seeded defects.

@@ -95,6 +95,10 @@ bool Partition::admit_locked(BatchAppend& append, AppendOrigin origin) {
     }
     return false;
   }
+  if (is_mirror()) {
+    refuse_for_mirror_locked(append, origin);
+    return false;
+  }
   if (append.acks_all && !leading_->has_enough_in_sync()) {
     append.error = ErrorCode::kNotEnoughReplicas;
     append.message = name().to_string() + " has " + std::to_string(leading_->set().isr.size()) +
@@ -208,7 +212,7 @@ ErrorCode Partition::check_reader_locked(const ReadRequest& request, ReadAnswer&
   }
   answer.log_start = log_->start_offset();
   if (request.last_fetched_epoch && !MUTANT("node-finds-no-divergence")) {
-    const auto end = log_->end_offset_for_epoch(*request.last_fetched_epoch);
+    const auto end = end_of_epoch_locked(*request.last_fetched_epoch);
     if (!end) return leading_ ? ErrorCode::kOffsetOutOfRange : ErrorCode::kNotLeaderOrFollower;
     if (end->leader_epoch < *request.last_fetched_epoch || end->start < request.from) {
       answer.diverging = *end;

@@ -184,7 +184,7 @@ class Partition final : public Flushable, public std::enable_shared_from_this<Pa
   // Appends the source's batches as they are, and follows its log start offset. The leader epoch of
   // `answer` is this partition's, and batches of that epoch or a later one are left out.
   Followed take_from_source(const LeaderAnswer& answer);
-  // Does what repair() does, for the leader of a mirror.
+  // Does what repair() does, for the leader of a mirror. It is kStale while the ISR is changing.
   void repair_mirror(LeaderAnswer answer, io::Executor& home,
                      std::move_only_function<void(Followed)> done);
 
@@ -313,7 +313,7 @@ class Partition final : public Flushable, public std::enable_shared_from_this<Pa
   Followed take_locked(const LeaderAnswer& answer) MOLDAU_REQUIRES(mutex_);
   Followed judge_cut_locked(const LeaderAnswer& answer, base::Offset leader_end)
       MOLDAU_REQUIRES(mutex_);
-  Followed cut_log(const LeaderAnswer& answer);
+  Followed cut_log(const LeaderAnswer& answer, bool leads_mirror);
   // Without the lock: while `cutting_`, nobody else touches the log.
   io::IoResult<void> carry_out(const Cut& cut) MOLDAU_UNCHECKED_LOCKS;
   void request_durable_locked() MOLDAU_REQUIRES(mutex_);
@@ -321,6 +321,15 @@ class Partition final : public Flushable, public std::enable_shared_from_this<Pa
   void work_ended_locked() MOLDAU_REQUIRES(mutex_);
 
   void await_uncut(base::Lock& lock) MOLDAU_REQUIRES(mutex_);
+
+  bool leads_mirror_locked(base::LeaderEpoch leader_epoch) const MOLDAU_REQUIRES(mutex_);
+  std::optional<EpochStart> end_of_epoch_locked(base::LeaderEpoch asked) const
+      MOLDAU_REQUIRES(mutex_);
+  void refuse_for_mirror_locked(BatchAppend& append, AppendOrigin origin) const
+      MOLDAU_REQUIRES(mutex_);
+  Followed take_from_source_locked(const LeaderAnswer& answer) MOLDAU_REQUIRES(mutex_);
+  Woken suspend_leadership_locked() MOLDAU_REQUIRES(mutex_);
+  void abort_mirrored_transactions_locked() MOLDAU_REQUIRES(mutex_);
 
   const Identity identity_;
   const ReplicaServices services_;
@@ -341,6 +350,8 @@ class Partition final : public Flushable, public std::enable_shared_from_this<Pa
   // The other log starts here, inside a batch. This log was emptied to start at that batch.
   std::optional<base::Offset> other_start_ MOLDAU_GUARDED_BY(mutex_);
   std::optional<base::LeaderEpoch> protected_from_ MOLDAU_GUARDED_BY(mutex_);
+  // This is the promoted epoch, until this leader has aborted the transactions from before it.
+  std::optional<base::LeaderEpoch> aborts_before_ MOLDAU_GUARDED_BY(mutex_);
   std::optional<Divergence> divergence_ MOLDAU_GUARDED_BY(mutex_);
   wire::ErrorCode closed_ MOLDAU_GUARDED_BY(mutex_) = wire::ErrorCode::kNone;
   std::uint32_t works_under_way_ MOLDAU_GUARDED_BY(mutex_) = 0;  // flushes and cuts

@@ -170,8 +170,9 @@ void Partition::repair(LeaderAnswer answer, io::Executor& home,
                        std::move_only_function<void(Followed)> done) {
   answer.records = {};
   auto result = std::make_shared<Followed>();
-  home.blocking([self = shared_from_this(), answer, result] { *result = self->cut_log(answer); },
-                [result, done = std::move(done)]() mutable { done(std::move(*result)); });
+  home.blocking(
+      [self = shared_from_this(), answer, result] { *result = self->cut_log(answer, false); },
+      [result, done = std::move(done)]() mutable { done(std::move(*result)); });
 }
 
 std::expected<Partition::Cut, std::string> Partition::plan_cut_locked(
@@ -194,20 +195,28 @@ std::expected<Partition::Cut, std::string> Partition::plan_cut_locked(
   return Cut{to, to < log_->start_offset()};
 }
 
-Followed Partition::cut_log(const LeaderAnswer& answer) {
+Followed Partition::cut_log(const LeaderAnswer& answer, bool leads_mirror) {
   Cut cut;
+  Woken suspended;
   {
     base::Lock lock(mutex_);
     if (exchanging_) return failure(name().to_string() + " is moving to another log directory");
-    if (!follows_locked(answer.leader_epoch)) return {.kind = Followed::Kind::kStale};
+    // A new Leadership would not know of members that the controller may yet add to the ISR.
+    const bool is_current =
+        leads_mirror ? leads_mirror_locked(answer.leader_epoch) && !leading_->under_way() &&
+                           leading_->maximal_isr().size() == leading_->set().isr.size()
+                     : follows_locked(answer.leader_epoch);
+    if (!is_current) return {.kind = Followed::Kind::kStale};
     if (log_->failed()) return failure(log_->failed()->what);
     auto planned = plan_cut_locked(answer);
     if (!planned) return failure(name().to_string() + ": " + planned.error());
     cut = *planned;
     bounds_before_cut_ = bounds_locked();
+    if (leads_mirror) suspended = suspend_leadership_locked();
     cutting_ = true;
     ++works_under_way_;
   }
+  Waiters::tell(std::move(suspended));
   const auto carried_out = carry_out(cut);
   Woken woken;
   {

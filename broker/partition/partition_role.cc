@@ -42,26 +42,32 @@ void Partition::become_locked(const PartitionRole& role, base::Instant now, Woke
     leading_.reset();
     guards_.break_everything();
     parted_at_.reset();
-    other_start_.reset();
+    if (is_new_epoch) other_start_.reset();
+    const bool was_mirror = is_mirror_.exchange(role.is_mirror, std::memory_order_acq_rel);
+    aborts_before_ = role.is_mirror ? std::nullopt : role.promoted_epoch;
     if (leads) divergence_.reset();
-    if (leads) {
+    if (leads && !role.is_mirror) {
       log_->assign_epoch(leader_epoch_, log_->end_offset());
+    } else {
+      log_->drop_empty_epochs();
+    }
+    if (leads) {
       leading_.emplace(Leadership::Options{.self = services_.self,
                                            .lag_max = services_.lag_max,
                                            .min_in_sync = config_->min_insync_replicas},
                        role.set, role.live, log_->end_offset(), high_watermark_, now);
       leading_->require_start(log_->start_offset());
-    } else {
-      log_->drop_empty_epochs();
     }
     // Who reads is to see the new epoch; who waits for a commit goes on with a leader that stays.
     waiters_.take(woken, ErrorCode::kNotLeaderOrFollower, [](const Waiter& waiter) {
       return waiter.wanted != Wanted::kCommitted && waiter.wanted != Wanted::kDurable;
     });
-    if (!leads) {
+    // When a topic begins or ceases to be a mirror, other records may get the offsets in question.
+    if (!leads || was_mirror != role.is_mirror) {
       waiters_.take(woken, ErrorCode::kNotLeaderOrFollower,
                     [](const Waiter& waiter) { return waiter.wanted == Wanted::kCommitted; });
     }
+    abort_mirrored_transactions_locked();
   }
   std::ranges::move(after_change_locked(), std::back_inserter(woken));
 }
@@ -112,6 +118,7 @@ void Partition::check_isr(base::Instant now) {
     base::Lock lock(mutex_);
     if (!leading_ || closed_ != ErrorCode::kNone) return;
     leading_->on_time(now);
+    abort_mirrored_transactions_locked();
     woken = after_change_locked();
     wants_change = leading_->wants_change();
   }

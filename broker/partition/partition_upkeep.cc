@@ -106,7 +106,7 @@ Partition::Bounds Partition::bounds_locked() const {
 std::optional<EpochStart> Partition::end_of_epoch(base::LeaderEpoch asked) {
   base::Lock lock(mutex_);
   if (!leading_) return std::nullopt;
-  return log_->end_offset_for_epoch(asked);
+  return end_of_epoch_locked(asked);
 }
 
 std::shared_ptr<const config::TopicConfig> Partition::config() {

@@ -65,6 +65,7 @@ struct Followed {
     kNeedsTruncation,  // the logs have parted: call repair() with the same answer
     kRepaired,         // by repair(): ask follow_state() and fetch from there
     kFailed,           // `why`; records that must not be appended, or the disk. Back off
+    kInvalid,          // `why`; only from take_from_source(), whose kFailed is about the disk
   };
   Kind kind = Kind::kNothing;
   base::Offset end{-1};

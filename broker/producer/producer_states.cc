@@ -211,6 +211,18 @@ std::optional<CompletedTxn> ProducerStates::apply_marker(Slot& slot, const recor
   return completed;
 }
 
+std::vector<const ProducerEntry*> ProducerStates::with_open_transactions() const {
+  std::vector<const ProducerEntry*> entries;
+  for (const auto& [first_offset, id] : open_) entries.push_back(find(id));
+  return entries;
+}
+
+std::optional<base::ProducerId> ProducerStates::largest_id_below(base::ProducerId end) const {
+  const auto above = producers_.lower_bound(end);
+  if (above == producers_.begin()) return std::nullopt;
+  return std::prev(above)->first;
+}
+
 ProducerStates::Slot& ProducerStates::slot_of(base::ProducerId producer_id) {
   const auto at = producers_.find(producer_id);
   if (at != producers_.end()) return at->second;

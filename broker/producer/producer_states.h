@@ -20,6 +20,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <vector>
 
 #include "broker/producer/aborted.h"
 #include "common/base/bytes.h"
@@ -163,6 +164,10 @@ class ProducerStates {
 
   const ProducerEntry* find(base::ProducerId producer_id) const;
   std::size_t size() const { return producers_.size(); }
+  // Returns them in the order in which their transactions began.
+  std::vector<const ProducerEntry*> with_open_transactions() const;
+  // Returns the largest known ID that is below `end`.
+  std::optional<base::ProducerId> largest_id_below(base::ProducerId end) const;
   // In the order of producer ids.
   template <class Visit>
   void for_each(Visit visit) const {

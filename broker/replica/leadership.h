@@ -83,6 +83,7 @@ class Leadership {
 
   base::LeaderEpoch leader_epoch() const { return set_.leader_epoch; }
   const ReplicaSet& set() const { return set_; }
+  const std::shared_ptr<const LiveBrokers>& live() const { return live_; }
   base::Offset epoch_start() const { return epoch_start_; }
   // Exclusive end of what consumers may see, and of what is acknowledged with acks=all.
   base::Offset high_watermark() const { return high_watermark_; }

@@ -257,6 +257,7 @@ void FetchLoop::take_good(Items::iterator at, const LeaderAnswer& answer) {
     case Followed::Kind::kNeedsTruncation:
       return repair(at, answer);
     case Followed::Kind::kFailed:
+    case Followed::Kind::kInvalid:
       return rest(at, outcome.why);
   }
 }

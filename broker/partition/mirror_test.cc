@@ -1,0 +1,189 @@
+// Replicas of a mirror, whose leader stores the batches of another cluster.
+#include <gtest/gtest.h>
+
+#include "broker/partition/test_replicas.h"
+#include "common/record/control.h"
+
+namespace broker {
+namespace {
+
+using namespace std::chrono_literals;
+using base::LeaderEpoch;
+using base::Offset;
+using wire::ErrorCode;
+
+class MirrorReplicas : public testing::Test {
+ protected:
+  using Content = std::map<std::int64_t, std::string>;
+
+  MirrorReplicas() {
+    replicas.role.is_mirror = true;
+    replicas.role.protected_from = LeaderEpoch(0);
+    replicas.role.set.leader_epoch = LeaderEpoch(100);
+    replicas.announce();
+  }
+
+  // The source's batch with these values. With a producer, it belongs to a transaction.
+  static base::Bytes batch(std::int64_t offset, std::int32_t epoch,
+                           std::initializer_list<const char*> values, std::int64_t producer = -1) {
+    record::BatchBuilder builder({.base_offset = Offset(offset),
+                                  .leader_epoch = LeaderEpoch(epoch),
+                                  .transactional = producer >= 0,
+                                  .producer_id = base::ProducerId(producer),
+                                  .producer_epoch = base::ProducerEpoch(producer >= 0 ? 3 : -1),
+                                  .base_sequence = producer >= 0 ? 0 : -1});
+    for (const char* value : values) builder.add(1000, std::nullopt, base::as_bytes(value));
+    return builder.build();
+  }
+  Partition& leader() { return *replicas.leader().partition; }
+  Followed copy(const base::Bytes& records, std::int64_t source_start = 0) {
+    const Followed followed = leader().take_from_source(
+        {.leader_epoch = epoch(), .records = records, .log_start = Offset(source_start)});
+    replicas.world.run_for(20ms);
+    return followed;
+  }
+  Followed::Kind repair(LeaderAnswer answer) {
+    answer.leader_epoch = epoch();
+    Followed result{.kind = Followed::Kind::kNothing};
+    leader().repair_mirror(answer, *replicas.leader().executor,
+                           [&result](Followed followed) { result = std::move(followed); });
+    replicas.world.run_for(50ms);
+    return result.kind;
+  }
+  void replicate() {
+    for (const auto& each : replicas.all) {
+      if (each.get() != &replicas.leader()) replicas.catch_up(*each);
+    }
+    EXPECT_FALSE(replicas.world.failed());
+  }
+  void elect(int id) {
+    replicas.elect(id);
+    replicas.announce();
+  }
+  void promote(int leader) {
+    replicas.role.is_mirror = false;
+    replicas.elect(leader);
+    replicas.role.promoted_epoch = replicas.role.set.leader_epoch = LeaderEpoch(1000);
+    replicas.announce();
+  }
+  LeaderEpoch epoch() const { return replicas.role.set.leader_epoch; }
+
+  test::Replicas replicas{1};
+};
+
+TEST_F(MirrorReplicas, KeepOffsetsAndEpochsAndRefuseClients) {
+  copy(batch(0, 3, {"a", "b"}));
+  copy(batch(7, 5, {"c"}));
+  EXPECT_EQ(replicas.append(replicas.leader(), "x").error, kMirrorIsReadOnly);
+  replicate();
+  EXPECT_EQ(replicas.at(3).content(), (Content{{0, "a"}, {1, "b"}, {7, "c"}}));
+  EXPECT_EQ(leader().bounds().visible, Offset(8));
+  EXPECT_EQ(leader().mirror_state().last_fetched_epoch, LeaderEpoch(5));
+  // A consumer that validates its position with this cluster's epoch sees no truncation.
+  EXPECT_EQ(leader().end_of_epoch(epoch())->start, Offset(8));
+  EXPECT_EQ(leader().end_of_epoch(epoch() + 1), std::nullopt);
+}
+
+TEST_F(MirrorReplicas, LeaveOutBatchesThatFollowersWouldRefuse) {
+  EXPECT_EQ(copy(batch(0, 100, {"a"})).kind, Followed::Kind::kNothing);
+  base::Bytes damaged = batch(0, 3, {"a"});
+  damaged.back() ^= std::byte{1};
+  EXPECT_EQ(copy(damaged).kind, Followed::Kind::kInvalid);
+  EXPECT_EQ(leader().bounds().end, Offset(0));
+}
+
+// The new leader has never seen epoch 4, which an ordinary leader would answer as out of range.
+TEST_F(MirrorReplicas, FormerLeaderDropsOnlyWhatTheNewOneLacks) {
+  copy(batch(0, 3, {"a"}));
+  replicate();
+  copy(batch(1, 4, {"b"}));
+  elect(2);
+  EXPECT_TRUE(replicas.fetch(replicas.at(1)));
+  EXPECT_EQ(replicas.at(1).content(), (Content{{0, "a"}}));
+}
+
+TEST_F(MirrorReplicas, FollowTheSourcesStartOnlyUpToTheHighWatermark) {
+  copy(batch(0, 3, {"a", "b"}), 1);
+  EXPECT_EQ(leader().bounds().start, Offset(0));
+  replicate();
+  copy({}, 1);
+  EXPECT_EQ(leader().bounds().start, Offset(1));
+}
+
+TEST_F(MirrorReplicas, BeginInsideTheSourcesFirstBatch) {
+  EXPECT_EQ(repair({.log_start = Offset(11), .out_of_range = true}), Followed::Kind::kRepaired);
+  const base::Bytes first = batch(10, 3, {"a", "b"});
+  EXPECT_EQ(copy(first, 11).kind, Followed::Kind::kNeedsTruncation);
+  EXPECT_EQ(repair({}), Followed::Kind::kRepaired);
+  EXPECT_EQ(leader().mirror_state().fetch_offset, Offset(11));
+  EXPECT_EQ(copy(first, 11).kind, Followed::Kind::kAppended);
+  replicate();
+  EXPECT_EQ(replicas.at(2).content().at(11), "b");
+}
+
+// What the followers had reported before the cut must not commit the records that replace it.
+TEST_F(MirrorReplicas, AllDropWhatTheSourceLostInAResync) {
+  copy(batch(0, 3, {"a"}));
+  copy(batch(1, 3, {"lost"}));
+  replicate();
+  replicas.role.protected_from = epoch() + 1;
+  elect(1);
+  replicate();
+  EXPECT_EQ(repair({.diverging = EpochEnd{LeaderEpoch(3), Offset(1)}}), Followed::Kind::kRepaired);
+  copy(batch(1, 4, {"new"}));
+  EXPECT_EQ(leader().bounds().visible, Offset(1));
+  replicate();
+  EXPECT_EQ(leader().bounds().visible, Offset(2));
+  EXPECT_EQ(replicas.at(3).content(), (Content{{0, "a"}, {1, "new"}}));
+}
+
+TEST_F(MirrorReplicas, ForwardedWriteIsNotAcknowledgedByAnotherRecord) {
+  const auto ear = std::make_shared<test::Ear>();
+  EXPECT_FALSE(leader().await_mirrored(Offset(1), *replicas.leader().executor, ear, 1));
+  promote(1);
+  replicas.append(replicas.leader(), "other");
+  replicas.flush(replicas.leader());
+  replicate();
+  EXPECT_EQ(leader().bounds().visible, Offset(1));
+  EXPECT_EQ(ear->heard.at(1), ErrorCode::kNotLeaderOrFollower);
+}
+
+// The first leader's marker is not replicated before it is replaced.
+TEST_F(MirrorReplicas, EveryLeaderAbortsTheSourcesOpenTransactions) {
+  copy(batch(0, 3, {"open"}, 42));
+  replicate();
+  promote(1);
+  EXPECT_EQ(leader().bounds().end, Offset(2));
+  elect(2);
+  replicas.flush(replicas.leader());
+  replicate();
+  EXPECT_EQ(leader().bounds().last_stable, Offset(2));
+  const ReadAnswer read = leader().read(
+      {.from = Offset(0), .bytes_max = 1000, .read_committed = true, .may_block = true});
+  ASSERT_EQ(read.aborted.size(), 1);
+  EXPECT_EQ(read.aborted[0].producer_id, base::ProducerId(42));
+}
+
+TEST_F(MirrorReplicas, TransactionsFromAfterThePromotionStayOpen) {
+  promote(1);
+  base::Bytes bytes = batch(0, -1, {"ours"}, 42);
+  BatchAppend append{.batch = bytes};
+  append.guard = leader().begin_verification(base::ProducerId(42), base::ProducerEpoch(3));
+  leader().append(append, 1000);
+  replicas.flush(replicas.leader());
+  replicate();
+  elect(2);
+  EXPECT_TRUE(leader().has_open_transaction(base::ProducerId(42), base::ProducerEpoch(3)));
+}
+
+TEST_F(MirrorReplicas, MarkerOfOurCoordinatorSucceedsWithoutBeingWritten) {
+  base::Bytes bytes = record::build_end_txn_marker({.commit = true}, base::ProducerId(42),
+                                                   base::ProducerEpoch(3), 1000);
+  BatchAppend append{.batch = bytes};
+  leader().append(append, 1000, AppendOrigin::kCoordinator);
+  EXPECT_EQ(append.error, ErrorCode::kNone);
+  EXPECT_EQ(leader().bounds().end, Offset(0));
+}
+
+}  // namespace
+}  // namespace broker
