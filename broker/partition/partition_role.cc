@@ -54,7 +54,8 @@ void Partition::become_locked(const PartitionRole& role, base::Instant now, Woke
     if (leads) {
       leading_.emplace(Leadership::Options{.self = services_.self,
                                            .lag_max = services_.lag_max,
-                                           .min_in_sync = config_->min_insync_replicas},
+                                           .min_in_sync = config_->min_insync_replicas,
+                                           .is_promoted = role.promoted_epoch == leader_epoch_},
                        role.set, role.live, log_->end_offset(), high_watermark_, now);
       leading_->require_start(log_->start_offset());
     }

@@ -53,8 +53,9 @@ void Leadership::adopt(const ReplicaSet& set) {
 }
 
 bool Leadership::is_new(base::Instant now) const {
-  return set_.leader_epoch > base::LeaderEpoch(0) && set_.replicas.size() > 1 &&
-         now - began_ < kNew;
+  const bool had_other_leader =
+      set_.leader_epoch > base::LeaderEpoch(0) && set_.replicas.size() > 1;
+  return (had_other_leader || options_.is_promoted) && now - began_ < kNew;
 }
 
 bool Leadership::has_enough_in_sync() const {

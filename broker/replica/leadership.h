@@ -76,6 +76,8 @@ class Leadership {
     base::BrokerId self;
     base::Duration lag_max = std::chrono::seconds(30);       // replica.lag.time.max.ms
     std::optional<std::int32_t> min_in_sync = std::nullopt;  // min.insync.replicas, if it is set
+    // The topic was a mirror until this leader epoch, so the source's leader came before this one.
+    bool is_promoted = false;
   };
   // `log_end`: where this leader epoch starts.
   Leadership(const Options& options, ReplicaSet set, std::shared_ptr<const LiveBrokers> live,
