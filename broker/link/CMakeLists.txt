@@ -5,6 +5,8 @@ moldau_library(broker_link
     # fetch
 
     # forward
+    core/direct_writes.cc core/forward_answer.cc core/forward_queue.cc core/mirror_write.cc
+    forward/forwarder.cc forward/forwarder_source.cc
 
     # sync
 
