@@ -1,4 +1,4 @@
-// The inside of Controller: only controller.cc and services.cc include it.
+// The inside of Controller: only the files of this folder include it.
 #pragma once
 
 #include <cstdint>
