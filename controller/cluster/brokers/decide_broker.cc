@@ -7,6 +7,7 @@
 #include "common/base/mutant.h"
 #include "common/meta/apply.h"
 #include "common/meta/features.h"
+#include "controller/cluster/brokers/broker_epoch.h"
 #include "controller/cluster/brokers/placements.h"
 #include "controller/cluster/decide.h"
 #include "controller/cluster/partitions/partition_change.h"
@@ -246,15 +247,8 @@ Decision<proto::AllocateProducerIdsReply> allocate_producer_ids(
     set_error(out.reply.mutable_error(), {code, std::move(message)});
     return out;
   };
-  const meta::Broker* broker = image.broker(base::BrokerId(request.broker_id()));
-  if (!broker) {
-    return refused(ErrorCode::kBrokerIdNotRegistered,
-                   "Broker " + std::to_string(request.broker_id()) + " is not registered.");
-  }
-  if (broker->epoch.value() != request.broker_epoch()) {
-    return refused(ErrorCode::kStaleBrokerEpoch,
-                   "Expected broker epoch " + std::to_string(broker->epoch.value()) + ", but got " +
-                       std::to_string(request.broker_epoch()) + ".");
+  if (auto good = check_broker_epoch(request.broker_id(), request.broker_epoch(), image); !good) {
+    return refused(good.error().code, good.error().message);
   }
   const std::int64_t first = image.next_producer_id();
   if (first > std::numeric_limits<std::int64_t>::max() - meta::kProducerIdBlock) {

@@ -7,6 +7,7 @@
 #include "common/base/text.h"
 #include "controller/cluster/decide.h"
 #include "controller/cluster/topics/config_effects.h"
+#include "controller/cluster/topics/topic_rules.h"
 #include "controller/cluster/verdict.h"
 
 namespace controller::cluster {
@@ -138,24 +139,6 @@ Verdict<meta::Configs> replace_all(const proto::AlterConfigsRequest::Resource& r
   return configs;
 }
 
-void add_records(proto::ConfigResource kind, const std::string& name, const meta::Configs& before,
-                 const meta::Configs& after, std::vector<proto::Record>& out) {
-  const auto add = [&](const std::string& key, const std::string* value) {
-    auto* record = out.emplace_back().mutable_config();
-    record->set_resource(kind);
-    record->set_name(name);
-    record->set_key(key);
-    if (value) record->set_value(*value);
-  };
-  for (const auto& [key, value] : before) {
-    if (!after.contains(key)) add(key, nullptr);
-  }
-  for (const auto& [key, value] : after) {
-    auto found = before.find(key);
-    if (found == before.end() || found->second != value) add(key, &value);
-  }
-}
-
 // One broker is to have its own value of what leaders and controllers must judge alike.
 std::optional<std::string> overrides_cluster_config(const Resource& resource,
                                                     const std::string& name,
@@ -220,7 +203,7 @@ Decision<proto::AlterConfigsReply> alter(const Request& request, const meta::Ima
       auto known = check_config_versions(resource->kind, *configs, image, settings.config_rules);
       if (!known) return known;
       if (!request.validate_only()) {
-        add_records(resource->kind, each.name(), *resource->current, *configs, out.records);
+        add_config_records(resource->kind, each.name(), *resource->current, *configs, out.records);
         follow_config_change(resource->kind, each.name(), *configs, image, settings, out.records);
       }
       return {};

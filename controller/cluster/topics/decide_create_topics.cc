@@ -89,11 +89,7 @@ Verdict<std::vector<Replicas>> place(const proto::CreateTopicsRequest::Topic& to
   const std::int32_t partitions =
       topic.partitions() == -1 ? settings.default_partitions : topic.partitions();
   std::size_t factor = static_cast<std::size_t>(std::max(topic.replication_factor(), 0));
-  if (topic.replication_factor() == -1) {
-    factor = settings.default_replication_factor > 0
-                 ? static_cast<std::size_t>(settings.default_replication_factor)
-                 : std::clamp<std::size_t>(live_brokers(image), 1, 3);
-  }
+  if (topic.replication_factor() == -1) factor = default_replication_factor(image, settings);
   return place_replicas(static_cast<std::size_t>(partitions), factor, image, random);
 }
 
@@ -128,14 +124,7 @@ void add_records(const std::string& name, base::Uuid id, const Planned& planned,
   for (const Replicas& replicas : planned.partitions) {
     out.push_back(new_partition(id, index++, replicas, image));
   }
-  for (const auto& [key, value] : planned.configs) {
-    proto::Record config;
-    config.mutable_config()->set_resource(proto::CONFIG_RESOURCE_TOPIC);
-    config.mutable_config()->set_name(name);
-    config.mutable_config()->set_key(key);
-    config.mutable_config()->set_value(value);
-    out.push_back(std::move(config));
-  }
+  add_config_records(proto::CONFIG_RESOURCE_TOPIC, name, {}, planned.configs, out);
 }
 
 std::int64_t partitions_asked(const proto::CreateTopicsRequest& request, const Settings& settings) {

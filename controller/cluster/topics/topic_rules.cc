@@ -5,6 +5,7 @@
 
 #include "common/meta/apply.h"
 #include "common/meta/topic_name.h"
+#include "controller/cluster/decide.h"
 #include "controller/place/spread.h"
 
 namespace controller::cluster {
@@ -66,6 +67,12 @@ std::size_t live_brokers(const meta::Image& image) {
       image.brokers(), [](const auto& each) { return is_open(*each.value); }));
 }
 
+std::size_t default_replication_factor(const meta::Image& image, const Settings& settings) {
+  return settings.default_replication_factor > 0
+             ? static_cast<std::size_t>(settings.default_replication_factor)
+             : std::clamp<std::size_t>(live_brokers(image), 1, 3);
+}
+
 Verdict<std::vector<Replicas>> place_replicas(std::size_t partitions,
                                               std::size_t replication_factor,
                                               const meta::Image& image, base::Random& random) {
@@ -107,6 +114,25 @@ proto::Record new_partition(base::Uuid topic, std::int32_t index, const Replicas
     partition->add_isr(id.value());
   }
   return record;
+}
+
+void add_config_records(proto::ConfigResource kind, const std::string& name,
+                        const meta::Configs& before, const meta::Configs& after,
+                        std::vector<proto::Record>& out) {
+  const auto add = [&](const std::string& key, const std::string* value) {
+    auto* record = out.emplace_back().mutable_config();
+    record->set_resource(kind);
+    record->set_name(name);
+    record->set_key(key);
+    if (value) record->set_value(*value);
+  };
+  for (const auto& [key, value] : before) {
+    if (!after.contains(key)) add(key, nullptr);
+  }
+  for (const auto& [key, value] : after) {
+    auto found = before.find(key);
+    if (found == before.end() || found->second != value) add(key, &value);
+  }
 }
 
 }  // namespace controller::cluster

@@ -14,6 +14,7 @@
 
 namespace controller::cluster {
 
+struct Settings;
 using Replicas = std::vector<base::BrokerId>;
 
 // Kafka's rules: 1 to 249 of [a-zA-Z0-9._-], neither "." nor "..".
@@ -32,9 +33,15 @@ Verdict<std::vector<Replicas>> place_replicas(std::size_t partitions,
 
 // That new replicas may be placed on.
 std::size_t live_brokers(const meta::Image& image);
+std::size_t default_replication_factor(const meta::Image& image, const Settings& settings);
 
 // The record of a new partition: live replicas are in sync, the first of them leads.
 proto::Record new_partition(base::Uuid topic, std::int32_t index, const Replicas& replicas,
                             const meta::Image& image);
+
+// Appends the records that turn the overrides `before` into `after`.
+void add_config_records(proto::ConfigResource kind, const std::string& name,
+                        const meta::Configs& before, const meta::Configs& after,
+                        std::vector<proto::Record>& out);
 
 }  // namespace controller::cluster
