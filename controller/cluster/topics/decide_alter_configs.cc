@@ -5,6 +5,7 @@
 #include <set>
 
 #include "common/base/text.h"
+#include "common/meta/mirror_configs.h"
 #include "controller/cluster/decide.h"
 #include "controller/cluster/topics/config_effects.h"
 #include "controller/cluster/topics/topic_rules.h"
@@ -157,6 +158,24 @@ std::optional<std::string> overrides_cluster_config(const Resource& resource,
   return std::nullopt;
 }
 
+// The link would undo the change, and a mirror with another cleanup policy would lose records.
+Verdict<void> check_mirror_configs(const Resource& resource, const std::string& name,
+                                   const meta::Configs& after, const meta::Image& image) {
+  if (resource.kind != proto::CONFIG_RESOURCE_TOPIC) return {};
+  const meta::Topic& topic = *image.topic(name);
+  if (!topic.is_mirror()) return {};
+  std::vector<proto::Record> changes;
+  add_config_records(resource.kind, name, topic.configs, after, changes);
+  for (const proto::Record& change : changes) {
+    if (meta::is_local_topic_config(change.config().key())) continue;
+    return refuse(ErrorCode::kPolicyViolation,
+                  "The topic '" + name + "' is a mirror of the link '" + topic.mirror->link +
+                      "', so " + change.config().key() +
+                      " follows the source. Change it there, or promote the topic first.");
+  }
+  return {};
+}
+
 // An earlier release may have stored a value that this one refuses. It stays in force, and does not
 // keep the other keys from being changed.
 std::optional<std::string> why_invalid(const Resource& resource, meta::Configs after,
@@ -202,6 +221,8 @@ Decision<proto::AlterConfigsReply> alter(const Request& request, const meta::Ima
       }
       auto known = check_config_versions(resource->kind, *configs, image, settings.config_rules);
       if (!known) return known;
+      auto allowed = check_mirror_configs(*resource, each.name(), *configs, image);
+      if (!allowed) return allowed;
       if (!request.validate_only()) {
         add_config_records(resource->kind, each.name(), *resource->current, *configs, out.records);
         follow_config_change(resource->kind, each.name(), *configs, image, settings, out.records);

@@ -16,6 +16,12 @@ Verdict<std::vector<proto::Record>> grow(const proto::CreatePartitionsRequest::T
   if (!topic) {
     return refuse(ErrorCode::kUnknownTopicOrPartition, "The topic or partition does not exist.");
   }
+  if (topic->is_mirror()) {
+    return refuse(ErrorCode::kPolicyViolation,
+                  "The topic '" + topic->name + "' is a mirror of the link '" +
+                      topic->mirror->link +
+                      "'. Add the partitions at the source, or promote the topic first.");
+  }
   const auto have = static_cast<std::int32_t>(topic->partitions.size());
   if (request.count() == have) {
     return refuse(ErrorCode::kInvalidPartitions,
