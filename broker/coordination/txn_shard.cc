@@ -104,10 +104,13 @@ void TxnShard::begin(txn::Output& out) {
   core()->finish_replay(executor_.now(), node_.clock.wall_ms(), out);
   // A log from another cluster has producer IDs that this cluster must not hand out again.
   base::ProducerId largest(-1);
+  const std::int64_t next = node_.image()->next_producer_id();
   for (const auto& [id, transaction] : core()->transactions()) {
-    largest = std::max(largest, transaction.producer_id);
+    const std::int64_t range = meta::producer_id_range(transaction.producer_id.value());
+    if (range == meta::producer_id_range(next))
+      largest = std::max(largest, transaction.producer_id);
   }
-  if (largest.value() >= node_.image()->next_producer_id()) node_.hosting->found_producer(largest);
+  if (largest.value() >= next) node_.hosting->found_producer(largest);
 }
 
 void TxnShard::committed(txn::AppendNumber number, txn::Output& out) {

@@ -163,9 +163,11 @@ bool Hosting::check_history(Opening& opening, const Log& log, bool is_adopted) c
     }
   }
   if (!MUTANT("hosting-ignores-producer-ids")) {
+    // Mirrors and forwarded writes bring IDs from the ranges of other clusters.
+    const std::int64_t own_range = meta::producer_id_range(node_.image()->next_producer_id());
     log.producers().for_each([&](const ProducerEntry& entry) {
       const std::int64_t id = entry.producer_id.value();
-      if (id < kProducerIdRaisedMax)
+      if (id < kProducerIdRaisedMax && meta::producer_id_range(id) == own_range)
         needs.next_producer_id = std::max(needs.next_producer_id, id + 1);
     });
   }

@@ -6,8 +6,8 @@ moldau_library(cluster
     partitions/movement.cc partitions/partition_change.cc partitions/replica_sizes.cc security/audit_calls.cc
     security/callers.cc security/decide_access.cc topics/config_effects.cc topics/decide_alter_configs.cc
     topics/decide_create_partitions.cc topics/decide_create_topics.cc topics/decide_delete_topics.cc
-    topics/topic_rules.cc
-  DEPS base wire meta place proto)
+    topics/topic_rules.cc brokers/producer_id_allocator.cc
+  DEPS base config wire meta place proto)
 moldau_test(cluster_test
   SOURCES decide_describe_test.cc feature_versions_test.cc random_cluster.cc random_cluster_directories.cc
     random_cluster_test.cc brokers/decide_directories_test.cc brokers/decide_fence_test.cc

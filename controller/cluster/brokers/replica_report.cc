@@ -1,9 +1,10 @@
 #include "controller/cluster/brokers/replica_report.h"
 
 #include <algorithm>
-#include <limits>
+#include <utility>
 
 #include "common/meta/apply.h"
+#include "controller/cluster/brokers/producer_id_allocator.h"
 #include "controller/cluster/partitions/partition_change.h"
 
 namespace controller::cluster {
@@ -64,17 +65,12 @@ void ReplicaReport::replace_leaders(const Settings& settings,
 }
 
 void ReplicaReport::raise_producer_ids(std::vector<proto::Record>& out) const {
-  const std::int64_t next = image_.next_producer_id();
-  const std::int64_t most = std::numeric_limits<std::int64_t>::max() - 3 * meta::kProducerIdBlock;
-  if (!request_.has_producer_id() || request_.producer_id() < next) return;
-  if (request_.producer_id() > most) return;
-  auto* record = out.emplace_back().mutable_producer_ids();
-  // Skipping more than one block tells brokers that their blocks are invalid
-  // (ProducerIds::on_change).
-  record->set_next_id((request_.producer_id() / meta::kProducerIdBlock + 2) *
-                      meta::kProducerIdBlock);
-  record->set_broker_id(request_.broker_id());
-  record->set_broker_epoch(request_.broker_epoch());
+  if (!request_.has_producer_id()) return;
+  auto record = lift_producer_ids(request_.producer_id(), image_);
+  if (!record) return;
+  record->mutable_producer_ids()->set_broker_id(request_.broker_id());
+  record->mutable_producer_ids()->set_broker_epoch(request_.broker_epoch());
+  out.push_back(std::move(*record));
 }
 
 void ReplicaReport::raise_epochs(std::vector<proto::Record>& out) const {

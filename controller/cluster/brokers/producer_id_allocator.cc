@@ -1,0 +1,32 @@
+#include "controller/cluster/brokers/producer_id_allocator.h"
+
+#include <limits>
+
+#include "common/meta/link.h"
+
+namespace controller::cluster {
+
+std::optional<proto::Record> lift_producer_ids(std::int64_t found, const meta::Image& image) {
+  const std::int64_t next = image.next_producer_id();
+  const std::int64_t most = std::numeric_limits<std::int64_t>::max() - 3 * meta::kProducerIdBlock;
+  if (found < next || found > most) return std::nullopt;
+  if (meta::producer_id_range(found) != meta::producer_id_range(next)) return std::nullopt;
+  proto::Record record;
+  record.mutable_producer_ids()->set_next_id((found / meta::kProducerIdBlock + 2) *
+                                             meta::kProducerIdBlock);
+  return record;
+}
+
+std::optional<proto::Record> move_producer_ids(std::uint64_t entropy, const meta::Image& image) {
+  if (meta::producer_id_range(image.next_producer_id()) != 0) return std::nullopt;
+  // The first range is left out, because an allocator that has used up the shared range enters it.
+  constexpr std::int64_t kFirst = meta::kFirstOwnProducerIdRange + 1;
+  constexpr auto kCount = static_cast<std::uint64_t>(meta::kProducerIdRangeCount - kFirst);
+  const std::int64_t range = kFirst + static_cast<std::int64_t>(entropy % kCount);
+  proto::Record record;
+  record.mutable_producer_ids()->set_next_id(range << meta::kProducerIdRangeBits);
+  record.mutable_producer_ids()->set_shared_range_end(image.next_producer_id());
+  return record;
+}
+
+}  // namespace controller::cluster
