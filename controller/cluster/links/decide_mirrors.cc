@@ -1,0 +1,278 @@
+// Decides when mirror topics are promoted, failed over and resynced.
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "common/meta/link_pattern.h"
+#include "controller/cluster/links/decide_links.h"
+#include "controller/cluster/links/limits.h"
+#include "controller/cluster/links/link_rules.h"
+#include "controller/cluster/links/mirror_states.h"
+
+namespace controller::cluster {
+namespace {
+
+using MirrorsRequest = proto::AlterMirrorsRequest;
+using MirrorsReply = proto::AlterMirrorsReply;
+
+struct MirrorOutcome {
+  MirrorsReply::Outcome outcome = MirrorsReply::DONE;
+  std::string reason;
+};
+
+MirrorOutcome mirror_waits(std::string why) { return {MirrorsReply::WAITING, std::move(why)}; }
+MirrorOutcome mirror_refused(std::string why) { return {MirrorsReply::REFUSED, std::move(why)}; }
+
+std::string no_report_of(std::size_t index) {
+  return "No leader of partition " + std::to_string(index) + " has reported lately.";
+}
+
+std::optional<std::string> why_promotion_waits(const proto::MirrorPartitionStatus& status) {
+  const auto partition = [&] { return "partition " + std::to_string(status.partition()); };
+  if (status.problem() != proto::MirrorPartitionStatus::NONE) return describe_problem(status);
+  if (status.source_end_offset() < 0) {
+    return "The source has not answered for " + partition() + " yet.";
+  }
+  if (status.lag_ms() > kPromotionLagMsMax) {
+    return "The mirror of " + partition() + " is " + std::to_string(status.lag_ms()) +
+           " ms behind the source.";
+  }
+  if (status.quiet_ms() < kPromotionQuietMs) {
+    return "The link is checking that no producer writes to " + partition() + " at the source.";
+  }
+  return std::nullopt;
+}
+
+// Takes the step that one request asks for, for one topic after another.
+class MirrorSteps {
+ public:
+  MirrorSteps(const MirrorsRequest& request, const meta::Link& link, const meta::Image& image,
+              LinkReports& reports, base::Instant now)
+      : request_(request), link_(link), reports_(reports), now_(now), states_(image, reports, now) {
+    if (request.action() == MirrorsRequest::PROMOTE) look_at_groups();
+  }
+
+  MirrorOutcome take(const meta::Topic& topic) {
+    if (!topic.is_mirror()) return {};
+    if (!states_.has_epochs_left(topic)) return mirror_refused(kNoEpochsLeft);
+    if (request_.action() == MirrorsRequest::PROMOTE) return promote(topic);
+    if (request_.action() == MirrorsRequest::RESYNC) return resync(topic);
+    if (!request_.validate_only()) states_.make_writable(topic, meta::MirrorState::kFailedOver);
+    return {};
+  }
+  std::vector<proto::Record> take_records() { return states_.take_records(); }
+
+ private:
+  MirrorOutcome promote(const meta::Topic& topic);
+  MirrorOutcome resync(const meta::Topic& topic);
+  void look_at_groups();
+  const PartitionReport* recent(const meta::Topic& topic, std::size_t index) const;
+  const std::string* awaited_failure(const meta::Topic& topic, meta::MirrorState state) const;
+
+  const MirrorsRequest& request_;
+  const meta::Link& link_;
+  const LinkReports& reports_;
+  const base::Instant now_;
+  MirrorStates states_;
+  std::optional<std::string> why_all_wait_;
+  std::map<std::string, std::string> group_behind_by_topic_;
+};
+
+void MirrorSteps::look_at_groups() {
+  if (link_.groups.empty()) return;
+  const SourceReports& source = reports_.of_link(link_.name);
+  const bool is_read =
+      source.sync && source.sync->groups_age_ms() >= 0 &&
+      source.sync->groups_age_ms() + ms_between(source.sync_at, now_) <= request_.waited_ms();
+  if (!is_read) {
+    why_all_wait_ = "The link is reading the latest group offsets from the source.";
+    if (source.sync && !source.sync->error().empty()) *why_all_wait_ += " " + source.sync->error();
+    return;
+  }
+  for (const auto& group : source.sync->groups()) {
+    if (group.state() != proto::LinkSyncStatus::Group::BEHIND) continue;
+    for (const std::string& topic : group.topics()) {
+      group_behind_by_topic_.try_emplace(topic, reportable_text(group.name()));
+    }
+  }
+}
+
+const PartitionReport* MirrorSteps::recent(const meta::Topic& topic, std::size_t index) const {
+  const PartitionReport* report = reports_.of_topic(topic.id).current(topic, index);
+  return report != nullptr && now_ - report->at <= kReportIsRecentFor ? report : nullptr;
+}
+
+// Returns why an attempt failed while the caller was waiting, or null.
+const std::string* MirrorSteps::awaited_failure(const meta::Topic& topic,
+                                                meta::MirrorState state) const {
+  const auto& failure = reports_.of_topic(topic.id).failure;
+  const bool is_awaited = failure && failure->state == state &&
+                          now_ - failure->at < kFailureIsToldFor &&
+                          ms_between(failure->at, now_) <= request_.waited_ms();
+  return is_awaited ? &failure->reason : nullptr;
+}
+
+MirrorOutcome MirrorSteps::promote(const meta::Topic& topic) {
+  if (link_.paused) {
+    return mirror_refused(
+        "The link is paused, so the topic cannot catch up. Resume the link, or fail the topic "
+        "over.");
+  }
+  if (topic.mirror->state == meta::MirrorState::kResyncing) {
+    return mirror_waits("The topic is being resynced.");
+  }
+  const char* const under_way = "The leaders are copying the source's last records.";
+  if (topic.mirror->state == meta::MirrorState::kPromoting) return mirror_waits(under_way);
+  if (const std::string* why = awaited_failure(topic, meta::MirrorState::kPromoting)) {
+    return mirror_refused(*why);
+  }
+  std::optional<std::string> why_waiting;
+  for (std::size_t index = 0; index < topic.partitions.size(); ++index) {
+    const PartitionReport* report = recent(topic, index);
+    if (report != nullptr) {
+      if (auto why = why_not_promotable(report->status)) return mirror_refused(std::move(*why));
+    }
+    if (why_waiting) continue;
+    why_waiting = report == nullptr ? no_report_of(index) : why_promotion_waits(report->status);
+  }
+  if (why_waiting) return mirror_waits(std::move(*why_waiting));
+  if (why_all_wait_) return mirror_waits(*why_all_wait_);
+  if (const auto behind = group_behind_by_topic_.find(topic.name);
+      behind != group_behind_by_topic_.end()) {
+    return mirror_waits("The offsets of the group '" + behind->second +
+                        "' are still changing at the source, or could not be copied yet. Stop its "
+                        "consumers at the source.");
+  }
+  if (request_.validate_only()) return {};
+  states_.begin_promotion(topic);
+  return mirror_waits(under_way);
+}
+
+MirrorOutcome MirrorSteps::resync(const meta::Topic& topic) {
+  if (topic.mirror->state == meta::MirrorState::kPromoting) {
+    return mirror_refused("The topic is being promoted.");
+  }
+  const char* const under_way = "The leaders are comparing their logs with the source's.";
+  if (topic.mirror->state == meta::MirrorState::kResyncing) return mirror_waits(under_way);
+  if (const std::string* why = awaited_failure(topic, meta::MirrorState::kResyncing)) {
+    return mirror_refused(*why);
+  }
+  MirrorOutcome otherwise;
+  for (std::size_t index = 0; index < topic.partitions.size(); ++index) {
+    const PartitionReport* report = recent(topic, index);
+    if (report == nullptr) {
+      if (otherwise.outcome == MirrorsReply::DONE) otherwise = mirror_waits(no_report_of(index));
+      continue;
+    }
+    if (is_beyond_resync(report->status)) {
+      otherwise = mirror_refused("A resync does not help. " + describe_problem(report->status));
+    }
+    const auto problem = report->status.problem();
+    if (problem != proto::MirrorPartitionStatus::TRUNCATED &&
+        problem != proto::MirrorPartitionStatus::GAP) {
+      continue;
+    }
+    if (request_.validate_only()) return {};
+    states_.begin_resync(topic);
+    return mirror_waits(under_way);
+  }
+  return otherwise;
+}
+
+// Names are looked up, so that a request can list thousands of topics.
+struct SelectedMirrors {
+  std::set<std::string> names;
+  std::vector<std::string> patterns;
+};
+
+Verdict<SelectedMirrors> read_selection(const MirrorsRequest& request) {
+  if (!MirrorsRequest::Action_IsValid(request.action())) {
+    return refuse(wire::ErrorCode::kInvalidRequest, "This release does not know the action " +
+                                                        std::to_string(request.action()) + ".");
+  }
+  SelectedMirrors selected;
+  if (request.topics().empty()) selected.patterns.emplace_back("*");
+  for (const std::string& each : request.topics()) {
+    if (auto good = check_topic_pattern(each); !good) return std::unexpected(good.error());
+    if (each.contains('*')) {
+      selected.patterns.push_back(each);
+    } else {
+      selected.names.insert(each);
+    }
+    if (selected.patterns.size() > kPatternsMax || selected.names.size() > kNamedMirrorsMax) {
+      return refuse(wire::ErrorCode::kInvalidRequest,
+                    "A request may have at most " + std::to_string(kNamedMirrorsMax) +
+                        " topic names and " + std::to_string(kPatternsMax) + " patterns.");
+    }
+  }
+  return selected;
+}
+
+void add_outcome(const std::string& topic, MirrorOutcome result, MirrorsReply& reply) {
+  auto* out = reply.add_topics();
+  out->set_name(topic);
+  out->set_outcome(result.outcome);
+  out->set_reason(std::move(result.reason));
+}
+
+}  // namespace
+
+Decision<MirrorsReply> alter_mirrors(const MirrorsRequest& request, const meta::Image& image,
+                                     LinkReports& reports, base::Instant now) {
+  Decision<MirrorsReply> out;
+  const auto link = find_link(request.link(), image);
+  auto selected = read_selection(request);
+  if (!link || !selected) {
+    set_error(out.reply.mutable_error(), link ? selected.error() : link.error());
+    return out;
+  }
+  MirrorSteps steps(request, **link, image, reports, now);
+  for (const auto& [name, topic] : image.topics()) {
+    if (!topic->mirror || topic->mirror->link != request.link()) continue;
+    const bool is_named = selected->names.erase(name) > 0;
+    if (!is_named && !meta::matches_any(selected->patterns, name)) continue;
+    if (request.action() != MirrorsRequest::RESYNC || topic->is_mirror()) {
+      add_outcome(name, steps.take(*topic), out.reply);
+    } else if (is_named) {
+      add_outcome(name, mirror_refused("The topic is no longer a mirror."), out.reply);
+    }
+  }
+  for (const std::string& name : selected->names) {
+    add_outcome(name, mirror_refused("The link does not mirror a topic of this name."), out.reply);
+  }
+  out.records = steps.take_records();
+  return out;
+}
+
+Decision<proto::ReportLinksReply> report_links(const proto::ReportLinksRequest& request,
+                                               const meta::Image& image, LinkReports& reports,
+                                               base::Instant now) {
+  Decision<proto::ReportLinksReply> out;
+  const auto good = check_link_request(request.broker_id(), request.broker_epoch(),
+                                       request.ByteSizeLong(), image);
+  if (!good) {
+    set_error(out.reply.mutable_error(), good.error());
+    return out;
+  }
+  MirrorStates states(image, reports, now);
+  for (const meta::Topic* topic : reports.take(request, image, now)) states.advance(*topic);
+  out.records = states.take_records();
+  return out;
+}
+
+std::vector<proto::Record> mirrors_step(const meta::Image& image, LinkReports& reports,
+                                        base::Instant now) {
+  reports.expire(image, now);
+  if (image.links()->empty()) return {};
+  MirrorStates states(image, reports, now);
+  for (const auto& [name, topic] : image.topics()) {
+    if (!topic->is_mirror() || topic->mirror->state == meta::MirrorState::kMirroring) continue;
+    states.advance(*topic);
+    if (states.record_count() >= kMirrorStepRecordsMax) break;
+  }
+  return states.take_records();
+}
+
+}  // namespace controller::cluster

@@ -1,0 +1,86 @@
+#include "controller/cluster/links/link_rules.h"
+
+#include <algorithm>
+
+#include "common/base/level.h"
+#include "common/meta/apply.h"
+#include "common/meta/topic_name.h"
+#include "controller/cluster/brokers/broker_epoch.h"
+#include "controller/cluster/links/limits.h"
+#include "controller/cluster/links/link_reports.h"
+
+namespace controller::cluster {
+
+Verdict<void> check_links_enabled(const meta::Image& image) {
+  if (image.level() >= base::kLinkLevel) return {};
+  return refuse(wire::ErrorCode::kUnsupportedVersion,
+                "Cluster links need feature version " + std::to_string(base::kLinkLevel) +
+                    " of moldau.version, and this cluster is at " + std::to_string(image.level()) +
+                    ": see `moldau cluster upgrade status`.");
+}
+
+Verdict<const meta::Link*> find_link(std::string_view name, const meta::Image& image) {
+  if (auto enabled = check_links_enabled(image); !enabled) return std::unexpected(enabled.error());
+  if (const meta::Link* link = image.link(name)) return link;
+  return refuse(wire::ErrorCode::kResourceNotFound,
+                "The link '" + reportable_text(name) + "' does not exist.");
+}
+
+Verdict<void> check_source_cluster_id(const std::string& id, const meta::Image& image) {
+  if (id.empty() || id.size() > kLinkTextBytesMax) {
+    return refuse(wire::ErrorCode::kInvalidRequest, "The source's cluster ID must have 1 to " +
+                                                        std::to_string(kLinkTextBytesMax) +
+                                                        " characters.");
+  }
+  if (id == image.cluster_id().to_string()) {
+    return refuse(wire::ErrorCode::kInvalidRequest, "The source has this cluster's own ID, " + id +
+                                                        ". A cluster cannot mirror itself.");
+  }
+  return {};
+}
+
+Verdict<void> check_topic_pattern(const std::string& pattern) {
+  std::string name = pattern;
+  std::ranges::replace(name, '*', 'x');
+  if (pattern != ".*" && !meta::why_bad_topic_name(name)) return {};
+  return refuse(wire::ErrorCode::kInvalidRequest,
+                "'" + reportable_text(pattern) +
+                    "' is not a topic pattern. A pattern is a topic name in which * stands for any "
+                    "characters, as in 'orders-*'. It is not a regular expression.");
+}
+
+Verdict<void> check_link_request(std::int32_t broker_id, std::int64_t broker_epoch,
+                                 std::size_t size, const meta::Image& image) {
+  if (auto enabled = check_links_enabled(image); !enabled) return enabled;
+  if (auto current = check_broker_epoch(broker_id, broker_epoch, image); !current) return current;
+  if (size <= kLinkRequestBytesMax) return {};
+  return refuse(wire::ErrorCode::kInvalidRequest,
+                "The request is larger than " + std::to_string(kLinkRequestBytesMax) + " bytes.");
+}
+
+proto::Record mirror_record(const meta::Topic& topic, const meta::Mirror& mirror) {
+  proto::Record record;
+  *record.mutable_mirror() = meta::record_of(topic.id, mirror);
+  return record;
+}
+
+proto::Record raised_epoch_record(const meta::Topic& topic, std::size_t index, std::int32_t epoch,
+                                  bool may_truncate) {
+  proto::Record record;
+  auto* change = record.mutable_partition_change();
+  meta::to_proto(topic.id, change->mutable_topic_id());
+  change->set_partition(static_cast<std::int32_t>(index));
+  change->set_leader_epoch(epoch);
+  if (may_truncate) change->set_unclean_leader_epoch(epoch);
+  return record;
+}
+
+std::int32_t largest_leader_epoch(const meta::Topic& topic) {
+  std::int32_t largest = 0;
+  for (const meta::Partition& each : topic.partitions) {
+    largest = std::max(largest, each.leader_epoch.value());
+  }
+  return largest;
+}
+
+}  // namespace controller::cluster
