@@ -1,5 +1,5 @@
 moldau_library(controller
-  SOURCES controller.cc quorum_services.cc services.cc
+  SOURCES controller.cc link_services.cc quorum_services.cc services.cc
   DEPS controller_node cluster raft meta proto io base)
 moldau_test(controller_test
   SOURCES controller_test.cc liveness_test.cc quorum_test.cc

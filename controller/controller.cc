@@ -147,6 +147,7 @@ void Controller::Core::on_committed(const std::vector<raft::Entry>& entries) {
     liveness_.lead(*state_.head());
     publish_own_settings();
     sizes_.clear(seams_.executor.now());
+    link_reports_ = {};
     balance_at_ = seams_.executor.now() + config_.leader_balance_interval;
     seams_.executor.timers().set(chores_, seams_.executor.now() + kChoresAfter);
   }

@@ -31,6 +31,10 @@
 #include "controller/cluster/topics/config_rules.h"
 #include "controller/node/quorum_transport.h"
 
+namespace proto {
+class DescribeLinksReply;
+}
+
 namespace controller {
 
 struct Seams {
@@ -140,6 +144,8 @@ class Controller {
   Stats stats() const;
   // Nothing unless this node leads. Looks at every partition. Executor's thread only.
   std::optional<ClusterCounts> cluster_counts() const;
+  // Returns null unless this node leads a cluster with links. Executor's thread only.
+  std::shared_ptr<const proto::DescribeLinksReply> describe_links() const;
 
  private:
   class Core;

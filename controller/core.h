@@ -11,6 +11,7 @@
 #include "common/io/reserve_disk.h"
 #include "controller/cluster/decide.h"
 #include "controller/cluster/health/replica_alerts.h"
+#include "controller/cluster/links/link_reports.h"
 #include "controller/cluster/partitions/replica_sizes.h"
 #include "controller/cluster/relocation.h"
 #include "controller/cluster/verdict.h"
@@ -50,6 +51,7 @@ class Controller::Core : public std::enable_shared_from_this<Core> {
   meta::ImagePtr image() const { return state_.committed(); }
   Stats stats() const;
   std::optional<ClusterCounts> cluster_counts() const;
+  std::shared_ptr<const proto::DescribeLinksReply> describe_links() const;
 
  private:
   // A controller on its way to be a voter, and who waits for it.
@@ -114,6 +116,9 @@ class Controller::Core : public std::enable_shared_from_this<Core> {
   void serve_admin();
   void serve_movement();
   void serve_brokers();
+  void serve_links();
+  void end_overdue_mirror_attempts();
+  void log_mirror_states(const std::vector<proto::Record>& records);
   // What the controller does of its own accord: drains, preferred leaders.
   void chores();
   void subscribe(const proto::MetadataRequest& request, std::shared_ptr<io::RpcSink> sink);
@@ -137,6 +142,7 @@ class Controller::Core : public std::enable_shared_from_this<Core> {
   cluster::ReplicaSizes sizes_;  // while it leads
   cluster::ReplicaAlerts alerts_;
   cluster::RelocationReports relocation_;
+  cluster::LinkReports link_reports_;           // while it leads
   std::shared_ptr<QuorumTransport> transport_;  // null: solitary
   std::shared_ptr<RaftNode> member_;
   std::vector<Joining> joining_;

@@ -81,6 +81,7 @@ void Controller::Core::serve() {
   serve_admin();
   serve_movement();
   serve_brokers();
+  serve_links();
   serve_quorum();
   seams_.rpc.serve_stream(
       proto::methods::kMetadata,
@@ -252,6 +253,8 @@ void Controller::Core::fence(base::BrokerId broker, Liveness::End how) {
 void Controller::Core::chores() {
   seams_.executor.timers().set(chores_, seams_.executor.now() + kChoresEvery);
   if (ready()) arrivals_.observe(*state_.head(), seams_.executor.now());
+  // Writes are paused during a promotion, so its time limit does not wait for a quiet moment.
+  if (ready()) end_overdue_mirror_attempts();
   if (!ready() || state_.head() != state_.committed()) return;
   // For the first user, and for users from before the feature version that has the secret.
   if (const auto secret = cluster::add_cluster_secret(config_.secret, *state_.head());
