@@ -44,18 +44,20 @@
 #include "common/wire/msg/unregister_broker_response.h"
 #include "common/wire/msg/update_features_request.h"
 #include "common/wire/msg/update_features_response.h"
-#include "proto/methods.h"
+#include "proto/link_methods.h"
 
 namespace broker::api {
 namespace {
 
 constexpr Permission kReadOnlyAdmin{.api = "MoldauAdmin", .cluster = auth::Operation::kDescribe};
 
+// PreviewLink and VerifyLink change nothing either, but they use the credentials of a link.
 bool is_read_only(const wire::MoldauAdminRequest& request) {
   namespace methods = proto::methods;
   constexpr std::string_view kReadOnlyMethods[] = {
-      methods::kClusterHealth, methods::kDescribeQuorum, methods::kListPartitionReassignments,
-      methods::kMayRestart, methods::kTraffic};
+      methods::kClusterHealth,  methods::kDescribeLinks,
+      methods::kDescribeQuorum, methods::kListPartitionReassignments,
+      methods::kMayRestart,     methods::kTraffic};
   return std::ranges::count(kReadOnlyMethods, request.method) > 0;
 }
 
