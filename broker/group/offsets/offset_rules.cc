@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "broker/group/limits.h"
+#include "broker/group/offsets/conditional_commit.h"
 #include "broker/group/partition_of.h"
 #include "broker/group/record_codec.h"
 #include "common/base/mutant.h"
@@ -71,6 +72,24 @@ CommittedOffset offset_to_store(const CommitOffsets& request,
   return value;
 }
 
+bool is_conditional(const CommitOffsets& request) {
+  return request.generation < 0 && !request.producer &&
+         request.member_id.starts_with(kConditionalCommitPrefix);
+}
+
+bool has_expected_offsets(const CommitOffsets& request, const GroupOffsets& offsets) {
+  std::string present(kConditionalCommitPrefix);
+  for (const auto& partition : request.partitions) {
+    if (offsets.unstable.contains(partition.at)) return false;
+    const CommittedOffset* value = offsets.find(partition.at);
+    // OffsetFetch hides the offsets of a deleted topic that had the same name.
+    const bool is_visible =
+        value != nullptr && (value->topic_id.is_zero() || value->topic_id == partition.topic_id);
+    append_expected_offset(present, is_visible ? value->offset : -1);
+  }
+  return present == request.member_id;
+}
+
 // Since version 9 a commit to a group that does not exist is told so.
 constexpr std::int16_t kGroupIdNotFoundSince = 9;
 
@@ -78,6 +97,11 @@ constexpr std::int16_t kGroupIdNotFoundSince = 9;
 
 ErrorCode OffsetRules::check_commit(const Call& call, const CommitOffsets& request,
                                     const Group* group) const {
+  if (is_conditional(request)) {
+    if (!has_expected_offsets(request, store_.of(request.group_id)))
+      return ErrorCode::kUnknownMemberId;
+    if (group != nullptr) return group->is_empty() ? ErrorCode::kNone : ErrorCode::kUnknownMemberId;
+  }
   if (group != nullptr) return group->check_commit(call, request);
   // An administrator or a simple consumer creates the group with its first commit.
   if (request.generation < 0) {

@@ -2,6 +2,7 @@
 
 #include <set>
 
+#include "broker/group/offsets/conditional_commit.h"
 #include "broker/group/record_codec.h"
 #include "broker/group/test_bench.h"
 #include "common/wire/writer.h"
@@ -47,6 +48,27 @@ FetchedOffset fetch(Bench& bench, const std::string& group, const TopicPartition
   FetchOffsets request{.group_id = group};
   request.partitions.push_back({.at = at, .topic_id = topic_id});
   return bench.ask<FetchedOffsets>(request, 8).partitions.at(0);
+}
+
+// Goal: a conditional commit replaces only the offset that it expects, and only while the group has
+// no members.
+TEST(Offsets, ConditionalCommitNeedsTheExpectedOffsetAndNoMembers) {
+  Bench bench(quick());
+  const auto replace = [&](std::int64_t expected, std::int64_t offset) {
+    auto request = commit_one("g", offset);
+    request.member_id = kConditionalCommitPrefix;
+    append_expected_offset(request.member_id, expected);
+    return commit(bench, request);
+  };
+  EXPECT_EQ(replace(5, 10), ErrorCode::kUnknownMemberId);
+  EXPECT_EQ(replace(-1, 10), ErrorCode::kNone);
+  EXPECT_EQ(commit(bench, commit_one("g", 80)), ErrorCode::kNone);
+  EXPECT_EQ(replace(10, 20), ErrorCode::kUnknownMemberId);
+  EXPECT_EQ(fetch(bench, "g").offset, 80);
+  EXPECT_EQ(replace(80, 20), ErrorCode::kNone);
+  stable(bench);
+  EXPECT_EQ(replace(20, 30), ErrorCode::kUnknownMemberId);
+  EXPECT_EQ(fetch(bench, "g").offset, 20);
 }
 
 // Goal: a consumer without a group may commit while nobody else is in it, and reads back all it
