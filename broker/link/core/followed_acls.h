@@ -29,7 +29,7 @@ bool acls_need_groups(const meta::Link& link);
 struct FollowedAcls {
   std::set<auth::Acl> acls;  // This cluster should have these.
   std::vector<SkippedItem> skipped;
-  // It is false if there would be too many. `acls` is empty then, and nothing may be removed.
+  // It is false if this cluster cannot take the ACLs. `acls` is empty then, and nothing is removed.
   bool is_complete = true;
 };
 // The link need not be in the image. The function does not look at `link.acls`.

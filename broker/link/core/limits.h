@@ -50,6 +50,47 @@ inline constexpr std::size_t kForwardedRangesMax = 256;
 
 // ---- following topics, groups and ACLs
 
+// A pass over topics and ACLs, or over groups, begins this long after the one before it began. A
+// pass that took longer is followed by a rest, so that the source is never asked without a pause.
+inline constexpr std::chrono::milliseconds kTopicPassInterval{3000};
+inline constexpr std::chrono::milliseconds kGroupPassInterval{1000};
+inline constexpr std::chrono::milliseconds kSyncRest{250};
+// An election or a coordinator that loads is no error of the link until it has lasted this long.
+inline constexpr std::chrono::milliseconds kSyncErrorGrace{10'000};
+// The coordinator waits this long for the controller, and then tries again in its next pass.
+inline constexpr std::chrono::milliseconds kSyncLinkTimeout{10'000};
+
+// One DescribeConfigs or SyncLink request has at most so many topics, partitions and ACLs, so that
+// no executor works on it for long. A larger topic is sent alone.
+inline constexpr std::size_t kSyncTopicsPerRequestMax = 250;
+inline constexpr std::size_t kSyncPartitionsPerRequestMax = 5000;
+inline constexpr std::size_t kSyncAclsPerRequestMax = 1000;
+inline constexpr std::size_t kSyncAclBytesPerRequestMax = 1 << 20;
+// The configs of a topic take 2 KB in a response. A pass reads those of so many existing mirrors,
+// and the next pass continues with the others.
+inline constexpr std::size_t kConfigReadsPerPassMax = 1000;
+// No followed config needs a longer value. A longer one is skipped.
+inline constexpr std::size_t kFollowedConfigBytesMax = 256;
+// A link that would need more ACLs changes none, because a missing DENY would allow too much.
+inline constexpr std::size_t kFollowedAclsMax = 100'000;
+
+// A pass handles so many groups at once, and takes at least this long for them. Each side thus gets
+// requests about at most 5,000 groups a second.
+inline constexpr std::size_t kGroupsPerStepMax = 500;
+inline constexpr std::chrono::microseconds kTimePerGroup{200};
+// One OffsetCommit has at most so many partitions and bytes of metadata. It fits into one batch.
+inline constexpr std::size_t kOffsetsPerCommitMax = 1000;
+inline constexpr std::size_t kCommitMetadataBytesMax = 256 << 10;
+// The coordinator remembers so many offsets, at about 150 bytes each. Others follow only forwards.
+inline constexpr std::size_t kRememberedOffsetsMax = 1'000'000;
+// An unchanged offset is committed again after this time at the latest, so that it does not expire.
+inline constexpr std::chrono::milliseconds kOffsetRenewalMax{3'600'000};
+
+// A status lists so many groups and skipped items, and cuts each text at this size.
+inline constexpr std::size_t kReportedGroupsMax = 1000;
+inline constexpr std::size_t kReportedSkipsMax = 200;
+inline constexpr std::size_t kReportedTextBytesMax = 500;
+
 // ---- previews and verification
 
 // Each call holds a few rounds of batches, so further calls get a retriable error.

@@ -1,0 +1,251 @@
+#include "broker/link/core/followed_acls.h"
+
+#include <algorithm>
+#include <optional>
+#include <string_view>
+#include <tuple>
+#include <utility>
+
+#include "broker/link/core/limits.h"
+#include "common/meta/access.h"
+#include "common/meta/link_pattern.h"
+
+namespace broker {
+namespace {
+
+bool is_single_name(const auth::Acl& acl) {
+  return acl.pattern == auth::Pattern::kLiteral && !acl.is_wildcard();
+}
+
+// The wildcard covers the same names as the empty prefix.
+std::string_view prefix_of(const auth::Acl& acl) {
+  return acl.is_wildcard() ? std::string_view() : acl.name;
+}
+
+// Returns the prefix of a link's pattern that has stars only at its end.
+std::optional<std::string_view> prefix_of_pattern(std::string_view pattern) {
+  const std::size_t star = pattern.find('*');
+  if (star == std::string_view::npos ||
+      pattern.find_first_not_of('*', star) != std::string_view::npos) {
+    return std::nullopt;
+  }
+  return pattern.substr(0, star);
+}
+
+auth::Acl renamed_acl(auth::Acl acl, auth::Pattern pattern, std::string_view name) {
+  acl.pattern = pattern;
+  acl.name = name;
+  return acl;
+}
+
+bool has_name_with_prefix(const std::set<std::string>& names, std::string_view prefix) {
+  const auto first = names.lower_bound(std::string(prefix));
+  return first != names.end() && first->starts_with(prefix);
+}
+
+bool is_created_by(const meta::Link& link, const meta::Image& image, const auth::Acl& acl) {
+  return image.access()->link_acls.find(std::pair(link.name, acl)) != nullptr;
+}
+
+// The topics or the groups, as far as ACLs are concerned.
+struct AclNamespace {
+  const std::vector<std::string>* patterns = nullptr;
+  std::set<std::string> followed;  // The link follows these existing names.
+  std::set<std::string> foreign;   // These exist here, and do not belong to the link.
+};
+
+class AclSelection {
+ public:
+  AclSelection(const meta::Link& link, const meta::Image& image, const SourceAcls& source)
+      : link_(link),
+        image_(image),
+        topics_{.patterns = &link.topics, .followed = source.topics},
+        groups_{.patterns = &link.groups} {
+    for (const auto& [name, topic] : image.topics()) {
+      if (is_topic_of(link, topic.get())) {
+        topics_.followed.insert(name);
+      } else if (!name.starts_with("__") && !source.topics.contains(name)) {
+        topics_.foreign.insert(name);
+      }
+    }
+    const auto follow = [&](const std::string& group) {
+      if (meta::follows_group(link, group)) groups_.followed.insert(group);
+    };
+    if (acls_need_groups(link)) std::ranges::for_each(source.groups, follow);
+    for (const std::string& pattern : link.groups) {
+      if (!pattern.contains('*')) follow(pattern);
+    }
+  }
+
+  void add_topic_acl(const auth::Acl& acl) {
+    if (!is_single_name(acl)) return add_range(acl, topics_);
+    if (topics_.followed.contains(acl.name) ||
+        (meta::follows_topic(link_, acl.name) && !topics_.foreign.contains(acl.name))) {
+      acls.insert(acl);
+    }
+  }
+
+  void add_group_acl(const auth::Acl& acl) {
+    if (!is_single_name(acl)) return add_range(acl, groups_);
+    if (meta::follows_group(link_, acl.name)) acls.insert(acl);
+  }
+
+  std::set<auth::Acl> acls;
+
+ private:
+  // A topic that is created here later falls under the ACLs that exist, like any other topic.
+  bool may_add_range(const auth::Acl& acl, const AclNamespace& names) const {
+    return !has_name_with_prefix(names.foreign, prefix_of(acl)) ||
+           is_created_by(link_, image_, acl);
+  }
+
+  void add_range(const auth::Acl& acl, const AclNamespace& names) {
+    const std::string_view prefix = prefix_of(acl);
+    std::vector<auth::Acl> ranges;
+    for (const std::string& pattern : *names.patterns) {
+      const auto wanted = prefix_of_pattern(pattern);
+      if (!wanted) continue;
+      if (prefix.starts_with(*wanted) && may_add_range(acl, names)) {
+        acls.insert(acl);
+        return;
+      }
+      if (wanted->size() <= prefix.size() || !wanted->starts_with(prefix)) continue;
+      auth::Acl narrowed = renamed_acl(acl, auth::Pattern::kPrefixed, *wanted);
+      if (may_add_range(narrowed, names)) ranges.push_back(std::move(narrowed));
+    }
+    acls.insert(ranges.begin(), ranges.end());
+    for (auto name = names.followed.lower_bound(std::string(prefix));
+         name != names.followed.end() && name->starts_with(prefix); ++name) {
+      const auto covers = [&](const auth::Acl& range) { return range.covers(*name); };
+      // A literal ACL for a group that is called `*` would be the wildcard.
+      if (*name != "*" && std::ranges::none_of(ranges, covers))
+        acls.insert(renamed_acl(acl, auth::Pattern::kLiteral, *name));
+    }
+  }
+
+  const meta::Link& link_;
+  const meta::Image& image_;
+  AclNamespace topics_;
+  AclNamespace groups_;
+};
+
+bool concerns(const auth::Acl& acl, auth::Operation operation) {
+  return (acl.operations() & auth::bit(operation)) != 0;
+}
+
+// Returns the principals that may write to a followed topic. A link that takes all topics moves all
+// producers, whatever allows them to write.
+std::set<std::string> writers_of(const meta::Link& link, const std::set<auth::Acl>& acls) {
+  std::set<std::string> writers;
+  if (link.excluded_topics.empty() && std::ranges::count(link.topics, "*") > 0)
+    writers.emplace(auth::kEveryUser);
+  for (const auth::Acl& acl : acls) {
+    if (acl.resource == auth::Resource::kTopic && acl.permission == auth::Permission::kAllow &&
+        concerns(acl, auth::Operation::kWrite)) {
+      writers.insert(acl.principal);
+    }
+  }
+  return writers;
+}
+
+// Everybody may use a resource without ACLs under allow.everyone.if.no.acl.found. The first cluster
+// ACL would end that, and lock out administrators and brokers that rely on it.
+bool is_cluster_open(const meta::Image& image, const config::SecurityConfig& security) {
+  if (!security.open_without_rules) return false;
+  for (const auto& each : image.access()->acls) {
+    if (each.key.resource == auth::Resource::kCluster) return false;
+  }
+  return true;
+}
+
+void add_producer_acls(const std::vector<auth::Acl>& source, const std::set<std::string>& writers,
+                       bool takes_cluster_acls, std::set<auth::Acl>& acls) {
+  if (writers.empty()) return;
+  const bool has_everybody = writers.contains(std::string(auth::kEveryUser));
+  for (auth::Acl acl : source) {
+    if (!has_everybody && acl.principal != auth::kEveryUser && !writers.contains(acl.principal))
+      continue;
+    if (acl.resource == auth::Resource::kTransactionalId) {
+      acls.insert(std::move(acl));
+    } else if (acl.resource == auth::Resource::kCluster && takes_cluster_acls &&
+               concerns(acl, auth::Operation::kIdempotentWrite)) {
+      acl.operation = auth::Operation::kIdempotentWrite;
+      acls.insert(std::move(acl));
+    }
+  }
+}
+
+// The clients of a promoted topic also need their groups and transactional IDs, and nothing tells
+// which those are.
+bool is_needed_by(const std::set<std::string>& promoted, const auth::Acl& acl) {
+  if (acl.resource != auth::Resource::kTopic) return !promoted.empty();
+  return is_single_name(acl) ? promoted.contains(acl.name)
+                             : has_name_with_prefix(promoted, prefix_of(acl));
+}
+
+}  // namespace
+
+bool acls_need_groups(const meta::Link& link) {
+  return std::ranges::any_of(link.groups, [](const std::string& pattern) {
+    return pattern.contains('*') && !prefix_of_pattern(pattern);
+  });
+}
+
+FollowedAcls followed_acls(const meta::Link& link, const meta::Image& image,
+                           const config::SecurityConfig& security, const SourceAcls& source) {
+  FollowedAcls followed;
+  AclSelection selection(link, image, source);
+  for (const auth::Acl& acl : source.acls) {
+    if (acl.resource == auth::Resource::kTopic) selection.add_topic_acl(acl);
+    if (acl.resource == auth::Resource::kGroup) selection.add_group_acl(acl);
+    if (selection.acls.size() > kFollowedAclsMax) break;
+  }
+  add_producer_acls(source.acls, writers_of(link, selection.acls),
+                    !is_cluster_open(image, security), selection.acls);
+  const auto skip_all = [&](std::string reason) {
+    followed.is_complete = false;
+    followed.skipped.push_back({"acl", "*", std::move(reason)});
+    return followed;
+  };
+  if (selection.acls.size() > kFollowedAclsMax) {
+    return skip_all("The link would need more than " + std::to_string(kFollowedAclsMax) +
+                    " ACLs, so it changes none.");
+  }
+  if (!security.has_authorizer && !selection.acls.empty())
+    return skip_all("The source has ACLs, but this cluster has no authorizer.");
+  std::erase_if(selection.acls, [&](const auth::Acl& acl) {
+    auto why = acl.why_invalid();
+    if (why) followed.skipped.push_back({"acl", acl.to_string(), std::move(*why)});
+    return why.has_value();
+  });
+  followed.acls = std::move(selection.acls);
+  return followed;
+}
+
+std::vector<AclChange> acl_changes(const meta::Link& link, const meta::Image& image,
+                                   const FollowedAcls& followed) {
+  std::vector<AclChange> changes;
+  if (!followed.is_complete) return changes;
+  const meta::Access& access = *image.access();
+  for (const auth::Acl& acl : followed.acls) {
+    if (access.acls.find(acl) == nullptr) changes.push_back({acl});
+  }
+  std::set<std::string> promoted;
+  for (const auto& [name, topic] : image.topics()) {
+    if (is_topic_of(link, topic.get()) && !topic->is_mirror()) promoted.insert(name);
+  }
+  for (const auto& each : access.link_acls) {
+    const auto& [owner, acl] = each.key;
+    if (owner == link.name && !followed.acls.contains(acl) && !is_needed_by(promoted, acl))
+      changes.push_back({.acl = acl, .is_removal = true});
+  }
+  // New DENY ACLs come first, and old ones go last.
+  std::ranges::sort(changes, {}, [](const AclChange& change) {
+    const int rank_of_denial = change.is_removal ? 2 : 0;
+    const int rank = change.acl.permission == auth::Permission::kDeny ? rank_of_denial : 1;
+    return std::tuple<int, const auth::Acl&>(rank, change.acl);
+  });
+  return changes;
+}
+
+}  // namespace broker

@@ -1,0 +1,57 @@
+#include "broker/link/core/followed_offsets.h"
+
+#include "common/base/mutant.h"
+#include "common/base/random.h"
+
+namespace broker {
+
+// A consumer asks the leader where its offset's leader epoch ends, and takes an earlier end for a
+// truncation. It also waits for metadata that has reached that epoch. With -1 it does neither.
+FollowedOffset clamped_offset(FollowedOffset source, const OffsetLimit& limit) {
+  if (source.offset > limit.end && !MUTANT("link-does-not-clamp-groups")) {
+    source.offset = limit.end;
+    source.leader_epoch = -1;
+  }
+  if (source.leader_epoch >= limit.own_epoch) source.leader_epoch = -1;
+  return source;
+}
+
+std::uint64_t OffsetHistory::fingerprint(const FollowedOffset& offset) {
+  const std::uint64_t position = base::Random(static_cast<std::uint64_t>(offset.offset)).next();
+  base::Random both(position ^ static_cast<std::uint32_t>(offset.leader_epoch));
+  return both.split(offset.metadata).next() | 1U;
+}
+
+void OffsetHistory::observe(const Sighting& sighting) {
+  const std::uint64_t present = fingerprint(*sighting.here);
+  if (present == seen_) return;
+  // In a group that nobody has joined here, the source's very offset, epoch and metadata are the
+  // work of another coordinator of the link.
+  is_own_ =
+      present == attempted_ || (!sighting.has_had_members && *sighting.here == *sighting.wanted);
+  seen_ = present;
+  seen_since_ = sighting.now;
+  attempted_ = 0;
+}
+
+OffsetHistory::Step OffsetHistory::decide(const Sighting& sighting) {
+  if (sighting.here == nullptr) {
+    seen_ = 0;
+    return Step::kCommit;
+  }
+  observe(sighting);
+  const FollowedOffset& here = *sighting.here;
+  const FollowedOffset& wanted = *sighting.wanted;
+  if (sighting.dropped_from && here.offset > *sighting.dropped_from) is_own_ = true;
+  if (here.offset >= wanted.offset) reached_ = wanted.offset;
+  if (here != wanted && (is_own_ || MUTANT("link-rewinds-groups"))) return Step::kCommit;
+  // An offset that was reset here stays, until the group makes progress at the source again.
+  if (wanted.offset > here.offset && wanted.offset > reached_) return Step::kCommit;
+  if (sighting.now - seen_since_ >= sighting.renew_after) {
+    seen_since_ = sighting.now;
+    return Step::kRenew;
+  }
+  return here.offset == wanted.offset ? Step::kNothing : Step::kLeave;
+}
+
+}  // namespace broker

@@ -1,0 +1,77 @@
+// Decides how a group's committed offset in one partition of a mirror follows the source's. It is
+// pure.
+//
+// An offset may be lowered only while it is the link's own. A committed offset does not say who
+// wrote it, so the link's coordinator remembers that, and takes what it does not know for a
+// consumer's.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "common/base/time.h"
+
+namespace broker {
+
+struct FollowedOffset {
+  std::int64_t offset = -1;
+  std::int32_t leader_epoch = -1;
+  std::string metadata;
+  friend bool operator==(const FollowedOffset&, const FollowedOffset&) = default;
+};
+
+// How far the records of a partition here are those of the source.
+struct OffsetLimit {
+  std::int64_t end = 0;  // This is the high watermark, or the offset of the promotion.
+  // This is the partition's leader epoch, or that of the promotion. The source's are below it.
+  std::int32_t own_epoch = 0;
+  bool is_final = false;  // The topic is promoted, so `end` does not grow.
+};
+
+// Returns the offset that the group should have here.
+FollowedOffset clamped_offset(FollowedOffset source, const OffsetLimit& limit);
+
+// What the link's coordinator knows about a group's offset in one partition here.
+class OffsetHistory {
+ public:
+  struct Sighting {
+    const FollowedOffset* here = nullptr;  // It is null if the group has no offset here.
+    const FollowedOffset* wanted = nullptr;
+    bool has_had_members = false;  // A consumer has joined the group here at some time.
+    // A reverse link has dropped this cluster's records from this offset on. An offset beyond it
+    // would skip the records that replaced them.
+    std::optional<std::int64_t> dropped_from;
+    base::Instant now;
+    base::Duration renew_after{};
+  };
+  enum class Step : std::uint8_t {
+    kNothing,
+    kLeave,   // A consumer or an administrator has set another offset here, and that stays.
+    kCommit,  // `wanted` is to be committed.
+    kRenew,   // `here` is to be committed again, so that it does not expire.
+  };
+  Step decide(const Sighting& sighting);
+
+  // The offset is about to be committed. Whether that succeeded shows at the next sighting.
+  void on_commit(const FollowedOffset& offset) { attempted_ = fingerprint(offset); }
+  // Members have been in the group here, and may have committed the offset that it had.
+  void disown() {
+    is_own_ = false;
+    attempted_ = 0;
+  }
+
+ private:
+  // It is never 0. The metadata may have 4 KB, which is too much to keep for every offset.
+  static std::uint64_t fingerprint(const FollowedOffset& offset);
+  void observe(const Sighting& sighting);
+
+  std::uint64_t seen_ = 0;
+  std::uint64_t attempted_ = 0;
+  base::Instant seen_since_;
+  // The group has been here at the source's offset, or beyond it, when that was this one.
+  std::int64_t reached_ = -1;
+  bool is_own_ = false;
+};
+
+}  // namespace broker
