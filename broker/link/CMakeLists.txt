@@ -9,6 +9,9 @@ moldau_library(broker_link
     forward/forwarder.cc forward/forwarder_source.cc
 
     # sync
+    core/followed_acls.cc core/followed_offsets.cc core/followed_topics.cc
+    sync/cluster_reads.cc sync/group_reads.cc sync/group_steps.cc sync/group_sync.cc
+    sync/link_sync.cc sync/topic_sync.cc
 
     # check
     check/link_checks.cc

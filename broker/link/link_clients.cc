@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "broker/link/core/limits.h"
+#include "common/base/level.h"
 #include "common/client/address.h"
 #include "common/meta/peer_listener.h"
 
@@ -34,6 +35,9 @@ std::vector<io::Address> own_address(const Node& node) {
 client::ConnectionOptions source_connection_options(const meta::Link& link,
                                                     const SourceSecurity& security) {
   return {.client_id = "moldau-link-" + link.name,
+          // Only a client that names its software learns whether the source is Moldau.
+          .software_name = "moldau-link",
+          .software_version = std::to_string(base::kLevelMax),
           .response_bytes_max = kSourceResponseBytesMax,
           .credentials = security.credentials};
 }

@@ -65,6 +65,7 @@ struct GroupOffsets {
   client::CommittedOffsets committed;
   // An open transaction may still change the offsets of these partitions, so they are not above.
   std::set<client::TopicPartition> unstable;
+  std::int32_t coordinator = -1;  // This broker has answered.
 };
 // Returns the stable offsets in the order of `groups`, in one attempt. It finds the coordinators
 // that are -1. A cluster hides the topics that the user may not describe.

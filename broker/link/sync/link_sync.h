@@ -5,9 +5,12 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
+#include <string_view>
 
 #include "broker/link/link_clients.h"
+#include "broker/link/sync/sync_host.h"
 
 namespace proto {
 class LinkSyncStatus;
@@ -15,7 +18,11 @@ class LinkSyncStatus;
 
 namespace broker {
 
-class LinkSync : public std::enable_shared_from_this<LinkSync> {
+// Returns the live broker that ranks highest for this link, or meta::kNoBroker. Links spread over
+// the brokers, and a link moves only when that broker comes or goes.
+base::BrokerId link_coordinator(const meta::Image& image, std::string_view link);
+
+class LinkSync : public std::enable_shared_from_this<LinkSync>, private SyncHost {
  public:
   // It calls `report_soon` when the controller should get its status before the next second.
   LinkSync(Node& node, std::string link, std::shared_ptr<LinkClients> clients, base::Random random,
@@ -27,6 +34,32 @@ class LinkSync : public std::enable_shared_from_this<LinkSync> {
   bool describe(proto::LinkSyncStatus& status) const;
   // It calls nothing afterwards, and shuts the clients down.
   void stop();
+
+ private:
+  // What this broker knows while it is the coordinator. Its two tasks end when it is replaced.
+  struct Term;
+  struct Progress;
+
+  client::Client& source() override { return clients_->source(); }
+  client::Client& local() override { return clients_->local(); }
+  const config::BrokerConfig& config() const override { return node_.config; }
+  meta::ImagePtr image_for(const meta::Link& link) const override;
+  io::Task<client::Try<proto::SyncLinkReply>> submit(proto::SyncLinkRequest request) override;
+
+  static io::Task<void> follow_topics(std::shared_ptr<LinkSync> self, std::shared_ptr<Term> term);
+  static io::Task<void> follow_groups(std::shared_ptr<LinkSync> self, std::shared_ptr<Term> term);
+  void on_pass(Progress& progress, base::Instant began, bool is_complete,
+               const client::Try<void>& result);
+  io::Task<void> rest(Progress& progress, base::Instant until);
+
+  Node& node_;
+  const std::string name_;
+  const std::shared_ptr<LinkClients> clients_;
+  base::Random random_;
+  std::function<void()> report_soon_;
+  meta::Link link_;
+  std::shared_ptr<Term> term_;  // It is null unless this broker is the coordinator.
+  bool is_stopped_ = false;
 };
 
 }  // namespace broker

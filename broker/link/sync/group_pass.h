@@ -1,0 +1,64 @@
+// The state of one pass of GroupSync, which group_sync.cc and group_steps.cc share.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "broker/link/core/limits.h"
+#include "broker/link/sync/group_sync.h"
+#include "common/wire/msg/offset_commit_request.h"
+
+namespace broker {
+
+// A group that has offsets in the link's topics at the source.
+struct GroupSync::Group {
+  struct Commit {
+    client::TopicPartition partition;
+    FollowedOffset offset;
+    std::int64_t expected = -1;  // The group had this offset here when it was read.
+  };
+  FollowedGroup status;
+  client::CommittedOffsets source;
+  const admin::ListedGroup* listed_here = nullptr;
+  std::optional<GroupOffsets> here;  // Without it, the group is not followed in this pass.
+  std::vector<Commit> commits;       // They are sorted by partition.
+
+  std::vector<wire::OffsetCommitRequest> requests() const;
+  void mark_all_behind() {
+    for (const auto& [partition, offset] : source) status.behind_on.insert(partition.first);
+  }
+};
+
+struct GroupSync::Limits {
+  // These topics of the source are deleted, denied, or not the ones that the link has copied.
+  std::set<std::string> foreign_topics;
+  std::map<client::TopicPartition, OffsetLimit> here;
+  OffsetAnswers source_ends;  // They are read only for offsets that are beyond the mirror's end.
+};
+
+struct GroupSync::Pass {
+  meta::Link link;
+  std::vector<admin::ListedGroup> source_groups;  // These match the link's patterns.
+  std::vector<admin::ListedGroup> local_groups;   // These are all, sorted by name.
+  // These topics were taken over and had finished their resync when the pass began.
+  std::set<std::string> taken_over;
+  std::vector<FollowedGroup> followed;
+  std::vector<SkippedItem> skipped;
+  bool is_complete = true;
+  client::FirstError errors;
+
+  void skip(const std::string& group, std::string reason) {
+    if (skipped.size() <= kReportedSkipsMax) skipped.push_back({"group", group, std::move(reason)});
+  }
+  void on_source_error(client::Error error) {
+    is_complete = false;
+    errors.add(std::move(error));
+  }
+  void on_local_error(client::Error error);
+};
+
+}  // namespace broker

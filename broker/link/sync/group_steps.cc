@@ -1,0 +1,341 @@
+// Follows the offsets of a few hundred groups, which is one step of a pass of GroupSync. It reads
+// the source's offsets, then those here, then the mirrors' ends, and commits what differs.
+#include <algorithm>
+#include <utility>
+
+#include "broker/group/offsets/conditional_commit.h"
+#include "broker/link/sync/group_pass.h"
+#include "common/admin/requests.h"
+#include "common/wire/msg/offset_commit_request.h"
+#include "common/wire/msg/offset_commit_response.h"
+
+namespace broker {
+namespace {
+
+// From version 10 on, topics are named only by their ID.
+constexpr client::Versions kOffsetCommitWithEpochs{.min = 6, .max = 9};
+
+FollowedOffset as_followed(const client::CommittedOffset& offset) {
+  return {offset.offset, offset.leader_epoch, offset.metadata};
+}
+
+// Returns null unless the partition holds records of the source, or is about to.
+const meta::Topic* followed_topic(const meta::Link& link, const meta::Image& image,
+                                  const client::TopicPartition& partition) {
+  const meta::Topic* topic = image.topic(partition.first);
+  if (!is_topic_of(link, topic) || partition.second < 0) return nullptr;
+  const bool was_mirrored = std::cmp_less(partition.second, topic->mirror->first_offsets.size());
+  return was_mirrored || topic->is_mirror() ? topic : nullptr;
+}
+
+// Nothing is written for an offset that is the same on both sides, so its limit is not needed.
+bool has_same_offset(const GroupOffsets& here, const client::TopicPartition& partition,
+                     const client::CommittedOffset& source) {
+  const auto found = here.committed.find(partition);
+  return found != here.committed.end() && as_followed(found->second) == as_followed(source);
+}
+
+// The leader refuses the questions if it has another epoch, so a high watermark never includes what
+// was written after a promotion that this image lacks.
+io::Task<std::map<client::TopicPartition, OffsetLimit>> read_offset_limits(
+    client::Client& local, meta::ImagePtr image, std::set<client::TopicPartition> partitions,
+    client::FirstError* errors) {
+  std::map<client::TopicPartition, OffsetLimit> limits;
+  std::vector<OffsetQuestion> ends;
+  std::vector<OffsetQuestion> promotions;
+  for (const client::TopicPartition& each : partitions) {
+    const meta::Partition* partition = image->partition(each.first, each.second);
+    if (partition == nullptr || !image->topic(each.first)->mirror) continue;
+    const meta::Mirror& mirror = *image->topic(each.first)->mirror;
+    // A resync may drop records below the high watermark.
+    if (mirror.state == meta::MirrorState::kResyncing) continue;
+    const ListedTopic::Partition leader{partition->leader.value(), partition->leader_epoch.value()};
+    if (mirror.is_promoted()) {
+      limits[each] = {.own_epoch = mirror.promoted_epoch.value(), .is_final = true};
+      promotions.push_back({each, leader, mirror.promoted_epoch.value() - 1});
+    } else {
+      limits[each] = {.own_epoch = leader.leader_epoch};
+      ends.push_back({each, leader, client::kLatest});
+    }
+  }
+  OffsetAnswers answers = co_await read_offsets(local, std::move(ends));
+  answers.merge(co_await read_epoch_ends(local, std::move(promotions)));
+  for (const auto& [partition, answer] : answers) {
+    if (answer) {
+      limits[partition].end = *answer;
+    } else {
+      limits.erase(partition);
+      errors->add(answer.error());
+    }
+  }
+  co_return limits;
+}
+
+// A group may have committed an offset that the source's log has not reached, or has lost.
+bool is_beyond_source(const OffsetAnswers& ends, const client::TopicPartition& partition,
+                      std::int64_t offset) {
+  const auto end = ends.find(partition);
+  return end != ends.end() && end->second && offset > *end->second;
+}
+
+}  // namespace
+
+io::Task<void> GroupSync::follow(Pass& pass, std::vector<admin::ListedGroup> listed) {
+  auto offsets = co_await read_group_offsets(host_.source(), listed);
+  meta::ImagePtr image = host_.image_for(pass.link);
+  if (image == nullptr) co_return;
+  std::vector<Group> groups = select(pass, *image, std::move(listed), std::move(offsets));
+  co_await read_local(pass, groups);
+  const auto limits = co_await read_limits(pass, groups);
+  image = host_.image_for(pass.link);
+  if (image == nullptr) co_return;
+  if (!limits) pass.errors.add(limits.error());
+  for (Group& group : groups) {
+    if (!group.here) continue;
+    if (limits) {
+      decide(pass, *image, *limits, group);
+    } else {
+      group.mark_all_behind();
+    }
+  }
+  co_await commit(pass, groups);
+  for (Group& group : groups) pass.followed.push_back(std::move(group.status));
+}
+
+std::vector<GroupSync::Group> GroupSync::select(Pass& pass, const meta::Image& image,
+                                                std::vector<admin::ListedGroup> listed,
+                                                std::vector<client::Try<GroupOffsets>> offsets) {
+  std::vector<Group> groups;
+  for (std::size_t i = 0; i < listed.size(); ++i) {
+    if (!offsets[i]) {
+      if (is_denied(offsets[i].error())) {
+        pass.skip(listed[i].name,
+                  "The link's user needs the permission Describe on this group at the source.");
+      } else {
+        pass.on_source_error(std::move(offsets[i].error()));
+      }
+      continue;
+    }
+    Group group{.status = {.name = std::move(listed[i].name)},
+                .source = std::move(offsets[i]->committed)};
+    std::erase_if(group.source, [&](const auto& each) {
+      return followed_topic(pass.link, image, each.first) == nullptr;
+    });
+    for (const client::TopicPartition& partition : offsets[i]->unstable) {
+      if (followed_topic(pass.link, image, partition) != nullptr)
+        group.status.behind_on.insert(partition.first);
+    }
+    if (group.source.empty() && group.status.behind_on.empty()) continue;
+    const auto here = std::ranges::lower_bound(pass.local_groups, group.status.name, {},
+                                               &admin::ListedGroup::name);
+    if (here != pass.local_groups.end() && here->name == group.status.name)
+      group.listed_here = &*here;
+    groups.push_back(std::move(group));
+  }
+  return groups;
+}
+
+io::Task<void> GroupSync::read_local(Pass& pass, std::vector<Group>& groups) {
+  std::vector<Group*> idle;
+  std::vector<admin::ListedGroup> asked;
+  for (Group& group : groups) {
+    const admin::ListedGroup* here = group.listed_here;
+    History& history = histories_[group.status.name];
+    // A group keeps the protocol of its members after they have left.
+    const bool has_members = here != nullptr && here->state != "Empty";
+    if (here != nullptr) {
+      if (has_members || (!here->protocol.empty() && !history.has_had_members)) {
+        for (auto& [partition, offset] : history.offsets) offset.disown();
+      }
+      history.has_had_members = has_members || !here->protocol.empty();
+    }
+    if (has_members) {
+      group.status.has_moved = true;
+      group.status.behind_on.clear();
+      continue;
+    }
+    idle.push_back(&group);
+    asked.push_back(here != nullptr ? *here : admin::ListedGroup{.name = group.status.name});
+  }
+  auto offsets = co_await read_group_offsets(host_.local(), std::move(asked));
+  for (std::size_t i = 0; i < idle.size(); ++i) {
+    Group& group = *idle[i];
+    if (!offsets[i]) pass.on_local_error(offsets[i].error());
+    // A group that has offsets and was not listed may have had members.
+    if (offsets[i] && (group.listed_here != nullptr || offsets[i]->committed.empty())) {
+      group.here = std::move(*offsets[i]);
+    } else {
+      group.mark_all_behind();
+    }
+  }
+}
+
+io::Task<client::Try<GroupSync::Limits>> GroupSync::read_limits(Pass& pass,
+                                                                const std::vector<Group>& groups) {
+  std::map<client::TopicPartition, std::int64_t> largest;
+  std::set<std::string> topics;
+  for (const Group& group : groups) {
+    for (const auto& [partition, offset] : group.source) {
+      if (!group.here || has_same_offset(*group.here, partition, offset)) continue;
+      largest[partition] = std::max(largest[partition], offset.offset);
+      topics.insert(partition.first);
+    }
+  }
+  Limits limits;
+  if (topics.empty()) co_return limits;
+  // The topics' IDs are read after the offsets, so those cannot be of a topic that is newer.
+  std::vector<std::string> names(topics.begin(), topics.end());
+  const auto listing = co_await read_topics(host_.source(), std::move(names));
+  if (!listing) co_return std::unexpected(listing.error());
+  const meta::ImagePtr image = host_.image_for(pass.link);
+  if (image == nullptr) co_return std::unexpected(client::cancelled());
+  if (auto why = why_wrong_source(pass.link, listing->cluster_id, image->cluster_id().to_string()))
+    co_return std::unexpected(client::Error{.what = std::move(*why), .retriable = false});
+  std::set<client::TopicPartition> partitions;
+  for (const auto& [partition, offset] : largest) {
+    const ListedTopic* source = listing->find(partition.first);
+    const meta::Topic* here = followed_topic(pass.link, *image, partition);
+    if (source == nullptr || here == nullptr) continue;
+    if (source->error == wire::ErrorCode::kUnknownTopicOrPartition || is_denied(source->error) ||
+        !is_same_topic(*here->mirror, source->id)) {
+      limits.foreign_topics.insert(partition.first);
+    } else if (source->error == wire::ErrorCode::kNone) {
+      partitions.insert(partition);
+    }
+  }
+  client::FirstError errors;
+  limits.here = co_await read_offset_limits(host_.local(), image, std::move(partitions), &errors);
+  if (!errors.result()) pass.on_local_error(errors.result().error());
+
+  std::vector<OffsetQuestion> questions;
+  for (const auto& [partition, limit] : limits.here) {
+    const auto& leaders = listing->find(partition.first)->partitions;
+    const auto index = static_cast<std::size_t>(partition.second);
+    if (!limit.is_final && largest[partition] > limit.end && index < leaders.size())
+      questions.push_back({partition, leaders[index], client::kLatest});
+  }
+  limits.source_ends = co_await read_offsets(host_.source(), std::move(questions));
+  co_return limits;
+}
+
+void GroupSync::decide(Pass& pass, const meta::Image& image, const Limits& limits, Group& group) {
+  History& histories = histories_[group.status.name];
+  const std::chrono::minutes retention(host_.config().offsets_retention_minutes);
+  OffsetHistory::Sighting sighting{
+      .has_had_members = histories.has_had_members,
+      .now = host_.local().now(),
+      .renew_after = std::min<base::Duration>(kOffsetRenewalMax, base::Duration(retention) / 4)};
+  for (const auto& [partition, source] : group.source) {
+    const auto& [topic, index] = partition;
+    if (limits.foreign_topics.contains(topic) || !followed_topic(pass.link, image, partition))
+      continue;
+    const auto limit = limits.here.find(partition);
+    const bool has_limit = limit != limits.here.end();
+    if (group.here->unstable.contains(partition) ||
+        (!has_limit && !has_same_offset(*group.here, partition, source))) {
+      group.status.behind_on.insert(topic);
+      continue;
+    }
+    const FollowedOffset wanted =
+        has_limit ? clamped_offset(as_followed(source), limit->second) : as_followed(source);
+    const auto committed = group.here->committed.find(partition);
+    const bool has_offset = committed != group.here->committed.end();
+    const FollowedOffset here = has_offset ? as_followed(committed->second) : FollowedOffset();
+    sighting.here = has_offset ? &here : nullptr;
+    sighting.wanted = &wanted;
+    sighting.dropped_from = dropped_from(partition);
+
+    OffsetHistory forgotten;
+    OffsetHistory& history = remember(histories, partition, forgotten);
+    const OffsetHistory::Step step = history.decide(sighting);
+    if (step == OffsetHistory::Step::kCommit) {
+      history.on_commit(wanted);
+      group.commits.push_back({partition, wanted, here.offset});
+    } else if (step == OffsetHistory::Step::kRenew) {
+      group.commits.push_back({partition, here, here.offset});
+    }
+    const bool is_moved = step != OffsetHistory::Step::kCommit && here.offset != wanted.offset;
+    const bool is_changed = step == OffsetHistory::Step::kCommit && here.offset != wanted.offset;
+    const bool is_short = wanted.offset < source.offset && here.offset < source.offset &&
+                          !limit->second.is_final &&
+                          !is_beyond_source(limits.source_ends, partition, source.offset);
+    group.status.has_moved = group.status.has_moved || is_moved;
+    if (is_changed || is_short) group.status.behind_on.insert(topic);
+  }
+}
+
+std::optional<std::int64_t> GroupSync::dropped_from(const client::TopicPartition& partition) const {
+  const auto ends = dropped_from_.find(partition.first);
+  if (ends == dropped_from_.end() || std::cmp_greater_equal(partition.second, ends->second.size()))
+    return std::nullopt;
+  return ends->second[static_cast<std::size_t>(partition.second)];
+}
+
+OffsetHistory& GroupSync::remember(History& group, const client::TopicPartition& partition,
+                                   OffsetHistory& otherwise) {
+  if (const auto known = group.offsets.find(partition); known != group.offsets.end())
+    return known->second;
+  if (history_count_ >= kRememberedOffsetsMax) return otherwise;
+  ++history_count_;
+  return group.offsets[partition];
+}
+
+std::vector<wire::OffsetCommitRequest> GroupSync::Group::requests() const {
+  std::vector<wire::OffsetCommitRequest> all;
+  std::size_t count = 0;
+  std::size_t size = 0;
+  for (const Commit& each : commits) {
+    if (all.empty() || count == kOffsetsPerCommitMax || size >= kCommitMetadataBytesMax) {
+      all.push_back(
+          {.group_id = status.name, .member_id = std::string(group::kConditionalCommitPrefix)});
+      count = 0;
+      size = 0;
+    }
+    auto& topics = all.back().topics;
+    if (topics.empty() || topics.back().name != each.partition.first)
+      topics.push_back({.name = each.partition.first});
+    topics.back().partitions.push_back({.partition_index = each.partition.second,
+                                        .committed_offset = each.offset.offset,
+                                        .committed_leader_epoch = each.offset.leader_epoch,
+                                        .committed_metadata = each.offset.metadata});
+    group::append_expected_offset(all.back().member_id, each.expected);
+    ++count;
+    size += each.offset.metadata.size();
+  }
+  return all;
+}
+
+// A group refuses these commits if it has members, or if an offset has changed since it was read.
+io::Task<void> GroupSync::commit(Pass& pass, std::vector<Group>& groups) {
+  std::vector<admin::Message> messages;
+  std::vector<Group*> senders;
+  for (Group& group : groups) {
+    for (wire::OffsetCommitRequest& request : group.requests()) {
+      messages.push_back(admin::message(client::Target::broker_id(group.here->coordinator),
+                                        std::move(request), kOffsetCommitWithEpochs));
+      senders.push_back(&group);
+    }
+  }
+  client::Client& local = host_.local();
+  const auto arrivals = co_await admin::send_all(local, std::move(messages), local.deadline());
+  for (std::size_t i = 0; i < arrivals.size(); ++i) {
+    FollowedGroup& status = senders[i]->status;
+    const auto response = admin::decode<wire::OffsetCommitResponse>(arrivals[i]);
+    if (!response) {
+      pass.on_local_error(response.error());
+      senders[i]->mark_all_behind();
+      continue;
+    }
+    for (const auto& topic : response->topics) {
+      for (const auto& partition : topic.partitions) {
+        if (partition.error_code == wire::ErrorCode::kNone) continue;
+        status.behind_on.insert(topic.name);
+        // A consumer has come in between, and the next pass sees what it did.
+        if (partition.error_code == wire::ErrorCode::kUnknownMemberId) continue;
+        pass.on_local_error(client::refusal("group " + status.name, partition.error_code));
+      }
+    }
+  }
+}
+
+}  // namespace broker

@@ -1,0 +1,262 @@
+#include "broker/link/sync/link_sync.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "broker/link/core/limits.h"
+#include "broker/link/sync/group_sync.h"
+#include "broker/link/sync/topic_sync.h"
+#include "broker/membership/controller_client.h"
+#include "broker/membership/metadata_follower.h"
+#include "broker/membership/registrar.h"
+#include "common/config/load/text_file.h"
+#include "proto/link_methods.h"
+
+namespace broker {
+
+// How the passes of one kind have gone.
+struct LinkSync::Progress {
+  std::optional<base::Instant> complete_since;  // The last complete pass began then.
+  std::optional<base::Instant> failing_since;
+  std::string error;
+  bool has_run = false;      // A pass with the link's present settings has ended.
+  bool is_outdated = false;  // The next pass is due at once.
+  std::shared_ptr<client::Signal> wake = std::make_shared<client::Signal>();
+};
+
+struct LinkSync::Term {
+  explicit Term(SyncHost& host)
+      : groups(host),
+        topics(host, [this](const std::string& topic, std::vector<std::int64_t> ends) {
+          groups.on_take_over(topic, std::move(ends));
+        }) {}
+
+  GroupSync groups;
+  TopicSync topics;
+  Progress group_progress;
+  Progress topic_progress;
+};
+
+namespace {
+
+// Protobuf refuses a whole report if one of its strings is not UTF-8.
+std::string reportable_text(std::string_view text) {
+  std::size_t size = std::min(text.size(), kReportedTextBytesMax);
+  while (size > 0 && size < text.size() && (text[size] & 0xC0) == 0x80) --size;
+  std::string kept(text.substr(0, size));
+  if (!config::is_utf8(kept))
+    std::ranges::replace_if(kept, [](char each) { return (each & 0x80) != 0; }, '?');
+  return size < text.size() ? kept + "..." : kept;
+}
+
+std::int64_t pass_age_ms(std::optional<base::Instant> began, base::Instant now) {
+  return began ? std::chrono::ceil<std::chrono::milliseconds>(now - *began).count() : -1;
+}
+
+void describe_skipped(const std::vector<SkippedItem>& items, proto::LinkSyncStatus& status) {
+  std::size_t count = 0;
+  for (const SkippedItem& item : items) {
+    const bool is_one_too_many = ++count > kReportedSkipsMax;
+    auto& entry = *status.add_skipped();
+    entry.set_kind(item.kind);
+    entry.set_name(is_one_too_many ? "..." : reportable_text(item.name));
+    entry.set_reason(is_one_too_many ? "More items are skipped than the status can list."
+                                     : reportable_text(item.reason));
+    if (is_one_too_many) return;
+  }
+}
+
+void describe_followed_groups(const GroupReport& report, proto::LinkSyncStatus& status) {
+  status.set_group_count(report.group_count);
+  status.set_groups_behind(report.behind_count);
+  for (const FollowedGroup& group : report.groups) {
+    auto& entry = *status.add_groups();
+    entry.set_name(reportable_text(group.name));
+    entry.set_source_members(group.source_members);
+    if (group.has_moved) entry.set_state(proto::LinkSyncStatus::Group::MOVED);
+    if (!group.behind_on.empty()) entry.set_state(proto::LinkSyncStatus::Group::BEHIND);
+    for (const std::string& topic : group.behind_on) entry.add_topics(topic);
+  }
+}
+
+bool follows_the_same(const meta::Link& a, const meta::Link& b) {
+  return a.topics == b.topics && a.excluded_topics == b.excluded_topics && a.groups == b.groups &&
+         a.excluded_groups == b.excluded_groups && a.acls == b.acls && a.reverse == b.reverse &&
+         a.paused == b.paused;
+}
+
+// The answer of the controller, which may arrive after the task has given up.
+struct SyncLinkCall {
+  std::optional<client::Try<proto::SyncLinkReply>> result;
+  std::shared_ptr<client::Signal> signal = std::make_shared<client::Signal>();
+  bool is_applied = false;
+};
+
+}  // namespace
+
+base::BrokerId link_coordinator(const meta::Image& image, std::string_view link) {
+  base::BrokerId chosen = meta::kNoBroker;
+  std::uint64_t highest = 0;
+  for (const auto& [id, broker] : image.brokers()) {
+    const std::uint64_t rank =
+        base::Random(static_cast<std::uint64_t>(id.value())).split(link).next();
+    if (!broker->live() || rank < highest) continue;
+    chosen = id;
+    highest = rank;
+  }
+  return chosen;
+}
+
+LinkSync::LinkSync(Node& node, std::string link, std::shared_ptr<LinkClients> clients,
+                   base::Random random, std::function<void()> report_soon)
+    : node_(node),
+      name_(std::move(link)),
+      clients_(std::move(clients)),
+      random_(random),
+      report_soon_(std::move(report_soon)) {}
+
+void LinkSync::on_image(const meta::Image& image) {
+  if (is_stopped_) return;
+  const meta::Link* link = image.link(name_);
+  const bool coordinates = link != nullptr && link_coordinator(image, name_) == node_.broker_id;
+  const bool has_news = link != nullptr && !follows_the_same(*link, link_);
+  if (link != nullptr && *link != link_) link_ = *link;
+  if (coordinates && term_ == nullptr) {
+    term_ = std::make_shared<Term>(static_cast<SyncHost&>(*this));
+    io::spawn(follow_topics(shared_from_this(), term_));
+    io::spawn(follow_groups(shared_from_this(), term_));
+    return;
+  }
+  const std::shared_ptr<Term> term = coordinates ? term_ : std::exchange(term_, nullptr);
+  if (term == nullptr || (coordinates && !has_news)) return;
+  for (Progress* progress : {&term->group_progress, &term->topic_progress}) {
+    // A pass with other settings says nothing about the present ones.
+    if (!link_.paused) progress->complete_since.reset();
+    progress->failing_since.reset();
+    progress->error.clear();
+    progress->has_run = false;
+    progress->is_outdated = true;
+  }
+  term->group_progress.wake->notify();
+  term->topic_progress.wake->notify();
+}
+
+bool LinkSync::describe(proto::LinkSyncStatus& status) const {
+  if (term_ == nullptr) return false;
+  const Progress& topics = term_->topic_progress;
+  const Progress& groups = term_->group_progress;
+  const base::Instant now = clients_->source().now();
+  status.set_error(topics.error.empty() ? groups.error : topics.error);
+  status.set_topics_age_ms(pass_age_ms(topics.complete_since, now));
+  status.set_groups_age_ms(pass_age_ms(groups.complete_since, now));
+  describe_skipped(term_->topics.skipped(), status);
+  describe_skipped(term_->groups.report().skipped, status);
+  describe_followed_groups(term_->groups.report(), status);
+  return true;
+}
+
+void LinkSync::stop() {
+  const auto self = shared_from_this();  // The tasks that end below may hold the last references.
+  is_stopped_ = true;
+  term_ = nullptr;
+  clients_->shut_down();
+}
+
+meta::ImagePtr LinkSync::image_for(const meta::Link& link) const {
+  if (term_ == nullptr || !follows_the_same(link, link_)) return nullptr;
+  return node_.image();
+}
+
+io::Task<client::Try<proto::SyncLinkReply>> LinkSync::submit(proto::SyncLinkRequest request) {
+  if (is_stopped_) co_return std::unexpected(client::cancelled());
+  request.set_broker_id(node_.broker_id.value());
+  request.set_broker_epoch(node_.registrar->epoch().value());
+  request.set_link(name_);
+  request.set_now_ms(node_.clock.wall_ms());
+  request.set_entropy(random_.next());
+  const auto call = std::make_shared<SyncLinkCall>();
+  io::Executor& home = node_.reactors[0]->executor;
+  node_.controller->call(proto::methods::kSyncLink, request, kSyncLinkTimeout, home,
+                         [call](std::expected<proto::SyncLinkReply, CallError> reply) {
+                           if (reply) {
+                             call->result = std::move(*reply);
+                           } else {
+                             call->result = std::unexpected(client::refusal(
+                                 "controller", reply.error().code, reply.error().message));
+                           }
+                           call->signal->notify();
+                         });
+  // The client ends both waits when the broker stops, even if no callback comes any more.
+  std::ignore = co_await source().wait(call->signal, std::nullopt);
+  if (is_stopped_ || !call->result) co_return std::unexpected(client::cancelled());
+  if (!*call->result) co_return std::move(*call->result);
+  node_.metadata->when_reached(base::Offset((*call->result)->offset()), home, [call] {
+    call->is_applied = true;
+    call->signal->notify();
+  });
+  if (!call->is_applied)
+    std::ignore = co_await source().wait(call->signal, source().now() + kSyncLinkTimeout);
+  co_return std::move(*call->result);
+}
+
+io::Task<void> LinkSync::follow_topics(std::shared_ptr<LinkSync> self, std::shared_ptr<Term> term) {
+  Progress& progress = term->topic_progress;
+  while (self->term_ == term) {
+    const base::Instant began = self->source().now();
+    progress.is_outdated = false;
+    if (!self->link_.paused) {
+      const client::Try<void> result = co_await term->topics.pass(self->link_);
+      if (self->term_ != term) break;
+      const bool is_first = !progress.has_run;
+      self->on_pass(progress, began, result.has_value(), result);
+      if (is_first) term->group_progress.wake->notify();
+    }
+    co_await self->rest(progress,
+                        began + (progress.failing_since ? kGroupPassInterval : kTopicPassInterval));
+  }
+}
+
+io::Task<void> LinkSync::follow_groups(std::shared_ptr<LinkSync> self, std::shared_ptr<Term> term) {
+  Progress& progress = term->group_progress;
+  while (self->term_ == term) {
+    const base::Instant began = self->source().now();
+    progress.is_outdated = false;
+    // Before the mirrors exist, a pass would find nothing to do and call the groups up to date.
+    if (term->topic_progress.has_run && !self->link_.source_cluster_id.empty()) {
+      const GroupSync::Outcome outcome = co_await term->groups.pass(self->link_);
+      if (self->term_ != term) break;
+      self->on_pass(progress, began, outcome.is_complete, outcome.result);
+    }
+    co_await self->rest(progress, began + kGroupPassInterval);
+  }
+}
+
+void LinkSync::on_pass(Progress& progress, base::Instant began, bool is_complete,
+                       const client::Try<void>& result) {
+  if (progress.is_outdated) return;
+  progress.has_run = true;
+  if (is_complete) progress.complete_since = began;
+  if (result) {
+    progress.failing_since.reset();
+    progress.error.clear();
+  } else {
+    const client::Error& error = result.error();
+    if (!progress.failing_since) progress.failing_since = began;
+    // A pass is repeated within a second, and one broker's restart should not alarm anybody.
+    const bool may_pass = error.retriable && source().has_ever_connected() &&
+                          source().now() - *progress.failing_since < kSyncErrorGrace;
+    std::string text = may_pass ? "" : reportable_text(error.what);
+    if (progress.error.empty() && !text.empty())
+      node_.diag.warn("link", "cannot follow the source", {{"link", name_}, {"error", text}});
+    progress.error = std::move(text);
+  }
+  report_soon_();
+}
+
+io::Task<void> LinkSync::rest(Progress& progress, base::Instant until) {
+  if (progress.is_outdated) co_return;
+  std::ignore = co_await source().wait(progress.wake, std::max(until, source().now() + kSyncRest));
+}
+
+}  // namespace broker

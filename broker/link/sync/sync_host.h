@@ -1,0 +1,31 @@
+// What the passes of a link's coordinator need from the broker. It lives on the home executor, and
+// outlives the passes' tasks.
+#pragma once
+
+#include "common/client/client.h"
+#include "common/config/broker_config.h"
+#include "common/meta/image.h"
+
+namespace proto {
+class SyncLinkReply;
+class SyncLinkRequest;
+}  // namespace proto
+
+namespace broker {
+
+class SyncHost {
+ public:
+  virtual ~SyncHost() = default;
+
+  virtual client::Client& source() = 0;
+  virtual client::Client& local() = 0;
+  // It may be used only while image_for() returns an image.
+  virtual const config::BrokerConfig& config() const = 0;
+  // Returns the latest image, or null if a pass with these settings must end: they have changed, or
+  // this broker has stopped or is no longer the coordinator.
+  virtual meta::ImagePtr image_for(const meta::Link& link) const = 0;
+  // Fills in who asks, calls the controller, and waits until the image has the changes.
+  virtual io::Task<client::Try<proto::SyncLinkReply>> submit(proto::SyncLinkRequest request) = 0;
+};
+
+}  // namespace broker
