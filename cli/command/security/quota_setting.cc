@@ -21,20 +21,25 @@ void check_quota_key(const std::string& key) {
                                                     : "the quotas are " + base::join(keys, ", "));
 }
 
-QuotaSetting parse_quota_setting(const std::string& text) {
-  QuotaSetting setting{.key = text.substr(0, text.find('='))};
-  check_quota_key(setting.key);
+std::optional<double> parse_amount(const std::string& text) {
   const std::map<std::string, double> units{{"", 1},        {"KB", 1e3},     {"MB", 1e6},
                                             {"GB", 1e9},    {"KiB", 0x1p10}, {"MiB", 0x1p20},
                                             {"GiB", 0x1p30}};
-  const std::string limit = text.substr(std::min(text.size(), setting.key.size() + 1));
-  const auto read = std::from_chars(limit.data(), limit.data() + limit.size(), setting.limit);
+  double number = 0;
+  const auto read = std::from_chars(text.data(), text.data() + text.size(), number);
   const std::string unit = read.ptr;
-  if (read.ec != std::errc() || !units.contains(unit))
+  if (read.ec != std::errc() || !units.contains(unit)) return std::nullopt;
+  return unit.empty() ? number : std::round(number * units.at(unit));
+}
+
+QuotaSetting parse_quota_setting(const std::string& text) {
+  const std::string key = text.substr(0, text.find('='));
+  check_quota_key(key);
+  const auto limit = parse_amount(text.substr(std::min(text.size(), key.size() + 1)));
+  if (!limit)
     throw usage_failure(text + " has no valid limit",
                         "write it as producer_byte_rate=10MB, or request_percentage=50");
-  if (!unit.empty()) setting.limit = std::round(setting.limit * units.at(unit));
-  return setting;
+  return {key, *limit};
 }
 
 }  // namespace cli

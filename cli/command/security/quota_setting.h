@@ -2,6 +2,7 @@
 // functions throw a usage Failure for invalid text.
 #pragma once
 
+#include <optional>
 #include <string>
 
 namespace cli {
@@ -10,6 +11,9 @@ struct QuotaSetting {
   std::string key;
   double limit = 0;
 };
+
+// Parses a number that may have a unit, as in 50, 10MB or 1.5GiB. This one does not throw.
+std::optional<double> parse_amount(const std::string& text);
 
 void check_quota_key(const std::string& key);
 // A limit with a unit is rounded to a whole number.
