@@ -1,4 +1,7 @@
-moldau_library(admin SOURCES brokers.cc configs.cc groups.cc health.cc partitions.cc requests.cc seek.cc users.cc
-  DEPS client proto text)
-moldau_test(admin_test SOURCES groups_test.cc health_test.cc partitions_test.cc seek_test.cc users_test.cc
+find_package(nlohmann_json REQUIRED)
+moldau_library(admin SOURCES brokers.cc configs.cc groups.cc health.cc link_json.cc links.cc partitions.cc
+  requests.cc seek.cc users.cc
+  DEPS client proto text nlohmann_json::nlohmann_json)
+moldau_test(admin_test SOURCES groups_test.cc health_test.cc partitions_test.cc seek_test.cc
+  users_test.cc
   DEPS admin sim_world)

@@ -21,4 +21,8 @@ inline constexpr std::size_t kGroupsPerRequestMax = 1000;
 // A controller that has not answered its leader for this long counts as down.
 inline constexpr std::int64_t kControllerSilenceMaxMs = 2000;
 
+// A mirror of a busy topic is always a little behind. It has caught up if it has every record that
+// the source had this long ago.
+inline constexpr std::int64_t kCaughtUpLagMaxMs = 1000;
+
 }  // namespace admin
