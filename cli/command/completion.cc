@@ -45,6 +45,7 @@ std::vector<std::string> choices_of(const CLI::Option& option) {
 std::string live_names(const std::string& value_name) {
   if (value_name == "TOPIC") return "topics";
   if (value_name == "SUBJECT") return "subjects";
+  if (value_name == "LINK") return "links";
   return value_name == "GROUP" ? "groups" : "";
 }
 
@@ -309,11 +310,12 @@ void add_complete_names_command(CLI::App& root, Context& context) {
   CLI::App* command = root.add_subcommand("complete-names", "Names for completion")->group("");
   command->add_option("WHAT", *what)
       ->required()
-      ->check(CLI::IsMember({"topics", "groups", "subjects"}));
+      ->check(CLI::IsMember({"topics", "groups", "subjects", "links"}));
   command->callback([what, &context] {
     context.set_timeout("1s");
     for (const std::string& name : *what == "topics"   ? topic_names(context)
                                    : *what == "groups" ? group_names(context)
+                                   : *what == "links"  ? link_names(context)
                                                        : subject_names(context)) {
       if (is_safe_to_complete(name)) context.print(name + "\n");
     }

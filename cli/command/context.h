@@ -107,6 +107,7 @@ void add_broker_commands(CLI::App& root, Context& context);
 void add_partition_commands(CLI::App& root, Context& context);
 void add_balance_commands(CLI::App& root, Context& context);
 void add_quorum_commands(CLI::App& root, Context& context);
+void add_link_commands(CLI::App& root, Context& context);
 void add_group_commands(CLI::App& root, Context& context);
 void add_txn_commands(CLI::App& root, Context& context);
 void add_user_commands(CLI::App& root, Context& context);
@@ -132,6 +133,8 @@ std::vector<std::string> topic_names(Context& context);
 std::vector<std::string> group_names(Context& context);
 // Returns the subjects of the schema registry. Throws Failure.
 std::vector<std::string> subject_names(Context& context);
+// Returns the names of the cluster links. Throws Failure.
+std::vector<std::string> link_names(Context& context);
 // Of the users that have a password. Throws Failure.
 std::vector<std::string> user_names(Context& context);
 

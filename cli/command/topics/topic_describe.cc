@@ -7,6 +7,7 @@
 
 #include "cli/client/offsets.h"
 #include "cli/command/cluster/config_change.h"
+#include "cli/command/links/link_calls.h"
 #include "cli/command/topics/topic_lookup.h"
 #include "cli/text/shared.h"
 #include "cli/text/table.h"
@@ -29,6 +30,7 @@ struct TopicFacts {
   MetadataTopic metadata;
   std::vector<wire::DescribeConfigsResponse::DescribeConfigsResourceResult> configs;
   std::vector<PartitionFacts> partitions;
+  std::optional<MirrorFacts> mirror;
 };
 
 std::vector<PartitionFacts> gather_partitions(Cluster& cluster, const MetadataTopic& topic) {
@@ -107,14 +109,17 @@ Json topic_json(const TopicFacts& facts) {
          {"end_offset", json_of(partition.end)},
          {"size_bytes", json_of(partition.size)}});
   }
-  return {{"name", topic.name.value_or("")},
-          {"topic_id", topic.topic_id.to_string()},
-          {"internal", topic.is_internal},
-          {"partition_count", topic.partitions.size()},
-          {"replication_factor",
-           topic.partitions.empty() ? 0 : topic.partitions[0].replica_nodes.size()},
-          {"configs", std::move(configs)},
-          {"partitions", std::move(partitions)}};
+  Json json = {{"name", topic.name.value_or("")},
+               {"topic_id", topic.topic_id.to_string()},
+               {"internal", topic.is_internal},
+               {"partition_count", topic.partitions.size()},
+               {"replication_factor",
+                topic.partitions.empty() ? 0 : topic.partitions[0].replica_nodes.size()},
+               {"configs", std::move(configs)},
+               {"partitions", std::move(partitions)}};
+  if (facts.mirror)
+    json["mirror"] = {{"link", facts.mirror->link}, {"state", admin::name_of(facts.mirror->state)}};
+  return json;
 }
 
 std::string text_of(const std::optional<std::int64_t>& number) {
@@ -129,6 +134,10 @@ std::string topic_text(const TopicFacts& facts, bool color) {
   head.add("PartitionCount", std::to_string(topic.partitions.size()));
   head.add("ReplicationFactor",
            std::to_string(topic.partitions.empty() ? 0 : topic.partitions[0].replica_nodes.size()));
+  if (facts.mirror) {
+    head.add("Mirror",
+             fmt::format("link {} ({})", facts.mirror->link, admin::name_of(facts.mirror->state)));
+  }
   std::string name = "Configs";
   for (const auto& config : facts.configs) {
     head.add(name, fmt::format("{}={}", config.name, config.value.value_or("(hidden)")));
@@ -168,6 +177,7 @@ ReplicaSizes replica_sizes(Cluster& cluster, std::int32_t broker, const TopicInf
 
 void describe_topics(const DescribeTopicOptions& options, Context& context) {
   auto metadata = context.cluster().metadata(options.names);
+  const auto mirrors = find_mirrors(context);
   Json json = Json::array();
   std::string text;
   for (const std::string& name : options.names) {
@@ -176,6 +186,7 @@ void describe_topics(const DescribeTopicOptions& options, Context& context) {
     if (topic == metadata.topics.end()) continue;
     if (topic->error_code != wire::ErrorCode::kNone) require_topic(context, name);
     TopicFacts facts = gather(options, context.cluster(), *topic);
+    if (mirrors.contains(name)) facts.mirror = mirrors.at(name);
     if (context.json()) {
       json.push_back(topic_json(facts));
     } else {

@@ -1,0 +1,145 @@
+#include "cli/command/links/link_change_text.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <tuple>
+
+#include "cli/command/context.h"
+#include "cli/command/links/link_layout.h"
+#include "cli/text/shared.h"
+#include "cli/text/table.h"
+
+namespace cli {
+
+std::string link_preview_text(const proto::PreviewLinkReply& preview, const proto::LinkRecord& link,
+                              const LinkTextStyle& style) {
+  Table table({{"TOPIC"}, {"PARTITIONS", true}, {"RECORDS", true}});
+  NamesByReason skipped;
+  std::vector<std::string> names;
+  std::int64_t partitions = 0;
+  double records = 0;  // The source's numbers may be too large for a sum of integers.
+  for (const auto& topic : preview.topics()) {
+    if (!topic.skipped_because().empty()) {
+      skipped[{"topic", topic.skipped_because()}].push_back(topic.name());
+      continue;
+    }
+    names.push_back(topic.name());
+    partitions += topic.partitions();
+    records += static_cast<double>(topic.records());
+    table.add({topic.name(), std::to_string(topic.partitions()), human_count(topic.records())});
+  }
+  const auto listed = [&](const std::vector<std::string>& all) {
+    return all.empty() ? "0" : fmt::format("{} ({})", all.size(), first_names(all, style.wide));
+  };
+  Facts facts;
+  facts.add("Source cluster", preview.source_cluster_id());
+  facts.add("Topics", style.wide ? std::to_string(names.size()) : listed(names));
+  facts.add("Partitions", human_count(partitions));
+  facts.add("Records to copy",
+            human_count(static_cast<std::int64_t>(std::clamp(records, 0.0, 9e18))));
+  facts.add("Groups", link.groups().empty()
+                          ? "not copied; add --groups '*' to copy their offsets"
+                          : listed({preview.groups().begin(), preview.groups().end()}));
+  facts.add("ACLs", link.acls() ? human_count(preview.acl_count()) : "not copied");
+  std::string text = facts.draw(style.color);
+  if (style.wide && !table.empty()) text += "\n" + table.draw(style.color);
+  if (!skipped.empty())
+    text += "\n" + bold("Skipped", style.color) + "\n" + reasons_text(skipped, style.wide);
+  NamesByReason missing;
+  for (const auto& each : preview.missing_permissions()) {
+    missing[{each.operation() + " on " + each.resource(), "needed for " + each.needed_for()}]
+        .push_back(each.name());
+  }
+  if (!missing.empty()) {
+    text += "\n" + bold("Permissions that are missing at the source", style.color) + "\n" +
+            reasons_text(missing, style.wide);
+  }
+  if (!preview.warnings().empty()) text += "\n" + bold("Warnings", style.color) + "\n";
+  for (const std::string& warning : preview.warnings()) text += link_paragraph(warning);
+  return text;
+}
+
+std::string reversed_topics_text(const proto::PreviewLinkReply& preview, bool color) {
+  Table table({{"TOPIC"}, {"RECORDS-TO-DISCARD", true}, {"RECORDS-TO-COPY", true}});
+  for (const auto& topic : preview.topics()) {
+    if (topic.is_reversed() && topic.skipped_because().empty())
+      table.add(
+          {topic.name(), human_count(topic.discarded_records()), human_count(topic.records())});
+  }
+  if (table.empty()) return "";
+  return "These topics become mirrors, and discard the records that never reached the source:\n" +
+         table.draw(color);
+}
+
+std::string failover_text(const admin::LinkDescription& link, const MirrorTopics& topics,
+                          bool color) {
+  PartitionRows rows;
+  std::int64_t lag = 0;
+  std::int64_t unknown = 0;
+  for (const admin::MirrorTopic* topic : topics) {
+    for (const admin::MirrorPartition& each : topic->partitions()) {
+      rows.emplace_back(topic, &each);
+      lag += admin::lag_records(each).value_or(0);
+      unknown += admin::lag_records(each) ? 0 : 1;
+    }
+  }
+  std::ranges::sort(rows, {}, [](const auto& row) {
+    return std::tuple(-admin::lag_records(*row.second).value_or(INT64_MAX),
+                      std::string_view(row.first->name()), row.second->partition());
+  });
+  const std::size_t total = rows.size();
+  rows.resize(std::min(total, kLinkRowsMax));
+  std::string summary = fmt::format(
+      "The mirrors lack {} that the source is known to have, and all that it has accepted since "
+      "the last contact.",
+      counted(lag, "record"));
+  if (unknown > 0)
+    summary += fmt::format(" The lag of {} is unknown.", counted(unknown, "partition"));
+  if (link.link().groups().empty()) {
+    summary += " The link copies no group offsets.";
+  } else if (const auto age_ms = admin::groups_age_ms(link)) {
+    summary += fmt::format(
+        " The groups' offsets were read {} ago, so consumers repeat what they have read since.",
+        human_span(age_ms));
+  } else {
+    summary += " It is unknown when the groups' offsets were last read.";
+  }
+  return mirror_partition_table(rows, color) + rows_left_out(total, "partitions", "--json") + "\n" +
+         link_paragraph(summary, "");
+}
+
+std::string resync_text(const MirrorTopics& topics) {
+  NamesByReason truncated;
+  NamesByReason gaps;
+  for (const admin::MirrorTopic* topic : topics) {
+    for (const admin::MirrorPartition& each : topic->partitions()) {
+      if (!admin::needs_resync(each)) continue;
+      (each.problem() == admin::MirrorPartition::GAP ? gaps
+                                                     : truncated)[{"partition", each.message()}]
+          .push_back(fmt::format("{}-{}", topic->name(), each.partition()));
+    }
+  }
+  std::string text;
+  if (!truncated.empty()) {
+    text += "These mirrors discard the records that the source has lost:\n" +
+            reasons_text(truncated, true);
+  }
+  if (!gaps.empty()) {
+    text += "These mirrors discard all their records, and continue at the source's first one:\n" +
+            reasons_text(gaps, true);
+  }
+  return text;
+}
+
+std::string unfinished_text(const proto::AlterMirrorsReply& reply) {
+  NamesByReason reasons;
+  for (const auto& topic : reply.topics()) {
+    if (topic.outcome() == proto::AlterMirrorsReply::DONE) continue;
+    const bool is_refused = topic.outcome() == proto::AlterMirrorsReply::REFUSED;
+    reasons[{is_refused ? "refused" : "waiting for", topic.reason()}].push_back(topic.name());
+  }
+  return reasons_text(reasons, false);
+}
+
+}  // namespace cli

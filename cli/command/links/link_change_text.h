@@ -1,0 +1,28 @@
+// Tells people what creating, reversing, failing over or resyncing a link will do. Names and
+// messages from the source are escaped. These functions are pure.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "cli/command/links/link_text.h"
+#include "proto/link_check.pb.h"
+
+namespace cli {
+
+using MirrorTopics = std::vector<const admin::MirrorTopic*>;
+
+// Says what a link mirrors, skips, discards and lacks. With `wide`, it lists each topic.
+std::string link_preview_text(const proto::PreviewLinkReply& preview, const proto::LinkRecord& link,
+                              const LinkTextStyle& style);
+// Lists the topics that a reverse link takes over, or returns an empty text.
+std::string reversed_topics_text(const proto::PreviewLinkReply& preview, bool color);
+// Says what may be missing if `topics`, which have all their partitions, fail over now.
+std::string failover_text(const admin::LinkDescription& link, const MirrorTopics& topics,
+                          bool color);
+// Says what a resync of `topics` gives up.
+std::string resync_text(const MirrorTopics& topics);
+// Lists the topics that are not done, with one paragraph for each reason.
+std::string unfinished_text(const proto::AlterMirrorsReply& reply);
+
+}  // namespace cli

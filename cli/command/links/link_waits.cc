@@ -1,0 +1,130 @@
+#include "cli/command/links/link_waits.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <string_view>
+
+namespace cli {
+namespace {
+
+using Verdict = WaitStep::Verdict;
+
+// An answer of the source may have been on its way for this long before a leader saw it.
+constexpr std::int64_t kAnswerDelayMaxMs = 250;
+
+std::string as_clause(std::string_view sentence) {
+  if (sentence.ends_with('.')) sentence.remove_suffix(1);
+  return std::string(sentence);
+}
+
+std::optional<std::string> first_lasting_problem(const admin::LinkDescription& link) {
+  for (const admin::MirrorTopic& topic : link.topics()) {
+    const auto found = std::ranges::find_if(topic.partitions(), admin::has_lasting_problem);
+    if (admin::is_promoted(topic) || found == topic.partitions().end()) continue;
+    return fmt::format("partition {}-{} has the problem \"{}\"", topic.name(), found->partition(),
+                       admin::name_of(found->problem()));
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+bool is_listed_since(const admin::LinkDescription& link, std::int64_t waited_ms) {
+  const auto age_ms = admin::topics_age_ms(link);
+  return age_ms && *age_ms <= waited_ms;
+}
+
+WaitStep CatchUpWait::next(const admin::LinkDescription& link, std::int64_t waited_ms) {
+  const admin::LinkSummary summary = admin::summarize(link);
+  const bool is_cut_off = !summary.errors.empty() || link.link().paused();
+  if (summary.state == admin::LinkState::kPromoted && is_cut_off) return {Verdict::kDone};
+  if (link.link().paused()) return {Verdict::kGiveUp, "the link is paused"};
+  if (const auto problem = first_lasting_problem(link)) {
+    if (!problem_since_ms_) problem_since_ms_ = waited_ms;
+    const bool has_lasted = waited_ms - *problem_since_ms_ >= kRefusalPatienceMs;
+    return {has_lasted ? Verdict::kGiveUp : Verdict::kWait, *problem};
+  }
+  problem_since_ms_.reset();
+  if (!summary.errors.empty()) return {Verdict::kWait, as_clause(summary.errors.front())};
+  int behind = 0;
+  for (const admin::MirrorTopic& topic : link.topics())
+    behind += has_records(topic, waited_ms) ? 0 : 1;
+  if (behind > 0) {
+    records_since_ms_.reset();
+    return {Verdict::kWait,
+            fmt::format("{} of {} topics have caught up, and the known lag is {} records",
+                        link.topics_size() - behind, link.topics_size(),
+                        summary.lag_records.value_or(0))};
+  }
+  if (link.topics().empty()) records_since_ms_.reset();
+  if (!records_since_ms_) records_since_ms_ = link.topics().empty() ? 0 : waited_ms;
+  if (!is_listed_since(link, waited_ms))
+    return {Verdict::kWait, "the source's topics are being listed"};
+  return wait_for_groups(link, waited_ms);
+}
+
+bool CatchUpWait::has_records(const admin::MirrorTopic& topic, std::int64_t waited_ms) {
+  if (admin::is_promoted(topic)) return true;
+  bool has_all = admin::is_caught_up(topic);
+  for (const admin::MirrorPartition& partition : topic.partitions()) {
+    const auto age_ms = admin::contact_age_ms(partition);
+    const std::int64_t source_end = partition.source_end_offset();
+    if (!age_ms || *age_ms + kAnswerDelayMaxMs > waited_ms || source_end < 0) {
+      has_all = false;
+      continue;
+    }
+    const auto target = targets_.try_emplace({topic.name(), partition.partition()}, source_end);
+    if (partition.end_offset() < std::min(target.first->second, source_end)) has_all = false;
+  }
+  return has_all;
+}
+
+// Offsets are clamped to the mirror's end, so only a pass after the records have arrived counts.
+// A group that is consuming at the source is always behind.
+WaitStep CatchUpWait::wait_for_groups(const admin::LinkDescription& link, std::int64_t waited_ms) {
+  if (link.link().groups().empty()) return {Verdict::kDone};
+  const std::int64_t since_records_ms = waited_ms - records_since_ms_.value_or(0);
+  const auto age_ms = admin::groups_age_ms(link);
+  if (!age_ms || *age_ms > since_records_ms)
+    return {Verdict::kWait, "the groups' offsets are being copied"};
+  for (const auto& group : link.sync().groups()) {
+    if (group.state() == proto::LinkSyncStatus::Group::BEHIND && group.source_members() == 0 &&
+        since_records_ms < kIdleGroupPatienceMs) {
+      return {Verdict::kWait, fmt::format("group {} is behind", group.name())};
+    }
+  }
+  return {Verdict::kDone};
+}
+
+WaitStep MirrorStepWait::next(const proto::AlterMirrorsReply& reply, std::int64_t waited_ms) {
+  using Reply = proto::AlterMirrorsReply;
+  const Reply::Topic* obstacle = nullptr;
+  int left = 0;
+  for (const Reply::Topic& topic : reply.topics()) {
+    if (topic.outcome() == Reply::REFUSED) {
+      done_.erase(topic.name());
+      const auto since = refused_since_ms_.try_emplace(topic.name(), waited_ms).first;
+      if (waited_ms - since->second >= kRefusalPatienceMs) {
+        return {Verdict::kGiveUp,
+                fmt::format("topic {}: {}", topic.name(), as_clause(topic.reason()))};
+      }
+    } else {
+      refused_since_ms_.erase(topic.name());
+    }
+    if (topic.outcome() == Reply::DONE) done_.insert(topic.name());
+    if (done_.contains(topic.name())) continue;
+    ++left;
+    if (obstacle == nullptr ||
+        (obstacle->outcome() != Reply::REFUSED && topic.outcome() == Reply::REFUSED)) {
+      obstacle = &topic;
+    }
+  }
+  if (obstacle == nullptr) return {Verdict::kDone};
+  return {Verdict::kWait,
+          fmt::format("topic {}{}: {}", obstacle->name(),
+                      left > 1 ? fmt::format(" and {} more", left - 1) : std::string(),
+                      as_clause(obstacle->reason()))};
+}
+
+}  // namespace cli
