@@ -97,5 +97,47 @@ inline constexpr std::size_t kReportedTextBytesMax = 500;
 inline constexpr std::size_t kLinkChecksAtOnceMax = 4;
 // The largest cursor fits, beside a link's patterns. A larger request is refused.
 inline constexpr std::size_t kLinkCheckRequestBytesMax = 8 << 20;
+// A request with more addresses, or more patterns in one list, is refused, as the controller would.
+inline constexpr std::size_t kLinkCheckAddressesMax = 32;
+inline constexpr std::size_t kLinkCheckPatternsMax = 1000;
+// One request to either cluster, and one whole call, fail after these times.
+inline constexpr std::chrono::seconds kLinkCheckRequestTimeout{8};
+inline constexpr std::chrono::seconds kLinkCheckTimeout{25};
+// The connections of a call stay open so long for the next call.
+inline constexpr std::chrono::seconds kLinkCheckIdleTime{10};
+// A reply cuts each name and message to this size, because the source chooses parts of them.
+inline constexpr std::size_t kLinkCheckTextBytesMax = 1000;
+// A preview lists so many warnings about single topics, configs or ACLs, and counts the others.
+inline constexpr std::size_t kPreviewWarningsMax = 50;
+
+// A call of a verification starts no new work after this time.
+inline constexpr std::chrono::seconds kVerifySlice{2};
+// A difference that the link may be about to remove counts once it has lasted this long, and so
+// does a partition that cannot be read. It is several times the interval of the link's passes.
+inline constexpr std::chrono::milliseconds kVerifyPatience{12'000};
+// The same holds for a paused link, which removes nothing, and for a topic that seems to be gone.
+inline constexpr std::chrono::milliseconds kVerifyShortPatience{1000};
+inline constexpr std::chrono::milliseconds kVerifyRetryPause{400};
+// So many partitions are in progress at once. A round fetches so many bytes of them from each side,
+// from so many brokers, each of which may add one larger batch.
+inline constexpr std::size_t kVerifyPartitionsAtOnce = 256;
+inline constexpr std::int32_t kVerifyRoundBytes = 8 << 20;
+inline constexpr std::int32_t kVerifyPartitionBytesMin = 128 << 10;
+inline constexpr std::size_t kVerifyRoundBrokersMax = 6;
+// A round ends early after decompressing this much. A larger batch is reported as unreadable if it
+// is not the same on both sides.
+inline constexpr std::size_t kVerifyDecompressedBytesMax = 64 << 20;
+// A verification remembers so many records of compacted topics that only one side has. While the
+// memory is full, it does not check further ones. Each takes 25 bytes of the cursor.
+inline constexpr std::size_t kVerifyUnexplainedMax = 65'536;
+// It searches so many fetches behind the common end for what explains them, and else lets them
+// pass.
+inline constexpr std::int32_t kVerifyStepsAheadMax = 64;
+// The comparison of a partition's batches ends after so many differences, and says so.
+inline constexpr std::int32_t kVerifyPartitionDifferencesMax = 20;
+// So many topics or groups are compared at once, and at most so many of their differences are
+// named.
+inline constexpr std::size_t kVerifyPageSize = 1000;
+inline constexpr std::size_t kVerifySuspicionsMax = 20'000;
 
 }  // namespace broker
