@@ -14,6 +14,8 @@ moldau_library(broker_link
     sync/link_sync.cc sync/topic_sync.cc
 
     # check
-    check/link_checks.cc
+    check/batch_verification.cc check/check_call.cc check/group_verification.cc check/link_checks.cc
+    check/preview.cc check/verification.cc
+    core/link_comparison.cc core/link_preview.cc core/log_comparison.cc core/verify_cursor.cc
 
   DEPS broker_replication client admin)

@@ -35,6 +35,7 @@ class LinkChecks : public std::enable_shared_from_this<LinkChecks> {
   io::Executor& home() { return node_.reactors[0]->executor; }
   void run(std::uint64_t id, const Loaded& security);
   void finish(std::uint64_t id, std::string reply);
+  void give_up(std::uint64_t id);
   void close_idle_clients();
 
   Node& node_;
