@@ -22,6 +22,9 @@ class Follower {
   virtual void stop_waiting(const PartitionListener* listener) = 0;
   virtual void repair(LeaderAnswer answer, io::Executor& home,
                       std::move_only_function<void(Followed)> done) = 0;
+  // The leader answered with this error, or (kNone) the connection failed as `why` says. A replica
+  // can ignore it, because the metadata tells it of a new leader.
+  virtual void on_fetch_failed(wire::ErrorCode /*error*/, const std::string& /*why*/) {}
 };
 
 std::shared_ptr<Follower> make_follower(std::shared_ptr<Partition> partition);

@@ -33,8 +33,10 @@ FetchLoop::FetchLoop(io::Executor& executor, io::Net& net, base::Diag& diag, bas
           PeerConnection::Options{
               .client_id = "broker-" + std::to_string(options_.self.value()) + "-fetcher",
               .frame_bytes_max = options_.frame_bytes_max,
-              .request_timeout = options_.wait_max + kPatience,
-              .level = options_.level})),
+              .request_timeout =
+                  options_.wait_max + (options_.source ? options_.source->timeout : kPatience),
+              .level = options_.level,
+              .foreign = options_.source ? std::optional(options_.source->peer) : std::nullopt})),
       rest_timer_([this] { end_rests(); }),
       interrupt_timer_([this] { interrupt(); }),
       pause_timer_([this] { step(); }) {}
@@ -72,6 +74,10 @@ void FetchLoop::set_leader(std::optional<io::Address> address, bool is_new_proce
 void FetchLoop::assign(std::vector<Assignment> assignments) {
   if (stopped_) return;
   for (Assignment& each : assignments) {
+    if (options_.source) {
+      own_by_id_[each.source_topic.id] = own_by_name_[each.source_topic.name] = each.key.topic_id;
+      source_topics_[each.key.topic_id] = std::move(each.source_topic);
+    }
     Item& item = items_[each.key];
     drop_wait(item);
     if (item.state == Item::State::kResting) resting_.erase({item.rest_until, each.key});
@@ -174,6 +180,7 @@ void FetchLoop::on_answer(wire::FetchResponse* response, const io::IoError& erro
     if (options_.losses != nullptr) {
       options_.losses->failed(options_.leader, error, executor_.now());
     }
+    tell_all_failed(ErrorCode::kNone, error.what);
     // The connection knows when to try again; what was sent is unknown.
     drop_session();
     return step();
@@ -188,8 +195,9 @@ void FetchLoop::on_answer(wire::FetchResponse* response, const io::IoError& erro
     session_epoch_ = session_epoch_ == INT32_MAX ? 1 : session_epoch_ + 1;
   }
   for (const auto& topic : response->responses) {
+    const base::Uuid topic_id = own_topic_id(topic);
     for (const Data& data : topic.partitions) {
-      const auto at = items_.find({topic.topic_id, data.partition_index});
+      const auto at = items_.find({topic_id, data.partition_index});
       // Given up meanwhile, or given anew: what it says was asked of another assignment.
       if (at == items_.end() || !at->second.sent) continue;
       take(at, data);
@@ -203,6 +211,7 @@ void FetchLoop::on_top_error(ErrorCode error) {
   // A session can be lost at any time; but a leader that refuses a new one too is in trouble.
   const std::uint32_t doublings = std::min<std::uint32_t>(top_errors_++, 16);
   if (top_errors_ == 1) return step();
+  tell_all_failed(error, "");
   const base::Duration delay =
       std::min<base::Duration>(options_.rest_first * (1LL << doublings), options_.rest_most);
   diag_.debug("replicator", "the leader refused a fetch request",
@@ -223,7 +232,8 @@ void FetchLoop::take(Items::iterator at, const Data& data) {
   }
   if (data.error_code != ErrorCode::kNone) {
     if (MUTANT("repl-ignores-errors")) return;
-    return rest(at, is_passing(data.error_code)
+    at->second.follower->on_fetch_failed(data.error_code, "");
+    return rest(at, options_.source || is_passing(data.error_code)
                         ? ""
                         : "the leader returned error code " +
                               std::to_string(static_cast<int>(data.error_code)));

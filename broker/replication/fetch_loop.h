@@ -9,6 +9,8 @@
 // one brought (where the topic's durability asks for it). A partition in trouble rests by itself
 // and leaves the session meanwhile; the others go on. One that is new, or has rested, must not wait
 // for a long poll to end: the poll under way is given up for it.
+//
+// A cluster link uses the same loop to fetch from its source, as a consumer (Options::source).
 #pragma once
 
 #include <cstdint>
@@ -17,6 +19,7 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <string>
 #include <vector>
 
 #include "broker/membership/recent_losses.h"
@@ -38,6 +41,17 @@ struct FollowKey {
 
 class FetchLoop final : public PartitionListener, public std::enable_shared_from_this<FetchLoop> {
  public:
+  // The leader is a broker of another cluster.
+  struct Source {
+    PeerConnection::Foreign peer;
+    base::Duration timeout{};                // A large response can take long over a slow network.
+    std::shared_ptr<const void> kept_alive;  // It owns the network and the throttle.
+  };
+  // A source knows a topic under the same name and another ID.
+  struct SourceTopic {
+    std::string name;
+    base::Uuid id;
+  };
   struct Options {
     base::BrokerId self;
     base::BrokerId leader;
@@ -52,6 +66,7 @@ class FetchLoop final : public PartitionListener, public std::enable_shared_from
     ReplicationThrottle* throttle = nullptr;  // outlives the loop; null: nothing is held back
     RecentLosses* losses = nullptr;           // outlives the loop; is told of the leader's
     std::function<std::int16_t()> level;      // of the cluster; any thread
+    std::optional<Source> source;
   };
   FetchLoop(io::Executor& executor, io::Net& net, base::Diag& diag, base::Random random,
             Options options);
@@ -63,6 +78,7 @@ class FetchLoop final : public PartitionListener, public std::enable_shared_from
   struct Assignment {
     FollowKey key;
     std::shared_ptr<Follower> follower;
+    SourceTopic source_topic;  // Only a loop with a source needs it.
   };
   // To be copied from now on, or in another leader epoch than before.
   void assign(std::vector<Assignment> assignments);
@@ -108,6 +124,9 @@ class FetchLoop final : public PartitionListener, public std::enable_shared_from
   void add_changed(wire::FetchRequest& request);
   void add_forgotten(wire::FetchRequest& request);
   void ask();
+  void address_source(wire::FetchRequest& request);
+  base::Uuid own_topic_id(const wire::FetchResponse::FetchableTopicResponse& topic) const;
+  void tell_all_failed(wire::ErrorCode error, const std::string& why);
   void on_answer(wire::FetchResponse* response, const io::IoError& error);
   void on_top_error(wire::ErrorCode error);
   void take(Items::iterator at, const Data& data);
@@ -133,6 +152,10 @@ class FetchLoop final : public PartitionListener, public std::enable_shared_from
   bool stopped_ = false;
   Phase phase_ = Phase::kIdle;
   Items items_;
+  // These translate between this cluster's topic IDs and the source's IDs and names.
+  std::map<base::Uuid, SourceTopic> source_topics_;
+  std::map<base::Uuid, base::Uuid> own_by_id_;
+  std::map<std::string, base::Uuid> own_by_name_;
   std::map<std::uint64_t, FollowKey> tags_;
   std::uint64_t next_tag_ = 1;
   std::set<FollowKey> dirty_;      // what the session holds of them may be old

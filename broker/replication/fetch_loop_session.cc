@@ -9,8 +9,10 @@ namespace broker {
 
 wire::FetchRequest FetchLoop::build() {
   wire::FetchRequest request;
-  request.replica_state.replica_id = options_.self.value();
-  request.replica_state.replica_epoch = options_.self_epoch().value();
+  if (!options_.source) {
+    request.replica_state.replica_id = options_.self.value();
+    request.replica_state.replica_epoch = options_.self_epoch().value();
+  }
   request.max_wait_ms = static_cast<std::int32_t>(
       std::chrono::duration_cast<std::chrono::milliseconds>(options_.wait_max).count());
   request.min_bytes = options_.bytes_min;
@@ -26,7 +28,45 @@ wire::FetchRequest FetchLoop::build() {
   }
   add_changed(request);
   add_forgotten(request);
+  if (options_.source) address_source(request);
   return request;
+}
+
+// Each version of Fetch takes either the names or the IDs.
+void FetchLoop::address_source(wire::FetchRequest& request) {
+  const auto translate = [this](auto& topics) {
+    for (auto& topic : topics) {
+      const SourceTopic& there = source_topics_.at(topic.topic_id);
+      topic.topic = there.name;
+      topic.topic_id = there.id;
+    }
+  };
+  translate(request.topics);
+  translate(request.forgotten_topics_data);
+  if (!asked_in_full_) return;
+  // No session refers any more to the topics that have left.
+  std::erase_if(source_topics_, [this](const auto& each) {
+    const auto next = items_.lower_bound({each.first, 0});
+    return next == items_.end() || next->first.topic_id != each.first;
+  });
+  const auto has_left = [this](const auto& each) { return !source_topics_.contains(each.second); };
+  std::erase_if(own_by_id_, has_left);
+  std::erase_if(own_by_name_, has_left);
+}
+
+base::Uuid FetchLoop::own_topic_id(const wire::FetchResponse::FetchableTopicResponse& topic) const {
+  if (!options_.source) return topic.topic_id;
+  if (topic.topic.empty()) {
+    const auto found = own_by_id_.find(topic.topic_id);
+    return found == own_by_id_.end() ? base::Uuid{} : found->second;
+  }
+  const auto found = own_by_name_.find(topic.topic);
+  return found == own_by_name_.end() ? base::Uuid{} : found->second;
+}
+
+void FetchLoop::tell_all_failed(wire::ErrorCode error, const std::string& why) {
+  if (!options_.source) return;
+  for (auto& [key, item] : items_) item.follower->on_fetch_failed(error, why);
 }
 
 // Where a partition is to be fetched from; nothing while it cannot be.
@@ -58,7 +98,7 @@ std::optional<FetchLoop::Sent> FetchLoop::position(Items::iterator at) {
       .leader_epoch = state.leader_epoch.value(),
       .fetch_offset = state.end.value(),
       .last_fetched_epoch = state.last_fetched_epoch.value_or(base::LeaderEpoch(-1)).value(),
-      .log_start = state.log_start.value(),
+      .log_start = options_.source ? -1 : state.log_start.value(),
       .full = state.full};
 }
 

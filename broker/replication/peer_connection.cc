@@ -17,6 +17,11 @@ io::IoError io_error_of(const client::Error& error) {
           .what = error.what};
 }
 
+client::ConnectionOptions connection_options_of(const PeerConnection::Options& options) {
+  if (options.foreign) return options.foreign->connection;
+  return {.client_id = options.client_id, .response_bytes_max = options.frame_bytes_max};
+}
+
 }  // namespace
 
 // What outlives the PeerConnection in late callbacks: those find `over` set and do nothing.
@@ -28,8 +33,8 @@ class PeerConnection::Link final : public std::enable_shared_from_this<Link> {
         diag(tells),
         random(draws),
         options(std::move(given)),
-        connection_options(std::make_shared<client::ConnectionOptions>(client::ConnectionOptions{
-            .client_id = options.client_id, .response_bytes_max = options.frame_bytes_max})),
+        connection_options(
+            std::make_shared<client::ConnectionOptions>(connection_options_of(options))),
         retry([this] { connect(); }),
         overdue([this] { fail({ETIMEDOUT, "no answer from " + address.to_string()}); }) {}
 
@@ -90,7 +95,8 @@ void PeerConnection::Link::send(std::int16_t key, Encode encode, Answer answer) 
 
 void PeerConnection::Link::transmit(Pending& call) {
   const std::int16_t level = options.level ? options.level() : base::kFirstLevel;
-  const auto version = agree(call.key, level, stream->capabilities());
+  const auto version = options.foreign ? stream->common_version(call.key, options.foreign->versions)
+                                       : agree(call.key, level, stream->capabilities());
   if (!version) {
     return give_up_soon(
         {EPROTONOSUPPORT, address.to_string() + " serves API " + std::to_string(call.key) +

@@ -15,11 +15,13 @@
 #include <deque>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "common/base/diag.h"
 #include "common/base/random.h"
 #include "common/base/timer_wheel.h"
+#include "common/client/connection.h"
 #include "common/io/executor.h"
 #include "common/io/net.h"
 #include "common/wire/frame.h"
@@ -28,6 +30,11 @@ namespace broker {
 
 class PeerConnection {
  public:
+  // A broker of another cluster, for a cluster link.
+  struct Foreign {
+    client::ConnectionOptions connection;  // It replaces `client_id` and `frame_bytes_max`.
+    client::Versions versions;             // Every call uses the newest one that the peer serves.
+  };
   struct Options {
     std::string client_id;             // as the peer's operators see it
     std::int32_t frame_bytes_max = 0;  // of a response; a longer one ends the connection
@@ -35,6 +42,7 @@ class PeerConnection {
     base::Duration backoff_first = std::chrono::milliseconds(5);
     base::Duration backoff_most = std::chrono::seconds(1);
     std::function<std::int16_t()> level;  // of the cluster, now; unset: the first
+    std::optional<Foreign> foreign;
   };
   // `executor`, `net` and `diag` outlive it.
   PeerConnection(io::Executor& executor, io::Net& net, base::Diag& diag, base::Random random,
