@@ -102,7 +102,7 @@ Followed Partition::take_from_source_locked(const LeaderAnswer& answer) {
   const auto appended = log_->append_as_follower(accepted->batches, services_.clock->wall_ms());
   if (!appended) return {.kind = Followed::Kind::kFailed, .why = appended.error().what};
   after_write_locked(appended->bytes, appended->rolled);
-  return {.kind = Followed::Kind::kAppended, .end = log_->end_offset()};
+  return {.kind = Followed::Kind::kAppended, .end = log_->end_offset(), .bytes = appended->bytes};
 }
 
 void Partition::repair_mirror(LeaderAnswer answer, io::Executor& home,

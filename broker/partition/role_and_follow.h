@@ -70,6 +70,7 @@ struct Followed {
   Kind kind = Kind::kNothing;
   base::Offset end{-1};
   std::string why;
+  std::uint64_t bytes = 0;  // that take_from_source() has appended
 };
 
 }  // namespace broker

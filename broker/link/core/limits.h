@@ -12,6 +12,31 @@ namespace broker {
 // A response may hold one batch beyond what was asked for, and Kafka accepts requests of 100 MiB by
 // default. A larger response ends the connection, and the partition is reported as unavailable.
 inline constexpr std::int32_t kSourceResponseBytesMax = 128 << 20;
+// A Fetch may take this long, since responses are large and the source's quotas can delay them. A
+// broker that does not answer is noticed sooner, by the requests for its offsets.
+inline constexpr std::chrono::seconds kSourceFetchTimeout{60};
+inline constexpr std::chrono::seconds kSourceRequestTimeout{10};
+// A leader asks for the source's end offsets and reports to the controller this often. It reads the
+// source's metadata and the link's credentials less often, unless something has failed.
+inline constexpr std::chrono::seconds kLinkReportInterval{1};
+inline constexpr std::chrono::seconds kSourceMetadataInterval{5};
+inline constexpr std::chrono::seconds kCredentialsInterval{5};
+// The lag grows with the time since the source's last answer once that is this old.
+inline constexpr std::chrono::seconds kSourceSilentAfter{3};
+// A partition that cannot be copied tries again after these pauses. A change of the source's leader
+// takes a few attempts, so only that many failures in a row are reported as a problem.
+inline constexpr std::chrono::milliseconds kMirrorPauseMin{25};
+inline constexpr std::chrono::milliseconds kMirrorPauseMax{1000};
+inline constexpr std::chrono::seconds kMirrorProblemPause{5};
+inline constexpr std::uint32_t kMirrorFailuresUntilProblem = 5;
+// Stale metadata and a restored source look alike at first. They are told apart after this time.
+inline constexpr std::chrono::seconds kStaleSourceMetadataMax{30};
+// The source's end offsets that a mirror has not reached. Beyond this, the lag is less exact.
+inline constexpr std::size_t kLagSamplesMax = 64;
+// A shorter delete.retention.ms counts as this one, since an election can take as long.
+inline constexpr std::chrono::seconds kTombstoneRetentionMin{10};
+// A longer explanation of a problem is cut off, because a report has one for each partition.
+inline constexpr std::size_t kProblemMessageBytesMax = 400;
 
 // ---- forwarding
 

@@ -1,0 +1,65 @@
+#include "broker/link/core/mirror_progress.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "broker/link/core/limits.h"
+#include "common/base/mutant.h"
+#include "common/record/batch_view.h"
+
+namespace broker {
+
+void LagTracker::observe(base::Offset end, base::Instant at) {
+  if (!observed_at_) at = std::max(at, began_);
+  source_end_ = end;
+  observed_at_ = at;
+  // The source has lost records, or its new leader has a lower high watermark for now.
+  for (Sample& sample : unreached_) sample.end = std::min(sample.end, end);
+  if (!unreached_.empty() && unreached_.back().end == end) return;
+  unreached_.push_back({end, at});
+  if (unreached_.size() <= kLagSamplesMax) return;
+  // Two neighbours become one with the later end and the earlier time, which overstates the lag.
+  std::deque<Sample> fewer;
+  for (std::size_t i = 0; i < unreached_.size(); i += 2) {
+    fewer.push_back({unreached_[std::min(i + 1, unreached_.size() - 1)].end, unreached_[i].at});
+  }
+  unreached_ = std::move(fewer);
+}
+
+base::Duration LagTracker::lag(base::Offset high_watermark, base::Instant now) {
+  while (!unreached_.empty() && unreached_.front().end <= high_watermark) {
+    unreached_.pop_front();
+    has_caught_up_ = true;
+  }
+  if (!unreached_.empty()) return now - unreached_.front().at;
+  const base::Duration silence = now - observed_at_.value_or(began_);
+  return observed_at_ && silence < kSourceSilentAfter ? base::Duration{} : silence;
+}
+
+RangeVerdict judge_range(OffsetRange mirror, OffsetRange source, base::Offset first_offset) {
+  if (mirror.end > source.end) return RangeVerdict::kTruncated;
+  if (mirror.end >= source.start) return RangeVerdict::kFetchAgain;
+  const bool has_not_begun = mirror.start == mirror.end && source.start <= first_offset;
+  return has_not_begun || MUTANT("link-skips-gaps") ? RangeVerdict::kStartAtSource
+                                                    : RangeVerdict::kGap;
+}
+
+BatchSurvey survey_batches(base::BytesView records, base::Offset from) {
+  BatchSurvey survey;
+  record::BatchReader reader(records);
+  while (const auto batch = reader.next()) {
+    survey.largest_epoch = std::max(survey.largest_epoch, batch->leader_epoch());
+    const bool lacks_records = batch->count() <= batch->last_offset_delta();
+    if (batch->base_offset() > from || lacks_records) survey.was_compacted = true;
+    from = batch->next_offset();
+  }
+  return survey;
+}
+
+std::string reportable(std::string_view text) {
+  std::string result(text.substr(0, kProblemMessageBytesMax));
+  std::ranges::replace_if(result, [](char each) { return each < ' ' || each > '~'; }, '?');
+  return result;
+}
+
+}  // namespace broker

@@ -1,0 +1,69 @@
+// Judges how the partition of a mirror stands towards its source: how far it lags, and whether it
+// can go on without losing records. It is pure.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "common/base/bytes.h"
+#include "common/base/ids.h"
+#include "common/base/time.h"
+
+namespace broker {
+
+// Measures the lag in time by when the source's end offsets were seen. The records' timestamps do
+// not serve, because producers choose them.
+class LagTracker {
+ public:
+  explicit LagTracker(base::Instant now) : began_(now) {}
+
+  // The source's high watermark was at least `end` at that time.
+  void observe(base::Offset end, base::Instant at);
+  // Returns the time since the source had the first record that the mirror lacks or may lack.
+  base::Duration lag(base::Offset high_watermark, base::Instant now);
+
+  std::optional<base::Offset> source_end() const { return source_end_; }
+  std::optional<base::Instant> observed_at() const { return observed_at_; }
+  // Returns whether lag() has ever found that the mirror had reached an observed end.
+  bool has_caught_up() const { return has_caught_up_; }
+
+ private:
+  struct Sample {
+    base::Offset end;
+    base::Instant at;
+  };
+  base::Instant began_;
+  std::deque<Sample> unreached_;  // They rise in both fields.
+  std::optional<base::Offset> source_end_;
+  std::optional<base::Instant> observed_at_;
+  bool has_caught_up_ = false;
+};
+
+// What to do after the source has refused a fetch as out of range.
+enum class RangeVerdict : std::uint8_t {
+  kFetchAgain,     // The offset is in range by now.
+  kStartAtSource,  // The mirror is empty, and the source still has what the link began with.
+  kGap,            // The source has deleted records that the mirror lacks.
+  kTruncated,      // The mirror is ahead of the source.
+};
+struct OffsetRange {
+  base::Offset start;
+  base::Offset end;
+};
+RangeVerdict judge_range(OffsetRange mirror, OffsetRange source, base::Offset first_offset);
+
+// What the headers of fetched batches say. It stops at the first batch that does not parse.
+struct BatchSurvey {
+  base::LeaderEpoch largest_epoch{-1};
+  bool was_compacted = false;  // Offsets from `from` on are missing, between batches or in one.
+};
+BatchSurvey survey_batches(base::BytesView records, base::Offset from);
+
+// Replaces what is not printable ASCII, and cuts the text off at kProblemMessageBytesMax. The
+// source chooses a part of it, and Protobuf refuses a message with a string that is not UTF-8.
+std::string reportable(std::string_view text);
+
+}  // namespace broker

@@ -1,0 +1,85 @@
+#include "broker/link/fetch/mirror_feed.h"
+
+#include <utility>
+
+#include "broker/link/core/mirror_progress.h"
+#include "common/base/mutant.h"
+
+namespace broker {
+
+Followed MirrorFeed::stop_for(FeedStop reason) {
+  if (!is_stopped_.exchange(true)) options_.stopped(std::move(reason));
+  return {.kind = Followed::Kind::kStale};
+}
+
+FollowState MirrorFeed::follow_state() {
+  if (is_stopped_) return {};
+  FollowState state = options_.partition->mirror_state();
+  if (!state.following || state.leader_epoch != options_.leader_epoch) {
+    stop_for({.kind = FeedStop::Kind::kStale});
+    return {};
+  }
+  state.leader = options_.source_leader;
+  state.leader_epoch = options_.source_leader_epoch;
+  state.throttled = options_.is_throttled;
+  if (MUTANT("link-ignores-divergence")) state.last_fetched_epoch.reset();
+  return state;
+}
+
+void MirrorFeed::on_fetch_failed(wire::ErrorCode error, const std::string& why) {
+  // Kafka does not tell the log start offset with this error, so the loop cannot handle it.
+  const bool is_out_of_range = error == wire::ErrorCode::kOffsetOutOfRange;
+  stop_for({.kind = is_out_of_range ? FeedStop::Kind::kOutOfRange : FeedStop::Kind::kFetchFailed,
+            .error = error,
+            .why = why});
+}
+
+Followed MirrorFeed::take_from_leader(const LeaderAnswer& answer) {
+  using Kind = FeedStop::Kind;
+  if (is_stopped_) return {.kind = Followed::Kind::kStale};
+  if (answer.out_of_range) return stop_for({.kind = Kind::kOutOfRange});
+  if (answer.diverging) return stop_for({.kind = Kind::kDiverged, .diverging = *answer.diverging});
+  const BatchSurvey survey = survey_batches(answer.records, answer.fetch_offset);
+  if (survey.was_compacted && refuses_compacted_) return stop_for({.kind = Kind::kCompacted});
+  if (survey.largest_epoch >= options_.leader_epoch &&
+      !MUTANT("link-keeps-source-epochs-too-high")) {
+    return stop_for({.kind = Kind::kNeedsEpoch, .epoch = survey.largest_epoch});
+  }
+  LeaderAnswer own = answer;
+  own.leader_epoch = options_.leader_epoch;
+  Followed followed = options_.partition->take_from_source(own);
+  switch (followed.kind) {
+    case Followed::Kind::kAppended:
+    case Followed::Kind::kNothing:
+      break;
+    case Followed::Kind::kStale:
+    case Followed::Kind::kRepaired:
+      return stop_for({.kind = Kind::kStale});
+    case Followed::Kind::kNeedsTruncation:
+      return stop_for({.kind = Kind::kInsideBatch});
+    case Followed::Kind::kFailed:
+      return stop_for({.kind = Kind::kStorage, .why = std::move(followed.why)});
+    case Followed::Kind::kInvalid:
+      return stop_for({.kind = Kind::kInvalid, .why = std::move(followed.why)});
+  }
+  options_.mirrored_bytes->fetch_add(followed.bytes, std::memory_order_relaxed);
+  source_start_.store(answer.log_start.value());
+  has_agreed_.store(true, std::memory_order_release);
+  return followed;
+}
+
+bool MirrorFeed::await_flushed(base::Offset end, io::Executor& home,
+                               std::shared_ptr<PartitionListener> listener, std::uint64_t tag) {
+  return options_.partition->await_flushed(end, home, std::move(listener), tag);
+}
+
+void MirrorFeed::stop_waiting(const PartitionListener* listener) {
+  options_.partition->stop_waiting(listener);
+}
+
+void MirrorFeed::repair(LeaderAnswer /*answer*/, io::Executor& home,
+                        std::move_only_function<void(Followed)> done) {
+  home.post([done = std::move(done)]() mutable { done({.kind = Followed::Kind::kStale}); });
+}
+
+}  // namespace broker

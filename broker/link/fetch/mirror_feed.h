@@ -1,0 +1,79 @@
+// Stands between a FetchLoop and the partition of a mirror, for one leader epoch on each side. It
+// appends what the source answers. At the first thing that is not a plain append it stops for good
+// and tells its owner, who decides on the home executor.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "broker/partition/follower.h"
+
+namespace broker {
+
+struct FeedStop {
+  enum class Kind : std::uint8_t {
+    kFetchFailed,  // The source answered with `error`, or the connection failed.
+    kOutOfRange,
+    kDiverged,     // The source's log differs from `diverging` on.
+    kInsideBatch,  // The source's log starts inside a batch.
+    kNeedsEpoch,   // A batch has `epoch`, and the mirror's leader epoch is not above it.
+    kCompacted,    // Records are missing although the feed was told to refuse that.
+    kInvalid,
+    kStorage,
+    kStale,  // The partition has another role.
+  };
+  Kind kind = Kind::kStale;
+  wire::ErrorCode error = wire::ErrorCode::kNone;
+  std::string why;
+  EpochEnd diverging;
+  base::LeaderEpoch epoch;
+};
+
+class MirrorFeed final : public Follower {
+ public:
+  struct Options {
+    std::shared_ptr<Partition> partition;
+    base::LeaderEpoch leader_epoch;
+    base::BrokerId source_leader;
+    base::LeaderEpoch source_leader_epoch;
+    bool is_throttled = false;
+    std::shared_ptr<std::atomic<std::uint64_t>> mirrored_bytes;
+    // It is called at most once, on the loop's executor.
+    std::function<void(FeedStop)> stopped;
+  };
+  explicit MirrorFeed(Options options) : options_(std::move(options)) {}
+
+  // Any thread may call these.
+  // Returns whether the source has answered a fetch, and so confirmed that the two logs agree.
+  bool has_agreed() const { return has_agreed_.load(std::memory_order_acquire); }
+  base::Offset source_start() const { return base::Offset(source_start_.load()); }
+  void refuse_compacted(bool refuses) { refuses_compacted_.store(refuses); }
+  // The feed takes no further answer.
+  void stop() { is_stopped_.store(true); }
+
+  std::string name() const override { return options_.partition->name().to_string(); }
+  FollowState follow_state() override;
+  Followed take_from_leader(const LeaderAnswer& answer) override;
+  void on_fetch_failed(wire::ErrorCode error, const std::string& why) override;
+  // The loop never calls these, since the feed asks neither for a sync nor for a truncation.
+  bool await_flushed(base::Offset end, io::Executor& home,
+                     std::shared_ptr<PartitionListener> listener, std::uint64_t tag) override;
+  void stop_waiting(const PartitionListener* listener) override;
+  void repair(LeaderAnswer answer, io::Executor& home,
+              std::move_only_function<void(Followed)> done) override;
+
+ private:
+  Followed stop_for(FeedStop reason);
+
+  const Options options_;
+  std::atomic<bool> is_stopped_{false};
+  std::atomic<bool> has_agreed_{false};
+  std::atomic<bool> refuses_compacted_{false};
+  std::atomic<std::int64_t> source_start_{-1};
+};
+
+}  // namespace broker

@@ -1,0 +1,151 @@
+// Keeps the partitions of one link's mirrors that this broker leads copied from the source. It
+// finds the source's leaders, gives the partitions to fetch loops, decides what to do when one
+// stops, and takes the leaders' steps of a resync and a promotion. It lives on the home executor
+// and is held by a std::shared_ptr. See docs/internals/links.md.
+//
+//   waiting --the source's metadata--> fetching --the feed stops--> waiting, after a pause
+//                                          ├──out of range--> ranging --> cutting or waiting
+//                                          └──diverged, in a resync--> cutting --> waiting
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "broker/link/core/limits.h"
+#include "broker/link/core/mirror_progress.h"
+#include "broker/link/fetch/mirror_feed.h"
+#include "broker/link/fetch/mirror_loops.h"
+#include "broker/link/forward/forwarder.h"
+#include "broker/link/link_clients.h"
+#include "broker/link/sync/cluster_reads.h"
+#include "common/base/backoff.h"
+#include "common/meta/delta.h"
+#include "proto/link.pb.h"
+
+namespace broker {
+
+class MirrorSet : public std::enable_shared_from_this<MirrorSet> {
+ public:
+  struct Parts {
+    std::shared_ptr<LinkClients> clients;
+    std::shared_ptr<Forwarder> forwarder;
+    std::shared_ptr<std::atomic<std::uint64_t>> mirrored_bytes;
+    std::function<void()> report_soon;
+  };
+  // `node` and `registry` outlive it.
+  MirrorSet(Node& node, const meta::Link& link, Parts parts, base::Random random,
+            LoopRegistry& registry);
+
+  // The partitions have taken the roles that the image gives them. Without a delta, it looks at
+  // all.
+  void on_image(const meta::Image& image, const meta::Delta* delta);
+  void describe(proto::ReportLinksRequest::Link& report);
+  // It calls nothing afterwards, and shuts the clients down.
+  void stop();
+
+ private:
+  using Problem = proto::MirrorPartitionStatus::Problem;
+  enum class Phase : std::uint8_t {
+    kWaiting,
+    kFetching,
+    kPaused,   // The source's leader is known, and only asked for its end offset.
+    kRanging,  // The source is being asked for its start and end offsets.
+    kCutting,
+  };
+  struct Item {
+    std::shared_ptr<Partition> partition;
+    meta::TopicPtr topic;
+    LagTracker lag;
+    base::LeaderEpoch leader_epoch{-1};
+    Phase phase = Phase::kWaiting;
+    std::uint64_t turn = 0;    // It changes with the phase, so that late answers are recognized.
+    bool needs_range = false;  // The phase is kRanging, and the source has not been asked yet.
+    base::Instant retry_at{};
+    base::Backoff backoff{kMirrorPauseMin, kMirrorPauseMax};
+    ListedTopic::Partition source;
+    std::optional<base::Instant> source_behind_since;  // Its epoch is below that of our records.
+    std::shared_ptr<MirrorFeed> feed;
+    Problem problem = proto::MirrorPartitionStatus::NONE;
+    std::string message;
+    base::LeaderEpoch needs_epoch{0};
+    bool accepts_compacted =
+        false;  // A resync has accepted missed tombstones, until it catches up.
+    std::int32_t finished_attempt = 0;
+    // In a promotion, nothing has been on its way to the source since then.
+    std::optional<base::Instant> idle_since;
+
+    const meta::Mirror& mirror() const { return *topic->mirror; }
+    bool is_in(meta::MirrorState state) const {
+      return mirror().state == state && finished_attempt != mirror().attempt;
+    }
+  };
+  using Items = std::map<FollowKey, Item>;
+  struct Asked {
+    FollowKey key;
+    std::uint64_t turn = 0;
+    OffsetQuestion question;
+  };
+
+  // These are in mirror_set.cc.
+  io::Executor& home() { return node_.reactors[0]->executor; }
+  void look_at(const meta::TopicPtr& topic, std::int32_t index);
+  void forget(Items::iterator at);
+  void enter(Items::iterator at, Phase phase);
+  Items::iterator find(const FollowKey& key, std::uint64_t turn);
+  void step_soon();
+  void step();
+  void tend(Items::iterator at);
+  bool has_finished_resync(const Item& item) const;
+  bool has_finished_promotion(Item& item);
+  void describe(Item& item, proto::MirrorPartitionStatus& status);
+
+  // These are in mirror_set_source.cc.
+  static io::Task<void> read_metadata(std::shared_ptr<MirrorSet> self);
+  void take_metadata(const wire::MetadataResponse& response, base::Instant asked_at);
+  void take_topic(Items::iterator at, const wire::MetadataResponse::MetadataResponseTopic* topic,
+                  const std::map<std::int32_t, io::Address>& brokers);
+  void start_fetching(Items::iterator at, const io::Address& address);
+  static Asked question_for(Items::iterator at);
+  void ask_for_offsets(bool all);
+  static io::Task<void> read_ends(std::shared_ptr<MirrorSet> self, std::int32_t leader,
+                                  std::vector<Asked> asked);
+  void take_end(Items::iterator at, std::uint64_t turn, const client::Try<std::int64_t>& end,
+                base::Instant asked_at);
+  static io::Task<void> read_ranges(std::shared_ptr<MirrorSet> self, std::vector<Asked> asked);
+
+  // These are in mirror_set_problems.cc.
+  void on_feed_stopped(const FollowKey& key, std::uint64_t turn, const FeedStop& stop);
+  void on_divergence(Items::iterator at, EpochEnd source);
+  void on_refusal(Items::iterator at, wire::ErrorCode error, const std::string& why);
+  void on_range(Items::iterator at, OffsetRange source);
+  bool is_source_behind(Items::iterator at);
+  bool may_have_missed_tombstones(Item& item);
+  void cut(Items::iterator at, LeaderAnswer answer);
+  void retry(Items::iterator at, Problem problem, const std::string& message);
+  void halt(Items::iterator at, Problem problem, const std::string& message);
+  void set_problem(Item& item, Problem problem, const std::string& message);
+
+  Node& node_;
+  meta::Link link_;
+  const Parts parts_;
+  MirrorLoops loops_;
+  Items items_;
+  bool is_stopped_ = false;
+  std::uint64_t last_turn_ = 0;
+  std::string error_;  // It says why the source's metadata cannot be used.
+  bool is_reading_metadata_ = false;
+  base::Instant metadata_read_at_{};
+  base::Instant ends_due_at_{};
+  std::set<std::int32_t> asked_leaders_;  // A request for end offsets is under way to these.
+  bool has_news_ = false;
+  base::Timer step_timer_{[this] { step(); }};
+};
+
+}  // namespace broker

@@ -1,0 +1,211 @@
+// MirrorSet: what it does when a partition cannot simply be copied, and how it explains that.
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "broker/link/fetch/mirror_set.h"
+
+namespace broker {
+namespace {
+
+using Reported = proto::MirrorPartitionStatus;
+
+std::string offsets_text(base::Offset first, base::Offset end) {
+  return "the offsets " + std::to_string(first.value()) + " to " + std::to_string(end.value() - 1);
+}
+
+std::string truncation_message(base::Offset from, base::Offset end) {
+  return "The source has lost " + offsets_text(from, end) +
+         ", which the mirror has. Run `moldau link resync` to drop them here too, or `moldau link "
+         "failover` to keep them.";
+}
+
+}  // namespace
+
+void MirrorSet::on_feed_stopped(const FollowKey& key, std::uint64_t turn, const FeedStop& stop) {
+  const auto at = find(key, turn);
+  if (is_stopped_ || at == items_.end()) return;
+  step_soon();
+  Item& item = at->second;
+  if (item.feed->has_agreed()) set_problem(item, Reported::NONE, "");
+  const Partition::Bounds bounds = item.partition->bounds();
+  switch (stop.kind) {
+    case FeedStop::Kind::kFetchFailed:
+      return on_refusal(at, stop.error, stop.why);
+    case FeedStop::Kind::kOutOfRange:
+      enter(at, Phase::kRanging);
+      item.needs_range = true;
+      return;
+    case FeedStop::Kind::kDiverged:
+      return on_divergence(at, stop.diverging);
+    case FeedStop::Kind::kInsideBatch:
+      if (bounds.start == bounds.end) return cut(at, {});
+      return halt(at, Reported::INVALID_BATCH, "The source's batch overlaps those of the mirror.");
+    case FeedStop::Kind::kNeedsEpoch:
+      item.needs_epoch = stop.epoch;
+      has_news_ = true;
+      return retry(at, Reported::UNAVAILABLE,
+                   "The mirror waits for the controller to raise its leader epoch above " +
+                       std::to_string(stop.epoch.value()) + ".");
+    case FeedStop::Kind::kCompacted:
+      return halt(
+          at, Reported::MISSED_TOMBSTONES,
+          "The mirror was behind for longer than delete.retention.ms, so the source may have "
+          "removed tombstones or transaction markers that it lacks. Delete the mirror to "
+          "copy it anew, or run `moldau link resync` to go on all the same.");
+    case FeedStop::Kind::kInvalid:
+      return halt(at, Reported::INVALID_BATCH,
+                  "The source's records cannot be copied: " + stop.why + ".");
+    case FeedStop::Kind::kStorage:
+      return halt(at, Reported::STORAGE, "The records cannot be written: " + stop.why + ".");
+    case FeedStop::Kind::kStale:
+      return retry(at, Reported::UNAVAILABLE,
+                   "This broker does not lead the partition at present.");
+  }
+}
+
+void MirrorSet::on_refusal(Items::iterator at, wire::ErrorCode error, const std::string& why) {
+  if (is_denied(error)) {
+    return halt(at, Reported::DENIED,
+                "The source denies access. The link's user needs Read and Describe on the topic.");
+  }
+  // A broker that has just started may not know the topic yet.
+  if (error == wire::ErrorCode::kUnknownTopicOrPartition) {
+    return retry(at, Reported::DELETED,
+                 "The source does not have the partition any more. Run `moldau link failover` to "
+                 "keep the mirror's records, or delete the mirror.");
+  }
+  retry(at, Reported::UNAVAILABLE,
+        error == wire::ErrorCode::kNone
+            ? "The source's leader cannot be reached: " + why
+            : "The source's leader answers with " + std::string(wire::name(error)) + ".");
+}
+
+void MirrorSet::on_divergence(Items::iterator at, EpochEnd source) {
+  Item& item = at->second;
+  if (item.is_in(meta::MirrorState::kResyncing)) return cut(at, {.diverging = source});
+  const base::Offset end = item.partition->bounds().end;
+  const auto ours = item.partition->end_of_epoch(source.leader_epoch);
+  halt(at, Reported::TRUNCATED,
+       truncation_message(std::min(source.end, ours ? ours->start : end), end));
+}
+
+void MirrorSet::on_range(Items::iterator at, OffsetRange source) {
+  Item& item = at->second;
+  const Partition::Bounds bounds = item.partition->bounds();
+  const auto& first_offsets = item.mirror().first_offsets;
+  const auto index = static_cast<std::size_t>(at->first.partition);
+  const base::Offset first(index < first_offsets.size() ? first_offsets[index] : 0);
+  const bool may_discard = item.is_in(meta::MirrorState::kResyncing);
+  const LeaderAnswer start_over{.log_start = source.start, .out_of_range = true};
+  switch (judge_range({bounds.start, bounds.end}, source, first)) {
+    case RangeVerdict::kFetchAgain:
+      return retry(at, Reported::UNAVAILABLE, "The source refuses an offset that it has.");
+    case RangeVerdict::kStartAtSource:
+      return cut(at, start_over);
+    case RangeVerdict::kGap:
+      if (may_discard) return cut(at, start_over);
+      return halt(at, Reported::GAP,
+                  "The source has deleted " +
+                      offsets_text(std::max(bounds.end, first), source.start) +
+                      " before they were copied. Run `moldau link resync` to go on without them.");
+    case RangeVerdict::kTruncated:
+      if (may_discard) return cut(at, start_over);
+      return halt(at, Reported::TRUNCATED, truncation_message(source.end, bounds.end));
+  }
+}
+
+// A leader of an earlier epoch would deny records that it never had. If the source stays in that
+// epoch, it will use our records' epochs again for others, and no truncation can tell them apart.
+bool MirrorSet::is_source_behind(Items::iterator at) {
+  Item& item = at->second;
+  const auto ours = item.partition->mirror_state().last_fetched_epoch;
+  if (!ours || item.source.leader_epoch >= ours->value()) {
+    item.source_behind_since.reset();
+    return false;
+  }
+  if (!item.source_behind_since) item.source_behind_since = home().now();
+  if (home().now() - *item.source_behind_since < kStaleSourceMetadataMax) {
+    retry(at, Reported::UNAVAILABLE, "The source's metadata is older than the mirror's records.");
+  } else {
+    halt(
+        at, Reported::RECREATED,
+        "The source's leader epoch is below that of the mirror's records, so the topic was created "
+        "again or restored. Delete the mirror to copy it anew, or run `moldau link failover`.");
+  }
+  return true;
+}
+
+// The source keeps a tombstone for delete.retention.ms after it has removed the key's earlier
+// record. A new leader does not know since when the mirror lags, so it goes by the last timestamp.
+bool MirrorSet::may_have_missed_tombstones(Item& item) {
+  const auto config = item.partition->config();
+  if (!config->compacts) return false;
+  const Partition::Bounds bounds = item.partition->bounds();
+  base::Duration behind = item.lag.lag(bounds.end, home().now());
+  if (item.lag.has_caught_up() && behind == base::Duration{}) item.accepts_compacted = false;
+  if (item.accepts_compacted || bounds.start == bounds.end) return false;
+  if (!item.lag.has_caught_up()) {
+    const auto last = item.partition->try_log(
+        [](Log& log) { return log.largest_timestamp(log.segment_count() - 1).value_or(-1); });
+    const base::WallMs since = std::max(item.mirror().created_ms, last.value_or(-1));
+    const std::int64_t age_ms = std::max<std::int64_t>(node_.clock.wall_ms() - since, 0);
+    behind = std::max<base::Duration>(behind, std::chrono::milliseconds(age_ms));
+  }
+  const auto behind_ms = std::chrono::duration_cast<std::chrono::milliseconds>(behind);
+  return behind > kTombstoneRetentionMin && behind_ms.count() > config->delete_retention_ms;
+}
+
+void MirrorSet::cut(Items::iterator at, LeaderAnswer answer) {
+  enter(at, Phase::kCutting);
+  Item& item = at->second;
+  answer.leader_epoch = item.leader_epoch;
+  item.partition->repair_mirror(
+      answer, home(),
+      [weak = weak_from_this(), key = at->first, turn = item.turn](const Followed& outcome) {
+        const auto self = weak.lock();
+        if (self == nullptr) return;
+        const auto found = self->find(key, turn);
+        if (found == self->items_.end()) return;
+        self->step_soon();
+        if (outcome.kind == Followed::Kind::kFailed) {
+          return self->halt(found, Reported::STORAGE,
+                            "The log cannot be truncated: " + outcome.why + ".");
+        }
+        if (outcome.kind == Followed::Kind::kRepaired) found->second.backoff.reset();
+        self->retry(found, Reported::UNAVAILABLE, "The mirror waits for a change of its ISR.");
+      });
+}
+
+// The failure may pass, so it becomes a problem only when it has come several times.
+void MirrorSet::retry(Items::iterator at, Problem problem, const std::string& message) {
+  enter(at, Phase::kWaiting);
+  Item& item = at->second;
+  item.retry_at = home().now() + item.backoff.next();
+  if (item.backoff.failures() >= kMirrorFailuresUntilProblem) set_problem(item, problem, message);
+}
+
+void MirrorSet::halt(Items::iterator at, Problem problem, const std::string& message) {
+  enter(at, Phase::kWaiting);
+  at->second.retry_at = home().now() + kMirrorProblemPause;
+  set_problem(at->second, problem, message);
+}
+
+void MirrorSet::set_problem(Item& item, Problem problem, const std::string& message) {
+  // An operator who fails over must still learn that the source lacks records, or has a gap.
+  const bool is_about_records =
+      item.problem == Reported::TRUNCATED || item.problem == Reported::GAP ||
+      item.problem == Reported::MISSED_TOMBSTONES || item.problem == Reported::RECREATED;
+  if (problem == Reported::UNAVAILABLE && is_about_records) return;
+  item.message = reportable(message);
+  if (std::exchange(item.problem, problem) == problem) return;
+  has_news_ = true;
+  // When a source is down, thousands of partitions are unavailable at once.
+  if (problem == Reported::NONE || problem == Reported::UNAVAILABLE) return;
+  node_.diag.warn("link", "a partition cannot be mirrored",
+                  {{"link", link_.name},
+                   {"partition", item.partition->name().to_string()},
+                   {"error", item.message}});
+}
+
+}  // namespace broker

@@ -1,0 +1,227 @@
+// MirrorSet: what it asks the source besides fetching, which is its metadata and its offsets.
+#include <algorithm>
+#include <utility>
+
+#include "broker/link/core/followed_topics.h"
+#include "broker/link/fetch/mirror_set.h"
+
+namespace broker {
+namespace {
+
+using ProblemOf = proto::MirrorPartitionStatus;
+
+template <class AllAsked>
+std::vector<OffsetQuestion> questions_in(const AllAsked& asked, std::int64_t what) {
+  std::vector<OffsetQuestion> questions;
+  for (const auto& each : asked) {
+    questions.push_back(each.question);
+    questions.back().what = what;
+  }
+  return questions;
+}
+
+}  // namespace
+
+io::Task<void> MirrorSet::read_metadata(std::shared_ptr<MirrorSet> self) {
+  self->is_reading_metadata_ = true;
+  const base::Instant asked_at = self->home().now();
+  std::set<std::string> names;
+  for (const auto& [key, item] : self->items_) names.insert(item.topic->name);
+  const auto response = co_await self->parts_.clients->source().metadata(
+      std::vector<std::string>(names.begin(), names.end()));
+  if (self->is_stopped_) co_return;
+  self->is_reading_metadata_ = false;
+  self->metadata_read_at_ = self->home().now();
+  std::optional<std::string> error;
+  if (response) {
+    error =
+        why_wrong_source(self->link_, response->cluster_id.value_or(""), self->node_.cluster_id);
+  } else {
+    error = "The source cannot be reached: " + response.error().what;
+  }
+  self->error_ = reportable(error.value_or(""));
+  if (!error) self->take_metadata(*response, asked_at);
+  const bool is_refused =
+      !response && (response.error().kind == client::Error::Kind::kAuthentication);
+  for (auto at = self->items_.begin(); error && at != self->items_.end(); ++at) {
+    // A partition that is being fetched needs no metadata, unless the cluster is another one.
+    if (at->second.phase != Phase::kWaiting && !response) continue;
+    self->retry(at, is_refused ? ProblemOf::DENIED : ProblemOf::UNAVAILABLE, *error);
+    self->set_problem(at->second, is_refused ? ProblemOf::DENIED : ProblemOf::UNAVAILABLE, *error);
+  }
+  self->step_soon();
+}
+
+void MirrorSet::take_metadata(const wire::MetadataResponse& response, base::Instant asked_at) {
+  std::map<std::int32_t, io::Address> brokers;
+  for (const auto& each : response.brokers) {
+    brokers[each.node_id] = {.host = each.host, .port = static_cast<std::uint16_t>(each.port)};
+  }
+  // The partitions are in no particular order there.
+  std::map<std::string, wire::MetadataResponse::MetadataResponseTopic> topics;
+  for (const auto& each : response.topics) {
+    auto& topic = topics[each.name.value_or("")] = each;
+    std::ranges::sort(topic.partitions, {}, [](const auto& one) { return one.partition_index; });
+  }
+  for (auto at = items_.begin(); at != items_.end(); ++at) {
+    const Item& item = at->second;
+    if (item.phase == Phase::kRanging || item.phase == Phase::kCutting) continue;
+    if (item.phase == Phase::kWaiting && item.retry_at > asked_at) continue;
+    const auto found = topics.find(item.topic->name);
+    take_topic(at, found == topics.end() ? nullptr : &found->second, brokers);
+  }
+}
+
+void MirrorSet::take_topic(Items::iterator at,
+                           const wire::MetadataResponse::MetadataResponseTopic* topic,
+                           const std::map<std::int32_t, io::Address>& brokers) {
+  Item& item = at->second;
+  if (topic == nullptr) {
+    // It was added while the request was under way.
+    if (item.phase == Phase::kWaiting) retry(at, ProblemOf::UNAVAILABLE, "The source is silent.");
+    return;
+  }
+  if (topic->error_code != wire::ErrorCode::kNone) return on_refusal(at, topic->error_code, "");
+  if (!is_same_topic(item.mirror(), topic->topic_id)) {
+    return halt(at, ProblemOf::RECREATED,
+                "The source has deleted the topic and created it again. Delete the mirror to copy "
+                "the new topic, or run `moldau link failover` to keep the old records.");
+  }
+  const auto index = static_cast<std::size_t>(at->first.partition);
+  if (index >= topic->partitions.size() ||
+      topic->partitions[index].partition_index != at->first.partition) {
+    return on_refusal(at, wire::ErrorCode::kUnknownTopicOrPartition, "");
+  }
+  const auto& partition = topic->partitions[index];
+  if (item.phase != Phase::kWaiting && partition.leader_epoch <= item.source.leader_epoch) return;
+  const auto address = brokers.find(partition.leader_id);
+  if (address == brokers.end()) {
+    return retry(at, ProblemOf::UNAVAILABLE, "The source's partition has no leader.");
+  }
+  item.source = {.leader = partition.leader_id, .leader_epoch = partition.leader_epoch};
+  if (!is_source_behind(at)) start_fetching(at, address->second);
+}
+
+void MirrorSet::start_fetching(Items::iterator at, const io::Address& address) {
+  Item& item = at->second;
+  // The first observation of the source's end does not wait for the next second.
+  if (!item.lag.observed_at()) ends_due_at_ = {};
+  if (link_.paused && !item.is_in(meta::MirrorState::kResyncing)) {
+    enter(at, Phase::kPaused);
+    return;
+  }
+  enter(at, Phase::kFetching);
+  const auto stopped = [weak = weak_from_this(), &home = home(), key = at->first,
+                        turn = item.turn](FeedStop stop) {
+    home.post([weak, key, turn, stop = std::move(stop)] {
+      if (const auto self = weak.lock()) self->on_feed_stopped(key, turn, stop);
+    });
+  };
+  const base::BrokerId leader(item.source.leader);
+  item.feed = std::make_shared<MirrorFeed>(
+      MirrorFeed::Options{.partition = item.partition,
+                          .leader_epoch = item.leader_epoch,
+                          .source_leader = leader,
+                          .source_leader_epoch = base::LeaderEpoch(item.source.leader_epoch),
+                          .is_throttled = link_.bytes_per_second > 0,
+                          .mirrored_bytes = parts_.mirrored_bytes,
+                          .stopped = stopped});
+  item.feed->refuse_compacted(may_have_missed_tombstones(item));
+  loops_.assign(leader, address,
+                {.key = at->first,
+                 .follower = item.feed,
+                 .source_topic = {item.topic->name, item.mirror().source_topic_id}});
+}
+
+MirrorSet::Asked MirrorSet::question_for(Items::iterator at) {
+  return {.key = at->first,
+          .turn = at->second.turn,
+          .question = {.partition = {at->second.topic->name, at->first.partition},
+                       .leader = at->second.source}};
+}
+
+// Each leader of the source is asked by itself, so that one that hangs delays no other.
+void MirrorSet::ask_for_offsets(bool all) {
+  std::map<std::int32_t, std::vector<Asked>> ends;
+  std::map<std::int32_t, std::vector<Asked>> ranges;
+  for (auto at = items_.begin(); at != items_.end(); ++at) {
+    Item& item = at->second;
+    if (item.phase == Phase::kRanging && std::exchange(item.needs_range, false)) {
+      ranges[item.source.leader].push_back(question_for(at));
+    }
+    // The end of a topic that was created again says nothing about this one.
+    if (item.source.leader < 0 || item.problem == ProblemOf::RECREATED) continue;
+    const bool is_promoting =
+        item.is_in(meta::MirrorState::kPromoting) && item.lag.observed_at() < item.idle_since;
+    if ((all || is_promoting) && !asked_leaders_.contains(item.source.leader)) {
+      ends[item.source.leader].push_back(question_for(at));
+    }
+  }
+  for (auto& [leader, asked] : ranges) io::spawn(read_ranges(shared_from_this(), std::move(asked)));
+  for (auto& [leader, asked] : ends) {
+    io::spawn(read_ends(shared_from_this(), leader, std::move(asked)));
+  }
+}
+
+io::Task<void> MirrorSet::read_ends(std::shared_ptr<MirrorSet> self, std::int32_t leader,
+                                    std::vector<Asked> asked) {
+  self->asked_leaders_.insert(leader);
+  const base::Instant asked_at = self->home().now();
+  const OffsetAnswers answers =
+      co_await read_offsets(self->parts_.clients->source(), questions_in(asked, client::kLatest));
+  if (self->is_stopped_) co_return;
+  self->asked_leaders_.erase(leader);
+  for (const Asked& each : asked) {
+    const auto at = self->items_.find(each.key);
+    if (at != self->items_.end()) {
+      self->take_end(at, each.turn, answers.at(each.question.partition), asked_at);
+    }
+  }
+  self->step_soon();
+}
+
+void MirrorSet::take_end(Items::iterator at, std::uint64_t turn,
+                         const client::Try<std::int64_t>& end, base::Instant asked_at) {
+  Item& item = at->second;
+  if (end && *end >= 0) {
+    item.lag.observe(base::Offset(*end), asked_at);
+    parts_.forwarder->on_source_end(*item.partition, base::Offset(*end), asked_at);
+    if (item.phase != Phase::kPaused) return;
+    item.backoff.reset();
+    // Only fetching can show that another problem has ended.
+    if (item.problem == ProblemOf::UNAVAILABLE || item.problem == ProblemOf::DELETED) {
+      set_problem(item, ProblemOf::NONE, "");
+    }
+    return;
+  }
+  // A new leader knows its high watermark only once its followers have fetched.
+  const bool is_early = !end && (end.error().code == wire::ErrorCode::kOffsetNotAvailable);
+  const bool is_active = item.phase == Phase::kFetching || item.phase == Phase::kPaused;
+  if (end || is_early || !is_active || item.turn != turn) return;
+  on_refusal(at, end.error().code, end.error().what);
+}
+
+io::Task<void> MirrorSet::read_ranges(std::shared_ptr<MirrorSet> self, std::vector<Asked> asked) {
+  client::Client& source = self->parts_.clients->source();
+  const OffsetAnswers starts =
+      co_await read_offsets(source, questions_in(asked, client::kEarliest));
+  const OffsetAnswers ends = co_await read_offsets(source, questions_in(asked, client::kLatest));
+  if (self->is_stopped_) co_return;
+  for (const Asked& each : asked) {
+    const auto at = self->find(each.key, each.turn);
+    if (at == self->items_.end()) continue;
+    const auto& start = starts.at(each.question.partition);
+    const auto& end = ends.at(each.question.partition);
+    if (!start || !end) {
+      const client::Error& error = start ? end.error() : start.error();
+      self->on_refusal(at, error.code, error.what);
+    } else if (*start < 0 || *end < *start || *end > INT64_MAX / 2) {
+      self->retry(at, ProblemOf::UNAVAILABLE, "The source reports impossible offsets.");
+    } else {
+      self->on_range(at, {base::Offset(*start), base::Offset(*end)});
+    }
+  }
+  self->step_soon();
+}
+
+}  // namespace broker
