@@ -9,6 +9,7 @@
 #include "broker/coordination/producer_ids.h"
 #include "broker/coordination/relocator.h"
 #include "broker/coordination/txn_coordinators.h"
+#include "broker/link/links.h"
 #include "broker/log/directories/log_directories.h"
 #include "broker/membership/controller_client.h"
 #include "broker/membership/metadata_follower.h"
@@ -156,6 +157,9 @@ void Broker::begin() {
   node_.transactions = transactions_.get();
   relocator_ = std::make_unique<Relocator>(node_);
   node_.relocator = relocator_.get();
+  links_ =
+      std::make_unique<Links>(node_, seams_.load_source_security, seams_.random.split("links"));
+  node_.links = links_.get();
   recall_ = std::make_unique<Recall>(node_.broker_id, home(),
                                      [this](bool again) { recall_clients(again); });
   isr_changes_->start();
@@ -170,7 +174,7 @@ void Broker::begin() {
         groups_->on_change(before, after, delta);
         transactions_->on_change(before, after, delta);
         hosting_->when_applied(after->offset(), home(),
-                               [this, after, delta] { on_applied(*after, delta); });
+                               [this, after, delta] { on_applied(after, delta); });
       },
       // The controller may take it for our end.
       [this] { registrar_->heartbeat_soon(); });
@@ -200,6 +204,7 @@ void Broker::host_partitions() {
     groups_->on_change(image, image, delta);
     transactions_->on_change(image, image, delta);
     replicator_->on_change(*image, delta);
+    links_->on_change(image, delta);
     directory_watch_->on_applied(*image, delta);
     hosting_->when_applied(image->offset(), home(),
                            [this, image] { relocator_->on_applied(*image); });
@@ -236,7 +241,8 @@ void Broker::describe_heartbeats() {
 }
 
 // The partitions have taken the roles that this change gave them.
-void Broker::on_applied(const meta::Image& after, const meta::Delta& delta) {
+void Broker::on_applied(const meta::ImagePtr& image, const meta::Delta& delta) {
+  const meta::Image& after = *image;
   if (node_.stopping) return;  // stopping wakes every waiter, whatever has been applied
   if (after.level() >= base::kJournalLevel) {
     for (const auto& directory : directories_->all()) {
@@ -251,6 +257,7 @@ void Broker::on_applied(const meta::Image& after, const meta::Delta& delta) {
         config::number<std::int32_t>(layers.value("background.threads").value_or("0")));
   }
   replicator_->on_change(after, delta);
+  links_->on_change(image, delta);
   isr_changes_->count(delta);
   recall_->on_change(after, delta);
   directory_watch_->on_applied(after, delta);
@@ -316,6 +323,7 @@ void Broker::on_every_reactor(std::function<void()> then) {
 void Broker::abandon() {
   if (directories_) directories_->abandon();
   if (replicator_) replicator_->abandon();
+  if (links_) links_->abandon();
   // Partitions and who waits for them hold each other.
   for (const auto& [id, topic] : table_.snapshot()->by_id) {
     for (const auto& partition : topic->partitions) {
@@ -336,6 +344,7 @@ void Broker::close(std::move_only_function<void()> done) {
   auto shared_done = std::make_shared<std::move_only_function<void()>>(std::move(done));
   if (registrar_) registrar_->stop();
   if (hosting_ == nullptr) return (*shared_done)();
+  links_->stop();
   on_every_reactor([this, shared_done] {
     replicator_->stop([this, shared_done] {
       metadata_->stop();

@@ -38,6 +38,7 @@ class InFlight;
 struct InFlightTotal;
 }  // namespace api
 
+class Links;
 class ReplicaRepairer;
 class KeySource;
 
@@ -104,7 +105,7 @@ class Broker {
   void describe_heartbeats();
   void begin();
   void host_partitions();
-  void on_applied(const meta::Image& after, const meta::Delta& delta);
+  void on_applied(const meta::ImagePtr& image, const meta::Delta& delta);
   void recall_clients(bool again);
   void close(std::move_only_function<void()> done);
   void on_every_reactor(std::function<void()> then);
@@ -139,6 +140,7 @@ class Broker {
   std::unique_ptr<IsrChanges> isr_changes_;
   std::shared_ptr<ReplicaRepairer> repairer_;
   std::unique_ptr<Replicator> replicator_;
+  std::unique_ptr<Links> links_;
   std::unique_ptr<Recall> recall_;
 };
 

@@ -1,8 +1,10 @@
 # Cluster links: the rules, and the nodes that fetch from a source, forward to it and follow it.
 moldau_library(broker_link
   SOURCES
-    link_clients.cc
+    link_clients.cc links.cc
     # fetch
+    core/mirror_progress.cc fetch/mirror_feed.cc fetch/mirror_loops.cc fetch/mirror_set.cc fetch/mirror_set_problems.cc
+    fetch/mirror_set_source.cc
 
     # forward
     core/direct_writes.cc core/forward_answer.cc core/forward_queue.cc core/mirror_write.cc

@@ -2,27 +2,80 @@
 // starts and stops each link's parts, and reports to the controller. It lives on the home executor.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "broker/link/forward/forwarder.h"
 #include "broker/link/source_security.h"
 #include "broker/node/node.h"
+#include "common/base/mutex.h"
+#include "common/base/timer_wheel.h"
 #include "common/meta/delta.h"
 
 namespace broker {
 
+class FetchLoop;
+class LinkChecks;
+
 class Links {
  public:
-  // Any thread may call these two. The callbacks come on the home executor. Writes from one thread
+  // `node` outlives it. `load` may be empty, as Seams says.
+  Links(Node& node, LoadSourceSecurity load, base::Random random);
+  ~Links();
+  Links(const Links&) = delete;
+  Links& operator=(const Links&) = delete;
+
+  // The partitions have taken the roles that the image gives them.
+  void on_change(meta::ImagePtr after, const meta::Delta& delta);
+  // Nothing is copied any more once every reactor has run what was posted to it before.
+  void stop();
+  // The executors were killed (simulated kill -9): allows destruction as it stands.
+  void abandon();
+
+  // Any thread may call the rest. The callbacks come on the home executor. Writes from one thread
   // keep their order.
   void forward(std::string link, ForwardedWrite write);
   void check(std::string method, std::string request,
              std::move_only_function<void(std::string)> done);
+
+  struct Traffic {
+    std::atomic<std::uint64_t> mirrored_bytes{0};
+    std::atomic<std::uint64_t> forwarded_bytes{0};
+  };
+  // Returns the counters of each link.
+  std::map<std::string, std::shared_ptr<const Traffic>> traffic() const;
+
+ private:
+  struct Running;
+
+  io::Executor& home() { return node_.reactors[0]->executor; }
+  void follow_settings();
+  void load(const std::shared_ptr<Running>& running);
+  void start_parts(Running& running);
+  void start_mirrors(Running& running);
+  void report_soon();
+  void report();
+
+  Node& node_;
+  const LoadSourceSecurity load_;
+  base::Random random_;
+  std::uint64_t starts_ = 0;
+  meta::ImagePtr image_;
+  std::map<std::string, std::shared_ptr<Running>> running_;
+  std::shared_ptr<LinkChecks> checks_;
+  std::vector<std::weak_ptr<FetchLoop>> loops_;
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);  // It is false after stop().
+  bool is_reporting_ = false;
+  bool has_news_ = false;
+  base::Instant reported_at_{};
+  base::Timer report_timer_{[this] { report(); }};
+  mutable base::Mutex mutex_;
+  std::map<std::string, std::shared_ptr<const Traffic>> traffic_ MOLDAU_GUARDED_BY(mutex_);
 };
 
 }  // namespace broker

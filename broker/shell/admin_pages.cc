@@ -6,6 +6,7 @@
 #include "broker/log/directories/log_directories.h"
 #include "broker/shell/access_metrics.h"
 #include "broker/shell/broker_metrics.h"
+#include "broker/shell/link_metrics.h"
 #include "common/host/metrics/metrics_page.h"
 
 namespace broker::shell {
@@ -50,6 +51,7 @@ void AdminPages::add_ready(std::string name, std::function<std::string(Broker&)>
 void AdminPages::show(Broker& broker, bool kafka_names) {
   add_broker_metrics(metrics_, broker, kafka_names);
   add_access_metrics(metrics_, *broker.node().access_control);
+  add_link_metrics(metrics_, *broker.node().links);
   broker_.store(&broker, std::memory_order_release);
 }
 

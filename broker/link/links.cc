@@ -1,0 +1,238 @@
+#include "broker/link/links.h"
+
+#include <chrono>
+#include <expected>
+#include <utility>
+
+#include "broker/link/check/link_checks.h"
+#include "broker/link/core/limits.h"
+#include "broker/link/fetch/mirror_set.h"
+#include "broker/link/sync/link_sync.h"
+#include "broker/membership/controller_client.h"
+#include "broker/membership/registrar.h"
+#include "proto/link_methods.h"
+
+namespace broker {
+namespace {
+
+// News that comes within this time shares a report.
+constexpr std::chrono::milliseconds kLinkReportGapMin{10};
+constexpr std::chrono::seconds kLinkReportTimeout{3};
+
+LoadSourceSecurity without_security(Node& node) {
+  return [&node](const meta::Link&) {
+    auto security = std::make_shared<SourceSecurity>();
+    for (const auto& reactor : node.reactors) {
+      security->nets.emplace_back(std::shared_ptr<void>(), &reactor->net);
+    }
+    return SourceSecurityPtr(security);
+  };
+}
+
+}  // namespace
+
+struct Links::Running {
+  meta::Link link;
+  std::shared_ptr<Traffic> traffic = std::make_shared<Traffic>();
+  bool is_loading = false;
+  base::Instant load_at{};
+  std::string error;           // It says why the credentials cannot be loaded.
+  SourceSecurityPtr security;  // The parts exist while this does.
+  std::shared_ptr<Forwarder> forwarder;
+  std::shared_ptr<MirrorSet> mirrors;
+  std::shared_ptr<LinkSync> sync;
+
+  void stop_parts() {
+    if (std::exchange(security, nullptr) == nullptr) return;
+    std::exchange(sync, nullptr)->stop();
+    std::exchange(mirrors, nullptr)->stop();
+    std::exchange(forwarder, nullptr)->stop();
+  }
+};
+
+Links::Links(Node& node, LoadSourceSecurity load, base::Random random)
+    : node_(node),
+      load_(load ? std::move(load) : without_security(node)),
+      random_(random),
+      checks_(std::make_shared<LinkChecks>(node, load_, random_.split("checks"))) {}
+
+Links::~Links() { *alive_ = false; }
+
+void Links::stop() {
+  if (!std::exchange(*alive_, false)) return;
+  report_timer_.cancel();
+  checks_->stop();
+  for (auto& [name, running] : std::exchange(running_, {})) running->stop_parts();
+}
+
+void Links::abandon() {
+  stop();
+  for (const auto& each : std::exchange(loops_, {})) {
+    if (const auto loop = each.lock()) loop->stop();
+  }
+}
+
+void Links::on_change(meta::ImagePtr after, const meta::Delta& delta) {
+  if (!*alive_) return;
+  // Hosting repeats an image when it has opened partitions again.
+  if (image_ == nullptr || after->offset() >= image_->offset()) image_ = std::move(after);
+  if (running_.empty() && image_->links()->empty()) return;
+  // The forwarder appends held writes of promoted topics before a deleted link's parts stop.
+  for (auto& [name, running] : running_) {
+    if (running->forwarder != nullptr) running->forwarder->on_image(*image_);
+  }
+  follow_settings();
+  for (auto& [name, running] : running_) {
+    if (running->security == nullptr) continue;
+    running->mirrors->on_image(*image_, &delta);
+    running->sync->on_image(*image_);
+  }
+  if (!report_timer_.is_set() && !is_reporting_) report_soon();
+}
+
+void Links::follow_settings() {
+  std::erase_if(running_, [this](const auto& each) {
+    if (image_->link(each.first) != nullptr) return false;
+    each.second->stop_parts();
+    const base::Lock lock(mutex_);
+    traffic_.erase(each.first);
+    return true;
+  });
+  for (const auto& [name, link] : *image_->links()) {
+    std::shared_ptr<Running>& running = running_[name];
+    if (running == nullptr) {
+      running = std::make_shared<Running>();
+      const base::Lock lock(mutex_);
+      traffic_[name] = running->traffic;
+    }
+    if (running->link == link) continue;
+    const meta::Link before = std::exchange(running->link, link);
+    if (before.source != link.source || before.credentials != link.credentials) {
+      running->stop_parts();
+      load(running);
+    } else if (before.bytes_per_second != link.bytes_per_second && running->security != nullptr) {
+      running->mirrors->stop();
+      start_mirrors(*running);
+    }
+  }
+}
+
+// Credentials that become unreadable stay in use, since their files are not replaced all at once.
+void Links::load(const std::shared_ptr<Running>& running) {
+  if (std::exchange(running->is_loading, true)) return;
+  auto loaded = std::make_shared<std::expected<SourceSecurityPtr, std::string>>();
+  const auto take = [this, alive = alive_, running, link = running->link, loaded] {
+    if (!*alive) return;
+    const auto found = running_.find(link.name);
+    if (found == running_.end() || found->second != running) return;
+    running->is_loading = false;
+    if (link.source != running->link.source || link.credentials != running->link.credentials) {
+      return load(running);
+    }
+    running->load_at = home().now() + kCredentialsInterval;
+    const std::string error = *loaded ? "" : reportable(loaded->error());
+    if (std::exchange(running->error, error) != error && !error.empty()) {
+      node_.diag.warn("link", "the credentials of a cluster link cannot be loaded",
+                      {{"link", link.name}, {"error", error}});
+    }
+    if (!*loaded || (running->security && running->security->version == (**loaded)->version))
+      return;
+    running->stop_parts();
+    running->security = **loaded;
+    start_parts(*running);
+  };
+  home().blocking([read = load_, link = running->link, loaded] { *loaded = read(link); }, take);
+}
+
+void Links::start_parts(Running& running) {
+  const std::string& name = running.link.name;
+  const auto clients = [&] {
+    return std::make_shared<LinkClients>(node_, running.link, running.security,
+                                         random_.split("clients " + std::to_string(++starts_)),
+                                         kSourceRequestTimeout);
+  };
+  running.forwarder = std::make_shared<Forwarder>(node_, name, clients());
+  running.forwarder->on_image(*image_);
+  running.sync = std::make_shared<LinkSync>(node_, name, clients(),
+                                            random_.split("sync " + std::to_string(++starts_)),
+                                            [this] { report_soon(); });
+  start_mirrors(running);
+  running.sync->on_image(*image_);
+}
+
+void Links::start_mirrors(Running& running) {
+  base::Random random = random_.split("mirrors " + std::to_string(++starts_));
+  running.mirrors = std::make_shared<MirrorSet>(
+      node_, running.link,
+      MirrorSet::Parts{
+          .clients = std::make_shared<LinkClients>(node_, running.link, running.security,
+                                                   random.split("clients"), kSourceRequestTimeout),
+          .forwarder = running.forwarder,
+          .mirrored_bytes = {running.traffic, &running.traffic->mirrored_bytes},
+          .report_soon = [this] { report_soon(); }},
+      random, loops_);
+  running.mirrors->on_image(*image_, nullptr);
+}
+
+void Links::report_soon() {
+  has_news_ = true;
+  if (*alive_ && !is_reporting_)
+    home().timers().set(report_timer_, reported_at_ + kLinkReportGapMin);
+}
+
+void Links::report() {
+  if (running_.empty()) return;
+  proto::ReportLinksRequest request;
+  request.set_broker_id(node_.broker_id.value());
+  request.set_broker_epoch(node_.registrar->epoch().value());
+  for (auto& [name, running] : running_) {
+    if (home().now() >= running->load_at) load(running);
+    auto& link = *request.add_links();
+    link.set_name(name);
+    link.set_error(running->error);
+    if (running->security == nullptr) continue;
+    running->mirrors->describe(link);
+    if (!running->sync->describe(*link.mutable_sync())) link.clear_sync();
+  }
+  is_reporting_ = true;
+  has_news_ = false;
+  reported_at_ = home().now();
+  node_.controller->call(proto::methods::kReportLinks, request, kLinkReportTimeout, home(),
+                         [this, alive = alive_](const auto& /*reply*/) {
+                           if (!*alive) return;
+                           is_reporting_ = false;
+                           if (has_news_) return report_soon();
+                           home().timers().set(report_timer_, reported_at_ + kLinkReportInterval);
+                         });
+}
+
+void Links::forward(std::string link, ForwardedWrite write) {
+  home().post([this, link = std::move(link), write = std::move(write)]() mutable {
+    const auto found = running_.find(link);
+    if (found == running_.end() || found->second->forwarder == nullptr) {
+      return write.done({.error = wire::ErrorCode::kNotEnoughReplicas,
+                         .message = "the cluster link " + link + " is not running on this broker"});
+    }
+    write.done = [done = std::move(write.done), traffic = found->second->traffic,
+                  size = write.batch.size()](ForwardResult result) mutable {
+      if (result.error == wire::ErrorCode::kNone) traffic->forwarded_bytes += size;
+      done(std::move(result));
+    };
+    found->second->forwarder->forward(std::move(write));
+  });
+}
+
+void Links::check(std::string method, std::string request,
+                  std::move_only_function<void(std::string)> done) {
+  home().post([checks = checks_, method = std::move(method), request = std::move(request),
+               done = std::move(done)]() mutable {
+    checks->answer(method, std::move(request), std::move(done));
+  });
+}
+
+std::map<std::string, std::shared_ptr<const Links::Traffic>> Links::traffic() const {
+  const base::Lock lock(mutex_);
+  return traffic_;
+}
+
+}  // namespace broker
