@@ -188,6 +188,13 @@ class Partition final : public Flushable, public std::enable_shared_from_this<Pa
   void repair_mirror(LeaderAnswer answer, io::Executor& home,
                      std::move_only_function<void(Followed)> done);
 
+  // ---- forwarding
+  // These count the batches that are with a link's forwarder. Until the last one has returned,
+  // later batches take the same way, so that they do not overtake it after a promotion.
+  void begin_forwarding() { forwarded_count_.fetch_add(1, std::memory_order_relaxed); }
+  void end_forwarding() { forwarded_count_.fetch_sub(1, std::memory_order_release); }
+  bool is_forwarding() const { return forwarded_count_.load(std::memory_order_acquire) > 0; }
+
   // ---- leading
   // The change of the ISR to ask the controller for, once until it was answered.
   std::optional<IsrProposal> take_isr_proposal(base::Instant now);
@@ -361,6 +368,7 @@ class Partition final : public Flushable, public std::enable_shared_from_this<Pa
   std::atomic<std::uint64_t> produced_bytes_{0};
   std::atomic<std::uint64_t> produced_records_{0};
   std::atomic<std::uint64_t> fetched_bytes_{0};
+  std::atomic<std::uint32_t> forwarded_count_{0};
   Waiters waiters_ MOLDAU_GUARDED_BY(mutex_);
   StalledFollowers stalled_ MOLDAU_GUARDED_BY(mutex_);
 

@@ -27,6 +27,8 @@ ErrorCode refusal(Partition& partition, std::int64_t offset) {
   if (const ErrorCode error = check_leader(partition.bounds()); error != ErrorCode::kNone) {
     return error;
   }
+  // A mirror follows its source's log start offset. The response has no field for a message.
+  if (partition.is_mirror()) return kMirrorIsReadOnly;
   const auto config = partition.config();
   if (offset < -1) return ErrorCode::kOffsetOutOfRange;
   return config->compacts && !config->deletes ? ErrorCode::kPolicyViolation : ErrorCode::kNone;

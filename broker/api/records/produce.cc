@@ -114,7 +114,7 @@ void ProduceOperation::check_batch(Node& node, Item& item, const wire::Records& 
       item.record_errors.push_back(
           {.batch_index = bad.index, .batch_index_error_message = std::move(bad.message)});
     }
-    begin_despite_rejection(item);
+    if (!item.partition->is_mirror()) begin_despite_rejection(item);
     return;
   }
   if (!checked->rewritten.empty()) {
@@ -126,6 +126,10 @@ void ProduceOperation::check_batch(Node& node, Item& item, const wire::Records& 
   item.append.acks_all = request_.acks == kAcksAll;
   reactor_.stats->batches_in.add(1);
   reactor_.stats->records_in.add(static_cast<std::uint64_t>(view.count()));
+  if ((item.partition->is_mirror() || item.partition->is_forwarding()) &&
+      is_taken_by_link(item, view)) {
+    return;
+  }
   item.fit = !view.is_transactional() || !needs_verification(item, view);
 }
 
@@ -176,7 +180,7 @@ void ProduceOperation::append_all(std::span<const std::shared_ptr<ProduceOperati
 }
 
 std::size_t ProduceOperation::kept_bytes() const {
-  std::size_t bytes = sizeof(*this) + client_id_.size();
+  std::size_t bytes = sizeof(*this) + client_id_.size() + forwarded_bytes_;
   if (request_.transactional_id) bytes += request_.transactional_id->size();
   for (const auto& topic : request_.topic_data) bytes += sizeof(topic) + topic.name.size();
   for (const Item& item : items_) {
@@ -188,6 +192,9 @@ std::size_t ProduceOperation::kept_bytes() const {
 
 void ProduceOperation::await_or_answer() {
   for (Item& item : items_) {
+    // The topic has become a mirror since the check. The next attempt may be forwarded.
+    if (item.fit && item.append.error == kMirrorIsReadOnly && item.partition->is_mirror())
+      item.append.error = ErrorCode::kNotLeaderOrFollower;
     if (item.unverified || item.append.rewritten.empty()) continue;
     item.append.batch = {};
     item.append.rewritten = base::Bytes();
@@ -196,7 +203,8 @@ void ProduceOperation::await_or_answer() {
     reply_.hold(kept_bytes());
     return stand_in_line();
   }
-  if (request_.acks == 0) return answer_without_response();
+  // Forwarded batches keep their request open even so, which limits how many a client can send.
+  if (request_.acks == 0) return forwarded_ > 0 ? reply_.hold(kept_bytes()) : answer_if_complete();
   if (request_.acks == kAcksAll) {
     for (std::size_t i = 0; i < items_.size(); ++i) {
       Item& item = items_[i];
@@ -208,7 +216,7 @@ void ProduceOperation::await_or_answer() {
       }
     }
   }
-  if (waiting_ == 0) return answer();
+  if (waiting_ == 0 && forwarded_ == 0) return answer();
   reply_.hold(kept_bytes());
   timeout_.on_fire([this] { on_timeout(); });
   reactor_.executor.timers().set(timeout_,
@@ -223,13 +231,20 @@ void ProduceOperation::on_partition_event(std::uint64_t tag, ErrorCode error) {
   }
   if (answered_ || !std::exchange(item.waiting, false)) return;
   if (error != ErrorCode::kNone) refuse(item, error);
-  if (--waiting_ == 0) answer();
+  --waiting_;
+  answer_if_complete();
+}
+
+void ProduceOperation::answer_if_complete() {
+  if (waiting_ > 0 || forwarded_ > 0 || unverified_ > 0) return;
+  if (request_.acks == 0) return answer_without_response();
+  answer();
 }
 
 void ProduceOperation::on_timeout() {
   auto self = shared_from_this();  // the partitions may hold the last other reference
   for (auto& item : items_) {
-    if (!item.waiting) continue;
+    if (!item.waiting && !item.forwarded) continue;
     item.partition->stop_waiting(this);
     refuse(item, ErrorCode::kRequestTimedOut);
   }

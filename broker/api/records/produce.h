@@ -23,6 +23,10 @@
 #include "common/wire/msg/produce_request.h"
 #include "common/wire/msg/produce_response.h"
 
+namespace broker {
+struct ForwardResult;
+}  // namespace broker
+
 namespace broker::api {
 
 // One Produce request from its arrival to its answer. On the connection's reactor only.
@@ -48,6 +52,7 @@ class ProduceOperation final : public PartitionListener,
     std::int32_t index = 0;
     bool fit = false;                         // passed the checks: to be appended
     bool waiting = false;                     // for its commit
+    bool forwarded = false;                   // It is with the forwarder of a cluster link.
     bool in_line = false;                     // behind other batches that may begin a transaction
     std::optional<txn::Producer> unverified;  // waits for the coordinator; append has a guard
     std::vector<wire::ProduceResponse::BatchIndexAndErrorMessage> record_errors;
@@ -69,8 +74,14 @@ class ProduceOperation final : public PartitionListener,
   bool must_ask_again() const;
   void ask_again();
   void take_verdict(Item& item, wire::ErrorCode error);
+  // These are in produce_mirror.cc. The first returns false if the batch is to be appended as
+  // usual.
+  bool is_taken_by_link(Item& item, const record::BatchView& batch);
+  void forward(Item& item, std::string link);
+  void on_forwarded(std::size_t index, ForwardResult result);
   // After the appends: waits for what must be committed, or answers.
   void await_or_answer();
+  void answer_if_complete();
   void on_timeout();
   void hint(const Item& item, wire::ProduceResponse& response,
             wire::ProduceResponse::PartitionProduceResponse& out) const;
@@ -91,6 +102,8 @@ class ProduceOperation final : public PartitionListener,
   std::size_t waiting_ = 0;
   std::size_t unverified_ = 0;
   std::size_t in_line_ = 0;
+  std::size_t forwarded_ = 0;
+  std::size_t forwarded_bytes_ = 0;
   std::optional<base::Instant> verify_until_;
   std::chrono::milliseconds ask_again_after_{1};
   std::shared_ptr<ProduceOperation> self_;  // set while only the timer knows of it
