@@ -52,7 +52,8 @@ inline constexpr std::size_t kForwardRequestsInFlightMax = 10;
 inline constexpr std::size_t kForwardRequestBytes = 4 << 20;
 // A write fails after this time, even if its producer would wait longer.
 inline constexpr std::chrono::seconds kForwardTimeoutMax{60};
-// A broker of the source has this long to answer after the request's own timeout has passed.
+// A broker of the source has this long to answer a Metadata request, and a Produce request after
+// that request's own timeout has passed.
 inline constexpr std::chrono::seconds kForwardAnswerGrace{5};
 // The pause before a partition's next attempt doubles from the first value up to the second.
 inline constexpr std::chrono::milliseconds kForwardPauseMin{25};

@@ -106,8 +106,9 @@ void Forwarder::flush() {
 
 io::Task<void> Forwarder::connect(std::shared_ptr<Forwarder> self, std::int32_t id) {
   self->brokers_[id].is_connecting = true;
-  auto connection = co_await self->clients_->source().connect(
-      client::Target::broker_id(id), self->now() + client::kConnectTimeout, client::Lane::kProduce);
+  client::Client& source = self->clients_->source();
+  auto connection = co_await source.connect(client::Target::broker_id(id), source.deadline(),
+                                            client::Lane::kProduce);
   if (self->is_stopped_) co_return;
   SourceBroker& broker = self->brokers_[id];
   broker.is_connecting = false;
@@ -260,8 +261,15 @@ io::Task<void> Forwarder::look_up_leaders(std::shared_ptr<Forwarder> self) {
   wire::MetadataRequest request;
   request.allow_auto_topic_creation = false;
   for (const std::string& name : names) request.topics->emplace_back().name = name;
-  const auto reply = co_await self->clients_->source().try_call<wire::MetadataResponse>(
-      client::Target::any(), std::move(request), self->now() + client::kConnectTimeout, {.min = 4});
+  // Finding a broker that answers may take longer than the request may.
+  client::Client& source = self->clients_->source();
+  client::Try<client::Reply<wire::MetadataResponse>> reply;
+  if (auto connected = co_await source.connect(client::Target::any(), source.deadline())) {
+    reply = co_await source.try_call<wire::MetadataResponse>(
+        client::Target::any(), std::move(request), self->now() + kForwardAnswerGrace, {.min = 4});
+  } else {
+    reply = std::unexpected(std::move(connected.error()));
+  }
   if (self->is_stopped_) co_return;
   self->is_looking_up_ = false;
   if (reply) {
