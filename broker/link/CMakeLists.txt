@@ -21,3 +21,16 @@ moldau_library(broker_link
     core/link_comparison.cc core/link_preview.cc core/log_comparison.cc core/verify_cursor.cc
 
   DEPS broker_replication client admin)
+
+moldau_test(broker_link_test
+  SOURCES
+    # fetch
+
+    # forward
+    core/forward_queue_test.cc forward/forwarder_test.cc
+
+    # sync
+
+    # check
+
+  DEPS broker_link sim_world sim_disk)
