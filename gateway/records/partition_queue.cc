@@ -6,6 +6,7 @@
 
 #include "common/base/check.h"
 #include "common/record/builder.h"
+#include "common/wire/mirror_messages.h"
 #include "gateway/records/limits.h"
 
 namespace gateway {
@@ -29,10 +30,10 @@ bool is_about_records(Code code) {
 // After any other error, which includes the loss of leadership, the batch may be in the log.
 bool comes_before_append(Code code) {
   return is_about_records(code) ||
-         is_among(code,
-                  {Code::kNotEnoughReplicas, Code::kUnknownTopicOrPartition, Code::kUnknownTopicId,
-                   Code::kLeaderNotAvailable, Code::kTopicAuthorizationFailed,
-                   Code::kClusterAuthorizationFailed, Code::kInvalidTopicException});
+         is_among(code, {Code::kNotEnoughReplicas, Code::kUnknownTopicOrPartition,
+                         Code::kUnknownTopicId, Code::kLeaderNotAvailable,
+                         Code::kTopicAuthorizationFailed, Code::kClusterAuthorizationFailed,
+                         Code::kInvalidTopicException, Code::kPolicyViolation});
 }
 
 std::optional<base::BytesView> bytes_of(const std::optional<std::string>& text) {
@@ -147,8 +148,11 @@ PartitionQueue::Next PartitionQueue::settle(const BatchOutcome& outcome) {
   // The broker does not have the batch, or it would have recognized it as the producer's last.
   const bool has_lost_sequence =
       is_among(code, {Code::kOutOfOrderSequenceNumber, Code::kUnknownProducerId});
-  const bool is_fenced = is_among(
-      code, {Code::kInvalidProducerEpoch, Code::kProducerFenced, Code::kInvalidProducerIdMapping});
+  // A cluster link does not forward the batches of an ID from before the link existed.
+  const bool is_fenced =
+      is_among(code, {Code::kInvalidProducerEpoch, Code::kProducerFenced,
+                      Code::kInvalidProducerIdMapping}) ||
+      (code == Code::kPolicyViolation && outcome.error->what.contains(wire::kNeedsNewProducerId));
   if (has_lost_sequence || is_fenced) {
     if (is_fenced && may_be_written_) fail_batch(*outcome.error);
     restart();

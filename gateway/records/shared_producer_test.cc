@@ -5,6 +5,7 @@
 #include <tuple>
 
 #include "common/client/partitioner.h"
+#include "common/wire/mirror_messages.h"
 #include "common/wire/msg/init_producer_id_request.h"
 #include "common/wire/msg/init_producer_id_response.h"
 #include "common/wire/msg/produce_request.h"
@@ -45,7 +46,8 @@ class SharedProducerTest : public TestTopic {
             response.responses.back().partition_responses.push_back(
                 {.index = data.index,
                  .error_code = code,
-                 .base_offset = sequences[data.index].last_offset});
+                 .base_offset = sequences[data.index].last_offset,
+                 .error_message = message});
           }
         }
         return response;
@@ -93,6 +95,7 @@ class SharedProducerTest : public TestTopic {
   std::map<std::int32_t, Values> stored;
   std::map<std::int32_t, Sequence> sequences;
   std::multiset<Code> refusals;  // The next batches get these.
+  std::optional<std::string> message;
   std::set<std::int32_t> unreplicated;
   int batch_count = 0;
   std::int64_t producer_count = 0;
@@ -131,6 +134,19 @@ TEST_F(SharedProducerTest, RecoversFromSequenceErrors) {
     refusals = {code};
     EXPECT_THAT(results_of(post("a")), ElementsAre(offset++));
   }
+  EXPECT_EQ(producer_count, 2);
+}
+
+// Goal: a mirror's refusal is final and certain, unless a new producer ID helps.
+TEST_F(SharedProducerTest, TellsAMirrorsRefusalsApart) {
+  refusals = {Code::kPolicyViolation};
+  message = "Topic t is a read-only mirror.";
+  const Json reply = finish(post("a"));
+  EXPECT_EQ(reply["records"][0]["may_be_written"], false);
+  EXPECT_THAT(reply["message"].get<std::string>(), testing::HasSubstr("read-only mirror"));
+  refusals = {Code::kPolicyViolation};
+  message = wire::kNeedsNewProducerId;
+  EXPECT_THAT(results_of(post("b")), ElementsAre(0));
   EXPECT_EQ(producer_count, 2);
 }
 

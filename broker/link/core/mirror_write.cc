@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/record/batch_view.h"
+#include "common/wire/mirror_messages.h"
 
 namespace broker {
 namespace {
@@ -48,7 +49,8 @@ std::optional<MirrorRefusal> lasting_mirror_refusal(const meta::Image& image,
   return MirrorRefusal{wire::ErrorCode::kPolicyViolation,
                        subject + "The link cannot forward batches with the producer ID " +
                            std::to_string(write.producer_id.value()) +
-                           ", which both clusters may have handed out. Restart the producer.",
+                           ", which both clusters may have handed out. " +
+                           std::string(wire::kNeedsNewProducerId) + ".",
                        true};
 }
 
