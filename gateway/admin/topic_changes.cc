@@ -67,7 +67,9 @@ void take_starts(const std::string& topic, const admin::Arrival& arrival,
       start = std::unexpected(client::refusal(
           client::partition_name(topic, partition.partition_index), partition.error_code));
       if (partition.error_code == ErrorCode::kPolicyViolation)
-        start.error().hint = "records can be deleted only if cleanup.policy includes delete";
+        start.error().hint =
+            "records can be deleted only if cleanup.policy includes delete and the topic is not a "
+            "mirror";
       if (partition.error_code == ErrorCode::kOffsetOutOfRange)
         start.error().hint = "the offset must not lie beyond the end of the partition";
     }

@@ -55,7 +55,9 @@ Try<bool> try_delete_records(Cluster& cluster, const std::string& name, NewStart
         }
         ClientError error = refusal(subject(each.partition_index), each.error_code);
         if (each.error_code == wire::ErrorCode::kPolicyViolation)
-          error.hint = "records can be deleted only if cleanup.policy includes delete";
+          error.hint =
+              "records can be deleted only if cleanup.policy includes delete and the topic is not "
+              "a mirror";
         return std::unexpected(std::move(error));
       }
     }
