@@ -12,6 +12,7 @@
 
 #include "common/host/http/http_admin.h"
 #include "controller/cluster/health/partition_health.h"
+#include "controller/cluster/links/link_metrics.h"
 #include "controller/shell/config_rules.h"
 
 namespace controller::shell {
@@ -30,6 +31,7 @@ struct Sample {
   Stats stats;
   std::optional<ClusterCounts> counts;  // Only the active controller has them.
   meta::ImagePtr image;
+  std::shared_ptr<const proto::DescribeLinksReply> links;  // It may be null.
 };
 
 // Adds families that all show the same sample within one scrape.
@@ -43,7 +45,8 @@ class SampledMetrics {
       *sample = host::ask<Sample>(
           home,
           [&controller] {
-            return Sample{controller.stats(), controller.cluster_counts(), controller.image()};
+            return Sample{controller.stats(), controller.cluster_counts(), controller.image(),
+                          controller.describe_links()};
           },
           kSampleTimeout);
     });
@@ -181,6 +184,14 @@ void add_names(SampledMetrics& add, const config::BrokerConfig& config) {
                  });
 }
 
+void add_links(SampledMetrics& add) {
+  for (const cluster::LinkGauge& gauge : cluster::link_gauges()) {
+    add.gauges(gauge.name, gauge.help, [&gauge](const Sample& sample, const Emit& emit) {
+      if (sample.links) gauge.collect(*sample.links, emit);
+    });
+  }
+}
+
 // This is the controller's counterpart of broker/shell/kafka_names.h.
 void add_kafka_names(SampledMetrics& add) {
   constexpr const char* kHelp = "The metric of this name in Apache Kafka's JMX exporter.";
@@ -211,6 +222,7 @@ void add_controller_metrics(host::Metrics& metrics, io::Executor& home,
   add_quorum(add);
   add_counts(add);
   add_names(add, config);
+  add_links(add);
   if (config.metrics_kafka_names) add_kafka_names(add);
   metrics.alias("moldau_controller_active", "moldau_controller_leading");
   metrics.alias("moldau_cluster_partitions_unhealthy", "moldau_cluster_partitions_ailing");

@@ -58,6 +58,8 @@ inline constexpr int kSkippedInReplyMax = 1000;
 inline constexpr std::size_t kSyncStatusBytesMax = 4 << 20;
 // Once a description has this many bytes of messages, the other partitions have only their problem.
 inline constexpr std::size_t kDescribedMessageBytesMax = 1 << 20;
+// Of a link's further topics, which have fewer problems and less lag, no metrics are exported.
+inline constexpr std::size_t kTopicsWithGaugesMax = 1000;
 // Longer spans of time are reported as this, so that they can be added without overflow.
 inline constexpr std::int64_t kReportedMsMax = std::int64_t{1} << 48;
 // Brokers report every second. An older report is still shown, but nothing begins because of it.
