@@ -40,7 +40,7 @@
 #include "common/wire/msg/offset_commit_response.h"
 #include "common/wire/msg/offset_fetch_request.h"
 #include "common/wire/msg/offset_fetch_response.h"
-#include "proto/methods.h"
+#include "proto/link_methods.h"
 
 namespace broker::test {
 namespace {
@@ -214,6 +214,11 @@ TEST_F(Guards, SeparateReadingFromChangingTheCluster) {
   };
   EXPECT_EQ(error_of(proto::methods::kClusterHealth), ErrorCode::kNone);
   EXPECT_EQ(error_of(proto::methods::kDrainBroker), ErrorCode::kClusterAuthorizationFailed);
+  EXPECT_EQ(error_of(proto::methods::kDescribeLinks), ErrorCode::kNone);
+  for (const char* method : {proto::methods::kAlterLink.name, proto::methods::kAlterMirrors.name,
+                             proto::methods::kPreviewLink.name, proto::methods::kVerifyLink.name}) {
+    EXPECT_EQ(error_of(method), ErrorCode::kClusterAuthorizationFailed) << method;
+  }
 }
 
 class ClientQuotas : public NodeTest {

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/meta/access_changes.h"
 #include "common/meta/apply.h"
 #include "controller/cluster/links/decide_links.h"
 #include "controller/core.h"
@@ -20,6 +21,19 @@ constexpr std::array kMirrorStateMessages{
     "topics are being mirrored", "mirror topics are being resynced",
     "mirror topics are being promoted", "mirror topics were promoted",
     "mirror topics were failed over"};
+
+// No client asks for these changes, so no broker writes them to the audit log.
+void audit_copied_acls(const std::string& link, const std::vector<proto::Record>& records,
+                       base::Diag& diag) {
+  meta::AccessChange change;
+  for (const proto::Record& record : records) {
+    if (record.has_acl()) *change.add_acls() = record.acl();
+  }
+  for (meta::AuditEvent& event : meta::audit_events(change, {})) {
+    event.details.emplace_back("link", link);
+    diag.info("audit", event.message, std::move(event.details));
+  }
+}
 
 }  // namespace
 
@@ -44,6 +58,7 @@ void Controller::Core::serve_links() {
   });
   serve_method(proto::methods::kSyncLink, [this](const auto& request) {
     auto decision = cluster::sync_link(request, *state_.head(), settings_, link_reports_, random_);
+    audit_copied_acls(request.link(), decision.records, seams_.diag);
     log_mirror_states(decision.records);
     return decision;
   });

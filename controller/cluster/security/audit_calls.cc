@@ -4,7 +4,8 @@
 #include <string_view>
 #include <utility>
 
-#include "proto/methods.h"
+#include "common/base/text.h"
+#include "proto/link_methods.h"
 
 namespace controller::cluster {
 namespace {
@@ -97,15 +98,42 @@ std::vector<meta::AuditEvent> audit_access(const std::string& request_bytes,
   return all;
 }
 
+// A caller repeats AlterMirrors while it waits, and only the calls that change something count.
+template <class Request, class Reply>
+std::vector<meta::AuditEvent> audit_link(proto::Method<Request, Reply> method,
+                                         const std::string& request_bytes,
+                                         const std::string& reply_bytes) {
+  Request request;
+  Reply reply;
+  if (!request.ParseFromString(request_bytes) || !reply.ParseFromString(reply_bytes) ||
+      reply.has_error() || reply.offset() <= 0)
+    return {};
+  base::Diag::Details details{{"api", method.name}};
+  if constexpr (requires { request.topics(); }) {
+    details.emplace_back("resource", "Link:" + request.link());
+    details.emplace_back("topics",
+                         request.topics().empty() ? "*" : base::join(request.topics(), ","));
+  } else {
+    details.emplace_back("resource", "Link:" + request.link().name());
+  }
+  details.emplace_back("action", base::to_lower(Request::Action_Name(request.action())));
+  return {{"change allowed", std::move(details)}};
+}
+
 }  // namespace
 
 bool is_audited(const std::string& method) {
-  return method == proto::methods::kAlterAccess || changing_methods().contains(method);
+  return method == proto::methods::kAlterAccess || method == proto::methods::kAlterLink ||
+         method == proto::methods::kAlterMirrors || changing_methods().contains(method);
 }
 
 std::vector<meta::AuditEvent> audit_call(const std::string& method, const std::string& request,
                                          const std::string& reply, const meta::Access& before) {
   if (method == proto::methods::kAlterAccess) return audit_access(request, reply, before);
+  if (method == proto::methods::kAlterLink)
+    return audit_link(proto::methods::kAlterLink, request, reply);
+  if (method == proto::methods::kAlterMirrors)
+    return audit_link(proto::methods::kAlterMirrors, request, reply);
   std::vector<meta::AuditEvent> all;
   const auto found = changing_methods().find(method);
   if (found == changing_methods().end()) return all;

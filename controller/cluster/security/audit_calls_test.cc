@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "proto/methods.h"
+#include "proto/link_methods.h"
 
 namespace controller::cluster {
 namespace {
@@ -49,6 +49,28 @@ TEST(AuditCalls, NamesTheSubjectOfTheRequest) {
   EXPECT_EQ(audited(proto::methods::kRemoveVoter, voter, {}), ResourceNames{"Controller:3"});
   EXPECT_EQ(audited(proto::methods::kUpdateFeatures, {}, {}),
             ResourceNames{"Cluster:kafka-cluster"});
+}
+
+// Goal: a change of a link is logged with its action, and a call that only waits is not.
+TEST(AuditCalls, NamesTheLinkAndTheAction) {
+  proto::AlterLinkRequest link;
+  link.mutable_link()->set_name("old");
+  EXPECT_EQ(audited(proto::methods::kAlterLink, link, {}), ResourceNames{"Link:old"});
+  proto::AlterMirrorsRequest request;
+  request.set_link("old");
+  request.set_action(proto::AlterMirrorsRequest::FAILOVER);
+  const auto events_at = [&](std::int64_t offset) {
+    proto::AlterMirrorsReply reply;
+    reply.set_offset(offset);
+    return audit_call(proto::methods::kAlterMirrors, request.SerializeAsString(),
+                      reply.SerializeAsString(), meta::Access());
+  };
+  EXPECT_TRUE(is_audited(proto::methods::kAlterMirrors));
+  EXPECT_TRUE(events_at(-1).empty());
+  EXPECT_EQ(events_at(7).at(0).details, (base::Diag::Details{{"api", "Admin/AlterMirrors"},
+                                                             {"resource", "Link:old"},
+                                                             {"topics", "*"},
+                                                             {"action", "failover"}}));
 }
 
 }  // namespace

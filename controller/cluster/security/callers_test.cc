@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "proto/methods.h"
+#include "proto/link_methods.h"
 #include "proto/quorum.pb.h"
 
 namespace controller::cluster {
@@ -27,6 +27,9 @@ TEST(Callers, KeepToTheirServices) {
   };
   EXPECT_EQ(roles_for(methods::kAlterAccess), "ob");
   EXPECT_EQ(roles_for(methods::kHeartbeat), "b");
+  EXPECT_EQ(roles_for(methods::kAlterMirrors), "ob");
+  EXPECT_EQ(roles_for(methods::kReportLinks), "b");
+  EXPECT_EQ(roles_for(methods::kSyncLink), "b");
   EXPECT_EQ(roles_for(methods::kQuorumProbe), "c");
   EXPECT_EQ(roles_for(methods::kQuorumMembers), "obc");
   EXPECT_EQ(roles_for(methods::kDescribeQuorum), "obc");
@@ -45,6 +48,8 @@ TEST(Callers, ABrokerSpeaksOnlyForItself) {
   check(methods::kHeartbeat, proto::HeartbeatRequest());
   check(methods::kAlterPartition, proto::AlterPartitionRequest());
   check(methods::kAllocateProducerIds, proto::AllocateProducerIdsRequest());
+  check(methods::kReportLinks, proto::ReportLinksRequest());
+  check(methods::kSyncLink, proto::SyncLinkRequest());
   check(methods::kMetadata, proto::MetadataRequest());
   EXPECT_FALSE(may("broker/0", methods::kHeartbeat, "\xff"));
 }
