@@ -5,7 +5,7 @@
 
 #include "common/meta/apply.h"
 #include "controller/test_controller.h"
-#include "proto/methods.h"
+#include "proto/link_methods.h"
 
 namespace controller {
 namespace {
@@ -40,6 +40,44 @@ TEST_F(ControllerTest, KeepsMetadataOverRestarts) {
     EXPECT_EQ(controller->image()->topic("a")->id, topic);
     EXPECT_EQ(controller->image()->topic("a")->partitions.size(), 3u);
   }
+}
+
+// Goal: a promotion never leaves writes paused. Method: kill the controller during one, and let
+// neither the caller nor the leader come back.
+TEST_F(ControllerTest, EndsAnAbandonedPromotion) {
+  namespace methods = proto::methods;
+  start();
+  proto::SyncLinkRequest sync;
+  sync.set_broker_id(1);
+  sync.set_broker_epoch(register_broker().broker_epoch());
+  proto::AlterLinkRequest link;
+  *link.mutable_link() = meta::record_of({.name = "old", .source = {"h:1"}, .topics = {"*"}});
+  call<proto::AlterLinkReply>(methods::kAlterLink, link);
+  sync.set_link("old");
+  sync.set_source_cluster_id("source");
+  sync.add_topics()->set_name("t");
+  sync.mutable_topics(0)->add_first_offsets(0);
+  call<proto::SyncLinkReply>(methods::kSyncLink, sync);
+  ASSERT_NE(controller->image()->topic("t"), nullptr);
+  proto::ReportLinksRequest report;
+  report.set_broker_id(1);
+  report.set_broker_epoch(sync.broker_epoch());
+  report.add_links()->set_name("old");
+  auto* reported = report.mutable_links(0)->add_topics();
+  meta::to_proto(controller->image()->topic("t")->id, reported->mutable_topic_id());
+  reported->add_partitions()->set_leader_epoch(meta::kMirrorEpochMargin);
+  reported->mutable_partitions(0)->set_quiet_ms(60'000);
+  call<proto::ReportLinksReply>(methods::kReportLinks, report);
+  proto::AlterMirrorsRequest promote;
+  promote.set_link("old");
+  call<proto::AlterMirrorsReply>(methods::kAlterMirrors, promote);
+  kill();
+  start();
+  const auto state = [&] { return controller->image()->topic("t")->mirror->state; };
+  EXPECT_EQ(state(), meta::MirrorState::kPromoting);
+  EXPECT_TRUE(
+      world.run_until([&] { return state() == meta::MirrorState::kMirroring; }, seconds(12)));
+  EXPECT_EQ(controller->describe_links()->links(0).topics(0).partitions_unknown(), 1);
 }
 
 // Goal: what is proposed together shares a sync. Method: 200 calls at one instant.

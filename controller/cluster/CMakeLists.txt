@@ -20,6 +20,10 @@ moldau_test(cluster_test
 moldau_test(cluster_access_test
   SOURCES security/audit_calls_test.cc security/callers_test.cc security/decide_access_test.cc
   DEPS cluster)
+moldau_test(cluster_links_test
+  SOURCES links/decide_alter_link_test.cc links/decide_describe_links_test.cc links/decide_mirrors_test.cc
+    links/decide_sync_link_test.cc
+  DEPS cluster)
 find_package(rapidcheck REQUIRED)
 target_link_libraries(cluster_test PRIVATE rapidcheck)
 
