@@ -8,6 +8,7 @@
 #include "broker/api/handlers.h"
 #include "broker/api/proto_values.h"
 #include "broker/hosting/partition_table.h"
+#include "broker/link/links.h"
 #include "broker/partition/partition.h"
 #include "common/wire/msg/moldau_admin_request.h"
 #include "common/wire/msg/moldau_admin_response.h"
@@ -59,6 +60,23 @@ base::Bytes traffic_of(Node& node) {
   return bytes;
 }
 
+// Only brokers have a link's credentials, so this broker looks at the source itself.
+void check_link(Context& context, const wire::MoldauAdminRequest& request,
+                Reply<wire::MoldauAdminResponse> reply) {
+  auto respond = [reply = std::move(reply)](const std::string& answer) mutable {
+    const auto bytes = base::as_bytes(answer);
+    reply({.payload = {bytes.begin(), bytes.end()}});
+  };
+  context.node.links->check(
+      request.method, std::string(base::as_text(request.payload)),
+      [&reactor = context.reactor.executor,
+       respond = std::move(respond)](std::string answer) mutable {
+        reactor.post([respond = std::move(respond), answer = std::move(answer)]() mutable {
+          respond(answer);
+        });
+      });
+}
+
 }  // namespace
 
 void moldau_admin(Context& context, const wire::MoldauAdminRequest& request,
@@ -67,6 +85,10 @@ void moldau_admin(Context& context, const wire::MoldauAdminRequest& request,
   if (request.method == proto::methods::kTraffic) {
     response.payload = traffic_of(context.node);
     return reply(response);
+  }
+  if (request.method == proto::methods::kPreviewLink ||
+      request.method == proto::methods::kVerifyLink) {
+    return check_link(context, request, std::move(reply));
   }
   if (std::ranges::find(kMethods, request.method) == std::end(kMethods)) {
     response.error_code = ErrorCode::kUnsupportedVersion;
