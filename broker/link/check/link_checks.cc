@@ -53,6 +53,11 @@ std::expected<meta::Link, std::string> link_to_verify(const std::string& bytes,
                                       "The link " + request.link() + " does not exist."));
 }
 
+// A caller's reply belongs to another thread, so it must be handed back instead of being dropped.
+std::string stopped_check() {
+  return failed_check(wire::ErrorCode::kBrokerNotAvailable, "This broker is shutting down.");
+}
+
 }  // namespace
 
 struct LinkChecks::Call {
@@ -69,7 +74,7 @@ LinkChecks::LinkChecks(Node& node, LoadSourceSecurity load, base::Random random)
 
 void LinkChecks::answer(std::string_view method, std::string request,
                         std::move_only_function<void(std::string)> done) {
-  if (is_stopped_) return;
+  if (is_stopped_) return done(stopped_check());
   if (calls_.size() >= kLinkChecksAtOnceMax) {
     return done(failed_check(wire::ErrorCode::kThrottlingQuotaExceeded,
                              "This broker is busy with other previews or verifications of links."));
@@ -145,6 +150,7 @@ void LinkChecks::stop() {
   close_idle_clients();
   for (const auto& [id, call] : std::exchange(calls_, {})) {
     if (call->clients != nullptr) call->clients->shut_down();
+    call->done(stopped_check());
   }
 }
 

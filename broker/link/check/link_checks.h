@@ -23,7 +23,7 @@ class LinkChecks : public std::enable_shared_from_this<LinkChecks> {
  public:
   LinkChecks(Node& node, LoadSourceSecurity load, base::Random random);
 
-  // Calls `done` once with the serialized reply, unless stop() comes first.
+  // Calls `done` exactly once with the serialized reply, at the latest in stop().
   void answer(std::string_view method, std::string request,
               std::move_only_function<void(std::string)> done);
   void stop();
