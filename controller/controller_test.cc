@@ -63,6 +63,7 @@ TEST_F(ControllerTest, EndsAnAbandonedPromotion) {
   report.set_broker_id(1);
   report.set_broker_epoch(sync.broker_epoch());
   report.add_links()->set_name("old");
+  report.mutable_links(0)->mutable_sync();
   auto* reported = report.mutable_links(0)->add_topics();
   meta::to_proto(controller->image()->topic("t")->id, reported->mutable_topic_id());
   reported->add_partitions()->set_leader_epoch(meta::kMirrorEpochMargin);

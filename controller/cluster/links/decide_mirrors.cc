@@ -51,7 +51,7 @@ class MirrorSteps {
   MirrorSteps(const MirrorsRequest& request, const meta::Link& link, const meta::Image& image,
               LinkReports& reports, base::Instant now)
       : request_(request), link_(link), reports_(reports), now_(now), states_(image, reports, now) {
-    if (request.action() == MirrorsRequest::PROMOTE) look_at_groups();
+    if (request.action() == MirrorsRequest::PROMOTE) look_at_coordinator();
   }
 
   MirrorOutcome take(const meta::Topic& topic) {
@@ -67,7 +67,7 @@ class MirrorSteps {
  private:
   MirrorOutcome promote(const meta::Topic& topic);
   MirrorOutcome resync(const meta::Topic& topic);
-  void look_at_groups();
+  void look_at_coordinator();
   const PartitionReport* recent(const meta::Topic& topic, std::size_t index) const;
   const std::string* awaited_failure(const meta::Topic& topic, meta::MirrorState state) const;
 
@@ -77,24 +77,39 @@ class MirrorSteps {
   const base::Instant now_;
   MirrorStates states_;
   std::optional<std::string> why_all_wait_;
-  std::map<std::string, std::string> group_behind_by_topic_;
+  std::map<std::string, std::string> why_topic_waits_;
 };
 
-void MirrorSteps::look_at_groups() {
-  if (link_.groups.empty()) return;
+// The leaders know nothing about groups, or about partitions that only the source has.
+void MirrorSteps::look_at_coordinator() {
   const SourceReports& source = reports_.of_link(link_.name);
-  const bool is_read =
-      source.sync && source.sync->groups_age_ms() >= 0 &&
-      source.sync->groups_age_ms() + ms_between(source.sync_at, now_) <= request_.waited_ms();
-  if (!is_read) {
-    why_all_wait_ = "The link is reading the latest group offsets from the source.";
-    if (source.sync && !source.sync->error().empty()) *why_all_wait_ += " " + source.sync->error();
+  if (!source.sync) {
+    why_all_wait_ = "The broker that follows the source's topics and groups has not reported yet.";
     return;
   }
-  for (const auto& group : source.sync->groups()) {
+  const proto::LinkSyncStatus& sync = *source.sync;
+  const auto is_read_since_asked = [&](std::int64_t age_ms, std::int64_t slack_ms) {
+    return age_ms >= 0 &&
+           age_ms + ms_between(source.sync_at, now_) - slack_ms <= request_.waited_ms();
+  };
+  if (!is_read_since_asked(sync.topics_age_ms(), kPromotionQuietMs)) {
+    why_all_wait_ = "The link is reading the latest partitions and configs from the source.";
+  } else if (!link_.groups.empty() && !is_read_since_asked(sync.groups_age_ms(), 0)) {
+    why_all_wait_ = "The link is reading the latest group offsets from the source.";
+  }
+  if (why_all_wait_ && !sync.error().empty()) *why_all_wait_ += " " + sync.error();
+  for (const auto& skipped : sync.skipped()) {
+    if (skipped.kind() != "topic") continue;
+    why_topic_waits_[skipped.name()] =
+        "The link cannot follow the topic. " + reportable_text(skipped.reason());
+  }
+  for (const auto& group : sync.groups()) {
     if (group.state() != proto::LinkSyncStatus::Group::BEHIND) continue;
     for (const std::string& topic : group.topics()) {
-      group_behind_by_topic_.try_emplace(topic, reportable_text(group.name()));
+      if (why_topic_waits_.contains(topic)) continue;
+      why_topic_waits_[topic] = "The offsets of the group '" + reportable_text(group.name()) +
+                                "' are still changing at the source, or could not be copied yet. "
+                                "Stop its consumers at the source.";
     }
   }
 }
@@ -139,11 +154,8 @@ MirrorOutcome MirrorSteps::promote(const meta::Topic& topic) {
   }
   if (why_waiting) return mirror_waits(std::move(*why_waiting));
   if (why_all_wait_) return mirror_waits(*why_all_wait_);
-  if (const auto behind = group_behind_by_topic_.find(topic.name);
-      behind != group_behind_by_topic_.end()) {
-    return mirror_waits("The offsets of the group '" + behind->second +
-                        "' are still changing at the source, or could not be copied yet. Stop its "
-                        "consumers at the source.");
+  if (const auto why = why_topic_waits_.find(topic.name); why != why_topic_waits_.end()) {
+    return mirror_waits(why->second);
   }
   if (request_.validate_only()) return {};
   states_.begin_promotion(topic);
@@ -171,7 +183,8 @@ MirrorOutcome MirrorSteps::resync(const meta::Topic& topic) {
     }
     const auto problem = report->status.problem();
     if (problem != proto::MirrorPartitionStatus::TRUNCATED &&
-        problem != proto::MirrorPartitionStatus::GAP) {
+        problem != proto::MirrorPartitionStatus::GAP &&
+        problem != proto::MirrorPartitionStatus::MISSED_TOMBSTONES) {
       continue;
     }
     if (request_.validate_only()) return {};

@@ -103,6 +103,7 @@ TEST_F(DecideMirrors, WaitsForGroups) {
   update();
   mirrors.set_validate_only(true);
   report();
+  reports.forget_link("old");
   EXPECT_EQ(ask(Action::PROMOTE, 9000), Outcome::WAITING);
   proto::LinkSyncStatus status;
   status.set_groups_age_ms(-1);
@@ -118,6 +119,35 @@ TEST_F(DecideMirrors, WaitsForGroups) {
   status.mutable_groups(0)->add_topics("t");
   report_sync(status);
   EXPECT_EQ(ask(Action::PROMOTE, 9000), Outcome::WAITING);
+}
+
+// Goal: a topic is not promoted while the source may have partitions that the mirror lacks.
+TEST_F(DecideMirrors, WaitsForTheSourcesPartitions) {
+  mirrors.set_validate_only(true);
+  report();
+  proto::LinkSyncStatus status;
+  status.set_topics_age_ms(kPromotionQuietMs + 1);
+  report_sync(status);
+  EXPECT_EQ(ask(Action::PROMOTE, 0), Outcome::WAITING);
+  EXPECT_EQ(ask(Action::PROMOTE, 1), Outcome::DONE);
+  status.add_skipped()->set_kind("topic");
+  status.mutable_skipped(0)->set_name("t");
+  report_sync(status);
+  EXPECT_EQ(ask(Action::PROMOTE, 1), Outcome::WAITING);
+}
+
+// Goal: a resync begins for the problems that it resolves, and is refused for the permanent ones.
+TEST_F(DecideMirrors, ResyncsOnlyWhereThatHelps) {
+  for (const auto problem : {Status::DELETED, Status::RECREATED}) {
+    report_second([&](Status& status) { status.set_problem(problem); });
+    EXPECT_EQ(ask(Action::RESYNC), Outcome::REFUSED);
+  }
+  for (const auto problem : {Status::TRUNCATED, Status::GAP, Status::MISSED_TOMBSTONES}) {
+    report_second([&](Status& status) { status.set_problem(problem); });
+    ask(Action::RESYNC);
+    EXPECT_EQ(mirror().state, State::kResyncing) << problem;
+    report_finished();
+  }
 }
 
 // Goal: the last leader's report promotes the topic, with one epoch and a lifted allocator.

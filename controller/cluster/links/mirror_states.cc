@@ -42,8 +42,7 @@ std::string describe_problem(const PartitionStatus& status) {
 
 bool is_beyond_resync(const PartitionStatus& status) {
   return status.problem() == PartitionStatus::DELETED ||
-         status.problem() == PartitionStatus::RECREATED ||
-         status.problem() == PartitionStatus::MISSED_TOMBSTONES;
+         status.problem() == PartitionStatus::RECREATED;
 }
 
 std::optional<std::string> why_not_promotable(const PartitionStatus& status) {

@@ -89,6 +89,7 @@ class DecideLinks : public Decide {
     request.set_broker_id(broker);
     request.set_broker_epoch(epoch_of(broker));
     request.add_links()->set_name(link.name);
+    if (broker == 1) request.mutable_links(0)->mutable_sync();
     for (const auto& [name, topic] : image->topics()) {
       auto* reported = request.mutable_links(0)->add_topics();
       meta::to_proto(topic->id, reported->mutable_topic_id());
