@@ -34,7 +34,8 @@ void check_secret_template(const Json& value, const std::string& path, std::vect
   for (const char* part : {"labels", "annotations"}) {
     const std::string field = path + "." + part;
     for (const auto& each : object_at(value, {part}).items()) {
-      if (each.key().starts_with("moldau.dev/")) {
+      // The label moldau.dev/shared lets a ClusterLink use the Secret.
+      if (each.key().starts_with("moldau.dev/") && each.key() != "moldau.dev/shared") {
         out.push_back({field, "the key " + each.key() + " is reserved for the operator"});
       } else if (!is_valid_key(each.key())) {
         out.push_back({field, "Kubernetes does not accept the key " + each.key()});
