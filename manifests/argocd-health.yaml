@@ -24,3 +24,4 @@ data:
   resource.customizations.health.moldau.dev_Topic: *health
   resource.customizations.health.moldau.dev_User: *health
   resource.customizations.health.moldau.dev_Schema: *health
+  resource.customizations.health.moldau.dev_ClusterLink: *health

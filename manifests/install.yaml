@@ -54,13 +54,13 @@ metadata:
     app.kubernetes.io/part-of: moldau
 rules:
   - apiGroups: [moldau.dev]
-    resources: [clusters, topics, users, schemas]
+    resources: [clusters, topics, users, schemas, clusterlinks]
     verbs: [get, list, watch, patch]
   - apiGroups: [moldau.dev]
-    resources: [clusters/status, topics/status, users/status, schemas/status]
+    resources: [clusters/status, topics/status, users/status, schemas/status, clusterlinks/status]
     verbs: [patch]
   - apiGroups: [moldau.dev]
-    resources: [clusters/finalizers, topics/finalizers, users/finalizers, schemas/finalizers]
+    resources: [clusters/finalizers, topics/finalizers, users/finalizers, schemas/finalizers, clusterlinks/finalizers]
     verbs: [update]
   - apiGroups: [""]
     resources: [pods, persistentvolumeclaims, services, configmaps]
@@ -118,7 +118,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
   - apiGroups: [moldau.dev]
-    resources: [clusters, topics, users, schemas]
+    resources: [clusters, topics, users, schemas, clusterlinks]
     verbs: [get, list, watch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -135,7 +135,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
   - apiGroups: [moldau.dev]
-    resources: [clusters, topics, users, schemas]
+    resources: [clusters, topics, users, schemas, clusterlinks]
     verbs: [create, update, patch, delete, deletecollection]
   - apiGroups: [moldau.dev]
     resources: [clusters/scale]

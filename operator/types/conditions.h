@@ -18,6 +18,9 @@ inline constexpr std::string_view kStable = "Stable";
 inline constexpr std::string_view kSecured = "Secured";            // of a Cluster
 inline constexpr std::string_view kLocked = "Locked";              // the older name of Secured
 inline constexpr std::string_view kGatewayReady = "GatewayReady";  // of a Cluster with a gateway
+// A ClusterLink also has these two.
+inline constexpr std::string_view kCaughtUp = "CaughtUp";
+inline constexpr std::string_view kRequestDone = "RequestDone";
 // They follow from the others, for Flux and whoever else goes by kstatus.
 inline constexpr std::string_view kReconciling = "Reconciling";
 inline constexpr std::string_view kStalled = "Stalled";
@@ -82,6 +85,8 @@ inline constexpr std::string_view kReassigning = "Reassigning";
 inline constexpr std::string_view kCreating = "Creating";
 inline constexpr std::string_view kDeleting = "Deleting";
 inline constexpr std::string_view kLimitExceeded = "LimitExceeded";
+inline constexpr std::string_view kMirrored = "Mirrored";
+inline constexpr std::string_view kWaitingForLink = "WaitingForLink";
 // Of a User.
 inline constexpr std::string_view kNotAllowed = "NotAllowed";
 inline constexpr std::string_view kNoListener = "NoListener";
@@ -91,6 +96,17 @@ inline constexpr std::string_view kGatewayUnreachable = "GatewayUnreachable";
 inline constexpr std::string_view kIncompatible = "Incompatible";
 inline constexpr std::string_view kInvalidSchema = "InvalidSchema";
 inline constexpr std::string_view kWaitingForReference = "WaitingForReference";
+// Of a ClusterLink.
+inline constexpr std::string_view kCatchingUp = "CatchingUp";
+inline constexpr std::string_view kLinkNeedsLevel = "LinkNeedsLevel";
+inline constexpr std::string_view kLinkPaused = "LinkPaused";
+inline constexpr std::string_view kMirrorsRemain = "MirrorsRemain";
+inline constexpr std::string_view kPartitionsStopped = "PartitionsStopped";
+inline constexpr std::string_view kPromoted = "Promoted";
+inline constexpr std::string_view kRequestFailed = "RequestFailed";
+inline constexpr std::string_view kRequestIgnored = "RequestIgnored";
+inline constexpr std::string_view kRequestRunning = "RequestRunning";
+inline constexpr std::string_view kSourceUnreachable = "SourceUnreachable";
 }  // namespace reason
 
 struct ReasonMeaning {

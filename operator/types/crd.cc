@@ -1,6 +1,7 @@
 #include "operator/types/crd.h"
 
 #include "operator/types/cluster.h"
+#include "operator/types/link.h"
 #include "operator/types/subject.h"
 #include "operator/types/topic.h"
 #include "operator/types/user.h"
@@ -141,8 +142,28 @@ Json schema_crd() {
       {{"status", Json::object()}});
 }
 
+Json link_crd() {
+  return crd(
+      {"ClusterLink", "clusterlink", "clusterlinks", "mcl"}, link_schema(),
+      columns(
+          {{"Ready", kReadyPath, "Whether the link works."},
+           {"Cluster", ".spec.clusterRef.name", "The Cluster that receives the mirrors."},
+           {"Topics", ".status.topics", "The number of the link's topics.", 0, "integer"},
+           {"Promoted", ".status.promotedTopics", "The number of promoted topics.", 0, "integer"},
+           {"Lag", ".status.lagRecords", "The records that the mirrors lack.", 0, "integer"},
+           {"Seconds", ".status.lagSeconds", "The lag in seconds.", 0, "integer"},
+           {"Problems", ".status.partitionsWithProblems",
+            "The partitions that are not being copied.", 0, "integer"},
+           {"Source", ".spec.source.bootstrapServers", "The source's addresses.", 1},
+           {"Token", ".status.requestToken", "The token for the next request.", 1},
+           {"Status", ".status.message", "A summary of the conditions."},
+           {"Age", kAgePath, "The time since the resource was created.", 0, "date"}}),
+      {{"status", Json::object()}});
+}
+
 std::vector<CrdFile> crd_files() {
-  return {file_of(cluster_crd()), file_of(topic_crd()), file_of(user_crd()), file_of(schema_crd())};
+  return {file_of(cluster_crd()), file_of(topic_crd()), file_of(user_crd()), file_of(schema_crd()),
+          file_of(link_crd())};
 }
 
 }  // namespace kube

@@ -20,6 +20,7 @@ Json cluster_crd();
 Json topic_crd();
 Json user_crd();
 Json schema_crd();
+Json link_crd();
 // As they stand in manifests/crds.
 std::vector<CrdFile> crd_files();
 

@@ -8,9 +8,10 @@ Json status_schema(schema::Fields more) {
   using namespace schema;
   Json condition = object(
       "",
-      {{"type", text("One of Ready, Progressing, Degraded, UpgradeBlocked, Stable, Reconciling and "
-                     "Stalled. A Cluster also has Secured, Locked with the same meaning, and "
-                     "GatewayReady if it has a gateway.")},
+      {{"type",
+        text("One of Ready, Progressing, Degraded, UpgradeBlocked, Stable, Reconciling and "
+             "Stalled. A Cluster also has Secured, Locked with the same meaning, and "
+             "GatewayReady if it has a gateway. A ClusterLink also has CaughtUp and RequestDone.")},
        {"status", text("Whether the condition holds.", {{"enum", {"True", "False", "Unknown"}}})},
        {"reason", text("A machine-readable reason for the status.")},
        {"message", text("A human-readable explanation.", {{"maxLength", 32768}})},

@@ -165,7 +165,7 @@ def definitions_are_copies():
 def definitions_are_kept(chart):
     text = chart.case("default")
     found = {name: doc for name, doc in documents(text).items() if name.startswith("CustomResourceDefinition/")}
-    equal(sorted(found), [f"CustomResourceDefinition/{each}.moldau.dev" for each in ("clusters", "schemas", "topics", "users")],
+    equal(sorted(found), [f"CustomResourceDefinition/{each}.moldau.dev" for each in ("clusterlinks", "clusters", "schemas", "topics", "users")],
           "definitions rendered")
     for name, document in found.items():
         check("helm.sh/resource-policy: keep" in document, f"{name} would go with the release")

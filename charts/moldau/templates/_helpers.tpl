@@ -55,13 +55,13 @@ yes
 {{/* What the operator may do where it cares for Clusters: what it does, and no more. */}}
 {{- define "moldau.rules" -}}
 - apiGroups: [moldau.dev]
-  resources: [clusters, topics, users, schemas]
+  resources: [clusters, topics, users, schemas, clusterlinks]
   verbs: [get, list, watch, patch]
 - apiGroups: [moldau.dev]
-  resources: [clusters/status, topics/status, users/status, schemas/status]
+  resources: [clusters/status, topics/status, users/status, schemas/status, clusterlinks/status]
   verbs: [patch]
 - apiGroups: [moldau.dev]
-  resources: [clusters/finalizers, topics/finalizers, users/finalizers, schemas/finalizers]
+  resources: [clusters/finalizers, topics/finalizers, users/finalizers, schemas/finalizers, clusterlinks/finalizers]
   verbs: [update]
 - apiGroups: [""]
   resources: [pods, persistentvolumeclaims, services, configmaps]

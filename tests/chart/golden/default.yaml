@@ -39,6 +39,8 @@ metadata:
     helm.sh/chart: moldau-0.3.0
 automountServiceAccountToken: false
 ---
+# CustomResourceDefinition/clusterlinks.moldau.dev: manifests/crds
+---
 # CustomResourceDefinition/clusters.moldau.dev: manifests/crds
 ---
 # CustomResourceDefinition/schemas.moldau.dev: manifests/crds
@@ -62,13 +64,13 @@ metadata:
     helm.sh/chart: moldau-0.3.0
 rules:
   - apiGroups: [moldau.dev]
-    resources: [clusters, topics, users, schemas]
+    resources: [clusters, topics, users, schemas, clusterlinks]
     verbs: [get, list, watch, patch]
   - apiGroups: [moldau.dev]
-    resources: [clusters/status, topics/status, users/status, schemas/status]
+    resources: [clusters/status, topics/status, users/status, schemas/status, clusterlinks/status]
     verbs: [patch]
   - apiGroups: [moldau.dev]
-    resources: [clusters/finalizers, topics/finalizers, users/finalizers, schemas/finalizers]
+    resources: [clusters/finalizers, topics/finalizers, users/finalizers, schemas/finalizers, clusterlinks/finalizers]
     verbs: [update]
   - apiGroups: [""]
     resources: [pods, persistentvolumeclaims, services, configmaps]
@@ -129,7 +131,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
   - apiGroups: [moldau.dev]
-    resources: [clusters, topics, users, schemas]
+    resources: [clusters, topics, users, schemas, clusterlinks]
     verbs: [get, list, watch]
 ---
 # Source: moldau/templates/rbac.yaml
@@ -149,7 +151,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
   - apiGroups: [moldau.dev]
-    resources: [clusters, topics, users, schemas]
+    resources: [clusters, topics, users, schemas, clusterlinks]
     verbs: [create, update, patch, delete, deletecollection]
   - apiGroups: [moldau.dev]
     resources: [clusters/scale]
@@ -337,6 +339,7 @@ spec:
         apiVersions: [v1]
         resources: [customresourcedefinitions]
         resourceNames:
+          - clusterlinks.moldau.dev
           - clusters.moldau.dev
           - schemas.moldau.dev
           - topics.moldau.dev

@@ -134,6 +134,27 @@ data:
 apiVersion: v1
 kind: ConfigMap
 metadata:
+  name: moldau-dashboard-links
+  namespace: monitoring
+  labels:
+    app.kubernetes.io/name: moldau
+    app.kubernetes.io/instance: moldau
+    app.kubernetes.io/component: operator
+    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/part-of: moldau
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: moldau-0.3.0
+    grafana_dashboard: "1"
+  annotations:
+    grafana_folder: Moldau
+data:
+  moldau-links.json: |-
+    # charts/moldau/dashboards
+---
+# Source: moldau/templates/dashboards.yaml
+apiVersion: v1
+kind: ConfigMap
+metadata:
   name: moldau-dashboard-operator
   namespace: monitoring
   labels:
@@ -172,6 +193,8 @@ data:
   moldau-topics.json: |-
     # charts/moldau/dashboards
 ---
+# CustomResourceDefinition/clusterlinks.moldau.dev: manifests/crds
+---
 # CustomResourceDefinition/clusters.moldau.dev: manifests/crds
 ---
 # CustomResourceDefinition/schemas.moldau.dev: manifests/crds
@@ -195,13 +218,13 @@ metadata:
     helm.sh/chart: moldau-0.3.0
 rules:
   - apiGroups: [moldau.dev]
-    resources: [clusters, topics, users, schemas]
+    resources: [clusters, topics, users, schemas, clusterlinks]
     verbs: [get, list, watch, patch]
   - apiGroups: [moldau.dev]
-    resources: [clusters/status, topics/status, users/status, schemas/status]
+    resources: [clusters/status, topics/status, users/status, schemas/status, clusterlinks/status]
     verbs: [patch]
   - apiGroups: [moldau.dev]
-    resources: [clusters/finalizers, topics/finalizers, users/finalizers, schemas/finalizers]
+    resources: [clusters/finalizers, topics/finalizers, users/finalizers, schemas/finalizers, clusterlinks/finalizers]
     verbs: [update]
   - apiGroups: [""]
     resources: [pods, persistentvolumeclaims, services, configmaps]
@@ -262,7 +285,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
   - apiGroups: [moldau.dev]
-    resources: [clusters, topics, users, schemas]
+    resources: [clusters, topics, users, schemas, clusterlinks]
     verbs: [get, list, watch]
 ---
 # Source: moldau/templates/rbac.yaml
@@ -282,7 +305,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
   - apiGroups: [moldau.dev]
-    resources: [clusters, topics, users, schemas]
+    resources: [clusters, topics, users, schemas, clusterlinks]
     verbs: [create, update, patch, delete, deletecollection]
   - apiGroups: [moldau.dev]
     resources: [clusters/scale]
@@ -615,6 +638,7 @@ spec:
         apiVersions: [v1]
         resources: [customresourcedefinitions]
         resourceNames:
+          - clusterlinks.moldau.dev
           - clusters.moldau.dev
           - schemas.moldau.dev
           - topics.moldau.dev

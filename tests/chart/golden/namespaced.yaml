@@ -101,13 +101,13 @@ metadata:
     helm.sh/chart: moldau-0.3.0
 rules:
   - apiGroups: [moldau.dev]
-    resources: [clusters, topics, users, schemas]
+    resources: [clusters, topics, users, schemas, clusterlinks]
     verbs: [get, list, watch, patch]
   - apiGroups: [moldau.dev]
-    resources: [clusters/status, topics/status, users/status, schemas/status]
+    resources: [clusters/status, topics/status, users/status, schemas/status, clusterlinks/status]
     verbs: [patch]
   - apiGroups: [moldau.dev]
-    resources: [clusters/finalizers, topics/finalizers, users/finalizers, schemas/finalizers]
+    resources: [clusters/finalizers, topics/finalizers, users/finalizers, schemas/finalizers, clusterlinks/finalizers]
     verbs: [update]
   - apiGroups: [""]
     resources: [pods, persistentvolumeclaims, services, configmaps]
