@@ -5,6 +5,7 @@ moldau_library(operator_plan
     cluster/feature_versions.cc cluster/finalize.cc cluster/keep_up.cc cluster/nodes.cc cluster/pod_health.cc
     cluster/resource_quota.cc cluster/restart_cause.cc cluster/roll.cc cluster/saved_state.cc cluster/services.cc
     cluster/volumes.cc gateway/gateway.cc gateway/reconcile_gateway.cc gateway/render_gateway.cc gateway/subject_plan.cc
+    links/link_credentials.cc links/link_plan.cc links/link_request.cc links/link_status.cc
     render/render_config.cc render/render_network.cc render/render_pod.cc render/render_security.cc
     render/render_services.cc render/render_volume.cc render/workload.cc security/certificates.cc security/cluster_ca.cc
     security/lost_fields.cc security/security_phase.cc topics/replicas.cc topics/topic.cc topics/topic_limits.cc
@@ -15,7 +16,7 @@ moldau_test(operator_plan_test
     cluster/controls_test.cc cluster/finalize_test.cc cluster/half_deleted_test.cc cluster/killed_test.cc
     cluster/pod_health_test.cc cluster/resource_quota_test.cc cluster/restart_cause_test.cc cluster/roll_test.cc
     cluster/saved_state_test.cc cluster/services_test.cc cluster/volumes_test.cc gateway/gateway_test.cc
-    gateway/subject_plan_test.cc render/render_security_test.cc
+    gateway/subject_plan_test.cc links/link_credentials_test.cc links/link_plan_test.cc render/render_security_test.cc
     render/render_test.cc security/certificates_test.cc security/cluster_ca_test.cc security/lost_fields_test.cc
     topics/topic_limits_test.cc topics/topic_test.cc users/user_marker_test.cc users/user_test.cc
   DEPS operator_plan)

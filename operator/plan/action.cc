@@ -16,6 +16,15 @@ struct Words {
   std::string operator()(const AnnotatePod& it) const { return "annotate " + called(it.pod); }
   std::string operator()(const AnnotateVolume& it) const { return "annotate " + called(it.volume); }
   std::string operator()(const AlterUser& it) const { return "alter user " + it.user; }
+  std::string operator()(const AlterLink& it) const {
+    if (it.kind == AlterLink::Kind::kCreate) return "create link " + it.link;
+    return (it.kind == AlterLink::Kind::kUpdate ? "update link " : "delete link ") + it.link;
+  }
+  std::string operator()(const AlterMirrors& it) const {
+    if (it.action == LinkAction::kPromote) return "promote topics of link " + it.link;
+    const char* verb = it.action == LinkAction::kFailover ? "fail over" : "resync";
+    return verb + (" topics of link " + it.link);
+  }
   std::string operator()(const CallHttp& it) const { return it.what; }
   std::string operator()(const PatchStatus&) const { return "write the status"; }
   std::string operator()(const PatchFinalizers&) const { return "write the finalizers"; }

@@ -13,6 +13,7 @@
 
 #include "operator/plan/observed.h"
 #include "operator/types/json.h"
+#include "operator/types/link.h"
 
 namespace kube {
 
@@ -176,6 +177,23 @@ struct AlterUser {
   friend bool operator==(const AlterUser&, const AlterUser&) = default;
 };
 
+// It is a success if the link exists already or is gone, because the next plan sees that.
+struct AlterLink {
+  enum class Kind : std::uint8_t { kCreate, kUpdate, kDelete };
+  Kind kind = Kind::kCreate;
+  std::string link;
+  LinkSettings settings;
+  friend bool operator==(const AlterLink&, const AlterLink&) = default;
+};
+// This takes one step for each matching topic. The next plan sees the outcomes.
+struct AlterMirrors {
+  std::string link;
+  LinkAction action = LinkAction::kPromote;  // It is never kReverse.
+  std::vector<std::string> topics;           // These are patterns.
+  std::int64_t waited_ms = 0;                // The request was accepted so long ago.
+  friend bool operator==(const AlterMirrors&, const AlterMirrors&) = default;
+};
+
 // ---- at the HTTP API that the plan's resource is managed through
 
 // A status of 2xx is a success, and so is 404 for a DELETE.
@@ -194,11 +212,12 @@ struct HttpAnswer {
   std::string error;  // why the call did not succeed, with the server's message; empty after 2xx
 };
 
-using Action = std::variant<ApplyObject, DeleteObject, PatchStatus, PatchFinalizers, EmitEvent,
-                            DrainBroker, ResumeBroker, UnregisterBroker, AddVoter, RemoveVoter,
-                            EvenOut, FinalizeFeatureVersion, AlterClusterConfigs, AlterTopicConfigs,
-                            CreateTopic, CreatePartitions, Reassign, DeleteTopic, WriteSecret,
-                            AnnotatePod, AnnotateVolume, AlterUser, CallHttp>;
+using Action =
+    std::variant<ApplyObject, DeleteObject, PatchStatus, PatchFinalizers, EmitEvent, DrainBroker,
+                 ResumeBroker, UnregisterBroker, AddVoter, RemoveVoter, EvenOut,
+                 FinalizeFeatureVersion, AlterClusterConfigs, AlterTopicConfigs, CreateTopic,
+                 CreatePartitions, Reassign, DeleteTopic, WriteSecret, AnnotatePod, AnnotateVolume,
+                 AlterUser, CallHttp, AlterLink, AlterMirrors>;
 
 // What the action is and what it concerns, for logs: "apply Pod demo-broker-1".
 std::string describe(const Action& action);

@@ -34,6 +34,8 @@ inline constexpr const char* kRevision = "moldau.dev/revision";
 inline constexpr const char* kSecurityPhase = "moldau.dev/lock";
 // On Pods: the fingerprint of their Secret. A change makes the kubelet mount it at once.
 inline constexpr const char* kCertificates = "moldau.dev/certificates";
+// On brokers' Pods: the version of the Secret with the links' credentials, for the same purpose.
+inline constexpr const char* kLinkCredentials = "moldau.dev/link-credentials";
 // Put by people: each new value renews a Cluster's CA, a User's password or certificate.
 inline constexpr const char* kRenew = "moldau.dev/renew";
 // On Secrets: "Cluster/demo", "User/billing". No other resource writes them.

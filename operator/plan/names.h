@@ -42,6 +42,7 @@ class Names {
   std::string ca_secret() const { return cluster_ + "-authority"; }
   std::string trust() const { return cluster_ + "-cluster-ca-cert"; }  // as Strimzi calls it
   std::string operator_tls() const { return cluster_ + "-operator-tls"; }
+  std::string link_credentials() const { return cluster_ + "-link-credentials"; }
   // The gateway's Deployment, Service and User all have this name.
   std::string gateway() const { return cluster_ + "-gateway"; }
   std::string gateway_user_secret() const { return gateway() + "-user"; }

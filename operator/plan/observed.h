@@ -175,6 +175,10 @@ struct TopicHave {
   // The partition count of each topic under the grant's prefix. It is read only before a topic is
   // created or grows under a limit.
   std::map<std::string, std::int32_t> granted_topics;
+  std::string mirrored_by;  // The topic is a mirror of this link, and has not been promoted.
+  // These links would mirror the absent topic if their source had it. A value is the age in
+  // milliseconds of the link's last listing of the source, if that did not find the topic.
+  std::map<std::string, std::optional<std::int64_t>> candidate_links;
 };
 
 // ---- all about one User

@@ -25,7 +25,10 @@ constexpr std::string_view kStalling[] = {reason::kInvalidSpec,
                                           reason::kGatewayNotInImage,
                                           reason::kPermissionMissing,
                                           reason::kIncompatible,
-                                          reason::kInvalidSchema};
+                                          reason::kInvalidSchema,
+                                          reason::kMirrorsRemain,
+                                          reason::kRequestFailed,
+                                          reason::kRequestIgnored};
 
 std::vector<Condition> with_kstatus(std::vector<Condition> all) {
   Condition reconciling{condition::kReconciling, false, reason::kAsWanted};

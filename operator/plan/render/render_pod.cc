@@ -3,6 +3,7 @@
 
 #include "common/config/load/yaml_config.h"
 #include "operator/plan/labels.h"
+#include "operator/plan/links/link_credentials.h"
 #include "operator/plan/render/render.h"
 #include "operator/plan/render/workload.h"
 
@@ -95,6 +96,17 @@ void add_additional_volumes(const Node& node, const NodePool& pool, Json& inside
   broker["args"].push_back(argument);
 }
 
+// Every broker has this mount, so that creating a link restarts none. The revision does not count
+// it, so that upgrading the operator restarts none either.
+void add_link_credentials(const Names& names, Json& inside) {
+  inside["volumes"].push_back(
+      {{"name", kLinkCredentialsVolume},
+       {"secret", {{"secretName", names.link_credentials()}, {"optional", true}}}});
+  inside["containers"][0]["volumeMounts"].push_back({{"name", kLinkCredentialsVolume},
+                                                     {"mountPath", kLinkCredentialsFolder},
+                                                     {"readOnly", true}});
+}
+
 void add_racks(const Names& names, const ClusterSpec& spec, Role role, Json& out) {
   if (spec.rack_topology_key.empty() || out.contains("topologySpreadConstraints")) return;
   out["topologySpreadConstraints"] =
@@ -156,6 +168,7 @@ Json render_pod(const Names& names, const ClusterSpec& spec, const Node& node,
   inside["volumes"] = volumes(node);
   add_racks(names, spec, node.role, inside);
   add_additional_volumes(node, *plan.pool, inside);
+  if (broker) add_link_credentials(names, inside);
   out["spec"] = std::move(inside);
   if (plan.saved->phase != SecurityPhase::kUnsecured)
     secure_pod(names, spec, node, *plan.saved, out);

@@ -29,6 +29,21 @@ Json two_listeners(Json outside) {
   return {{"listeners", Json::array({{{"name", "client"}, {"port", 9092}}, std::move(outside)})}};
 }
 
+// Goal: brokers can get the credentials of a link at any time, and those that an earlier operator
+// started without the mount are not restarted for it.
+TEST(LinkCredentialsMount, IsOptionalAndRestartsNoBroker) {
+  World world(Json::object());
+  run(world);
+  Json& spec = (*world.pod("demo-broker-1"))["spec"];
+  EXPECT_EQ(spec["volumes"].back()["secret"],
+            (Json{{"secretName", "demo-link-credentials"}, {"optional", true}}));
+  EXPECT_EQ(spec["containers"][0]["volumeMounts"].back()["mountPath"], "/etc/moldau/links");
+  EXPECT_THAT(file_of(world, "demo-broker-1"), testing::Not(HasSubstr("moldau.link")));
+  EXPECT_THAT(world.pod("demo-controller-1")->dump(), testing::Not(HasSubstr("link-credentials")));
+  spec["volumes"].erase(spec["volumes"].size() - 1);
+  EXPECT_THAT(world.plan().actions, IsEmpty());
+}
+
 // From outside by the machine's address and the port that Kubernetes gave: Pods wait for it.
 TEST(Listeners, OfNodePortsAreToldTheMachinesAddress) {
   World world(two_listeners({{"type", "nodePort"}}));

@@ -18,6 +18,9 @@ namespace {
 
 constexpr std::chrono::milliseconds kSoon{500};
 constexpr std::chrono::milliseconds kLater{5'000};
+constexpr std::chrono::milliseconds kWhileMirrored{30'000};
+// This allows for the rounding of a condition's time, and for the age of a link's report.
+constexpr base::WallMs kListingMarginMs = 2'000;
 
 const Rival* older_rival(const TopicHave& have) { return older_among(have.rivals, have.resource); }
 
@@ -48,6 +51,8 @@ class TopicPlan {
                             (beyond_grant_ && readiness.reason == reason::kLimitExceeded);
     if (readiness.reason != reason::kReady && !is_refused)
       plan_.look_again = readiness.degraded ? kLater : kSoon;
+    if (readiness.reason == reason::kWaitingForLink) plan_.look_again = kLater;
+    if (readiness.reason == reason::kMirrored) plan_.look_again = kWhileMirrored;
     // A topic that is made anew needs no word before: it is there in a moment.
     const bool only_creating = readiness.reason == reason::kCreating && have_.failures.empty();
     if (!only_creating && !keeps_quiet(readiness)) report(readiness);
@@ -65,6 +70,7 @@ class TopicPlan {
     if (beyond_grant_ || !have_.topic || !needs_granted_topics(have_)) return beyond_grant_;
     return check_topic_growth(have_, spec_, grant_);
   }
+  bool is_mirror() const { return have_.topic && !have_.mirrored_by.empty(); }
   bool deletes_topic() const {
     return spec_.deletion_policy == DeletionPolicy::kDelete && grant_.allows_deletion &&
            manages_topic();
@@ -76,7 +82,7 @@ class TopicPlan {
     if (!has_finalizer(have_.resource, kTopicFinalizer)) return;
     const bool gone =
         have_.cluster == ClusterPresence::kAbsent || have_.cluster == ClusterPresence::kDeleting;
-    const bool keep = !deletes_topic();
+    const bool keep = !deletes_topic() || is_mirror();
     if (!gone && !keep && have_.cluster == ClusterPresence::kUnreachable) {
       report(
           {false, false, reason::kClusterUnreachable,
@@ -110,6 +116,11 @@ class TopicPlan {
           "No controller of Cluster " + spec_.cluster + " is reachable: " + have_.control_error};
     }
     if (!have_.topic) return judge_absent();
+    if (is_mirror()) {
+      return {true, false, reason::kMirrored,
+              "Topic " + spec_.name + " is a mirror of the link " + have_.mirrored_by +
+                  ". The operator applies this spec only after its promotion."};
+    }
     if (auto refusal = refused_adoption()) return *refusal;
     if (!known_id(have_).empty() && known_id(have_) != have_.topic->id) {
       return {false, true, reason::kTopicIdentityChanged,
@@ -135,6 +146,23 @@ class TopicPlan {
                 ", but only " + std::to_string(brokers_there()) + " brokers are available."};
   }
 
+  // A link never mirrors onto an existing topic. So each link that selects the name first has to
+  // list its source, after this Topic began to wait, without finding the topic there.
+  std::optional<Readiness> wait_for_links() const {
+    const Json& waiting = condition_of(have_.resource, condition::kProgressing);
+    const auto since = parse_timestamp(text_at(waiting, {"lastTransitionTime"}));
+    const bool has_waited = since && text_at(waiting, {"status"}) == "True";
+    for (const auto& [link, age_ms] : have_.candidate_links) {
+      if (has_waited && age_ms && *age_ms + kListingMarginMs < now_ - *since) continue;
+      return Readiness::pending(
+          reason::kWaitingForLink,
+          "The link " + link + " may mirror the topic " + spec_.name +
+              ". It is created once the link has found that its source has no such topic, or if "
+              "the link excludes it.");
+    }
+    return std::nullopt;
+  }
+
   Readiness judge_absent() {
     if (!known_id(have_).empty()) {
       return {false, true, reason::kTopicVanished,
@@ -142,6 +170,7 @@ class TopicPlan {
                   ") was deleted outside the operator, which does not recreate it automatically."};
     }
     if (auto refusal = check_topic_growth(have_, spec_, grant_)) return *refusal;
+    if (auto waiting = wait_for_links()) return *waiting;
     if (too_few_brokers()) return of_too_few();
     plan_.actions.push_back(CreateTopic{spec_.name, spec_.partitions.value_or(-1),
                                         spec_.replication_factor.value_or(-1), spec_.config});
@@ -213,13 +242,17 @@ class TopicPlan {
   }
 
   bool keeps_quiet(const Readiness& readiness) const {
-    return !known_id(have_).empty() && keeps_status(have_.resource, readiness);
+    const bool was_mirror =
+        text_at(condition_of(have_.resource, condition::kReady), {"reason"}) == reason::kMirrored;
+    return (!known_id(have_).empty() || was_mirror) && keeps_status(have_.resource, readiness);
   }
 
   Json status_with(const Readiness& readiness) const {
     Json out = status_of(have_.resource, readiness, have_.failures, now_);
     out["topicName"] = spec_.name;
-    if (!have_.topic || !manages_topic()) return out;
+    // A mirror may be deleted and copied again, so its ID is not recorded.
+    if (is_mirror()) out.erase("topicId");
+    if (!have_.topic || !manages_topic() || is_mirror()) return out;
     if (known_id(have_).empty()) out["topicId"] = have_.topic->id;
     if (known_id(have_).empty() || known_id(have_) == have_.topic->id) add_facts(out);
     return out;

@@ -1,0 +1,176 @@
+#include "operator/plan/links/link_request.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "operator/plan/status.h"
+
+namespace kube {
+namespace {
+
+// A promotion is refused for three seconds after the last direct write. A request outlasts that,
+// but does not wait for a later pause of producers that are still running.
+constexpr base::WallMs kRefusalGraceMs = 10'000;
+// The times in a status are rounded down to seconds.
+constexpr base::WallMs kTimestampStepMs = 1'000;
+// The link's coordinator learns of a changed setting well within this time.
+constexpr base::WallMs kSettingDelayMs = 3'000;
+constexpr std::size_t kRequestMessageBytesMax = 1'000;
+
+bool is_recorded(const Json& resource) {
+  const Json& given = object_at(resource, {"spec", "request"});
+  const Json& known = object_at(resource, {"status", "request"});
+  return !given.empty() && text_at(given, {"token"}) == text_at(known, {"token"}) &&
+         text_at(given, {"action"}) == text_at(known, {"action"}) &&
+         list_at(given, {"topics"}) == list_at(known, {"topics"});
+}
+
+bool was_running(const Json& resource) {
+  return text_at(resource, {"status", "request", "state"}) == request_state::kRunning;
+}
+
+// The result never exceeds the time that has really passed.
+base::WallMs time_since(const Json& resource, std::string_view field, base::WallMs now) {
+  const auto then = parse_timestamp(text_at(resource, {"status", "request", field}));
+  return then ? std::max<base::WallMs>(0, now - *then - kTimestampStepMs) : 0;
+}
+
+bool has_timed_out(const Json& resource, const LinkRequest& request, base::WallMs now) {
+  return time_since(resource, "startTime", now) > request.timeout_ms;
+}
+
+void set_state(Json& status, std::string_view state, std::string message) {
+  status["state"] = state;
+  status["message"] = shortened(std::move(message), kRequestMessageBytesMax);
+}
+
+Json record_request(const Json& resource, base::WallMs now) {
+  const Json& given = object_at(resource, {"spec", "request"});
+  Json out = {{"action", text_at(given, {"action"})},
+              {"token", text_at(given, {"token"})},
+              {"startTime", timestamp(now)}};
+  if (given.contains("topics")) out["topics"] = list_at(given, {"topics"});
+  if (text_at(given, {"token"}) == text_at(resource, {"status", "requestToken"})) {
+    set_state(out, request_state::kRunning, "The request was accepted.");
+  } else {
+    set_state(out, request_state::kIgnored,
+              "The request was ignored, because its token is not the current one. Remove "
+              "spec.request, or copy status.requestToken into it to run it.");
+  }
+  return out;
+}
+
+std::string describe_steps(const std::vector<const MirrorStepSeen*>& steps, std::size_t total,
+                           std::string_view what) {
+  return std::to_string(steps.size()) + " of " + std::to_string(total) + " topics are " +
+         std::string(what) + ", such as " + steps.front()->topic + ": " + steps.front()->reason;
+}
+
+// A dry run reports a step that was taken already in the same way as one that is possible.
+bool needs_step(const LinkSeen& link, LinkAction action, const std::string& topic) {
+  const auto at = link.topics.find(topic);
+  if (at == link.topics.end()) return true;
+  return action == LinkAction::kResync ? at->second.needs_resync : !at->second.is_promoted;
+}
+
+void advance_mirrors(const LinkHave& have, const LinkSpec& spec, base::WallMs now,
+                     RequestStep& out) {
+  using enum MirrorStepSeen::Outcome;
+  const auto question = mirrors_question(have.resource, spec, now);
+  if (!question) return;
+  if (!have.steps_error.empty())
+    return set_state(out.status, request_state::kRunning, have.steps_error);
+  if (have.steps.empty())
+    return set_state(out.status, request_state::kFailed, "No topic of the link matches.");
+  std::vector<const MirrorStepSeen*> waiting;
+  std::vector<const MirrorStepSeen*> refused;
+  for (const MirrorStepSeen& each : have.steps) {
+    if (each.outcome == kWaiting) waiting.push_back(&each);
+    if (each.outcome == kRefused) refused.push_back(&each);
+    if (each.outcome == kPossible && !out.call &&
+        needs_step(*have.link, question->action, each.topic))
+      out.call = question;
+  }
+  const std::size_t total = have.steps.size();
+  if (!refused.empty()) {
+    const bool is_final = waiting.empty() && !out.call && question->waited_ms >= kRefusalGraceMs;
+    set_state(out.status, is_final ? request_state::kFailed : request_state::kRunning,
+              describe_steps(refused, total, "refused"));
+  } else if (!waiting.empty()) {
+    set_state(out.status, request_state::kRunning, describe_steps(waiting, total, "waiting"));
+  } else if (!out.call) {
+    set_state(out.status, request_state::kDone,
+              "The request is done for " + std::to_string(total) + " topics.");
+  }
+}
+
+// The setting stays on only for one complete pass over the source's topics. Otherwise a later
+// promotion at the source would make this cluster discard records without a request.
+void advance_reverse(const LinkHave& have, base::WallMs now, RequestStep& out) {
+  const LinkSeen& link = *have.link;
+  if (!link.settings.reverse) return;
+  if (!out.status.contains("reverseTime")) out.status["reverseTime"] = timestamp(now);
+  const bool has_looked = link.topics_age_ms && *link.topics_age_ms + kSettingDelayMs <
+                                                    time_since(have.resource, "reverseTime", now);
+  const bool is_resyncing =
+      std::ranges::any_of(link.topics, [](const auto& each) { return each.second.is_resyncing; });
+  if (!has_looked || is_resyncing)
+    return set_state(out.status, request_state::kRunning,
+                     has_looked ? "The topics are dropping the records that the source lacks."
+                                : "The link is looking for topics that the source has promoted.");
+  const auto skipped = std::ranges::count(link.skipped, "topic", &SkippedSeen::kind);
+  const std::string counts = "The link has " + std::to_string(link.topics.size()) +
+                             " topics, and status.skipped explains why " + std::to_string(skipped) +
+                             " others are not mirrored.";
+  const bool has_mirrors =
+      std::ranges::any_of(link.topics, [](const auto& each) { return !each.second.is_promoted; });
+  if (!has_mirrors)
+    return set_state(out.status, request_state::kFailed, "No topic was reversed. " + counts);
+  set_state(out.status, request_state::kDone,
+            skipped == 0 ? "The topics that the source has promoted are mirrors now." : counts);
+}
+
+}  // namespace
+
+// The letter keeps YAML from reading the token as a number.
+std::string request_token(const Json& resource) {
+  const Json source = Json::array(
+      {text_at(resource, {"metadata", "uid"}), number_at(resource, {"metadata", "generation"})});
+  return "t" + hash_of(source);
+}
+
+std::optional<AlterMirrors> mirrors_question(const Json& resource, const LinkSpec& spec,
+                                             base::WallMs now) {
+  if (!spec.request || spec.request->action == LinkAction::kReverse || !is_recorded(resource) ||
+      !was_running(resource) || has_timed_out(resource, *spec.request, now))
+    return std::nullopt;
+  return AlterMirrors{.link = link_name(resource),
+                      .action = spec.request->action,
+                      .topics = spec.request->topics,
+                      .waited_ms = time_since(resource, "startTime", now)};
+}
+
+RequestStep advance_request(const LinkHave& have, const LinkSpec& spec, base::WallMs now) {
+  const Json& resource = have.resource;
+  RequestStep out;
+  if (const Json* known = find(resource, {"status", "request"})) out.status = *known;
+  if (spec.request && !is_recorded(resource)) {
+    out.status = record_request(resource, now);
+    return out;
+  }
+  if (!was_running(resource)) return out;
+  if (!spec.request) {
+    set_state(out.status, request_state::kCancelled, "The request was removed before it was done.");
+  } else if (has_timed_out(resource, *spec.request, now)) {
+    set_state(out.status, request_state::kFailed,
+              "The request timed out. " + text_at(out.status, {"message"}));
+  } else if (spec.request->action == LinkAction::kReverse) {
+    if (have.link) advance_reverse(have, now, out);
+    out.reverses = text_at(out.status, {"state"}) == request_state::kRunning;
+  } else if (have.link) {
+    advance_mirrors(have, spec, now, out);
+  }
+  return out;
+}
+
+}  // namespace kube

@@ -1,0 +1,41 @@
+// Decides whether the request in a ClusterLink's spec may run, and what its next step is. This code
+// is pure.
+//
+// A request changes data for good, so it must never run because an old manifest was applied. It is
+// accepted only with the token that the status had before this change of the spec. The acceptance
+// is written to the status first, and only a later plan acts on it.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "common/base/time.h"
+#include "operator/plan/action.h"
+#include "operator/plan/links/link_seen.h"
+
+namespace kube {
+
+namespace request_state {
+inline constexpr std::string_view kRunning = "Running";
+inline constexpr std::string_view kDone = "Done";
+inline constexpr std::string_view kFailed = "Failed";
+inline constexpr std::string_view kCancelled = "Cancelled";
+inline constexpr std::string_view kIgnored = "Ignored";
+}  // namespace request_state
+
+// The token differs for each resource and each generation.
+std::string request_token(const Json& resource);
+
+// Returns the call whose dry run the plan needs in `LinkHave::steps`, if a request is running.
+std::optional<AlterMirrors> mirrors_question(const Json& resource, const LinkSpec& spec,
+                                             base::WallMs now);
+
+struct RequestStep {
+  Json status;  // This is status.request. It is null if there has never been a request.
+  std::optional<AlterMirrors> call;
+  bool reverses = false;  // The link's setting `reverse` is to be on.
+};
+RequestStep advance_request(const LinkHave& have, const LinkSpec& spec, base::WallMs now);
+
+}  // namespace kube
