@@ -39,6 +39,13 @@ TopicSeen seen(const proto::DescribeTopicsReply::Topic& from) {
   return out;
 }
 
+std::int32_t feature_version_of(const proto::DescribeClusterReply& cluster) {
+  for (const auto& each : cluster.features()) {
+    if (each.name() == base::kLevelFeature) return each.level();
+  }
+  return base::kFirstLevel;
+}
+
 FindingSeen::Kind kind_of(proto::FindingKind kind) {
   const bool known = kind > 0 && kind <= static_cast<int>(FindingSeen::Kind::kLeaderNotPreferred);
   return known ? static_cast<FindingSeen::Kind>(kind) : FindingSeen::Kind::kUnknown;
@@ -56,8 +63,9 @@ Control::Control(io::Executor& executor, std::shared_ptr<io::RpcClient> client)
       partitions_(executor, kLinger, kGatherMost,
                   [this](auto all) { send_partitions(std::move(all)); }),
       deletes_(executor, kLinger, kGatherMost, [this](auto all) { send_deletes(std::move(all)); }),
-      listings_(executor, kLinger, kGatherMost,
-                [this](auto all) { send_listing(std::move(all)); }) {}
+      listings_(executor, kLinger, kGatherMost, [this](auto all) { send_listing(std::move(all)); }),
+      link_describes_(executor, kLinger, kGatherMost,
+                      [this](auto all) { send_link_describes(std::move(all)); }) {}
 
 io::Task<std::expected<ControlSeen, std::string>> Control::observe() {
   ControlSeen out;
@@ -77,9 +85,7 @@ io::Task<std::expected<ControlSeen, std::string>> Control::observe() {
   out.cluster_id = uuid_of(cluster->cluster_id()).to_string();
   for (const auto& each : cluster->brokers()) out.brokers.push_back(seen(each));
   for (const auto& each : cluster->configs()) out.cluster_configs[each.key()] = each.value();
-  for (const auto& each : cluster->features()) {
-    if (each.name() == base::kLevelFeature) out.feature_version = each.level();
-  }
+  out.feature_version = feature_version_ = feature_version_of(*cluster);
   if (cluster->has_level_known()) out.supported_feature_version = cluster->level_known();
   brokers_ = out.brokers;
   brokers_at_ = executor_.now();
@@ -150,6 +156,7 @@ io::Task<std::expected<std::vector<BrokerSeen>, std::string>> Control::brokers()
         proto::methods::kDescribeCluster, proto::DescribeClusterRequest(), kAskTimeout);
     if (!cluster) co_return std::unexpected(cluster.error());
     if (auto good = verdict(cluster->error()); !good) co_return std::unexpected(good.error());
+    feature_version_ = feature_version_of(*cluster);
     brokers_.clear();
     for (const auto& each : cluster->brokers()) brokers_.push_back(seen(each));
     brokers_at_ = executor_.now();

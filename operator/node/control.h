@@ -20,6 +20,7 @@
 #include "common/io/rpc.h"
 #include "common/io/task.h"
 #include "operator/plan/action.h"
+#include "operator/plan/links/link_seen.h"
 #include "operator/plan/observed.h"
 #include "operator/plan/users/user_marker.h"
 
@@ -85,6 +86,13 @@ class Control {
   void if_out_of_sync(std::function<void()> then);
   // Not older than a second or so: asked for every Topic.
   io::Task<std::expected<std::vector<BrokerSeen>, std::string>> brokers();
+  // Returns the version that came with the last result of brokers() or observe().
+  std::int32_t feature_version() const { return feature_version_; }
+  // Returns all cluster links. With `may_be_old`, the result may be some seconds old.
+  using DescribedLinks = std::expected<std::shared_ptr<const LinksSeen>, std::string>;
+  io::Task<DescribedLinks> links(bool may_be_old);
+  // Returns what the order would do with each topic, without changing anything.
+  io::Task<std::expected<std::vector<MirrorStepSeen>, std::string>> try_mirrors(AlterMirrors order);
 
   // Orders. What had been done before is a success (operator/plan/action.h).
   io::Task<ControlResult> order(Action action);
@@ -111,6 +119,8 @@ class Control {
   io::Task<ControlResult> carry_out(Reassign order);
   io::Task<ControlResult> carry_out(DeleteTopic order);
   io::Task<ControlResult> carry_out(AlterUser order);
+  io::Task<ControlResult> carry_out(AlterLink order);
+  io::Task<ControlResult> carry_out(AlterMirrors order);
 
   io::Task<std::expected<UserSeen, std::string>> describe_user(std::string name);
 
@@ -123,6 +133,7 @@ class Control {
   void send_partitions(Waiting<CreatePartitions, ControlResult> waiting);
   void send_deletes(Waiting<DeleteTopic, ControlResult> waiting);
   void send_listing(Waiting<std::monostate, ControlResult> waiting);
+  void send_link_describes(Waiting<std::monostate, DescribedLinks> waiting);
 
   io::Executor& executor_;
   const std::shared_ptr<io::RpcClient> client_;
@@ -134,6 +145,10 @@ class Control {
   Gather<CreatePartitions, ControlResult> partitions_;
   Gather<DeleteTopic, ControlResult> deletes_;
   Gather<std::monostate, ControlResult> listings_;
+  Gather<std::monostate, DescribedLinks> link_describes_;
+  std::int32_t feature_version_ = 1;
+  std::shared_ptr<const LinksSeen> links_;
+  base::Instant links_at_{};
   PartitionCounts counts_;
   std::optional<base::Instant> counts_at_;
   struct Reserved {

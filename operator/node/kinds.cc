@@ -4,6 +4,7 @@
 #include <array>
 
 #include "operator/node/proposal.h"
+#include "operator/plan/links/link_plan.h"
 #include "operator/plan/topics/topic.h"
 #include "operator/types/subject.h"
 #include "operator/types/user.h"
@@ -48,6 +49,14 @@ constexpr std::array kKinds = {
                                .needs_of = referenced_subjects,
                                .propose = propose_schema,
                                .poll = poll_gateway}},
+    ResourceKind{.sort = Sort::kLink,
+                 .api = &kClusterLinks,
+                 .reconciles_max = 16,
+                 .reconciles_per_cluster_max = 2,
+                 .is_optional = true,
+                 .dependent = {.cluster_of = home_of_link,
+                               .subject_of = link_name,
+                               .propose = propose_link}},
 };
 static_assert(std::ranges::all_of(kKinds, [](const ResourceKind& each) {
   return &kKinds.at(std::to_underlying(each.sort)) == &each;

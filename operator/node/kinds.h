@@ -22,7 +22,7 @@ struct Sources;
 struct SweepResult;
 
 // A value is the index of its kind's row in the table.
-enum class Sort : std::uint8_t { kCluster, kTopic, kUser, kSchema };
+enum class Sort : std::uint8_t { kCluster, kTopic, kUser, kSchema, kLink };
 
 // These functions describe a kind whose resources refer to a Cluster.
 struct Dependent {

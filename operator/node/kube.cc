@@ -7,11 +7,13 @@ namespace kube {
 
 const Kind* kind_named(std::string_view name, std::string_view api_version) {
   if (api_version == kEarlyTlsRoutes.api_version()) return &kEarlyTlsRoutes;
-  static constexpr std::array kAll = {
-      &kClusters,          &kTopics,         &kPods,   &kVolumeClaims,   &kServices, &kConfigMaps,
-      &kDisruptionBudgets, &kLeases,         &kEvents, &kStorageClasses, &kNodes,    &kUsers,
-      &kSecrets,           &kPolicies,       &kRoutes, &kTlsRoutes,      &kSchemas,  &kDeployments,
-      &kIngresses,         &kServiceAccounts};
+  static constexpr std::array kAll = {&kClusters,          &kTopics,          &kPods,
+                                      &kVolumeClaims,      &kServices,        &kConfigMaps,
+                                      &kDisruptionBudgets, &kLeases,          &kEvents,
+                                      &kStorageClasses,    &kNodes,           &kUsers,
+                                      &kSecrets,           &kPolicies,        &kRoutes,
+                                      &kTlsRoutes,         &kSchemas,         &kDeployments,
+                                      &kIngresses,         &kServiceAccounts, &kClusterLinks};
   const auto at = std::ranges::find_if(kAll, [&](const Kind* each) { return each->name == name; });
   return at == kAll.end() ? nullptr : *at;
 }

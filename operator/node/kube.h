@@ -38,6 +38,7 @@ inline constexpr Kind kClusters{"moldau.dev", "v1", "clusters", "Cluster"};
 inline constexpr Kind kTopics{"moldau.dev", "v1", "topics", "Topic"};
 inline constexpr Kind kUsers{"moldau.dev", "v1", "users", "User"};
 inline constexpr Kind kSchemas{"moldau.dev", "v1", "schemas", "Schema"};
+inline constexpr Kind kClusterLinks{"moldau.dev", "v1", "clusterlinks", "ClusterLink"};
 inline constexpr Kind kDeployments{"apps", "v1", "deployments", "Deployment"};
 inline constexpr Kind kIngresses{"networking.k8s.io", "v1", "ingresses", "Ingress"};
 inline constexpr Kind kServiceAccounts{"", "v1", "serviceaccounts", "ServiceAccount"};

@@ -47,9 +47,14 @@ io::Task<Proposal> propose_user(const Sources* sources, JsonPtr resource,
                                 std::vector<Failure> failures);
 io::Task<Proposal> propose_schema(const Sources* sources, JsonPtr resource,
                                   std::vector<Failure> failures);
+io::Task<Proposal> propose_link(const Sources* sources, JsonPtr resource,
+                                std::vector<Failure> failures);
 io::Task<std::string> poll_gateway(const Sources* sources, JsonPtr cluster);
 io::Task<std::string> poll_listener_trust(const Sources* sources, JsonPtr cluster);
 io::Task<SweepResult> sweep_users(const Sources* sources, Actor* actor, JsonPtr cluster);
+
+// Sets `mirrored_by` and `candidate_links`. The topic has been observed already.
+void add_link_facts(const Caches& caches, const LinksSeen& links, TopicHave& have);
 
 // Returns those of `all` that are neither `resource` nor being deleted.
 std::vector<Rival> rivals_of(const std::vector<JsonPtr>& all, const Json& resource);

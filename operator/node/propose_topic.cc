@@ -68,8 +68,21 @@ void reserve_growth(const Plan& plan, Control& control) {
   }
 }
 
-io::Task<ControlResult> observe_topic(std::shared_ptr<Control> control, JsonPtr cluster,
+// A Topic at rest may go by an older answer. Any change needs one that is newer than the
+// description of the topic, which may have become a mirror a moment ago.
+io::Task<ControlResult> observe_links(const Sources* sources, std::shared_ptr<Control> control,
                                       TopicHave* have) {
+  for (const bool may_be_old : {true, false}) {
+    const auto links = co_await control->links(may_be_old);
+    if (!links) co_return std::unexpected(links.error());
+    add_link_facts(sources->caches, **links, *have);
+    if (plan_topic(*have, sources->clock.wall_ms()).actions.empty()) break;
+  }
+  co_return ControlResult();
+}
+
+io::Task<ControlResult> observe_topic(const Sources* sources, std::shared_ptr<Control> control,
+                                      JsonPtr cluster, TopicHave* have) {
   if (!control) co_return std::unexpected("no controller Pod is running");
   auto brokers = co_await control->brokers();
   if (!brokers) co_return std::unexpected(brokers.error());
@@ -79,6 +92,8 @@ io::Task<ControlResult> observe_topic(std::shared_ptr<Control> control, JsonPtr 
   have->topic = std::move(*topic);
   if (!have->topic && lacks_brokers(*cluster, *have))
     co_return std::unexpected("waiting for enough live brokers to place the replicas");
+  have->cluster = ClusterPresence::kReachable;
+  if (auto asked = co_await observe_links(sources, control, have); !asked) co_return asked;
   if (needs_granted_topics(*have)) {
     const std::string prefix = TopicGrant::read(have->grant).prefix;
     auto counts = co_await control->partition_counts(prefix);
@@ -106,7 +121,7 @@ io::Task<Proposal> propose_topic(const Sources* sources, JsonPtr resource,
     add_grant_and_rivals(sources->caches, *cluster, have);
     if (!check_topic_name(*resource, have.grant)) {
       out.control = sources->observer.control(ns, name);
-      const ControlResult asked = co_await observe_topic(out.control, cluster, &have);
+      const ControlResult asked = co_await observe_topic(sources, out.control, cluster, &have);
       have.cluster = asked ? ClusterPresence::kReachable : ClusterPresence::kUnreachable;
       if (!asked) have.control_error = asked.error();
     }

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/base/level.h"
 #include "common/wire/error_code.h"
 #include "operator/node/test_world.h"
 #include "proto/controller.pb.h"
@@ -27,6 +28,11 @@ struct TestAdmin {
   void operator()(const proto::DescribeClusterRequest&, proto::DescribeClusterReply& out) {
     out.mutable_cluster_id()->set_high(self.id_.high);
     out.mutable_cluster_id()->set_low(self.id_.low);
+    if (self.feature_version > 0) {
+      auto* feature = out.add_features();
+      feature->set_name(std::string(base::kLevelFeature));
+      feature->set_level(self.feature_version);
+    }
     for (const auto& [id, broker] : self.brokers) {
       auto* told = out.add_brokers();
       told->set_id(id);
@@ -280,6 +286,7 @@ io::IoResult<std::string> TestCluster::answer(const std::string& method,
   ++calls;
   if (!has_quorum()) return io::io_failure(ETIMEDOUT, method + ": no controller leads");
   const auto at = handlers().find(method);
+  if (at == handlers().end() && other_methods) return other_methods(method, request);
   if (at == handlers().end()) return io::io_failure(ENOSYS, method);
   return at->second(TestAdmin{*this}, request);
 }

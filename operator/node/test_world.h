@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -47,6 +48,9 @@ class TestCluster {
   std::set<std::int32_t> controllers_up;
   std::map<std::string, Topic> topics;
   std::map<std::string, std::string> configs;
+  std::int32_t feature_version = 0;  // It is not reported unless a test sets it.
+  // A test may answer the methods that this class does not know.
+  std::function<std::string(const std::string& method, const std::string& request)> other_methods;
   std::uint64_t calls = 0;
   std::uint64_t changes = 0;  // orders that changed something
 
