@@ -3,6 +3,7 @@ title and panels (charts/panels.py). Only the first row is open; it answers the 
 
 from gateway_board import GATEWAY
 from health_row import HEALTH, unhealthy
+from link_board import LINKS
 from panels import NODE, graph, needs_quorum, number, quantile, rate, table
 
 # While a group moves, two brokers may report it. max() prefers a figure to NaN, which means unknown; sum() keeps NaN.
@@ -230,5 +231,6 @@ BOARDS = {
     "topics": ("Moldau / Topics", "topic", TOPICS),
     "groups": ("Moldau / Consumer groups", "group", GROUPS),
     "gateway": ("Moldau / Gateway", "gateway", GATEWAY),
+    "links": ("Moldau / Cluster links", "cluster", LINKS),
     "operator": ("Moldau / Operator", "operator", OPERATOR),
 }

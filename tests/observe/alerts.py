@@ -53,6 +53,18 @@ def lag(values):
             for partition, each in enumerate((values, " ".join(["NaN"] * 60)))]
 
 
+def link(metric: str, value: int, more: str = "") -> tuple[str, str]:
+    return (f'moldau_link_{metric}{{{CONTROLLER.format(1)},link="old"{more}}}', f"{value}x60")
+
+
+def link_topics(mirroring: int, failed_over: int) -> list[tuple[str, str]]:
+    return [link("topics", mirroring, ',state="mirroring"'), link("topics", failed_over, ',state="failed_over"')]
+
+
+def stopped(problem: str) -> tuple[str, str]:
+    return link("partitions_with_problems", 2, f',problem="{problem}"')
+
+
 FIRES = {
     "MoldauOfflinePartitions": ([ailing("offline", 3)], 1, [ailing("offline", 0)]),
     "MoldauPartitionsUnderMinIsr": ([ailing("under_min_isr", 3)], 2, [ailing("under_min_isr", 0)]),
@@ -101,6 +113,13 @@ FIRES = {
                             [responses(503, 4), responses(404, 96), responses(503, 60, "gateway")]),
     "MoldauSchemaTopicUnreadable": ([gateway("moldau_gateway_schema_topic_readable", "0x60")], 5,
                                     [gateway("moldau_gateway_schema_topic_readable", "1x60")]),
+    "MoldauLinkLagging": ([link("lag_seconds", 61), link("paused", 0)], 15,
+                          [link("lag_seconds", 600), link("paused", 1)]),
+    "MoldauLinkPartitionsStopped": ([stopped("truncated")], 5, [stopped("unavailable")]),
+    "MoldauLinkSourceUnreachable": ([stopped("unavailable"), link("errors", 0), *link_topics(1, 3)], 5,
+                                    [link("errors", 3), *link_topics(0, 4)]),
+    "MoldauLinkGroupsBehind": ([link("groups_age_seconds", 301), *link_topics(4, 0)], 5,
+                               [link("groups_age_seconds", 5), link("groups_behind", 7), *link_topics(4, 0)]),
     "MoldauOperatorDown": ([operator("moldau_operator_leader", "0x60")], 5, [operator("moldau_operator_leader", "1x60")]),
     "MoldauReconcileFailing": ([operator("moldau_operator_reconcile_errors_total", "0+2x60", ',kind="Cluster"')], 17,
                                [operator("moldau_operator_reconcile_errors_total", "7x60", ',kind="Cluster"')]),

@@ -25,7 +25,7 @@ from harness.process import kill_all, spawn
 from harness.suite import Suite
 from harness.tree import ROOT, import_script
 from harness.wait import until
-from observe import alerts, prometheus, screen, test_schema, test_status, test_values
+from observe import alerts, link, prometheus, screen, test_schema, test_status, test_values
 from observe.rules import NOT_METRICS, RULES, SELECTOR, rules, write_without_delays
 from observe.screen import CLUSTER, NAMESPACE, VARIABLES, Screen, dashboard, labels_of
 
@@ -43,6 +43,7 @@ FAULTS = {
     "controller": {"MoldauControllerDown"},
     "quorum": {"MoldauNoActiveController"},
     "gateway": {"MoldauGatewayDown"},
+    "source": {"MoldauLinkSourceUnreachable"},
 }
 
 
@@ -129,13 +130,14 @@ class Watched:
     def __init__(self, folder, binaries, more):
         self.dev = Dev(folder, os.path.join(binaries, "moldau"), {"moldau.metrics.kafka.names": "true"}, flags=THREE_AND_THREE)
         self.folder, self.binaries, self.more = folder, binaries, more
-        self.gateway = self.load = self.prometheus = self.plain = self.slow = None
+        self.gateway = self.load = self.prometheus = self.plain = self.slow = self.source = None
 
     def start(self):
         self.dev.start()
         self.load = spawn([deps.python(), os.path.join(HERE, "load.py"), self.dev.all_brokers()], stdin=subprocess.PIPE,
                           stdout=subprocess.PIPE, text=True)
         equal(self.load.stdout.readline(), "under load\n", "the load")
+        self.source = link.start_link(self.dev, self.folder)
         self.gateway = Gateway(self.folder, self.binaries, self.dev.all_brokers())
         self.gateway.start()
         self.gateway.call("GET", "/subjects")
@@ -307,6 +309,11 @@ def the_gateway_dies(watched: Watched) -> str:
     return watched.until_firing(FAULTS["gateway"])
 
 
+def the_source_dies(watched: Watched) -> str:
+    link.lose_source(watched.source, watched.prometheus)
+    return watched.until_firing(FAULTS["source"])
+
+
 def told(watched, test):
     """A failure says what the foreground said: which node died, and when."""
     try:
@@ -331,7 +338,8 @@ def run_cluster(suite, binaries, more):
             suite.run("observe: Kafka's names are there when asked for", lambda: kafka_names_are_there(watched))
             if "operator" in scraped:
                 suite.run("observe: every metric of an operator's alert is there", lambda: alerts_have_data(watched, True))
-            for name, test in (("nothing fires in health", nothing_fires), ("a broker dies", a_broker_dies),
+            for name, test in (("nothing fires in health", nothing_fires),
+                               ("a link's source dies", the_source_dies), ("a broker dies", a_broker_dies),
                                ("a broker restarts again and again", a_broker_restarts),
                                ("a controller dies", a_controller_dies), ("the quorum is lost", the_quorum_is_lost),
                                ("the gateway dies", the_gateway_dies)):

@@ -289,6 +289,58 @@ groups:
           description: "It does not learn of new schemas, and registrations fail."
           runbook: docs/operations/alerts.md#moldauschematopicunreadable
           runbook_url: docs/operations/alerts.md#moldauschematopicunreadable
+  - name: moldau-links
+    rules:
+      - alert: MoldauLinkLagging
+        expr: >-
+          max by (namespace, moldau_cluster, link) (moldau_link_lag_seconds) > 60
+          unless on (namespace, moldau_cluster, link) (moldau_link_paused == 1)
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The link {{ $labels.link }} of {{ $labels.moldau_cluster }} lags by {{ $value | humanizeDuration }}"
+          description: "A failover would lose the records of that period."
+          runbook: docs/operations/alerts.md#moldaulinklagging
+          runbook_url: docs/operations/alerts.md#moldaulinklagging
+      - alert: MoldauLinkPartitionsStopped
+        expr: >-
+          max by (namespace, moldau_cluster, link, problem) (moldau_link_partitions_with_problems{problem!="unavailable"}) > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "The link {{ $labels.link }} of {{ $labels.moldau_cluster }} has stopped {{ $value }} partitions: {{ $labels.problem }}"
+          description: "They are not copied until a person acts. `moldau link status` says what to do."
+          runbook: docs/operations/alerts.md#moldaulinkpartitionsstopped
+          runbook_url: docs/operations/alerts.md#moldaulinkpartitionsstopped
+      # Once all topics of a link are promoted, its source may be gone for good.
+      - alert: MoldauLinkSourceUnreachable
+        expr: >-
+          (max by (namespace, moldau_cluster, link) (moldau_link_errors) > 0
+          or max by (namespace, moldau_cluster, link) (moldau_link_partitions_with_problems{problem="unavailable"}) > 0)
+          unless on (namespace, moldau_cluster, link) (moldau_link_paused == 1)
+          unless on (namespace, moldau_cluster, link) (moldau_link_topics{state=~"promoted|failed_over"} > 0
+          unless on (namespace, moldau_cluster, link) moldau_link_topics{state!~"promoted|failed_over"} > 0)
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The link {{ $labels.link }} of {{ $labels.moldau_cluster }} cannot reach its source"
+          description: "The source or some of its partitions are unavailable, or the credentials do not work."
+          runbook: docs/operations/alerts.md#moldaulinksourceunreachable
+          runbook_url: docs/operations/alerts.md#moldaulinksourceunreachable
+      # A group that is consuming is always a little behind, so this goes by the age of the offsets.
+      - alert: MoldauLinkGroupsBehind
+        expr: >-
+          max by (namespace, moldau_cluster, link) (moldau_link_groups_age_seconds) > 300
+          unless on (namespace, moldau_cluster, link) (moldau_link_paused == 1)
+          unless on (namespace, moldau_cluster, link) (moldau_link_topics{state=~"promoted|failed_over"} > 0
+          unless on (namespace, moldau_cluster, link) moldau_link_topics{state!~"promoted|failed_over"} > 0)
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The group offsets of the link {{ $labels.link }} of {{ $labels.moldau_cluster }} are {{ $value | humanizeDuration }} old"
+          description: "After a failover, consumers would repeat the records of that period."
+          runbook: docs/operations/alerts.md#moldaulinkgroupsbehind
+          runbook_url: docs/operations/alerts.md#moldaulinkgroupsbehind
   - name: moldau-operator
     rules:
       - alert: MoldauOperatorDown
