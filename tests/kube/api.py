@@ -17,7 +17,8 @@ KINDS = {"Pod": "v1", "PersistentVolumeClaim": "v1", "PersistentVolume": "v1", "
          "PodDisruptionBudget": "policy/v1", "Lease": "coordination.k8s.io/v1", "Event": "events.k8s.io/v1",
          "StorageClass": "storage.k8s.io/v1", "ClusterRole": "rbac.authorization.k8s.io/v1",
          "ClusterRoleBinding": "rbac.authorization.k8s.io/v1", "Cluster": "moldau.dev/v1", "Topic": "moldau.dev/v1",
-         "User": "moldau.dev/v1", "Schema": "moldau.dev/v1", "NetworkPolicy": "networking.k8s.io/v1",
+         "User": "moldau.dev/v1", "Schema": "moldau.dev/v1", "ClusterLink": "moldau.dev/v1",
+         "NetworkPolicy": "networking.k8s.io/v1",
          "CustomResourceDefinition": "apiextensions.k8s.io/v1"}
 
 

@@ -11,6 +11,7 @@ from kube.steps import PARTITIONS, cluster, create_cluster
 from kube.test_gateway import GATEWAY
 from kube.test_helm import HELM
 from kube.test_life import LIFE
+from kube.test_links import LINKS
 from kube.test_network import NETWORK
 from kube.test_observe import OBSERVE
 from kube.test_platforms import PLATFORMS
@@ -228,7 +229,7 @@ LONG = (("scaled", scaled), ("no-such-image", no_such_image), ("never-bound", ne
 
 def run_long(suite, world):
     for name, test in (*LONG[:3], *LIFE, *SECURED, *TENANTS, *GATEWAY, *SAFETY, *PLATFORMS, *NETWORK, ("releases", upgrade), *HELM,
-                       *OBSERVE, *LONG[3:]):
+                       *LINKS, *OBSERVE, *LONG[3:]):
         full = f"kube long: {name}: {test.__doc__.splitlines()[0]}"
         if not suite.wants(full):
             continue

@@ -10,6 +10,7 @@ from harness.checks import check, equal
 from harness.tree import ROOT, import_script
 from kube.steps import cluster
 from kube.test_gateway import apply_schema, await_schema, record
+from kube.test_links import link
 from kube.world import SYSTEM, ready, until
 from observe import screen
 from observe.prometheus import Prometheus
@@ -103,6 +104,10 @@ def observed(world, namespace):
     world.api.apply(cluster(namespace, config={"moldau.metrics.kafka.names": True}, security={"plainClients": "Allow"},
                             gateway={}))
     world.await_cluster(namespace, "demo")
+    world.api.apply(cluster(namespace, "old", controllers=1, brokers=1))
+    world.await_cluster(namespace, "old")
+    world.topic(namespace, "old", "mirrored", replication=1)
+    world.api.apply(link(namespace, "in", "demo", "old", topics=["mirrored"]))
     apply_schema(world, namespace, "orders-value", record("Order"))
     await_schema(world, namespace, "orders-value")
     start = ("import os, runpy, sys; os.dup2(os.pipe()[0], 0); "  # whose end never comes
