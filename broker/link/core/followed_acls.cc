@@ -13,6 +13,10 @@
 namespace broker {
 namespace {
 
+// The operator marks its users with ACLs of this principal (docs/decisions/0026-user-markers.md).
+// With a copy, this cluster's operator would remove a user that it has no resource for.
+constexpr std::string_view kOperatorMarkerPrincipal = "User:moldau.dev/managed-users";
+
 bool is_single_name(const auth::Acl& acl) {
   return acl.pattern == auth::Pattern::kLiteral && !acl.is_wildcard();
 }
@@ -163,6 +167,7 @@ void add_producer_acls(const std::vector<auth::Acl>& source, const std::set<std:
   if (writers.empty()) return;
   const bool has_everybody = writers.contains(std::string(auth::kEveryUser));
   for (auth::Acl acl : source) {
+    if (acl.principal == kOperatorMarkerPrincipal) continue;
     if (!has_everybody && acl.principal != auth::kEveryUser && !writers.contains(acl.principal))
       continue;
     if (acl.resource == auth::Resource::kTransactionalId) {
