@@ -98,7 +98,7 @@ TEST(Template, IsLaidOverThePod) {
       "container": {"env": [{"name": "TZ", "value": "UTC"}]}}}})"));
   const Json& spec = (*world.pod("demo-broker-1"))["spec"];
   EXPECT_TRUE(is_within({{"runAsUser", 7}, {"runAsNonRoot", true}}, spec["securityContext"]));
-  EXPECT_EQ(spec["volumes"].size(), 4U);
+  EXPECT_EQ(spec["volumes"].size(), 5U);
   EXPECT_EQ(spec["containers"][0]["env"].size(), 4U);
 }
 

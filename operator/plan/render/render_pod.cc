@@ -167,8 +167,8 @@ Json render_pod(const Names& names, const ClusterSpec& spec, const Node& node,
   inside["containers"] = Json::array({container(spec, node, plan)});
   inside["volumes"] = volumes(node);
   add_racks(names, spec, node.role, inside);
-  add_additional_volumes(node, *plan.pool, inside);
   if (broker) add_link_credentials(names, inside);
+  add_additional_volumes(node, *plan.pool, inside);
   out["spec"] = std::move(inside);
   if (plan.saved->phase != SecurityPhase::kUnsecured)
     secure_pod(names, spec, node, *plan.saved, out);
