@@ -36,6 +36,11 @@ class LinkScene : public Scene, public testing::Test {
       return text_at(condition_of(*server.find(kind, "n", name), "Ready"), {"reason"}) == reason;
     });
   }
+  // The link's last figures may take 30 s to be written.
+  void expect_rest() {
+    world.run_for(seconds(31));
+    expect_quiet(seconds(40));
+  }
 
   proto::DescribeLinksReply::Link described;
 
@@ -77,7 +82,7 @@ TEST_F(LinkScene, TopicsLeaveMirrorsToTheLinkUntilItsFailover) {
   start();
   ASSERT_TRUE(until_reason(kTopics, "own", "Ready")) << why(kTopics, "own");
   ASSERT_TRUE(until_reason(kTopics, "orders", "WaitingForLink")) << why(kTopics, "orders");
-  expect_quiet(minutes(1));  // After two minutes, the link would report that it is degraded.
+  expect_rest();
   EXPECT_EQ(cluster().topics.size(), 1U);
   EXPECT_EQ(described.link().groups(0), "g");
 
@@ -90,7 +95,7 @@ TEST_F(LinkScene, TopicsLeaveMirrorsToTheLinkUntilItsFailover) {
   ASSERT_TRUE(until_reason(kClusterLinks, "old", "Ready")) << why(kClusterLinks, "old");
   ASSERT_TRUE(server.serve({Verb::kDelete, &kTopics, "n", "dropped"}));
   ASSERT_TRUE(until([&] { return server.find(kTopics, "n", "dropped") == nullptr; }));
-  expect_quiet();
+  expect_rest();
   EXPECT_TRUE(cluster().topics.contains("dropped"));
   EXPECT_EQ(cluster().topics["orders"].partitions.size(), 1U);
 
