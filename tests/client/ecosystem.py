@@ -2,8 +2,10 @@
 worker with its file connectors, and MirrorMaker 2 between two nodes."""
 
 import collections
+import glob
 import json
 import os
+import shutil
 import time
 import urllib.error
 import urllib.request
@@ -34,7 +36,8 @@ class Program(Process):
         """Waits for a condition, and fails if the program exits first."""
         def ask():
             answer = question()
-            check(answer or self.alive(), f"{what}: {self.name} exited with status {self.process.returncode}")
+            if not answer and not self.alive():
+                check(False, f"{what}: {self.name} exited with status {self.process.returncode}:\n{self.log()[-3000:]}")
             return answer
         return until(what, within, ask, every=0.2, explain=lambda: self.log()[-2000:])
 
@@ -73,6 +76,10 @@ def streams(node, install, folder, disturb, replicas=1):
     time.sleep(2.5)
     app.until("the first commit", 60, lambda: feed(node, "first", prefix + ".joined"))
     app.kill()
+    # Streams does not start if it was killed while it deleted a window's RocksDB files. With exactly-once it discards
+    # the tasks' local state after a crash anyway, and restores it from the changelogs.
+    for task in glob.glob(os.path.join(folder, "state", prefix + ".app", "[0-9]*_[0-9]*")):
+        shutil.rmtree(task)
     before = len(lines_of(node, prefix + ".joined"))
     disturb()
     app.launch()
