@@ -115,15 +115,16 @@ bool has_lasting_problem(const MirrorPartition& partition) {
 
 bool needs_resync(const MirrorPartition& partition) {
   return partition.problem() == MirrorPartition::TRUNCATED ||
-         partition.problem() == MirrorPartition::GAP;
+         partition.problem() == MirrorPartition::GAP ||
+         partition.problem() == MirrorPartition::MISSED_TOMBSTONES;
 }
 
 std::string command_for(const std::string& link, const std::string& topic,
                         const MirrorPartition& partition) {
   const MirrorPartition::Problem problem = partition.problem();
-  if (needs_resync(partition)) return fmt::format("moldau link resync {} --topics {}", link, topic);
   if (problem == MirrorPartition::RECREATED || problem == MirrorPartition::MISSED_TOMBSTONES)
     return "moldau topic delete " + topic;
+  if (needs_resync(partition)) return fmt::format("moldau link resync {} --topics {}", link, topic);
   if (problem == MirrorPartition::DELETED)
     return fmt::format("moldau link failover {} --topics {}", link, topic);
   if (problem == MirrorPartition::DENIED)

@@ -115,9 +115,9 @@ std::string resync_text(const MirrorTopics& topics) {
   for (const admin::MirrorTopic* topic : topics) {
     for (const admin::MirrorPartition& each : topic->partitions()) {
       if (!admin::needs_resync(each)) continue;
-      (each.problem() == admin::MirrorPartition::GAP ? gaps
-                                                     : truncated)[{"partition", each.message()}]
-          .push_back(fmt::format("{}-{}", topic->name(), each.partition()));
+      const bool discards = each.problem() == admin::MirrorPartition::TRUNCATED;
+      (discards ? truncated : gaps)[{"partition", each.message()}].push_back(
+          fmt::format("{}-{}", topic->name(), each.partition()));
     }
   }
   std::string text;
