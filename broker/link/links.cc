@@ -94,17 +94,13 @@ void Links::follow_settings() {
   std::erase_if(running_, [this](const auto& each) {
     if (image_->link(each.first) != nullptr) return false;
     each.second->stop_parts();
-    const base::Lock lock(mutex_);
-    traffic_.erase(each.first);
     return true;
   });
+  auto traffic = std::make_shared<TrafficByLink>();
   for (const auto& [name, link] : *image_->links()) {
     std::shared_ptr<Running>& running = running_[name];
-    if (running == nullptr) {
-      running = std::make_shared<Running>();
-      const base::Lock lock(mutex_);
-      traffic_[name] = running->traffic;
-    }
+    if (running == nullptr) running = std::make_shared<Running>();
+    traffic->emplace(name, running->traffic);
     if (running->link == link) continue;
     const meta::Link before = std::exchange(running->link, link);
     if (before.source != link.source || before.credentials != link.credentials) {
@@ -115,6 +111,7 @@ void Links::follow_settings() {
       start_mirrors(*running);
     }
   }
+  traffic_.store(std::move(traffic));
 }
 
 // Credentials that become unreadable stay in use, since their files are not replaced all at once.
@@ -228,11 +225,6 @@ void Links::check(std::string method, std::string request,
                done = std::move(done)]() mutable {
     checks->answer(method, std::move(request), std::move(done));
   });
-}
-
-std::map<std::string, std::shared_ptr<const Links::Traffic>> Links::traffic() const {
-  const base::Lock lock(mutex_);
-  return traffic_;
 }
 
 }  // namespace broker

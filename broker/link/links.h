@@ -13,7 +13,6 @@
 #include "broker/link/forward/forwarder.h"
 #include "broker/link/source_security.h"
 #include "broker/node/node.h"
-#include "common/base/mutex.h"
 #include "common/base/timer_wheel.h"
 #include "common/meta/delta.h"
 
@@ -47,8 +46,8 @@ class Links {
     std::atomic<std::uint64_t> mirrored_bytes{0};
     std::atomic<std::uint64_t> forwarded_bytes{0};
   };
-  // Returns the counters of each link.
-  std::map<std::string, std::shared_ptr<const Traffic>> traffic() const;
+  using TrafficByLink = std::map<std::string, std::shared_ptr<const Traffic>>;
+  TrafficByLink traffic() const { return *traffic_.load(); }
 
  private:
   struct Running;
@@ -74,8 +73,7 @@ class Links {
   bool has_news_ = false;
   base::Instant reported_at_{};
   base::Timer report_timer_{[this] { report(); }};
-  mutable base::Mutex mutex_;
-  std::map<std::string, std::shared_ptr<const Traffic>> traffic_ MOLDAU_GUARDED_BY(mutex_);
+  std::atomic<std::shared_ptr<const TrafficByLink>> traffic_{std::make_shared<TrafficByLink>()};
 };
 
 }  // namespace broker
