@@ -1,0 +1,100 @@
+// The lag of a mirror, and the verdicts on what its source answers.
+#include "broker/link/core/mirror_progress.h"
+
+#include <gtest/gtest.h>
+
+#include <chrono>
+#include <vector>
+
+#include "broker/link/core/limits.h"
+#include "common/record/builder.h"
+
+namespace broker {
+namespace {
+
+base::Instant second(std::int64_t count) { return base::Instant() + std::chrono::seconds(count); }
+
+TEST(MirrorLag, IsTheAgeOfTheFirstEndThatWasNotReached) {
+  LagTracker tracker(second(0));
+  EXPECT_EQ(tracker.lag(base::Offset(0), second(1)), std::chrono::seconds(1));
+  tracker.observe(base::Offset(10), second(1));
+  tracker.observe(base::Offset(10), second(2));
+  tracker.observe(base::Offset(20), second(3));
+  EXPECT_EQ(tracker.lag(base::Offset(9), second(4)), std::chrono::seconds(3));
+  EXPECT_FALSE(tracker.has_caught_up());
+  EXPECT_EQ(tracker.lag(base::Offset(10), second(4)), std::chrono::seconds(1));
+  EXPECT_EQ(tracker.lag(base::Offset(20), second(4)), base::Duration{});
+  EXPECT_TRUE(tracker.has_caught_up());
+}
+
+TEST(MirrorLag, GrowsWhileTheSourceIsSilent) {
+  LagTracker tracker(second(0));
+  tracker.observe(base::Offset(10), second(1));
+  EXPECT_EQ(tracker.lag(base::Offset(10), second(61)), std::chrono::seconds(60));
+}
+
+TEST(MirrorLag, ForgetsEndsThatTheSourceHasLost) {
+  LagTracker tracker(second(0));
+  tracker.observe(base::Offset(20), second(1));
+  tracker.observe(base::Offset(10), second(2));
+  EXPECT_EQ(tracker.lag(base::Offset(10), second(2)), base::Duration{});
+}
+
+// The source grows by one offset a second for much longer than there are samples.
+TEST(MirrorLag, IsNeverUnderstatedForLackOfSamples) {
+  LagTracker tracker(second(0));
+  for (std::int64_t i = 1; i <= 1000; ++i) tracker.observe(base::Offset(i), second(i));
+  for (std::int64_t reached = 0; reached < 1000; ++reached) {
+    EXPECT_GE(tracker.lag(base::Offset(reached), second(1000)), second(999) - second(reached));
+  }
+  EXPECT_EQ(tracker.lag(base::Offset(1000), second(1000)), base::Duration{});
+}
+
+TEST(MirrorRange, OnlyAMirrorThatHasNotBegunMaySkip) {
+  struct Case {
+    std::int64_t start, end, source_start, source_end, first_offset;
+    RangeVerdict verdict;
+  };
+  using enum RangeVerdict;
+  for (const Case& each : std::vector<Case>{{0, 0, 50, 90, 50, kStartAtSource},
+                                            {0, 0, 50, 90, 0, kGap},
+                                            {0, 0, 51, 90, 50, kGap},
+                                            {48, 48, 50, 90, 50, kStartAtSource},
+                                            {0, 49, 50, 90, 0, kGap},
+                                            {0, 50, 50, 90, 0, kFetchAgain},
+                                            {0, 90, 50, 90, 0, kFetchAgain},
+                                            {91, 91, 50, 90, 0, kTruncated}}) {
+    EXPECT_EQ(judge_range({base::Offset(each.start), base::Offset(each.end)},
+                          {base::Offset(each.source_start), base::Offset(each.source_end)},
+                          base::Offset(each.first_offset)),
+              each.verdict)
+        << each.end << " and " << each.source_start;
+  }
+}
+
+TEST(MirrorSurvey, FindsMissingOffsetsAndTheLargestEpoch) {
+  const auto batch = [](std::int64_t offset, std::int32_t epoch, std::int32_t second_delta) {
+    record::BatchBuilder builder(
+        {.base_offset = base::Offset(offset), .leader_epoch = base::LeaderEpoch(epoch)});
+    builder.add(0, std::nullopt, std::nullopt);
+    builder.add_at(second_delta, 0, std::nullopt, std::nullopt);
+    return builder.build();
+  };
+  base::Bytes both = batch(10, 3, 1);
+  const base::Bytes next = batch(12, 4, 1);
+  both.insert(both.end(), next.begin(), next.end());
+  EXPECT_EQ(survey_batches(both, base::Offset(10)).largest_epoch, base::LeaderEpoch(4));
+  EXPECT_FALSE(survey_batches(both, base::Offset(11)).was_compacted);
+  EXPECT_TRUE(survey_batches(both, base::Offset(9)).was_compacted);
+  EXPECT_TRUE(survey_batches(batch(10, 3, 2), base::Offset(10)).was_compacted);
+  both.pop_back();
+  EXPECT_EQ(survey_batches(both, base::Offset(10)).largest_epoch, base::LeaderEpoch(3));
+}
+
+TEST(MirrorMessage, IsBoundedAndPrintable) {
+  EXPECT_EQ(reportable("a\x1b[0m\xff"), "a?[0m?");
+  EXPECT_EQ(reportable(std::string(9999, 'x')).size(), kProblemMessageBytesMax);
+}
+
+}  // namespace
+}  // namespace broker
