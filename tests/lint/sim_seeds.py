@@ -49,7 +49,9 @@ def main():
     usage = subprocess.run([sim, "--help"], capture_output=True, text=True).stderr
     workloads = re.search(r"workloads:(.*)", usage).group(1).split()
     passed = failed = 0
+    programs = sorted(glob.glob(os.path.join(os.path.dirname(sim), "*_mutants")))
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
+        defects = pool.map(find_defects, programs)  # These take longest, so they start first.
         for workload, ok, said, seconds in pool.map(
                 lambda w: run(sim, w, asked or scale * FEWER.get(w, SEEDS), scale * SECONDS_MAX), workloads):
             print(f"{'ok   ' if ok else 'FAIL '} sim {workload} ({seconds:.1f} s)  {said.splitlines()[-1] if said else ''}")
@@ -57,8 +59,7 @@ def main():
             failed += not ok
             if not ok:
                 print("\n".join("      " + line for line in said.splitlines()[-30:]))
-    for program in sorted(glob.glob(os.path.join(os.path.dirname(sim), "*_mutants"))):
-        ok, said, seconds = find_defects(program)
+    for program, (ok, said, seconds) in zip(programs, defects):
         print(f"{'ok   ' if ok else 'FAIL '} seeded defects: {os.path.basename(program)} ({seconds:.1f} s)")
         passed += ok
         failed += not ok
