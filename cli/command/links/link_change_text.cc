@@ -112,11 +112,14 @@ std::string failover_text(const admin::LinkDescription& link, const MirrorTopics
 std::string resync_text(const MirrorTopics& topics) {
   NamesByReason truncated;
   NamesByReason gaps;
+  NamesByReason compacted;
   for (const admin::MirrorTopic* topic : topics) {
     for (const admin::MirrorPartition& each : topic->partitions()) {
       if (!admin::needs_resync(each)) continue;
-      const bool discards = each.problem() == admin::MirrorPartition::TRUNCATED;
-      (discards ? truncated : gaps)[{"partition", each.message()}].push_back(
+      NamesByReason& kind = each.problem() == admin::MirrorPartition::TRUNCATED ? truncated
+                            : each.problem() == admin::MirrorPartition::GAP     ? gaps
+                                                                                : compacted;
+      kind[{"partition", each.message()}].push_back(
           fmt::format("{}-{}", topic->name(), each.partition()));
     }
   }
@@ -128,6 +131,10 @@ std::string resync_text(const MirrorTopics& topics) {
   if (!gaps.empty()) {
     text += "These mirrors discard all their records, and continue at the source's first one:\n" +
             reasons_text(gaps, true);
+  }
+  if (!compacted.empty()) {
+    text += "These mirrors continue, and may keep keys that the source has deleted:\n" +
+            reasons_text(compacted, true);
   }
   return text;
 }
