@@ -2,10 +2,14 @@
 // node.
 #include <gtest/gtest.h>
 
+#include <chrono>
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "broker/test_node.h"
+#include "common/meta/link.h"
+#include "common/record/builder.h"
 #include "common/wire/msg/delete_records_request.h"
 #include "common/wire/msg/delete_records_response.h"
 #include "common/wire/msg/list_offsets_request.h"
@@ -27,8 +31,8 @@ class RecordsApi : public NodeTest {
   }
 
   // With acks=1 the response does not wait until the records are visible.
-  void produce_three() {
-    const base::Bytes batch = sim::make_value_batch({1, 2, 3}, 1'700'000'000'000, 10);
+  void produce_three() { produce(sim::make_value_batch({1, 2, 3}, 1'700'000'000'000, 10)); }
+  void produce(const base::Bytes& batch) {
     wire::ProduceRequest request{.acks = 1};
     request.topic_data.push_back({.name = "t"});
     request.topic_data[0].partition_data.push_back({.records = wire::Records::of(batch)});
@@ -65,6 +69,24 @@ TEST_F(RecordsApi, DeletesDurably) {
   EXPECT_EQ(delete_below(1).low_watermark, 2);
   start({});
   EXPECT_EQ(offset_at(-2), 2);
+}
+
+// Goal: a log raises the producer ID allocator only within this cluster's range. Method: write one
+// ID of that range, and one as another cluster's link would forward it, and restart.
+TEST_F(RecordsApi, IgnoresProducerIdsOfOtherClusters) {
+  for (const std::int64_t id :
+       {std::int64_t{5000}, std::int64_t{99} << meta::kProducerIdRangeBits}) {
+    record::BatchBuilder batch({.producer_id = base::ProducerId(id),
+                                .producer_epoch = base::ProducerEpoch(0),
+                                .base_sequence = 0});
+    batch.add(1'700'000'000'000, std::nullopt, std::nullopt);
+    produce(batch.build());
+  }
+  ASSERT_EQ(offset_at(-1), 2);
+  start({});
+  const auto next = [&] { return node.broker()->node().image()->next_producer_id(); };
+  ASSERT_TRUE(world.run_until([&] { return next() > 5000; }, std::chrono::seconds(30)));
+  EXPECT_EQ(meta::producer_id_range(next()), 0);
 }
 
 // Goal: an impossible deletion has Kafka's error and deletes nothing. Method: one of each.
