@@ -2,10 +2,11 @@
 
 import functools
 import json
+import os
 import struct
 import tempfile
 import types
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Sequence
 from pathlib import Path
 from typing import Any, NamedTuple
 
@@ -13,7 +14,7 @@ from harness import deps, wire
 from harness.checks import Failed, check, equal
 from harness.cluster import Cluster, Commands
 from harness.node import FAST_GROUPS, Kafka, Moldau, Node, Settings
-from harness.process import kill_all, run
+from harness.process import Process, kill_all, run
 from harness.suite import Suite
 from harness.wait import until
 
@@ -24,6 +25,35 @@ class QuickKafka(Kafka):
     """It starts sooner, because its JVM compiles less."""
 
     jvm_flags = ("-Xmx512M", "-XX:TieredStopAtLevel=1")
+
+
+class MirrorMaker(Process):
+    """MirrorMaker 2 as a process of its own. It copies from the first of two clusters to the second under the same
+    topic names, and nothing else."""
+
+    name = "MirrorMaker"
+
+    def __init__(self, folder: str, clusters: dict[str, str], settings: Settings,
+                 jvm_flags: Sequence[str] = QuickKafka.jvm_flags) -> None:
+        super().__init__(os.path.join(folder, "mirror-maker.log"))
+        self.properties, self.jvm_flags = os.path.join(folder, "mm2.properties"), jvm_flags
+        source, target = clusters
+        replicated = ("replication.factor",
+                      *(f"{topic}.topic.replication.factor" for topic in ("offset-syncs", "heartbeats", "checkpoints")),
+                      *(f"{store}.storage.replication.factor" for store in ("offset", "status", "config")))
+        lines = {
+            "clusters": f"{source},{target}", **{f"{name}.bootstrap.servers": each for name, each in clusters.items()},
+            f"{source}->{target}.enabled": "true", "emit.heartbeats.enabled": "false",
+            "emit.checkpoints.enabled": "false", "plugin.discovery": "service_load",
+            "replication.policy.class": "org.apache.kafka.connect.mirror.IdentityReplicationPolicy",
+            **dict.fromkeys(replicated, 1), **settings}
+        with open(self.properties, "w") as file:
+            file.writelines(f"{key}={value}\n" for key, value in lines.items())
+
+    def command(self) -> list[str]:
+        return ["java", *self.jvm_flags, f"-Dlog4j2.configurationFile={deps.CLIENTS}/kafka/log4j2.yaml", "-cp",
+                os.path.join(deps.ecosystem_lib(True), "*"), "org.apache.kafka.connect.mirror.MirrorMaker",
+                self.properties]
 
 
 class Sites:
