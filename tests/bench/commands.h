@@ -45,6 +45,17 @@ struct OpenLoopOptions {
 // broker counts for every record that was due meanwhile.
 nlohmann::json open_loop(const ClientOptions& client, const OpenLoopOptions& options);
 
+struct LagOptions {
+  OpenLoopOptions load;
+  std::string copy;  // These are the bootstrap servers of the cluster that copies the topic.
+  std::int32_t partitions = 1;
+};
+
+// Writes on a fixed schedule and reads each record from the copy. The result has the quantiles of
+// `lag`, which begins at a record's acknowledgement, and of `whole_way`, which begins when it is
+// due.
+nlohmann::json lag(const ClientOptions& client, const LagOptions& options);
+
 struct TransactOptions {
   int every_ms = 100;
   std::uint64_t records_per_commit = 2'000;

@@ -66,7 +66,12 @@ int main(int argc, char** argv) {
   auto* crowd = app.add_subcommand("crowd", "many TLS connections");
   crowd->add_option("--connections", crowd_options.connections);
   crowd->add_option("--group", crowd_options.group, "of the key exchange");
-  for (auto* each : {produce, consume, open_loop, transact, crowd})
+  bench::LagOptions lag_options;
+  auto* lag = app.add_subcommand("lag", "how long records take to another cluster");
+  lag->add_option("--copy", lag_options.copy, "HOST:PORT of the other cluster")->required();
+  lag->add_option("--partitions", lag_options.partitions);
+  add_open_loop_options(lag, lag_options.load);
+  for (auto* each : {produce, consume, open_loop, transact, crowd, lag})
     add_client_options(each, client);
   add_produce_options(produce, produce_options);
   add_consume_options(consume, consume_options);
@@ -80,6 +85,7 @@ int main(int argc, char** argv) {
   if (open_loop->parsed()) result = bench::open_loop(client, open_loop_options);
   if (transact->parsed()) result = bench::transact(client, transact_options);
   if (crowd->parsed()) result = bench::crowd(client, crowd_options);
+  if (lag->parsed()) result = bench::lag(client, lag_options);
   std::printf("%s\n", result.dump().c_str());
   return 0;
 }

@@ -1,6 +1,8 @@
 #include <algorithm>
 #include <atomic>
+#include <cstring>
 #include <memory>
+#include <string>
 #include <thread>
 #include <vector>
 
@@ -12,6 +14,8 @@ namespace bench {
 namespace {
 
 constexpr double kNsPerSecond = 1e9;
+constexpr std::int64_t kTickNs = 1'000'000;
+constexpr int kCopyWaitMs = 60'000;
 
 // Written by the reporting thread alone; read when that has ended.
 struct Reports {
@@ -72,7 +76,98 @@ nlohmann::json in_microseconds(std::vector<std::int64_t> latency_ns) {
           {"max_us", at(1)}};
 }
 
+// The records of one producer, by their number. The producer's thread writes `acknowledged_ns`, and
+// the consumer's writes `arrived_ns`.
+struct Journeys {
+  std::vector<std::int64_t> acknowledged_ns;
+  std::vector<std::int64_t> arrived_ns;
+};
+
+std::size_t number_of(const rd_kafka_message_t& message, const Journeys& journeys) {
+  if (message.err != RD_KAFKA_RESP_ERR_NO_ERROR) fail(rd_kafka_message_errstr(&message));
+  std::size_t number = 0;
+  if (message.len < sizeof number) fail("a record is too short to have a number");
+  std::memcpy(&number, message.payload, sizeof number);
+  if (number >= journeys.arrived_ns.size()) fail("another producer writes to the topic");
+  return number;
+}
+
+void note_acknowledgement(rd_kafka_t* /*handle*/, const rd_kafka_message_t* message, void* opaque) {
+  auto& journeys = *static_cast<Journeys*>(opaque);
+  journeys.acknowledged_ns[number_of(*message, journeys)] = monotonic_ns();
+}
+
+Handle consume_from_the_end(const ClientOptions& client, const LagOptions& options) {
+  Handle handle = make_consumer({.bootstrap = options.copy, .topic = client.topic, .settings = {}});
+  auto* list = rd_kafka_topic_partition_list_new(options.partitions);
+  for (std::int32_t partition = 0; partition < options.partitions; ++partition) {
+    auto* entry = rd_kafka_topic_partition_list_add(list, client.topic.c_str(), partition);
+    std::int64_t start = 0;
+    const auto error = rd_kafka_query_watermark_offsets(handle.get(), entry->topic, partition,
+                                                        &start, &entry->offset, kCopyWaitMs);
+    if (error != RD_KAFKA_RESP_ERR_NO_ERROR) fail(rd_kafka_err2str(error));
+  }
+  if (rd_kafka_assign(handle.get(), list) != RD_KAFKA_RESP_ERR_NO_ERROR) fail("cannot assign");
+  rd_kafka_topic_partition_list_destroy(list);
+  return handle;
+}
+
+void await_arrivals(const Handle& consumer, Journeys& journeys) {
+  for (std::size_t left = journeys.arrived_ns.size(); left > 0;) {
+    rd_kafka_message_t* message = rd_kafka_consumer_poll(consumer.get(), kCopyWaitMs);
+    if (message == nullptr) fail(std::to_string(left) + " records have not reached the copy");
+    auto& arrived_ns = journeys.arrived_ns[number_of(*message, journeys)];
+    if (arrived_ns == 0) {
+      arrived_ns = monotonic_ns();
+      --left;
+    }
+    rd_kafka_message_destroy(message);
+  }
+}
+
 }  // namespace
+
+nlohmann::json lag(const ClientOptions& client, const LagOptions& options) {
+  ask_for_exact_timers();
+  const auto rate = static_cast<double>(options.load.rate);
+  const auto warm_count = static_cast<std::size_t>(options.load.warm_seconds * rate);
+  const auto count = warm_count + static_cast<std::size_t>(options.load.seconds * rate);
+  Journeys journeys{.acknowledged_ns = std::vector<std::int64_t>(count),
+                    .arrived_ns = std::vector<std::int64_t>(count)};
+  const Handle consumer = consume_from_the_end(client, options);
+  const Handle producer = make_producer(client, note_acknowledgement, &journeys);
+  const Topic topic = open_topic(producer, client);
+  Payload payload(PayloadKind::kRandom, options.load.record_size, options.load.seed);
+
+  std::thread reader([&] { await_arrivals(consumer, journeys); });
+  std::atomic<bool> sent = false;
+  std::thread reporter([&] {
+    while (!sent || rd_kafka_outq_len(producer.get()) > 0) rd_kafka_poll(producer.get(), 100);
+  });
+  const Schedule schedule{.began_ns = monotonic_ns(), .interval_ns = kNsPerSecond / rate};
+  for (std::size_t number = 0; number < count; ++number) {
+    // Waking for each record would cost more CPU time than the copying that is measured.
+    if (monotonic_ns() < schedule.due_ns(number)) sleep_until_ns(schedule.due_ns(number) + kTickNs);
+    std::string value(payload.next());
+    value.replace(0, sizeof number, reinterpret_cast<const char*>(&number), sizeof number);
+    if (rd_kafka_produce(topic.get(), RD_KAFKA_PARTITION_UA, RD_KAFKA_MSG_F_COPY, value.data(),
+                         value.size(), nullptr, 0, nullptr) != 0) {
+      fail(rd_kafka_err2str(rd_kafka_last_error()));
+    }
+  }
+  sent = true;
+  reporter.join();
+  reader.join();
+
+  std::vector<std::int64_t> lag_ns;
+  std::vector<std::int64_t> whole_way_ns;
+  for (std::size_t number = warm_count; number < count; ++number) {
+    lag_ns.push_back(journeys.arrived_ns[number] - journeys.acknowledged_ns[number]);
+    whole_way_ns.push_back(journeys.arrived_ns[number] - schedule.due_ns(number));
+  }
+  return {{"lag", in_microseconds(std::move(lag_ns))},
+          {"whole_way", in_microseconds(std::move(whole_way_ns))}};
+}
 
 nlohmann::json open_loop(const ClientOptions& client, const OpenLoopOptions& options) {
   ask_for_exact_timers();
