@@ -1,0 +1,98 @@
+"""Links between Moldau nodes: a failover and the way back, and the problems that a source can cause."""
+
+from harness.checks import check, equal
+from harness.link import Sites, batches, end_offsets, offsets
+from harness.suite import Suite
+from link.clients import Reader, Transactor, check_exactly_once, read_all, write
+from link.steps import (
+    await_caught_up,
+    await_problems,
+    await_verified,
+    create_topic,
+    mirror_all,
+    run_tests,
+    states,
+    two_nodes,
+)
+
+
+def fail_over_and_return(sites: Sites) -> None:
+    first, second = two_nodes(sites)
+    a, b = first.bootstrap, second.bootstrap
+    create_topic(sites, a, "orders", 2)
+    written = write(a, ["orders"], 5000, "early")
+    read = Reader("shop", a, ["orders"]).start().stop_after(len(written))
+    written += write(a, ["orders"], 50, "unread")
+    Transactor("open", a, ["orders"], "billing").begin()
+    link = mirror_all(sites, a, b)
+    link.await_same_logs(a, ["orders"])
+    await_caught_up(link)
+
+    # The mirror is down while the source takes its last records, and then the source dies.
+    second.stop()
+    write(a, ["orders"], 50, "lost")
+    first.kill()
+    second.start()
+    link.run("failover", "--yes")
+    equal(states(link), {"orders": "failed-over"}, "the states")
+    written += write(b, ["orders"], 50, "late")
+    read += Reader("shop", b, ["orders"], continues=True).start().stop_after(len(written) - len(read))
+    check_exactly_once(read, written, "the group")
+
+    first.start()
+    back = sites.link(a, "back")
+    preview = back.json("reverse", "--source", b, "--dry-run")["preview"]
+    equal([(topic["name"], topic["reversed"], topic["discarded_records"]) for topic in preview["topics"]],
+          [("orders", True, 50)], "what reversing would do")
+    back.run("reverse", "--source", b, "--groups", "*", "--yes")
+    back.await_same_logs(b, ["orders"])
+    size = sum(len(batch.data) for partition in (0, 1) for batch in batches(b, "orders", partition))
+    copied = first.metric("moldau_link_mirrored_bytes_total")
+    check(0 < copied < size / 10, f"the reverse link has copied {copied} of {size} bytes")
+    back.run("promote", "--yes")
+    written += write(a, ["orders"], 50, "home")
+    read += Reader("shop", a, ["orders"], continues=True).start().stop_after(len(written) - len(read))
+    check_exactly_once(read, written, "the group")
+    equal([first.stop().status, second.stop().status], [0, 0], "the exit statuses")
+
+
+def report_problems(sites: Sites) -> None:
+    source, target = two_nodes(sites)
+    a, b, at_source = source.bootstrap, target.bootstrap, sites.commands(source.bootstrap)
+    topics = ["deleted", "gap", "healthy", "recreated"]
+    for topic in topics:
+        create_topic(sites, a, topic, 1)
+    copied = write(a, topics, 10)
+    link = mirror_all(sites, a, b)
+    link.await_same_logs(a, topics)
+
+    link.run("pause")
+    target.stop()
+    at_source.run("topic", "delete", "deleted", "recreated", "--yes")
+    create_topic(sites, a, "recreated", 1)
+    write(a, ["gap", "healthy", "recreated"], 20, "missed")
+    write(a, ["gap"], 5, "kept")
+    at_source.run("topic", "delete-records", "gap", "--before", "30", "--yes")
+    target.start()
+    link.run("resume")
+    lasting = {"deleted-0": "deleted", "recreated-0": "recreated"}
+    await_problems(link, {**lasting, "gap-0": "gap"})
+    check("moldau link resync" in link.run("status", code=1), "the status does not say how to resolve the gap")
+    link.await_same_logs(a, ["healthy"])
+    stopped = ["deleted", "gap", "recreated"]
+    check_exactly_once(read_all(b, stopped), [record for record in copied if record.topic in stopped], "a consumer")
+    refused = link.json("promote", "--yes", "--topics", ",".join(stopped), code=1)
+    equal([topic["outcome"] for topic in refused["topics"]], ["refused"] * 3, f"the outcomes in {refused}")
+
+    link.run("resync", "--topics", "gap", "--yes")
+    sites.commands(b).run("topic", "delete", "deleted", "recreated", "--yes")
+    link.await_same_logs(a, ["gap", "recreated"])
+    equal([offsets(b, "gap"), end_offsets(b, "recreated")], [[(30, 35)], [20]], "the offsets")
+    await_problems(link, {})
+    await_verified(link)
+
+
+def run_recovery(suite: Suite, sites: Sites) -> None:
+    run_tests(suite, sites, {
+        "recovery: a failover from a dead source, and back with only the difference": fail_over_and_return,
+        "recovery: deleted and recreated topics and a gap are reported and resolved": report_problems})
