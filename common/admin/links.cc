@@ -122,6 +122,7 @@ bool needs_resync(const MirrorPartition& partition) {
 std::string command_for(const std::string& link, const std::string& topic,
                         const MirrorPartition& partition) {
   const MirrorPartition::Problem problem = partition.problem();
+  // A resync would also continue after missed tombstones, but only a new copy is exact.
   if (problem == MirrorPartition::RECREATED || problem == MirrorPartition::MISSED_TOMBSTONES)
     return "moldau topic delete " + topic;
   if (needs_resync(partition)) return fmt::format("moldau link resync {} --topics {}", link, topic);

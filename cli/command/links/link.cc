@@ -83,6 +83,20 @@ bool needs_link_preview(const LinkChangeOptions& options) {
          given.forward_writes == true;
 }
 
+// The link would exist, but copy nothing.
+void refuse_wrong_source(Context& context, const proto::LinkRecord& link,
+                         const std::string& source_id) {
+  if (source_id == context.cluster().metadata(std::vector<std::string>()).cluster_id) {
+    throw Failure("the source has the cluster ID of this cluster",
+                  "--brokers names the cluster that receives the data, and --source the other one");
+  }
+  if (link.source_cluster_id().empty() || link.source_cluster_id() == source_id) return;
+  throw Failure(
+      fmt::format("the source is the cluster {}, but link {} mirrors the cluster {}",
+                  escape_control(source_id), link.name(), escape_control(link.source_cluster_id())),
+      "a link stays with one cluster; create another link for this one");
+}
+
 void confirm_reversal(const LinkChangeOptions& options, Context& context,
                       const std::optional<proto::PreviewLinkReply>& preview) {
   if (!preview && !options.no_check) return;
@@ -107,6 +121,7 @@ void change_link(const LinkChangeOptions& options, Context& context) {
   calls.alter(action, link, true);
   std::optional<proto::PreviewLinkReply> preview;
   if (needs_link_preview(options)) preview = calls.preview(link);
+  if (preview) refuse_wrong_source(context, link, preview->source_cluster_id());
   if (preview && !context.json()) {
     const LinkTextStyle style{.color = context.color(), .wide = options.dry_run};
     print_preface(context, link_preview_text(*preview, link, style) + "\n");

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <tuple>
+#include <utility>
 
 #include "cli/command/context.h"
 #include "cli/command/links/link_layout.h"
@@ -110,31 +111,24 @@ std::string failover_text(const admin::LinkDescription& link, const MirrorTopics
 }
 
 std::string resync_text(const MirrorTopics& topics) {
-  NamesByReason truncated;
-  NamesByReason gaps;
-  NamesByReason compacted;
-  for (const admin::MirrorTopic* topic : topics) {
-    for (const admin::MirrorPartition& each : topic->partitions()) {
-      if (!admin::needs_resync(each)) continue;
-      NamesByReason& kind = each.problem() == admin::MirrorPartition::TRUNCATED ? truncated
-                            : each.problem() == admin::MirrorPartition::GAP     ? gaps
-                                                                                : compacted;
-      kind[{"partition", each.message()}].push_back(
-          fmt::format("{}-{}", topic->name(), each.partition()));
-    }
-  }
+  using Partition = admin::MirrorPartition;
+  constexpr std::pair<Partition::Problem, const char*> kEffects[] = {
+      {Partition::TRUNCATED, "These mirrors discard the records that the source has lost:\n"},
+      {Partition::GAP,
+       "These mirrors discard all their records, and continue at the source's first one:\n"},
+      {Partition::MISSED_TOMBSTONES,
+       "These mirrors continue, but may keep keys that the source has deleted:\n"}};
   std::string text;
-  if (!truncated.empty()) {
-    text += "These mirrors discard the records that the source has lost:\n" +
-            reasons_text(truncated, true);
-  }
-  if (!gaps.empty()) {
-    text += "These mirrors discard all their records, and continue at the source's first one:\n" +
-            reasons_text(gaps, true);
-  }
-  if (!compacted.empty()) {
-    text += "These mirrors continue, and may keep keys that the source has deleted:\n" +
-            reasons_text(compacted, true);
+  for (const auto& [problem, effect] : kEffects) {
+    NamesByReason reasons;
+    for (const admin::MirrorTopic* topic : topics) {
+      for (const Partition& each : topic->partitions()) {
+        if (each.problem() != problem) continue;
+        reasons[{"partition", each.message()}].push_back(
+            fmt::format("{}-{}", topic->name(), each.partition()));
+      }
+    }
+    if (!reasons.empty()) text += effect + reasons_text(reasons, true);
   }
   return text;
 }

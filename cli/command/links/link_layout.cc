@@ -59,16 +59,22 @@ std::string mirror_partition_table(const PartitionRows& rows, bool color) {
                {"SOURCE-END-OFFSET", true},
                {"LAG", true},
                {"LAG-TIME", true},
-               {"LAST-CONTACT", true}});
+               {"LAST-CONTACT", true},
+               {"PROBLEM"}});
+  bool has_problems = false;
   for (const auto& [topic, partition] : rows) {
+    const bool has_problem = partition->problem() != admin::MirrorPartition::NONE;
+    has_problems = has_problems || has_problem;
     const auto contact_ms = admin::contact_age_ms(*partition);
     table.add({topic->name(), std::to_string(partition->partition()),
                offset_or_dash(*partition, partition->end_offset()),
                offset_or_dash(*partition, partition->source_end_offset()),
                count_or_dash(admin::lag_records(*partition)),
                admin::is_reported(*partition) ? human_span(partition->lag_ms()) : "-",
-               contact_ms ? human_span(contact_ms) + " ago" : "unknown"});
+               contact_ms ? human_span(contact_ms) + " ago" : "unknown",
+               has_problem ? std::string(admin::name_of(partition->problem())) : ""});
   }
+  if (!has_problems) table.remove_column("PROBLEM");
   return table.empty() ? "" : table.draw(color);
 }
 

@@ -50,7 +50,9 @@ class MirrorStep {
  private:
   // Returns the selected topics that are still mirrors. They point into `link_`.
   MirrorTopics mirrors() const;
+  std::optional<std::string> unmatched_pattern() const;
   void require_matches() const;
+  void note_earlier_promotions();
   void await_listing(bool is_fresh);
   void warn_of_skipped();
   bool repeat(AlterMirrorsRequest::Action action, bool validate_only);
@@ -98,26 +100,22 @@ void MirrorStep::promote() {
                   calls_.command("resume") + " continues it");
   }
   await_listing(false);
-  if (!options_.yes && !options_.dry_run) {
-    if (mirrors().empty()) await_listing(true);
-    require_matches();
-    if (!mirrors().empty()) {
-      context_.confirm(
-          false,
-          fmt::format("Promote {} of link {}? Later writes to the source are not copied.{}",
-                      counted(std::ssize(mirrors()), "topic"), options_.name,
-                      aborts_sentence(mirrors())),
-          "promoting ends the mirroring, and needs confirmation");
-    }
+  if (mirrors().empty() || unmatched_pattern()) await_listing(true);
+  require_matches();
+  if (!options_.yes && !options_.dry_run && !mirrors().empty()) {
+    context_.confirm(
+        false,
+        fmt::format("Promote {} of link {}? Later writes to the source are not copied.{}",
+                    counted(std::ssize(mirrors()), "topic"), options_.name,
+                    aborts_sentence(mirrors())),
+        "promoting ends the mirroring, and needs confirmation");
     // The user may have stopped the clients while the question was open.
     waiter_.restart();
   }
-  await_listing(true);
-  require_matches();
+  note_earlier_promotions();
+  // The first validation need not wait for the listing, so a refusal comes sooner.
+  if (repeat(AlterMirrorsRequest::PROMOTE, true)) await_listing(true);
   warn_of_skipped();
-  for (const admin::MirrorTopic& topic : link_.topics()) {
-    if (admin::is_promoted(topic)) promoted_before_.insert(topic.name());
-  }
   if (!repeat(AlterMirrorsRequest::PROMOTE, true) || options_.dry_run) {
     link_ = calls_.describe();
     return finish("promote", failure_ ? 0 : open_transactions_of(mirrors()), Json::object());
@@ -152,9 +150,7 @@ void MirrorStep::fail_over() {
                                  counted(std::ssize(topics), "topic"), aborts_sentence(topics)),
                      "a failover can lose records, and needs confirmation");
   }
-  for (const admin::MirrorTopic& topic : link_.topics()) {
-    if (admin::is_promoted(topic)) promoted_before_.insert(topic.name());
-  }
+  note_earlier_promotions();
   const std::int64_t open = open_transactions_of(topics);
   waiter_.restart();
   repeat(AlterMirrorsRequest::FAILOVER, options_.dry_run);
@@ -172,21 +168,14 @@ void MirrorStep::resync() {
   if (!(context_.json() && (options_.yes || options_.dry_run)))
     print_preface(context_, resync_text(topics));
   if (!topics.empty() && !options_.dry_run) {
-    context_.confirm(options_.yes, "Discard these records?",
-                     "a resync discards records, and needs confirmation");
+    context_.confirm(options_.yes, fmt::format("Resync {}?", counted(std::ssize(topics), "topic")),
+                     "a resync can discard records, and needs confirmation");
   }
   // Only the topics that were shown may lose records, so the request names them.
-  constexpr std::size_t kNamesPerRequestMax = 1000;
-  AlterMirrorsReply all;
+  patterns_.clear();
+  for (const admin::MirrorTopic* topic : topics) patterns_.push_back(topic->name());
   waiter_.restart();
-  for (std::size_t start = 0; start < topics.size() && !failure_; start += kNamesPerRequestMax) {
-    patterns_.clear();
-    for (std::size_t i = start; i < std::min(start + kNamesPerRequestMax, topics.size()); ++i)
-      patterns_.push_back(topics[i]->name());
-    repeat(AlterMirrorsRequest::RESYNC, options_.dry_run);
-    all.MergeFrom(reply_);
-  }
-  reply_ = std::move(all);
+  if (!topics.empty()) repeat(AlterMirrorsRequest::RESYNC, options_.dry_run);
   finish("resync", 0, std::move(more));
 }
 
@@ -201,18 +190,30 @@ MirrorTopics MirrorStep::mirrors() const {
   return topics;
 }
 
+std::optional<std::string> MirrorStep::unmatched_pattern() const {
+  for (const std::string& pattern : patterns_) {
+    const auto matches = [&](const auto& topic) {
+      return meta::matches_pattern(pattern, topic.name());
+    };
+    if (std::ranges::none_of(link_.topics(), matches)) return pattern;
+  }
+  return std::nullopt;
+}
+
 void MirrorStep::require_matches() const {
   if (link_.topics().empty()) {
     throw Failure(fmt::format("link {} has no topics", options_.name),
                   calls_.command("status") + " shows its patterns, and what it has skipped");
   }
-  for (const std::string& pattern : patterns_) {
-    const auto matches = [&](const auto& each) {
-      return meta::matches_pattern(pattern, each.name());
-    };
-    if (std::ranges::any_of(link_.topics(), matches)) continue;
-    throw Failure(fmt::format("no topic of link {} matches {}", options_.name, pattern),
+  if (const auto pattern = unmatched_pattern()) {
+    throw Failure(fmt::format("no topic of link {} matches {}", options_.name, *pattern),
                   calls_.command("status") + " lists its topics");
+  }
+}
+
+void MirrorStep::note_earlier_promotions() {
+  for (const admin::MirrorTopic& topic : link_.topics()) {
+    if (admin::is_promoted(topic)) promoted_before_.insert(topic.name());
   }
 }
 
@@ -264,7 +265,7 @@ bool MirrorStep::repeat(AlterMirrorsRequest::Action action, bool validate_only) 
     if (step.verdict == WaitStep::Verdict::kGiveUp) {
       failure_ = step.reason;
     } else if (!waiter_.pause(step.reason)) {
-      failure_ = fmt::format("--max-wait {} has passed, and {}", options_.max_wait, step.reason);
+      failure_ = fmt::format("--max-wait {} has passed; {}", options_.max_wait, step.reason);
     }
   }
   waiter_.clear();
@@ -366,8 +367,9 @@ void add_link_mirror_commands(CLI::App& link, Context& context) {
                   "Example: moldau link failover east --dry-run");
   add_mirror_step(link, context, "resync", &MirrorStep::resync,
                   "Continue mirrors whose source has lost or deleted records",
-                  "It resolves the problems \"truncated\" and \"gap\", and first says what it "
-                  "discards.\nExample: moldau link resync old --topics orders");
+                  "It resolves the problems truncated, gap and missed-tombstones, and first says "
+                  "what is lost.\n"
+                  "Example: moldau link resync old --topics orders");
 }
 
 }  // namespace cli
