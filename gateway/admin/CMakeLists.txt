@@ -1,6 +1,7 @@
 moldau_library(gateway_admin
   SOURCES admin_api.cc bodies.cc cluster_routes.cc config_routes.cc controller_queries.cc group_changes.cc
-    group_routes.cc listing.cc reassignment_routes.cc routes.cc security_routes.cc topic_changes.cc topic_routes.cc
+    group_routes.cc link_routes.cc listing.cc reassignment_routes.cc routes.cc security_routes.cc topic_changes.cc
+    topic_routes.cc
   DEPS admin config gateway_api)
 moldau_test(gateway_admin_test
   SOURCES admin_api_test.cc bodies_test.cc config_routes_test.cc controller_queries_test.cc listing_test.cc

@@ -69,6 +69,10 @@ AdminApi::AdminApi(Services& services, Router& router) : services_(services) {
       {"POST", "/reassignments", start_reassignments, kAlterCluster, kWrite},
       {"POST", "/reassignments/cancel", cancel_reassignments, kAlterCluster, kWrite},
 
+      {"GET", "/links", list_links, kDescribeCluster},
+      {"GET", "/links/{link}", get_link, kDescribeCluster},
+      {"GET", "/links/{link}/topics", list_link_topics, kDescribeCluster},
+
       {"GET", "/users", list_users, kDescribeCluster},
       {"POST", "/users", create_user, kAlterCluster, kWrite, 201},
       {"PUT", "/users/{user}/password", change_password, kAlterCluster, kWrite},

@@ -7,6 +7,7 @@
 #include "common/wire/msg/describe_quorum_response.h"
 #include "common/wire/msg/moldau_admin_request.h"
 #include "common/wire/msg/moldau_admin_response.h"
+#include "proto/link_methods.h"
 #include "proto/methods.h"
 
 namespace gateway::console_api {
@@ -15,11 +16,14 @@ namespace {
 using client::Target;
 using QuorumReply = proto::DescribeQuorumReply;
 
-// Calls a method whose request has no fields. `reply` outlives the task.
+// Calls a method with the serialized request `payload`. `reply` outlives the task.
 template <class Reply>
-io::Task<client::Try<void>> forward(client::Client& client, const char* method, Reply& reply) {
+io::Task<client::Try<void>> forward(client::Client& client, const char* method, Reply& reply,
+                                    std::string payload = "") {
   wire::MoldauAdminRequest request;
   request.method = method;
+  const auto bytes = base::as_bytes(payload);
+  request.payload.assign(bytes.begin(), bytes.end());
   request.timeout_ms = client.timeout_ms();
   const auto response = admin::decode<wire::MoldauAdminResponse>(co_await admin::send(
       client, admin::message(Target::any(), std::move(request)), client.deadline()));
@@ -113,6 +117,13 @@ io::Task<client::Try<admin::Health>> ask_for_health(client::Client& client) {
   const auto done = co_await forward(client, proto::methods::kClusterHealth, reply);
   if (!done) co_return std::unexpected(done.error());
   co_return admin::health_of(reply);
+}
+
+io::Task<client::Try<void>> ask_for_links(client::Client& client, std::string name,
+                                          proto::DescribeLinksReply& reply) {
+  proto::DescribeLinksRequest request;
+  request.set_name(std::move(name));
+  return forward(client, proto::methods::kDescribeLinks, reply, request.SerializeAsString());
 }
 
 io::Task<client::Try<Quorum>> ask_for_quorum(client::Client& client, bool is_moldau,

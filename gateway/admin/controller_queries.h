@@ -1,4 +1,4 @@
-// Asks the controller for the cluster's health and the state of its quorum. Apache Kafka has no
+// Asks the controller for the cluster's health, its links and its quorum. Apache Kafka has no
 // request for the health, so its findings come from the metadata.
 #pragma once
 
@@ -9,10 +9,18 @@
 #include "common/admin/brokers.h"
 #include "gateway/admin/routes.h"
 
+namespace proto {
+class DescribeLinksReply;
+}  // namespace proto
+
 namespace gateway::console_api {
 
 // Only Moldau answers this. Apache Kafka would close the connection.
 io::Task<client::Try<admin::Health>> ask_for_health(client::Client& client);
+
+// The same applies here. An empty name asks for all links. `reply` outlives the task.
+io::Task<client::Try<void>> ask_for_links(client::Client& client, std::string name,
+                                          proto::DescribeLinksReply& reply);
 
 struct Quorum {
   std::int32_t leader = -1;

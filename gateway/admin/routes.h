@@ -123,6 +123,11 @@ Page list_reassignments(Context& context);
 Page start_reassignments(Context& context);
 Page cancel_reassignments(Context& context);
 
+// These are in link_routes.cc.
+Page list_links(Context& context);
+Page get_link(Context& context);
+Page list_link_topics(Context& context);
+
 // These are in security_routes.cc.
 Page list_users(Context& context);
 Page create_user(Context& context);
