@@ -40,6 +40,7 @@ target_link_libraries(moldau PRIVATE cli host_allocator)
 moldau_test(cli_test
   SOURCES command/completion_test.cc command/output_test.cc command/progress_test.cc
     command/cluster/copying_test.cc command/cluster/top_rates_test.cc command/records/line_input_test.cc
+    command/links/link_settings_test.cc command/links/link_text_test.cc command/links/link_waits_test.cc
     command/security/acl_checks_test.cc command/security/acl_options_test.cc command/security/profile_test.cc
     command/security/quota_setting_test.cc command/topics/topic_lookup_test.cc
   DEPS cli)

@@ -1,0 +1,106 @@
+// Feeds the waits of `moldau link` with replies at chosen times, and checks when they end.
+#include "cli/command/links/link_waits.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <vector>
+
+#include "common/admin/test_links.h"
+
+namespace cli {
+namespace {
+
+using WaitVerdict = WaitStep::Verdict;
+using MirrorsReply = proto::AlterMirrorsReply;
+
+admin::LinkDescription link_with(const admin::TestMirrorPartition& partition) {
+  admin::LinkDescription link = admin::test_link();
+  admin::add_test_mirror(link, "t", {partition});
+  return link;
+}
+
+// The first topic is "a", the second "b".
+MirrorsReply reply_with(const std::vector<MirrorsReply::Outcome>& outcomes) {
+  MirrorsReply reply;
+  for (const MirrorsReply::Outcome outcome : outcomes) {
+    auto& topic = *reply.add_topics();
+    topic.set_name(reply.topics_size() == 1 ? "a" : "b");
+    topic.set_outcome(outcome);
+    topic.set_reason(outcome == MirrorsReply::REFUSED ? "It is written to." : "It lags.");
+  }
+  return reply;
+}
+
+TEST(CatchUpWait, ReportsFromBeforeTheWaitProveNothing) {
+  CatchUpWait wait;
+  EXPECT_EQ(wait.next(link_with({.report_age_ms = 900}), 800).verdict, WaitVerdict::kWait);
+  EXPECT_EQ(wait.next(link_with({.report_age_ms = 100}), 1000).verdict, WaitVerdict::kDone);
+}
+
+TEST(CatchUpWait, BusyTopicHasCaughtUpOnceItPassesTheEndThatWasSeenFirst) {
+  CatchUpWait wait;
+  EXPECT_EQ(wait.next(link_with({.end = 0, .source_end = 50}), 1000).verdict, WaitVerdict::kWait);
+  EXPECT_EQ(wait.next(link_with({.end = 60, .source_end = 900, .lag_ms = 5000}), 2000).verdict,
+            WaitVerdict::kWait);
+  EXPECT_EQ(wait.next(link_with({.end = 990, .source_end = 999}), 3000).verdict,
+            WaitVerdict::kDone);
+}
+
+TEST(CatchUpWait, TopicsAndGroupsMustHaveBeenReadAgain) {
+  CatchUpWait wait;
+  admin::LinkDescription link = link_with({});
+  link.mutable_sync()->set_topics_age_ms(1500);
+  link.mutable_sync()->set_groups_age_ms(700);
+  EXPECT_THAT(wait.next(link, 1000).reason, testing::HasSubstr("topics are being listed"));
+  EXPECT_THAT(wait.next(link, 1600).reason, testing::HasSubstr("offsets are being copied"));
+  EXPECT_EQ(wait.next(link, 1700).verdict, WaitVerdict::kDone);
+  link.clear_topics();
+  link.clear_sync();
+  EXPECT_EQ(CatchUpWait().next(link, 60'000).verdict, WaitVerdict::kWait);
+}
+
+TEST(CatchUpWait, GroupsThatKeepConsumingDoNotHoldItUp) {
+  CatchUpWait wait;
+  admin::LinkDescription link = link_with({});
+  admin::add_test_group(link, "busy", proto::LinkSyncStatus::Group::BEHIND, 2);
+  EXPECT_EQ(wait.next(link, 1000).verdict, WaitVerdict::kDone);
+  admin::add_test_group(link, "assigned", proto::LinkSyncStatus::Group::BEHIND, 0);
+  EXPECT_EQ(wait.next(link, 1000).reason, "group assigned is behind");
+  EXPECT_EQ(wait.next(link, 1000 + kIdleGroupPatienceMs).verdict, WaitVerdict::kDone);
+}
+
+TEST(CatchUpWait, GivesUpOnlyForWhatNeedsAPerson) {
+  CatchUpWait wait;
+  admin::LinkDescription link = link_with({.problem = admin::MirrorPartition::UNAVAILABLE});
+  for (const int now_ms : {1000, 60'000})
+    EXPECT_EQ(wait.next(link, now_ms).verdict, WaitVerdict::kWait);
+  link = link_with({.problem = admin::MirrorPartition::GAP});
+  EXPECT_EQ(wait.next(link, 61'000).verdict, WaitVerdict::kWait);
+  EXPECT_EQ(wait.next(link, 61'000 + kRefusalPatienceMs).verdict, WaitVerdict::kGiveUp);
+  link = link_with({});
+  link.mutable_link()->set_paused(true);
+  EXPECT_EQ(CatchUpWait().next(link, 0).verdict, WaitVerdict::kGiveUp);
+}
+
+TEST(MirrorStepWait, RefusalCountsOnlyOnceItHasLasted) {
+  MirrorStepWait wait;
+  const MirrorsReply refused = reply_with({MirrorsReply::WAITING, MirrorsReply::REFUSED});
+  EXPECT_EQ(wait.next(refused, 0).reason, "topic b and 1 more: It is written to");
+  EXPECT_EQ(wait.next(refused, kRefusalPatienceMs - 1).verdict, WaitVerdict::kWait);
+  wait.next(reply_with({MirrorsReply::WAITING, MirrorsReply::WAITING}), kRefusalPatienceMs);
+  EXPECT_EQ(wait.next(refused, 2 * kRefusalPatienceMs).verdict, WaitVerdict::kWait);
+  EXPECT_EQ(wait.next(refused, 3 * kRefusalPatienceMs).verdict, WaitVerdict::kGiveUp);
+}
+
+TEST(MirrorStepWait, TopicsNeedNotBeReadyAtOnceButNoneMayBeRefused) {
+  MirrorStepWait wait;
+  wait.next(reply_with({MirrorsReply::DONE, MirrorsReply::WAITING}), 0);
+  EXPECT_EQ(wait.next(reply_with({MirrorsReply::REFUSED, MirrorsReply::DONE}), 1).verdict,
+            WaitVerdict::kWait);
+  EXPECT_EQ(wait.next(reply_with({MirrorsReply::DONE, MirrorsReply::WAITING}), 2).verdict,
+            WaitVerdict::kDone);
+}
+
+}  // namespace
+}  // namespace cli
