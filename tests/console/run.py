@@ -20,7 +20,7 @@ from console import sample
 from gateway.stack import Stack, running
 from harness import deps
 from harness.checks import check
-from harness.cluster import Cluster
+from harness.cluster import Cluster, Commands
 from harness.gateway import Gateway
 from harness.process import spawn
 from harness.suite import Suite
@@ -81,6 +81,21 @@ def start_shop(stack: Stack) -> tuple[Cluster, Gateway]:
     return cluster, gateway
 
 
+def test_links(browser: Browser, stack: Stack, cluster: Cluster, gateway: Gateway, screenshots: Path | None) -> None:
+    node = stack.new_node()
+    node.start()
+    source, shop = (Commands(str(stack.binaries), each.bootstrap) for each in (node, cluster))
+    source.run("topic", "create", "invoices", "retired", "orders")
+    source.run("group", "seek", MARKUP, "--topic", "invoices", "--to", "0", "--execute")
+    shop.run("link", "create", "old", "--source", node.bootstrap, "--topics", "*", "--groups", "*")
+    page = functools.partial(gateway.call, "GET", "/console/api/links/old")
+    until("a link that has caught up", 60, lambda: page()["caught_up"] and page()["groups"])
+    source.run("topic", "delete", "retired", "--yes")
+    until("the link's problem", 60, lambda: [each["problem"] for each in page()["problems"]] == ["deleted"])
+    browser.run_group("links", url=gateway.url, markup=MARKUP, screenshots=screenshots and str(screenshots))
+    node.kill()
+
+
 def test_shop(browser: Browser, stack: Stack, screenshots: Path | None) -> None:
     cluster, gateway = start_shop(stack)
     browser.run_group("pages", url=gateway.url, screenshots=screenshots and str(screenshots))
@@ -92,6 +107,8 @@ def test_shop(browser: Browser, stack: Stack, screenshots: Path | None) -> None:
         sample.commit(cluster.brokers, group, topic, [offset])
     for group in ("topics", "records", "groups", "schemas", "security", "keyboard", "markup"):
         browser.run_group(group, url=gateway.url, markup=MARKUP)
+    if browser.wants("links"):
+        test_links(browser, stack, cluster, gateway, screenshots)
     if browser.wants("degraded"):
         gateway.call("POST", "/console/api/topics", {"name": "stranded", "replication_factor": 1}, status=201)
         gateway.call("POST", "/console/api/reassignments",

@@ -12,6 +12,7 @@ export const TOUR = {
   broker: ["brokers/1", "Log directories"],
   reassignments: ["reassignments", "No partition is moving"],
   reassign: ["reassignments", "preferred leader", "Reassign a partition"],
+  no_links: ["links", "There are no links"],
   topics: ["topics", "inventory.changes"],
   create_topic: ["topics", "More configs", "Create topic"],
   records: ["topics/orders", "order-50999"],

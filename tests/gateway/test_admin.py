@@ -303,6 +303,7 @@ def serves_a_denied_user(stack: Stack) -> None:
             ("POST", "/groups/admin-own/reset", preview, "Read on the group and its topics"),
             ("DELETE", "/groups/admin-own", None, "Delete on the group"),
             ("GET", "/reassignments", None, "Describe on the cluster"),
+            *([] if stack.is_kafka else [("GET", "/links", None, "Describe on the cluster")]),
             ("POST", "/users", {"name": "admin-friend", "password": "x"}, "Alter on the cluster"),
             ("POST", "/acls", {"acls": [rule]}, "Alter on the cluster")]:
         refused(guest, method, path, body, 403, permission)
