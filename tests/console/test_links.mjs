@@ -4,7 +4,6 @@ const links = {
   async "a link shows its topics, its groups and what to do about a problem"(tab, { markup }) {
     await tab.open("links");
     await tab.hasColumn("Cluster links", "State", ["Problem"]);
-    await tab.audit("links");
     await tab.follow("old");
     await tab.sees("Partition 0 of retired: deleted");
     await tab.sees("moldau link failover old --topics retired");

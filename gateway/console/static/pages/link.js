@@ -65,10 +65,13 @@ const skippedColumns = [
   { title: "Reason", kind: "name", cell: ({ reason }) => reason },
 ];
 
+/** A broker's message has its commands in backticks. @param {string} message */
+const withCode = (message) => message.split("`").map((part, index) => (index % 2 ? h("span", "mono", part) : part));
+
 /** @param {string} title @param {string | null} message @param {string | null} command */
 function finding(title, message, command) {
   return h("div", "finding bad", icon("warning"),
-    h("div", {}, h("h3", {}, title), h("p", "muted", message), command && commandBlock(command)));
+    h("div", {}, h("h3", {}, title), h("p", "muted", withCode(message ?? "")), command && commandBlock(command)));
 }
 
 /** @param {Link} it */
