@@ -30,9 +30,9 @@ std::vector<std::string> link_errors(const LinkDescription& link) {
 LinkState link_state(const LinkDescription& link, const LinkSummary& summary) {
   const bool is_listed = topics_age_ms(link).has_value();
   const bool has_errors = !summary.errors.empty();
-  // After a failover, the source may never be listed again.
+  // A link that is paused or has lost its source may never list the topics again.
   if (summary.promoted_count > 0 && summary.promoted_count == link.topics_size() &&
-      (is_listed || has_errors)) {
+      (is_listed || has_errors || link.link().paused())) {
     return LinkState::kPromoted;
   }
   if (link.link().paused()) return LinkState::kPaused;

@@ -128,8 +128,8 @@ void change_link(const LinkChangeOptions& options, Context& context) {
   }
   if (preview && preview->topics().empty()) {
     context.remark(
-        "warning: no topic of the source matches. In a pattern, only * is special, and the source "
-        "hides topics that the link's user may not describe");
+        "warning: no topic of the source matches. The source hides topics that the link's user may "
+        "not describe");
   }
   if (link.reverse()) confirm_reversal(options, context, preview);
   if (!options.dry_run) calls.alter(action, link);

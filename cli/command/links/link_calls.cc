@@ -86,6 +86,8 @@ Reply LinkCalls::call(const char* method, const Request& request, const char* op
       error.hint = "`moldau link list` shows the links";
     } else if (error.code == wire::ErrorCode::kDuplicateResource) {
       error.hint = command("update") + " changes its settings";
+    } else if (error.code == wire::ErrorCode::kInvalidConfig) {
+      error.hint = command("status") + " shows the link's topics and errors";
     } else if (error.code == wire::ErrorCode::kUnsupportedVersion) {
       error.hint = "`moldau cluster upgrade status` shows the feature version and the next step";
     }

@@ -227,8 +227,9 @@ void MirrorStep::await_listing(bool is_fresh) {
     // A repeated command succeeds even if the source has been shut down in between.
     if (!link_.topics().empty() && mirrors().empty() && (!errors.empty() || link_.link().paused()))
       break;
-    const std::string reason =
-        "the source's topics have not been listed" + (errors.empty() ? "" : ": " + errors.front());
+    const std::string reason = errors.empty()
+                                   ? "the source's topics are still being listed"
+                                   : "the source's topics cannot be listed: " + errors.front();
     if (!link_.link().paused() && waiter_.pause(reason)) continue;
     throw Failure("no topic was promoted, because " + reason,
                   fmt::format("{} shows the link's state. If the source is lost, run {}",

@@ -130,11 +130,6 @@ void verify_link(const LinkVerifyOptions& options, Context& context) {
                               counted(reply.partitions_left(), "partition")));
   } while (!request.cursor().empty());
   progress.clear();
-  if (options.topics && counts.topics == 0 && differences.empty()) {
-    throw Failure(
-        fmt::format("no topic of link {} matches {}", options.name, joined(*options.topics)),
-        calls.command("status") + " lists its topics");
-  }
   context.end_with(static_cast<int>(differences.empty() ? Exit::kOk : Exit::kFailure));
   if (context.json()) {
     return context.print_json({{"name", options.name},
