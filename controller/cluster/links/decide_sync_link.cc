@@ -10,6 +10,7 @@
 #include "common/meta/link_pattern.h"
 #include "common/meta/mirror_configs.h"
 #include "controller/cluster/brokers/producer_id_allocator.h"
+#include "controller/cluster/links/accepted_configs.h"
 #include "controller/cluster/links/decide_links.h"
 #include "controller/cluster/links/limits.h"
 #include "controller/cluster/links/link_rules.h"
@@ -97,8 +98,6 @@ class MirrorUpdates {
   Verdict<void> add_partitions(const meta::Topic& topic, const SourceTopic& source,
                                std::int32_t epoch, meta::Mirror& mirror);
   void replace_configs(const meta::Configs& before, const SourceTopic& source);
-  meta::Configs accepted_configs(const meta::Configs& wanted, const std::string& topic);
-  std::optional<std::string> why_refused(const meta::Configs& configs) const;
   void skip(const char* kind, const std::string& name, const std::string& reason);
 
   const proto::SyncLinkRequest& request_;
@@ -269,46 +268,14 @@ Verdict<void> MirrorUpdates::add_partitions(const meta::Topic& topic, const Sour
 }
 
 void MirrorUpdates::replace_configs(const meta::Configs& before, const SourceTopic& source) {
-  meta::Configs wanted;
-  for (const auto& each : source.configs()) {
-    if (meta::is_local_topic_config(each.key())) continue;
-    if (each.ByteSizeLong() > kMirrorConfigBytesMax || wanted.size() >= kMirrorConfigsMax) {
-      skip("config", source.name() + "/" + each.key(),
-           "The config is too large, or the topic has too many configs.");
-    } else {
-      wanted[each.key()] = each.value();
-    }
+  const AcceptedConfigs after = accept_configs(source, image_, settings_.config_rules);
+  for (const auto& [key, reason] : after.reasons_by_refused_key) {
+    skip("config", source.name() + "/" + key, reason);
   }
-  const meta::Configs after = accepted_configs(wanted, source.name());
   meta::Configs followed = before;
   std::erase_if(followed, [](const auto& each) { return meta::is_local_topic_config(each.first); });
-  add_config_records(proto::CONFIG_RESOURCE_TOPIC, source.name(), followed, after, out_.records);
-}
-
-meta::Configs MirrorUpdates::accepted_configs(const meta::Configs& wanted,
-                                              const std::string& topic) {
-  if (!why_refused(wanted)) return wanted;
-  meta::Configs accepted;
-  // A value may be valid only together with that of a later key, so each gets a second chance.
-  for (const bool is_last_chance : {false, true}) {
-    for (const auto& [key, value] : wanted) {
-      if (!accepted.emplace(key, value).second) continue;
-      const auto why = why_refused(accepted);
-      if (!why) continue;
-      accepted.erase(key);
-      if (is_last_chance) skip("config", topic + "/" + key, *why);
-    }
-  }
-  return accepted;
-}
-
-std::optional<std::string> MirrorUpdates::why_refused(const meta::Configs& configs) const {
-  const ConfigRules& rules = settings_.config_rules;
-  if (rules.validate) {
-    if (auto why = rules.validate(proto::CONFIG_RESOURCE_TOPIC, configs)) return why;
-  }
-  const auto known = check_config_versions(proto::CONFIG_RESOURCE_TOPIC, configs, image_, rules);
-  return known ? std::nullopt : std::optional(known.error().message);
+  add_config_records(proto::CONFIG_RESOURCE_TOPIC, source.name(), followed, after.configs,
+                     out_.records);
 }
 
 void MirrorUpdates::skip(const char* kind, const std::string& name, const std::string& reason) {

@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include <limits>
+#include <optional>
 #include <string>
 #include <tuple>
 #include <vector>
@@ -69,10 +70,21 @@ TEST_F(DecideLinks, FollowsPartitionsAndConfigs) {
   const meta::Configs expected{{"good", "2"}, {"min.insync.replicas", "3"}};
   EXPECT_EQ(image->topic("t")->configs, expected);
   ASSERT_EQ(reply.skipped_size(), 2);
-  EXPECT_EQ(reply.skipped(1).name(), "t/bad");
+  EXPECT_EQ(reply.skipped(0).name(), "t/bad");
   ask(Action::FAILOVER);
   EXPECT_EQ(sync(source_topic("t", 4)), ErrorCode::kNone);
   EXPECT_EQ(written, 0U);
+}
+
+// Goal: a config that is valid only together with a later one survives the refusal of a third.
+TEST_F(DecideLinks, KeepsConfigsThatDependOnEachOther) {
+  settings.config_rules.validate = [](auto, const meta::Configs& configs) {
+    const bool is_bad =
+        configs.contains("bad") || (configs.contains("a") && !configs.contains("z"));
+    return is_bad ? std::optional<std::string>("refused") : std::nullopt;
+  };
+  sync(with_configs(source_topic("t"), {{"a", "1"}, {"bad", "1"}, {"z", "1"}}));
+  EXPECT_EQ(image->topic("t")->configs, (meta::Configs{{"a", "1"}, {"z", "1"}}));
 }
 
 // Goal: a topic that cannot be mirrored leaves no record, and does not keep others out.
