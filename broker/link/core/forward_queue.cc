@@ -80,7 +80,8 @@ ForwardQueue::Producer* ForwardQueue::remember(base::ProducerId producer, base::
 
 bool ForwardQueue::can_send(bool is_held, base::Instant now) const {
   if (waiting_.empty() || !returned_.empty() || is_backing_off(now)) return false;
-  if (is_held && std::ranges::none_of(waiting_, &Entry::is_uncertain)) return false;
+  if (is_held && (uncertain_count_ == 0 || std::ranges::none_of(waiting_, &Entry::is_uncertain)))
+    return false;
   const BatchFingerprint& next = waiting_.front().batch.fingerprint;
   if (!next.is_idempotent() || MUTANT("link-forwards-out-of-order")) return true;
   // The source refuses a batch behind a failed one only if it knows the producer.

@@ -58,6 +58,9 @@ inline constexpr std::chrono::seconds kForwardAnswerGrace{5};
 // The pause before a partition's next attempt doubles from the first value up to the second.
 inline constexpr std::chrono::milliseconds kForwardPauseMin{25};
 inline constexpr std::chrono::milliseconds kForwardPauseMax{500};
+// A partition that was idle looks its leader up again after this time, as clients do. A batch
+// without a producer ID fails if it goes to a former leader.
+inline constexpr std::chrono::minutes kForwardLeaderAgeMax{5};
 // A mirror that lags by more than this forwards nothing, because it would not come back in time.
 inline constexpr std::chrono::seconds kForwardLagMax{10};
 // After a failure or a change of the leader, a gap in a producer's sequence is retriable for this

@@ -77,7 +77,10 @@ void Forwarder::forward(ForwardedWrite write) {
                     .arrived_at = now(),
                     .deadline = now() + timeout});
   queued_bytes_ += write.batch.size();
-  if (std::exchange(route->partition, write.partition) == nullptr) busy_.push_back(route);
+  if (std::exchange(route->partition, write.partition) == nullptr) {
+    busy_.push_back(route);
+    if (now() - route->looked_up_at > kForwardLeaderAgeMax) route->leader = -1;
+  }
   pending_.emplace(last_id_,
                    Pending{.write = std::move(write), .route = route, .fingerprint = fingerprint});
   if (!timer_.is_set()) home_.timers().set(timer_, now() + kForwardPauseMin);

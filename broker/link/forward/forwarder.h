@@ -89,7 +89,8 @@ class Forwarder final : public PartitionListener, public std::enable_shared_from
     std::shared_ptr<Partition> partition;  // It is set while the route is in `busy_`.
     std::string obstacle;
     base::Uuid source_topic_id;
-    std::int32_t leader = -1;   // This is the source's leader, or -1 if it must be looked up.
+    std::int32_t leader = -1;  // This is the source's leader, or -1 if it must be looked up.
+    base::Instant looked_up_at{};
     std::int32_t sent_to = -1;  // This broker has the batches that are in flight.
     bool is_ready = false;      // It is in the `ready` list of a broker.
   };

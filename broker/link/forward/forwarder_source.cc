@@ -300,6 +300,7 @@ void Forwarder::on_leaders(const std::map<Key, RoutePtr>& routes,
     const auto found = topics.find(route->topic);
     if (mirror == nullptr || !mirror->mirror) continue;
     std::string trouble;
+    route->looked_up_at = now();
     route->leader = -1;
     if (is_other_cluster) {
       trouble = "the source's address now belongs to another cluster";

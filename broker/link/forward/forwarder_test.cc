@@ -102,6 +102,13 @@ TEST_F(Forwarding, LeavesASilentBrokerOnceAnotherLeads) {
   EXPECT_THAT(source_values(), ElementsAre("a", "b"));
 }
 
+TEST_F(Forwarding, LooksTheLeaderUpAgainAfterALongPause) {
+  finish(write("a"));
+  source[0].leader = 2;
+  world.run_for(kForwardLeaderAgeMax + 1s);
+  EXPECT_EQ(finish(write("b")).error, Code::kNone);
+}
+
 TEST_F(Forwarding, ADeadBrokerDelaysNoOther) {
   source[1].leader = 2;
   network.cut("mirror", "two");
