@@ -212,7 +212,8 @@ void Links::forward(std::string link, ForwardedWrite write) {
     }
     write.done = [done = std::move(write.done), traffic = found->second->traffic,
                   size = write.batch.size()](ForwardResult result) mutable {
-      if (result.error == wire::ErrorCode::kNone) traffic->forwarded_bytes += size;
+      if (result.error == wire::ErrorCode::kNone && !result.appended_end)
+        traffic->forwarded_bytes += size;
       done(std::move(result));
     };
     found->second->forwarder->forward(std::move(write));
