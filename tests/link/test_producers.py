@@ -1,0 +1,91 @@
+"""What each kind of producer gets from a mirror, with and without forwarding."""
+
+import struct
+from typing import Any
+
+from confluent_kafka import KafkaError, Producer
+
+from harness import wire
+from harness.checks import check, equal
+from harness.link import PATIENCE, Sites, batches, connect, end_offsets
+from harness.suite import Suite
+from harness.wait import until
+from link.clients import QUICK, Transactor, Writer, check_exactly_once, check_in_order, read_all, refusal, write
+from link.steps import create_topic, mirror_all, run_tests, two_nodes
+
+
+def send(producer: Any, topic: str) -> Any:
+    """Returns the error with which a write fails, or None."""
+    errors = []
+    producer.produce(topic, "value", on_delivery=lambda error, _: errors.append(error))
+    equal(producer.flush(PATIENCE), 0, "the records without an answer")
+    return errors[0]
+
+
+def answer_producers(sites: Sites) -> None:
+    source, node = two_nodes(sites)
+    target = node.bootstrap
+    create_topic(sites, source.bootstrap, "orders", 1)
+    write(source.bootstrap, ["orders"], 1)
+    create_topic(sites, target, "local", 1)
+    early = Producer({"bootstrap.servers": target, "enable.idempotence": True, **QUICK})
+    equal(send(early, "local"), None, "the error of a write before the link")
+    link = mirror_all(sites, source.bootstrap, target)
+    link.await_same_logs(source.bootstrap, ["orders"])
+
+    equal(refusal(target, "orders").code(), KafkaError.POLICY_VIOLATION, "the error without forwarding")
+    with connect(target) as connection:
+        equal(wire.produce(connection, "orders", wire.batch(spoil_crc=True))[0], KafkaError.INVALID_MSG,
+              "the error of a damaged batch")
+        connection.send(wire.frame(wire.PRODUCE, 7, wire.produce_body("orders", wire.batch(), acks=0)))
+        check(connection.closed_within(PATIENCE), "a refusal with acks=0 should close the connection")
+    output = sites.commands(target).run("topic", "delete-records", "orders", "--before", "end", "--yes", code=1)
+    check("POLICY_VIOLATION" in output and "mirror" in output, output)
+
+    link.run("update", "--forward-writes")
+    link.until("a write is forwarded", lambda: refusal(target, "orders") is None)
+    equal(send(early, "orders").code(), KafkaError.POLICY_VIOLATION, "the error of a producer ID from before the link")
+    until("the broker logs the reason", PATIENCE, lambda: "Restart the producer" in node.whole_log())
+    with connect(target) as connection:
+        sent = [wire.batch([(b"k", b"%d" % number)]) for number in range(300)]
+        connection.send(b"".join(wire.frame(wire.PRODUCE, 7, wire.produce_body("orders", each, acks=0))
+                                 for each in sent))
+        equal(wire.produce(connection, "orders", wire.batch(), acks=1), (0, 302), "the answer with acks=1")
+        equal(end_offsets(target, "orders"), [303], "the mirror's end at the acknowledgement")
+        equal([each.data[17:] for each in batches(source.bootstrap, "orders", 0)[2:302]],
+              [each[17:] for each in sent], "the batches with acks=0")
+        transactional = wire.batch(codec=0x10, producer=(1 << 45, 0, 0))
+        answer = connection.ask(wire.PRODUCE, 8, wire.produce_body("orders", transactional, acks=-1))
+        equal(struct.unpack_from(">h", answer, 20)[0], KafkaError.NOT_ENOUGH_REPLICAS, "the error of a transaction")
+        check(b"cannot forward transactions" in answer, answer)
+        connection.send(b"".join(wire.frame(wire.PRODUCE, 7, wire.produce_body("orders", each, acks=0))
+                                 for each in sent))
+    link.until("what a client sent before it left is forwarded", lambda: end_offsets(target, "orders") == [603])
+
+
+def promote_under_load(sites: Sites) -> None:
+    """The producers without retries would report any error that the promotion caused. A transaction waits for it."""
+    old, node = two_nodes(sites)
+    source, target = old.bootstrap, node.bootstrap
+    create_topic(sites, source, "orders", 20)
+    link = mirror_all(sites, source, target, "--forward-writes")
+    link.await_same_logs(source, ["orders"])
+    plain = {"enable.idempotence": False, "retries": 0, "linger.ms": 0}
+    writers = [Writer(name, target, ["orders"], settings).start() for name, settings in
+               (("idempotent", {"linger.ms": 0}), ("all", plain), ("one", {**plain, "acks": 1}))]
+    for writer in writers:
+        writer.await_more()
+    writers.append(Transactor("transactional", target, ["orders"], "payments").start())
+    until("a transaction is refused", PATIENCE, lambda: "cannot forward transactions" in node.whole_log())
+    link.run("promote", "--yes")
+    for writer in writers:
+        writer.await_more()
+    written = [record for writer in writers for record in writer.stop()]
+    check_exactly_once(read_all(target, ["orders"]), written, "a consumer")
+    for writer in writers:
+        check_in_order(writer)
+
+
+def run_producers(suite: Suite, sites: Sites) -> None:
+    run_tests(suite, sites, {"producers: a mirror refuses or forwards each kind of write": answer_producers})
+    run_tests(suite, sites, {"producers: a promotion causes no error": promote_under_load}, long=True)
