@@ -4,6 +4,7 @@
 
 import base64
 import json
+import time
 from typing import Any
 
 from harness.checks import check, equal
@@ -14,6 +15,13 @@ from kube.world import IMAGE, World
 
 SECURED = {"controllers": 1, "security": {}}
 SHARED = {"labels": {"moldau.dev/shared": "true"}}
+END_OFFSETS = """
+import sys
+sys.path.insert(0, "/opt/client")
+from pod_client import Consumer, end_offset, login
+consumer = Consumer({**login(), "group.id": "kube.ends", "log_level": 0})
+print([end_offset(consumer, "orders", partition) for partition in range(2)])
+"""
 
 
 def link(namespace: str, name: str, target: str, source: str, **spec: Any) -> Resource:
@@ -55,12 +63,18 @@ class Links:
     def write(self, home: str) -> str:
         return try_client(self.world, self.namespace, home, "orders")
 
-    def await_records(self, home: str, count: int) -> None:
-        def records() -> int:
-            output = self.world.run_client(self.namespace, "read", "read", f"{home}-bootstrap.{self.namespace}:9092",
-                                           "orders", "2", user=home)
-            return json.loads(output.splitlines()[-1])["records"]
-        wait(self.world, self.namespace, f"{home} has {count} records", lambda: records() == count)
+    def end_offsets(self, home: str) -> str:
+        output = self.world.run_client(self.namespace, f"ends-{time.monotonic_ns()}", "-c", END_OFFSETS,
+                                       command=["python3"], user=home)
+        return output.splitlines()[-1]
+
+    def await_same_offsets(self) -> None:
+        wait(self.world, self.namespace, "both clusters have the same end offsets",
+             lambda: self.end_offsets("old") == self.end_offsets("demo") != "[0, 0]")
+
+    def command(self, home: str, *words: str) -> str:
+        return self.world.run_client(self.namespace, words[0], "link", *words, image=IMAGE, command=["moldau"],
+                                     user=home)
 
     def secured_link(self, name: str, target: str, source: str) -> Resource:
         """Returns the sample, with the names of this test."""
@@ -101,7 +115,7 @@ def mirror(links: Links) -> None:
     world.lab.kubectl("label", "-n", namespace, "secret", "old", "moldau.dev/shared=true")
     links.await_reason("ClusterLink", "in", "CaughtUp", "AsWanted")
     links.await_reason("Topic", "orders", "Ready", "Mirrored")
-    links.await_records("demo", 1)
+    links.await_same_offsets()
     expect(links.write("demo"), "POLICY_VIOLATION")
     expect(world.lab.kubectl("get", "-n", namespace, "clusterlinks"), "PROMOTED")
 
@@ -121,7 +135,7 @@ def rotate(links: Links) -> list[str]:
     wait(world, namespace, "a new Pod",
          lambda: (links.get("Pod", "old-broker-1") or {}).get("metadata", {}).get("uid", before) != before)
     wait(world, namespace, "the source takes a write", lambda: "written" in links.write("old"))
-    links.await_records("demo", 2)
+    links.await_same_offsets()
     return [first, second]
 
 
@@ -130,8 +144,7 @@ def check_hidden(links: Links, passwords: list[str]) -> None:
     public = json.dumps([world.api.list(kind, namespace) for kind in ("ClusterLink", "Event", "Pod", "ConfigMap")])
     public += world.operator_log(10000)
     public += "".join(world.api.log(namespace, name) for name in uids(world, namespace))
-    public += world.run_client(namespace, "status", "link", "status", "in", "--json", image=IMAGE, command=["moldau"],
-                               user="demo")
+    public += links.command("demo", "list", "--json")
     for password in passwords:
         check(password not in public and base64.b64encode(password.encode()).decode() not in public,
               "a password is in a resource, an event, a log or the link's status")
@@ -147,9 +160,12 @@ def go_back(links: Links) -> None:
     world.api.apply(back)
     links.await_reason("ClusterLink", "back", "Ready", "Ready")
     equal(links.get("ClusterLink", "back")["status"]["topics"], 0, "topics before the request")
+    source = back["spec"]["source"]["bootstrapServers"]
+    expect(links.command("old", "reverse", "test", "--source", source, "--credentials", "back", "--dry-run"), "orders")
     links.request("back", "Reverse", discardRecords=True)
     links.await_reason("Topic", "source-orders", "Ready", "Mirrored")
-    links.await_records("old", 4)
+    links.await_same_offsets()
+    links.command("old", "verify", "back")
 
 
 def links_migrate(world: World, namespace: str) -> str:
