@@ -31,6 +31,7 @@ moldau_test(broker_link_test
     core/forward_queue_test.cc forward/forwarder_test.cc
 
     # sync
+    core/followed_test.cc sync/sync_passes_test.cc
 
     # check
 

@@ -1,0 +1,224 @@
+// Runs the passes over topics and groups between two scripted clusters.
+#include <gmock/gmock.h>
+
+#include "broker/link/core/limits.h"
+#include "broker/link/sync/group_sync.h"
+#include "broker/link/sync/link_sync.h"
+#include "broker/link/sync/test_link_clusters.h"
+#include "broker/link/sync/topic_sync.h"
+
+namespace broker {
+namespace {
+
+class LinkTopicPass : public TestLinkClusters {
+ protected:
+  client::Try<void> pass() {
+    submitted.clear();
+    return run(topics.pass(here.link));
+  }
+  TopicSync topics{*this, [](const auto&, const auto&) {}};
+};
+
+// Goal: only differences reach the controller, and a denied topic stops no other.
+TEST_F(LinkTopicPass, SubmitsOnlyWhatDiffers) {
+  add_mirror("old");
+  ASSERT_TRUE(pass());
+  EXPECT_TRUE(submitted.empty());
+
+  there.topics = {{"denied", 1}, {"new", 3}, {"old", 2}};
+  there.without_config_permission = {"denied"};
+  there.cleanup_policy = "compact";
+  ASSERT_TRUE(pass());
+  ASSERT_EQ(submitted.size(), 1U);
+  ASSERT_EQ(submitted[0].topics_size(), 2);
+  const auto& created = submitted[0].topics(0);
+  EXPECT_THAT(created.first_offsets(), testing::ElementsAre(7, 7, 7));
+  EXPECT_EQ(created.source_leader_epoch(), 2);
+  EXPECT_EQ(created.configs(0).value(), "compact");
+  EXPECT_THAT(submitted[0].topics(1).first_offsets(), testing::ElementsAre(0, 7));
+  EXPECT_THAT(topics.skipped().at(0).reason, testing::HasSubstr("DescribeConfigs"));
+}
+
+// Goal: the first pass pins the source, and nothing is taken from another cluster.
+TEST_F(LinkTopicPass, PinsTheSource) {
+  here.link.source_cluster_id.clear();
+  ASSERT_TRUE(pass());
+  EXPECT_EQ(submitted.at(0).source_cluster_id(), "source");
+  here.link.source_cluster_id = "another";
+  there.topics["t"] = 1;
+  EXPECT_FALSE(pass());
+  EXPECT_TRUE(submitted.empty());
+}
+
+// Goal: a large source takes several bounded requests, which name every topic.
+TEST_F(LinkTopicPass, BoundsEachRequest) {
+  for (std::size_t i = 0; i <= kSyncTopicsPerRequestMax; ++i) there.topics[std::to_string(i)] = 1;
+  there.topics["wide"] = kSyncPartitionsPerRequestMax;
+  ASSERT_TRUE(pass());
+  std::vector<std::size_t> sizes;
+  for (const auto& request : submitted) sizes.push_back(std::size_t(request.topics_size()));
+  EXPECT_THAT(sizes, testing::ElementsAre(kSyncTopicsPerRequestMax, 1, 1));
+}
+
+// Goal: only a successful read of the source's ACLs removes one here.
+TEST_F(LinkTopicPass, RemovesNoAclAfterAFailedRead) {
+  here.link.acls = true;
+  here.add_acl(
+      {"User:a", "*", auth::Resource::kTopic, "t", auth::Pattern::kLiteral, auth::Operation::kRead},
+      true);
+  const std::tuple<Code, bool, std::size_t, std::size_t> cases[] = {
+      {Code::kSecurityDisabled, true, 0, 0},
+      {Code::kClusterAuthorizationFailed, true, 1, 0},
+      {Code::kUnknownServerError, false, 0, 0},
+      {Code::kNone, true, 0, 1}};
+  for (const auto& [code, succeeds, skipped, requests] : cases) {
+    there.acls.error_code = code;
+    EXPECT_EQ(pass().has_value(), succeeds) << wire::name(code);
+    EXPECT_EQ(topics.skipped().size(), skipped) << wire::name(code);
+    ASSERT_EQ(submitted.size(), requests) << wire::name(code);
+  }
+  EXPECT_TRUE(submitted[0].acls(0).removed());
+}
+
+class LinkGroupPass : public TestLinkClusters {
+ protected:
+  LinkGroupPass() { add_mirror("t"); }
+
+  // Returns the offset of the group "g" in the topic "t" here, and the group's state.
+  std::string pass() {
+    const GroupSync::Outcome outcome = run(groups->pass(here.link));
+    if (!outcome.is_complete) return "incomplete";
+    EXPECT_TRUE(outcome.result) << outcome.result.error().what;
+    const FollowedGroup& group = groups->report().groups.at(0);
+    const char* settled = group.has_moved ? " moved" : "";
+    const auto& offsets = ours.groups["g"].offsets;
+    return (offsets.contains("t") ? std::to_string(offsets.at("t")) : "none") +
+           (group.behind_on.contains("t") ? " behind" : settled);
+  }
+  std::string pass_at(std::int64_t source_offset) {
+    there.groups["g"].offsets["t"] = source_offset;
+    return pass();
+  }
+
+  std::optional<GroupSync> groups{*this};
+};
+
+// Goal: offsets follow in both directions, also with the request versions of Kafka 2.8.
+TEST_F(LinkGroupPass, FollowsAnOldSourceAndWritesOnlyChanges) {
+  for (auto& api : one.capabilities.api_keys) {
+    if (api.api_key == wire::OffsetFetchRequest::kApiKey) api.max_version = 7;
+    if (api.api_key == wire::FindCoordinatorRequest::kApiKey) api.max_version = 3;
+  }
+  there.groups["g"].offsets["not-mirrored"] = 5;
+  EXPECT_EQ(pass_at(50), "50 behind");
+  EXPECT_EQ(pass(), "50");
+  EXPECT_EQ(ours.commit_count, 1);
+  EXPECT_EQ(ours.groups["g"].offsets.size(), 1U);
+  EXPECT_EQ(pass_at(10), "10 behind");
+  EXPECT_EQ(run(read_group_offsets(source(), {{.name = "g"}})).at(0)->committed.size(), 2U);
+}
+
+// Goal: a clamped offset is behind only while the mirror can still reach the source's.
+TEST_F(LinkGroupPass, ClampsToTheMirrorAndToThePromotion) {
+  ours.end = 40;
+  EXPECT_EQ(pass_at(90), "40 behind");
+  EXPECT_EQ(pass(), "40 behind");
+  EXPECT_EQ(pass_at(there.end + 1), "40");
+  here.set_mirror("t", here.mirror("t", meta::MirrorState::kFailedOver));
+  ours.end = 500;
+  EXPECT_EQ(pass_at(90), "60 behind");
+  EXPECT_EQ(pass(), "60");
+}
+
+// Goal: a commit here wins, also between the link's read and its commit, and with a new
+// coordinator.
+TEST_F(LinkGroupPass, NeverRewindsAConsumer) {
+  ours.before_commit = [&] { ours.groups["g"].offsets["t"] = 80; };
+  EXPECT_EQ(pass_at(50), "80 behind");
+  EXPECT_EQ(pass(), "80 moved");
+  groups.emplace(*this);
+  EXPECT_EQ(pass_at(10), "80 moved");
+  ours.groups["g"].state = "Stable";
+  EXPECT_EQ(pass_at(90), "80 moved");
+  EXPECT_EQ(ours.commit_count, 1);
+}
+
+// Goal: members that came and went between two passes may have committed the link's own offset.
+TEST_F(LinkGroupPass, GivesUpAnOffsetThatMembersHaveHad) {
+  EXPECT_EQ(pass_at(50), "50 behind");
+  EXPECT_EQ(pass(), "50");
+  ours.groups["g"].protocol = "consumer";
+  EXPECT_EQ(pass_at(10), "50 moved");
+}
+
+// Goal: a takeover lowers only offsets that point into the records that it drops.
+TEST_F(LinkGroupPass, RewindsPastDroppedRecordsOnce) {
+  ours.groups["g"] = {.offsets = {{"t", 60}}, .protocol = "consumer"};
+  groups->on_take_over("t", {60});
+  EXPECT_EQ(pass_at(55), "60 moved");
+  ours.groups["g"].offsets["t"] = 90;
+  groups->on_take_over("t", {60});
+  EXPECT_EQ(pass_at(70), "70 behind");
+  EXPECT_EQ(pass(), "70");
+  ours.groups["g"].offsets["t"] = 90;
+  EXPECT_EQ(pass(), "90 moved");
+}
+
+// Goal: what cannot be read or trusted at the source changes nothing here.
+TEST_F(LinkGroupPass, WaitsForOffsetsThatItCanTrust) {
+  there.groups["g"].unstable = {"t"};
+  EXPECT_EQ(pass_at(50), "none behind");
+  there.groups["g"].unstable.clear();
+  there.recreated = {"t"};
+  EXPECT_EQ(pass(), "none");
+  there.recreated.clear();
+  there.groups["denied"].error = Code::kGroupAuthorizationFailed;
+  EXPECT_EQ(pass(), "50 behind");
+  EXPECT_EQ(groups->report().skipped.at(0).name, "denied");
+  there.list_groups_error = Code::kCoordinatorLoadInProgress;
+  EXPECT_EQ(pass(), "incomplete");
+}
+
+// Goal: an unchanged offset is committed again well before it would expire.
+TEST_F(LinkGroupPass, RenewsOffsets) {
+  EXPECT_EQ(pass_at(50), "50 behind");
+  EXPECT_EQ(pass(), "50");
+  ASSERT_TRUE(run(source().pause(std::chrono::seconds(61))));
+  EXPECT_EQ(pass(), "50");
+  EXPECT_EQ(pass(), "50");
+  EXPECT_EQ(ours.commit_count, 2);
+}
+
+// Goal: a report that cannot list all groups still names each topic on which one is behind.
+TEST_F(LinkGroupPass, NamesEveryTopicThatMustWait) {
+  add_mirror("busy");
+  for (std::size_t i = 0; i <= kReportedGroupsMax; ++i)
+    there.groups[std::to_string(i)].offsets["busy"] = 1;
+  there.groups["z"].offsets["t"] = 1;
+  ASSERT_TRUE(run(groups->pass(here.link)).is_complete);
+  const GroupReport& report = groups->report();
+  EXPECT_EQ(std::size_t(report.behind_count), kReportedGroupsMax + 2);
+  EXPECT_EQ(report.groups.size(), kReportedGroupsMax);
+  EXPECT_EQ(report.groups.at(1).name, "z");
+}
+
+// Goal: a link keeps its coordinator while other brokers come and go.
+TEST(LinkCoordinator, MovesOnlyWithItsBroker) {
+  TestLinkImage here;
+  const auto set_broker = [&](std::int32_t id, bool is_fenced) {
+    proto::Record record;
+    record.mutable_broker()->set_broker_id(id);
+    record.mutable_broker()->set_fenced(is_fenced);
+    here.apply(record);
+    return link_coordinator(*here.image, "old").value();
+  };
+  EXPECT_EQ(set_broker(0, true), -1);
+  set_broker(0, false);
+  set_broker(1, false);
+  const std::int32_t chosen = set_broker(2, false);
+  EXPECT_EQ(set_broker((chosen + 1) % 3, true), chosen);
+  EXPECT_EQ(set_broker(chosen, true), (chosen + 2) % 3);
+}
+
+}  // namespace
+}  // namespace broker

@@ -1,0 +1,205 @@
+// A fixture for the passes of a link's coordinator. The scripted broker "one" is the source, and
+// "two" is this cluster. The controller only records what it is asked.
+#pragma once
+
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "broker/group/offsets/conditional_commit.h"
+#include "broker/link/core/test_link_image.h"
+#include "broker/link/sync/cluster_reads.h"
+#include "broker/link/sync/sync_host.h"
+#include "common/client/test_cluster.h"
+#include "common/config/security_config.h"
+#include "common/wire/msg/describe_acls_request.h"
+#include "common/wire/msg/describe_acls_response.h"
+#include "common/wire/msg/describe_configs_request.h"
+#include "common/wire/msg/describe_configs_response.h"
+#include "common/wire/msg/list_groups_request.h"
+#include "common/wire/msg/list_groups_response.h"
+#include "common/wire/msg/list_offsets_request.h"
+#include "common/wire/msg/list_offsets_response.h"
+#include "common/wire/msg/offset_commit_request.h"
+#include "common/wire/msg/offset_commit_response.h"
+#include "common/wire/msg/offset_fetch_request.h"
+#include "common/wire/msg/offset_fetch_response.h"
+#include "common/wire/msg/offset_for_leader_epoch_request.h"
+#include "common/wire/msg/offset_for_leader_epoch_response.h"
+#include "proto/link.pb.h"
+
+namespace broker {
+
+// The state of a cluster of one broker. Each group has offsets only in partitions 0.
+struct ScriptedCluster {
+  using Code = wire::ErrorCode;
+  struct Group {
+    std::map<std::string, std::int64_t> offsets;  // by topic
+    std::string state = "Empty";
+    std::string protocol;
+    std::set<std::string> unstable;
+    Code error = Code::kNone;
+  };
+
+  std::string id;
+  std::map<std::string, std::size_t> topics;  // Each has so many partitions.
+  std::set<std::string> recreated;
+  std::set<std::string> without_config_permission;
+  std::string cleanup_policy = "delete";
+  std::int64_t start = 7;
+  std::int64_t end = 100;
+  std::int64_t epoch_end = 60;
+  std::map<std::string, Group> groups;
+  Code list_groups_error = Code::kNone;
+  wire::DescribeAclsResponse acls{.error_code = Code::kSecurityDisabled};
+  std::function<void()> before_commit = [] {};
+  int commit_count = 0;
+
+  void serve(client::TestBroker& broker, const std::string& host) {
+    broker.serve<wire::MetadataRequest>([this, host](const auto&) { return metadata(host); });
+    broker.serve<wire::ListOffsetsRequest>([this](const auto& asked) { return offsets(asked); });
+    broker.serve<wire::OffsetForLeaderEpochRequest>([this](const auto& to) { return ends(to); });
+    broker.serve<wire::DescribeConfigsRequest>([this](const auto& to) { return configs(to); });
+    broker.serve<wire::DescribeAclsRequest>([this](const auto&) { return acls; });
+    broker.serve<wire::ListGroupsRequest>([this](const auto&) { return list(); });
+    broker.serve<wire::OffsetFetchRequest>([this](const auto& asked) { return fetch(asked); });
+    broker.serve<wire::OffsetCommitRequest>([this](const auto& asked) { return commit(asked); });
+    broker.serve<wire::FindCoordinatorRequest>([](const wire::FindCoordinatorRequest& request) {
+      wire::FindCoordinatorResponse response{.node_id = 1};
+      for (const auto& key : request.coordinator_keys) response.coordinators.push_back({key, 1});
+      return response;
+    });
+  }
+
+ private:
+  wire::MetadataResponse metadata(const std::string& host) const {
+    wire::MetadataResponse response{.brokers = {{1, host, 9092}}, .cluster_id = id};
+    for (const auto& [name, count] : topics) {
+      const std::string origin = recreated.contains(name) ? "new " : "source ";
+      response.topics.push_back({.name = name, .topic_id = test_topic_id(origin + name)});
+      for (std::int32_t i = 0; std::cmp_less(i, count); ++i) {
+        response.topics.back().partitions.push_back(
+            {.partition_index = i, .leader_id = 1, .leader_epoch = i, .replica_nodes = {1}});
+      }
+    }
+    return response;
+  }
+
+  wire::ListOffsetsResponse offsets(const wire::ListOffsetsRequest& request) const {
+    wire::ListOffsetsResponse response;
+    for (const auto& topic : request.topics) {
+      response.topics.push_back({.name = topic.name});
+      for (const auto& each : topic.partitions) {
+        response.topics.back().partitions.push_back(
+            {.partition_index = each.partition_index,
+             .offset = each.timestamp == client::kLatest ? end : start});
+      }
+    }
+    return response;
+  }
+
+  wire::OffsetForLeaderEpochResponse ends(const wire::OffsetForLeaderEpochRequest& request) const {
+    wire::OffsetForLeaderEpochResponse response;
+    for (const auto& topic : request.topics)
+      response.topics.push_back({topic.topic, {{.end_offset = epoch_end}}});
+    return response;
+  }
+
+  wire::DescribeConfigsResponse configs(const wire::DescribeConfigsRequest& request) const {
+    wire::DescribeConfigsResponse response;
+    for (const auto& each : request.resources) {
+      const bool is_refused = without_config_permission.contains(each.resource_name);
+      response.results.push_back(
+          {.error_code = is_refused ? Code::kTopicAuthorizationFailed : Code::kNone,
+           .resource_name = each.resource_name,
+           .configs = {{.name = "cleanup.policy", .value = cleanup_policy}}});
+    }
+    return response;
+  }
+
+  wire::ListGroupsResponse list() const {
+    wire::ListGroupsResponse response{.error_code = list_groups_error};
+    for (const auto& [name, group] : groups)
+      response.groups.push_back({name, group.protocol, group.state});
+    return response;
+  }
+
+  template <class Entry>
+  void put_offsets(const std::string& name, bool is_stable, Entry& entry) const {
+    const auto group = groups.find(name);
+    if (group == groups.end()) return;
+    entry.error_code = group->second.error;
+    for (const auto& [topic, offset] : group->second.offsets) {
+      const bool is_refused = is_stable && group->second.unstable.contains(topic);
+      entry.topics.push_back(
+          {.name = topic,
+           .partitions = {{.committed_offset = offset,
+                           .error_code = is_refused ? Code::kUnstableOffsetCommit : Code::kNone}}});
+    }
+  }
+
+  wire::OffsetFetchResponse fetch(const wire::OffsetFetchRequest& request) const {
+    wire::OffsetFetchResponse response;
+    put_offsets(request.group_id, request.require_stable, response);
+    for (const auto& each : request.groups) {
+      response.groups.push_back({.group_id = each.group_id});
+      put_offsets(each.group_id, request.require_stable, response.groups.back());
+    }
+    return response;
+  }
+
+  wire::OffsetCommitResponse commit(const wire::OffsetCommitRequest& request) {
+    ++commit_count;
+    before_commit();
+    auto& stored = groups[request.group_id].offsets;
+    std::string present(group::kConditionalCommitPrefix);
+    for (const auto& topic : request.topics)
+      group::append_expected_offset(present, stored.contains(topic.name) ? stored[topic.name] : -1);
+    const Code code = present == request.member_id ? Code::kNone : Code::kUnknownMemberId;
+    wire::OffsetCommitResponse response;
+    for (const auto& topic : request.topics) {
+      if (code == Code::kNone) stored[topic.name] = topic.partitions.at(0).committed_offset;
+      response.topics.push_back({.name = topic.name, .partitions = {{.error_code = code}}});
+    }
+    return response;
+  }
+};
+
+class TestLinkClusters : public client::TestCluster, public SyncHost {
+ protected:
+  TestLinkClusters() {
+    there.serve(one, "one");
+    ours.serve(two, "two");
+    auto security = std::make_shared<config::SecurityConfig>();
+    security->has_authorizer = true;
+    config_.security = std::move(security);
+    config_.offsets_retention_minutes = 4;
+  }
+  ~TestLinkClusters() override { local_.shut_down(); }
+
+  client::Client& source() override { return kafka(); }
+  client::Client& local() override { return local_; }
+  const config::BrokerConfig& config() const override { return config_; }
+  meta::ImagePtr image_for(const meta::Link&) const override { return here.image; }
+  io::Task<client::Try<proto::SyncLinkReply>> submit(proto::SyncLinkRequest request) override {
+    submitted.push_back(std::move(request));
+    co_return proto::SyncLinkReply();
+  }
+
+  void add_mirror(const std::string& name) {
+    there.topics[name] = 1;
+    here.add_topic(name, TestLinkImage::mirror(name));
+  }
+
+  ScriptedCluster there{.id = "source"};
+  ScriptedCluster ours;
+  TestLinkImage here;
+  std::vector<proto::SyncLinkRequest> submitted;
+
+ private:
+  config::BrokerConfig config_;
+  client::Client local_{executor, *net, base::Random(2), {.bootstrap = {{"two", 9092}}}};
+};
+
+}  // namespace broker
