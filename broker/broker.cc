@@ -157,8 +157,9 @@ void Broker::begin() {
   node_.transactions = transactions_.get();
   relocator_ = std::make_unique<Relocator>(node_);
   node_.relocator = relocator_.get();
-  links_ =
-      std::make_unique<Links>(node_, seams_.load_source_security, seams_.random.split("links"));
+  links_ = std::make_unique<Links>(node_, seams_.load_source_security,
+                                   accept_on(0, config_.inter_broker_listener_name),
+                                   seams_.random.split("links"));
   node_.links = links_.get();
   recall_ = std::make_unique<Recall>(node_.broker_id, home(),
                                      [this](bool again) { recall_clients(again); });

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "broker/link/core/limits.h"
+#include "broker/link/links.h"
 #include "common/base/level.h"
 #include "common/client/address.h"
 #include "common/meta/peer_listener.h"
@@ -49,11 +50,13 @@ LinkClients::LinkClients(Node& node, const meta::Link& link, SourceSecurityPtr s
               {.bootstrap = source_addresses(link),
                .timeout = timeout,
                .connection = source_connection_options(link, *security_)}),
-      local_(node.reactors[0]->executor, node.reactors[0]->net, random.split("local"),
+      local_(node.reactors[0]->executor,
+             node.links != nullptr ? node.links->local_net() : node.reactors[0]->net,
+             random.split("local"),
              {.bootstrap = own_address(node),
               .timeout = timeout,
-              .connection = {.client_id = "broker-" + std::to_string(node.broker_id.value()) +
-                                          "-link"}}) {}
+              .connection = {.client_id =
+                                 "broker-" + std::to_string(node.broker_id.value()) + "-link"}}) {}
 
 void LinkClients::shut_down() {
   source_.shut_down();

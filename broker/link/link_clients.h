@@ -25,7 +25,8 @@ class LinkClients {
               std::chrono::milliseconds timeout);
 
   client::Client& source() { return source_; }
-  // It connects to the inter-broker listener as a broker does.
+  // It connects to the inter-broker listener as a broker does, or within the process if this broker
+  // runs alone.
   client::Client& local() { return local_; }
   const SourceSecurityPtr& security() const { return security_; }
 

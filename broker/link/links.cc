@@ -7,6 +7,7 @@
 #include "broker/link/check/link_checks.h"
 #include "broker/link/core/limits.h"
 #include "broker/link/fetch/mirror_set.h"
+#include "broker/link/in_process_net.h"
 #include "broker/link/sync/link_sync.h"
 #include "broker/membership/controller_client.h"
 #include "broker/membership/registrar.h"
@@ -50,11 +51,17 @@ struct Links::Running {
   }
 };
 
-Links::Links(Node& node, LoadSourceSecurity load, base::Random random)
+Links::Links(Node& node, LoadSourceSecurity load, io::Net::Accept accept, base::Random random)
     : node_(node),
       load_(load ? std::move(load) : without_security(node)),
       random_(random),
-      checks_(std::make_shared<LinkChecks>(node, load_, random_.split("checks"))) {}
+      checks_(std::make_shared<LinkChecks>(node, load_, random_.split("checks"))) {
+  if (!node.config.controller_quorum_voters.empty()) return;
+  const base::NodeIdentity self{node.cluster_id, base::NodeRole::kBroker, node.broker_id.value()};
+  in_process_net_ = std::make_unique<InProcessNet>(home(), self, std::move(accept));
+}
+
+io::Net& Links::local_net() { return in_process_net_ ? *in_process_net_ : node_.reactors[0]->net; }
 
 Links::~Links() { *alive_ = false; }
 
@@ -63,6 +70,7 @@ void Links::stop() {
   report_timer_.cancel();
   checks_->stop();
   for (auto& [name, running] : std::exchange(running_, {})) running->stop_parts();
+  if (in_process_net_) in_process_net_->stop_listening();
 }
 
 void Links::abandon() {

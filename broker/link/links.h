@@ -19,12 +19,14 @@
 namespace broker {
 
 class FetchLoop;
+class InProcessNet;
 class LinkChecks;
 
 class Links {
  public:
-  // `node` outlives it. `load` may be empty, as Seams says.
-  Links(Node& node, LoadSourceSecurity load, base::Random random);
+  // `node` outlives it. `load` may be empty, as Seams says. `accept` makes a session of the
+  // inter-broker listener on the home executor.
+  Links(Node& node, LoadSourceSecurity load, io::Net::Accept accept, base::Random random);
   ~Links();
   Links(const Links&) = delete;
   Links& operator=(const Links&) = delete;
@@ -35,6 +37,8 @@ class Links {
   void stop();
   // The executors were killed (simulated kill -9): allows destruction as it stands.
   void abandon();
+  // Returns the network through which links reach this cluster.
+  io::Net& local_net();
 
   // Any thread may call the rest. The callbacks come on the home executor. Writes from one thread
   // keep their order.
@@ -63,6 +67,7 @@ class Links {
   Node& node_;
   const LoadSourceSecurity load_;
   base::Random random_;
+  std::unique_ptr<InProcessNet> in_process_net_;  // It is null unless the broker runs alone.
   std::uint64_t starts_ = 0;
   meta::ImagePtr image_;
   std::map<std::string, std::shared_ptr<Running>> running_;
