@@ -34,8 +34,8 @@ struct GroupSync::Group {
 };
 
 struct GroupSync::Limits {
-  // These topics of the source are deleted, denied, or not the ones that the link has copied.
-  std::set<std::string> foreign_topics;
+  // The source has deleted or denies these, or its topic is not the one that the link has copied.
+  std::set<client::TopicPartition> foreign;
   std::map<client::TopicPartition, OffsetLimit> here;
   OffsetAnswers source_ends;  // They are read only for offsets that are beyond the mirror's end.
 };

@@ -1,6 +1,7 @@
 // Follows the offsets of a few hundred groups, which is one step of a pass of GroupSync. It reads
 // the source's offsets, then those here, then the mirrors' ends, and commits what differs.
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "broker/group/offsets/conditional_commit.h"
@@ -69,6 +70,34 @@ io::Task<std::map<client::TopicPartition, OffsetLimit>> read_offset_limits(
     }
   }
   co_return limits;
+}
+
+bool is_foreign_partition(const meta::Mirror& mirror, const ListedTopic& source,
+                          std::int32_t index) {
+  if (source.error != wire::ErrorCode::kNone)
+    return source.error == wire::ErrorCode::kUnknownTopicOrPartition || is_denied(source.error);
+  return !is_same_topic(mirror, source.id) ||
+         std::cmp_greater_equal(index, source.partitions.size());
+}
+
+// A broker answers the requests of one connection one after the other, and each commit waits for
+// replication. Many commits therefore share all the connections that a client can have to it.
+io::Task<void> send_offset_commit(client::Client& local, admin::Message message, std::size_t number,
+                                  admin::Arrival* arrival) {
+  constexpr std::array kLanes{client::Lane::kGeneral,     client::Lane::kGroup,
+                              client::Lane::kFetch,       client::Lane::kProduce,
+                              client::Lane::kSlowProduce, client::Lane::kWatch};
+  constexpr std::size_t kCommitsInARow = 8;
+  const base::Instant until = local.deadline();
+  auto connection = co_await local.connect(message.target, until,
+                                           kLanes.at(number / kCommitsInARow % kLanes.size()));
+  if (!connection) {
+    *arrival = std::unexpected(std::move(connection.error()));
+    co_return;
+  }
+  const auto exchange = message.start(std::move(*connection), until);
+  co_await local.finished(exchange);
+  *arrival = exchange;
 }
 
 // A group may have committed an offset that the source's log has not reached, or has lost.
@@ -196,9 +225,8 @@ io::Task<client::Try<GroupSync::Limits>> GroupSync::read_limits(Pass& pass,
     const ListedTopic* source = listing->find(partition.first);
     const meta::Topic* here = followed_topic(pass.link, *image, partition);
     if (source == nullptr || here == nullptr) continue;
-    if (source->error == wire::ErrorCode::kUnknownTopicOrPartition || is_denied(source->error) ||
-        !is_same_topic(*here->mirror, source->id)) {
-      limits.foreign_topics.insert(partition.first);
+    if (is_foreign_partition(*here->mirror, *source, partition.second)) {
+      limits.foreign.insert(partition);
     } else if (source->error == wire::ErrorCode::kNone) {
       partitions.insert(partition);
     }
@@ -226,8 +254,8 @@ void GroupSync::decide(Pass& pass, const meta::Image& image, const Limits& limit
       .now = host_.local().now(),
       .renew_after = std::min<base::Duration>(kOffsetRenewalMax, base::Duration(retention) / 4)};
   for (const auto& [partition, source] : group.source) {
-    const auto& [topic, index] = partition;
-    if (limits.foreign_topics.contains(topic) || !followed_topic(pass.link, image, partition))
+    const std::string& topic = partition.first;
+    if (limits.foreign.contains(partition) || !followed_topic(pass.link, image, partition))
       continue;
     const auto limit = limits.here.find(partition);
     const bool has_limit = limit != limits.here.end();
@@ -317,7 +345,12 @@ io::Task<void> GroupSync::commit(Pass& pass, std::vector<Group>& groups) {
     }
   }
   client::Client& local = host_.local();
-  const auto arrivals = co_await admin::send_all(local, std::move(messages), local.deadline());
+  std::vector<admin::Arrival> arrivals(messages.size());
+  std::vector<io::Task<void>> tasks;
+  tasks.reserve(messages.size());
+  for (std::size_t i = 0; i < messages.size(); ++i)
+    tasks.push_back(send_offset_commit(local, std::move(messages[i]), i, &arrivals[i]));
+  co_await admin::run_all(std::move(tasks));
   for (std::size_t i = 0; i < arrivals.size(); ++i) {
     FollowedGroup& status = senders[i]->status;
     const auto response = admin::decode<wire::OffsetCommitResponse>(arrivals[i]);

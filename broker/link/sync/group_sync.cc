@@ -116,6 +116,16 @@ io::Task<client::Try<void>> GroupSync::list(Pass& pass) {
   std::erase_if(pass.source_groups,
                 [&](const auto& group) { return !meta::follows_group(pass.link, group.name); });
   std::ranges::sort(pass.source_groups, {}, &admin::ListedGroup::name);
+  // A cluster hides the groups that a user may not describe, so only a full name can be missed.
+  for (const std::string& name : pass.link.groups) {
+    if (name.contains('*') || !meta::follows_group(pass.link, name) ||
+        std::ranges::binary_search(pass.source_groups, name, {}, &admin::ListedGroup::name)) {
+      continue;
+    }
+    pass.skip(name,
+              "The source does not have this group, or the link's user lacks the permission "
+              "Describe on it.");
+  }
   if (pass.source_groups.empty()) co_return client::Try<void>();
 
   auto local = co_await admin::list_groups(host_.local());

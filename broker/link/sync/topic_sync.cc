@@ -7,6 +7,7 @@
 #include "broker/link/core/limits.h"
 #include "common/meta/access.h"
 #include "common/meta/apply.h"
+#include "common/meta/link_pattern.h"
 #include "proto/link.pb.h"
 
 namespace broker {
@@ -204,8 +205,8 @@ void TopicSync::plan(Pass& pass, const meta::Image& image) {
   }
   // A cluster hides the topics that a user may not describe, so only a full name can be missed.
   for (const std::string& name : pass.link.topics) {
-    if (name.contains('*') || pass.listing.find(name) != nullptr || image.topic(name) != nullptr)
-      continue;
+    if (name.contains('*') || !meta::follows_topic(pass.link, name)) continue;
+    if (pass.listing.find(name) != nullptr || image.topic(name) != nullptr) continue;
     pass.skip({"topic", name,
                "The source does not have this topic, or the link's user lacks the permission "
                "Describe on it."});
@@ -316,11 +317,13 @@ void TopicSync::add_topic(Pass& pass, const meta::Image& image, const Wanted& wa
 
   const auto offsets = first_offsets_of(source, here, starts);
   if (!offsets) return pass.on_topic_error(source.name, offsets.error(), "Describe");
-  if (is_mirrored && offsets->size() == here->partitions.size() && followed.configs == present)
+  // A source that had no topic IDs gets them with an upgrade.
+  if (is_mirrored && offsets->size() == here->partitions.size() && followed.configs == present &&
+      (source.id.is_zero() || source.id == here->mirror->source_topic_id)) {
     return;
+  }
   proto::SyncLinkRequest::Topic& topic = *request.add_topics();
   describe_source_topic(source, *offsets, followed.configs, topic);
-  if (is_mirrored) meta::to_proto(here->mirror->source_topic_id, topic.mutable_source_topic_id());
   if (wanted.promoted != nullptr) {
     meta::to_proto(here->id, topic.mutable_reversed_topic_id());
     topic.set_source_promoted_epoch(wanted.promoted->mirror.promoted_epoch.value());
