@@ -53,7 +53,7 @@ std::optional<std::vector<LinkDifference>> Recheck::after_look(Suspicions found,
   const bool has_more = found.size() > kVerifySuspicionsMax;
   if (has_more) found.resize(kVerifySuspicionsMax);
   const auto before = std::exchange(since_ms, {});
-  const bool was_open = std::exchange(is_open, false);
+  bool has_unreadable = false;
   bool is_decided = true;
   std::vector<LinkDifference> differences;
   for (Suspicion& suspicion : found) {
@@ -62,15 +62,19 @@ std::optional<std::vector<LinkDifference>> Recheck::after_look(Suspicions found,
       const auto known = before.find(hash);
       // An item that has become unreadable may hide a difference, so it is never let go.
       const bool is_unreadable = suspicion.basis == Basis::kUnreadable;
-      if (known == before.end() && !was_open && !is_unreadable) continue;
+      if (known == before.end() && !is_open && !is_unreadable) continue;
       const std::int64_t since =
           known == before.end() ? std::min(waited_ms, patience.count()) : known->second;
       since_ms[hash] = since;
-      is_open = is_open || (is_unreadable && waited_ms < patience.count());
+      has_unreadable = has_unreadable || is_unreadable;
       is_decided = is_decided && waited_ms - since >= patience.count();
     }
     differences.push_back(std::move(suspicion.difference));
   }
+  // An incomplete look does not show that anything has passed.
+  if (has_unreadable && since_ms.size() + before.size() <= kVerifySuspicionsMax)
+    since_ms.insert(before.begin(), before.end());
+  is_open = has_unreadable && waited_ms < patience.count();
   if (!is_decided) return std::nullopt;
   if (has_more && !differences.empty())
     differences.push_back(
