@@ -34,5 +34,6 @@ moldau_test(broker_link_test
     core/followed_test.cc in_process_net_test.cc sync/sync_passes_test.cc
 
     # check
+    core/link_comparison_test.cc core/link_preview_test.cc core/log_comparison_test.cc core/verify_cursor_test.cc
 
   DEPS broker_link sim_world sim_disk)
