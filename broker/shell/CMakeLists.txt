@@ -11,5 +11,6 @@ add_executable(moldau-broker main.cc)
 target_link_libraries(moldau-broker PRIVATE broker_process host_node_main host_allocator)
 
 moldau_test(broker_shell_test
-  SOURCES awaited_test.cc key_set_download_test.cc lag_series_test.cc topic_traffic_test.cc
+  SOURCES awaited_test.cc key_set_download_test.cc lag_series_test.cc source_credentials_test.cc
+    topic_traffic_test.cc
   DEPS broker_shell control)
