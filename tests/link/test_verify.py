@@ -1,0 +1,92 @@
+"""`moldau link verify` raises no false alarm while both sides change, and finds a batch that was changed on disk."""
+
+import concurrent.futures
+import random
+import struct
+import threading
+from pathlib import Path
+
+from confluent_kafka import Producer
+
+from harness.checks import check, equal
+from harness.link import PATIENCE, Sites, batches, end_offsets, split_batches
+from harness.process import start_together
+from harness.suite import Suite
+
+
+def write_until(stop: threading.Event, bootstrap: str) -> None:
+    """Writes updates and tombstones of few keys, in transactions of which some are aborted."""
+    choose = random.Random(1)
+    producer = Producer({"bootstrap.servers": bootstrap, "transactional.id": "writer", "compression.type": "lz4"})
+    producer.init_transactions(PATIENCE)
+    while not stop.is_set():
+        producer.begin_transaction()
+        for _ in range(40):
+            value = None if choose.random() < 0.2 else choose.randbytes(100)
+            producer.produce(choose.choice(["compacted", "plain"]), value, str(choose.randrange(200)))
+        producer.flush(PATIENCE)
+        (producer.abort_transaction if choose.random() < 0.3 else producer.commit_transaction)(PATIENCE)
+
+
+def verify_a_busy_source(sites: Sites, source_cleans: bool) -> None:
+    """One side cleans all the time, and the other one hardly ever."""
+    eager, lazy = ({"log.cleaner.backoff.ms": each} for each in (100, 3_600_000))
+    source, target = map(sites.new_moldau, (eager, lazy) if source_cleans else (lazy, eager))
+    start_together([source, target])
+    commands = sites.commands(source.bootstrap)
+    commands.run("topic", "create", "plain", "-p", "300")
+    commands.run("topic", "create", "compacted", "-p", "2", "-c", "cleanup.policy=compact", "-c", "segment.ms=200",
+                 "-c", "min.cleanable.dirty.ratio=0.01")
+    link = sites.link(target.bootstrap, "old")
+    link.run("create", "--source", source.bootstrap, "--topics", "*")
+    link.await_same_logs(source.bootstrap, ["compacted"])
+    stop = threading.Event()
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        writer = pool.submit(write_until, stop, source.bootstrap)
+        try:
+            def has_cleaned() -> bool:
+                ours, theirs = (batches(each.bootstrap, "compacted", 0)[:20] for each in (target, source))
+                return min(len(ours), len(theirs)) == 20 and ours != theirs
+
+            link.until("one side has cleaned", has_cleaned)
+            for _ in range(5):
+                result = link.json("verify")
+                equal((result["partitions"], result["differences"]), (302, []), "the result")
+            link.run("pause")  # The source now cleans because of records that the mirror lacks.
+            paused_at = end_offsets(source.bootstrap, "compacted")[0]
+            link.until("more writes", lambda: end_offsets(source.bootstrap, "compacted")[0] > paused_at + 300)
+            link.run("verify")
+        finally:
+            stop.set()
+        writer.result()
+
+
+def find_changed_batches(sites: Sites) -> None:
+    """The batches are larger than a partition's share of a round, and take several rounds."""
+    source, target = sites.new_moldau(), sites.new_moldau()
+    start_together([source, target])
+    sites.commands(source.bootstrap).run("topic", "create", "large", "-p", "20")
+    producer = Producer({"bootstrap.servers": source.bootstrap, "batch.num.messages": 1})
+    for number in range(60):
+        producer.produce("large", bytes([number]) * 600_000, partition=number % 20)
+    equal(producer.flush(PATIENCE), 0, "the unsent records")
+    link = sites.link(target.bootstrap, "old")
+    link.run("create", "--source", source.bootstrap, "--topics", "*")
+    link.run("status", "--wait")
+    link.until("all records are here", lambda: end_offsets(target.bootstrap, "large") == [3] * 20)
+    equal(link.json("verify")["batches"], 60, "the compared batches")
+    for partition, position, change in (7, 1000, b"x"), (19, 12, struct.pack(">i", 5)):
+        with (Path(target.partition_folder("large", partition)) / f"{0:020}.log").open("r+b") as segment:
+            segment.seek(len(split_batches(segment.read())[0].data) + position)
+            segment.write(change)
+    found = {each["name"]: each["message"] for each in link.json("verify", code=1)["differences"]}
+    equal(sorted(found), ["large-19", "large-7"], "the partitions that differ")
+    check("offset 1 is damaged here" in found["large-7"] and "and 5 here" in found["large-19"], found)
+    equal(link.json("verify", "--last", "1")["batches"], 20, "the last batches")
+    check("matches the patterns" in link.run("verify", "--topics", "lrage", code=1), "a misspelt topic is refused")
+
+
+def run_verify(suite: Suite, sites: Sites) -> None:
+    sites.run(suite, "verify: the source cleans first", lambda _: verify_a_busy_source(sites, True), long=True)
+    sites.run(suite, "verify: the mirror cleans first", lambda _: verify_a_busy_source(sites, False), long=True)
+    sites.run(suite, "verify: changed batches are found", find_changed_batches, long=True)
