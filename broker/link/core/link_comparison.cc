@@ -30,9 +30,7 @@ void compare_promoted_bounds(const std::string& partition, const PartitionBounds
                               std::to_string(promoted_at) + ".";
   if (bounds.source_end > promoted_at) {
     suspect(found,
-            {"offsets", partition,
-             "The source has " + std::to_string(bounds.source_end - promoted_at) +
-                 " offsets that were not copied: " + offsets},
+            {"offsets", partition, "The source has records that were not copied: " + offsets},
             Basis::kCertain);
   }
   // Once retention has passed the promotion, this cluster no longer knows its offset.

@@ -61,7 +61,7 @@ TEST(LinkComparison, ComparesOffsets) {
       {{5, 10, 0, 10}, "that the source has deleted"},
       {{0, 10, 5, 50, 10}, ""},
       {{0, 10, 30, 50, 30}, ""},
-      {{0, 13, 0, 50, 10}, "has 3 offsets that were not copied"},
+      {{0, 13, 0, 50, 10}, "not copied: it ends at offset 13"},
       {{0, 8, 0, 50, 10}, "lacks records that were copied"},
   };
   for (const auto& [bounds, message] : cases) {
