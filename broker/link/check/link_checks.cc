@@ -96,7 +96,8 @@ void LinkChecks::answer(std::string_view method, std::string request,
 
 void LinkChecks::run(std::uint64_t id, const Loaded& security) {
   if (!calls_.contains(id)) return;
-  if (!security) return finish(id, failed_check(wire::ErrorCode::kInvalidConfig, security.error()));
+  if (!security)
+    return finish(id, failed_check(wire::ErrorCode::kInvalidRequest, security.error()));
   Call& call = *calls_.at(id);
   if (idle_clients_ != nullptr && idle_link_.name == call.link.name &&
       idle_link_.source == call.link.source &&

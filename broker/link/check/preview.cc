@@ -232,7 +232,7 @@ io::Task<void> read_acls_to_preview(const CheckCall& call, PreviewState& state) 
 }
 
 std::string unreadable_source(const client::Error& error) {
-  return failed_check(wire::ErrorCode::kInvalidConfig,
+  return failed_check(wire::ErrorCode::kInvalidRequest,
                       "The source cannot be read: " + cause_of(error) + ".");
 }
 

@@ -49,18 +49,23 @@ std::vector<std::string> page_of_topics(const Verification& all, const meta::Ima
 
 io::Task<void> look_at_configs(const CheckCall& call, std::vector<std::string> names,
                                VerifyLook& look) {
-  const auto configs = co_await read_topic_configs(call.source(), names);
-  const auto image = call.node.image();
-  const meta::Configs defaults = topic_defaults(call.node.config, *image);
-  for (std::size_t i = 0; i < names.size(); ++i) {
-    const meta::Topic* topic = image->topic(names[i]);
-    if (!configs[i]) {
-      look.add_unreadable("config", names[i], configs[i].error());
-    } else if (topic != nullptr && topic->is_mirror()) {
-      compare_configs(names[i], followed_configs(names[i], *configs[i], defaults).configs,
-                      without_own_configs(topic->configs), look.found);
+  auto configs = co_await read_topic_configs(call.source(), names);
+  meta::ImagePtr image = call.node.image();
+  meta::Configs defaults = topic_defaults(call.node.config, *image);
+  const auto shared = std::make_shared<VerifyLook>(std::move(look));
+  auto compare = [shared, names = std::move(names), configs = std::move(configs),
+                  image = std::move(image), defaults = std::move(defaults)] {
+    for (std::size_t i = 0; i < names.size(); ++i) {
+      const meta::Topic* topic = image->topic(names[i]);
+      if (!configs[i]) {
+        shared->add_unreadable("config", names[i], configs[i].error());
+      } else if (topic != nullptr && topic->is_mirror()) {
+        compare_configs(names[i], followed_configs(names[i], *configs[i], defaults).configs,
+                        without_own_configs(topic->configs), shared->found);
+      }
     }
-  }
+  };
+  look = co_await compute_aside(call, std::move(compare)) ? std::move(*shared) : VerifyLook();
 }
 
 io::Task<void> look_at_bounds(const CheckCall& call, std::vector<PairedPartition> partitions,
@@ -274,7 +279,7 @@ io::Task<std::string> verify_link(CheckCall call, std::string request) {
     // The caller repeats a retriable call with the same cursor, so a long comparison is not lost.
     const bool may_pass = good.error().retriable && !asked.cursor().empty();
     co_return failed_check(
-        may_pass ? wire::ErrorCode::kNetworkException : wire::ErrorCode::kInvalidConfig,
+        may_pass ? wire::ErrorCode::kNetworkException : wire::ErrorCode::kInvalidRequest,
         "The link cannot be verified: " + cause_of(good.error()) + ".");
   } while (all.cursor.phase != VerifyPhase::kDone && all.call.source().now() < slice_end &&
            all.differences.size() < kVerifySuspicionsMax);
