@@ -126,7 +126,8 @@ def use_each_kind_of_credentials(sites: Sites) -> None:
             ("SSL", {**ca, "ssl.keystore.location": "alice.p12", "ssl.keystore.password": PASSWORD}),
             ("SASL_SSL", {**ca, "sasl.mechanism": "PLAIN", "sasl.jaas.config": jaas("alice", PASSWORD)}),
             ("SASL_SSL", {**ca, "sasl.mechanism": "OAUTHBEARER", "sasl.token.file": "token"}),
-            ("SASL_PLAINTEXT", {"sasl.mechanism": "SCRAM-SHA-256", "sasl.username": "alice", "sasl.password": PASSWORD}),
+            ("SASL_PLAINTEXT", {"sasl.mechanism": "SCRAM-SHA-256", "sasl.username": "alice",
+                                "sasl.password": PASSWORD}),
         ]
         for number, (listener, properties) in enumerate(kinds):
             link.write_credentials({"security.protocol": listener, **properties})
@@ -151,7 +152,8 @@ def rotate_the_password(sites: Sites) -> None:
         link.run("create", *link.options(), "--topics", "*")
         link.await_copy("orders", "before")
         link.write_credentials({"sasl.jaas.config": f'Module required password="{PASSWORD}'})
-        link.until("an error about the file", lambda: "old.properties" in "".join(link.json("status", code=None)["errors"]))
+        link.until("an error about the file",
+                   lambda: "old.properties" in "".join(link.json("status", code=None)["errors"]))
         set_password(source, "alice", ODD_PASSWORD)
         link.use_scram("alice", ODD_PASSWORD)
         source.node.stop()  # This ends the sessions that the former password has opened.
@@ -167,7 +169,8 @@ def name_missing_permissions(sites: Sites, is_kafka: bool = False) -> None:
             source.add_topic(topic)
         source.allow(acl("bob", "Describe", "topic", "orders"), acl("bob", "Describe", "topic", "absent"))
         link.use_scram("bob", PASSWORD)
-        create = ["create", *link.options(), "--topics", "ord*,hidden,absent", "--groups", "billing", "--forward-writes"]
+        create = ["create", *link.options(), "--topics", "ord*,hidden,absent", "--groups", "billing",
+                  "--forward-writes"]
 
         def missing() -> list[tuple[str, str, str]]:
             preview = link.json(*create, "--dry-run", code=None)["preview"]
