@@ -112,6 +112,12 @@ TEST_F(LinkScene, TopicsLeaveMirrorsToTheLinkUntilItsFailover) {
   ASSERT_TRUE(until_reason(kClusterLinks, "old", "Promoted")) << why(kClusterLinks, "old");
   ASSERT_TRUE(until_reason(kTopics, "orders", "Ready"));
   EXPECT_EQ(cluster().topics["orders"].partitions.size(), 2U);
+
+  // A reversal turns a topic into a mirror, and its Topic is told so before the next resync.
+  expect_rest();
+  described.add_topics()->set_name("fresh");
+  EXPECT_TRUE(until_reason(kTopics, "fresh", "Mirrored"));
+  described.mutable_topics()->RemoveLast();
   ASSERT_TRUE(server.serve({Verb::kDelete, &kClusterLinks, "n", "old"}));
   ASSERT_TRUE(until([&] { return server.find(kClusterLinks, "n", "old") == nullptr; }));
   EXPECT_FALSE(described.has_link());

@@ -91,6 +91,18 @@ io::Task<Proposal> propose_link(const Sources* sources, JsonPtr resource,
   co_return out;
 }
 
+// A Topic at rest would otherwise notice only after minutes that a reversal has made it a mirror.
+io::Task<std::string> poll_mirrors(const Sources* sources, JsonPtr cluster) {
+  const std::string index = cluster_index(meta_namespace(*cluster), meta_name(*cluster));
+  std::string out;
+  for (const JsonPtr& each : sources->caches.of(Sort::kLink).of(index)) {
+    const std::int64_t mirrors =
+        number_at(*each, {"status", "topics"}) - number_at(*each, {"status", "promotedTopics"});
+    out += link_name(*each) + "=" + std::to_string(mirrors) + " ";
+  }
+  co_return out;
+}
+
 void add_link_facts(const Caches& caches, const LinksSeen& links, TopicHave& have) {
   const auto [ns, cluster] = home_of_topic(have.resource);
   const std::string topic = topic_name(have.resource);
