@@ -25,7 +25,8 @@ Link link_of(const proto::LinkRecord& record) {
           .bytes_per_second = record.bytes_per_second(),
           .paused = record.paused(),
           .reverse = record.reverse(),
-          .source_cluster_id = record.source_cluster_id()};
+          .source_cluster_id = record.source_cluster_id(),
+          .retired_topics = list(record.retired_topics())};
 }
 
 proto::LinkRecord record_of(const Link& link) {
@@ -43,6 +44,7 @@ proto::LinkRecord record_of(const Link& link) {
   record.set_paused(link.paused);
   record.set_reverse(link.reverse);
   record.set_source_cluster_id(link.source_cluster_id);
+  for (const std::string& each : link.retired_topics) record.add_retired_topics(each);
   return record;
 }
 
