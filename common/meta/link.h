@@ -34,6 +34,7 @@ struct Link {
   bool paused = false;
   bool reverse = false;
   std::string source_cluster_id;
+  std::vector<std::string> retired_topics;
   friend bool operator==(const Link&, const Link&) = default;
 };
 using Links = std::map<std::string, Link, std::less<>>;
@@ -71,11 +72,13 @@ struct Mirror {
 // than necessary, so that few elections at the source need one here.
 inline constexpr std::int32_t kMirrorEpochMargin = 1000;
 // A promotion raises the leader epoch by this much. A source that lives on does not get as far, so
-// an epoch still identifies one leader's records when a reverse link compares the two logs.
-inline constexpr std::int32_t kPromotionEpochMargin = 100'000;
+// an epoch still identifies one leader's records when a reverse link compares the two logs. It
+// stays well below the distance at which a broker takes the epoch in a log for damage.
+inline constexpr std::int32_t kPromotionEpochMargin = 10'000;
 
-// Every cluster begins to hand out producer IDs at 0, as Kafka does. With its first link it moves to
-// a range of its own, which it draws at random. IDs stay below 2^53, which JSON parsers keep exact.
+// Every cluster begins to hand out producer IDs at 0, as Kafka does. With its first link it moves
+// to a range of its own, which it draws at random. IDs stay below 2^53, which JSON parsers keep
+// exact.
 inline constexpr int kProducerIdRangeBits = 36;
 inline constexpr std::int64_t kFirstOwnProducerIdRange = 16;
 inline constexpr std::int64_t kProducerIdRangeCount = std::int64_t{1} << 17;
