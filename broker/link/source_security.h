@@ -1,5 +1,5 @@
-// How a broker connects and authenticates to the source of a cluster link. The shell reads this from
-// files, so no secret passes through the metadata.
+// How a broker connects and authenticates to the source of a cluster link. The shell reads this
+// from files, so no secret passes through the metadata.
 #pragma once
 
 #include <cstddef>
