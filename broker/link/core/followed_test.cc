@@ -160,6 +160,15 @@ TEST_F(FollowedAclsTest, TakesOnlyTheProducersClusterAcls) {
   EXPECT_THAT(follow({}).skipped, IsEmpty());
 }
 
+// Goal: the markers of the source's operator never reach this cluster's operator.
+TEST_F(FollowedAclsTest, LeavesOutTheOperatorsMarkers) {
+  here.link.topics = {"*"};
+  const std::vector<auth::Acl> source{
+      test_acl(kTransactionalId, "t", auth::Operation::kWrite),
+      test_acl(kTransactionalId, "t", auth::Operation::kDescribe, "User:moldau.dev/managed-users")};
+  EXPECT_EQ(follow(source).acls, Acls{source[0]});
+}
+
 // Goal: the link removes only its own ACLs, in a safe order, and none that a promoted topic needs.
 TEST_F(FollowedAclsTest, RemovesOnlyWhatItCreated) {
   const auto deny = [](auth::Acl acl) {
