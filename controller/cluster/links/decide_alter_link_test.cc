@@ -146,6 +146,7 @@ TEST_F(DecideLinks, ProtectsMirrorsFromLocalChanges) {
     EXPECT_EQ(code_of(take(create_partitions(grow, *image, random)).topics(0)), expected);
     ask(Action::FAILOVER);
   }
+  EXPECT_EQ(image->partition("t", 2)->leader_epoch, image->topic("t")->mirror->promoted_epoch);
 }
 
 }  // namespace

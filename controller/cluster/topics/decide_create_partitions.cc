@@ -60,6 +60,10 @@ Verdict<std::vector<proto::Record>> grow(const proto::CreatePartitionsRequest::T
   std::int32_t index = have;
   for (const Replicas& replicas : partitions) {
     records.push_back(new_partition(topic->id, index++, replicas, image));
+    // On a promoted topic, the records of earlier leader epochs count as those of a link's source.
+    if (topic->mirror) {
+      records.back().mutable_partition()->set_leader_epoch(topic->mirror->promoted_epoch.value());
+    }
   }
   return records;
 }
