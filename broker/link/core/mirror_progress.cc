@@ -10,13 +10,15 @@
 namespace broker {
 
 void LagTracker::observe(base::Offset end, base::Instant at) {
-  if (!observed_at_) at = std::max(at, began_);
+  // After a silence, the source may have had the records since it began.
+  const base::Instant before = observed_at_.value_or(began_);
+  const base::Instant since = at - before < kSourceSilentAfter ? at : before;
   source_end_ = end;
   observed_at_ = at;
   // The source has lost records, or its new leader has a lower high watermark for now.
   for (Sample& sample : unreached_) sample.end = std::min(sample.end, end);
   if (!unreached_.empty() && unreached_.back().end == end) return;
-  unreached_.push_back({end, at});
+  unreached_.push_back({end, since});
   if (unreached_.size() <= kLagSamplesMax) return;
   // Two neighbours become one with the later end and the earlier time, which overstates the lag.
   std::deque<Sample> fewer;
@@ -49,6 +51,7 @@ BatchSurvey survey_batches(base::BytesView records, base::Offset from) {
   record::BatchReader reader(records);
   while (const auto batch = reader.next()) {
     survey.largest_epoch = std::max(survey.largest_epoch, batch->leader_epoch());
+    survey.largest_base_offset = std::max(survey.largest_base_offset, batch->base_offset());
     const bool lacks_records = batch->count() <= batch->last_offset_delta();
     if (batch->base_offset() > from || lacks_records) survey.was_compacted = true;
     from = batch->next_offset();

@@ -31,6 +31,9 @@ TEST(MirrorLag, GrowsWhileTheSourceIsSilent) {
   LagTracker tracker(second(0));
   tracker.observe(base::Offset(10), second(1));
   EXPECT_EQ(tracker.lag(base::Offset(10), second(61)), std::chrono::seconds(60));
+  tracker.observe(base::Offset(20), second(62));
+  EXPECT_EQ(tracker.lag(base::Offset(10), second(62)), std::chrono::seconds(61));
+  EXPECT_EQ(tracker.lag(base::Offset(20), second(62)), base::Duration{});
 }
 
 TEST(MirrorLag, ForgetsEndsThatTheSourceHasLost) {
@@ -84,6 +87,7 @@ TEST(MirrorSurvey, FindsMissingOffsetsAndTheLargestEpoch) {
   const base::Bytes next = batch(12, 4, 1);
   both.insert(both.end(), next.begin(), next.end());
   EXPECT_EQ(survey_batches(both, base::Offset(10)).largest_epoch, base::LeaderEpoch(4));
+  EXPECT_EQ(survey_batches(both, base::Offset(10)).largest_base_offset, base::Offset(12));
   EXPECT_FALSE(survey_batches(both, base::Offset(11)).was_compacted);
   EXPECT_TRUE(survey_batches(both, base::Offset(9)).was_compacted);
   EXPECT_TRUE(survey_batches(batch(10, 3, 2), base::Offset(10)).was_compacted);

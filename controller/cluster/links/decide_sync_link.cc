@@ -214,7 +214,7 @@ Verdict<void> MirrorUpdates::take_over(const meta::Topic& topic, const SourceTop
   mirror.first_offsets.assign(
       source.first_offsets().begin(),
       source.first_offsets().begin() + static_cast<std::ptrdiff_t>(topic.partitions.size()));
-  mirror.created_ms = request_.now_ms();
+  mirror.created_ms = 0;  // Its records may be behind the source's by any time.
   ++mirror.attempt;
   const std::int32_t epoch =
       std::max(epoch_above(source), source.source_promoted_epoch() + meta::kMirrorEpochMargin);
