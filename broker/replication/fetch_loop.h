@@ -166,7 +166,8 @@ class FetchLoop final : public PartitionListener, public std::enable_shared_from
   std::int32_t session_id_ = 0;      // 0: none
   std::int32_t session_epoch_ = 0;
   bool asked_in_full_ = false;
-  std::uint32_t top_errors_ = 0;  // in a row
+  std::size_t full_requests_ = 0;  // to a source
+  std::uint32_t top_errors_ = 0;   // in a row
   bool step_posted_ = false;
   base::Instant asked_at_{};
   base::Timer rest_timer_;

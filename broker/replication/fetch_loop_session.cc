@@ -43,7 +43,15 @@ void FetchLoop::address_source(wire::FetchRequest& request) {
   };
   translate(request.topics);
   translate(request.forgotten_topics_data);
-  if (!asked_in_full_) return;
+  if (!asked_in_full_ || request.topics.empty()) return;
+  // The first partition can fill the response. A throttle ends the session each time, and some
+  // sources grant none, so each full request begins with another.
+  const auto rotate = [](auto& list, std::size_t by) {
+    std::ranges::rotate(list, list.begin() + static_cast<std::ptrdiff_t>(by % list.size()));
+  };
+  const std::size_t turn = full_requests_++;
+  rotate(request.topics, turn);
+  rotate(request.topics.front().partitions, turn / request.topics.size());
   // No session refers any more to the topics that have left.
   std::erase_if(source_topics_, [this](const auto& each) {
     const auto next = items_.lower_bound({each.first, 0});

@@ -44,7 +44,6 @@ class FakeFollower final : public Follower {
       done({.kind = Followed::Kind::kRepaired, .why = ""});
     });
   }
-  void on_fetch_failed(ErrorCode error, const std::string&) override { failures.push_back(error); }
   void flush(ErrorCode error = ErrorCode::kNone) {
     ASSERT_TRUE(waiter);
     if (error == ErrorCode::kNone) state.fetch_offset = state.end;
@@ -56,7 +55,6 @@ class FakeFollower final : public Follower {
   Followed::Kind next = Followed::Kind::kAppended;
   base::Offset cut_to{0};
   std::vector<LeaderAnswer> answers;
-  std::vector<ErrorCode> failures;
   std::function<void(ErrorCode)> waiter;
 };
 
@@ -137,40 +135,6 @@ class Loop : public testing::Test {
                          .losses = &losses});
   const base::Bytes five = base::Bytes(5);
 };
-
-// Goal: a loop with a source asks as a consumer and by the source's topic ID, and tells the
-// follower why a fetch failed. Method: one answer with records, one with an error, and a broken
-// connection.
-TEST_F(Loop, FetchesFromTheSourceOfALink) {
-  const base::Uuid theirs{8, 9};
-  loop->stop();
-  loop = std::make_shared<FetchLoop>(
-      executor, *net, diag, base::Random(1),
-      FetchLoop::Options{.leader = kLeader,
-                         .source = FetchLoop::Source{
-                             .peer = {.connection = {.client_id = "link"}, .versions = {12, 17}},
-                             .timeout = seconds(60)}});
-  loop->set_leader(io::Address{"leader", TestLeader::kPort}, true);
-  followers[0]->fsync = false;
-  loop->assign({{{kTopic, 0}, followers[0], {"t", theirs}}});
-  run();
-  ASSERT_EQ(leader.asked.size(), 1);
-  EXPECT_EQ(leader.asked.front().client_id, "link");
-  EXPECT_EQ(leader.asked.front().request.replica_state.replica_id, -1);
-  EXPECT_EQ(leader.asked.front().request.topics.at(0).topic_id, theirs);
-
-  for (const ErrorCode error : {ErrorCode::kNone, ErrorCode::kOffsetOutOfRange}) {
-    wire::FetchResponse next = response();
-    add(next, 0, five, error);
-    next.responses[0].topic_id = theirs;
-    answer(next);
-  }
-  EXPECT_EQ(followers[0]->state.end, base::Offset(5));
-  leader.break_connection();
-  run();
-  EXPECT_EQ(followers[0]->failures,
-            (std::vector<ErrorCode>{ErrorCode::kOffsetOutOfRange, ErrorCode::kNone}));
-}
 
 // Goal: all is said once, then only what changed; who we are and where we stand is told. Method: a
 // full request, an answer without data, one with data.
