@@ -25,7 +25,7 @@ moldau_library(broker_link
 moldau_test(broker_link_test
   SOURCES
     # fetch
-    core/mirror_progress_test.cc
+    core/mirror_progress_test.cc fetch/mirror_feed_test.cc
 
     # forward
     core/forward_queue_test.cc forward/forwarder_test.cc

@@ -137,6 +137,17 @@ TEST_F(MirrorReplicas, AllDropWhatTheSourceLostInAResync) {
   EXPECT_EQ(replicas.at(3).content(), (Content{{0, "a"}, {1, "new"}}));
 }
 
+// The lost record may have replaced the first one, so every replica copies the partition again.
+TEST_F(MirrorReplicas, CompactedLogStartsOverIfTheCleanerMayHaveSeenLostRecords) {
+  replicas.config->compacts = true;
+  copy(batch(0, 3, {"a"}));
+  copy(batch(1, 3, {"lost"}));
+  replicate();
+  leader().with_log([](Log& log) { log.roll_for_removal(1000); });
+  EXPECT_EQ(repair({.diverging = EpochEnd{LeaderEpoch(3), Offset(1)}}), Followed::Kind::kRepaired);
+  EXPECT_EQ(leader().mirror_state().fetch_offset, Offset(0));
+}
+
 TEST_F(MirrorReplicas, ForwardedWriteIsNotAcknowledgedByAnotherRecord) {
   const auto ear = std::make_shared<test::Ear>();
   EXPECT_FALSE(leader().await_mirrored(Offset(1), *replicas.leader().executor, ear, 1));

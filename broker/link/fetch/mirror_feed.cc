@@ -40,6 +40,12 @@ Followed MirrorFeed::take_from_leader(const LeaderAnswer& answer) {
   if (answer.out_of_range) return stop_for({.kind = Kind::kOutOfRange});
   if (answer.diverging) return stop_for({.kind = Kind::kDiverged, .diverging = *answer.diverging});
   const BatchSurvey survey = survey_batches(answer.records, answer.fetch_offset);
+  // No checksum covers these two fields.
+  if (survey.largest_epoch > options_.source_leader_epoch ||
+      (survey.largest_base_offset.value() >= 0 &&
+       survey.largest_base_offset >= answer.high_watermark)) {
+    return stop_for({.kind = Kind::kImpossible});
+  }
   if (survey.was_compacted && refuses_compacted_) return stop_for({.kind = Kind::kCompacted});
   if (survey.largest_epoch >= options_.leader_epoch &&
       !MUTANT("link-keeps-source-epochs-too-high")) {

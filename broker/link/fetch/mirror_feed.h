@@ -22,6 +22,7 @@ struct FeedStop {
     kInsideBatch,  // The source's log starts inside a batch.
     kNeedsEpoch,   // A batch has `epoch`, and the mirror's leader epoch is not above it.
     kCompacted,    // Records are missing although the feed was told to refuse that.
+    kImpossible,   // A batch has an offset or an epoch that the source has not reached.
     kInvalid,
     kStorage,
     kStale,  // The partition has another role.

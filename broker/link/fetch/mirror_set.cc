@@ -96,10 +96,6 @@ void MirrorSet::look_at(const meta::TopicPtr& topic, std::int32_t index) {
   item.retry_at = {};
   item.needs_epoch = base::LeaderEpoch(0);
   item.finished_attempt = 0;
-  if (item.is_in(meta::MirrorState::kResyncing) &&
-      item.problem == proto::MirrorPartitionStatus::MISSED_TOMBSTONES) {
-    item.accepts_compacted = true;
-  }
 }
 
 void MirrorSet::forget(Items::iterator at) {

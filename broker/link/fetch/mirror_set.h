@@ -75,9 +75,10 @@ class MirrorSet : public std::enable_shared_from_this<MirrorSet> {
     Problem problem = proto::MirrorPartitionStatus::NONE;
     std::string message;
     base::LeaderEpoch needs_epoch{0};
-    bool accepts_compacted =
-        false;  // A resync has accepted missed tombstones, until it catches up.
+    // A resync copies the partition again, and has not caught up.
+    bool accepts_compacted = false;
     std::int32_t finished_attempt = 0;
+    std::int32_t ranged_attempt = 0;  // This resync has compared the two logs' start offsets.
     // In a promotion, nothing has been on its way to the source since then.
     std::optional<base::Instant> idle_since;
 

@@ -47,12 +47,23 @@ void MirrorSet::on_feed_stopped(const FollowKey& key, std::uint64_t turn, const 
       return retry(at, Reported::UNAVAILABLE,
                    "The mirror waits for the controller to raise its leader epoch above " +
                        std::to_string(stop.epoch.value()) + ".");
+    case FeedStop::Kind::kImpossible:
+      // A fetch that waited through an election at the source can have this result once.
+      return retry(
+          at, Reported::INVALID_BATCH,
+          "The source sends a batch with an offset or a leader epoch that it has not reached.");
     case FeedStop::Kind::kCompacted:
+      // A new copy has no key that the source has deleted. It may take longer than
+      // delete.retention.ms too, and then must not begin again.
+      if (item.is_in(meta::MirrorState::kResyncing)) {
+        item.accepts_compacted = true;
+        return cut(at, {.log_start = bounds.start, .out_of_range = true});
+      }
       return halt(
           at, Reported::MISSED_TOMBSTONES,
           "The mirror was behind for longer than delete.retention.ms, so the source may have "
-          "removed tombstones or transaction markers that it lacks. Delete the mirror to "
-          "copy it anew, or run `moldau link resync` to go on all the same.");
+          "removed tombstones or transaction markers that it lacks. Run `moldau link resync` to "
+          "copy the partition again.");
     case FeedStop::Kind::kInvalid:
       return halt(at, Reported::INVALID_BATCH,
                   "The source's records cannot be copied: " + stop.why + ".");
@@ -83,7 +94,12 @@ void MirrorSet::on_refusal(Items::iterator at, wire::ErrorCode error, const std:
 
 void MirrorSet::on_divergence(Items::iterator at, EpochEnd source) {
   Item& item = at->second;
-  if (item.is_in(meta::MirrorState::kResyncing)) return cut(at, {.diverging = source});
+  if (item.is_in(meta::MirrorState::kResyncing)) {
+    if (!item.partition->config()->compacts) return cut(at, {.diverging = source});
+    // Compaction at the source can move the end of an epoch, so it does not show where the logs
+    // part.
+    return cut(at, {.log_start = item.partition->bounds().start, .out_of_range = true});
+  }
   const base::Offset end = item.partition->bounds().end;
   const auto ours = item.partition->end_of_epoch(source.leader_epoch);
   halt(at, Reported::TRUNCATED,
@@ -98,6 +114,11 @@ void MirrorSet::on_range(Items::iterator at, OffsetRange source) {
   const base::Offset first(index < first_offsets.size() ? first_offsets[index] : 0);
   const bool may_discard = item.is_in(meta::MirrorState::kResyncing);
   const LeaderAnswer start_over{.log_start = source.start, .out_of_range = true};
+  if (may_discard &&
+      std::exchange(item.ranged_attempt, item.mirror().attempt) != item.mirror().attempt &&
+      bounds.start == bounds.end && bounds.start > source.start) {
+    return cut(at, start_over);
+  }
   switch (judge_range({bounds.start, bounds.end}, source, first)) {
     case RangeVerdict::kFetchAgain:
       return retry(at, Reported::UNAVAILABLE, "The source refuses an offset that it has.");
@@ -131,7 +152,7 @@ bool MirrorSet::is_source_behind(Items::iterator at) {
     halt(
         at, Reported::RECREATED,
         "The source's leader epoch is below that of the mirror's records, so the topic was created "
-        "again or restored. Delete the mirror to copy it anew, or run `moldau link failover`.");
+        "again or restored. Delete the mirror to copy it again, or run `moldau link failover`.");
   }
   return true;
 }

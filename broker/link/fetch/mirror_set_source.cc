@@ -83,9 +83,10 @@ void MirrorSet::take_topic(Items::iterator at,
   }
   if (topic->error_code != wire::ErrorCode::kNone) return on_refusal(at, topic->error_code, "");
   if (!is_same_topic(item.mirror(), topic->topic_id)) {
-    return halt(at, ProblemOf::RECREATED,
-                "The source has deleted the topic and created it again. Delete the mirror to copy "
-                "the new topic, or run `moldau link failover` to keep the old records.");
+    return halt(
+        at, ProblemOf::RECREATED,
+        "The source has deleted the topic and created it again. Run `moldau link failover` "
+        "to keep the old records, or delete the mirror to lose them and copy the new topic.");
   }
   const auto index = static_cast<std::size_t>(at->first.partition);
   if (index >= topic->partitions.size() ||
@@ -108,6 +109,14 @@ void MirrorSet::start_fetching(Items::iterator at, const io::Address& address) {
   if (!item.lag.observed_at()) ends_due_at_ = {};
   if (link_.paused && !item.is_in(meta::MirrorState::kResyncing)) {
     enter(at, Phase::kPaused);
+    return;
+  }
+  // An empty log has no last epoch by which the source could find that it diverges.
+  const Partition::Bounds bounds = item.partition->bounds();
+  if (item.is_in(meta::MirrorState::kResyncing) && item.ranged_attempt != item.mirror().attempt &&
+      bounds.start == bounds.end && bounds.start.value() > 0) {
+    enter(at, Phase::kRanging);
+    item.needs_range = true;
     return;
   }
   enter(at, Phase::kFetching);

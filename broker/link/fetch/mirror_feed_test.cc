@@ -1,0 +1,132 @@
+// A FetchLoop that feeds the leader of a mirror, against a source that is played by hand.
+#include "broker/link/fetch/mirror_feed.h"
+
+#include <gtest/gtest.h>
+
+#include <set>
+#include <vector>
+
+#include "broker/partition/test_replicas.h"
+#include "broker/replication/fetch_loop.h"
+#include "broker/replication/test_leader.h"
+
+namespace broker {
+namespace {
+
+class FeedFromSource : public testing::Test {
+ protected:
+  using Data = wire::FetchResponse::PartitionData;
+  using Stops = std::vector<FeedStop::Kind>;
+  static constexpr base::BrokerId kSourceLeader{7};
+  static constexpr base::Uuid kSourceTopic{8, 9};
+
+  FeedFromSource() {
+    replicas.role.is_mirror = true;
+    replicas.role.set.leader_epoch = base::LeaderEpoch(100);
+    replicas.announce();
+    loop->set_leader(io::Address{"source", TestLeader::kPort}, true);
+  }
+  ~FeedFromSource() override {
+    loop->stop();
+    executor.kill();
+  }
+
+  // The loop does not care that all indexes feed the same partition.
+  void assign(std::int32_t index = 0, std::int32_t source_epoch = 5) {
+    feed = std::make_shared<MirrorFeed>(MirrorFeed::Options{
+        .partition = replicas.leader().partition,
+        .leader_epoch = base::LeaderEpoch(100),
+        .source_leader = kSourceLeader,
+        .source_leader_epoch = base::LeaderEpoch(source_epoch),
+        .mirrored_bytes = bytes,
+        .stopped = [this](const FeedStop& stop) { stops.push_back(stop.kind); }});
+    loop->assign({{{{1, 1}, index}, feed, {"t", kSourceTopic}}});
+    run();
+  }
+  static base::Bytes batch(std::int64_t offset, std::int32_t epoch) {
+    record::BatchBuilder builder(
+        {.base_offset = base::Offset(offset), .leader_epoch = base::LeaderEpoch(epoch)});
+    builder.add(1000, std::nullopt, std::nullopt);
+    return builder.build();
+  }
+  void answer(Data data, base::BytesView records = {}) {
+    data.high_watermark = 10;
+    data.records = wire::Records::of(records);
+    wire::FetchResponse response;
+    response.responses.push_back({.topic_id = kSourceTopic, .partitions = {data}});
+    source.answer(response);
+    run();
+  }
+  void run() { replicas.world.run_for(std::chrono::milliseconds(20)); }
+  const wire::FetchRequest& asked() const { return source.asked.at(0).request; }
+  base::Offset end() { return replicas.leader().partition->bounds().end; }
+
+  test::Replicas replicas{1};
+  sim::SimNetwork network{replicas.world};
+  base::SilentDiag diag;
+  sim::SimExecutor executor{replicas.world, "mirror"};
+  std::unique_ptr<io::Net> net = network.join("mirror", executor);
+  TestLeader source{replicas.world, network, "source"};
+  std::shared_ptr<FetchLoop> loop = std::make_shared<FetchLoop>(
+      executor, *net, diag, base::Random(1),
+      FetchLoop::Options{.leader = kSourceLeader,
+                         .source = FetchLoop::Source{.peer = {.versions = {12, 17}},
+                                                     .timeout = std::chrono::seconds(60)}});
+  std::shared_ptr<std::atomic<std::uint64_t>> bytes =
+      std::make_shared<std::atomic<std::uint64_t>>();
+  std::shared_ptr<MirrorFeed> feed;
+  Stops stops;
+};
+
+TEST_F(FeedFromSource, AsksAsAConsumerWithTheSourcesIdAndEpochs) {
+  assign();
+  EXPECT_FALSE(feed->has_agreed());
+  answer({}, batch(0, 4));
+  EXPECT_TRUE(feed->has_agreed());
+  EXPECT_EQ(*bytes, batch(0, 4).size());
+  EXPECT_EQ(asked().replica_state.replica_id, -1);
+  EXPECT_EQ(asked().topics.at(0).topic_id, kSourceTopic);
+  const auto& position = asked().topics.at(0).partitions.at(0);
+  EXPECT_EQ(position.fetch_offset, 1);
+  EXPECT_EQ(position.last_fetched_epoch, 4);
+  EXPECT_EQ(position.current_leader_epoch, 5);
+}
+
+TEST_F(FeedFromSource, StopsWithoutAppendingAtAnythingUnusual) {
+  using enum FeedStop::Kind;
+  assign();
+  answer({.error_code = wire::ErrorCode::kOffsetOutOfRange, .log_start_offset = -1});
+  assign();
+  answer({.error_code = wire::ErrorCode::kNotLeaderOrFollower});
+  assign();
+  answer({.diverging_epoch = {.epoch = 3, .end_offset = 0}});
+  assign();
+  answer({}, batch(0, 6));
+  assign();
+  answer({}, batch(10, 5));
+  assign(0, 100);
+  answer({}, batch(0, 100));
+  assign();
+  feed->refuse_compacted(true);
+  answer({}, batch(2, 5));
+  assign();
+  source.break_connection();
+  run();
+  EXPECT_EQ(stops, (Stops{kOutOfRange, kFetchFailed, kDiverged, kImpossible, kImpossible,
+                          kNeedsEpoch, kCompacted, kFetchFailed}));
+  EXPECT_EQ(end(), base::Offset(0));
+}
+
+// This source grants no session, so it serves each request from its first partition on.
+TEST_F(FeedFromSource, EachPartitionComesFirstInTurn) {
+  for (const std::int32_t index : {0, 1, 2}) assign(index);
+  std::set<std::int32_t> firsts;
+  for (int i = 0; i < 3; ++i) {
+    firsts.insert(asked().topics.at(0).partitions.at(0).partition);
+    answer({});
+  }
+  EXPECT_EQ(firsts.size(), 3);
+}
+
+}  // namespace
+}  // namespace broker
