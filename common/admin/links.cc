@@ -123,10 +123,9 @@ std::string command_for(const std::string& link, const std::string& topic,
                         const MirrorPartition& partition) {
   const MirrorPartition::Problem problem = partition.problem();
   // A resync would also continue after missed tombstones, but only a new copy is exact.
-  if (problem == MirrorPartition::RECREATED || problem == MirrorPartition::MISSED_TOMBSTONES)
-    return "moldau topic delete " + topic;
   if (needs_resync(partition)) return fmt::format("moldau link resync {} --topics {}", link, topic);
-  if (problem == MirrorPartition::DELETED)
+  // The mirror may have the only copy of the records, so the command keeps them.
+  if (problem == MirrorPartition::DELETED || problem == MirrorPartition::RECREATED)
     return fmt::format("moldau link failover {} --topics {}", link, topic);
   if (problem == MirrorPartition::DENIED)
     return fmt::format("moldau link update {} --dry-run", link);
