@@ -19,6 +19,7 @@ from harness.suite import Suite
 from harness.wait import until
 
 PATIENCE = 90  # This many seconds only end a wait that is stuck.
+EARLIEST, LATEST = -2, -1
 
 
 class QuickKafka(Kafka):
@@ -186,21 +187,27 @@ def leaders_in(answer: bytes, topic: str) -> list[str]:
     return [found[index] for index in sorted(found)]
 
 
-def list_offset(connection: wire.Connection, topic: str, partition: int, timestamp: int) -> int:
-    wanted = wire.string(topic) + wire.array([struct.pack(">iq", partition, timestamp)])
+def list_offsets(connection: wire.Connection, topic: str, partitions: Sequence[int], which: int) -> list[int]:
+    """`which` is EARLIEST or LATEST."""
+    wanted = wire.string(topic) + wire.array([struct.pack(">iq", partition, which) for partition in partitions])
     answer = connection.ask(wire.LIST_OFFSETS, 1, struct.pack(">i", -1) + wire.array([wanted]))
-    error, _, offset = struct.unpack(">hqq", answer[-18:])
-    equal(error, 0, f"the error of ListOffsets for {topic}-{partition}")
-    return offset
+    found = {}
+    for partition, error, _, offset in struct.iter_unpack(">ihqq", answer[-22 * len(partitions):]):
+        equal(error, 0, f"the error of ListOffsets for {topic}-{partition}")
+        found[partition] = offset
+    return [found[partition] for partition in partitions]
 
 
 def offsets(bootstrap: str, topic: str) -> list[tuple[int, int]]:
     """Returns each partition's log start offset and high watermark."""
-    found = []
-    for partition, leader in enumerate(leaders(bootstrap, topic)):
+    addresses = leaders(bootstrap, topic)
+    found: dict[int, tuple[int, int]] = {}
+    for leader in set(addresses):
+        led = [partition for partition, address in enumerate(addresses) if address == leader]
         with connect(leader) as connection:
-            found.append((list_offset(connection, topic, partition, -2), list_offset(connection, topic, partition, -1)))
-    return found
+            starts, ends = (list_offsets(connection, topic, led, which) for which in (EARLIEST, LATEST))
+        found.update(zip(led, zip(starts, ends, strict=True), strict=True))
+    return [found[partition] for partition in sorted(found)]
 
 
 def end_offsets(bootstrap: str, topic: str) -> list[int]:
@@ -211,7 +218,7 @@ def batches(bootstrap: str, topic: str, partition: int) -> list[Batch]:
     """Returns all batches of a partition, markers and aborted ones included."""
     found: list[Batch] = []
     with connect(leaders(bootstrap, topic)[partition]) as connection:
-        offset, end = (list_offset(connection, topic, partition, which) for which in (-2, -1))
+        offset, end = (list_offsets(connection, topic, [partition], which)[0] for which in (EARLIEST, LATEST))
         while offset < end:
             error, _, data = wire.fetch(connection, topic, offset, partition=partition, bytes_max=8 << 20)
             equal(error, 0, f"the error of Fetch for {topic}-{partition} at {offset}")
