@@ -13,6 +13,7 @@ from harness.ports import free_port
 
 # TCP lets a sender have only a window of bytes without an acknowledgement. Linux grows its send buffer to this size.
 WINDOW = 4 << 20
+PIPE_SIZE = 1 << 20  # This is the largest pipe that Linux allows by default.
 
 
 class Proxy:
@@ -56,19 +57,24 @@ class Proxy:
                     each.shutdown(socket.SHUT_RDWR)
 
 
+class Pipe:
+    """`size` is the number of bytes in it."""
+
+    def __init__(self) -> None:
+        (self.outlet, self.inlet), self.size = os.pipe(), 0
+
+
 class DelayLine:
-    """Bytes wait in a pipe for half a round trip, and count against the window for a whole one."""
+    """Bytes wait in pipes for half a round trip, and count against the window for a whole one."""
 
     def __init__(self, source: int, sink: int) -> None:
         self.source, self.sink = source, sink
-        self.outlet, self.inlet = os.pipe()
-        try:
-            fcntl.fcntl(self.inlet, fcntl.F_SETPIPE_SZ, 4 * WINDOW)  # A pipe counts pages, also partly filled ones.
-        except PermissionError:
-            fcntl.fcntl(self.inlet, fcntl.F_SETPIPE_SZ, WINDOW // 4)  # Only root may have more.
+        # Bytes enter the last pipe and leave the first. A pipe grows when it is first full.
+        self.pipes = collections.deque([Pipe()])
+        self.spare: list[Pipe] = []
         self.travelling: collections.deque[tuple[float, int]] = collections.deque()
         self.unacknowledged: collections.deque[tuple[float, int]] = collections.deque()
-        self.due_size, self.room, self.is_full = 0, WINDOW, False
+        self.due_size, self.room = 0, WINDOW
 
     def step(self, round_trip: float) -> bool:
         """Waits until something can move, and moves it. Returns false when the source has closed."""
@@ -78,25 +84,39 @@ class DelayLine:
         while self.unacknowledged and self.unacknowledged[0][0] <= now:
             self.room += self.unacknowledged.popleft()[1]
         waits = [queue[0][0] - now for queue in (self.travelling, self.unacknowledged) if queue]
-        readable, writable, _ = select.select([self.source] if self.room and not self.is_full else [],
-                                              [self.sink] if self.due_size else [], [], min(waits, default=None))
+        readable, writable, _ = select.select([self.source] if self.room else [], [self.sink] if self.due_size else [],
+                                              [], min(waits, default=None))
         if writable:
-            with contextlib.suppress(BlockingIOError):
-                self.due_size -= os.splice(self.outlet, self.sink, self.due_size, flags=os.SPLICE_F_NONBLOCK)
-                self.is_full = False
-        if readable:
-            try:
-                size = os.splice(self.source, self.inlet, self.room, flags=os.SPLICE_F_NONBLOCK)
-            except BlockingIOError:
-                self.is_full = bool(self.due_size or self.travelling)
-                return True
-            now = time.monotonic()
-            self.travelling.append((now + round_trip / 2, size))
-            self.unacknowledged.append((now + round_trip, size))
-            self.room -= size
-            return size > 0
-        return True
+            self.send()
+        return not readable or self.receive(round_trip)
+
+    def send(self) -> None:
+        pipe = self.pipes[0]
+        with contextlib.suppress(BlockingIOError):
+            size = os.splice(pipe.outlet, self.sink, min(self.due_size, pipe.size), flags=os.SPLICE_F_NONBLOCK)
+            self.due_size -= size
+            pipe.size -= size
+        if not pipe.size and len(self.pipes) > 1:
+            self.spare.append(self.pipes.popleft())
+
+    def receive(self, round_trip: float) -> bool:
+        pipe = self.pipes[-1]
+        try:
+            size = os.splice(self.source, pipe.inlet, self.room, flags=os.SPLICE_F_NONBLOCK)
+        except BlockingIOError:
+            if fcntl.fcntl(pipe.inlet, fcntl.F_GETPIPE_SZ) < PIPE_SIZE:
+                fcntl.fcntl(pipe.inlet, fcntl.F_SETPIPE_SZ, PIPE_SIZE)
+            elif pipe.size:
+                self.pipes.append(self.spare.pop() if self.spare else Pipe())
+            return True
+        now = time.monotonic()
+        self.travelling.append((now + round_trip / 2, size))
+        self.unacknowledged.append((now + round_trip, size))
+        self.room -= size
+        pipe.size += size
+        return size > 0
 
     def close(self) -> None:
-        os.close(self.outlet)
-        os.close(self.inlet)
+        for pipe in [*self.pipes, *self.spare]:
+            os.close(pipe.outlet)
+            os.close(pipe.inlet)

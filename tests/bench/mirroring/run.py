@@ -20,7 +20,7 @@ from bench import pages, report
 from bench.mirroring.proxy import Proxy
 from harness import deps
 from harness.checks import Failed, check
-from harness.link import MirrorMaker, Sites, end_offsets
+from harness.link import LATEST, MirrorMaker, Sites, connect, end_offsets, list_offsets
 from harness.node import Kafka
 from harness.ports import free_port
 from harness.process import Process, cpu_seconds, kill_all, run, spawn
@@ -30,6 +30,8 @@ from harness.wait import until
 
 TOPIC, PARTITIONS, RECORD_SIZE = "events", 16, 1000
 STEADY_RATE = 10_000  # These records a second are 10 MB/s.
+PROMOTION_RATE = 200
+WARM_SECONDS = 3  # A new producer needs over a second for its metadata and its producer ID.
 ROUND_TRIP = 0.080
 PRODUCER = ("enable.idempotence=true", "batch.size=65536")
 # By default, MirrorMaker has one task, sends batches of 16 KiB one at a time, and has socket buffers of 64 KiB.
@@ -77,6 +79,7 @@ class Copier:
     def __init__(self, bench: Bench, target: measured.Measured) -> None:
         self.bench, self.target = bench, target
         self.processes: list[Process] = [target]
+        self.connection = connect(target.bootstrap)
 
     def held(self) -> contextlib.AbstractContextManager[None]:
         """Nothing is copied during the block."""
@@ -86,13 +89,13 @@ class Copier:
         return sum(cpu_seconds(each.process.pid) for each in self.processes)
 
     def copied(self) -> int:
-        return sum(end_offsets(self.target.bootstrap, TOPIC))
+        return sum(list_offsets(self.connection, TOPIC, range(PARTITIONS), LATEST))
 
     def await_copied(self, count: float) -> int:
         def reached() -> int | None:
             return copied if (copied := self.copied()) >= count else None
 
-        return until(f"{count:.0f} records in the copy", 300, reached, every=0.05, retry_on=(Failed,),
+        return until(f"{count:.0f} records in the copy", 300, reached, every=0.02, retry_on=(Failed,),
                      explain=lambda: self.processes[-1].log()[-3000:])
 
     def copy_backlog(self, round_trip: float = 0) -> tuple[float, float]:
@@ -107,15 +110,15 @@ class Copier:
         size = (self.await_copied(before + count) - first) * RECORD_SIZE
         seconds, cpu = time.monotonic() - began, self.cpu_seconds() - cpu
         bench.proxy.round_trip = 0
-        check(size, "the backlog was copied too quickly to be measured; raise --megabytes")
+        check(first < before + count / 2, "half of the backlog was copied before the clock began; raise --megabytes")
         return size / 1e6 / seconds, cpu / (size / 1e9)
 
     def copy_steadily(self, seconds: float) -> Figures:
         bench, cpu = self.bench, self.cpu_seconds()
         result = json.loads(run(bench.load("lag", bench.source.bootstrap, TOPIC, "--copy", self.target.bootstrap,
-                                           "--partitions", PARTITIONS, "--rate", STEADY_RATE, "--warm-seconds", 1,
-                                           "--seconds", seconds), timeout=300).out.splitlines()[-1])
-        gigabytes = (1 + seconds) * STEADY_RATE * RECORD_SIZE / 1e9
+                                           "--partitions", PARTITIONS, "--rate", STEADY_RATE, "--seconds", seconds,
+                                           "--warm-seconds", WARM_SECONDS), timeout=300).out.splitlines()[-1])
+        gigabytes = (WARM_SECONDS + seconds) * STEADY_RATE * RECORD_SIZE / 1e9
         return {"CPU at 10 MB/s, s/GB": (self.cpu_seconds() - cpu) / gigabytes,
                 "lag at 10 MB/s, p50, ms": result["lag"]["p50_us"] / 1e3,
                 "lag at 10 MB/s, p99, ms": result["lag"]["p99_us"] / 1e3,
@@ -181,8 +184,8 @@ def promote(bench: Bench, target: measured.Measured) -> Figures:
     link.run("status", "--wait", "--max-wait", "2m")
 
     def write(seconds: float) -> "subprocess.Popen[Any]":
-        return spawn(bench.load("openloop", target.bootstrap, "wide", "--rate", 200, "--warm-seconds", 1, "--seconds",
-                                seconds, *spread), stdout=subprocess.PIPE)
+        return spawn(bench.load("openloop", target.bootstrap, "wide", "--rate", PROMOTION_RATE, "--seconds", seconds,
+                                "--warm-seconds", WARM_SECONDS, *spread), stdout=subprocess.PIPE)
 
     def longest_wait(writer: "subprocess.Popen[Any]") -> float:
         output, _ = writer.communicate(timeout=300)
@@ -191,7 +194,8 @@ def promote(bench: Bench, target: measured.Measured) -> Figures:
 
     usual = longest_wait(write(bench.arguments.seconds / 3))
     before, writer = sum(end_offsets(source, "wide")), write(20)
-    until("the producer has warmed up", 60, lambda: sum(end_offsets(source, "wide")) > before + 400, every=0.5)
+    warm = before + (WARM_SECONDS + 1) * PROMOTION_RATE
+    until("the producer has warmed up", 60, lambda: sum(end_offsets(source, "wide")) > warm, every=1)
     began = time.monotonic()
     link.run("promote", "--yes")
     seconds = time.monotonic() - began
