@@ -30,7 +30,8 @@ from harness.wait import until
 
 TOPIC, PARTITIONS, RECORD_SIZE = "events", 16, 1000
 STEADY_RATE = 10_000  # These records a second are 10 MB/s.
-PROMOTION_RATE = 200
+# Each write wakes a fetch of over a hundred partitions at the source. More writes would queue there on two cores.
+PROMOTION_RATE = 50
 WARM_SECONDS = 3  # A new producer needs over a second for its metadata and its producer ID.
 ROUND_TRIP = 0.080
 PRODUCER = ("enable.idempotence=true", "batch.size=65536")
