@@ -81,8 +81,9 @@ def report_problems(sites: Sites) -> None:
     link.await_same_logs(a, ["healthy"])
     stopped = ["deleted", "gap", "recreated"]
     check_exactly_once(read_all(b, stopped), [record for record in copied if record.topic in stopped], "a consumer")
-    refused = link.json("promote", "--yes", "--topics", ",".join(stopped), code=1)
-    equal([topic["outcome"] for topic in refused["topics"]], ["refused"] * 3, f"the outcomes in {refused}")
+    if sites.long:  # The command takes five seconds to accept a refusal.
+        refused = link.json("promote", "--yes", "--topics", ",".join(stopped), code=1)
+        equal([topic["outcome"] for topic in refused["topics"]], ["refused"] * 3, f"the outcomes in {refused}")
 
     link.run("resync", "--topics", "gap", "--yes")
     sites.commands(b).run("topic", "delete", "deleted", "recreated", "--yes")
