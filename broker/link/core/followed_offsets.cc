@@ -35,6 +35,8 @@ void OffsetHistory::observe(const Sighting& sighting) {
 }
 
 OffsetHistory::Step OffsetHistory::decide(const Sighting& sighting) {
+  // Only the offset that a reverse link finds at first can refer to the records that it dropped.
+  const bool is_first_sighting = seen_ == 0 && attempted_ == 0;
   if (sighting.here == nullptr) {
     seen_ = 0;
     return Step::kCommit;
@@ -42,7 +44,9 @@ OffsetHistory::Step OffsetHistory::decide(const Sighting& sighting) {
   observe(sighting);
   const FollowedOffset& here = *sighting.here;
   const FollowedOffset& wanted = *sighting.wanted;
-  if (sighting.dropped_from && here.offset > *sighting.dropped_from) is_own_ = true;
+  if (is_first_sighting && sighting.dropped_from && here.offset > *sighting.dropped_from) {
+    is_own_ = true;
+  }
   if (here.offset >= wanted.offset) reached_ = wanted.offset;
   if (here != wanted && (is_own_ || MUTANT("link-rewinds-groups"))) return Step::kCommit;
   // An offset that was reset here stays, until the group makes progress at the source again.
