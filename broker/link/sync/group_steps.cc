@@ -56,10 +56,14 @@ io::Task<std::map<client::TopicPartition, OffsetLimit>> read_offset_limits(
       promotions.push_back({each, leader, mirror.promoted_epoch.value() - 1});
     } else {
       limits[each] = {.own_epoch = leader.leader_epoch};
-      ends.push_back({each, leader, client::kLatest});
     }
+    ends.push_back({each, leader, client::kLatest});
   }
   OffsetAnswers answers = co_await read_offsets(local, std::move(ends));
+  // After a failover, an election can lower the promotion offset until the records below it are
+  // committed. A leader tells its high watermark only once they are.
+  std::erase_if(promotions, [&](const auto& each) { return !answers.at(each.partition); });
+  for (const OffsetQuestion& each : promotions) answers.erase(each.partition);
   answers.merge(co_await read_epoch_ends(local, std::move(promotions)));
   for (const auto& [partition, answer] : answers) {
     if (answer) {
