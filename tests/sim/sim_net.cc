@@ -34,6 +34,11 @@ struct SimNetwork::State {
         random.between(owner.faults.delay_min.count(), owner.faults.delay_max.count() + 1));
   }
 
+  base::Duration delay(const std::string& from, const std::string& to) {
+    const auto found = distances.empty() ? distances.end() : distances.find({from, to});
+    return found == distances.end() ? delay() : delay() + found->second;
+  }
+
   SimNetwork& owner;
   World& world;
   base::Random random;
@@ -43,6 +48,7 @@ struct SimNetwork::State {
   }
 
   std::set<Route> cuts;  // from, to
+  std::map<Route, base::Duration> distances;
   std::vector<std::weak_ptr<Socket>> sockets;
   std::uint16_t next_port = 20'000;
 };
@@ -231,7 +237,8 @@ void Socket::pump() {
     }
     in_flight_ += size;
     queued_ -= size;
-    last_arrival_ = std::max(last_arrival_, state_->world.now() + state_->delay());
+    last_arrival_ =
+        std::max(last_arrival_, state_->world.now() + state_->delay(local_.host, peer_.host));
     if (!state_->world.is_here(other->process_)) continue;
     other->executor_.at(last_arrival_,
                         [weak = std::weak_ptr(other), piece = std::move(piece)]() mutable {
@@ -369,6 +376,11 @@ void SimNetwork::cut(const std::string& a, const std::string& b) {
 
 void SimNetwork::cut_one_way(const std::string& from, const std::string& to) {
   state_->cuts.emplace(from, to);
+}
+
+void SimNetwork::set_distance(const std::string& a, const std::string& b, base::Duration extra) {
+  state_->distances[{a, b}] = extra;
+  state_->distances[{b, a}] = extra;
 }
 
 void SimNetwork::heal() {

@@ -27,6 +27,8 @@ class SimNetwork {
   void cut(const std::string& a, const std::string& b);
   void cut_one_way(const std::string& from, const std::string& to);
   void heal();
+  // Bytes between the two hosts take so much longer in each direction, also after heal().
+  void set_distance(const std::string& a, const std::string& b, base::Duration extra);
   // Ends every connection between the two at once.
   void reset(const std::string& a, const std::string& b);
 
