@@ -12,7 +12,8 @@ namespace {
 constexpr const char* kMoreLogs = "/data/more";
 
 config::BrokerConfig broker_config(std::int32_t id, const std::vector<std::int32_t>& controllers,
-                                   const std::string& rack, std::int32_t coordinator_partitions,
+                                   const std::string& rack, const std::string& site,
+                                   std::int32_t coordinator_partitions,
                                    const config::GivenValues& given) {
   auto config = config::BrokerConfig::from(given).value();
   config.node_id = id;
@@ -27,7 +28,7 @@ config::BrokerConfig broker_config(std::int32_t id, const std::vector<std::int32
   config.journal_bytes = 16 << 10;
   config.replica_fetch_response_max_bytes = 100'000;  // a frame must fit into SimNet's window
   for (const std::int32_t each : controllers) {
-    config.controller_quorum_voters.push_back({each, {controller_host(each), 1}});
+    config.controller_quorum_voters.push_back({each, {controller_host(each, site), 1}});
   }
   return config;
 }
@@ -35,11 +36,13 @@ config::BrokerConfig broker_config(std::int32_t id, const std::vector<std::int32
 }  // namespace
 
 BrokerMachine::BrokerMachine(World& world, SimNetwork& network, SimRpc& rpc, std::int32_t id,
-                             std::vector<std::int32_t> controllers, std::string rack)
-    : BrokerProcess(world, network, rpc, "disk of " + broker_host(id)),
+                             std::vector<std::int32_t> controllers, std::string rack,
+                             std::string site)
+    : BrokerProcess(world, network, rpc, "disk of " + broker_host(id, site)),
       id_(id),
       controllers_(std::move(controllers)),
-      host_(broker_host(id)),
+      site_(std::move(site)),
+      host_(broker_host(id, site_)),
       rack_(std::move(rack)),
       diag_(world, host_) {}
 
@@ -52,7 +55,7 @@ void BrokerMachine::start() {
   begin_life(name, host_);
   control::QuorumClient::Members members;
   for (const std::int32_t each : controllers_) {
-    members[each] = rpc_.connect(host_, controller_host(each), *executor_);
+    members[each] = rpc_.connect(host_, controller_host(each, site_), *executor_);
   }
   controller_client_ = std::make_unique<control::QuorumClient>(
       *executor_, world_.random(name + " quorum"), std::move(members));
@@ -64,7 +67,7 @@ void BrokerMachine::start() {
                     .random = world_.random(name),
                     .reactors = {{*executor_, *net_}},
                     .level_max = level_max},
-      broker_config(id_, controllers_, rack_, coordinator_partitions, given));
+      broker_config(id_, controllers_, rack_, site_, coordinator_partitions, given));
   broker_->start(
       "", {{"PLAINTEXT", host_, kNodePort}},
       [this](io::IoResult<void> started) {

@@ -17,7 +17,7 @@ namespace sim {
 class BrokerMachine final : public BrokerProcess {
  public:
   BrokerMachine(World& world, SimNetwork& network, SimRpc& rpc, std::int32_t id,
-                std::vector<std::int32_t> controllers, std::string rack = "");
+                std::vector<std::int32_t> controllers, std::string rack, std::string site);
   ~BrokerMachine() override;
 
   void start();
@@ -61,6 +61,7 @@ class BrokerMachine final : public BrokerProcess {
 
   const std::int32_t id_;
   const std::vector<std::int32_t> controllers_;
+  const std::string site_;
   const std::string host_;
   const std::string rack_;  // empty: none
 

@@ -45,19 +45,20 @@ std::string bytes_of(broker::Partition& partition, base::Offset start) {
 
 Cluster::Cluster(World& at, ClusterOptions options)
     : world(at),
-      facts(at),
+      facts(options.shared_facts != nullptr ? *options.shared_facts : own_facts_.emplace(at)),
       rpc(at),
       at_first_(options.brokers_at_first > 0 ? options.brokers_at_first : options.brokers) {
   std::vector<std::int32_t> voters;
   for (std::int32_t id = 1; id <= options.controllers; ++id) voters.push_back(id);
   for (const std::int32_t id : voters) {
-    controllers.push_back(std::make_unique<ControllerMachine>(world, rpc, id, voters));
+    controllers.push_back(
+        std::make_unique<ControllerMachine>(world, rpc, id, voters, options.site));
   }
   for (std::int32_t id = 1; id <= options.brokers; ++id) {
     const auto at_rack = static_cast<std::size_t>(id - 1);
     brokers.push_back(std::make_unique<BrokerMachine>(
         world, facts.network, rpc, id, voters,
-        at_rack < options.racks.size() ? options.racks[at_rack] : ""));
+        at_rack < options.racks.size() ? options.racks[at_rack] : "", options.site));
   }
   looked_at_.resize(brokers.size());
   world.after_each([this] { check_leaders(); });

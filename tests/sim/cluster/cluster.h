@@ -23,9 +23,14 @@ struct ClusterOptions {
   // Started with the cluster, from the first one on; 0: all.
   std::int32_t brokers_at_first = 0;
   std::vector<std::string> racks;  // of the brokers, in order; empty: none
+  // Several clusters in one world share their network, and their hosts begin with their sites.
+  Facts* shared_facts = nullptr;
+  std::string site;
 };
 
 class Cluster {
+  std::optional<Facts> own_facts_;  // The members below refer to it.
+
  public:
   Cluster(World& world, ClusterOptions options);
 
@@ -54,7 +59,7 @@ class Cluster {
   void forget_leaders() { leaders_.clear(); }
 
   World& world;
-  Facts facts;
+  Facts& facts;
   SimRpc rpc;
   std::vector<std::unique_ptr<ControllerMachine>> controllers;
   std::vector<std::unique_ptr<BrokerMachine>> brokers;

@@ -11,16 +11,19 @@ constexpr const char* kData = "/data";
 
 }  // namespace
 
-std::string controller_host(std::int32_t id) { return "controller " + std::to_string(id); }
+std::string controller_host(std::int32_t id, const std::string& site) {
+  return (site.empty() ? "controller " : site + "-controller-") + std::to_string(id);
+}
 
 ControllerMachine::ControllerMachine(World& world, SimRpc& rpc, std::int32_t id,
-                                     std::vector<std::int32_t> voters)
-    : disk(world.random("disk of " + controller_host(id)).next()),
+                                     std::vector<std::int32_t> voters, std::string site)
+    : disk(world.random("disk of " + controller_host(id, site)).next()),
       world_(world),
       rpc_(rpc),
       id_(id),
       voters_(std::move(voters)),
-      host_(controller_host(id)),
+      site_(std::move(site)),
+      host_(controller_host(id, site_)),
       clock_(world),
       diag_(world, host_) {
   [[maybe_unused]] auto made = disk.make_directories(kData);
@@ -56,7 +59,7 @@ void ControllerMachine::start() {
                           .rpc = *endpoint_,
                           .random = world_.random(name)};
   for (const std::int32_t each : voters_) {
-    config.endpoints[each] = {.host = controller_host(each), .port = 1};
+    config.endpoints[each] = {.host = controller_host(each, site_), .port = 1};
   }
   seams.connect = [this](std::int32_t, const io::Address& address) {
     return rpc_.connect(host_, address.host, *executor_);

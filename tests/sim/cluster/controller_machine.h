@@ -17,11 +17,13 @@
 
 namespace sim {
 
-std::string controller_host(std::int32_t id);
+// `site` names the cluster in a world that has several.
+std::string controller_host(std::int32_t id, const std::string& site = "");
 
 class ControllerMachine {
  public:
-  ControllerMachine(World& world, SimRpc& rpc, std::int32_t id, std::vector<std::int32_t> voters);
+  ControllerMachine(World& world, SimRpc& rpc, std::int32_t id, std::vector<std::int32_t> voters,
+                    std::string site);
   ~ControllerMachine();
 
   void start();
@@ -50,6 +52,7 @@ class ControllerMachine {
   SimRpc& rpc_;
   const std::int32_t id_;
   const std::vector<std::int32_t> voters_;
+  const std::string site_;
   const std::string host_;
   SimClock clock_;
   SimDiag diag_;

@@ -14,7 +14,9 @@ namespace {
 constexpr std::int64_t kWaitMax = 16;
 }
 
-std::string broker_host(std::int32_t broker) { return "broker " + std::to_string(broker); }
+std::string broker_host(std::int32_t broker, const std::string& site) {
+  return (site.empty() ? "broker " : site + "-broker-") + std::to_string(broker);
+}
 
 LeaderClient::LeaderClient(Facts& facts, const std::string& name, std::vector<std::string> brokers,
                            std::string topic, std::int32_t partition)

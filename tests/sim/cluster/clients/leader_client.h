@@ -49,6 +49,7 @@ class LeaderClient {
   bool looking_ = false;
 };
 
-std::string broker_host(std::int32_t broker);
+// `site` names the cluster in a world that has several.
+std::string broker_host(std::int32_t broker, const std::string& site = "");
 
 }  // namespace sim
