@@ -17,6 +17,7 @@
 #include <string>
 
 #include "common/base/mutant.h"
+#include "tests/sim/cluster/link/link_workload.h"
 #include "tests/sim/cluster/workloads.h"
 #include "tests/sim/cluster/workloads/registry_workload.h"
 #include "tests/sim/groups/groups.h"
@@ -56,6 +57,7 @@ const std::map<std::string, std::function<void(sim::World&)>> kWorkloads = {
     {"access", sim::run_access},
     {"client", sim::run_client},
     {"registry", sim::run_registry},
+    {"link", sim::run_link},
     {"changing-minimum", sim::run_changing_minimum},
     {"balance", sim::run_balance},
     // A few operations for each seed: forty seeds in a row are all of them.

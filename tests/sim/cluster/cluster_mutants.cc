@@ -11,6 +11,7 @@
 #include <string_view>
 
 #include "common/base/mutant.h"
+#include "tests/sim/cluster/link/link_workload.h"
 #include "tests/sim/cluster/workloads.h"
 #include "tests/sim/cluster/workloads/registry_workload.h"
 #include "tests/sim/mutant_child.h"
@@ -110,6 +111,18 @@ constexpr Defect kDefects[] = {
     {"registry-shares-running-round", 2, sim::run_registry},
     {"registry-forgets-deleted-ids", 1, sim::run_registry},
     {"registry-misses-tombstones", 2, sim::run_registry},
+    // cluster links
+    {"link-keeps-producer-ids", 1, sim::run_link},
+    {"link-keeps-epoch", 1, sim::run_link},
+    {"link-leaves-transactions-open", 1, sim::run_link},
+    {"link-keeps-source-epochs-too-high", 1, sim::run_link},
+    {"link-skips-gaps", 1, sim::run_link},
+    {"link-ignores-divergence", 1, sim::run_link},
+    {"link-promotes-before-the-end", 1, sim::run_link},
+    {"link-ignores-direct-writes", 1, sim::run_link},
+    {"link-acknowledges-before-mirrored", 1, sim::run_link},
+    {"link-does-not-clamp-groups", 1, sim::run_link},
+    {"link-rewinds-groups", 1, sim::run_link},
     // throttles
     {"throttle-holds-those-in-sync", 1, sim::run_throttled},
 };

@@ -1,0 +1,187 @@
+#include "tests/sim/cluster/link/link_admin.h"
+
+#include <chrono>
+#include <utility>
+
+#include "proto/link.pb.h"
+#include "proto/link_check.pb.h"
+#include "proto/link_methods.h"
+
+namespace sim {
+
+using PartitionStatus = proto::MirrorPartitionStatus;
+
+LinkAdmin::LinkAdmin(Site& source, Site& target, LogWatch& watch, meta::Link link)
+    : source_(source), target_(target), watch_(watch), link_(std::move(link)) {
+  for (const std::string& host : source_.cluster.broker_hosts()) {
+    link_.source.push_back(host + ":" + std::to_string(kNodePort));
+  }
+}
+
+void LinkAdmin::alter_link(int action) {
+  proto::AlterLinkRequest request;
+  request.set_action(static_cast<proto::AlterLinkRequest::Action>(action));
+  *request.mutable_link() = meta::record_of(link_);
+  const auto reply = target_.call<proto::AlterLinkReply>(proto::methods::kAlterLink, request);
+  target_.world.trace("alter link " + link_.name, reply ? reply->error().message() : "no answer");
+}
+
+bool LinkAdmin::create() {
+  alter_link(proto::AlterLinkRequest::CREATE);
+  return target_.image().link(link_.name) != nullptr;
+}
+
+bool LinkAdmin::set_paused(bool is_paused) {
+  link_.paused = is_paused;
+  const auto is_done = [this] { return target_.image().link(link_.name)->paused == link_.paused; };
+  if (!is_done()) alter_link(proto::AlterLinkRequest::UPDATE);
+  return is_done();
+}
+
+bool LinkAdmin::remove() {
+  alter_link(proto::AlterLinkRequest::DELETE);
+  return target_.image().link(link_.name) == nullptr;
+}
+
+void LinkAdmin::attend_for(base::Duration span) {
+  World& world = target_.world;
+  for (const base::Instant until = world.now() + span; world.now() < until && !world.failed();) {
+    world.run_for(std::min<base::Duration>(until - world.now(), std::chrono::milliseconds(500)));
+    attend();
+  }
+}
+
+std::string LinkAdmin::attend() {
+  check_no_mirror_vanished();
+  if (!set_paused(link_.paused)) return "the link's settings are not changed yet";
+  proto::DescribeLinksRequest request;
+  request.set_name(link_.name);
+  const auto reply =
+      target_.call<proto::DescribeLinksReply>(proto::methods::kDescribeLinks, request);
+  if (!reply || reply->links_size() != 1) return "the status is not available";
+  const auto& link = reply->links(0);
+  std::string behind = link.has_sync() ? link.sync().error() : "the coordinator has not reported";
+  if (link.errors_size() > 0) behind = link.errors(0).error();
+  for (const auto& described : link.topics()) {
+    const meta::TopicPtr topic = target_.image().topic_ptr(described.name());
+    const meta::Mirror mirror = meta::mirror_of(described.mirror());
+    if (!topic || !topic->is_mirror() || mirror.created_ms != topic->mirror->created_ms) continue;
+    if (described.lag_records() > 0 || described.partitions_unknown() > 0 ||
+        mirror.state != meta::MirrorState::kMirroring) {
+      behind = topic->name + " is behind by " + std::to_string(described.lag_records()) +
+               " records, in the state " + std::to_string(described.mirror().state());
+    }
+    for (const PartitionStatus& status : described.partitions()) {
+      if (status.problem() == PartitionStatus::NONE) continue;
+      behind = topic->name + "-" + std::to_string(status.partition()) + ": " + status.message();
+      target_.world.trace("problem", behind);
+      check_cause(*topic, status);
+      if (status.problem() == PartitionStatus::TRUNCATED ||
+          status.problem() == PartitionStatus::GAP ||
+          status.problem() == PartitionStatus::MISSED_TOMBSTONES) {
+        watch_.expect_resync(target_, topic->name);
+        alter_mirrors(proto::AlterMirrorsRequest::RESYNC, {}, {topic->name});
+      } else if (status.problem() == PartitionStatus::RECREATED) {
+        mirrors_.erase(topic->id);
+        deleted_here_.insert(topic->id);
+        target_.delete_topic(topic->id);
+      }
+    }
+  }
+  return behind;
+}
+
+void LinkAdmin::check_cause(const meta::Topic& topic, const PartitionStatus& status) {
+  const PartitionLineage* lineage = watch_.view(target_, topic.name, status.partition()).lineage;
+  bool has_cause = false;
+  if (status.problem() == PartitionStatus::UNAVAILABLE) {
+    has_cause = true;  // It must only end with the faults.
+  } else if (status.problem() == PartitionStatus::DELETED ||
+             status.problem() == PartitionStatus::RECREATED) {
+    has_cause = deleted_at_source_.contains(topic.mirror->source_topic_id);
+  } else if (status.problem() == PartitionStatus::TRUNCATED) {
+    has_cause = lineage != nullptr && lineage->tree.has_lost_batches(!link_.reverse);
+  } else if (status.problem() == PartitionStatus::GAP) {
+    has_cause = lineage != nullptr && lineage->had_gap;
+  } else if (status.problem() == PartitionStatus::MISSED_TOMBSTONES) {
+    has_cause = may_miss_tombstones_ && topic.name == kKeyed;
+  }
+  if (has_cause && !status.message().empty()) return;
+  target_.cluster.facts.wrong(
+      topic.name + "-" + std::to_string(status.partition()) + " at " + target_.name + " reports " +
+      PartitionStatus::Problem_Name(status.problem()) + " without a cause: " + status.message());
+}
+
+void LinkAdmin::check_no_mirror_vanished() {
+  const meta::Image& image = target_.image();
+  for (const auto& [name, topic] : image.topics()) {
+    if (topic->is_mirror() && !deleted_here_.contains(topic->id)) mirrors_.insert(topic->id);
+  }
+  for (const base::Uuid& id : mirrors_) {
+    if (image.topic(id) == nullptr) target_.cluster.facts.wrong("the link has deleted a mirror");
+  }
+}
+
+std::string LinkAdmin::alter_mirrors(int action, base::Duration waited,
+                                     const std::vector<std::string>& topics, bool validate_only) {
+  proto::AlterMirrorsRequest request;
+  request.set_validate_only(validate_only);
+  request.set_link(link_.name);
+  request.set_action(static_cast<proto::AlterMirrorsRequest::Action>(action));
+  request.set_waited_ms(waited / std::chrono::milliseconds(1));
+  for (const std::string& topic : topics) request.add_topics(topic);
+  const auto reply = target_.call<proto::AlterMirrorsReply>(proto::methods::kAlterMirrors, request);
+  std::string undone = reply ? reply->error().message() : "the controllers do not answer";
+  for (int index = 0; reply && index < reply->topics_size(); ++index) {
+    const auto& topic = reply->topics(index);
+    if (topic.outcome() == proto::AlterMirrorsReply::DONE) continue;
+    undone = topic.name() + ": " + topic.reason();
+  }
+  if (reply && reply->error().code() != 0) undone.insert(0, "error: ");
+  target_.world.trace(proto::AlterMirrorsRequest::Action_Name(request.action()), undone);
+  return undone;
+}
+
+std::string LinkAdmin::promote(base::Instant first_asked_at,
+                               const std::vector<std::string>& topics) {
+  return alter_mirrors(proto::AlterMirrorsRequest::PROMOTE, target_.world.now() - first_asked_at,
+                       topics);
+}
+
+std::string LinkAdmin::try_out_promotion(base::Instant first_asked_at) {
+  return alter_mirrors(proto::AlterMirrorsRequest::PROMOTE, target_.world.now() - first_asked_at,
+                       {}, true);
+}
+
+std::string LinkAdmin::fail_over() {
+  return alter_mirrors(proto::AlterMirrorsRequest::FAILOVER, {}, {});
+}
+
+// A former source may have deleted more than its mirror knew, which verification rightly names.
+bool LinkAdmin::starts_later_than_source(const std::string& partition) {
+  const std::size_t dash = partition.rfind('-');
+  const std::string topic = partition.substr(0, dash);
+  const std::int32_t index = std::stoi(partition.substr(dash + 1));
+  return watch_.view(target_, topic, index).start > watch_.view(source_, topic, index).start;
+}
+
+std::string LinkAdmin::verify() {
+  proto::VerifyLinkRequest request;
+  request.set_link(link_.name);
+  std::int64_t batch_count = 0;
+  do {
+    const auto reply = target_.call<proto::VerifyLinkReply>(proto::methods::kVerifyLink, request);
+    if (!reply) return "the broker does not answer";
+    if (reply->error().code() != 0) return "error: " + reply->error().message();
+    for (const auto& each : reply->differences()) {
+      if (each.kind() == "offsets" && starts_later_than_source(each.name())) continue;
+      target_.cluster.facts.wrong("a good mirror differs in the " + each.kind() + " " +
+                                  each.name() + ": " + each.message());
+    }
+    batch_count += reply->batches();
+    request.set_cursor(reply->cursor());
+  } while (!request.cursor().empty());
+  return batch_count > 0 ? "" : "it has compared no batch";
+}
+
+}  // namespace sim

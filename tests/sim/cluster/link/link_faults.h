@@ -1,0 +1,51 @@
+// Makes the machines and networks of two linked clusters fail at random. Every fault ends by itself
+// within seconds, and none loses what a partition with enough replicas has acknowledged.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "tests/sim/cluster/link/site.h"
+
+namespace sim {
+
+class LinkFaults {
+ public:
+  LinkFaults(Site& first, Site& second);
+
+  void start();
+  // Begins no other faults after that time. Those that have begun end by themselves.
+  void stop_after(base::Duration span);
+  // Ends all faults, and begins no others.
+  void heal();
+  // No broker reaches one of the other cluster until the networks are healed, which no random fault
+  // does before end_separation().
+  void separate_sites();
+  void end_separation();
+  // Makes a replica lead the partition that lacks its last records. It runs the world for seconds.
+  void elect_stale_replica(Site& site, const std::string& topic);
+
+ private:
+  void step(std::uint64_t round);
+  template <class Machine>
+  void crash_or_freeze(Machine& machine);
+  template <class Machine>
+  void start_later(Machine& machine);
+  void start_when_stopped(BrokerMachine& broker);
+  void harm_network(Site& site);
+  void cut_between_sites();
+  void heal_networks();
+  BrokerMachine& any_broker(Site& site);
+  base::Duration any_span();
+
+  Site& first_;
+  Site& second_;
+  World& world_;
+  SimNetwork& network_;
+  base::Random random_;
+  const std::int64_t pause_max_ms_;
+  std::uint64_t round_ = 0;  // It tells the steps of this start() from those of earlier ones.
+  bool is_separated_ = false;
+};
+
+}  // namespace sim

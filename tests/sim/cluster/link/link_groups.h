@@ -1,0 +1,63 @@
+// The consumer groups of the link workload, for one link. Both commit offsets of the topic "orders"
+// at the source. One only follows. The other also gets a member at the mirror, which commits later
+// offsets there and leaves again. A reader of the mirror's offsets checks them all the time.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+
+#include "common/client/group_offsets.h"
+#include "tests/sim/cluster/link/log_watch.h"
+#include "tests/sim/cluster/link/site.h"
+
+namespace sim {
+
+class LinkGroups {
+ public:
+  // It starts at once. The sites' clients must be shut down before it is destroyed.
+  LinkGroups(Site& source, Site& target, LogWatch& watch);
+
+  // The groups at the source commit nothing new while they are paused.
+  void set_paused(bool is_paused) { is_paused_ = is_paused; }
+  bool is_idle() const { return is_paused_ && is_waiting_; }
+  // A member of the second group commits at the mirror for a while.
+  void visit_target();
+  // Makes the reader ask again. Once has_read() returns true, it knows offsets that are newer.
+  void read_again() { wanted_read_ = started_reads_ + 1; }
+  bool has_read() const { return finished_read_ >= wanted_read_; }
+  // Returns how the first group's offsets at the mirror differ from the source's, or "".
+  std::string difference();
+  // Ends all checks and commits.
+  void stop() { is_stopped_ = true; }
+
+  // Both names are unique to the link's direction.
+  const std::string following;
+  const std::string moving;
+
+ private:
+  using Place = std::pair<std::string, std::int32_t>;  // A group and a partition.
+
+  io::Task<void> commit_at_source(client::Client* kafka);
+  io::Task<void> consume_at_target(client::Client* kafka);
+  io::Task<void> read_at_target(client::Client* kafka);
+  void check(const Place& place, std::int64_t offset, std::int64_t committed_before);
+
+  Site& source_;
+  Site& target_;
+  LogWatch& watch_;
+  base::Random random_;
+  bool is_paused_ = false;
+  bool is_waiting_ = false;
+  bool is_stopped_ = false;
+  std::uint64_t started_reads_ = 0;
+  std::uint64_t finished_read_ = 0;
+  std::uint64_t wanted_read_ = 0;
+  std::map<Place, std::int64_t> at_source_;       // These offsets were sent last, and only rise.
+  std::map<Place, std::set<std::int64_t>> sent_;  // to either cluster
+  std::map<Place, std::int64_t> committed_at_target_;  // by the member
+  std::map<Place, std::int64_t> read_;
+};
+
+}  // namespace sim

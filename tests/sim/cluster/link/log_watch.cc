@@ -1,0 +1,311 @@
+#include "tests/sim/cluster/link/log_watch.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace sim {
+namespace {
+
+using Bounds = broker::Partition::Bounds;
+
+bool are_same_bounds(const Bounds& a, const Bounds& b) {
+  return a.end == b.end && a.visible == b.visible && a.start == b.start &&
+         a.last_stable == b.last_stable && a.leader_epoch == b.leader_epoch &&
+         a.is_leader == b.is_leader;
+}
+
+// Returns whole batches, from the one that has the offset `from` to the end of the log.
+std::string batches_from(broker::Log& log, base::Offset from) {
+  std::string all;
+  from = std::max(from, log.start_offset());
+  while (from < log.end_offset()) {
+    const auto slice = log.read(
+        {.from = from, .upper_bound = log.end_offset(), .bytes_max = 1 << 24, .may_block = true});
+    if (!slice || slice->bytes.length == 0) break;
+    base::Bytes part(slice->bytes.length);
+    CHECK(slice->bytes.file->read_at(part, slice->bytes.position).has_value());
+    record::BatchReader reader(part);
+    while (const auto batch = reader.next()) from = batch->next_offset();
+    CHECK(!reader.error());
+    all += base::as_text(part);
+  }
+  return all;
+}
+
+}  // namespace
+
+LogWatch::LogWatch(Facts& facts, const std::vector<Site*>& sites) : facts_(facts) {
+  for (const Site* site : sites) {
+    for (const auto& machine : site->cluster.brokers) {
+      brokers_.push_back({.site = site, .machine = machine.get()});
+    }
+  }
+  facts.world.after_each([this] { look(); });
+}
+
+const LeadersView& LogWatch::view(Site& site, const std::string& topic, std::int32_t partition) {
+  static const LeadersView kEmpty;
+  const meta::Topic* known = site.image().topic(topic);
+  const auto found = known == nullptr ? views_.end() : views_.find({known->id, partition});
+  return found == views_.end() ? kEmpty : found->second;
+}
+
+void LogWatch::expect_resync(const Site& site, const std::string& topic) {
+  expected_resyncs_.emplace(site.name, topic);
+}
+
+void LogWatch::wrong(const Replica& replica, const std::string& why) {
+  facts_.wrong(replica.name + " " + why);
+}
+
+void LogWatch::look() {
+  for (Watched& watched : brokers_) {
+    const auto progress = watched.machine->progress();
+    if (std::exchange(watched.progress, progress) == progress) continue;
+    broker::Broker* running = watched.machine->broker();
+    if (running == nullptr || running->node().metadata == nullptr) continue;
+    const auto table = running->node().partitions->snapshot();
+    const auto image = running->node().image();
+    if (table != watched.table.lock() || image != watched.image.lock()) {
+      list_replicas(watched, *table, *image);
+      watched.table = table;
+      watched.image = image;
+    }
+    for (const auto& [partition, replica] : watched.open) update(*partition, *replica);
+  }
+}
+
+void LogWatch::list_replicas(Watched& broker, const broker::PartitionTable::Snapshot& table,
+                             const meta::Image& image) {
+  broker.open.clear();
+  for (const auto& [id, hosted] : table.by_id) {
+    const meta::Topic* topic = image.topic(id);
+    if (topic == nullptr || topic->is_internal) continue;
+    for (const auto& partition : hosted->partitions) {
+      if (!partition) continue;
+      Replica& replica = broker.replicas[{id, partition->index()}];
+      if (replica.name.empty()) {
+        replica.name = topic->name + "-" + std::to_string(partition->index()) + " on " +
+                       broker.machine->host();
+      }
+      read_metadata(*broker.site, *topic, partition->index(), replica);
+      broker.open.emplace_back(partition.get(), &replica);
+    }
+  }
+}
+
+LeadersView& LogWatch::view_of(const PartitionId& id, const LeadersView* source) {
+  LeadersView& view = views_[id];
+  if (view.lineage == nullptr) {
+    view.lineage = source != nullptr
+                       ? source->lineage
+                       : lineages_.emplace_back(std::make_unique<PartitionLineage>()).get();
+  }
+  return view;
+}
+
+void LogWatch::read_metadata(const Site& site, const meta::Topic& topic, std::int32_t partition,
+                             Replica& replica) {
+  if (topic.mirror) replica.source = &view_of({topic.mirror->source_topic_id, partition});
+  replica.view = &view_of({topic.id, partition}, replica.source);
+  replica.is_compacted = topic.name == kKeyed;
+  if (!topic.mirror) return;
+  const meta::Mirror& mirror = *topic.mirror;
+  const auto index = static_cast<std::size_t>(partition);
+  if (index < mirror.first_offsets.size()) replica.first_offset = mirror.first_offsets[index];
+  replica.is_promoted_cleanly = mirror.state == meta::MirrorState::kPromoted;
+  replica.is_resyncing = mirror.state == meta::MirrorState::kResyncing;
+  replica.may_give_up = replica.may_give_up || replica.is_resyncing;
+  if (replica.is_resyncing && !expected_resyncs_.contains({site.name, topic.name})) {
+    wrong(replica, "is resyncing, although nobody asked for that");
+  }
+  if (mirror.state == meta::MirrorState::kPromoting &&
+      mirror.attempt > replica.view->promised_attempt) {
+    replica.view->promised_attempt = mirror.attempt;
+    replica.view->promised = replica.source->last_visible;
+  }
+}
+
+void LogWatch::update(broker::Partition& partition, Replica& replica) {
+  const Bounds now = partition.bounds();
+  const Bounds before = replica.bounds;
+  if (are_same_bounds(now, before)) return;
+  const auto appended =
+      partition.try_log([&](broker::Log& log) { return batches_from(log, before.end); });
+  if (!appended) return;
+  const bool is_mirror = partition.is_mirror();
+  const bool leads_mirror = is_mirror && now.is_leader;
+  if (now.end < before.end) {
+    on_truncated(replica, now.end.value(), leads_mirror && replica.leads_mirror);
+  }
+  if (now.start > before.end) on_started_over(replica, now.start.value(), leads_mirror);
+  record::BatchReader reader(base::as_bytes(*appended));
+  while (const auto stored = reader.next()) on_appended(replica, *stored, is_mirror, now);
+  replica.bounds = now;
+  replica.leads_mirror = leads_mirror;
+  if (now.is_leader) update_view(replica, is_mirror);
+}
+
+void LogWatch::on_truncated(Replica& replica, std::int64_t end, bool is_leaders_choice) {
+  facts_.world.trace(replica.name + " is truncated to", static_cast<std::uint64_t>(end));
+  const KnownBatch* kept = cut_at(replica.last, end);
+  if (is_leaders_choice && !replica.is_last_assumed) {
+    for (const KnownBatch* batch = replica.last; batch != kept; batch = batch->previous) {
+      if (batch->end <= replica.bounds.start.value()) break;
+      replica.view->dropped_ends.insert(batch->end);
+      if (!replica.may_give_up) {
+        wrong(replica, "drops " + name_of(batch) + " without a resync");
+      } else if (!replica.is_compacted && !replica.view->lineage->tree.was_given_up(*batch)) {
+        wrong(replica, "drops " + name_of(batch) + ", which the source never lost");
+      }
+    }
+  }
+  // Nothing is left of the history if the log begins anew below its former start.
+  if (end <= replica.bounds.start.value()) replica.is_last_assumed = true;
+  replica.last = kept;
+}
+
+void LogWatch::on_started_over(Replica& replica, std::int64_t start, bool leads_mirror) {
+  facts_.world.trace(replica.name + " starts over at", static_cast<std::uint64_t>(start));
+  if (leads_mirror && start > replica.first_offset && !replica.may_give_up) {
+    wrong(replica, "skips the offsets from " + std::to_string(replica.bounds.end.value()) + " to " +
+                       std::to_string(start) + " without a resync");
+  }
+  replica.last = cut_at(leads_mirror ? replica.source->last : replica.view->last, start);
+  replica.is_last_assumed = true;
+}
+
+void LogWatch::on_appended(Replica& replica, const record::BatchView& stored, bool is_mirror,
+                           const Bounds& now) {
+  BatchTree& tree = replica.view->lineage->tree;
+  const KnownBatch* batch = tree.find(stored);
+  if (batch == nullptr && is_mirror) {
+    return wrong(replica, "has a batch at " + std::to_string(stored.base_offset().value()) +
+                              " that the source never had");
+  }
+  if (batch == nullptr) batch = tree.add(stored, replica.last);
+  if (!is_copy_of(*batch, stored, replica.is_compacted)) {
+    return wrong(replica, "has other bytes for " + name_of(batch));
+  }
+  if (batch->previous != nullptr && batch->previous->leader_epoch > batch->leader_epoch) {
+    wrong(replica, "has " + name_of(batch) + " after " + name_of(batch->previous));
+  }
+  // Once the source has deleted the end of a branch, nobody can tell it from another one.
+  const bool follows_deleted = replica.last != nullptr && replica.last->end == batch->offset &&
+                               batch->offset <= replica.view->lineage->start_max;
+  if (replica.is_last_assumed) {
+    if (batch->offset > now.start.value() && !replica.is_compacted) {
+      wrong(replica, "lacks the records between its start and " + name_of(batch));
+    }
+  } else if (!follows_deleted && !leads_to(replica.last, batch->previous)) {
+    wrong(replica, "keeps " + name_of(replica.last) + ", which does not lead to " + name_of(batch));
+  } else if (!follows_deleted && batch->previous != replica.last && !replica.is_compacted) {
+    wrong(replica, "skips " + name_of(batch->previous));
+  }
+  if (is_mirror && now.is_leader) {
+    if (!batch->was_visible) wrong(replica, "has " + name_of(batch) + ", which was not committed");
+    if (batch->leader_epoch >= now.leader_epoch.value()) {
+      wrong(replica, "appends " + name_of(batch) + " in its own epoch " +
+                         std::to_string(now.leader_epoch.value()));
+    }
+  }
+  replica.last = batch;
+  replica.is_last_assumed = false;
+  replica.may_give_up = replica.is_resyncing;
+}
+
+void LogWatch::update_view(Replica& replica, bool is_mirror) {
+  LeadersView& view = *replica.view;
+  PartitionLineage& lineage = *view.lineage;
+  const Bounds& now = replica.bounds;
+  const KnownBatch* last_visible = cut_at(replica.last, now.visible.value());
+  if (!is_mirror) {
+    for (const auto* batch = last_visible; batch && !batch->was_visible; batch = batch->previous) {
+      batch->was_visible = true;
+    }
+    lineage.start_max = std::max(lineage.start_max, now.start.value());
+  } else if (now.start.value() > lineage.start_max) {
+    wrong(replica, "has deleted records that the source has not");
+  }
+  view.visible_max = std::max(view.visible_max, now.visible.value());
+  view.high_watermarks.insert(now.visible.value());
+  const std::int32_t epoch = now.leader_epoch.value();
+  if (epoch >= view.leader_epoch) {
+    if (!is_mirror && replica.source != nullptr && (view.is_mirror || view.leader_epoch < 0)) {
+      on_promoted(replica);
+    }
+    if (!is_mirror && epoch > view.leader_epoch) lineage.tree.on_elected(epoch, replica.last);
+    const bool is_still_known = view.last_visible != nullptr &&
+                                view.last_visible->end > now.visible.value() &&
+                                leads_to(view.last_visible, replica.last);
+    if (!is_still_known) view.last_visible = last_visible;
+    view.leader_epoch = epoch;
+    view.is_mirror = is_mirror;
+    view.last = replica.last;
+    view.start = now.start.value();
+    view.end = now.end.value();
+    view.last_stable = now.last_stable.value();
+    view.visible = now.visible.value();
+  }
+  note_gaps(lineage);
+}
+
+void LogWatch::on_promoted(Replica& replica) {
+  LeadersView& view = *replica.view;
+  const std::int32_t epoch = replica.bounds.leader_epoch.value();
+  const KnownBatch* copied = replica.last;
+  while (copied != nullptr && copied->leader_epoch >= epoch) copied = copied->previous;
+  view.promoted_at = std::max(copied == nullptr ? 0 : copied->end, replica.bounds.start.value());
+  facts_.world.trace(replica.name + " is writable at",
+                     static_cast<std::uint64_t>(view.promoted_at));
+  if (epoch <= view.leader_epoch || epoch <= replica.source->leader_epoch) {
+    wrong(replica, "is writable in epoch " + std::to_string(epoch) +
+                       ", which is not above those of the mirror and of the source");
+  }
+  const bool is_empty_like_source =
+      view.promoted_at == replica.source->start && view.promoted_at == replica.source->end;
+  if (!replica.is_promoted_cleanly || is_empty_like_source) return;
+  if (!leads_to(view.promised, replica.last)) {
+    wrong(replica, "was promoted without " + name_of(view.promised));
+  } else if (copied != nullptr && !leads_to(copied, replica.source->last)) {
+    wrong(replica, "was promoted with " + name_of(copied) + ", which the source has lost");
+  }
+}
+
+void LogWatch::note_gaps(PartitionLineage& lineage) {
+  if (lineage.had_gap || lineage.start_max == 0) return;
+  for (const Watched& watched : brokers_) {
+    for (const auto& [id, replica] : watched.replicas) {
+      if (replica.view->lineage != &lineage || !replica.leads_mirror) continue;
+      const std::int64_t needed = std::max(replica.bounds.end.value(), replica.first_offset);
+      if (needed < lineage.start_max) lineage.had_gap = true;
+    }
+  }
+}
+
+void LogWatch::check_stored(Site& site, const std::string& topic) {
+  for (const Watched& watched : brokers_) {
+    if (watched.site != &site) continue;
+    for (const auto& [partition, replica] : watched.open) {
+      if (partition->topic() != topic) continue;
+      const std::string bytes =
+          partition->with_log([](broker::Log& log) { return batches_from(log, base::Offset(0)); });
+      std::int64_t next = replica->bounds.start.value();
+      record::BatchReader reader(base::as_bytes(bytes));
+      while (const auto stored = reader.next()) {
+        const KnownBatch* batch = replica->view->lineage->tree.find(*stored);
+        if (batch == nullptr || !is_copy_of(*batch, *stored, replica->is_compacted) ||
+            !leads_to(batch, replica->view->last) ||
+            (batch->offset > next && !replica->is_compacted)) {
+          return wrong(*replica, "differs from its history at " + std::to_string(next));
+        }
+        next = batch->end;
+      }
+      if (next < replica->bounds.end.value() && !replica->is_compacted) {
+        wrong(*replica, "cannot be read beyond " + std::to_string(next));
+      }
+    }
+  }
+}
+
+}  // namespace sim

@@ -1,0 +1,94 @@
+#include "tests/sim/cluster/link/two_sites.h"
+
+#include <utility>
+
+namespace sim {
+
+using std::chrono::milliseconds;
+
+namespace {
+
+config::GivenValues link_broker_settings(base::Random& random) {
+  // A small limit takes many fetches to catch up. A response must fit into SimNet's window.
+  const char* fetch_bytes = random.chance(1, 3) ? "1024" : "65536";
+  return {{"log.cleaner.backoff.ms", {"1000"}},
+          {"group.initial.rebalance.delay.ms", {"0"}},
+          {"moldau.link.fetchers", {std::to_string(random.between(1, 4))}},
+          {"moldau.link.fetch.max.bytes", {fetch_bytes}}};
+}
+
+}  // namespace
+
+TwoSites::TwoSites(World& at)
+    : world(at),
+      random(at.random("link workload")),
+      facts(at),
+      a(facts, "a", link_broker_settings(random)),
+      b(facts, "b", link_broker_settings(random)),
+      watch(facts, {&a, &b}),
+      faults(a, b) {
+  const milliseconds distance(random.chance(1, 3) ? 0 : random.between(1, 60));
+  for (const std::string& one : a.cluster.broker_hosts()) {
+    for (const std::string& other : b.cluster.broker_hosts()) {
+      facts.network.set_distance(one, other, distance);
+    }
+  }
+}
+
+bool TwoSites::await(const std::string& otherwise, const std::function<std::string()>& objection) {
+  const base::Instant until = world.now() + std::chrono::seconds(90);
+  while (!world.failed()) {
+    const std::string last = objection();
+    if (last.empty()) break;
+    if (world.now() > until) facts.no_progress(otherwise + ": " + last);
+    world.run_for(milliseconds(200));
+  }
+  return !world.failed();
+}
+
+bool TwoSites::insist(const std::string& otherwise, const std::function<bool()>& attempt) {
+  return await(otherwise, [&] { return attempt() ? "" : "every attempt has failed"; });
+}
+
+milliseconds TwoSites::any_span(std::int64_t longest_ms) {
+  return milliseconds(random.between(0, longest_ms));
+}
+
+LinkProducer& TwoSites::add_producer(Site& site, LinkProducer::Options options) {
+  return *producers.emplace_back(std::make_unique<LinkProducer>(site, watch, std::move(options)));
+}
+
+void TwoSites::start_producers(Site& site) {
+  add_producer(site, {.topics = {kOrders}});
+  add_producer(site, {.topics = {kOrders}, .is_short_lived = true});
+  add_producer(site, {.topics = {kKeyed}, .pause_max = milliseconds(800)});
+  add_producer(site, {.topics = {kUnclean}});
+  add_producer(site, {.topics = {kOrders, kKeyed, kUnclean}, .transactional_id = "transactional"});
+}
+
+std::vector<LinkProducer*> TwoSites::pause_producers(const Site& site) {
+  std::vector<LinkProducer*> paused;
+  for (const auto& producer : producers) {
+    if (&producer->site() != &site || producer->is_paused()) continue;
+    producer->set_paused(true);
+    paused.push_back(producer.get());
+  }
+  return paused;
+}
+
+std::string TwoSites::busy_producer(const Site& site) const {
+  for (const auto& producer : producers) {
+    if (&producer->site() == &site && producer->is_paused() && !producer->is_idle()) {
+      return producer->name() + " is still writing";
+    }
+  }
+  return "";
+}
+
+void TwoSites::delete_records(Site& site) {
+  const std::string topic = random.chance(1, 4) ? kUnclean : kOrders;
+  const std::int64_t stable = watch.view(site, topic, 0).last_stable;
+  site.delete_records(topic, 0, random.chance(1, 2) ? stable : random.between(0, stable + 1));
+}
+
+}  // namespace sim
