@@ -314,7 +314,7 @@ class BatchVerifier {
       // answer that stays empty shows that a log has none below its high watermark.
       const bool is_empty = !answer.error && answer.was_first && !round.was_throttled;
       answer.batches.is_unlimited = is_empty && answer.batches.high_watermark > item.log.next &&
-                                    slot.state.failing_ms >= kVerifyPatience.count() / 2;
+                                    slot.state.failing_ms >= kVerifyGracePeriod.count() / 2;
       if (answer.batches.is_unlimited) continue;
       is_usable = false;
       if (is_empty)
@@ -342,8 +342,8 @@ class BatchVerifier {
       }
       slot.leaders.reset();
       slot.state.failing_ms = has_advanced ? 0 : slot.state.failing_ms + elapsed.count();
-      if (slot.is_gone) return slot.state.failing_ms >= kVerifyShortPatience.count();
-      if (!is_denied(*error) && slot.state.failing_ms < kVerifyPatience.count()) return false;
+      if (slot.is_gone) return slot.state.failing_ms >= kVerifyShortGracePeriod.count();
+      if (!is_denied(*error) && slot.state.failing_ms < kVerifyGracePeriod.count()) return false;
       all_.differences.push_back(
           unreadable_item("batch", slot.name(), cause_of(*error), true).difference);
       return true;

@@ -192,7 +192,7 @@ io::Task<Try<void>> verify_page(Verification& all) {
   });
   auto differences = cursor.recheck.after_look(
       std::move(look.found),
-      all.call.link.paused && is_complete ? kVerifyShortPatience : kVerifyPatience);
+      all.call.link.paused && is_complete ? kVerifyShortGracePeriod : kVerifyGracePeriod);
   if (!differences) {
     const auto paused = co_await all.call.source().pause(kVerifyRetryPause);
     cursor.recheck.waited_ms +=

@@ -143,9 +143,9 @@ inline constexpr std::size_t kPreviewWarningsMax = 50;
 inline constexpr std::chrono::seconds kVerifySlice{2};
 // A difference that the link may be about to remove counts once it has lasted this long, and so
 // does a partition that cannot be read. It is several times the interval of the link's passes.
-inline constexpr std::chrono::milliseconds kVerifyPatience{12'000};
+inline constexpr std::chrono::milliseconds kVerifyGracePeriod{12'000};
 // The same holds for a paused link, which removes nothing, and for a topic that seems to be gone.
-inline constexpr std::chrono::milliseconds kVerifyShortPatience{1000};
+inline constexpr std::chrono::milliseconds kVerifyShortGracePeriod{1000};
 inline constexpr std::chrono::milliseconds kVerifyRetryPause{400};
 // So many partitions are in progress at once. A round fetches so many bytes of them from each side,
 // from so many brokers, each of which may add one larger batch.

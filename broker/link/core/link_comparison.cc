@@ -46,8 +46,8 @@ Suspicion unreadable_item(std::string kind, std::string name, std::string_view w
           is_denied ? Basis::kCertain : Basis::kUnreadable};
 }
 
-std::optional<std::vector<LinkDifference>> Recheck::after_look(Suspicions found,
-                                                               std::chrono::milliseconds patience) {
+std::optional<std::vector<LinkDifference>> Recheck::after_look(
+    Suspicions found, std::chrono::milliseconds grace_period) {
   const bool has_more = found.size() > kVerifySuspicionsMax;
   if (has_more) found.resize(kVerifySuspicionsMax);
   const auto before = std::exchange(since_ms, {});
@@ -62,17 +62,17 @@ std::optional<std::vector<LinkDifference>> Recheck::after_look(Suspicions found,
       const bool is_unreadable = suspicion.basis == Basis::kUnreadable;
       if (known == before.end() && !is_open && !is_unreadable) continue;
       const std::int64_t since =
-          known == before.end() ? std::min(waited_ms, patience.count()) : known->second;
+          known == before.end() ? std::min(waited_ms, grace_period.count()) : known->second;
       since_ms[hash] = since;
       has_unreadable = has_unreadable || is_unreadable;
-      is_decided = is_decided && waited_ms - since >= patience.count();
+      is_decided = is_decided && waited_ms - since >= grace_period.count();
     }
     differences.push_back(std::move(suspicion.difference));
   }
   // An incomplete look does not show that anything has passed.
   if (has_unreadable && since_ms.size() + before.size() <= kVerifySuspicionsMax)
     since_ms.insert(before.begin(), before.end());
-  is_open = has_unreadable && waited_ms < patience.count();
+  is_open = has_unreadable && waited_ms < grace_period.count();
   if (!is_decided) return std::nullopt;
   if (has_more && !differences.empty())
     differences.push_back(

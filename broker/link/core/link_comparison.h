@@ -48,9 +48,9 @@ struct Recheck {
   friend bool operator==(const Recheck&, const Recheck&) = default;
 
   // Returns the differences, or nothing if another look is necessary. That ends at the latest when
-  // `waited_ms` has reached twice the patience.
+  // `waited_ms` has reached twice the grace period.
   std::optional<std::vector<LinkDifference>> after_look(Suspicions found,
-                                                        std::chrono::milliseconds patience);
+                                                        std::chrono::milliseconds grace_period);
 };
 
 // Returns whether the link has the topic or wants it. `source` is null if the source does not list

@@ -42,7 +42,7 @@ WaitStep CatchUpWait::next(const admin::LinkDescription& link, std::int64_t wait
   if (link.link().paused()) return {Verdict::kGiveUp, "the link is paused"};
   if (const auto problem = first_lasting_problem(link)) {
     if (!problem_since_ms_) problem_since_ms_ = waited_ms;
-    const bool has_lasted = waited_ms - *problem_since_ms_ >= kRefusalPatienceMs;
+    const bool has_lasted = waited_ms - *problem_since_ms_ >= kRefusalGracePeriodMs;
     return {has_lasted ? Verdict::kGiveUp : Verdict::kWait, *problem};
   }
   problem_since_ms_.reset();
@@ -90,7 +90,7 @@ WaitStep CatchUpWait::wait_for_groups(const admin::LinkDescription& link, std::i
     return {Verdict::kWait, "the groups' offsets are being copied"};
   for (const auto& group : link.sync().groups()) {
     if (group.state() == proto::LinkSyncStatus::Group::BEHIND && group.source_members() == 0 &&
-        since_records_ms < kIdleGroupPatienceMs) {
+        since_records_ms < kIdleGroupTimeoutMs) {
       return {Verdict::kWait, fmt::format("group {} is behind", group.name())};
     }
   }
@@ -105,7 +105,7 @@ WaitStep MirrorStepWait::next(const proto::AlterMirrorsReply& reply, std::int64_
     if (topic.outcome() == Reply::REFUSED) {
       done_.erase(topic.name());
       const auto since = refused_since_ms_.try_emplace(topic.name(), waited_ms).first;
-      if (waited_ms - since->second >= kRefusalPatienceMs) {
+      if (waited_ms - since->second >= kRefusalGracePeriodMs) {
         return {Verdict::kGiveUp,
                 fmt::format("topic {}: {}", topic.name(), as_clause(topic.reason()))};
       }

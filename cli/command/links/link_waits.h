@@ -16,10 +16,10 @@ namespace cli {
 // A problem or a refusal counts once it has lasted this long. A leader needs 3 s without a direct
 // write and then reports within a second, so a user who has just stopped the producers is still
 // refused for about 4 s.
-inline constexpr std::int64_t kRefusalPatienceMs = 6000;
+inline constexpr std::int64_t kRefusalGracePeriodMs = 6000;
 // Consumers that assign their partitions are not members, so a group without members may be behind
 // for as long as they run. `status --wait` waits for such groups for at most this long.
-inline constexpr std::int64_t kIdleGroupPatienceMs = 10'000;
+inline constexpr std::int64_t kIdleGroupTimeoutMs = 10'000;
 
 struct WaitStep {
   enum class Verdict : std::uint8_t { kWait, kDone, kGiveUp };

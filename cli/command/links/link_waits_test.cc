@@ -67,7 +67,7 @@ TEST(CatchUpWait, GroupsThatKeepConsumingDoNotHoldItUp) {
   EXPECT_EQ(wait.next(link, 1000).verdict, WaitVerdict::kDone);
   admin::add_test_group(link, "assigned", proto::LinkSyncStatus::Group::BEHIND, 0);
   EXPECT_EQ(wait.next(link, 1000).reason, "group assigned is behind");
-  EXPECT_EQ(wait.next(link, 1000 + kIdleGroupPatienceMs).verdict, WaitVerdict::kDone);
+  EXPECT_EQ(wait.next(link, 1000 + kIdleGroupTimeoutMs).verdict, WaitVerdict::kDone);
 }
 
 TEST(CatchUpWait, GivesUpOnlyForWhatNeedsAPerson) {
@@ -77,7 +77,7 @@ TEST(CatchUpWait, GivesUpOnlyForWhatNeedsAPerson) {
     EXPECT_EQ(wait.next(link, now_ms).verdict, WaitVerdict::kWait);
   link = link_with({.problem = admin::MirrorPartition::GAP});
   EXPECT_EQ(wait.next(link, 61'000).verdict, WaitVerdict::kWait);
-  EXPECT_EQ(wait.next(link, 61'000 + kRefusalPatienceMs).verdict, WaitVerdict::kGiveUp);
+  EXPECT_EQ(wait.next(link, 61'000 + kRefusalGracePeriodMs).verdict, WaitVerdict::kGiveUp);
   link = link_with({});
   link.mutable_link()->set_paused(true);
   EXPECT_EQ(CatchUpWait().next(link, 0).verdict, WaitVerdict::kGiveUp);
@@ -87,10 +87,10 @@ TEST(MirrorStepWait, RefusalCountsOnlyOnceItHasLasted) {
   MirrorStepWait wait;
   const MirrorsReply refused = reply_with({MirrorsReply::WAITING, MirrorsReply::REFUSED});
   EXPECT_EQ(wait.next(refused, 0).reason, "topic b and 1 more: It is written to");
-  EXPECT_EQ(wait.next(refused, kRefusalPatienceMs - 1).verdict, WaitVerdict::kWait);
-  wait.next(reply_with({MirrorsReply::WAITING, MirrorsReply::WAITING}), kRefusalPatienceMs);
-  EXPECT_EQ(wait.next(refused, 2 * kRefusalPatienceMs).verdict, WaitVerdict::kWait);
-  EXPECT_EQ(wait.next(refused, 3 * kRefusalPatienceMs).verdict, WaitVerdict::kGiveUp);
+  EXPECT_EQ(wait.next(refused, kRefusalGracePeriodMs - 1).verdict, WaitVerdict::kWait);
+  wait.next(reply_with({MirrorsReply::WAITING, MirrorsReply::WAITING}), kRefusalGracePeriodMs);
+  EXPECT_EQ(wait.next(refused, 2 * kRefusalGracePeriodMs).verdict, WaitVerdict::kWait);
+  EXPECT_EQ(wait.next(refused, 3 * kRefusalGracePeriodMs).verdict, WaitVerdict::kGiveUp);
 }
 
 TEST(MirrorStepWait, TopicsNeedNotBeReadyAtOnceButNoneMayBeRefused) {
