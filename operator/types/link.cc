@@ -51,7 +51,8 @@ Json link_request() {
   return object(
       "An operation that the operator runs once. Removing it cancels what has not happened yet.",
       {{"action",
-        text("Promote makes mirrors writable once they have caught up. Failover does so at once, "
+        text("Promote makes mirrors writable once all of them have caught up. Failover does so at "
+             "once, "
              "without the source. Resync restarts partitions that stopped at a truncation or a "
              "gap. Reverse turns topics that the source has promoted from this cluster into "
              "mirrors.",
@@ -115,6 +116,7 @@ Json link_status() {
               {"state", text("One of Running, Done, Failed, Cancelled and Ignored.")},
               {"message", text("Its result, or what it is waiting for.")},
               {"startTime", text("When the operator first saw it.", time)},
+              {"refusalTime", text("Since when the cluster has refused a topic.", time)},
               {"reverseTime", text("When the link began to look for topics to reverse.", time)}});
   return status_schema(
       {{"sourceClusterId", text("The cluster ID of the source.")},

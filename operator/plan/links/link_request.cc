@@ -10,7 +10,7 @@ namespace {
 
 // A promotion is refused for three seconds after the last direct write. A request outlasts that,
 // but does not wait for a later pause of producers that are still running.
-constexpr base::WallMs kRefusalGraceMs = 10'000;
+constexpr base::WallMs kRefusalGraceMs = 6'000;
 // The times in a status are rounded down to seconds.
 constexpr base::WallMs kTimestampStepMs = 1'000;
 // The link's coordinator learns of a changed setting well within this time.
@@ -91,9 +91,16 @@ void advance_mirrors(const LinkHave& have, const LinkSpec& spec, base::WallMs no
         needs_step(*have.link, question->action, each.topic))
       out.call = question;
   }
+  // A promotion takes all topics or none. Otherwise it would promote the idle topics of an
+  // application that still runs at the source.
+  if (question->action == LinkAction::kPromote && !(waiting.empty() && refused.empty()))
+    out.call.reset();
   const std::size_t total = have.steps.size();
+  if (refused.empty()) out.status.erase("refusalTime");
   if (!refused.empty()) {
-    const bool is_final = waiting.empty() && !out.call && question->waited_ms >= kRefusalGraceMs;
+    if (!out.status.contains("refusalTime")) out.status["refusalTime"] = timestamp(now);
+    const bool is_final =
+        !out.call && time_since(have.resource, "refusalTime", now) >= kRefusalGraceMs;
     set_state(out.status, is_final ? request_state::kFailed : request_state::kRunning,
               describe_steps(refused, total, "refused"));
   } else if (!waiting.empty()) {

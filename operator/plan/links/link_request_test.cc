@@ -99,5 +99,40 @@ TEST_F(LinkPlans, ReverseForOnePassOverTheSource) {
   EXPECT_FALSE(have.link->settings.reverse);
 }
 
+TEST_F(LinkPlans, PromoteAllTopicsOrNone) {
+  start_mirroring();
+  exceptions["b"] = Outcome::kWaiting;
+  request("Promote", "*");
+  run(60);
+  exceptions["b"] = Outcome::kRefused;
+  run(4);
+  EXPECT_EQ(state(), "Running");
+  EXPECT_EQ(promoted(), "");
+  exceptions["b"] = Outcome::kWaiting;
+  run(20);
+  exceptions["b"] = Outcome::kRefused;
+  run(4);
+  exceptions.clear();
+  run();
+  EXPECT_EQ(state(), "Done");
+  EXPECT_EQ(promoted(), "ab");
+}
+
+TEST_F(LinkPlans, FailAtALastingRefusalWhateverTheOtherTopicsDo) {
+  start_mirroring();
+  exceptions["b"] = Outcome::kRefused;
+  for (const Outcome other : {Outcome::kWaiting, Outcome::kPossible}) {
+    outcome = other;
+    request("Promote", "*");
+    run(10);
+    EXPECT_EQ(state(), "Failed");
+    EXPECT_EQ(promoted(), "");
+  }
+  request("Failover", "*");
+  run(10);
+  EXPECT_EQ(state(), "Failed");
+  EXPECT_EQ(promoted(), "a");
+}
+
 }  // namespace
 }  // namespace kube

@@ -72,6 +72,7 @@ class LinkPlans : public testing::Test {
 
   Json status(const char* field) const { return have.resource.at("status").value(field, Json()); }
   std::string state() const { return text_at(have.resource, {"status", "request", "state"}); }
+  std::string result() const { return text_at(have.resource, {"status", "request", "message"}); }
   std::string shown(const char* type) const {
     const Json& condition = condition_of(have.resource, type);
     return text_at(condition, {"status"}) + " " + text_at(condition, {"reason"});
@@ -85,7 +86,8 @@ class LinkPlans : public testing::Test {
 
   LinkHave have;
   base::WallMs now = 1'800'000'000'000;
-  Outcome outcome = Outcome::kPossible;  // The controller says this about each mirror.
+  Outcome outcome = Outcome::kPossible;       // The controller says this about each mirror.
+  std::map<std::string, Outcome> exceptions;  // It says this about these topics instead.
   int status_writes = 0;
   std::string published;  // This has every status and event.
 
@@ -94,13 +96,18 @@ class LinkPlans : public testing::Test {
     return call.topics.front() == "*" || call.topics.front() == topic;
   }
 
+  Outcome outcome_of(const std::string& topic) const {
+    return exceptions.contains(topic) ? exceptions.at(topic) : outcome;
+  }
+
   bool once() {
     have.steps.clear();
     const auto spec = link_spec(have.resource);
     const auto question = spec ? mirrors_question(have.resource, *spec, now) : std::nullopt;
     for (const auto& [name, topic] : have.link.value_or(LinkSeen()).topics) {
       if (question && selects(*question, name))
-        have.steps.push_back({name, topic.is_promoted ? Outcome::kPossible : outcome, "Why."});
+        have.steps.push_back(
+            {name, topic.is_promoted ? Outcome::kPossible : outcome_of(name), "Why."});
     }
     const Plan plan = plan_link(have, now);
     for (const Action& action : plan.actions)
@@ -137,7 +144,7 @@ class LinkPlans : public testing::Test {
   void carry_out(const AlterMirrors& it) {
     EXPECT_EQ(state(), "Running");
     for (auto& [name, topic] : have.link->topics) {
-      if (!selects(it, name) || outcome != Outcome::kPossible) continue;
+      if (!selects(it, name) || outcome_of(name) != Outcome::kPossible) continue;
       topic.is_promoted = it.action != LinkAction::kResync;
       topic.needs_resync = false;
     }
