@@ -117,6 +117,7 @@ Json link_status() {
               {"message", text("Its result, or what it is waiting for.")},
               {"startTime", text("When the operator first saw it.", time)},
               {"refusalTime", text("Since when the cluster has refused a topic.", time)},
+              {"reverseSent", boolean("Whether the link was told to reverse topics.")},
               {"reverseTime", text("When the link began to look for topics to reverse.", time)}});
   return status_schema(
       {{"sourceClusterId", text("The cluster ID of the source.")},

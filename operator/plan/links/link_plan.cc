@@ -85,6 +85,7 @@ class LinkPlan {
       if (have_.link) plan_.actions.emplace_back(AlterLink{AlterLink::Kind::kDelete, name_});
       store_credentials(std::nullopt);
     } else if (have_.link || !have_.control_error.empty()) {
+      stop_reversing();
       plan_.actions.emplace_back(EmitEvent{
           EmitEvent::Type::kWarning, "LinkRetained", "Delete",
           "The link " + name_ + " keeps running in the cluster, but is no longer managed."});
@@ -119,7 +120,8 @@ class LinkPlan {
     return apply_spec();
   }
 
-  // An invalid spec suspends the request, so the link must not go on taking over topics.
+  // An invalid spec suspends the request and a deletion ends it, so the link must not go on taking
+  // over topics.
   void stop_reversing() {
     if (!have_.link || !have_.link->settings.reverse) return;
     LinkSettings wanted = have_.link->settings;

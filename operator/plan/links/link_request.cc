@@ -111,20 +111,34 @@ void advance_mirrors(const LinkHave& have, const LinkSpec& spec, base::WallMs no
   }
 }
 
-// The setting stays on only for one complete pass over the source's topics. Otherwise a later
+// The setting is turned on once, because the cluster turns it off by itself after the takeovers,
+// possibly before a plan has seen it. The status records this before the call is sent. Only a plan
+// that has failed is repeated.
+bool must_turn_reverse_on(const LinkHave& have, const Json& status) {
+  if (status.contains("reverseTime")) return false;
+  return !flag_at(status, {"reverseSent"}) || !have.failures.empty();
+}
+
+// The setting stays on for at most one complete pass over the source's topics. Otherwise a later
 // promotion at the source would make this cluster discard records without a request.
 void advance_reverse(const LinkHave& have, base::WallMs now, RequestStep& out) {
   const LinkSeen& link = *have.link;
-  if (!link.settings.reverse) return;
+  if (!link.settings.reverse && must_turn_reverse_on(have, out.status)) {
+    out.status["reverseSent"] = true;
+    out.reverses = true;
+    return;
+  }
   if (!out.status.contains("reverseTime")) out.status["reverseTime"] = timestamp(now);
   const bool has_looked = link.topics_age_ms && *link.topics_age_ms + kSettingDelayMs <
                                                     time_since(have.resource, "reverseTime", now);
   const bool is_resyncing =
       std::ranges::any_of(link.topics, [](const auto& each) { return each.second.is_resyncing; });
-  if (!has_looked || is_resyncing)
+  if (!has_looked || is_resyncing) {
+    out.reverses = link.settings.reverse;
     return set_state(out.status, request_state::kRunning,
                      has_looked ? "The topics are dropping the records that the source lacks."
                                 : "The link is looking for topics that the source has promoted.");
+  }
   const auto skipped = std::ranges::count(link.skipped, "topic", &SkippedSeen::kind);
   const std::string counts = "The link has " + std::to_string(link.topics.size()) +
                              " topics, and status.skipped explains why " + std::to_string(skipped) +
@@ -173,7 +187,6 @@ RequestStep advance_request(const LinkHave& have, const LinkSpec& spec, base::Wa
               "The request timed out. " + text_at(out.status, {"message"}));
   } else if (spec.request->action == LinkAction::kReverse) {
     if (have.link) advance_reverse(have, now, out);
-    out.reverses = text_at(out.status, {"state"}) == request_state::kRunning;
   } else if (have.link) {
     advance_mirrors(have, spec, now, out);
   }

@@ -134,5 +134,43 @@ TEST_F(LinkPlans, FailAtALastingRefusalWhateverTheOtherTopicsDo) {
   EXPECT_EQ(promoted(), "a");
 }
 
+TEST_F(LinkPlans, LeaveReverseOffOnceTheClusterHasTurnedItOff) {
+  start_mirroring();
+  for (const bool is_unseen : {false, true}) {
+    reversals = 0;
+    ends_reversals_at_once = is_unseen;
+    request("Reverse", nullptr);
+    run(1);
+    have.link->settings.reverse = false;
+    run(10);
+    EXPECT_EQ(state(), "Done");
+    EXPECT_EQ(reversals, 1);
+  }
+}
+
+TEST_F(LinkPlans, TurnReverseOnAgainOnlyIfTheCallHasFailed) {
+  start_mirroring();
+  request("Reverse", nullptr);
+  run(1);
+  have.link->settings.reverse = false;
+  have.failures.emplace_back();
+  const LinkSpec spec = *link_spec(have.resource);
+  EXPECT_FALSE(advance_request(have, spec, now).reverses);
+  have.resource["status"]["request"].erase("reverseTime");
+  EXPECT_TRUE(advance_request(have, spec, now).reverses);
+}
+
+TEST_F(LinkPlans, StopReversingWhenTheLinkIsRetained) {
+  start_mirroring();
+  edit({{"deletionPolicy", "Retain"}});
+  run();
+  request("Reverse", nullptr);
+  run(1);
+  ASSERT_TRUE(have.link->settings.reverse);
+  delete_resource();
+  run(1);
+  EXPECT_FALSE(is_held() || have.link->settings.reverse);
+}
+
 }  // namespace
 }  // namespace kube

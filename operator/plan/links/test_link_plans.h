@@ -88,6 +88,8 @@ class LinkPlans : public testing::Test {
   base::WallMs now = 1'800'000'000'000;
   Outcome outcome = Outcome::kPossible;       // The controller says this about each mirror.
   std::map<std::string, Outcome> exceptions;  // It says this about these topics instead.
+  bool ends_reversals_at_once = false;
+  int reversals = 0;  // The setting `reverse` was turned on so often.
   int status_writes = 0;
   std::string published;  // This has every status and event.
 
@@ -139,7 +141,9 @@ class LinkPlans : public testing::Test {
     EXPECT_TRUE(is_held());
     if (it.kind == AlterLink::Kind::kDelete) return have.link.reset();
     if (it.kind == AlterLink::Kind::kCreate) have.link = LinkSeen();
+    if (it.settings.reverse && !have.link->settings.reverse) ++reversals;
     have.link->settings = it.settings;
+    if (ends_reversals_at_once) have.link->settings.reverse = false;
   }
   void carry_out(const AlterMirrors& it) {
     EXPECT_EQ(state(), "Running");
