@@ -38,12 +38,6 @@ class LinkPlan {
     Readiness readiness = reconcile();
     // Writing the status would change the resource version that the finalizer's patch requires.
     if (adds_finalizer_ && have_.failures.empty()) return std::move(plan_);
-    // A new generation has to be recorded even now, because that retires the token.
-    if (keeps_status(have_.resource, readiness) &&
-        object_at(request_.status, {}) == object_at(have_.resource, {"status", "request"})) {
-      plan_.look_again = kLinkChanging;
-      return std::move(plan_);
-    }
     if (!have_.failures.empty() && !plan_.actions.empty())
       readiness = Readiness::failed(reason::kActionFailed, have_.failures.front().action + ": " +
                                                                have_.failures.front().message);

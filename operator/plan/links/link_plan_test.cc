@@ -5,6 +5,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <utility>
+
 #include "common/base/base64.h"
 #include "operator/plan/labels.h"
 #include "operator/plan/links/link_credentials.h"
@@ -165,6 +167,21 @@ TEST_F(LinkPlans, WaitForTheControllersOnlyWhileTheClusterExists) {
   have.cluster = nullptr;
   run();
   EXPECT_FALSE(is_held());
+}
+
+TEST_F(LinkPlans, ClaimNothingAboutTheLagWithoutAController) {
+  start_mirroring();
+  ASSERT_EQ(shown("CaughtUp"), "True AsWanted");
+  const auto link = std::exchange(have.link, std::nullopt);
+  have.control_error = "The controllers are down.";
+  run();
+  EXPECT_EQ(shown("CaughtUp"), "False ClusterUnreachable");
+  EXPECT_TRUE(status("lagRecords").is_null() && status("lagSeconds").is_null());
+  have.link = link;
+  have.control_error.clear();
+  run();
+  EXPECT_EQ(shown("CaughtUp"), "True AsWanted");
+  EXPECT_EQ(status("lagSeconds"), 0);
 }
 
 }  // namespace

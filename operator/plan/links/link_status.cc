@@ -212,7 +212,13 @@ void report_link(const LinkHave& have, const Readiness& readiness, const Request
     status["requestToken"] = request_token(have.resource);
     if (!request->status.is_null()) status["request"] = request->status;
   }
-  if (have.link) put_figures(*have.link, status);
+  if (have.link) {
+    put_figures(*have.link, status);
+  } else {
+    // Somebody may decide on a failover by the lag, so an old figure is worse than none.
+    status.erase("lagRecords");
+    status.erase("lagSeconds");
+  }
   put_conditions(have, readiness, request != nullptr, now, status);
   if (status == before) return;
   if (const std::chrono::milliseconds delay(delay_of(before, status, now)); delay.count() > 0) {
