@@ -54,8 +54,9 @@ Json link_request() {
         text("Promote makes mirrors writable once all of them have caught up. Failover does so at "
              "once, "
              "without the source. Resync restarts partitions that stopped at a truncation or a "
-             "gap. Reverse turns topics that the source has promoted from this cluster into "
-             "mirrors.",
+             "gap, and empties those that missed tombstones and copies them again. Reverse turns "
+             "topics that the source has promoted from this cluster into mirrors. Both may copy a "
+             "partition of a compacted topic again as a whole.",
              {{"enum", {"Promote", "Failover", "Resync", "Reverse"}}})},
        {"topics", link_pattern_list("The patterns of the topics. It is required, except that "
                                     "Reverse applies to all of the link's topics.",

@@ -70,7 +70,7 @@ std::string reversed_topics_text(const proto::PreviewLinkReply& preview, bool co
   }
   if (table.empty()) return "";
   return "These topics become mirrors, and discard the records that never reached the source:\n" +
-         table.draw(color);
+         table.draw(color) + "A partition of a compacted topic may be copied again as a whole.\n";
 }
 
 std::string failover_text(const admin::LinkDescription& link, const MirrorTopics& topics,
@@ -113,11 +113,13 @@ std::string failover_text(const admin::LinkDescription& link, const MirrorTopics
 std::string resync_text(const MirrorTopics& topics) {
   using Partition = admin::MirrorPartition;
   constexpr std::pair<Partition::Problem, const char*> kEffects[] = {
-      {Partition::TRUNCATED, "These mirrors discard the records that the source has lost:\n"},
+      {Partition::TRUNCATED,
+       "These mirrors discard the records that the source has lost. Those of compacted topics may\n"
+       "discard all their records, and copy the source's partition again:\n"},
       {Partition::GAP,
        "These mirrors discard all their records, and continue at the source's first one:\n"},
       {Partition::MISSED_TOMBSTONES,
-       "These mirrors continue, but may keep keys that the source has deleted:\n"}};
+       "These mirrors discard all their records, and copy the source's partition again:\n"}};
   std::string text;
   for (const auto& [problem, effect] : kEffects) {
     NamesByReason reasons;

@@ -62,5 +62,14 @@ TEST(LinkText, FailoverTellsKnownLagFromUnknown) {
     EXPECT_THAT(text, HasSubstr(part));
 }
 
+TEST(LinkText, ResyncSaysThatAPartitionMayBeCopiedAgain) {
+  for (const auto problem :
+       {admin::MirrorPartition::MISSED_TOMBSTONES, admin::MirrorPartition::TRUNCATED}) {
+    admin::LinkDescription link = admin::test_link();
+    EXPECT_THAT(resync_text({&admin::add_test_mirror(link, "t", {{.problem = problem}})}),
+                HasSubstr("discard all their records, and copy the source's partition again"));
+  }
+}
+
 }  // namespace
 }  // namespace cli

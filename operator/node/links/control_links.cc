@@ -69,7 +69,8 @@ void add_mirror(const proto::DescribeLinksReply::Topic& from, LinkSeen& link) {
   if (out.is_promoted) return;
   for (const Partition& each : from.partitions()) {
     if (each.problem() == Partition::NONE) continue;
-    if (each.problem() == Partition::TRUNCATED || each.problem() == Partition::GAP)
+    if (each.problem() == Partition::TRUNCATED || each.problem() == Partition::GAP ||
+        each.problem() == Partition::MISSED_TOMBSTONES)
       out.needs_resync = true;
     link.problems.push_back({.topic = from.name(),
                              .partition = each.partition(),

@@ -43,6 +43,7 @@ class LinkScene : public Scene, public testing::Test {
   }
 
   proto::DescribeLinksReply::Link described;
+  proto::AlterMirrorsRequest::Action expected_action = proto::AlterMirrorsRequest::FAILOVER;
 
  private:
   std::string answer(const std::string& method, const std::string& bytes) {
@@ -62,13 +63,15 @@ class LinkScene : public Scene, public testing::Test {
     }
     proto::AlterMirrorsRequest request;
     EXPECT_TRUE(request.ParseFromString(bytes));
-    EXPECT_EQ(request.action(), proto::AlterMirrorsRequest::FAILOVER);
+    EXPECT_EQ(request.action(), expected_action);
     proto::AlterMirrorsReply reply;
     for (auto& topic : *described.mutable_topics()) {
       auto& outcome = *reply.add_topics();
       outcome.set_name(topic.name());
       outcome.set_outcome(proto::AlterMirrorsReply::DONE);
-      if (!request.validate_only())
+      if (request.validate_only()) continue;
+      topic.clear_partitions();
+      if (request.action() == proto::AlterMirrorsRequest::FAILOVER)
         topic.mutable_mirror()->set_state(static_cast<int>(meta::MirrorState::kFailedOver));
     }
     return reply.SerializeAsString();
@@ -121,6 +124,25 @@ TEST_F(LinkScene, TopicsLeaveMirrorsToTheLinkUntilItsFailover) {
   ASSERT_TRUE(server.serve({Verb::kDelete, &kClusterLinks, "n", "old"}));
   ASSERT_TRUE(until([&] { return server.find(kClusterLinks, "n", "old") == nullptr; }));
   EXPECT_FALSE(described.has_link());
+}
+
+TEST_F(LinkScene, AResyncIncludesMissedTombstones) {
+  expected_action = proto::AlterMirrorsRequest::RESYNC;
+  apply_link();
+  add_mirror("orders");
+  described.mutable_sync()->set_topics_age_ms(100);
+  described.mutable_topics(0)->add_partitions()->set_problem(
+      proto::MirrorPartitionStatus::MISSED_TOMBSTONES);
+  start();
+  ASSERT_TRUE(until_reason(kClusterLinks, "old", "PartitionsStopped"));
+  server.change(kClusterLinks, "n", "old", [](Json& link) {
+    link["spec"]["request"] = {{"action", "Resync"},
+                               {"topics", Json::array({"*"})},
+                               {"discardRecords", true},
+                               {"token", link["status"]["requestToken"]}};
+    link["metadata"]["generation"] = 2;
+  });
+  EXPECT_TRUE(until_reason(kClusterLinks, "old", "Ready")) << why(kClusterLinks, "old");
 }
 
 TEST_F(LinkScene, AnEarlierClusterIsNeverAskedAboutLinks) {

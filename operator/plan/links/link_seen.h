@@ -15,7 +15,7 @@ namespace kube {
 struct MirrorSeen {
   bool is_promoted = false;  // A failover counts too.
   bool is_resyncing = false;
-  bool needs_resync = false;  // A partition has stopped at a truncation or a gap.
+  bool needs_resync = false;  // A partition has a truncation, a gap or missed tombstones.
   std::int64_t lag_records = 0;
   std::int64_t lag_ms = 0;
   std::int32_t partitions_with_problems = 0;
