@@ -167,7 +167,9 @@ void add_link_status_commands(CLI::App& link, Context& context) {
   command->add_option("--max-wait", status->max_wait, "Wait for at most this long, as in 10m")
       ->type_name("TIME")
       ->needs(wait);
-  command->footer("The exit status is 1 if the link has a problem, or if --wait fails.");
+  command->footer(
+      "The exit status is 1 if the link has a problem, or if --wait fails. It fails when an\n"
+      "error has lasted for a minute.");
 
   auto verify = std::make_shared<LinkVerifyOptions>();
   command = add_leaf(link, context, "verify",

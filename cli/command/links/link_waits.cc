@@ -28,6 +28,20 @@ std::optional<std::string> first_lasting_problem(const admin::LinkDescription& l
   return std::nullopt;
 }
 
+std::optional<std::string> first_error(const admin::LinkDescription& link,
+                                       const admin::LinkSummary& summary) {
+  if (!summary.errors.empty()) return as_clause(summary.errors.front());
+  for (const admin::MirrorTopic& topic : link.topics()) {
+    if (admin::is_promoted(topic)) continue;
+    for (const admin::MirrorPartition& each : topic.partitions()) {
+      if (each.problem() != admin::MirrorPartition::UNAVAILABLE) continue;
+      return fmt::format("partition {}-{} is unavailable at the source", topic.name(),
+                         each.partition());
+    }
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 bool is_listed_since(const admin::LinkDescription& link, std::int64_t waited_ms) {
@@ -46,7 +60,12 @@ WaitStep CatchUpWait::next(const admin::LinkDescription& link, std::int64_t wait
     return {has_lasted ? Verdict::kGiveUp : Verdict::kWait, *problem};
   }
   problem_since_ms_.reset();
-  if (!summary.errors.empty()) return {Verdict::kWait, as_clause(summary.errors.front())};
+  if (const auto error = first_error(link, summary)) {
+    if (!error_since_ms_) error_since_ms_ = waited_ms;
+    const bool has_lasted = waited_ms - *error_since_ms_ >= kLinkErrorTimeoutMs;
+    return {has_lasted ? Verdict::kGiveUp : Verdict::kWait, *error};
+  }
+  error_since_ms_.reset();
   int behind = 0;
   for (const admin::MirrorTopic& topic : link.topics())
     behind += has_records(topic, waited_ms) ? 0 : 1;

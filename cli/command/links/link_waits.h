@@ -20,6 +20,9 @@ inline constexpr std::int64_t kRefusalGracePeriodMs = 6000;
 // Consumers that assign their partitions are not members, so a group without members may be behind
 // for as long as they run. `status --wait` waits for such groups for at most this long.
 inline constexpr std::int64_t kIdleGroupTimeoutMs = 10'000;
+// The link retries after any error, so a wrong password looks like a source that is restarting.
+// `status --wait` gives up when errors have lasted this long.
+inline constexpr std::int64_t kLinkErrorTimeoutMs = 60'000;
 
 struct WaitStep {
   enum class Verdict : std::uint8_t { kWait, kDone, kGiveUp };
@@ -44,6 +47,7 @@ class CatchUpWait {
   // These are the source's end offsets, as first seen after the wait began.
   std::map<std::pair<std::string, std::int32_t>, std::int64_t> targets_;
   std::optional<std::int64_t> problem_since_ms_;
+  std::optional<std::int64_t> error_since_ms_;
   std::optional<std::int64_t> records_since_ms_;
 };
 

@@ -70,7 +70,7 @@ TEST(CatchUpWait, GroupsThatKeepConsumingDoNotHoldItUp) {
   EXPECT_EQ(wait.next(link, 1000 + kIdleGroupTimeoutMs).verdict, WaitVerdict::kDone);
 }
 
-TEST(CatchUpWait, GivesUpOnlyForWhatNeedsAPerson) {
+TEST(CatchUpWait, GivesUpSoonForWhatNeedsAPerson) {
   CatchUpWait wait;
   admin::LinkDescription link = link_with({.problem = admin::MirrorPartition::UNAVAILABLE});
   for (const int now_ms : {1000, 60'000})
@@ -81,6 +81,23 @@ TEST(CatchUpWait, GivesUpOnlyForWhatNeedsAPerson) {
   link = link_with({});
   link.mutable_link()->set_paused(true);
   EXPECT_EQ(CatchUpWait().next(link, 0).verdict, WaitVerdict::kGiveUp);
+}
+
+TEST(CatchUpWait, GivesUpWithTheCauseOfAnErrorThatLasts) {
+  std::vector<admin::LinkDescription> links(2, link_with({}));
+  links[0].mutable_sync()->set_error("The source is unavailable.");
+  links[1].add_errors()->set_error("The credentials are unavailable.");
+  links.push_back(link_with({.problem = admin::MirrorPartition::UNAVAILABLE}));
+  for (const admin::LinkDescription& link : links) {
+    CatchUpWait wait;
+    wait.next(link, 0);
+    wait.next(link_with({.end = 0, .lag_ms = 5000}), 1000);
+    for (const std::int64_t now_ms : {std::int64_t{2000}, 1999 + kLinkErrorTimeoutMs})
+      EXPECT_EQ(wait.next(link, now_ms).verdict, WaitVerdict::kWait);
+    const WaitStep step = wait.next(link, 2000 + kLinkErrorTimeoutMs);
+    EXPECT_EQ(step.verdict, WaitVerdict::kGiveUp);
+    EXPECT_THAT(step.reason, testing::HasSubstr("unavailable"));
+  }
 }
 
 TEST(MirrorStepWait, RefusalCountsOnlyOnceItHasLasted) {
