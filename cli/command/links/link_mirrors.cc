@@ -7,6 +7,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "cli/client/interrupt.h"
@@ -67,6 +68,7 @@ class MirrorStep {
   admin::LinkDescription link_;
   AlterMirrorsReply reply_;             // This is the controller's last reply.
   std::optional<std::string> failure_;  // It says why the command gave up.
+  std::vector<std::string> skipped_;    // The last warning has named these topics.
   std::set<std::string> promoted_before_;
   std::map<std::string, std::int32_t> promoted_epochs_;  // This run has promoted these topics.
 };
@@ -101,6 +103,7 @@ void MirrorStep::promote() {
   }
   await_listing(false);
   if (mirrors().empty() || unmatched_pattern()) await_listing(true);
+  warn_of_skipped();
   require_matches();
   if (!options_.yes && !options_.dry_run && !mirrors().empty()) {
     context_.confirm(
@@ -140,6 +143,7 @@ void MirrorStep::fail_over() {
                {"partitions", mirror_partitions_json(options_.name, topics, false)}};
   if (!topics.empty() && !(context_.json() && (options_.yes || options_.dry_run)))
     print_preface(context_, failover_text(link_, topics, context_.color() && !context_.json()));
+  warn_of_skipped();
   if (!topics.empty() && admin::summarize(link_).state == admin::LinkState::kCaughtUp) {
     context_.remark("hint: the source answered a moment ago. If it is up, " +
                     calls_.command("promote") + " loses nothing");
@@ -239,12 +243,8 @@ void MirrorStep::await_listing(bool is_fresh) {
 }
 
 void MirrorStep::warn_of_skipped() {
-  std::vector<std::string> names;
-  for (const auto& each : link_.sync().skipped()) {
-    if (each.kind() == "topic" && (patterns_.empty() || meta::matches_any(patterns_, each.name())))
-      names.push_back(each.name());
-  }
-  if (names.empty()) return;
+  const std::vector<std::string> names = skipped_topics(link_, patterns_);
+  if (std::exchange(skipped_, names) == names || names.empty()) return;
   context_.remark(fmt::format("warning: the link has skipped the topics {}; {} says why",
                               quoted_names(names), calls_.command("status")));
 }
@@ -318,6 +318,7 @@ void MirrorStep::finish(const std::string& verb, std::int64_t transactions, Json
                  {"done", !failure_},
                  {"aborted_transactions", transactions},
                  {"topics", std::move(topics)}};
+    if (verb != "resync") json["skipped_topics"] = skipped_;
     json.update(more);
     context_.print_json(json);
   } else if (verb == "resync" && reply_.topics().empty()) {

@@ -83,7 +83,7 @@ void show_link_status(const LinkStatusOptions& options, Context& context) {
     return View{.text = link_status_text(
                     link, {context.color(), options.wide, context.connection_words()})};
   });
-  if (failure) throw Failure(fmt::format("link {} {}", options.name, *failure));
+  if (failure) throw Failure(fmt::format("link {} {}", options.name, escape_control(*failure)));
 }
 
 // The sums over all calls of Node/VerifyLink.
@@ -169,7 +169,7 @@ void add_link_status_commands(CLI::App& link, Context& context) {
       ->needs(wait);
   command->footer(
       "The exit status is 1 if the link has a problem, or if --wait fails. It fails when an\n"
-      "error has lasted for a minute.");
+      "error has lasted for a minute, and if the link skips a topic that matches its patterns.");
 
   auto verify = std::make_shared<LinkVerifyOptions>();
   command = add_leaf(link, context, "verify",

@@ -5,6 +5,9 @@
 #include <algorithm>
 #include <string_view>
 
+#include "cli/command/links/link_layout.h"
+#include "common/meta/link_pattern.h"
+
 namespace cli {
 namespace {
 
@@ -49,6 +52,17 @@ bool is_listed_since(const admin::LinkDescription& link, std::int64_t waited_ms)
   return age_ms && *age_ms <= waited_ms;
 }
 
+std::vector<std::string> skipped_topics(const admin::LinkDescription& link,
+                                        const std::vector<std::string>& patterns) {
+  std::vector<std::string> names;
+  for (const auto& each : link.sync().skipped()) {
+    if (each.kind() != "topic") continue;
+    if (patterns.empty() || each.name() == "..." || meta::matches_any(patterns, each.name()))
+      names.push_back(each.name());
+  }
+  return names;
+}
+
 WaitStep CatchUpWait::next(const admin::LinkDescription& link, std::int64_t waited_ms) {
   const admin::LinkSummary summary = admin::summarize(link);
   const bool is_cut_off = !summary.errors.empty() || link.link().paused();
@@ -80,7 +94,13 @@ WaitStep CatchUpWait::next(const admin::LinkDescription& link, std::int64_t wait
   if (!records_since_ms_) records_since_ms_ = link.topics().empty() ? 0 : waited_ms;
   if (!is_listed_since(link, waited_ms))
     return {Verdict::kWait, "the source's topics are being listed"};
-  return wait_for_groups(link, waited_ms);
+  WaitStep step = wait_for_groups(link, waited_ms);
+  const std::vector<std::string> skipped = skipped_topics(link);
+  if (step.verdict != Verdict::kDone || skipped.empty()) return step;
+  return {Verdict::kGiveUp,
+          fmt::format("it skips the topics {}, and all else has caught up. Remove the cause, or "
+                      "leave them out with `moldau link update {} --exclude-topics`",
+                      first_names(skipped), link.link().name())};
 }
 
 bool CatchUpWait::has_records(const admin::MirrorTopic& topic, std::int64_t waited_ms) {

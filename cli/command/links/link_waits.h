@@ -8,6 +8,7 @@
 #include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "common/admin/links.h"
 
@@ -33,8 +34,14 @@ struct WaitStep {
 // Returns whether the source's topics were listed within the last `waited_ms`.
 bool is_listed_since(const admin::LinkDescription& link, std::int64_t waited_ms);
 
+// Returns the topics that the link selects but does not copy. With `patterns`, it returns those
+// that match, and the entry that stands for the rest of a list that was too long.
+std::vector<std::string> skipped_topics(const admin::LinkDescription& link,
+                                        const std::vector<std::string>& patterns = {});
+
 // A link has caught up when it has all that the source had after the wait began. Reports are up to
-// a second old, so a lag of 0 alone would not prove that.
+// a second old, so a lag of 0 alone would not prove that. If the link skips a topic, the wait fails
+// once the other topics have caught up.
 class CatchUpWait {
  public:
   // The description has all partitions.

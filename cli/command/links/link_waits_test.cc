@@ -100,6 +100,26 @@ TEST(CatchUpWait, GivesUpWithTheCauseOfAnErrorThatLasts) {
   }
 }
 
+TEST(CatchUpWait, FailsForASkippedTopicOnceTheOthersHaveCaughtUp) {
+  admin::LinkDescription link = link_with({});
+  const auto skip = [&](const char* kind, const char* name) {
+    auto& item = *link.mutable_sync()->add_skipped();
+    item.set_kind(kind);
+    item.set_name(name);
+  };
+  skip("config", "t/x");
+  EXPECT_EQ(CatchUpWait().next(link, 1000).verdict, WaitVerdict::kDone);
+  skip("topic", "taken");
+  CatchUpWait wait;
+  EXPECT_EQ(wait.next(link, 0).verdict, WaitVerdict::kWait);
+  const WaitStep step = wait.next(link, 1000);
+  EXPECT_EQ(step.verdict, WaitVerdict::kGiveUp);
+  EXPECT_THAT(step.reason, testing::HasSubstr("skips the topics taken,"));
+  skip("topic", "orders");
+  skip("topic", "...");
+  EXPECT_THAT(skipped_topics(link, {"ord*"}), testing::ElementsAre("orders", "..."));
+}
+
 TEST(MirrorStepWait, RefusalCountsOnlyOnceItHasLasted) {
   MirrorStepWait wait;
   const MirrorsReply refused = reply_with({MirrorsReply::WAITING, MirrorsReply::REFUSED});
