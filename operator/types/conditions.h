@@ -107,6 +107,7 @@ inline constexpr std::string_view kRequestFailed = "RequestFailed";
 inline constexpr std::string_view kRequestIgnored = "RequestIgnored";
 inline constexpr std::string_view kRequestRunning = "RequestRunning";
 inline constexpr std::string_view kSourceUnreachable = "SourceUnreachable";
+inline constexpr std::string_view kTopicsSkipped = "TopicsSkipped";
 }  // namespace reason
 
 struct ReasonMeaning {

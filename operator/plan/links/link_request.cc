@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/meta/link_pattern.h"
 #include "operator/plan/status.h"
 
 namespace kube {
@@ -16,6 +17,7 @@ constexpr base::WallMs kTimestampStepMs = 1'000;
 // The link's coordinator learns of a changed setting well within this time.
 constexpr base::WallMs kSettingDelayMs = 3'000;
 constexpr std::size_t kRequestMessageBytesMax = 1'000;
+constexpr std::size_t kSkippedTopicsNamed = 10;
 
 bool is_recorded(const Json& resource) {
   const Json& given = object_at(resource, {"spec", "request"});
@@ -139,16 +141,12 @@ void advance_reverse(const LinkHave& have, base::WallMs now, RequestStep& out) {
                      has_looked ? "The topics are dropping the records that the source lacks."
                                 : "The link is looking for topics that the source has promoted.");
   }
-  const auto skipped = std::ranges::count(link.skipped, "topic", &SkippedSeen::kind);
-  const std::string counts = "The link has " + std::to_string(link.topics.size()) +
-                             " topics, and status.skipped explains why " + std::to_string(skipped) +
-                             " others are not mirrored.";
   const bool has_mirrors =
       std::ranges::any_of(link.topics, [](const auto& each) { return !each.second.is_promoted; });
-  if (!has_mirrors)
-    return set_state(out.status, request_state::kFailed, "No topic was reversed. " + counts);
+  if (!has_mirrors) return set_state(out.status, request_state::kFailed, "No topic was reversed.");
   set_state(out.status, request_state::kDone,
-            skipped == 0 ? "The topics that the source has promoted are mirrors now." : counts);
+            "The reversal has ended, and the link has " + std::to_string(link.topics.size()) +
+                " topics.");
 }
 
 }  // namespace
@@ -171,6 +169,23 @@ std::optional<AlterMirrors> mirrors_question(const Json& resource, const LinkSpe
                       .waited_ms = time_since(resource, "startTime", now)};
 }
 
+std::string describe_skipped_topics(const LinkSeen& link,
+                                    const std::vector<std::string>& patterns) {
+  std::string names;
+  std::size_t count = 0;
+  for (const SkippedSeen& each : link.skipped) {
+    // The name "..." stands for the rest of a list that was too long.
+    if (each.kind != "topic" || (each.name != "..." && !meta::matches_any(patterns, each.name)))
+      continue;
+    if (++count <= kSkippedTopicsNamed) names += (count == 1 ? "" : ", ") + each.name;
+  }
+  if (count == 0) return "";
+  if (count > kSkippedTopicsNamed)
+    names += " and " + std::to_string(count - kSkippedTopicsNamed) + " more";
+  return "The link skips the topics " + shortened(std::move(names), kRequestMessageBytesMax) +
+         ", and status.skipped says why.";
+}
+
 RequestStep advance_request(const LinkHave& have, const LinkSpec& spec, base::WallMs now) {
   const Json& resource = have.resource;
   RequestStep out;
@@ -189,6 +204,12 @@ RequestStep advance_request(const LinkHave& have, const LinkSpec& spec, base::Wa
     if (have.link) advance_reverse(have, now, out);
   } else if (have.link) {
     advance_mirrors(have, spec, now, out);
+  }
+  if (spec.request && have.link && text_at(out.status, {"state"}) != request_state::kRunning) {
+    const bool reverses = spec.request->action == LinkAction::kReverse;
+    const std::string skipped =
+        describe_skipped_topics(*have.link, reverses ? spec.settings.topics : spec.request->topics);
+    if (!skipped.empty()) out.status["message"] = text_at(out.status, {"message"}) + " " + skipped;
   }
   return out;
 }

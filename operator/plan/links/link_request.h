@@ -9,6 +9,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "common/base/time.h"
 #include "operator/plan/action.h"
@@ -30,6 +31,9 @@ std::string request_token(const Json& resource);
 // Returns the call whose dry run the plan needs in `LinkHave::steps`, if a request is running.
 std::optional<AlterMirrors> mirrors_question(const Json& resource, const LinkSpec& spec,
                                              base::WallMs now);
+
+// Returns a sentence that names the topics that match and that the link skips, or an empty text.
+std::string describe_skipped_topics(const LinkSeen& link, const std::vector<std::string>& patterns);
 
 struct RequestStep {
   Json status;  // This is status.request. It is null if there has never been a request.

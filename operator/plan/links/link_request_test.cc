@@ -4,6 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <string_view>
 #include <tuple>
 
 #include "operator/plan/links/test_link_plans.h"
@@ -170,6 +171,25 @@ TEST_F(LinkPlans, StopReversingWhenTheLinkIsRetained) {
   delete_resource();
   run(1);
   EXPECT_FALSE(is_held() || have.link->settings.reverse);
+}
+
+TEST_F(LinkPlans, NameTheTopicsThatTheLinkSkips) {
+  start_mirroring();
+  have.link->skipped = {{"config", "a/x", "Why."}};
+  run();
+  EXPECT_EQ(shown("CaughtUp"), "True AsWanted");
+  have.link->skipped.push_back({"topic", "taken", "Why."});
+  run();
+  EXPECT_EQ(shown("CaughtUp"), "False TopicsSkipped");
+  request("Promote", "a");
+  run();
+  EXPECT_EQ(result(), "The request is done for 1 topics.");
+  for (const char* action : {"Reverse", "Failover"}) {
+    request(action, std::string_view(action) == "Reverse" ? nullptr : "*");
+    run(10);
+    EXPECT_EQ(state(), "Done");
+    EXPECT_THAT(result(), testing::HasSubstr("skips the topics taken,"));
+  }
 }
 
 }  // namespace

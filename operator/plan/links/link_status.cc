@@ -79,6 +79,8 @@ Condition caught_up_condition(const LinkHave& have, const Readiness& readiness) 
   const LinkTotals totals = totals_of(*have.link);
   if (have.link->settings.paused && !is_all_promoted(*have.link))
     return {condition::kCaughtUp, false, reason::kLinkPaused};
+  if (auto skipped = describe_skipped_topics(*have.link, {"*"}); !skipped.empty())
+    return {condition::kCaughtUp, false, reason::kTopicsSkipped, std::move(skipped)};
   if (totals.partitions_unknown > 0 || (totals.lag_records > 0 && totals.lag_ms > kCaughtUpLagMs))
     return {condition::kCaughtUp, false, reason::kCatchingUp,
             "Some partitions are more than 5 seconds behind, or have not reported yet."};
