@@ -120,6 +120,8 @@ FIRES = {
                                     [link("errors", 3), *link_topics(0, 4)]),
     "MoldauLinkGroupsBehind": ([link("groups_age_seconds", 301), *link_topics(4, 0)], 5,
                                [link("groups_age_seconds", 5), link("groups_behind", 7), *link_topics(4, 0)]),
+    "MoldauLinkTopicsSkipped": ([link("topics_skipped", 1), link("paused", 0)], 15,
+                                [link("topics_skipped", 0), link("paused", 0)]),
     "MoldauOperatorDown": ([operator("moldau_operator_leader", "0x60")], 5, [operator("moldau_operator_leader", "1x60")]),
     "MoldauReconcileFailing": ([operator("moldau_operator_reconcile_errors_total", "0+2x60", ',kind="Cluster"')], 17,
                                [operator("moldau_operator_reconcile_errors_total", "7x60", ',kind="Cluster"')]),

@@ -341,6 +341,17 @@ groups:
           description: "After a failover, consumers would repeat the records of that period."
           runbook: docs/operations/alerts.md#moldaulinkgroupsbehind
           runbook_url: docs/operations/alerts.md#moldaulinkgroupsbehind
+      - alert: MoldauLinkTopicsSkipped
+        expr: >-
+          max by (namespace, moldau_cluster, link) (moldau_link_topics_skipped) > 0
+          unless on (namespace, moldau_cluster, link) (moldau_link_paused == 1)
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The link {{ $labels.link }} of {{ $labels.moldau_cluster }} skips {{ $value }} topics"
+          description: "They match its patterns but are not copied, so a failover would lack their records."
+          runbook: docs/operations/alerts.md#moldaulinktopicsskipped
+          runbook_url: docs/operations/alerts.md#moldaulinktopicsskipped
   - name: moldau-operator
     rules:
       - alert: MoldauOperatorDown

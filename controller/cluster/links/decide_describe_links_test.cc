@@ -84,6 +84,14 @@ TEST_F(DescribeLinks, BoundsFiguresAndSeries) {
   EXPECT_FALSE(all.contains("moldau_link_topic_lag_seconds old u0"));
 }
 
+TEST_F(DescribeLinks, CountsSkippedTopics) {
+  EXPECT_EQ(gauges().at("moldau_link_topics_skipped old"), 0);
+  proto::LinkSyncStatus status;
+  for (const char* kind : {"topic", "config", "topic"}) status.add_skipped()->set_kind(kind);
+  report_sync(status);
+  EXPECT_EQ(gauges().at("moldau_link_topics_skipped old"), 2);
+}
+
 // Goal: a broker's error is shown until it reports none, or stops reporting.
 TEST_F(DescribeLinks, ForgetsTheErrorsOfBrokers) {
   for (const std::int32_t id : {1, 2}) {

@@ -94,6 +94,11 @@ void show_paused(const GaugedLink& link, const EmitGauge& emit) {
   emit({}, link.link().paused() ? 1 : 0);
 }
 
+void show_topics_skipped(const GaugedLink& link, const EmitGauge& emit) {
+  const auto is_topic = [](const auto& each) { return each.kind() == "topic"; };
+  emit({}, static_cast<double>(std::ranges::count_if(link.sync().skipped(), is_topic)));
+}
+
 void show_groups_behind(const GaugedLink& link, const EmitGauge& emit) {
   emit({}, link.sync().groups_behind());
 }
@@ -113,6 +118,9 @@ constexpr LinkGauge kLinkGauges[] = {
      "the gauges of links.",
      show_paused},
     {"moldau_link_topics", "A link's topics by state.", show_states},
+    {"moldau_link_topics_skipped",
+     "Topics that match a link's patterns but that it does not copy. The count ends at about 200.",
+     show_topics_skipped},
     {"moldau_link_lag_records", "Records at the source that a link's mirrors do not have yet.",
      show_sum<lag_records_of>},
     {"moldau_link_lag_seconds",
