@@ -144,7 +144,7 @@ spec:
                 description: An operation that the operator runs once. Removing it cancels what has not happened yet.
                 properties:
                   action:
-                    description: "Promote makes mirrors writable once they have caught up. Failover does so at once, without the source. Resync restarts partitions that stopped at a truncation or a gap. Reverse turns topics that the source has promoted from this cluster into mirrors."
+                    description: "Promote makes mirrors writable once all of them have caught up. Failover does so at once, without the source. Resync restarts partitions that stopped at a truncation or a gap, and empties those that missed tombstones and copies them again. Reverse turns topics that the source has promoted from this cluster into mirrors. Both may copy a partition of a compacted topic again as a whole."
                     enum:
                     - Promote
                     - Failover
@@ -385,6 +385,13 @@ spec:
                   message:
                     description: "Its result, or what it is waiting for."
                     type: string
+                  refusalTime:
+                    description: Since when the cluster has refused a topic.
+                    format: date-time
+                    type: string
+                  reverseSent:
+                    description: Whether the link was told to reverse topics.
+                    type: boolean
                   reverseTime:
                     description: When the link began to look for topics to reverse.
                     format: date-time
