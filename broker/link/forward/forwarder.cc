@@ -237,7 +237,6 @@ void Forwarder::take_answer(const RoutePtr& route, const ForwardAnswer& answer,
       Pending& pending = found->second;
       const std::size_t size = std::exchange(pending.write.batch, {}).size();
       queued_bytes_ -= size;
-      forwarded_bytes_.fetch_add(size, std::memory_order_relaxed);
       pending.stored = std::move(stored);
       if (MUTANT("link-acknowledges-before-mirrored") ||
           pending.write.partition->await_mirrored(end, home_, shared_from_this(), batch.id)) {

@@ -2,7 +2,6 @@
 // home executor and is held by a std::shared_ptr. See docs/internals/links.md.
 #pragma once
 
-#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -70,8 +69,6 @@ class Forwarder final : public PartitionListener, public std::enable_shared_from
     bool saw_direct_write = false;
   };
   Activity activity(const Partition& partition) const;
-  // Returns the size of the batches that the source has acknowledged. Any thread may call it.
-  std::uint64_t forwarded_bytes() const { return forwarded_bytes_.load(std::memory_order_relaxed); }
 
   // Answers all writes with a retriable error, and shuts the clients down.
   void stop();
@@ -158,7 +155,6 @@ class Forwarder final : public PartitionListener, public std::enable_shared_from
   bool is_looking_up_ = false;
   bool is_flush_posted_ = false;
   bool is_stopped_ = false;
-  std::atomic<std::uint64_t> forwarded_bytes_{0};
   base::Timer timer_{[this] { tick(); }};
 };
 

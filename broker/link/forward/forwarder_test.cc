@@ -22,7 +22,6 @@ TEST_F(Forwarding, AcknowledgesOnlyWhatHasComeBack) {
   EXPECT_FALSE(result->has_value());
   EXPECT_EQ(finish(result).error, Code::kNone);
   EXPECT_EQ(finish(result).base_offset, base::Offset(1));
-  EXPECT_EQ(forwarder->forwarded_bytes(), batch_of("a").size());
 }
 
 TEST_F(Forwarding, NamesTopicsForASourceWithoutIds) {
