@@ -6,7 +6,7 @@ import threading
 from collections.abc import Iterable, Sequence
 from typing import Any, NamedTuple, Self
 
-from confluent_kafka import Consumer, KafkaError, Producer, TopicPartition
+from confluent_kafka import Consumer, KafkaError, KafkaException, Producer, TopicPartition
 
 from harness.checks import check, equal
 from harness.link import PATIENCE, end_offsets
@@ -217,7 +217,17 @@ def committed(bootstrap: str, group: str, topic: str) -> list[tuple[int, int | N
 
 def commit(bootstrap: str, group: str, topic: str, offsets: Sequence[int]) -> None:
     consumer = Consumer({"bootstrap.servers": bootstrap, "group.id": group, "enable.auto.commit": False, **READING})
-    consumer.commit(offsets=[TopicPartition(topic, *each) for each in enumerate(offsets)], asynchronous=False)
+
+    def attempt() -> bool:
+        try:
+            consumer.commit(offsets=[TopicPartition(topic, *each) for each in enumerate(offsets)], asynchronous=False)
+        except KafkaException as error:
+            if error.args[0].code() != KafkaError.COORDINATOR_LOAD_IN_PROGRESS:
+                raise
+            return False
+        return True
+
+    until(f"the commit of {group}", PATIENCE, attempt)
     consumer.close()
 
 
