@@ -50,6 +50,8 @@ TEST(FollowedTopics, PlansByWhatExistsOnBothSides) {
     here.link.reverse = true;
     EXPECT_EQ(plan_topic(here.link, *here.image, source, mirrors).action, reverse) << name;
   }
+  here.retire("gone");
+  EXPECT_EQ(plan_topic(here.link, *here.image, {.name = "gone"}, {}).action, kIgnore);
   // A source without topic IDs cannot show that it has created a topic again.
   EXPECT_EQ(plan_topic(here.link, *here.image, {.name = "recreated"}, {}).action, kFollow);
 }

@@ -90,6 +90,7 @@ TopicPlan plan_topic(const meta::Link& link, const meta::Image& image, const Lis
   const bool is_mirrored = is_topic_of(link, here) && here->is_mirror();
   if (!is_mirrored && !meta::follows_topic(link, source.name)) return {};
   if (is_mirrored) return plan_mirror(*here, source);
+  if (is_retired(link, image, source.name)) return {};
 
   const auto found = source_mirrors.find(source.name);
   const SourceMirror* there = found == source_mirrors.end() ? nullptr : &found->second;
@@ -108,6 +109,13 @@ TopicPlan plan_topic(const meta::Link& link, const meta::Image& image, const Lis
 
 bool is_topic_of(const meta::Link& link, const meta::Topic* topic) {
   return topic != nullptr && topic->mirror && topic->mirror->link == link.name;
+}
+
+// The caller's copy of the link may be older than the image that lacks the topic.
+bool is_retired(const meta::Link& link, const meta::Image& image, std::string_view topic) {
+  const meta::Link* stored = image.link(link.name);
+  return stored != nullptr &&
+         std::ranges::binary_search(stored->retired_topics, topic, std::less<>());
 }
 
 bool is_same_topic(const meta::Mirror& mirror, base::Uuid source_topic_id) {

@@ -63,6 +63,14 @@ class TestLinkImage {
     apply(record);
   }
 
+  void retire(const std::string& name) {
+    meta::Link stored = *image->link(link.name);
+    stored.retired_topics = {name};
+    proto::Record record;
+    *record.mutable_link() = meta::record_of(stored);
+    apply(record);
+  }
+
   void add_acl(const auth::Acl& acl, bool is_copied) {
     proto::Record record;
     *record.mutable_acl() = meta::record_of(acl);

@@ -207,6 +207,7 @@ void TopicSync::plan(Pass& pass, const meta::Image& image) {
   for (const std::string& name : pass.link.topics) {
     if (name.contains('*') || !meta::follows_topic(pass.link, name)) continue;
     if (pass.listing.find(name) != nullptr || image.topic(name) != nullptr) continue;
+    if (is_retired(pass.link, image, name)) continue;
     pass.skip({"topic", name,
                "The source does not have this topic, or the link's user lacks the permission "
                "Describe on it."});

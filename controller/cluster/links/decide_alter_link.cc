@@ -137,7 +137,9 @@ Verdict<void> create_link(const proto::LinkRecord& link, const meta::Image& imag
     out.push_back(mirror_record(*topic, left));
   }
   // The conversion drops `removed`, and the fields that this release does not know.
-  *out.emplace_back().mutable_link() = meta::record_of(meta::link_of(link));
+  meta::Link created = meta::link_of(link);
+  created.retired_topics.clear();
+  *out.emplace_back().mutable_link() = meta::record_of(created);
   return {};
 }
 
@@ -148,6 +150,7 @@ Verdict<void> update_link(const proto::LinkRecord& link, const meta::Image& imag
   if (auto good = check_link_settings(link, *before, image); !good) return good;
   meta::Link after = meta::link_of(link);
   after.source_cluster_id = (*before)->source_cluster_id;
+  after.retired_topics = (*before)->retired_topics;
   if (after != **before) *out.emplace_back().mutable_link() = meta::record_of(after);
   return {};
 }

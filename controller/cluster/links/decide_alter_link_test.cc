@@ -102,6 +102,39 @@ TEST_F(DecideLinks, DeletesALinkWithoutMirrors) {
   EXPECT_EQ(sync(source_topic("t")), ErrorCode::kTopicAlreadyExists);
 }
 
+// Goal: a promoted topic that is deleted is not copied again by its link, but a mirror is.
+TEST_F(DecideLinks, RemembersDeletedPromotedTopics) {
+  const auto remove = [&](const std::vector<std::string>& names) {
+    proto::DeleteTopicsRequest request;
+    for (const std::string& name : names) request.add_topics()->set_name(name);
+    const auto decision = delete_topics(request, *image);
+    if (!decision.records.empty()) apply(decision.records);
+    return code_of(decision.reply.topics(0));
+  };
+  for (const char* name : {"t", "a", "last"}) sync(source_topic(name));
+  ask(Action::FAILOVER);
+  sync(source_topic("mirror"));
+  EXPECT_EQ(remove({"t", "mirror", "a"}), ErrorCode::kNone);
+  link.bytes_per_second = 5;
+  update();
+  EXPECT_EQ(image->link("old")->retired_topics, (std::vector<std::string>{"a", "t"}));
+  EXPECT_EQ(sync(source_topic("t")), ErrorCode::kPolicyViolation);
+  EXPECT_EQ(sync(source_topic("mirror")), ErrorCode::kNone);
+
+  meta::Link full = *image->link("old");
+  full.retired_topics.resize(kRetiredTopicsMax, "z");
+  std::vector<proto::Record> records(1);
+  *records[0].mutable_link() = meta::record_of(full);
+  apply(records);
+  EXPECT_EQ(remove({"last"}), ErrorCode::kPolicyViolation);
+  link.excluded_topics = {"last"};
+  update();
+  EXPECT_EQ(remove({"last", "mirror"}), ErrorCode::kNone);
+  EXPECT_EQ(alter(AlterLink::DELETE, link), ErrorCode::kNone);
+  EXPECT_EQ(alter(AlterLink::CREATE, full), ErrorCode::kNone);
+  EXPECT_EQ(sync(source_topic("t")), ErrorCode::kNone);
+}
+
 // Goal: before feature version 7, every method says what to do.
 TEST_F(DecideLinks, NeedsItsFeatureVersion) {
   const auto sync_before = sync_request();

@@ -141,6 +141,9 @@ Verdict<void> MirrorUpdates::add_topic(const SourceTopic& source) {
     if (is_ours) return {};
     return refuse(ErrorCode::kPolicyViolation, "The link's patterns do not select the topic.");
   }
+  if (std::ranges::binary_search(link_.retired_topics, source.name())) {
+    return refuse(ErrorCode::kPolicyViolation, "The topic was promoted and then deleted here.");
+  }
   if (topic == nullptr) return create(source);
   if (topic->is_mirror()) {
     return refuse(ErrorCode::kTopicAlreadyExists,

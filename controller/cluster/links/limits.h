@@ -26,6 +26,10 @@ inline constexpr int kPatternsMax = 1000;
 // A request to promote topics may also name this many topics without a wildcard.
 inline constexpr int kNamedMirrorsMax = 100'000;
 
+// A link remembers so many promoted topics that were deleted, and each deletion writes all their
+// names again. Further ones can be deleted only if the link no longer selects them.
+inline constexpr std::size_t kRetiredTopicsMax = 1000;
+
 // ---- what the source asks of this cluster
 
 // A larger report or SyncLink request is refused.
