@@ -51,11 +51,30 @@ bool is_created_by(const meta::Link& link, const meta::Image& image, const auth:
   return image.access()->link_acls.find(std::pair(link.name, acl)) != nullptr;
 }
 
+// The names of deleted ones count too, because applications may create those topics again.
+std::set<std::string> promoted_topics_of(const meta::Link& link, const meta::Image& image) {
+  std::set<std::string> promoted;
+  if (const meta::Link* stored = image.link(link.name)) {
+    promoted.insert(stored->retired_topics.begin(), stored->retired_topics.end());
+    for (const auto& [name, topic] : image.topics()) {
+      if (is_topic_of(link, topic.get()) && !topic->is_mirror()) promoted.insert(name);
+    }
+  }
+  return promoted;
+}
+
+// Returns whether some name with this prefix matches the pattern.
+bool can_overlap(std::string_view pattern, std::string_view prefix) {
+  const std::string_view head = pattern.substr(0, pattern.find('*'));
+  return head.starts_with(prefix) || (head.size() < pattern.size() && prefix.starts_with(head));
+}
+
 // The topics or the groups, as far as ACLs are concerned.
 struct AclNamespace {
   const std::vector<std::string>* patterns = nullptr;
+  const std::vector<std::string>* exclusions = nullptr;
   std::set<std::string> followed;  // The link follows these existing names.
-  std::set<std::string> foreign;   // These exist here, and do not belong to the link.
+  std::set<std::string> foreign;   // These are this cluster's own, or were promoted.
 };
 
 class AclSelection {
@@ -63,15 +82,21 @@ class AclSelection {
   AclSelection(const meta::Link& link, const meta::Image& image, const SourceAcls& source)
       : link_(link),
         image_(image),
-        topics_{.patterns = &link.topics, .followed = source.topics},
-        groups_{.patterns = &link.groups} {
+        topics_{.patterns = &link.topics,
+                .exclusions = &link.excluded_topics,
+                .followed = source.topics},
+        groups_{.patterns = &link.groups, .exclusions = &link.excluded_groups} {
     for (const auto& [name, topic] : image.topics()) {
-      if (is_topic_of(link, topic.get())) {
+      if (is_topic_of(link, topic.get()) && topic->is_mirror()) {
         topics_.followed.insert(name);
       } else if (!name.starts_with("__") && !source.topics.contains(name)) {
         topics_.foreign.insert(name);
       }
     }
+    const std::set<std::string> promoted = promoted_topics_of(link, image);
+    for (const std::string& name : promoted) topics_.followed.erase(name);
+    topics_.foreign.insert(promoted.begin(), promoted.end());
+    has_clients_at_source = promoted.empty() || !topics_.followed.empty();
     const auto follow = [&](const std::string& group) {
       if (meta::follows_group(link, group)) groups_.followed.insert(group);
     };
@@ -90,15 +115,23 @@ class AclSelection {
   }
 
   void add_group_acl(const auth::Acl& acl) {
+    if (!has_clients_at_source) return;
     if (!is_single_name(acl)) return add_range(acl, groups_);
     if (meta::follows_group(link_, acl.name)) acls.insert(acl);
   }
 
   std::set<auth::Acl> acls;
+  // It is false once all topics are promoted. The source then has no say about groups and
+  // producers.
+  bool has_clients_at_source = true;
 
  private:
   // A topic that is created here later falls under the ACLs that exist, like any other topic.
   bool may_add_range(const auth::Acl& acl, const AclNamespace& names) const {
+    const auto overlaps = [&](const std::string& each) {
+      return can_overlap(each, prefix_of(acl));
+    };
+    if (std::ranges::any_of(*names.exclusions, overlaps)) return false;
     return !has_name_with_prefix(names.foreign, prefix_of(acl)) ||
            is_created_by(link_, image_, acl);
   }
@@ -191,8 +224,8 @@ bool is_needed_by(const std::set<std::string>& promoted, const auth::Acl& acl) {
 }  // namespace
 
 bool acls_need_groups(const meta::Link& link) {
-  return std::ranges::any_of(link.groups, [](const std::string& pattern) {
-    return pattern.contains('*') && !prefix_of_pattern(pattern);
+  return std::ranges::any_of(link.groups, [&](const std::string& pattern) {
+    return pattern.contains('*') && (!prefix_of_pattern(pattern) || !link.excluded_groups.empty());
   });
 }
 
@@ -205,8 +238,10 @@ FollowedAcls followed_acls(const meta::Link& link, const meta::Image& image,
     if (acl.resource == auth::Resource::kGroup) selection.add_group_acl(acl);
     if (selection.acls.size() > kFollowedAclsMax) break;
   }
-  add_producer_acls(source.acls, writers_of(link, selection.acls),
-                    !is_cluster_open(image, security), selection.acls);
+  if (selection.has_clients_at_source) {
+    add_producer_acls(source.acls, writers_of(link, selection.acls),
+                      !is_cluster_open(image, security), selection.acls);
+  }
   const auto skip_all = [&](std::string reason) {
     followed.is_complete = false;
     followed.skipped.push_back({"acl", "*", std::move(reason)});
@@ -235,10 +270,7 @@ std::vector<AclChange> acl_changes(const meta::Link& link, const meta::Image& im
   for (const auth::Acl& acl : followed.acls) {
     if (access.acls.find(acl) == nullptr) changes.push_back({acl});
   }
-  std::set<std::string> promoted;
-  for (const auto& [name, topic] : image.topics()) {
-    if (is_topic_of(link, topic.get()) && !topic->is_mirror()) promoted.insert(name);
-  }
+  const std::set<std::string> promoted = promoted_topics_of(link, image);
   for (const auto& each : access.link_acls) {
     const auto& [owner, acl] = each.key;
     if (owner == link.name && !followed.acls.contains(acl) && !is_needed_by(promoted, acl))

@@ -1,7 +1,8 @@
 // Decides which ACLs of a link's source this cluster gets, and in which form. It is pure.
 //
 // A link must not open or close topics that it does not mirror. A prefixed or wildcard ACL is
-// therefore narrowed if it covers more than the link's patterns, or a topic of this cluster's own.
+// therefore narrowed if it covers more than the link's patterns, a name that they exclude, a topic
+// of this cluster's own, or one that was promoted.
 #pragma once
 
 #include <set>
@@ -23,7 +24,7 @@ struct SourceAcls {
   std::vector<std::string> groups;
 };
 
-// Returns whether a group pattern of the link has a form that no ACL can express, such as `*-eu`.
+// Returns whether no ACL can express the link's groups, as with `*-eu` or with exclusions.
 bool acls_need_groups(const meta::Link& link);
 
 struct FollowedAcls {

@@ -144,6 +144,38 @@ TEST_F(FollowedAclsTest, NarrowsRangesToWhatTheLinkFollows) {
   EXPECT_EQ(follow({test_acl(kTopic, "*")}).acls, Acls{test_acl(kTopic, "*")});
 }
 
+// Goal: a range that could cover an excluded name becomes the names that the link follows.
+TEST_F(FollowedAclsTest, NarrowsRangesAroundExclusions) {
+  using Names = std::vector<std::string>;
+  const std::tuple<const char*, const char*, Names> cases[] = {
+      {"us-*", "*", {"eu-1"}},  {"us-*", "eu*", {"eu*"}},  {"us-*", "us-1*", {}},
+      {"*-2", "us*", {"us-1"}}, {"us-2", "us*", {"us-1"}}, {"us", "us-*", {"us-*"}}};
+  for (const auto& [exclusion, name, expected] : cases) {
+    here.link.excluded_groups = {exclusion};
+    Acls wanted;
+    for (const std::string& each : expected) wanted.insert(test_acl(kGroup, each));
+    EXPECT_EQ(follow({test_acl(kGroup, name)}).acls, wanted) << exclusion << " " << name;
+  }
+  here.link.excluded_topics = {"local-*"};
+  EXPECT_EQ(follow({test_acl(kTopic, "*")}).acls,
+            (Acls{test_acl(kTopic, "eu-1"), test_acl(kTopic, "us-1")}));
+}
+
+// Goal: what an operator closes at the source after a promotion stays open here.
+TEST_F(FollowedAclsTest, AddsNothingForPromotedTopics) {
+  const std::vector<auth::Acl> source{test_acl(kTopic, "*"), test_acl(kTopic, "eu-1"),
+                                      test_acl(kTopic, "gone"), test_acl(kGroup, "g"),
+                                      test_acl(kTransactionalId, "t")};
+  here.retire("gone");
+  here.add_topic("eu-1", here.mirror("eu-1", meta::MirrorState::kPromoted));
+  here.add_topic("us-1", here.mirror("us-1"));
+  EXPECT_EQ(follow(source).acls, (Acls{test_acl(kTopic, "us-1"), source[3], source[4]}));
+  here.set_mirror("us-1", here.mirror("us-1", meta::MirrorState::kFailedOver));
+  EXPECT_THAT(follow(source).acls, IsEmpty());
+  for (const auth::Acl& acl : source) here.add_acl(acl, true);
+  EXPECT_THAT(acl_changes(here.link, *here.image, follow(source)), IsEmpty());
+}
+
 // Goal: producers keep what they need, and nobody gets any other right on the cluster.
 TEST_F(FollowedAclsTest, TakesOnlyTheProducersClusterAcls) {
   using enum auth::Operation;

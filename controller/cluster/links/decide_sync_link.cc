@@ -59,6 +59,11 @@ Verdict<void> check_take_over(const meta::Topic& topic, const SourceTopic& sourc
   return {};
 }
 
+bool covers_any_topic(const auth::Acl& acl, const std::set<std::string>& names) {
+  const auto first = acl.is_wildcard() ? names.begin() : names.lower_bound(acl.name);
+  return acl.resource == auth::Resource::kTopic && first != names.end() && acl.covers(*first);
+}
+
 std::int32_t epoch_above(const SourceTopic& source) {
   return std::max(source.source_leader_epoch(), 0) + meta::kMirrorEpochMargin;
 }
@@ -82,7 +87,8 @@ class MirrorUpdates {
         image_(image),
         settings_(settings),
         random_(random),
-        out_(out) {}
+        out_(out),
+        topics_(topics_of_link(link, image)) {}
 
   void add_topics();
   void add_acls();
@@ -106,6 +112,7 @@ class MirrorUpdates {
   const Settings& settings_;
   base::Random& random_;
   Decision<proto::SyncLinkReply>& out_;
+  const LinkTopics topics_;
   std::set<std::string> collision_keys_;
   std::vector<base::Uuid> new_mirrors_;
   std::int64_t new_partitions_ = 0;
@@ -298,6 +305,8 @@ void MirrorUpdates::add_acls() {
     const auth::Acl acl = meta::acl_of(each);
     const bool is_copied = image_.access()->link_acls.find(std::pair(link_.name, acl)) != nullptr;
     if (!seen.insert(acl).second || (each.removed() && !is_copied)) continue;
+    // The coordinator may not know of a promotion yet.
+    if (covers_any_topic(acl, topics_.promoted)) continue;
     proto::AclRecord& record = *access.add_changes()->add_acls();
     record = meta::record_of(acl);
     record.set_removed(each.removed());

@@ -190,6 +190,22 @@ TEST_F(DecideLinks, KeepsProducerIdsInARangeOfItsOwn) {
   EXPECT_TRUE(lift_producer_ids(own, *image));
 }
 
+// Goal: a coordinator whose image lacks a promotion cannot close the promoted topic.
+TEST_F(DecideLinks, AddsNoAclToAPromotedTopic) {
+  sync(source_topic("t"));
+  ask(Action::FAILOVER);
+  auto request = sync_request();
+  for (const char* name : {"t", "*", "other"}) {
+    *request.add_acls() = meta::record_of(auth::Acl{.principal = "User:a",
+                                                    .resource = auth::Resource::kTopic,
+                                                    .name = name,
+                                                    .operation = auth::Operation::kWrite,
+                                                    .permission = auth::Permission::kDeny});
+  }
+  sync(request);
+  EXPECT_EQ(describe().links(0).acl_count(), 1);
+}
+
 // Goal: a reverse link takes a topic over only if the source's copy is the newer one. All
 // partitions then get an epoch in which they may truncate, also those without a leader.
 TEST_F(DecideLinks, TakesOverAReversedTopic) {

@@ -58,6 +58,19 @@ Verdict<void> check_link_request(std::int32_t broker_id, std::int64_t broker_epo
                 "The request is larger than " + std::to_string(kLinkRequestBytesMax) + " bytes.");
 }
 
+LinkTopics topics_of_link(const meta::Link& link, const meta::Image& image) {
+  LinkTopics topics{.promoted = {link.retired_topics.begin(), link.retired_topics.end()}};
+  for (const auto& [name, topic] : image.topics()) {
+    if (!topic->mirror || topic->mirror->link != link.name) continue;
+    if (topic->is_mirror()) {
+      topics.has_mirrors = true;
+    } else {
+      topics.promoted.insert(name);
+    }
+  }
+  return topics;
+}
+
 proto::Record mirror_record(const meta::Topic& topic, const meta::Mirror& mirror) {
   proto::Record record;
   *record.mutable_mirror() = meta::record_of(topic.id, mirror);

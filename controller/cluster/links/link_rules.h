@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -25,6 +26,12 @@ Verdict<void> check_topic_pattern(const std::string& pattern);
 // Checks the sender and the size of a request from a broker.
 Verdict<void> check_link_request(std::int32_t broker_id, std::int64_t broker_epoch,
                                  std::size_t size, const meta::Image& image);
+
+struct LinkTopics {
+  std::set<std::string> promoted;  // This includes those that were deleted since.
+  bool has_mirrors = false;
+};
+LinkTopics topics_of_link(const meta::Link& link, const meta::Image& image);
 
 proto::Record mirror_record(const meta::Topic& topic, const meta::Mirror& mirror);
 // Gives the partition the leader epoch `epoch`, which is above its present one, whether or not it
