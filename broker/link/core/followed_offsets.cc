@@ -1,5 +1,7 @@
 #include "broker/link/core/followed_offsets.h"
 
+#include <utility>
+
 #include "common/base/mutant.h"
 #include "common/base/random.h"
 
@@ -35,8 +37,7 @@ void OffsetHistory::observe(const Sighting& sighting) {
 }
 
 OffsetHistory::Step OffsetHistory::decide(const Sighting& sighting) {
-  // Only the offset that a reverse link finds at first can refer to the records that it dropped.
-  const bool is_first_sighting = seen_ == 0 && attempted_ == 0;
+  const bool is_first = !std::exchange(has_looked_, true);
   if (sighting.here == nullptr) {
     seen_ = 0;
     return Step::kCommit;
@@ -44,10 +45,11 @@ OffsetHistory::Step OffsetHistory::decide(const Sighting& sighting) {
   observe(sighting);
   const FollowedOffset& here = *sighting.here;
   const FollowedOffset& wanted = *sighting.wanted;
-  if (is_first_sighting && sighting.dropped_from && here.offset > *sighting.dropped_from) {
-    is_own_ = true;
-  }
-  if (here.offset >= wanted.offset) reached_ = wanted.offset;
+  if (sighting.dropped_from && here.offset > *sighting.dropped_from) is_own_ = true;
+  // A new coordinator cannot tell whether the lower offset of a group that has moved was reset
+  // here. To raise it would skip the rest of a replay.
+  const bool may_be_reset = is_first && sighting.is_promoted && sighting.has_had_members;
+  if (here.offset >= wanted.offset || may_be_reset) reached_ = wanted.offset;
   if (here != wanted && (is_own_ || MUTANT("link-rewinds-groups"))) return Step::kCommit;
   // An offset that was reset here stays, until the group makes progress at the source again.
   if (wanted.offset > here.offset && wanted.offset > reached_) return Step::kCommit;

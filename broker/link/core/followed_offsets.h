@@ -39,6 +39,7 @@ class OffsetHistory {
     const FollowedOffset* here = nullptr;  // It is null if the group has no offset here.
     const FollowedOffset* wanted = nullptr;
     bool has_had_members = false;  // A consumer has joined the group here at some time.
+    bool is_promoted = false;
     // A reverse link has dropped this cluster's records from this offset on. An offset beyond it
     // would skip the records that replaced them.
     std::optional<std::int64_t> dropped_from;
@@ -72,6 +73,7 @@ class OffsetHistory {
   // The group has been here at the source's offset, or beyond it, when that was this one.
   std::int64_t reached_ = -1;
   bool is_own_ = false;
+  bool has_looked_ = false;
 };
 
 }  // namespace broker

@@ -275,6 +275,7 @@ void GroupSync::decide(Pass& pass, const meta::Image& image, const Limits& limit
     const FollowedOffset here = has_offset ? as_followed(committed->second) : FollowedOffset();
     sighting.here = has_offset ? &here : nullptr;
     sighting.wanted = &wanted;
+    sighting.is_promoted = !image.topic(topic)->is_mirror();
     sighting.dropped_from = dropped_from(partition);
 
     OffsetHistory forgotten;

@@ -151,6 +151,17 @@ TEST_F(LinkGroupPass, GivesUpAnOffsetThatMembersHaveHad) {
   EXPECT_EQ(pass_at(10), "50 moved");
 }
 
+// Goal: a new coordinator does not end a replay of a promoted topic.
+TEST_F(LinkGroupPass, LeavesAResetOnAPromotedTopic) {
+  here.set_mirror("t", here.mirror("t", meta::MirrorState::kPromoted));
+  ours.groups["g"] = {.offsets = {{"t", 9}}, .protocol = "consumer"};
+  EXPECT_EQ(pass_at(50), "9 moved");
+  EXPECT_EQ(pass(), "9 moved");
+  groups.emplace(*this);
+  ours.groups["g"].protocol.clear();
+  EXPECT_EQ(pass(), "50 behind") << "no consumer has been in the group here";
+}
+
 // Goal: a takeover lowers only offsets that point into the records that it drops.
 TEST_F(LinkGroupPass, RewindsPastDroppedRecordsOnce) {
   ours.groups["g"] = {.offsets = {{"t", 60}}, .protocol = "consumer"};
