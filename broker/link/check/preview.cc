@@ -61,7 +61,10 @@ struct PreviewState {
       topic.set_name(reply_text(each.listed.name));
       topic.set_partitions(static_cast<std::int32_t>(each.listed.partitions.size()));
       topic.set_records(each.records);
-      topic.set_skipped_because(reply_text(each.plan.reason));
+      // A takeover that is held back stays marked, because it still needs the user's confirmation.
+      const bool is_new = each.plan.action == TopicPlan::Action::kCreate ||
+                          each.plan.action == TopicPlan::Action::kTakeOver;
+      topic.set_skipped_because(reply_text(is_new ? preview.held_because : each.plan.reason));
       topic.set_is_reversed(each.plan.action == TopicPlan::Action::kTakeOver);
       topic.set_discarded_records(each.discarded_records);
     }
@@ -227,6 +230,7 @@ io::Task<void> read_acls_to_preview(const CheckCall& call, PreviewState& state) 
   } else if (is_denied(acls.error())) {
     state.facts.are_acls_denied = true;
   } else {
+    state.facts.are_acls_unreadable = true;
     state.warn("The source's ACLs", acls.error());
   }
 }

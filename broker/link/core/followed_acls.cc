@@ -262,6 +262,12 @@ FollowedAcls followed_acls(const meta::Link& link, const meta::Image& image,
   return followed;
 }
 
+std::string why_held_for_acls(const std::string& cause) {
+  return "The link begins no mirror while it cannot copy the source's ACLs, because they may deny "
+         "access to it. " +
+         cause + " The option --no-acls mirrors without ACLs.";
+}
+
 std::vector<AclChange> acl_changes(const meta::Link& link, const meta::Image& image,
                                    const FollowedAcls& followed) {
   std::vector<AclChange> changes;

@@ -37,6 +37,11 @@ struct FollowedAcls {
 FollowedAcls followed_acls(const meta::Link& link, const meta::Image& image,
                            const config::SecurityConfig& security, const SourceAcls& source);
 
+// Returns the sentences that say why a link begins no mirror. `cause` is a sentence.
+std::string why_held_for_acls(const std::string& cause);
+inline constexpr const char* kAclsAreDenied =
+    "The link's user needs the permission Describe on the cluster at the source.";
+
 struct AclChange {
   auth::Acl acl;
   bool is_removal = false;

@@ -82,9 +82,15 @@ class Previewer {
     if (!link_.acls) return;
     if (facts_.are_acls_denied)
       lacks(Operation::kDescribe, Resource::kCluster, auth::kClusterName, "copying ACLs");
+    const auto hold = [&](const std::string& cause) {
+      if (security.has_authorizer) preview_.held_because = why_held_for_acls(cause);
+    };
+    if (facts_.are_acls_denied) hold(kAclsAreDenied);
+    if (facts_.are_acls_unreadable) hold("They could not be read.");
     if (!facts_.acls) return;
     const FollowedAcls followed =
         followed_acls(link_, image, security, {*facts_.acls, copied_topics_, facts_.groups});
+    if (!followed.is_complete) hold(followed.skipped.back().reason);
     preview_.acl_count = followed.acls.size();
     warn_of_skipped(followed.skipped);
   }

@@ -33,6 +33,7 @@ struct PreviewFacts {
   std::set<std::string> denied_groups;
   std::optional<std::vector<auth::Acl>> acls;  // They are absent if they could not be read.
   bool are_acls_denied = false;
+  bool are_acls_unreadable = false;  // The source has answered with another error, or not at all.
   bool are_mirrors_denied = false;
   std::vector<std::string> warnings;  // They are sentences.
 };
@@ -51,6 +52,7 @@ struct LinkPreview {
   };
   std::vector<std::string> groups;
   std::size_t acl_count = 0;
+  std::string held_because;  // If it is not empty, the link would create and take over no topic.
   std::vector<Permission> missing_permissions;
   std::vector<std::string> warnings;
 };

@@ -63,6 +63,20 @@ TEST(LinkPreview, NamesWhatIsMissing) {
   }
 }
 
+// Goal: a preview says when the link would wait for ACLs, which only an authorizer here needs.
+TEST(LinkPreview, SaysThatMirrorsWaitForAcls) {
+  const meta::Link link{.name = "old", .topics = {"*"}, .acls = true};
+  config::SecurityConfig security;
+  const auto held = [&](const PreviewFacts& facts) {
+    return preview_of(link, meta::Image(), security, {}, facts).held_because;
+  };
+  EXPECT_EQ(held({.are_acls_denied = true}), "");
+  security.has_authorizer = true;
+  EXPECT_EQ(held({}), "");
+  EXPECT_THAT(held({.are_acls_denied = true}), testing::HasSubstr("Describe on the cluster"));
+  EXPECT_THAT(held({.are_acls_unreadable = true}), testing::HasSubstr("--no-acls"));
+}
+
 // Goal: a pattern matches the name by which its permission is checked.
 TEST(LinkPreview, ProbesWithAMatchingName) {
   for (const std::string pattern : {"a", "*", "a*", "*-eu", "a*b*c"})

@@ -80,6 +80,25 @@ TEST_F(LinkTopicPass, RemovesNoAclAfterAFailedRead) {
   EXPECT_TRUE(submitted[0].acls(0).removed());
 }
 
+// Goal: no record becomes readable here before the ACLs that may deny it.
+TEST_F(LinkTopicPass, BeginsNoMirrorWithoutItsAcls) {
+  here.link.acls = true;
+  there.topics["new"] = 1;
+  const std::tuple<Code, bool, bool> cases[] = {{Code::kClusterAuthorizationFailed, true, true},
+                                                {Code::kUnknownServerError, true, true},
+                                                {Code::kSecurityDisabled, true, false},
+                                                {Code::kNone, true, false},
+                                                {Code::kClusterAuthorizationFailed, false, false}};
+  for (const auto& [code, has_authorizer, is_held] : cases) {
+    there.acls.error_code = code;
+    security->has_authorizer = has_authorizer;
+    const auto result = pass();
+    ASSERT_EQ(!result, is_held) << wire::name(code);
+    EXPECT_EQ(submitted.empty(), is_held) << wire::name(code);
+    if (is_held) EXPECT_THAT(result.error().what, testing::HasSubstr("--no-acls"));
+  }
+}
+
 class LinkGroupPass : public TestLinkClusters {
  protected:
   LinkGroupPass() { add_mirror("t"); }

@@ -171,9 +171,8 @@ class TestLinkClusters : public client::TestCluster, public SyncHost {
   TestLinkClusters() {
     there.serve(one, "one");
     ours.serve(two, "two");
-    auto security = std::make_shared<config::SecurityConfig>();
     security->has_authorizer = true;
-    config_.security = std::move(security);
+    config_.security = security;
     config_.offsets_retention_minutes = 4;
   }
   ~TestLinkClusters() override { local_.shut_down(); }
@@ -195,6 +194,7 @@ class TestLinkClusters : public client::TestCluster, public SyncHost {
   ScriptedCluster there{.id = "source"};
   ScriptedCluster ours;
   TestLinkImage here;
+  std::shared_ptr<config::SecurityConfig> security = std::make_shared<config::SecurityConfig>();
   std::vector<proto::SyncLinkRequest> submitted;
 
  private:

@@ -20,6 +20,7 @@ struct TopicSync::Pass {
   std::set<std::string> mirrored;  // These topics are mirrors, or are about to be.
   std::vector<Wanted> wanted;      // These are looked at in this pass.
   std::vector<SkippedItem> skipped;
+  std::string acl_obstacle;  // This sentence says why no ACL can be copied until somebody acts.
   client::FirstError errors;
 
   void skip(SkippedItem item) {
@@ -109,7 +110,10 @@ io::Task<client::Try<void>> TopicSync::pass(meta::Link link) {
 
   // ACLs come first, so that a new mirror does not wait for its DENY ACLs.
   if (pass.link.acls) {
-    if (auto followed = co_await follow_acls(pass); !followed) pass.errors.add(followed.error());
+    const client::Try<void> followed = co_await follow_acls(pass);
+    if (host_.image_for(pass.link) == nullptr) co_return std::unexpected(client::cancelled());
+    if (host_.config().security->has_authorizer) hold_new_mirrors(pass, followed);
+    if (!followed) pass.errors.add(followed.error());
   }
   for (auto next = pass.wanted.begin(); next != pass.wanted.end();) {
     std::vector<Wanted> part;
@@ -217,9 +221,8 @@ void TopicSync::plan(Pass& pass, const meta::Image& image) {
 io::Task<client::Try<void>> TopicSync::follow_acls(Pass& pass) {
   auto acls = co_await read_acls(host_.source());
   if (!acls && is_denied(acls.error())) {
-    pass.skip({"acl", "*",
-               "The link's user needs the permission Describe on the cluster at the source. The "
-               "option --no-acls leaves ACLs out."});
+    pass.acl_obstacle = kAclsAreDenied;
+    pass.skip({"acl", "*", pass.acl_obstacle + " The option --no-acls leaves ACLs out."});
     co_return client::Try<void>();
   }
   if (!acls) co_return std::unexpected(std::move(acls.error()));
@@ -235,12 +238,21 @@ io::Task<client::Try<void>> TopicSync::follow_acls(Pass& pass) {
   const meta::ImagePtr image = host_.image_for(pass.link);
   if (image == nullptr) co_return std::unexpected(client::cancelled());
   FollowedAcls followed = followed_acls(pass.link, *image, *host_.config().security, source);
+  if (!followed.is_complete) pass.acl_obstacle = followed.skipped.back().reason;
   for (SkippedItem& item : followed.skipped) pass.skip(std::move(item));
   for (proto::SyncLinkRequest& request : acl_requests(acl_changes(pass.link, *image, followed))) {
     if (host_.image_for(pass.link) == nullptr) co_return std::unexpected(client::cancelled());
     if (auto applied = co_await submit(pass, std::move(request)); !applied) co_return applied;
   }
   co_return client::Try<void>();
+}
+
+void TopicSync::hold_new_mirrors(Pass& pass, const client::Try<void>& acls) {
+  if (acls && pass.acl_obstacle.empty()) return;
+  const auto is_new = [](const Wanted& each) { return each.action != TopicPlan::Action::kFollow; };
+  if (std::erase_if(pass.wanted, is_new) == 0) return;
+  const std::string cause = acls ? pass.acl_obstacle : "The error is: " + acls.error().what + ".";
+  pass.errors.add({.what = why_held_for_acls(cause), .retriable = !acls && acls.error().retriable});
 }
 
 io::Task<void> TopicSync::follow_topics(Pass& pass, std::vector<Wanted> topics) {

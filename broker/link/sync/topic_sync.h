@@ -37,6 +37,7 @@ class TopicSync {
   io::Task<client::Try<void>> read_source(Pass& pass);
   void plan(Pass& pass, const meta::Image& image);
   io::Task<client::Try<void>> follow_acls(Pass& pass);
+  void hold_new_mirrors(Pass& pass, const client::Try<void>& acls);
   io::Task<void> follow_topics(Pass& pass, std::vector<Wanted> topics);
   io::Task<void> announce_take_overs(Pass& pass, std::vector<Wanted>& topics);
   void add_topic(Pass& pass, const meta::Image& image, const Wanted& wanted,
