@@ -77,7 +77,10 @@ void TxnCoordinator::init_idle(const Call& call, const InitProducer& request,
   next.started_ms = -1;
   next.timeout_ms = request.timeout_ms;
   const auto& expected = request.expected;
-  if (current.epoch_exhausted() && (!expected || expected->epoch == current.epoch)) {
+  // An owner that goes on keeps a shared ID, because its retry after a lost answer would be fenced.
+  const bool replaces_shared_id = !expected && current.producer_id < request.shared_ids_end;
+  if (replaces_shared_id ||
+      (current.epoch_exhausted() && (!expected || expected->epoch == current.epoch))) {
     const auto id = take_producer_id(call, request, out);
     if (!id) return;
     next.producer_id = *id;

@@ -20,6 +20,32 @@ TEST(Init, NewOwnerFencesTheOneBefore) {
   EXPECT_EQ(bench.add("x", second.producer), ErrorCode::kNone);
 }
 
+// Goal: a new owner leaves a producer ID that a link's source may have used too. That happens only
+// after the open transaction was aborted, and the owner before can do nothing any more.
+TEST(Init, NewOwnerLeavesASharedProducerId) {
+  Bench bench;
+  const auto init = [&](std::optional<Producer> expected) {
+    return bench.answer<ProducerAnswer>(
+        bench.send(InitProducer{.id = "x",
+                                .timeout_ms = 60'000,
+                                .expected = expected,
+                                .shared_ids_end = base::ProducerId(2000)}));
+  };
+  const Producer old = init(bench.init("x").producer).producer;
+  EXPECT_EQ(old, producer(1000, 1));
+  bench.next_producer_id = 2000;
+  ASSERT_EQ(bench.add("x", old), ErrorCode::kNone);
+  EXPECT_EQ(init({}).error, ErrorCode::kConcurrentTransactions);
+  EXPECT_EQ(bench.orders.at(0).producer, producer(1000, 2));
+  bench.write_markers();
+  EXPECT_EQ(init({}).producer, producer(2000, 0));
+  bench.restart();
+  EXPECT_EQ(bench.add("x", old), ErrorCode::kInvalidProducerIdMapping);
+  EXPECT_EQ(bench.end("x", old, true, 2).error, ErrorCode::kInvalidProducerIdMapping);
+  EXPECT_EQ(init(old).error, ErrorCode::kProducerFenced);
+  EXPECT_EQ(init({}).producer, producer(2000, 1));
+}
+
 // Goal: what cannot be asked is refused as Kafka refuses it. Method: a table.
 TEST(Init, RefusesWhatMakesNoSense) {
   Bench bench;

@@ -68,6 +68,9 @@ struct InitProducer {
   std::string id;  // not empty
   std::int32_t timeout_ms = 0;
   std::optional<Producer> expected;  // of a client that goes on after an error (KIP-360)
+  // A new owner gets another producer ID if the present one is below this. The logs that a cluster
+  // link has copied may have the same ID from a producer of the source.
+  base::ProducerId shared_ids_end{0};
 };
 struct AddPartitions {
   std::string id;

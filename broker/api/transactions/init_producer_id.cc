@@ -26,6 +26,7 @@ void init_transactional(Context& context, const wire::InitProducerIdRequest& req
     return reply(refused);
   }
   if (has_id) asked.expected = producer_of(request.producer_id, request.producer_epoch);
+  asked.shared_ids_end = base::ProducerId(context.node.image()->shared_range_end());
   const std::string id = asked.id;
   context.node.transactions->ask(
       id, std::move(asked), context.reactor.executor,
