@@ -3,7 +3,7 @@
 from harness.checks import check, equal
 from harness.link import Sites, batches, end_offsets, offsets
 from harness.suite import Suite
-from link.clients import Reader, Transactor, check_exactly_once, read_all, write
+from link.clients import Reader, Transactor, check_exactly_once, commit, committed, read_all, write
 from link.steps import (
     await_caught_up,
     await_problems,
@@ -30,7 +30,9 @@ def fail_over_and_return(sites: Sites) -> None:
 
     # The mirror is down while the source takes its last records, and then the source dies.
     second.stop()
+    kept = end_offsets(a, "orders")
     write(a, ["orders"], 50, "lost")
+    commit(a, "ahead", "orders", end_offsets(a, "orders"))
     first.kill()
     second.start()
     link.run("failover", "--yes")
@@ -49,6 +51,8 @@ def fail_over_and_return(sites: Sites) -> None:
     size = sum(len(batch.data) for partition in (0, 1) for batch in batches(b, "orders", partition))
     copied = first.metric("moldau_link_mirrored_bytes_total")
     check(0 < copied < size / 10, f"the reverse link has copied {copied} of {size} bytes")
+    back.until("the end of the reversal", lambda: not back.json("status")["settings"]["reverse"])
+    equal([offset for offset, _ in committed(a, "ahead", "orders")], kept, "the offsets in lost records")
     back.run("promote", "--yes")
     written += write(a, ["orders"], 50, "home")
     read += Reader("shop", a, ["orders"], continues=True).start().stop_after(len(written) - len(read))

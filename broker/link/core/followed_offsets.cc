@@ -45,7 +45,6 @@ OffsetHistory::Step OffsetHistory::decide(const Sighting& sighting) {
   observe(sighting);
   const FollowedOffset& here = *sighting.here;
   const FollowedOffset& wanted = *sighting.wanted;
-  if (sighting.dropped_from && here.offset > *sighting.dropped_from) is_own_ = true;
   // A new coordinator cannot tell whether the lower offset of a group that has moved was reset
   // here. To raise it would skip the rest of a replay.
   const bool may_be_reset = is_first && sighting.is_promoted && sighting.has_had_members;

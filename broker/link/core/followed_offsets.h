@@ -7,7 +7,6 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <string>
 
 #include "common/base/time.h"
@@ -40,9 +39,6 @@ class OffsetHistory {
     const FollowedOffset* wanted = nullptr;
     bool has_had_members = false;  // A consumer has joined the group here at some time.
     bool is_promoted = false;
-    // A reverse link has dropped this cluster's records from this offset on. An offset beyond it
-    // would skip the records that replaced them.
-    std::optional<std::int64_t> dropped_from;
     base::Instant now;
     base::Duration renew_after{};
   };

@@ -50,6 +50,10 @@ TEST(FollowedTopics, PlansByWhatExistsOnBothSides) {
     here.link.reverse = true;
     EXPECT_EQ(plan_topic(here.link, *here.image, source, mirrors).action, reverse) << name;
   }
+  SourceMirrors drilled{copy_of("promoted", meta::MirrorState::kFailedOver)};
+  drilled.at("promoted").mirror.promoted_epoch = base::LeaderEpoch(99'000);
+  const ListedTopic live{.name = "promoted", .partitions = {{}}};
+  EXPECT_EQ(plan_topic(here.link, *here.image, live, drilled).action, kIgnore);
   here.retire("gone");
   EXPECT_EQ(plan_topic(here.link, *here.image, {.name = "gone"}, {}).action, kIgnore);
   // A source without topic IDs cannot show that it has created a topic again.

@@ -37,8 +37,9 @@ TopicPlan plan_mirror(const meta::Topic& here, const ListedTopic& source) {
   return {TopicAction::kFollow};
 }
 
-TopicPlan plan_existing_name(const meta::Link& link, const meta::Topic& here,
-                             const ListedTopic& source, const SourceMirror* there) {
+TopicPlan plan_existing_name(const meta::Link& link, const meta::Image& image,
+                             const meta::Topic& here, const ListedTopic& source,
+                             const SourceMirror* there) {
   if (here.is_mirror())
     return skip_topic("The topic is a mirror of the link " + here.mirror->link + " here.");
   const bool is_copy_of_ours = there != nullptr && there->mirror.source_topic_id == here.id;
@@ -46,7 +47,9 @@ TopicPlan plan_existing_name(const meta::Link& link, const meta::Topic& here,
       here.mirror ? here.mirror->promoted_epoch : base::LeaderEpoch(0);
   const bool has_moved_there =
       is_copy_of_ours && there->mirror.is_promoted() && there->mirror.promoted_epoch > own_epoch;
-  if (link.reverse && has_moved_there) {
+  // A link that does not exist yet may have the name of the deleted one that promoted the topic.
+  const bool was_promoted_by_link = is_topic_of(link, &here) && image.link(link.name) != nullptr;
+  if (link.reverse && has_moved_there && !was_promoted_by_link) {
     if (source.partitions.size() >= here.partitions.size()) return {TopicAction::kTakeOver};
     return skip_topic("The topic has more partitions here than at the source.");
   }
@@ -94,7 +97,7 @@ TopicPlan plan_topic(const meta::Link& link, const meta::Image& image, const Lis
 
   const auto found = source_mirrors.find(source.name);
   const SourceMirror* there = found == source_mirrors.end() ? nullptr : &found->second;
-  if (here != nullptr) return plan_existing_name(link, *here, source, there);
+  if (here != nullptr) return plan_existing_name(link, image, *here, source, there);
   if (there != nullptr && !there->mirror.is_promoted() &&
       there->source_cluster_id == image.cluster_id().to_string()) {
     return skip_topic("The source's topic is a mirror of a topic that this cluster had.");
@@ -109,6 +112,16 @@ TopicPlan plan_topic(const meta::Link& link, const meta::Image& image, const Lis
 
 bool is_topic_of(const meta::Link& link, const meta::Topic* topic) {
   return topic != nullptr && topic->mirror && topic->mirror->link == link.name;
+}
+
+bool is_promoted_link(const meta::Link& link, const meta::Image& image) {
+  bool has_promoted = !link.retired_topics.empty();
+  for (const auto& [name, topic] : image.topics()) {
+    if (!is_topic_of(link, topic.get())) continue;
+    if (topic->is_mirror()) return false;
+    has_promoted = true;
+  }
+  return has_promoted;
 }
 
 // The caller's copy of the link may be older than the image that lacks the topic.

@@ -63,6 +63,8 @@ TopicPlan plan_topic(const meta::Link& link, const meta::Image& image, const Lis
 
 // Returns whether the topic is a mirror of this link, or was one until its promotion.
 bool is_topic_of(const meta::Link& link, const meta::Topic* topic);
+// Returns whether the link has promoted topics, and has no mirror left.
+bool is_promoted_link(const meta::Link& link, const meta::Image& image);
 // Returns whether the link has promoted a topic of this name, which was then deleted here.
 bool is_retired(const meta::Link& link, const meta::Image& image, std::string_view topic);
 // Returns false if the source's topic was deleted and created again. Without IDs, nobody can tell.

@@ -44,8 +44,6 @@ struct GroupSync::Pass {
   meta::Link link;
   std::vector<admin::ListedGroup> source_groups;  // These match the link's patterns.
   std::vector<admin::ListedGroup> local_groups;   // These are all, sorted by name.
-  // These topics were taken over and had finished their resync when the pass began.
-  std::set<std::string> taken_over;
   std::vector<FollowedGroup> followed;
   std::vector<SkippedItem> skipped;
   bool is_complete = true;

@@ -276,7 +276,6 @@ void GroupSync::decide(Pass& pass, const meta::Image& image, const Limits& limit
     sighting.here = has_offset ? &here : nullptr;
     sighting.wanted = &wanted;
     sighting.is_promoted = !image.topic(topic)->is_mirror();
-    sighting.dropped_from = dropped_from(partition);
 
     OffsetHistory forgotten;
     OffsetHistory& history = remember(histories, partition, forgotten);
@@ -295,13 +294,6 @@ void GroupSync::decide(Pass& pass, const meta::Image& image, const Limits& limit
     group.status.has_moved = group.status.has_moved || is_moved;
     if (is_changed || is_short) group.status.behind_on.insert(topic);
   }
-}
-
-std::optional<std::int64_t> GroupSync::dropped_from(const client::TopicPartition& partition) const {
-  const auto ends = dropped_from_.find(partition.first);
-  if (ends == dropped_from_.end() || std::cmp_greater_equal(partition.second, ends->second.size()))
-    return std::nullopt;
-  return ends->second[static_cast<std::size_t>(partition.second)];
 }
 
 OffsetHistory& GroupSync::remember(History& group, const client::TopicPartition& partition,

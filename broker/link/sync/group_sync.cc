@@ -60,6 +60,8 @@ void GroupSync::Pass::on_local_error(client::Error error) {
 
 io::Task<GroupSync::Outcome> GroupSync::pass(meta::Link link) {
   Pass pass{.link = std::move(link)};
+  if (auto lowered = co_await lower_dropped_offsets(pass); !lowered)
+    co_return Outcome{.result = std::move(lowered)};
   if (!pass.link.groups.empty()) {
     if (auto listed = co_await list(pass); !listed) co_return Outcome{.result = std::move(listed)};
   }
@@ -84,6 +86,90 @@ io::Task<GroupSync::Outcome> GroupSync::pass(meta::Link link) {
   co_return Outcome{.is_complete = pass.is_complete, .result = pass.errors.result()};
 }
 
+bool GroupSync::has_lowered_all(const meta::Link& link, const meta::Image& image) const {
+  return std::ranges::none_of(dropped_from_, [&](const auto& each) {
+    const meta::Topic* topic = image.topic(each.first);
+    return is_topic_of(link, topic) && topic->is_mirror();
+  });
+}
+
+// An offset that points into dropped records would skip those that replace them. That holds for
+// every group here, whether or not the link follows it and the source has an offset for it.
+io::Task<client::Try<void>> GroupSync::lower_dropped_offsets(Pass& pass) {
+  const meta::ImagePtr image = host_.image_for(pass.link);
+  if (image == nullptr) co_return std::unexpected(client::cancelled());
+  std::set<std::string> topics;
+  for (const auto& [name, ends] : dropped_from_) {
+    const meta::Topic* topic = image->topic(name);
+    if (is_topic_of(pass.link, topic) && topic->is_mirror() &&
+        topic->mirror->state != meta::MirrorState::kResyncing) {
+      topics.insert(name);
+    }
+  }
+  if (topics.empty()) co_return client::Try<void>();
+  auto local = co_await admin::list_groups(host_.local());
+  if (!local || !local->errors.empty()) {
+    pass.on_local_error(local ? local->errors.front() : local.error());
+    co_return pass.errors.result();
+  }
+  // A group with members refuses the commit. Its consumers find the truncation by leader epochs.
+  std::erase_if(local->groups, [](const auto& group) { return group.state != "Empty"; });
+  for (auto first = local->groups.begin(); first != local->groups.end();) {
+    const auto count = std::min(local->groups.end() - first, std::ptrdiff_t{kGroupsPerStepMax});
+    const std::vector<admin::ListedGroup> step(first, first + count);
+    first += count;
+    auto offsets = co_await read_group_offsets(host_.local(), step);
+    if (host_.image_for(pass.link) == nullptr) co_return std::unexpected(client::cancelled());
+    std::vector<Group> groups;
+    for (std::size_t i = 0; i < step.size(); ++i) {
+      if (offsets[i]) {
+        groups.push_back(lowered_group(step[i], std::move(*offsets[i]), topics));
+      } else {
+        pass.on_local_error(std::move(offsets[i].error()));
+      }
+    }
+    co_await commit(pass, groups);
+    for (const Group& group : groups) {
+      if (group.status.behind_on.empty()) continue;
+      pass.on_local_error({.what = "the offsets of group " + group.status.name + " are changing",
+                           .retriable = true});
+    }
+  }
+  if (!pass.errors.result()) co_return pass.errors.result();
+  for (const std::string& topic : topics) dropped_from_.erase(topic);
+  co_return client::Try<void>();
+}
+
+// A lowered offset is the link's own, so it then follows the source's in both directions.
+GroupSync::Group GroupSync::lowered_group(const admin::ListedGroup& listed, GroupOffsets offsets,
+                                          const std::set<std::string>& topics) {
+  Group group{.status = {.name = listed.name}};
+  for (const auto& [topic, index] : offsets.unstable) {
+    if (topics.contains(topic)) group.status.behind_on.insert(topic);
+  }
+  for (const auto& [partition, committed] : offsets.committed) {
+    if (!topics.contains(partition.first)) continue;
+    const std::vector<std::int64_t>& ends = dropped_from_.at(partition.first);
+    const auto index = static_cast<std::size_t>(partition.second);
+    if (index >= ends.size() || committed.offset <= ends[index]) continue;
+    const FollowedOffset lowered{.offset = ends[index], .metadata = committed.metadata};
+    group.commits.push_back({partition, lowered, committed.offset});
+    History& history = histories_[listed.name];
+    OffsetHistory forgotten;
+    OffsetHistory& known = remember(history, partition, forgotten);
+    known = OffsetHistory();
+    known.on_commit(lowered);
+    // read_local() disowns all offsets when it first learns that the group has had members.
+    if (!listed.protocol.empty() && !std::exchange(history.has_had_members, true)) {
+      for (auto& [other, offset] : history.offsets) {
+        if (other != partition) offset.disown();
+      }
+    }
+  }
+  group.here = std::move(offsets);
+  return group;
+}
+
 io::Task<client::Try<void>> GroupSync::list(Pass& pass) {
   std::vector<std::string> names{std::string(kSourceOffsetsTopic)};
   const auto listing = co_await read_topics(host_.source(), std::move(names));
@@ -95,11 +181,6 @@ io::Task<client::Try<void>> GroupSync::list(Pass& pass) {
   if (has_offline_coordinators(*listing)) {
     pass.on_source_error(
         client::refusal("groups of the source", wire::ErrorCode::kCoordinatorNotAvailable));
-  }
-  for (const auto& [name, ends] : dropped_from_) {
-    const meta::Topic* topic = image->topic(name);
-    if (is_topic_of(pass.link, topic) && topic->mirror->state == meta::MirrorState::kMirroring)
-      pass.taken_over.insert(name);
   }
 
   auto source = co_await admin::list_groups(host_.source());
@@ -167,9 +248,7 @@ void GroupSync::finish(Pass& pass) {
   for (FollowedGroup& group : pass.followed) {
     group.source_members = histories_[group.name].source_members;
     if (!group.behind_on.empty()) ++report_.behind_count;
-    for (const std::string& topic : group.behind_on) pass.taken_over.erase(topic);
   }
-  for (const std::string& topic : pass.taken_over) dropped_from_.erase(topic);
   std::erase_if(histories_, [&](const auto& each) {
     if (std::ranges::binary_search(pass.followed, each.first, {}, &FollowedGroup::name))
       return false;

@@ -50,6 +50,8 @@ class GroupSync {
   void on_take_over(const std::string& topic, std::vector<std::int64_t> ends) {
     dropped_from_[topic] = std::move(ends);
   }
+  // Returns whether no takeover waits for the end of its resync, or for its offsets to be lowered.
+  bool has_lowered_all(const meta::Link& link, const meta::Image& image) const;
 
  private:
   struct History {
@@ -61,6 +63,9 @@ class GroupSync {
   struct Pass;
   struct Limits;
 
+  io::Task<client::Try<void>> lower_dropped_offsets(Pass& pass);
+  Group lowered_group(const admin::ListedGroup& listed, GroupOffsets offsets,
+                      const std::set<std::string>& topics);
   io::Task<client::Try<void>> list(Pass& pass);
   io::Task<void> follow(Pass& pass, std::vector<admin::ListedGroup> listed);
   std::vector<Group> select(Pass& pass, const meta::Image& image,
@@ -69,7 +74,6 @@ class GroupSync {
   io::Task<void> read_local(Pass& pass, std::vector<Group>& groups);
   io::Task<client::Try<Limits>> read_limits(Pass& pass, const std::vector<Group>& groups);
   void decide(Pass& pass, const meta::Image& image, const Limits& limits, Group& group);
-  std::optional<std::int64_t> dropped_from(const client::TopicPartition& partition) const;
   // Returns `otherwise` if the memory is full.
   OffsetHistory& remember(History& group, const client::TopicPartition& partition,
                           OffsetHistory& otherwise);
@@ -80,7 +84,7 @@ class GroupSync {
   SyncHost& host_;
   std::map<std::string, History, std::less<>> histories_;  // by group
   std::size_t history_count_ = 0;                          // It counts the offsets of all groups.
-  // A topic stays here until a pass has set all its offsets after the takeover.
+  // A topic stays here until a pass has lowered its offsets, after the takeover's resync.
   std::map<std::string, std::vector<std::int64_t>, std::less<>> dropped_from_;
   std::optional<base::Instant> members_counted_at_;
   GroupReport report_;

@@ -80,9 +80,10 @@ void describe_followed_groups(const GroupReport& report, proto::LinkSyncStatus& 
   }
 }
 
+// `b` is the later one. The end of a reversal does not make the passes before it outdated.
 bool follows_the_same(const meta::Link& a, const meta::Link& b) {
   return a.topics == b.topics && a.excluded_topics == b.excluded_topics && a.groups == b.groups &&
-         a.excluded_groups == b.excluded_groups && a.acls == b.acls && a.reverse == b.reverse &&
+         a.excluded_groups == b.excluded_groups && a.acls == b.acls && (a.reverse || !b.reverse) &&
          a.paused == b.paused;
 }
 
@@ -120,7 +121,7 @@ void LinkSync::on_image(const meta::Image& image) {
   if (is_stopped_) return;
   const meta::Link* link = image.link(name_);
   const bool coordinates = link != nullptr && link_coordinator(image, name_) == node_.broker_id;
-  const bool has_news = link != nullptr && !follows_the_same(*link, link_);
+  const bool has_news = link != nullptr && !follows_the_same(link_, *link);
   if (link != nullptr && *link != link_) link_ = *link;
   if (coordinates && term_ == nullptr) {
     term_ = std::make_shared<Term>(static_cast<SyncHost&>(*this));
@@ -227,9 +228,25 @@ io::Task<void> LinkSync::follow_groups(std::shared_ptr<LinkSync> self, std::shar
       const GroupSync::Outcome outcome = co_await term->groups.pass(self->link_);
       if (self->term_ != term) break;
       self->on_pass(progress, began, outcome.is_complete, outcome.result);
+      if (outcome.is_complete) self->end_finished_reversal(*term);
     }
     co_await self->rest(progress, began + kGroupPassInterval);
   }
+}
+
+// With the setting left on, a later promotion at the source would make this cluster drop records
+// that nobody has agreed to lose. If the call fails, the next pass repeats it.
+void LinkSync::end_finished_reversal(const Term& term) {
+  if (!link_.reverse || link_.paused || !term.topic_progress.complete_since ||
+      !term.topics.has_taken_over_all() || !term.groups.has_lowered_all(link_, *node_.image())) {
+    return;
+  }
+  proto::AlterLinkRequest request;
+  request.set_action(proto::AlterLinkRequest::UPDATE);
+  request.mutable_link()->set_name(name_);
+  node_.controller->call(proto::methods::kAlterLink, request, kSyncLinkTimeout,
+                         node_.reactors[0]->executor,
+                         [](const std::expected<proto::AlterLinkReply, CallError>&) {});
 }
 
 void LinkSync::on_pass(Progress& progress, base::Instant began, bool is_complete,

@@ -48,6 +48,7 @@ class LinkSync : public std::enable_shared_from_this<LinkSync>, private SyncHost
 
   static io::Task<void> follow_topics(std::shared_ptr<LinkSync> self, std::shared_ptr<Term> term);
   static io::Task<void> follow_groups(std::shared_ptr<LinkSync> self, std::shared_ptr<Term> term);
+  void end_finished_reversal(const Term& term);
   void on_pass(Progress& progress, base::Instant began, bool is_complete,
                const client::Try<void>& result);
   io::Task<void> rest(Progress& progress, base::Instant until);

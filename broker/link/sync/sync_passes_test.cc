@@ -194,6 +194,25 @@ TEST_F(LinkGroupPass, RewindsPastDroppedRecordsOnce) {
   EXPECT_EQ(pass(), "90 moved");
 }
 
+// Goal: a takeover lowers a group that the source lacks and the link does not follow, and is not
+// complete before that has succeeded.
+TEST_F(LinkGroupPass, LowersGroupsThatOnlyThisClusterHas) {
+  here.link.groups.clear();
+  ours.groups["own"].offsets = {{"t", 90}, {"other", 90}};
+  here.set_mirror("t", here.mirror("t", meta::MirrorState::kResyncing));
+  groups->on_take_over("t", {60});
+  EXPECT_TRUE(run(groups->pass(here.link)).is_complete);
+  EXPECT_FALSE(groups->has_lowered_all(here.link, *here.image));
+  here.set_mirror("t", here.mirror("t"));
+  ours.before_commit = [&] { ours.groups["own"].offsets["t"] = 95; };
+  EXPECT_EQ(pass(), "incomplete");
+  EXPECT_FALSE(groups->has_lowered_all(here.link, *here.image));
+  EXPECT_TRUE(run(groups->pass(here.link)).is_complete);
+  EXPECT_TRUE(groups->has_lowered_all(here.link, *here.image));
+  EXPECT_EQ(ours.groups["own"].offsets["t"], 60);
+  EXPECT_EQ(ours.groups["own"].offsets["other"], 90);
+}
+
 // Goal: what cannot be read or trusted at the source changes nothing here.
 TEST_F(LinkGroupPass, WaitsForOffsetsThatItCanTrust) {
   there.groups["g"].unstable = {"t"};

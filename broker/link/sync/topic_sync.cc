@@ -5,39 +5,13 @@
 
 #include "broker/link/core/followed_acls.h"
 #include "broker/link/core/limits.h"
+#include "broker/link/sync/topic_pass.h"
 #include "common/meta/access.h"
 #include "common/meta/apply.h"
 #include "common/meta/link_pattern.h"
 #include "proto/link.pb.h"
 
 namespace broker {
-
-struct TopicSync::Pass {
-  meta::Link link;
-  TopicListing listing;
-  SourceMirrors mirrors;
-  meta::Configs defaults;
-  std::set<std::string> mirrored;  // These topics are mirrors, or are about to be.
-  std::vector<Wanted> wanted;      // These are looked at in this pass.
-  std::vector<SkippedItem> skipped;
-  std::string acl_obstacle;  // This sentence says why no ACL can be copied until somebody acts.
-  client::FirstError errors;
-
-  void skip(SkippedItem item) {
-    if (skipped.size() <= kReportedSkipsMax) skipped.push_back(std::move(item));
-  }
-  // A denial lasts until somebody acts. After any other error, the pass is incomplete.
-  void on_topic_error(const std::string& topic, const client::Error& error,
-                      std::string_view operation) {
-    if (is_denied(error)) {
-      skip({"topic", topic,
-            "The link's user needs the permission " + std::string(operation) +
-                " on this topic at the source."});
-    } else if (error.code != wire::ErrorCode::kUnknownTopicOrPartition) {
-      errors.add(error);
-    }
-  }
-};
 
 namespace {
 
@@ -107,6 +81,8 @@ io::Task<client::Try<void>> TopicSync::pass(meta::Link link) {
   const meta::ImagePtr image = host_.image_for(pass.link);
   if (image == nullptr) co_return std::unexpected(client::cancelled());
   plan(pass, *image);
+  skip_missing_topics(pass, *image);
+  co_await recall_take_overs(pass, image);
 
   // ACLs come first, so that a new mirror does not wait for its DENY ACLs.
   if (pass.link.acls) {
@@ -129,6 +105,11 @@ io::Task<client::Try<void>> TopicSync::pass(meta::Link link) {
   std::erase_if(skipped_configs_,
                 [&](const auto& each) { return !pass.mirrored.contains(each.first); });
   skipped_ = std::move(pass.skipped);
+  const meta::ImagePtr latest = host_.image_for(pass.link);
+  has_taken_over_all_ = pass.link.reverse && pass.errors.result() && latest != nullptr &&
+                        std::ranges::all_of(pass.taken_over, [&](const std::string& name) {
+                          return is_topic_of(pass.link, latest->topic(name));
+                        });
   co_return pass.errors.result();
 }
 
@@ -155,14 +136,13 @@ io::Task<client::Try<void>> TopicSync::read_source(Pass& pass) {
     pass.link.source_cluster_id = cluster_id;
   }
 
-  // The source's mirrors matter only for topics that are not followed yet.
+  // The source's mirrors matter only for topics that are not followed yet, and for takeovers.
   const auto is_undecided = [&](const ListedTopic& topic) {
     const TopicPlan::Action action = plan_topic(pass.link, *image, topic, {}).action;
-    return action == TopicPlan::Action::kCreate || action == TopicPlan::Action::kSkip ||
-           (action == TopicPlan::Action::kIgnore && pass.link.reverse &&
-            is_topic_of(pass.link, image->topic(topic.name)));
+    return action == TopicPlan::Action::kCreate || action == TopicPlan::Action::kSkip;
   };
-  if (std::ranges::none_of(pass.listing.topics, is_undecided)) co_return client::Try<void>();
+  if (!pass.link.reverse && std::ranges::none_of(pass.listing.topics, is_undecided))
+    co_return client::Try<void>();
   auto mirrors = co_await read_source_mirrors(host_.source());
   if (mirrors) {
     pass.mirrors = std::move(*mirrors);
@@ -182,10 +162,13 @@ void TopicSync::plan(Pass& pass, const meta::Image& image) {
   // Until here, a pass can have failed only to read the source's mirrors.
   const bool knows_mirrors = pass.errors.result().has_value();
   const std::string first_config_topic = std::exchange(next_config_topic_, "");
+  const bool is_promoted = is_promoted_link(pass.link, image);
   std::size_t config_reads = 0;
   for (const ListedTopic& topic : pass.listing.topics) {
     TopicPlan plan = plan_topic(pass.link, image, topic, pass.mirrors);
     if (plan.action == kIgnore || (plan.action != kFollow && !knows_mirrors)) continue;
+    if (plan.action == kTakeOver && is_promoted)
+      plan = {kSkip, "A promoted link takes over no topic. Create another reverse link for it."};
     if (plan.action == kSkip) {
       pass.skip({"topic", topic.name, std::move(plan.reason)});
       continue;
@@ -207,7 +190,10 @@ void TopicSync::plan(Pass& pass, const meta::Image& image) {
     pass.wanted.push_back(
         {&topic, plan.action, plan.action == kTakeOver ? &pass.mirrors.at(topic.name) : nullptr});
   }
-  // A cluster hides the topics that a user may not describe, so only a full name can be missed.
+}
+
+// A cluster hides the topics that a user may not describe, so only a full name can be missed.
+void TopicSync::skip_missing_topics(Pass& pass, const meta::Image& image) {
   for (const std::string& name : pass.link.topics) {
     if (name.contains('*') || !meta::follows_topic(pass.link, name)) continue;
     if (pass.listing.find(name) != nullptr || image.topic(name) != nullptr) continue;
@@ -282,6 +268,21 @@ io::Task<void> TopicSync::follow_topics(Pass& pass, std::vector<Wanted> topics) 
     pass.errors.add(std::move(applied.error()));
 }
 
+// The coordinator that took a topic over may have ended before it had lowered the groups' offsets.
+io::Task<void> TopicSync::recall_take_overs(Pass& pass, meta::ImagePtr image) {
+  std::vector<Wanted> topics;
+  for (const auto& [name, there] : pass.mirrors) {
+    const meta::Topic* here = image->topic(name);
+    const ListedTopic* source = pass.listing.find(name);
+    if (!pass.link.reverse || source == nullptr || announced_.contains(name)) continue;
+    if (is_topic_of(pass.link, here) && here->is_mirror() && there.mirror.is_promoted() &&
+        there.mirror.source_topic_id == here->id) {
+      topics.push_back({.topic = source, .promoted = &there});
+    }
+  }
+  co_await announce_take_overs(pass, topics);
+}
+
 // It removes the topics for which it cannot tell where the source's own records begin.
 io::Task<void> TopicSync::announce_take_overs(Pass& pass, std::vector<Wanted>& topics) {
   std::vector<OffsetQuestion> questions;
@@ -299,6 +300,8 @@ io::Task<void> TopicSync::announce_take_overs(Pass& pass, std::vector<Wanted>& t
       pass.on_topic_error(wanted.topic->name, ends.error(), "Describe");
       return true;
     }
+    has_taken_over_all_ = false;
+    announced_.insert(wanted.topic->name);
     on_take_over_(wanted.topic->name, std::move(*ends));
     return false;
   });
@@ -338,6 +341,7 @@ void TopicSync::add_topic(Pass& pass, const meta::Image& image, const Wanted& wa
   proto::SyncLinkRequest::Topic& topic = *request.add_topics();
   describe_source_topic(source, *offsets, followed.configs, topic);
   if (wanted.promoted != nullptr) {
+    pass.taken_over.insert(source.name);
     meta::to_proto(here->id, topic.mutable_reversed_topic_id());
     topic.set_source_promoted_epoch(wanted.promoted->mirror.promoted_epoch.value());
   }
@@ -353,6 +357,7 @@ io::Task<client::Try<void>> TopicSync::submit(Pass& pass, proto::SyncLinkRequest
     if (code == wire::ErrorCode::kThrottlingQuotaExceeded) {
       pass.errors.add(client::refusal("topic " + topic.name(), code, topic.error().message()));
     } else if (code != wire::ErrorCode::kNone) {
+      pass.taken_over.erase(topic.name());
       pass.skip({"topic", topic.name(), topic.error().message()});
     }
   }

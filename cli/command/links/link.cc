@@ -132,7 +132,8 @@ void change_link(const LinkChangeOptions& options, Context& context) {
         "not describe");
   }
   if (link.reverse()) confirm_reversal(options, context, preview);
-  if (!options.dry_run) calls.alter(action, link);
+  // The link may have changed during the preview and the question.
+  if (!options.dry_run) calls.alter(action, is_update ? wanted_link(options, calls) : link);
   if (options.dry_run && preview && !preview->missing_permissions().empty())
     context.end_with(static_cast<int>(Exit::kFailure));
   if (context.json()) {

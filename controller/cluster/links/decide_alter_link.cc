@@ -143,12 +143,25 @@ Verdict<void> create_link(const proto::LinkRecord& link, const meta::Image& imag
   return {};
 }
 
+// A link's coordinator sends an update that has only the name when the takeovers are complete. With
+// its copy of the settings, it could undo a user's update.
+bool ends_reversal(const proto::LinkRecord& link) {
+  return meta::link_of(link) == meta::Link{.name = link.name()};
+}
+
 Verdict<void> update_link(const proto::LinkRecord& link, const meta::Image& image,
                           std::vector<proto::Record>& out) {
   const auto before = find_link(link.name(), image);
   if (!before) return std::unexpected(before.error());
-  if (auto good = check_link_settings(link, *before, image); !good) return good;
-  meta::Link after = meta::link_of(link);
+  meta::Link after = **before;
+  if (ends_reversal(link)) {
+    after.reverse = false;
+  } else {
+    if (auto good = check_link_settings(link, *before, image); !good) return good;
+    after = meta::link_of(link);
+    // Only a copy of a described link has the source's ID, and the reversal may have ended since.
+    if (!link.source_cluster_id().empty()) after.reverse = after.reverse && (*before)->reverse;
+  }
   after.source_cluster_id = (*before)->source_cluster_id;
   after.retired_topics = (*before)->retired_topics;
   if (after != **before) *out.emplace_back().mutable_link() = meta::record_of(after);
@@ -201,7 +214,9 @@ Decision<proto::AlterLinkReply> alter_link(const proto::AlterLinkRequest& reques
   if (!good) set_error(out.reply.mutable_error(), good.error());
   if (!good || request.validate_only()) out.records.clear();
   // What the coordinator reported under other settings says nothing about the new ones.
-  if (!out.records.empty()) reports.forget_link(request.link().name());
+  const bool keeps_reports =
+      request.action() == proto::AlterLinkRequest::UPDATE && ends_reversal(request.link());
+  if (!out.records.empty() && !keeps_reports) reports.forget_link(request.link().name());
   return out;
 }
 

@@ -102,6 +102,23 @@ TEST_F(DecideLinks, DeletesALinkWithoutMirrors) {
   EXPECT_EQ(sync(source_topic("t")), ErrorCode::kTopicAlreadyExists);
 }
 
+// Goal: the end of a reversal changes nothing else, and an update from an older description of the
+// link does not undo it.
+TEST_F(DecideLinks, EndsAReversalForGood) {
+  link.reverse = true;
+  update();
+  sync(source_topic("t"));
+  report();
+  meta::Link described = *image->link("old");
+  ASSERT_TRUE(described.reverse);
+  EXPECT_EQ(alter(AlterLink::UPDATE, {.name = "old"}), ErrorCode::kNone);
+  EXPECT_TRUE(describe().links(0).has_sync());
+  EXPECT_EQ(alter(AlterLink::UPDATE, described), ErrorCode::kNone);
+  EXPECT_EQ(written, 0U);
+  described.reverse = false;
+  EXPECT_EQ(*image->link("old"), described);
+}
+
 // Goal: a promoted topic that is deleted is not copied again by its link, but a mirror is.
 TEST_F(DecideLinks, RemembersDeletedPromotedTopics) {
   const auto remove = [&](const std::vector<std::string>& names) {

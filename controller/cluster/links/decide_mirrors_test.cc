@@ -295,8 +295,7 @@ TEST_F(DecideMirrors, EndsAResyncThatCannotFinish) {
 // Goal: a takeover outlasts an outage of the source, but a resync on the same link does not.
 TEST_F(DecideMirrors, GivesATakeOverItsChance) {
   ask(Action::FAILOVER);
-  link.reverse = true;
-  update();
+  replace_with_reverse_link();
   ASSERT_EQ(take_over(leader_epoch() + 1), ErrorCode::kNone);
   wait(seconds(1));
   wait(std::chrono::hours(1));

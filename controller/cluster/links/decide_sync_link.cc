@@ -156,10 +156,11 @@ Verdict<void> MirrorUpdates::add_topic(const SourceTopic& source) {
     return refuse(ErrorCode::kTopicAlreadyExists,
                   "The link '" + topic->mirror->link + "' already mirrors a topic of this name.");
   }
-  if (link_.reverse && meta::from_proto(source.reversed_topic_id()) == topic->id) {
-    return take_over(*topic, source);
-  }
   if (is_ours) return {};  // A promoted topic no longer follows the source.
+  if (link_.reverse && meta::from_proto(source.reversed_topic_id()) == topic->id) {
+    if (topics_.has_mirrors || topics_.promoted.empty()) return take_over(*topic, source);
+    return refuse(ErrorCode::kPolicyViolation, "A promoted link takes over no topic.");
+  }
   return refuse(ErrorCode::kTopicAlreadyExists,
                 "This cluster already has a topic of this name. Delete it, or exclude it from the "
                 "link.");

@@ -228,6 +228,14 @@ TEST_F(DecideLinks, TakesOverAReversedTopic) {
   EXPECT_EQ(take_over(5000, 3), ErrorCode::kNone);
   EXPECT_EQ(written, 0U);
   ask(Action::FAILOVER);
+  take_over(1'000'000, 3);
+  EXPECT_EQ(written, 0U) << "the link has promoted the topic";
+  create_on("own", {{1}});
+  auto own = source_topic("own");
+  meta::to_proto(image->topic("own")->id, own.mutable_reversed_topic_id());
+  own.set_source_promoted_epoch(5000);
+  EXPECT_EQ(sync(own), ErrorCode::kPolicyViolation) << "the link has no mirror left";
+  replace_with_reverse_link();
   EXPECT_EQ(take_over(5000, 3), ErrorCode::kTopicAlreadyExists) << "this copy is newer now";
   const base::LeaderEpoch promoted = mirror().promoted_epoch;
   EXPECT_EQ(take_over(promoted.value() + 1, 3), ErrorCode::kNone);

@@ -46,6 +46,11 @@ class DecideLinks : public Decide {
     return code_of(take(alter_link(request, *image, reports)));
   }
   void update() { EXPECT_EQ(alter(proto::AlterLinkRequest::UPDATE, link), ErrorCode::kNone); }
+  void replace_with_reverse_link() {
+    EXPECT_EQ(alter(proto::AlterLinkRequest::DELETE, link), ErrorCode::kNone);
+    link.reverse = true;
+    EXPECT_EQ(alter(proto::AlterLinkRequest::CREATE, link), ErrorCode::kNone);
+  }
 
   // The source's topic has the leader epoch 7, and partition N begins at the offset 10 N.
   static proto::SyncLinkRequest::Topic source_topic(const std::string& name, int partitions = 2) {
