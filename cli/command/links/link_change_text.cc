@@ -64,7 +64,7 @@ std::string link_preview_text(const proto::PreviewLinkReply& preview, const prot
 std::string reversed_topics_text(const proto::PreviewLinkReply& preview, bool color) {
   Table table({{"TOPIC"}, {"RECORDS-TO-DISCARD", true}, {"RECORDS-TO-COPY", true}});
   for (const auto& topic : preview.topics()) {
-    if (topic.is_reversed() && topic.skipped_because().empty())
+    if (topic.is_reversed())
       table.add(
           {topic.name(), human_count(topic.discarded_records()), human_count(topic.records())});
   }
