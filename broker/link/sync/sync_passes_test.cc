@@ -6,6 +6,9 @@
 #include "broker/link/sync/link_sync.h"
 #include "broker/link/sync/test_link_clusters.h"
 #include "broker/link/sync/topic_sync.h"
+#include "common/base/level.h"
+#include "common/wire/msg/moldau_admin_request.h"
+#include "common/wire/msg/moldau_admin_response.h"
 
 namespace broker {
 namespace {
@@ -97,6 +100,37 @@ TEST_F(LinkTopicPass, BeginsNoMirrorWithoutItsAcls) {
     EXPECT_EQ(submitted.empty(), is_held) << wire::name(code);
     if (is_held) EXPECT_THAT(result.error().what, testing::HasSubstr("--no-acls"));
   }
+}
+
+// Goal: a reversal is incomplete until the image has the takeover, and each coordinator learns once
+// where the records were dropped.
+TEST_F(LinkTopicPass, AnnouncesTakeOversToEachCoordinator) {
+  meta::Mirror promoted = here.mirror("t", meta::MirrorState::kFailedOver);
+  promoted.source_topic_id = test_topic_id("t");
+  proto::DescribeLinksReply links;
+  auto& topic = *links.add_links()->add_topics();
+  topic.set_name("t");
+  *topic.mutable_mirror() = meta::record_of(test_topic_id("source t"), promoted);
+  one.capabilities.finalized_features.push_back({.name = std::string(base::kLevelFeature)});
+  one.serve<wire::MoldauAdminRequest>([payload = links.SerializeAsString()](const auto&) {
+    const auto bytes = base::as_bytes(payload);
+    return wire::MoldauAdminResponse{.payload = {bytes.begin(), bytes.end()}};
+  });
+  here.link.reverse = true;
+  here.add_topic("t");
+  there.topics["t"] = 1;
+  ASSERT_TRUE(pass());
+  EXPECT_TRUE(submitted.at(0).topics(0).has_reversed_topic_id());
+  EXPECT_FALSE(topics.has_taken_over_all());
+
+  here.set_mirror("t", here.mirror("t"));
+  std::vector<std::int64_t> announced;
+  TopicSync successor(*this,
+                      [&](const auto&, const auto& ends) { announced.push_back(ends.at(0)); });
+  ASSERT_TRUE(run(successor.pass(here.link)));
+  ASSERT_TRUE(run(successor.pass(here.link)));
+  EXPECT_THAT(announced, testing::ElementsAre(there.epoch_end));
+  EXPECT_TRUE(successor.has_taken_over_all());
 }
 
 class LinkGroupPass : public TestLinkClusters {
