@@ -43,11 +43,21 @@ proto::MirrorPartitionStatus described_status(const meta::Topic& topic, std::int
   return status;
 }
 
-void add_to_sums(const proto::MirrorPartitionStatus& status, bool is_mirror,
+// A new leader counts the lag in time from 0, however many records it lacks. A small one therefore
+// means nothing until the mirror has reached an end of the source, which a busy one soon does too.
+bool has_unproven_lag(const MirrorReports& known, std::int32_t index) {
+  const auto found = known.partitions.find(index);
+  if (found == known.partitions.end()) return false;
+  const proto::MirrorPartitionStatus& status = found->second.status;
+  return status.lag_ms() <= kSmallLagMsMax &&
+         status.end_offset() < std::min(found->second.first_source_end, status.source_end_offset());
+}
+
+void add_to_sums(const proto::MirrorPartitionStatus& status, bool is_mirror, bool is_unproven,
                  LinksReply::Topic& out) {
   const bool is_outdated =
       is_mirror && std::chrono::milliseconds(status.report_age_ms()) > kReportIsRecentFor;
-  if (is_outdated || status.source_end_offset() < 0) {
+  if (is_outdated || (is_mirror && is_unproven) || status.source_end_offset() < 0) {
     out.set_partitions_unknown(out.partitions_unknown() + 1);
   }
   if (status.problem() != proto::MirrorPartitionStatus::NONE) {
@@ -73,7 +83,7 @@ void describe_mirror(const meta::Topic& topic, const MirrorReports& known, bool 
       std::min(topic.partitions.size(), topic.mirror->first_offsets.size()));
   for (std::int32_t index = 0; index < mirrored; ++index) {
     proto::MirrorPartitionStatus status = described_status(topic, index, known, now);
-    add_to_sums(status, topic.is_mirror(), out);
+    add_to_sums(status, topic.is_mirror(), has_unproven_lag(known, index), out);
     if (!all_partitions && status.problem() == proto::MirrorPartitionStatus::NONE) continue;
     message_bytes += status.message().size();
     if (message_bytes > kDescribedMessageBytesMax) status.clear_message();

@@ -65,6 +65,22 @@ TEST_F(DescribeLinks, DescribesLagAndProblems) {
   EXPECT_FALSE(gauges().contains("moldau_link_topic_lag_records old t"));
 }
 
+// Goal: the first second of a copy does not look caught up, but a busy mirror that keeps up does.
+TEST_F(DescribeLinks, DoesNotTrustANewLeadersLag) {
+  const auto unknown_at = [&](std::int64_t end, std::int64_t source_end) {
+    report([&](Status& status) {
+      status.set_end_offset(end);
+      status.set_source_end_offset(source_end);
+      status.set_lag_ms(20);
+    });
+    return describe().links(0).topics(0).partitions_unknown();
+  };
+  EXPECT_EQ(unknown_at(0, -1), 2);
+  EXPECT_EQ(unknown_at(10, 9000), 2);
+  EXPECT_EQ(unknown_at(8000, 9500), 2);
+  EXPECT_EQ(unknown_at(9900, 10'000), 0);
+}
+
 // Goal: absurd figures do not overflow, and only the worst topics have gauges of their own.
 TEST_F(DescribeLinks, BoundsFiguresAndSeries) {
   constexpr std::int64_t kMost = std::numeric_limits<std::int64_t>::max();

@@ -66,6 +66,8 @@ inline constexpr std::size_t kDescribedMessageBytesMax = 1 << 20;
 inline constexpr std::size_t kTopicsWithGaugesMax = 1000;
 // Longer spans of time are reported as this, so that they can be added without overflow.
 inline constexpr std::int64_t kReportedMsMax = std::int64_t{1} << 48;
+// A lag of up to so long counts as caught up, as in common/admin/limits.h.
+inline constexpr std::int64_t kSmallLagMsMax = 1000;
 // Brokers report every second. An older report is still shown, but nothing begins because of it.
 inline constexpr base::Duration kReportIsRecentFor = std::chrono::seconds(4);
 

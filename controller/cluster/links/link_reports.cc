@@ -83,7 +83,11 @@ std::vector<const meta::Topic*> LinkReports::take(const proto::ReportLinksReques
       for (const auto& status : reported.partitions()) {
         if (!is_from_leader(status, broker, *topic)) continue;
         PartitionReport& kept = topics_[topic->id].partitions[status.partition()];
-        kept = {bounded_status(status), now};
+        const bool is_first =
+            kept.first_source_end < 0 || kept.status.leader_epoch() != status.leader_epoch();
+        kept.status = bounded_status(status);
+        kept.at = now;
+        if (is_first) kept.first_source_end = kept.status.source_end_offset();
         kept.status.set_leader(broker.value());
         if (seen.insert(topic->id).second) touched.push_back(topic);
       }

@@ -21,6 +21,8 @@ namespace controller::cluster {
 struct PartitionReport {
   proto::MirrorPartitionStatus status;
   base::Instant at;
+  // This is the first end of the source that was reported in this leader epoch, or -1.
+  std::int64_t first_source_end = -1;
 };
 
 struct MirrorReports {
