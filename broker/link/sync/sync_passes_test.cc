@@ -111,6 +111,7 @@ TEST_F(LinkTopicPass, AnnouncesTakeOversToEachCoordinator) {
   auto& topic = *links.add_links()->add_topics();
   topic.set_name("t");
   *topic.mutable_mirror() = meta::record_of(test_topic_id("source t"), promoted);
+  options.connection.software_name = "test";  // Only then does the client ask for features.
   one.capabilities.finalized_features.push_back({.name = std::string(base::kLevelFeature)});
   one.serve<wire::MoldauAdminRequest>([payload = links.SerializeAsString()](const auto&) {
     const auto bytes = base::as_bytes(payload);
