@@ -16,6 +16,8 @@ from harness.wait import until
 QUICK: dict[str, Any] = {"retry.backoff.ms": 20, "retry.backoff.max.ms": 200, "reconnect.backoff.max.ms": 200,
                          "socket.nagle.disable": True, "log_level": 0}
 READING: dict[str, Any] = {**QUICK, "fetch.wait.max.ms": 50, "fetch.error.backoff.ms": 50}
+NO_COORDINATOR_YET = (KafkaError.COORDINATOR_LOAD_IN_PROGRESS, KafkaError.COORDINATOR_NOT_AVAILABLE,
+                      KafkaError.NOT_COORDINATOR)
 
 
 class Record(NamedTuple):
@@ -222,7 +224,7 @@ def commit(bootstrap: str, group: str, topic: str, offsets: Sequence[int]) -> No
         try:
             consumer.commit(offsets=[TopicPartition(topic, *each) for each in enumerate(offsets)], asynchronous=False)
         except KafkaException as error:
-            if error.args[0].code() != KafkaError.COORDINATOR_LOAD_IN_PROGRESS:
+            if error.args[0].code() not in NO_COORDINATOR_YET:
                 raise
             return False
         return True
