@@ -268,23 +268,5 @@ TEST(FollowedOffsets, LowersOnlyItsOwnOffsets) {
   }
 }
 
-// Goal: a reverse link lowers an offset that points at records that it dropped, but not one that a
-// consumer commits afterwards. Method: the same offset, found at first and committed later.
-TEST(OffsetHistory, LowersOnlyTheOffsetThatAReverseLinkFinds) {
-  OffsetHistory history;
-  const FollowedOffset wanted{50};
-  const auto decide = [&](const FollowedOffset& here) {
-    return history.decide({.here = &here,
-                           .wanted = &wanted,
-                           .has_had_members = true,
-                           .dropped_from = 60,
-                           .renew_after = std::chrono::hours(1)});
-  };
-  EXPECT_EQ(decide({80}), OffsetHistory::Step::kCommit);
-  history.on_commit(wanted);
-  EXPECT_EQ(decide(wanted), OffsetHistory::Step::kNothing);
-  EXPECT_EQ(decide({80}), OffsetHistory::Step::kLeave);
-}
-
 }  // namespace
 }  // namespace broker

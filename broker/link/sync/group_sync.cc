@@ -99,7 +99,7 @@ io::Task<client::Try<void>> GroupSync::lower_dropped_offsets(Pass& pass) {
   const meta::ImagePtr image = host_.image_for(pass.link);
   if (image == nullptr) co_return std::unexpected(client::cancelled());
   std::set<std::string> topics;
-  for (const auto& [name, ends] : dropped_from_) {
+  for (const auto& [name, dropped] : dropped_from_) {
     const meta::Topic* topic = image->topic(name);
     if (is_topic_of(pass.link, topic) && topic->is_mirror() &&
         topic->mirror->state != meta::MirrorState::kResyncing) {
@@ -149,7 +149,8 @@ GroupSync::Group GroupSync::lowered_group(const admin::ListedGroup& listed, Grou
   }
   for (const auto& [partition, committed] : offsets.committed) {
     if (!topics.contains(partition.first)) continue;
-    const std::vector<std::int64_t>& ends = dropped_from_.at(partition.first);
+    const auto& [ends, new_epoch] = dropped_from_.at(partition.first);
+    if (committed.leader_epoch >= new_epoch) continue;  // The group has read the new records.
     const auto index = static_cast<std::size_t>(partition.second);
     if (index >= ends.size() || committed.offset <= ends[index]) continue;
     const FollowedOffset lowered{.offset = ends[index], .metadata = committed.metadata};

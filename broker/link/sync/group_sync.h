@@ -47,8 +47,9 @@ class GroupSync {
   const GroupReport& report() const { return report_; }
 
   // See TopicSync::OnTakeOver.
-  void on_take_over(const std::string& topic, std::vector<std::int64_t> ends) {
-    dropped_from_[topic] = std::move(ends);
+  void on_take_over(const std::string& topic, std::vector<std::int64_t> ends,
+                    std::int32_t new_epoch) {
+    dropped_from_[topic] = {std::move(ends), new_epoch};
   }
   // Returns whether no takeover waits for the end of its resync, or for its offsets to be lowered.
   bool has_lowered_all(const meta::Link& link, const meta::Image& image) const;
@@ -58,6 +59,10 @@ class GroupSync {
     std::map<client::TopicPartition, OffsetHistory> offsets;
     bool has_had_members = false;
     std::int32_t source_members = 0;
+  };
+  struct Dropped {
+    std::vector<std::int64_t> ends;
+    std::int32_t new_epoch = 0;
   };
   struct Group;
   struct Pass;
@@ -85,7 +90,7 @@ class GroupSync {
   std::map<std::string, History, std::less<>> histories_;  // by group
   std::size_t history_count_ = 0;                          // It counts the offsets of all groups.
   // A topic stays here until a pass has lowered its offsets, after the takeover's resync.
-  std::map<std::string, std::vector<std::int64_t>, std::less<>> dropped_from_;
+  std::map<std::string, Dropped, std::less<>> dropped_from_;
   std::optional<base::Instant> members_counted_at_;
   GroupReport report_;
 };

@@ -28,8 +28,9 @@ struct LinkSync::Progress {
 struct LinkSync::Term {
   explicit Term(SyncHost& host)
       : groups(host),
-        topics(host, [this](const std::string& topic, std::vector<std::int64_t> ends) {
-          groups.on_take_over(topic, std::move(ends));
+        topics(host, [this](const std::string& topic, std::vector<std::int64_t> ends,
+                            std::int32_t new_epoch) {
+          groups.on_take_over(topic, std::move(ends), new_epoch);
         }) {}
 
   GroupSync groups;

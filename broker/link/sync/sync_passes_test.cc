@@ -19,7 +19,7 @@ class LinkTopicPass : public TestLinkClusters {
     submitted.clear();
     return run(topics.pass(here.link));
   }
-  TopicSync topics{*this, [](const auto&, const auto&) {}};
+  TopicSync topics{*this, [](const auto&, const auto&, auto) {}};
 };
 
 // Goal: only differences reach the controller, and a denied topic stops no other.
@@ -126,8 +126,8 @@ TEST_F(LinkTopicPass, AnnouncesTakeOversToEachCoordinator) {
 
   here.set_mirror("t", here.mirror("t"));
   std::vector<std::int64_t> announced;
-  TopicSync successor(*this,
-                      [&](const auto&, const auto& ends) { announced.push_back(ends.at(0)); });
+  TopicSync successor(
+      *this, [&](const auto&, const auto& ends, auto) { announced.push_back(ends.at(0)); });
   ASSERT_TRUE(run(successor.pass(here.link)));
   ASSERT_TRUE(run(successor.pass(here.link)));
   EXPECT_THAT(announced, testing::ElementsAre(there.epoch_end));
@@ -219,10 +219,10 @@ TEST_F(LinkGroupPass, LeavesAResetOnAPromotedTopic) {
 // Goal: a takeover lowers only offsets that point into the records that it drops.
 TEST_F(LinkGroupPass, RewindsPastDroppedRecordsOnce) {
   ours.groups["g"] = {.offsets = {{"t", 60}}, .protocol = "consumer"};
-  groups->on_take_over("t", {60});
+  groups->on_take_over("t", {60}, 500);
   EXPECT_EQ(pass_at(55), "60 moved");
   ours.groups["g"].offsets["t"] = 90;
-  groups->on_take_over("t", {60});
+  groups->on_take_over("t", {60}, 500);
   EXPECT_EQ(pass_at(70), "70 behind");
   EXPECT_EQ(pass(), "70");
   ours.groups["g"].offsets["t"] = 90;
@@ -234,8 +234,9 @@ TEST_F(LinkGroupPass, RewindsPastDroppedRecordsOnce) {
 TEST_F(LinkGroupPass, LowersGroupsThatOnlyThisClusterHas) {
   here.link.groups.clear();
   ours.groups["own"].offsets = {{"t", 90}, {"other", 90}};
+  ours.groups["later"] = {.offsets = {{"t", 90}}, .leader_epoch = 500};
   here.set_mirror("t", here.mirror("t", meta::MirrorState::kResyncing));
-  groups->on_take_over("t", {60});
+  groups->on_take_over("t", {60}, 500);
   EXPECT_TRUE(run(groups->pass(here.link)).is_complete);
   EXPECT_FALSE(groups->has_lowered_all(here.link, *here.image));
   here.set_mirror("t", here.mirror("t"));
@@ -246,6 +247,7 @@ TEST_F(LinkGroupPass, LowersGroupsThatOnlyThisClusterHas) {
   EXPECT_TRUE(groups->has_lowered_all(here.link, *here.image));
   EXPECT_EQ(ours.groups["own"].offsets["t"], 60);
   EXPECT_EQ(ours.groups["own"].offsets["other"], 90);
+  EXPECT_EQ(ours.groups["later"].offsets["t"], 90) << "it has read the new records";
 }
 
 // Goal: what cannot be read or trusted at the source changes nothing here.

@@ -40,6 +40,7 @@ struct ScriptedCluster {
     std::string protocol;
     std::set<std::string> unstable;
     Code error = Code::kNone;
+    std::int32_t leader_epoch = -1;
   };
 
   std::string id;
@@ -135,6 +136,7 @@ struct ScriptedCluster {
       entry.topics.push_back(
           {.name = topic,
            .partitions = {{.committed_offset = offset,
+                           .committed_leader_epoch = group->second.leader_epoch,
                            .error_code = is_refused ? Code::kUnstableOffsetCommit : Code::kNone}}});
     }
   }

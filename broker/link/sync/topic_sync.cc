@@ -302,7 +302,8 @@ io::Task<void> TopicSync::announce_take_overs(Pass& pass, std::vector<Wanted>& t
     }
     has_taken_over_all_ = false;
     announced_.insert(wanted.topic->name);
-    on_take_over_(wanted.topic->name, std::move(*ends));
+    on_take_over_(wanted.topic->name, std::move(*ends),
+                  wanted.promoted->mirror.promoted_epoch.value());
     return false;
   });
 }

@@ -19,8 +19,10 @@ class TopicSync {
  public:
   // It is called before a reverse link takes over a topic, and once for each topic that an earlier
   // coordinator has taken over while the setting `reverse` is still on. This cluster drops each
-  // partition's records from the given offset on.
-  using OnTakeOver = std::function<void(const std::string& topic, std::vector<std::int64_t> ends)>;
+  // partition's records from the given offset on. Those that replace them have `new_epoch` or a
+  // later one.
+  using OnTakeOver = std::function<void(const std::string& topic, std::vector<std::int64_t> ends,
+                                        std::int32_t new_epoch)>;
   TopicSync(SyncHost& host, OnTakeOver on_take_over);
 
   // A pass that fails has still done all that it could. A denied topic is skipped, and is no error.
