@@ -18,7 +18,7 @@ from harness.process import Process, kill_all, run
 from harness.suite import Suite
 from harness.wait import until
 
-PATIENCE = 90  # This many seconds only end a wait that is stuck.
+TIMEOUT = 90  # This many seconds only end a wait that is stuck.
 EARLIEST, LATEST = -2, -1
 
 
@@ -108,7 +108,7 @@ class Link:
         self.program, self.bootstrap, self.name = binaries / "moldau", bootstrap, name
 
     def attempt(self, verb: str, *words: str) -> Any:
-        return run([self.program, "link", verb, self.name, *words], timeout=2 * PATIENCE, ok=False,
+        return run([self.program, "link", verb, self.name, *words], timeout=2 * TIMEOUT, ok=False,
                    env={"MOLDAU_BROKERS": self.bootstrap})
 
     def run(self, verb: str, *words: str, code: int | None = 0) -> str:
@@ -127,7 +127,7 @@ class Link:
 
     def until(self, what: str, condition: Callable[[], Any]) -> Any:
         """Waits as `until` does. A failure shows the link's status."""
-        return until(what, PATIENCE, condition, explain=self.describe, retry_on=(Failed, OSError, wire.Closed))
+        return until(what, TIMEOUT, condition, explain=self.describe, retry_on=(Failed, OSError, wire.Closed))
 
     def await_same_logs(self, source: str, topics: Iterable[str]) -> None:
         """Waits until the mirrors have the batches of the cluster at `source`, byte for byte."""

@@ -9,7 +9,7 @@ from typing import Any, NamedTuple, Self
 from confluent_kafka import Consumer, KafkaError, KafkaException, Producer, TopicPartition
 
 from harness.checks import check, equal
-from harness.link import PATIENCE, end_offsets
+from harness.link import TIMEOUT, end_offsets
 from harness.wait import until
 
 # Without these settings, librdkafka waits for up to a second after each change of a leader or a coordinator.
@@ -63,22 +63,22 @@ class Client:
 
     def await_more(self, count: int = 30) -> None:
         wanted = len(self.records) + count
-        until(f"{self.name} makes progress", PATIENCE, lambda: len(self.records) >= wanted or self.errors, every=0.02)
+        until(f"{self.name} makes progress", TIMEOUT, lambda: len(self.records) >= wanted or self.errors, every=0.02)
         equal(self.errors[:3], [], f"the errors of {self.name}")
 
     def stop(self) -> list[Record]:
         self.stopping.set()
-        self.thread.join(2 * PATIENCE)
+        self.thread.join(2 * TIMEOUT)
         check(not self.thread.is_alive(), f"{self.name} does not stop")
         equal(self.errors[:3], [], f"the errors of {self.name}")
         return self.records
 
     def await_partitions(self, count: int) -> None:
-        until(f"{self.name} reads from {count} partitions", PATIENCE,
+        until(f"{self.name} reads from {count} partitions", TIMEOUT,
               lambda: len({record[:2] for record in list(self.records)}) == count or self.errors)
 
     def stop_after(self, count: int) -> list[Record]:
-        until(f"{self.name} reads {count} records", PATIENCE, lambda: len(self.records) >= count or self.errors,
+        until(f"{self.name} reads {count} records", TIMEOUT, lambda: len(self.records) >= count or self.errors,
               explain=lambda: f"It has read {len(self.records)}.")
         return self.stop()
 
@@ -120,7 +120,7 @@ class Writer(Client):
         self.stopping.wait(0.02)
 
     def finish(self) -> None:
-        equal(self.producer.flush(PATIENCE), 0, f"the records of {self.name} without an acknowledgement")
+        equal(self.producer.flush(TIMEOUT), 0, f"the records of {self.name} without an acknowledgement")
 
     def write(self, count: int) -> list[Record]:
         """Writes to each topic without a thread."""
@@ -140,8 +140,8 @@ class Transactor(Writer):
                          {"transactional.id": transactional_id, "transaction.timeout.ms": 600_000})
         self.turns = itertools.count()
         for topic in topics:
-            self.producer.list_topics(topic, PATIENCE)
-        self.producer.init_transactions(PATIENCE)
+            self.producer.list_topics(topic, TIMEOUT)
+        self.producer.init_transactions(TIMEOUT)
 
     def begin(self) -> list[Record]:
         """Writes records and leaves their transaction open."""
@@ -154,9 +154,9 @@ class Transactor(Writer):
     def step(self) -> None:
         written = self.begin()
         if next(self.turns) % 3 == 1:
-            self.producer.abort_transaction(PATIENCE)
+            self.producer.abort_transaction(TIMEOUT)
         else:
-            self.producer.commit_transaction(PATIENCE)
+            self.producer.commit_transaction(TIMEOUT)
             self.records += written
         self.stopping.wait(0.05)
 
@@ -193,7 +193,7 @@ def read_all(bootstrap: str, topics: Iterable[str]) -> list[Record]:
     consumer.assign([TopicPartition(topic, index, -2) for topic, index in left])
     found = []
     while left:
-        message = consumer.poll(PATIENCE)
+        message = consumer.poll(TIMEOUT)
         check(message is not None, f"the partitions {left} do not end")
         if not message.error():
             found.append(record_of(message))
@@ -212,7 +212,7 @@ def committed(bootstrap: str, group: str, topic: str) -> list[tuple[int, int | N
     """Returns a group's offset and leader epoch for each partition."""
     consumer = Consumer({"bootstrap.servers": bootstrap, "group.id": group, "enable.auto.commit": False, **READING})
     partitions = [TopicPartition(topic, index) for index in range(len(end_offsets(bootstrap, topic)))]
-    found = sorted(consumer.committed(partitions, PATIENCE), key=lambda each: each.partition)
+    found = sorted(consumer.committed(partitions, TIMEOUT), key=lambda each: each.partition)
     consumer.close()
     return [(each.offset, each.leader_epoch) for each in found]
 
@@ -229,7 +229,7 @@ def commit(bootstrap: str, group: str, topic: str, offsets: Sequence[int]) -> No
             return False
         return True
 
-    until(f"the commit of {group}", PATIENCE, attempt)
+    until(f"the commit of {group}", TIMEOUT, attempt)
     consumer.close()
 
 
@@ -238,7 +238,7 @@ def refusal(bootstrap: str, topic: str) -> Any:
     errors = []
     producer = Producer({"bootstrap.servers": bootstrap, **QUICK})
     producer.produce(topic, "refused", partition=0, on_delivery=lambda error, _: errors.append(error))
-    equal(producer.flush(PATIENCE), 0, "the records without an answer")
+    equal(producer.flush(TIMEOUT), 0, "the records without an answer")
     return errors[0]
 
 

@@ -5,7 +5,7 @@ from collections.abc import Callable, Iterable
 from typing import Any
 
 from harness.checks import Failed, check, equal
-from harness.link import PATIENCE, Link, Sites, batches, end_offsets
+from harness.link import TIMEOUT, Link, Sites, batches, end_offsets
 from harness.process import start_together
 from harness.suite import Suite
 from harness.wait import until
@@ -32,7 +32,7 @@ def create_topic(sites: Sites, bootstrap: str, name: str, partitions: int, *conf
     """Returns when every partition has a leader that answers."""
     sites.commands(bootstrap).run("topic", "create", name, "-p", str(partitions), "-r", str(replicas),
                                   *(word for config in configs for word in ("-c", config)))
-    until(f"the leaders of {name}", PATIENCE, lambda: end_offsets(bootstrap, name), every=0.02, retry_on=(Failed,))
+    until(f"the leaders of {name}", TIMEOUT, lambda: end_offsets(bootstrap, name), every=0.02, retry_on=(Failed,))
 
 
 def mirror_all(sites: Sites, source: str, target: str, *options: str, name: str = "dr") -> Link:
@@ -60,7 +60,7 @@ def states(link: Link) -> dict[str, str]:
 
 
 def await_caught_up(link: Link) -> None:
-    link.run("status", "--wait", "--max-wait", f"{PATIENCE}s")
+    link.run("status", "--wait", "--max-wait", f"{TIMEOUT}s")
 
 
 def await_verified(link: Link) -> Any:

@@ -6,7 +6,7 @@ from confluent_kafka.admin import AdminClient, NewTopic
 from harness import deps
 from harness.checks import Failed, check, equal
 from harness.cluster import Cluster
-from harness.link import PATIENCE, Link, QuickKafka, Sites, end_offsets, leaders
+from harness.link import TIMEOUT, Link, QuickKafka, Sites, end_offsets, leaders
 from harness.node import Kafka, new_cluster_id
 from harness.ports import free_port
 from harness.process import start_together
@@ -35,10 +35,10 @@ def await_in_sync(bootstrap: str, topic: str) -> None:
     admin = AdminClient({"bootstrap.servers": bootstrap, **QUICK})
 
     def is_in_sync() -> bool:
-        partitions = admin.list_topics(topic, PATIENCE).topics[topic].partitions.values()
+        partitions = admin.list_topics(topic, TIMEOUT).topics[topic].partitions.values()
         return bool(partitions) and all(len(each.isrs) == len(each.replicas) for each in partitions)
 
-    until(f"all replicas of {topic} are in sync", PATIENCE, is_in_sync)
+    until(f"all replicas of {topic} are in sync", TIMEOUT, is_in_sync)
 
 
 def lose_source_leaders(link: Link, nodes: list[Kafka], source: str) -> None:
@@ -74,7 +74,7 @@ def elect_uncleanly(link: Link, nodes: list[Kafka], source: str, cluster: Cluste
         admin.elect_leaders(ElectionType.UNCLEAN, [TopicPartition("risky", 0)]).result()
         return end_offsets(source, "risky") == [10]
 
-    until("the unclean election", PATIENCE, is_elected, retry_on=(Failed,))
+    until("the unclean election", TIMEOUT, is_elected, retry_on=(Failed,))
     kept += write(source, ["risky"], 30, "new")
     await_problems(link, {"risky-0": "truncated"})
     check_exactly_once(read_all(link.bootstrap, ["risky"]), kept[:10] + lost, "a consumer before the resync")
@@ -92,7 +92,7 @@ def lose_leaders_at_the_source(sites: Sites) -> None:
     nodes, cluster = three_kafkas(sites), sites.new_cluster(settings=REPLICATED)
     start_together([*nodes, *cluster.members()])
     source = ",".join(node.bootstrap for node in nodes)
-    until("the source has three brokers", PATIENCE, lambda: sites.commands(source).run(
+    until("the source has three brokers", TIMEOUT, lambda: sites.commands(source).run(
         "topic", "create", "probe", "-r", "3", "--dry-run"), retry_on=(Failed,))
     create_topic(sites, source, "orders", 6, "min.insync.replicas=2", replicas=3)
     link = mirror_all(sites, source, cluster.bootstrap, "--forward-writes")

@@ -6,7 +6,7 @@ from pathlib import Path
 
 from harness import deps
 from harness.checks import check, equal
-from harness.link import PATIENCE, Sites, batches, end_offsets
+from harness.link import TIMEOUT, Sites, batches, end_offsets
 from harness.process import spawn
 from harness.suite import Suite
 from link.clients import Client, Record, check_exactly_once, check_in_order, committed, read_all, write
@@ -31,7 +31,7 @@ class Java(Client):
         for line in self.process.stdout:
             topic, partition, offset, key, value = line.split()
             self.records.append(Record(topic.decode(), int(partition), int(offset), key, value))
-        if self.process.wait(PATIENCE):
+        if self.process.wait(TIMEOUT):
             self.errors.append(self.log.read_text()[-2000:])
 
     def stop(self) -> list[Record]:

@@ -3,7 +3,7 @@
 from confluent_kafka import KafkaError
 
 from harness.checks import check, equal
-from harness.link import PATIENCE, Link, Sites, batches, end_offsets, leaders
+from harness.link import TIMEOUT, Link, Sites, batches, end_offsets, leaders
 from harness.suite import Suite
 from harness.wait import until
 from link.clients import (
@@ -36,7 +36,7 @@ def create_topics(sites: Sites, source: str) -> None:
         writer.write(10)
         return batches(source, "profiles", 0)[0].offset > 0
 
-    until("the source compacts a topic", PATIENCE, has_lost_records)
+    until("the source compacts a topic", TIMEOUT, has_lost_records)
     sites.commands(source).run("topic", "alter", "profiles", "-c", "min.compaction.lag.ms=86400000")
 
 

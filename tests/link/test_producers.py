@@ -7,7 +7,7 @@ from confluent_kafka import KafkaError, Producer
 
 from harness import wire
 from harness.checks import check, equal
-from harness.link import PATIENCE, Sites, batches, connect, end_offsets
+from harness.link import TIMEOUT, Sites, batches, connect, end_offsets
 from harness.suite import Suite
 from harness.wait import until
 from link.clients import QUICK, Transactor, Writer, check_exactly_once, check_in_order, read_all, refusal, write
@@ -18,7 +18,7 @@ def send(producer: Any, topic: str) -> Any:
     """Returns the error with which a write fails, or None."""
     errors = []
     producer.produce(topic, "value", on_delivery=lambda error, _: errors.append(error))
-    equal(producer.flush(PATIENCE), 0, "the records without an answer")
+    equal(producer.flush(TIMEOUT), 0, "the records without an answer")
     return errors[0]
 
 
@@ -38,14 +38,14 @@ def answer_producers(sites: Sites) -> None:
         equal(wire.produce(connection, "orders", wire.batch(spoil_crc=True))[0], KafkaError.INVALID_MSG,
               "the error of a damaged batch")
         connection.send(wire.frame(wire.PRODUCE, 7, wire.produce_body("orders", wire.batch(), acks=0)))
-        check(connection.closed_within(PATIENCE), "a refusal with acks=0 should close the connection")
+        check(connection.closed_within(TIMEOUT), "a refusal with acks=0 should close the connection")
     output = sites.commands(target).run("topic", "delete-records", "orders", "--before", "end", "--yes", code=1)
     check("POLICY_VIOLATION" in output and "mirror" in output, output)
 
     link.run("update", "--forward-writes")
     link.until("a write is forwarded", lambda: refusal(target, "orders") is None)
     equal(send(early, "orders").code(), KafkaError.POLICY_VIOLATION, "the error of a producer ID from before the link")
-    until("the broker logs the reason", PATIENCE, lambda: "Restart the producer" in node.whole_log())
+    until("the broker logs the reason", TIMEOUT, lambda: "Restart the producer" in node.whole_log())
     with connect(target) as connection:
         sent = [wire.batch([(b"k", b"%d" % number)]) for number in range(300)]
         connection.send(b"".join(wire.frame(wire.PRODUCE, 7, wire.produce_body("orders", each, acks=0))
@@ -76,7 +76,7 @@ def promote_under_load(sites: Sites) -> None:
     for writer in writers:
         writer.await_more()
     writers.append(Transactor("transactional", target, ["orders"], "payments").start())
-    until("a transaction is refused", PATIENCE, lambda: "cannot forward transactions" in node.whole_log())
+    until("a transaction is refused", TIMEOUT, lambda: "cannot forward transactions" in node.whole_log())
     link.run("promote", "--yes")
     for writer in writers:
         writer.await_more()

@@ -5,7 +5,7 @@ from pathlib import Path
 from typing import Any
 
 from harness.checks import check, equal
-from harness.link import PATIENCE, Link, Sites
+from harness.link import TIMEOUT, Link, Sites
 from harness.node import Moldau
 from harness.process import run
 from harness.suite import Suite
@@ -54,7 +54,7 @@ class SecuredLink(Link):
 
     def here(self, *words: str) -> Any:
         result = run([self.program, *words, "--profile", Path(self.target.data) / "clients/moldau.properties"],
-                     timeout=2 * PATIENCE, ok=False, env={"MOLDAU_BROKERS": self.bootstrap})
+                     timeout=2 * TIMEOUT, ok=False, env={"MOLDAU_BROKERS": self.bootstrap})
         self.outputs += result.out + result.err
         return result
 
@@ -89,7 +89,7 @@ def set_password(source: SecuredNode, user: str, password: str) -> None:
     def is_accepted() -> bool:
         return bool(source.peer().scram(user, password)["ErrorCode"] == 0)
 
-    until(f"the password of {user}", PATIENCE, is_accepted)
+    until(f"the password of {user}", TIMEOUT, is_accepted)
 
 
 def new_source(sites: Sites, is_kafka: bool = False) -> SecuredNode:

@@ -9,7 +9,7 @@ from pathlib import Path
 from confluent_kafka import Producer
 
 from harness.checks import check, equal
-from harness.link import PATIENCE, Sites, batches, end_offsets, split_batches
+from harness.link import TIMEOUT, Sites, batches, end_offsets, split_batches
 from harness.process import start_together
 from harness.suite import Suite
 
@@ -18,14 +18,14 @@ def write_until(stop: threading.Event, bootstrap: str) -> None:
     """Writes updates and tombstones of few keys, in transactions of which some are aborted."""
     choose = random.Random(1)
     producer = Producer({"bootstrap.servers": bootstrap, "transactional.id": "writer", "compression.type": "lz4"})
-    producer.init_transactions(PATIENCE)
+    producer.init_transactions(TIMEOUT)
     while not stop.is_set():
         producer.begin_transaction()
         for _ in range(40):
             value = None if choose.random() < 0.2 else choose.randbytes(100)
             producer.produce(choose.choice(["compacted", "plain"]), value, str(choose.randrange(200)))
-        producer.flush(PATIENCE)
-        (producer.abort_transaction if choose.random() < 0.3 else producer.commit_transaction)(PATIENCE)
+        producer.flush(TIMEOUT)
+        (producer.abort_transaction if choose.random() < 0.3 else producer.commit_transaction)(TIMEOUT)
 
 
 def verify_a_busy_source(sites: Sites, source_cleans: bool) -> None:
@@ -69,7 +69,7 @@ def find_changed_batches(sites: Sites) -> None:
     producer = Producer({"bootstrap.servers": source.bootstrap, "batch.num.messages": 1})
     for number in range(60):
         producer.produce("large", bytes([number]) * 600_000, partition=number % 20)
-    equal(producer.flush(PATIENCE), 0, "the unsent records")
+    equal(producer.flush(TIMEOUT), 0, "the unsent records")
     link = sites.link(target.bootstrap, "old")
     link.run("create", "--source", source.bootstrap, "--topics", "*")
     link.run("status", "--wait")

@@ -5,7 +5,7 @@ from pathlib import Path
 from harness import deps
 from harness.checks import check, equal
 from harness.kafka_tools import Tools
-from harness.link import PATIENCE, MirrorMaker, Sites, end_offsets
+from harness.link import TIMEOUT, MirrorMaker, Sites, end_offsets
 from harness.process import run, start_together
 from harness.suite import Suite
 from harness.wait import until
@@ -52,8 +52,8 @@ def return_to_kafka(sites: Sites) -> None:
     link.await_same_logs(old, TOPICS)
     link.run("promote", "--yes")
     link.run("delete", "--yes")
-    transactor.producer.abort_transaction(PATIENCE)  # The old cluster does this when the transaction times out.
-    until("both clusters have aborted the open transaction", PATIENCE,
+    transactor.producer.abort_transaction(TIMEOUT)  # The old cluster does this when the transaction times out.
+    until("both clusters have aborted the open transaction", TIMEOUT,
           lambda: end_offsets(old, "payments") == end_offsets(moldau, "payments"))
     promoted_at = end_offsets(old, "payments")
 
@@ -67,7 +67,7 @@ def return_to_kafka(sites: Sites) -> None:
     tools = Tools(deps.kafka_lib(True), old, sites.new_folder())
     maker = start_copying(sites, moldau, tools)
     written += write(moldau, ["orders", "unused"], 100, "unread")
-    until("MirrorMaker has copied everything", 2 * PATIENCE, lambda: len(read_all(old, TOPICS)) >= len(written + paid),
+    until("MirrorMaker has copied everything", 2 * TIMEOUT, lambda: len(read_all(old, TOPICS)) >= len(written + paid),
           every=1, explain=lambda: maker.log()[-3000:])
     maker.stop()
 
