@@ -34,11 +34,6 @@ struct SimNetwork::State {
         random.between(owner.faults.delay_min.count(), owner.faults.delay_max.count() + 1));
   }
 
-  base::Duration delay(const std::string& from, const std::string& to) {
-    const auto found = distances.empty() ? distances.end() : distances.find({from, to});
-    return found == distances.end() ? delay() : delay() + found->second;
-  }
-
   SimNetwork& owner;
   World& world;
   base::Random random;
@@ -237,8 +232,8 @@ void Socket::pump() {
     }
     in_flight_ += size;
     queued_ -= size;
-    last_arrival_ =
-        std::max(last_arrival_, state_->world.now() + state_->delay(local_.host, peer_.host));
+    const base::Duration distance = state_->distances[{local_.host, peer_.host}];
+    last_arrival_ = std::max(last_arrival_, state_->world.now() + state_->delay() + distance);
     if (!state_->world.is_here(other->process_)) continue;
     other->executor_.at(last_arrival_,
                         [weak = std::weak_ptr(other), piece = std::move(piece)]() mutable {
