@@ -121,8 +121,8 @@ bool must_turn_reverse_on(const LinkHave& have, const Json& status) {
   return !flag_at(status, {"reverseSent"}) || !have.failures.empty();
 }
 
-// The setting stays on for at most one complete pass over the source's topics. Otherwise a later
-// promotion at the source would make this cluster discard records without a request.
+// The setting never outlasts the request. Otherwise a later promotion at the source would make this
+// cluster discard records without one.
 void advance_reverse(const LinkHave& have, base::WallMs now, RequestStep& out) {
   const LinkSeen& link = *have.link;
   if (!link.settings.reverse && must_turn_reverse_on(have, out.status)) {
@@ -135,7 +135,8 @@ void advance_reverse(const LinkHave& have, base::WallMs now, RequestStep& out) {
                                                     time_since(have.resource, "reverseTime", now);
   const bool is_resyncing =
       std::ranges::any_of(link.topics, [](const auto& each) { return each.second.is_resyncing; });
-  if (!has_looked || is_resyncing) {
+  // The cluster turns the setting off once it has lowered the groups' offsets too.
+  if (!has_looked || is_resyncing || link.settings.reverse) {
     out.reverses = link.settings.reverse;
     return set_state(out.status, request_state::kRunning,
                      has_looked ? "The topics are dropping the records that the source lacks."

@@ -96,6 +96,9 @@ TEST_F(LinkPlans, ReverseForOnePassOverTheSource) {
   EXPECT_EQ(state(), "Running");
   have.link->topics["c"] = {};
   run();
+  EXPECT_EQ(state(), "Running");
+  have.link->settings.reverse = false;
+  run();
   EXPECT_EQ(state(), "Done");
   EXPECT_FALSE(have.link->settings.reverse);
 }
@@ -184,6 +187,7 @@ TEST_F(LinkPlans, NameTheTopicsThatTheLinkSkips) {
   request("Promote", "a");
   run();
   EXPECT_EQ(result(), "The request is done for 1 topics.");
+  ends_reversals_at_once = true;
   for (const char* action : {"Reverse", "Failover"}) {
     request(action, std::string_view(action) == "Reverse" ? nullptr : "*");
     run(10);
