@@ -314,6 +314,8 @@ void ProducerStates::reset(base::Offset end) {
   open_.clear();
   unreplicated_.clear();
   end_offset_ = end;
+  // A log that was emptied may begin anew below its former start.
+  start_offset_ = std::min(start_offset_, end);
 }
 
 const ProducerEntry* ProducerStates::find(base::ProducerId producer_id) const {

@@ -266,5 +266,14 @@ TEST_F(ProducerStatesTest, LogStartAndOverlap) {
   EXPECT_FALSE(states_.first_unstable_offset());
 }
 
+// Goal: an open transaction stays hidden in a log that begins anew below its former start.
+TEST_F(ProducerStatesTest, ResetForgetsALaterStart) {
+  states_.on_log_start(Offset(50));
+  states_.reset(Offset(20));
+  append({.transactional = true});
+  EXPECT_EQ(states_.first_unstable_offset(), Offset(20));
+  EXPECT_EQ(states_.last_stable_offset(states_.end_offset()), Offset(20));
+}
+
 }  // namespace
 }  // namespace broker
