@@ -157,8 +157,9 @@ void MirrorSet::tend(Items::iterator at) {
     enter(at, Phase::kWaiting);
     item.retry_at = {};
   }
+  const bool refuses_compacted = may_have_missed_tombstones(item);
   if (item.feed == nullptr) return;
-  item.feed->refuse_compacted(may_have_missed_tombstones(item));
+  item.feed->refuse_compacted(refuses_compacted);
   if (!item.feed->has_agreed()) return;
   set_problem(item, proto::MirrorPartitionStatus::NONE, "");
   // The high watermark was not there yet when the source told its start.

@@ -90,9 +90,13 @@ class Migration {
       disturb(true);
     }
     faults_.heal();
+    if (!plan_.has_short_retention) return true;
+    // Only a leader that has seen the short retention knows that tombstones may be missing.
+    sites_.insist("the mirror's brokers do not recover", [this] {
+      return target_.cluster.everybody_serves() && target_.cluster.fully_replicated(kKeyed);
+    });
     return sites_.insist("the config is not set", [this] {
-      return !plan_.has_short_retention ||
-             source_.set_config(kKeyed, "delete.retention.ms", kLongTombstoneRetentionMs);
+      return source_.set_config(kKeyed, "delete.retention.ms", kLongTombstoneRetentionMs);
     });
   }
 
