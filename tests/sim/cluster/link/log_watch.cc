@@ -32,6 +32,18 @@ std::string batches_from(broker::Log& log, base::Offset from) {
   return all;
 }
 
+// Returns the last batch of the history that is from before the promotion, or null.
+const KnownBatch* last_copied(const LeadersView& view, const KnownBatch* last) {
+  while (last != nullptr && last->leader_epoch >= view.promoted_epoch) last = last->previous;
+  return last;
+}
+
+std::int64_t promotion_offset(const LeadersView& view, const KnownBatch* last, const Bounds& now) {
+  const KnownBatch* copied = last_copied(view, last);
+  return std::max(copied == nullptr ? 0 : copied->end,
+                  std::min(view.promoted_start, now.start.value()));
+}
+
 }  // namespace
 
 LogWatch::LogWatch(Facts& facts, const std::vector<Site*>& sites) : facts_(facts) {
@@ -233,6 +245,9 @@ void LogWatch::update_view(Replica& replica, bool is_mirror) {
   if (epoch >= view.leader_epoch) {
     if (!is_mirror && replica.source != nullptr && (view.is_mirror || view.leader_epoch < 0)) {
       on_promoted(replica);
+    } else if (!is_mirror && view.promoted_at >= 0 && epoch > view.leader_epoch) {
+      // The leaders after a failover may differ in the copied records that were not committed.
+      view.promoted_at = promotion_offset(view, replica.last, now);
     }
     if (!is_mirror && epoch > view.leader_epoch) lineage.tree.on_elected(epoch, replica.last);
     const bool is_still_known = view.last_visible != nullptr &&
@@ -253,9 +268,10 @@ void LogWatch::update_view(Replica& replica, bool is_mirror) {
 void LogWatch::on_promoted(Replica& replica) {
   LeadersView& view = *replica.view;
   const std::int32_t epoch = replica.bounds.leader_epoch.value();
-  const KnownBatch* copied = replica.last;
-  while (copied != nullptr && copied->leader_epoch >= epoch) copied = copied->previous;
-  view.promoted_at = std::max(copied == nullptr ? 0 : copied->end, replica.bounds.start.value());
+  view.promoted_epoch = epoch;
+  view.promoted_start = replica.bounds.start.value();
+  view.promoted_at = promotion_offset(view, replica.last, replica.bounds);
+  const KnownBatch* copied = last_copied(view, replica.last);
   facts_.world.trace(replica.name + " is writable at",
                      static_cast<std::uint64_t>(view.promoted_at));
   if (epoch <= view.leader_epoch || epoch <= replica.source->leader_epoch) {

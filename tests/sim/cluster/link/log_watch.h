@@ -48,8 +48,11 @@ struct LeadersView {
   // The source showed this batch when the last attempt to promote began.
   const KnownBatch* promised = nullptr;
   std::int32_t promised_attempt = 0;
-  // The source's history ended here when the partition became writable.
+  // The source's history ends here in the leader's log, once the partition is writable.
   std::int64_t promoted_at = -1;
+  // The first leader that took writes had this epoch and this log start offset.
+  std::int32_t promoted_epoch = -1;
+  std::int64_t promoted_start = 0;
 };
 
 class LogWatch {
