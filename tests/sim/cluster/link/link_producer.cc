@@ -67,10 +67,23 @@ io::Task<bool> LinkProducer::choose_partition() {
   if (!topics_.contains(topic) || random_.chance(1, 10)) {
     const auto found = co_await kafka_.try_topic(topic, false, kafka_.deadline());
     if (!found) co_return false;
-    topics_[topic] = *found;
+    take_metadata(*found);
   }
   partition_ = {topic, static_cast<std::int32_t>(random_.below(topics_[topic].partitions.size()))};
   co_return true;
+}
+
+// Like Kafka's clients, it never returns to a leader of an earlier epoch. One that does not know
+// that it was replaced lacks the latest batches, and would answer OUT_OF_ORDER_SEQUENCE_NUMBER.
+void LinkProducer::take_metadata(client::TopicInfo topic) {
+  client::TopicInfo& known = topics_[topic.name];
+  for (std::size_t index = 0; known.id == topic.id && index < known.partitions.size(); ++index) {
+    if (index == topic.partitions.size()) topic.partitions.emplace_back();
+    if (topic.partitions[index].leader_epoch < known.partitions[index].leader_epoch) {
+      topic.partitions[index] = known.partitions[index];
+    }
+  }
+  known = std::move(topic);
 }
 
 io::Task<bool> LinkProducer::init(std::string topic) {
@@ -150,7 +163,7 @@ io::Task<bool> LinkProducer::write() {
     if (error == ErrorCode::kPolicyViolation && is_first) co_return false;
     if (!co_await pause(milliseconds(400))) co_return false;
     const auto found = co_await kafka_.try_topic(partition_.first, false, kafka_.deadline());
-    if (found) topics_[partition_.first] = *found;
+    if (found) take_metadata(*found);
   }
 }
 

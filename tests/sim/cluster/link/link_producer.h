@@ -57,6 +57,7 @@ class LinkProducer {
   io::Task<bool> transact();
   io::Task<bool> write();
   io::Task<wire::ErrorCode> send_queue();
+  void take_metadata(client::TopicInfo topic);
   void add_batch();
   void on_acknowledged(std::int64_t offset);
   // Returns false once the run is over.
