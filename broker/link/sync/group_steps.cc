@@ -262,7 +262,9 @@ void GroupSync::decide(Pass& pass, const meta::Image& image, const Limits& limit
     if (limits.foreign.contains(partition) || !followed_topic(pass.link, image, partition))
       continue;
     const auto limit = limits.here.find(partition);
-    const bool has_limit = limit != limits.here.end();
+    // If a takeover's resync has ended during this pass, the next would lower what this one writes.
+    const bool awaits_lowering = dropped_from_.contains(topic) && image.topic(topic)->is_mirror();
+    const bool has_limit = limit != limits.here.end() && !awaits_lowering;
     if (group.here->unstable.contains(partition) ||
         (!has_limit && !has_same_offset(*group.here, partition, source))) {
       group.status.behind_on.insert(topic);
