@@ -192,10 +192,9 @@ std::expected<Partition::Cut, std::string> Partition::plan_cut_locked(
   const base::Offset to = cut_of(*answer.diverging, ours, log_->end_offset(), high_watermark_);
   if (to >= log_->end_offset()) return std::unexpected("there is nothing to truncate");
   if (to.value() < 0) return std::unexpected("the leader sent a negative end offset");
-  // The records behind the cut may have made the cleaner remove earlier ones with their keys. It
-  // works on closed segments below the high watermark.
-  const base::Offset active = log_->segment_facts(log_->segment_count() - 1).base;
-  if (is_mirror() && config_->compacts && to < std::min(active, visible_locked())) {
+  // Committed records behind the cut may have made the cleaner remove earlier ones with their keys.
+  // And if the leader's log was compacted before it was copied, the logs may part before the cut.
+  if (is_mirror() && config_->compacts && to < visible_locked()) {
     return Cut{std::min(to, log_->start_offset()), true};
   }
   return Cut{to, to < log_->start_offset()};
