@@ -79,6 +79,8 @@ io::Task<void> LinkGroups::read_at_target(client::Client* kafka) {
     bool has_both = true;
     for (const std::string& group : {following, moving}) {
       auto committed_before = committed_at_target_;
+      const meta::Link* link = target_.image().link("from-" + source_.name);
+      is_reverse_ = link != nullptr && link->reverse;
       const auto offsets = co_await client::fetch_committed(*kafka, group, false);
       has_both = has_both && offsets.has_value();
       if (!offsets || is_stopped_) continue;
@@ -104,7 +106,12 @@ void LinkGroups::check(const Place& place, std::int64_t offset, std::int64_t com
                         static_cast<std::uint64_t>(offset));
   }
   if (offset < committed_before) wrong("is behind what its member committed,", committed_before);
-  if (offset < before && !view.dropped_ends.contains(before)) wrong("was rewound from", before);
+  // Until `reverse` is off, a new coordinator lowers offsets to the takeover's offset once more.
+  const bool is_lowered_again = std::exchange(was_read_while_reverse_[place], is_reverse_) &&
+                                offset == watch_.view(source_, kOrders, place.second).promoted_at;
+  if (offset < before && !view.dropped_ends.contains(before) && !is_lowered_again) {
+    wrong("was rewound from", before);
+  }
   if (offset > view.visible_max) wrong("is beyond the mirror's end", view.visible_max);
   if (place.first == following && view.promoted_at >= 0 && !view.is_mirror &&
       offset > view.promoted_at) {

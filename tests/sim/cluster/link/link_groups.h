@@ -58,6 +58,9 @@ class LinkGroups {
   std::map<Place, std::set<std::int64_t>> sent_;  // to either cluster
   std::map<Place, std::int64_t> committed_at_target_;  // by the member
   std::map<Place, std::int64_t> read_;
+  // The link's setting `reverse` was still on when the read of this offset began.
+  std::map<Place, bool> was_read_while_reverse_;
+  bool is_reverse_ = false;
 };
 
 }  // namespace sim

@@ -273,6 +273,7 @@ class Migration {
   bool check_outcome() {
     const std::vector<LinkProducer*> paused = sites_.pause_producers(target_);
     const bool is_at_rest = sites_.await("the writable topics do not come to rest", [this] {
+      admin_.set_paused(false);  // The last request to resume the link may have been lost.
       std::string why = busy_client_of_source();
       if (why.empty()) why = sites_.busy_producer(target_);
       if (why.empty()) why = replication_backlog(target_, watch_);
