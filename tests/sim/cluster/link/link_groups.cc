@@ -107,8 +107,11 @@ void LinkGroups::check(const Place& place, std::int64_t offset, std::int64_t com
   }
   if (offset < committed_before) wrong("is behind what its member committed,", committed_before);
   // Until `reverse` is off, a new coordinator lowers offsets to the takeover's offset once more.
+  // The source names its log start offset instead if it has deleted the records up to there.
+  const LeadersView& source = watch_.view(source_, kOrders, place.second);
   const bool is_lowered_again = std::exchange(was_read_while_reverse_[place], is_reverse_) &&
-                                offset == watch_.view(source_, kOrders, place.second).promoted_at;
+                                offset >= source.promoted_at &&
+                                offset <= std::max(source.promoted_at, source.start);
   if (offset < before && !view.dropped_ends.contains(before) && !is_lowered_again) {
     wrong("was rewound from", before);
   }
