@@ -120,7 +120,9 @@ void LinkGroups::check(const Place& place, std::int64_t offset, std::int64_t com
       offset > view.promoted_at) {
     wrong("skips records that were written after the promotion at", view.promoted_at);
   }
-  const bool is_clamped = view.high_watermarks.contains(offset) || offset == view.promoted_at;
+  const bool is_clamped =
+      view.high_watermarks.contains(offset) || offset == view.promoted_at || is_lowered_again;
+  if (offset > 0 && offset == before) return;  // Its origin was checked when it was first read.
   if (!sent_[place].contains(offset) && (!is_clamped || offset > at_source_[place])) {
     wrong("was never committed, and the source has", at_source_[place]);
   }
