@@ -15,7 +15,7 @@ namespace {
 class Socket;
 class Host;
 
-// Sent and not yet consumed by the peer's handler: beyond it a sender waits.
+// A sender waits while so much is unconsumed, unless the peer's handler wants a longer frame.
 constexpr std::size_t kWindow = 256 << 10;
 // on_drained is called when the queue falls below this after having been above the other.
 constexpr std::uint64_t kHighMark = 1 << 20;
@@ -94,7 +94,7 @@ class Socket final : public io::Connection, public std::enable_shared_from_this<
     closing_ = true;
     if (after_flush && queued_ > 0) return;
     if (!after_flush) drop_queue();
-    executor_.post([self = shared_from_this()] { self->finish_close(); });
+    executor_.post([self = shared_from_this()] { self->end(""); });
   }
   const io::Address& peer() const override { return peer_; }
   const io::Address& local() const override { return local_; }
@@ -104,8 +104,6 @@ class Socket final : public io::Connection, public std::enable_shared_from_this<
   void forget_host() { host_ = nullptr; }
   void pump();
   void deliver();
-  const std::string& local_host() const { return local_.host; }
-  const std::string& peer_host() const { return peer_.host; }
 
  private:
   // What one event sends leaves together.
@@ -120,7 +118,6 @@ class Socket final : public io::Connection, public std::enable_shared_from_this<
     out_.clear();
     queued_ = 0;
   }
-  void finish_close() { end(""); }
   const base::Bytes& join_sent(std::size_t size);
   void arrive(base::Bytes bytes);
   void peer_ended(const std::string& error);
@@ -135,7 +132,8 @@ class Socket final : public io::Connection, public std::enable_shared_from_this<
   std::shared_ptr<io::ConnectionHandler> handler_;
   std::deque<base::Bytes> out_;
   std::uint64_t queued_ = 0;
-  std::size_t in_flight_ = 0;  // taken from out_, not yet consumed by the peer
+  std::size_t in_flight_ = 0;     // taken from out_, not yet consumed by the peer
+  std::size_t window_ = kWindow;  // It limits the peer's in_flight_.
   base::Instant last_arrival_{};
   base::Bytes in_;
   bool was_high_ = false;
@@ -214,10 +212,10 @@ void Socket::pump() {
   if (closed_ || state_->cuts.contains({local_.host, peer_.host})) return;
   auto other = other_.lock();
   if (!other) return;
-  while (!out_.empty() && in_flight_ < kWindow) {
-    const base::Bytes& first = join_sent(kWindow - in_flight_);
+  while (!out_.empty() && in_flight_ < other->window_) {
+    const base::Bytes& first = join_sent(other->window_ - in_flight_);
     // Pieces of any size: a reader must not depend on how bytes were sent.
-    std::size_t size = std::min(first.size(), kWindow - in_flight_);
+    std::size_t size = std::min(first.size(), other->window_ - in_flight_);
     if (size > 1 && state_->random.chance(1, 3)) {
       size = 1 + static_cast<std::size_t>(state_->random.below(size));
     }
@@ -246,7 +244,7 @@ void Socket::pump() {
       if (!self->closed_ && self->handler_) self->handler_->on_drained();
     });
   }
-  if (closing_ && queued_ == 0) finish_close();
+  if (closing_ && queued_ == 0) end("");
 }
 
 void Socket::arrive(base::Bytes bytes) {
@@ -271,9 +269,11 @@ void Socket::deliver() {
     if (used == 0) break;
   }
   delivering_ = false;
+  const std::size_t window = std::max(kWindow, handler_ ? handler_->bytes_wanted() : 0);
+  const bool has_grown = std::exchange(window_, window) < window;
   if (auto other = other_.lock(); other && freed > 0 && other->out_.empty()) {
     other->in_flight_ -= freed;  // nobody waits for that
-  } else if (other && freed > 0) {
+  } else if (other && (freed > 0 || has_grown)) {
     state_->world.after(state_->delay(), [weak = std::weak_ptr(other), freed] {
       if (auto to = weak.lock()) {
         to->in_flight_ -= freed;
@@ -389,7 +389,7 @@ void SimNetwork::reset(const std::string& a, const std::string& b) {
   const auto sockets = state_->sockets;
   for (const auto& weak : sockets) {
     auto socket = weak.lock();
-    if (socket && route(socket->local_host(), socket->peer_host()) == route(a, b)) {
+    if (socket && route(socket->local().host, socket->peer().host) == route(a, b)) {
       socket->end("connection reset by peer");
     }
   }

@@ -9,7 +9,7 @@ using std::chrono::milliseconds;
 namespace {
 
 config::GivenValues link_broker_settings(base::Random& random) {
-  // A small limit takes many fetches to catch up. A response must fit into SimNet's window.
+  // A small limit takes many fetches to catch up.
   const char* fetch_bytes = random.chance(1, 3) ? "1024" : "65536";
   return {{"log.cleaner.backoff.ms", {"1000"}},
           {"group.initial.rebalance.delay.ms", {"0"}},
