@@ -7,7 +7,6 @@
 #include "common/record/record_view.h"
 
 namespace sim {
-namespace {
 
 // The workload's producers do not compress.
 std::vector<KnownRecord> known_records_of(const record::BatchView& batch) {
@@ -21,8 +20,6 @@ std::vector<KnownRecord> known_records_of(const record::BatchView& batch) {
   }
   return records;
 }
-
-}  // namespace
 
 std::string name_of(const KnownBatch* batch) {
   if (batch == nullptr) return "no batch";

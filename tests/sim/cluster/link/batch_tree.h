@@ -40,6 +40,8 @@ std::string name_of(const KnownBatch* batch);
 const KnownBatch* cut_at(const KnownBatch* last, std::int64_t offset);
 // Returns whether `batch` is part of the history that ends with `last`. Null is part of all.
 bool leads_to(const KnownBatch* batch, const KnownBatch* last);
+// Returns the records of a batch that is not compressed.
+std::vector<KnownRecord> known_records_of(const record::BatchView& batch);
 // Returns whether `stored` has the batch's bytes, or what compaction may leave of them.
 bool is_copy_of(const KnownBatch& batch, const record::BatchView& stored, bool is_compacted);
 // Returns the records of the history in order, without those of aborted and open transactions.

@@ -324,4 +324,30 @@ void LogWatch::check_stored(Site& site, const std::string& topic) {
   }
 }
 
+std::vector<std::int64_t> LogWatch::undeleted_offsets(Site& site) {
+  BrokerMachine* leader = site.leader_of(kKeyed, 0);
+  if (leader == nullptr || !leader->serving()) return {};
+  const auto partition = leader->broker()->node().partitions->find(kKeyed, 0);
+  if (!partition) return {};
+  const std::string bytes =
+      partition->with_log([](broker::Log& log) { return batches_from(log, base::Offset(0)); });
+  std::map<std::string, std::int64_t> last_stored;  // by key
+  record::BatchReader reader(base::as_bytes(bytes));
+  while (const auto stored = reader.next()) {
+    for (const KnownRecord& each : known_records_of(*stored)) last_stored[each.key] = each.offset;
+  }
+  std::map<std::string, KnownRecord> last_written;  // by key
+  for (const KnownRecord& each : committed_records(view(site, kKeyed, 0).last)) {
+    last_written[each.key] = each;
+  }
+  std::vector<std::int64_t> offsets;
+  for (const auto& [key, last] : last_written) {
+    const auto stored = last_stored.find(key);
+    if (!last.value && stored != last_stored.end() && stored->second < last.offset) {
+      offsets.push_back(stored->second);
+    }
+  }
+  return offsets;
+}
+
 }  // namespace sim
