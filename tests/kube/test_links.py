@@ -16,8 +16,6 @@ from kube.world import IMAGE, World
 SECURED = {"controllers": 1, "security": {}}
 SHARED = {"labels": {"moldau.dev/shared": "true"}}
 END_OFFSETS = """
-import sys
-sys.path.insert(0, "/opt/client")
 from pod_client import Consumer, end_offset, login
 consumer = Consumer({**login(), "group.id": "kube.ends", "log_level": 0})
 print([end_offset(consumer, "orders", partition) for partition in range(2)])
