@@ -9,6 +9,11 @@ import (
 )
 
 func franzClient(j job, options ...kgo.Opt) (*kgo.Client, *kadm.Client) {
+	if replicas() > 1 {
+		// A cluster's brokers restart meanwhile. By default, franz-go takes a connection that a stopping broker
+		// closes before its first response for a TLS mistake, and does not try another.
+		options = append(options, kgo.AlwaysRetryEOF())
+	}
 	client, err := kgo.NewClient(append(franzLogin(options), kgo.SeedBrokers(j.bootstrap...))...)
 	must(err, "connecting")
 	return client, kadm.NewClient(client)
