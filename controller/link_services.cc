@@ -31,7 +31,7 @@ void audit_copied_acls(const std::string& link, const std::vector<proto::Record>
   }
   for (meta::AuditEvent& event : meta::audit_events(change, {})) {
     event.details.emplace_back("link", link);
-    diag.info("audit", event.message, std::move(event.details));
+    diag.info("audit", event.message, event.details);
   }
 }
 
@@ -96,7 +96,7 @@ void Controller::Core::log_mirror_states(const std::vector<proto::Record>& recor
   for (const auto& [key, changed] : changes) {
     base::Diag::Details details{{"link", key.first}, {"topics", std::to_string(changed.count)}};
     details.insert(details.end(), changed.example.begin(), changed.example.end());
-    seams_.diag.info("link", kMirrorStateMessages.at(key.second), std::move(details));
+    seams_.diag.info("link", kMirrorStateMessages.at(key.second), details);
   }
 }
 

@@ -213,6 +213,7 @@ std::optional<CompletedTxn> ProducerStates::apply_marker(Slot& slot, const recor
 
 std::vector<const ProducerEntry*> ProducerStates::with_open_transactions() const {
   std::vector<const ProducerEntry*> entries;
+  entries.reserve(open_.size());
   for (const auto& [first_offset, id] : open_) entries.push_back(find(id));
   return entries;
 }

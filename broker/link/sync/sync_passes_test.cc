@@ -59,6 +59,7 @@ TEST_F(LinkTopicPass, BoundsEachRequest) {
   there.topics["wide"] = kSyncPartitionsPerRequestMax;
   ASSERT_TRUE(pass());
   std::vector<std::size_t> sizes;
+  sizes.reserve(submitted.size());
   for (const auto& request : submitted) sizes.push_back(std::size_t(request.topics_size()));
   EXPECT_THAT(sizes, testing::ElementsAre(kSyncTopicsPerRequestMax, 1, 1));
 }

@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "common/client/record.h"
 #include "common/wire/msg/produce_response.h"
 #include "tests/sim/cluster/link/log_watch.h"
 #include "tests/sim/cluster/link/site.h"
