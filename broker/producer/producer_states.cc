@@ -315,7 +315,7 @@ void ProducerStates::reset(base::Offset end) {
   open_.clear();
   unreplicated_.clear();
   end_offset_ = end;
-  // A log that was emptied may begin anew below its former start.
+  // A log that was emptied may begin again below its former start.
   start_offset_ = std::min(start_offset_, end);
 }
 

@@ -266,7 +266,7 @@ TEST_F(ProducerStatesTest, LogStartAndOverlap) {
   EXPECT_FALSE(states_.first_unstable_offset());
 }
 
-// Goal: an open transaction stays hidden in a log that begins anew below its former start.
+// Goal: an open transaction stays hidden in a log that restarts below its former start.
 TEST_F(ProducerStatesTest, ResetForgetsALaterStart) {
   states_.on_log_start(Offset(50));
   states_.reset(Offset(20));

@@ -172,7 +172,7 @@ void LogWatch::on_truncated(Replica& replica, std::int64_t end, bool is_leaders_
       }
     }
   }
-  // Nothing is left of the history if the log begins anew below its former start.
+  // Nothing is left of the history if the log restarts below its former start.
   if (end <= replica.bounds.start.value()) replica.is_last_assumed = true;
   replica.last = kept;
 }

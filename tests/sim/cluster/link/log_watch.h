@@ -85,7 +85,7 @@ class LogWatch {
     bool may_give_up = false;  // It was resyncing since it last appended a batch.
     bool leads_mirror = false;
     const KnownBatch* last = nullptr;
-    // The log has begun anew, and `last` is what the leader or the source has before that offset.
+    // The log has restarted, and `last` is what the leader or the source has before that offset.
     bool is_last_assumed = true;
     broker::Partition::Bounds bounds{};
   };
