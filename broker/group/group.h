@@ -18,7 +18,7 @@
 
 namespace broker::group {
 
-enum class GroupType : std::uint8_t { kClassic, kConsumer };
+enum class GroupType : std::uint8_t { kClassic, kConsumer, kShare, kStreams };
 
 class Group {
  public:

@@ -63,21 +63,22 @@ void GroupCoordinator::replay(std::optional<base::ProducerId> producer, base::By
   } else if (const auto* unknown = std::get_if<UnknownRecord>(&record)) {
     if (unknown->is_later) ++later_records_;
   } else if (auto* offset = std::get_if<OffsetRecord>(&record)) {
+    const Group* group = groups_.find(offset->group_id);
+    if (offset->value && group != nullptr && group->type() == GroupType::kShare) {
+      lifecycle_.displace(offset->group_id);  // A share group has no offsets.
+    }
     offsets_.replay(std::move(*offset), producer);
   } else if (producer) {
     return;  // Only offsets take part in transactions.
   } else if (auto* classic = std::get_if<GroupRecord>(&record)) {
     if (classic->value) {
+      lifecycle_.displace(classic->group_id);
       groups_.put(std::move(*classic->value)).logged = true;
     } else if (groups_.find_as<ClassicGroup>(classic->group_id) != nullptr) {
       lifecycle_.replay_tombstone(classic->group_id);
     }
   } else if (const auto* consumer = std::get_if<ConsumerRecord>(&record)) {
-    if (!consumer->ends_group()) {
-      consumers_.replay(*consumer);
-    } else if (groups_.find_as<ConsumerGroup>(consumer->group_id) != nullptr) {
-      lifecycle_.replay_tombstone(consumer->group_id);
-    }
+    lifecycle_.replay<ConsumerGroup>(*consumer);
   }
 }
 
@@ -87,6 +88,7 @@ void GroupCoordinator::replay_end(base::ProducerId producer, bool commit) {
 
 void GroupCoordinator::finish_replay(base::Instant now, base::WallMs wall_ms, Output& out) {
   Turn turn = turn_of(now, wall_ms, out);
+  lifecycle_.delete_displaced(turn);
   classic_.resume(turn);
   consumers_.resume(turn);
   lifecycle_.schedule_expiry(turn);
@@ -104,8 +106,15 @@ void GroupCoordinator::handle(const Call& call, const wire::JoinGroupRequest& re
   Turn turn = turn_of(call, out);
   auto joining = validate_join(call, request, config_);
   if (!joining) return turn.answer(call.token, join_error(request.member_id, joining.error()));
-  if (auto* group = groups_.find_as<ConsumerGroup>(request.group_id)) {
-    if (!group->is_empty()) return classic_members_.join(*group, *joining, turn);
+  if (ConsumerGroup* group = find_active_consumer_group(request.group_id)) {
+    return classic_members_.join(*group, *joining, turn);
+  }
+  Group* group = groups_.find(request.group_id);
+  if (group != nullptr && group->type() != GroupType::kClassic) {
+    if (group->type() == GroupType::kShare || !group->is_empty()) {
+      return turn.answer(call.token, join_error("", ErrorCode::kInconsistentGroupProtocol));
+    }
+    group->cancel_deadlines(deadlines_);
     migration_.convert_empty_to_classic(*group, turn);
   }
   classic_.join(*joining, turn);

@@ -61,6 +61,25 @@ void GroupLifecycle::replay_tombstone(const std::string& group_id) {
   groups_.put(ClassicGroup(group_id));
 }
 
+void GroupLifecycle::displace(const std::string& group_id) {
+  const Group* group = groups_.find(group_id);
+  if (group == nullptr) return;
+  if (group->type() != GroupType::kShare && group->type() != GroupType::kStreams) return;
+  displaced_[{group_id, group->type()}] = group->tombstones();
+  groups_.put(ClassicGroup(group_id));
+}
+
+void GroupLifecycle::forget_displaced(const std::string& group_id, GroupType type) {
+  if (!displaced_.empty()) displaced_.erase({group_id, type});
+}
+
+void GroupLifecycle::delete_displaced(Turn& turn) {
+  for (auto& [key, tombstones] : std::exchange(displaced_, {})) {
+    ClassicGroup nobody(key.first);  // No response has to wait for these records.
+    log_.append_in_parts(nobody, std::move(tombstones), turn);
+  }
+}
+
 void GroupLifecycle::erase(const Group& group) {
   group.cancel_deadlines(deadlines_);
   groups_.erase(group.id);

@@ -2,7 +2,10 @@
 // routes to it.
 #pragma once
 
+#include <map>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "broker/group/config.h"
 #include "broker/group/deadlines.h"
@@ -30,8 +33,30 @@ class GroupLifecycle {
 
   // Applies the tombstone that ends a group. The group's offsets have their own records.
   void replay_tombstone(const std::string& group_id);
+  // Applies a record of a group of `Type` that changes only through its records.
+  template <class Type, class TypedRecord>
+  void replay(const TypedRecord& record) {
+    if (record.ends_group() || !record.is_tombstone())
+      forget_displaced(record.group_id, Type::kType);
+    auto* group = groups_.find_as<Type>(record.group_id);
+    if (group == nullptr && record.is_tombstone()) return;
+    if (record.ends_group()) return replay_tombstone(record.group_id);
+    if (group == nullptr) {
+      displace(record.group_id);
+      group = &groups_.put(Type(record.group_id));
+    }
+    group->apply(record);
+    group->logged = true;
+  }
+  // Earlier releases skipped the share and Streams groups of a log from Kafka, and let other groups
+  // use their IDs. The replay calls this before a record of such a later group. It replaces a share
+  // or Streams group with an empty classic group.
+  void displace(const std::string& group_id);
+  // Appends the tombstones of the displaced groups, so that compaction cannot bring them back.
+  void delete_displaced(Turn& turn);
 
  private:
+  void forget_displaced(const std::string& group_id, GroupType type);
   void erase(const Group& group);
 
   const Config& config_;
@@ -39,6 +64,7 @@ class GroupLifecycle {
   OffsetRules& offsets_;
   ShardLog& log_;
   Deadlines& deadlines_;
+  std::map<std::pair<std::string, GroupType>, std::vector<Record>> displaced_;
 };
 
 }  // namespace broker::group

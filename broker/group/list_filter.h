@@ -17,8 +17,11 @@ inline constexpr std::string_view kListedWords[] = {"Empty",
                                                     "Stable",
                                                     "Assigning",
                                                     "Reconciling",
+                                                    "NotReady",
                                                     "classic",
-                                                    "consumer"};
+                                                    "consumer",
+                                                    "share",
+                                                    "streams"};
 
 // An empty filter passes everything. Case does not matter.
 inline bool passes_filter(const std::vector<std::string>& filter, std::string_view word) {

@@ -165,7 +165,8 @@ std::optional<BeatRefusal> ConsumerRules::refusal_to_join(Beat& beat) {
   if (any == nullptr && joins && groups_.is_full()) {
     return BeatRefusal{ErrorCode::kCoordinatorNotAvailable, "There are too many groups."};
   }
-  if (group == nullptr && !joins) {
+  const bool may_convert = any == nullptr || any->type() == GroupType::kClassic;
+  if (group == nullptr && (!joins || !may_convert)) {
     return BeatRefusal{ErrorCode::kGroupIdNotFound,
                        "Group " + request.group_id + " is not a consumer group."};
   }

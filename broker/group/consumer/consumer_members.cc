@@ -139,14 +139,6 @@ void ConsumerRules::on_deadline(ConsumerGroup& group, const std::string& member_
   remove_members(group, {member_id}, turn);
 }
 
-void ConsumerRules::replay(const ConsumerRecord& record) {
-  auto* group = groups_.find_as<ConsumerGroup>(record.group_id);
-  if (group == nullptr && record.is_tombstone()) return;
-  if (group == nullptr) group = &groups_.put(ConsumerGroup(record.group_id));
-  group->apply(record);
-  group->logged = true;
-}
-
 void ConsumerRules::resume(Turn& turn) {
   groups_.for_each<ConsumerGroup>([&](const ConsumerGroup& group) { resume(group, turn); });
 }

@@ -40,8 +40,6 @@ class ConsumerRules {
   // Removes the member that missed a deadline.
   void on_deadline(ConsumerGroup& group, const std::string& member_id, Turn& turn);
 
-  // Applies any record except the tombstone that ends a group.
-  void replay(const ConsumerRecord& record);
   // Starts the deadlines of the members that were replayed.
   void resume(Turn& turn);
 
