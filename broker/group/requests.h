@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "broker/group/ids.h"
+#include "broker/group/orders.h"
 #include "broker/group/topics.h"
 #include "common/base/bytes.h"
 #include "common/base/ids.h"
@@ -214,6 +215,7 @@ struct Reply {
 struct Output {
   std::vector<Append> append;
   std::vector<Reply> reply;  // may leave now
+  std::vector<Order> orders;
 };
 
 }  // namespace broker::group

@@ -115,12 +115,27 @@ void ShardLog::answer_after(AppendNumber number, Token token, Response response,
                   {.after = number, .reply = {.token = token, .response = std::move(response)}});
 }
 
+OrderNumber ShardLog::order_after(const Group& group, OrderWork work, Turn& turn) {
+  last_order_ = last_order_ + 1;
+  Order order{.number = last_order_, .group_id = group.id, .work = std::move(work)};
+  if (is_committed(group.last_append)) {
+    turn.out.orders.push_back(std::move(order));
+  } else {
+    const auto at = std::ranges::upper_bound(orders_, group.last_append, {}, &WaitingOrder::after);
+    orders_.insert(at, {.after = group.last_append, .order = std::move(order)});
+  }
+  return last_order_;
+}
+
 void ShardLog::on_committed(AppendNumber number, Output& out) {
   CHECK(number <= last_append_);
   if (is_committed(number)) return;
   committed_ = number;
   for (; !waiting_.empty() && waiting_.front().after <= number; waiting_.pop_front()) {
     out.reply.push_back(std::move(waiting_.front().reply));
+  }
+  for (; !orders_.empty() && orders_.front().after <= number; orders_.pop_front()) {
+    out.orders.push_back(std::move(orders_.front().order));
   }
 }
 

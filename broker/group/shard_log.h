@@ -1,5 +1,5 @@
-// The appends that one shard has requested, and the responses that wait until they are committed.
-// GroupCoordinator owns it. It does no I/O: appends and responses leave through an Output.
+// The appends that one shard has requested, and the responses and orders that wait until they are
+// committed. GroupCoordinator owns it. It does no I/O: everything leaves through an Output.
 //
 // Appends leave in the order of their numbers. A response that depends on an append leaves once,
 // either after that append is committed or with an error.
@@ -37,6 +37,8 @@ class ShardLog {
 
   // Responds as soon as the append `number` is committed.
   void answer_after(AppendNumber number, Token token, Response response, Turn& turn);
+  // Sends the order as soon as the group's last append is committed.
+  OrderNumber order_after(const Group& group, OrderWork work, Turn& turn);
   void on_committed(AppendNumber number, Output& out);
   // Fails the responses that wait for an append up to `number` with the translation of `error`.
   void fail_waiting(AppendNumber number, wire::ErrorCode error, Output& out);
@@ -46,11 +48,17 @@ class ShardLog {
     AppendNumber after;
     Reply reply;
   };
+  struct WaitingOrder {
+    AppendNumber after;
+    Order order;
+  };
 
   const std::size_t batch_bytes_max_;
   AppendNumber last_append_{};
   AppendNumber committed_{};
   std::deque<Waiting> waiting_;  // The responses are sorted by `after`.
+  OrderNumber last_order_{};
+  std::deque<WaitingOrder> orders_;  // The orders are sorted by `after` too.
 };
 
 }  // namespace broker::group
