@@ -34,6 +34,8 @@ foreach(folder IN LISTS moldau_folders)
     add_subdirectory(${folder})
   endif()
 endforeach()
+moldau_small(admin cli_import gateway_admin operator_types operator_plan operator_node operator_shell operator_plan_test
+  operator_node_test)
 
 # The checks record which files passed. As a target, they use the time in which `./dev test` waits for other kinds, and
 # the kind `analysis` then repeats only what failed.

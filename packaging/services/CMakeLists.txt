@@ -1,7 +1,8 @@
 # Links the object files of five programs into one, so nothing is compiled twice.
 find_package(CLI11 REQUIRED)
 add_executable(moldau-services main.cc)
-foreach(program moldau moldau-ask moldau-broker moldau-controller moldau-operator)
+# The broker comes first, because the linker keeps the first copy of a template, and others are optimized for size.
+foreach(program moldau-broker moldau-controller moldau moldau-ask moldau-operator)
   string(REPLACE "-" "_" name ${program})
   set(object ${CMAKE_CURRENT_BINARY_DIR}/${name}_main.o)
   add_custom_command(OUTPUT ${object} DEPENDS ${program} VERBATIM
