@@ -22,6 +22,8 @@ class BrokerPeers;
 class ControllerClient;
 class MetadataFollower;
 class AccessControl;
+class ClientMetrics;
+class DeadLetterWriter;
 class GroupCoordinators;
 class Hosting;
 class LeaderCheck;
@@ -34,6 +36,9 @@ class RecentLosses;
 class Registrar;
 class Relocator;
 struct ReplicationThrottles;
+class ShareCoordinators;
+class SharePartitions;
+class ShareStateClient;
 class TxnCoordinators;
 
 struct Node {
@@ -57,6 +62,12 @@ struct Node {
   Hosting* hosting = nullptr;               // what is said there
   ProducerIds* producer_ids = nullptr;      // any thread
   Links* links = nullptr;                   // see its header
+  // The headers of these classes say which threads may use them.
+  ShareCoordinators* share_coordinators = nullptr;
+  ShareStateClient* share_state = nullptr;
+  SharePartitions* shares = nullptr;
+  DeadLetterWriter* dead_letters = nullptr;
+  ClientMetrics* client_metrics = nullptr;
   // A partition has a change of its ISR to propose: Partition::take_isr_proposal(). Any thread.
   std::function<void(std::shared_ptr<Partition>)> isr_change_wanted;
   LogDirectories* directories = nullptr;  // any thread

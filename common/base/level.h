@@ -31,8 +31,17 @@ inline constexpr std::int16_t kUsersLevel = 5;
 inline constexpr std::int16_t kTruncationGuardLevel = 6;
 // The metadata has cluster links and mirror topics.
 inline constexpr std::int16_t kLinkLevel = 7;
+// Share groups and Streams groups can be enabled, and the metadata has subscriptions to client
+// metrics.
+inline constexpr std::int16_t kQueueLevel = 8;
 // This is the newest version that this release supports.
-inline constexpr std::int16_t kLevelMax = 7;
+inline constexpr std::int16_t kLevelMax = 8;
+
+// These features of Kafka can be enabled from kQueueLevel on.
+inline constexpr std::string_view kShareFeature = "share.version";
+inline constexpr std::string_view kStreamsFeature = "streams.version";
+// This version of share.version adds dead-letter topics.
+inline constexpr std::int16_t kDeadLetterShareVersion = 2;
 
 // When a broker is refused for being too old, these words precede its version. The operator
 // searches for them.

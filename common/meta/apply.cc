@@ -86,6 +86,7 @@ Step Builder::finish() {
   };
   store(next_->broker_configs_, broker_configs_);
   store(next_->group_configs_, group_configs_);
+  store(next_->client_metrics_configs_, client_metrics_configs_);
   if (features_) next_->features_ = std::make_shared<Features>(std::move(*features_));
   return {std::move(next_), std::move(delta_)};
 }

@@ -69,6 +69,7 @@ class Builder {
   std::map<base::Uuid, std::shared_ptr<Topic>> topics_;  // changed or new; null: removed
   std::map<std::string, std::shared_ptr<Configs>> broker_configs_;
   std::map<std::string, std::shared_ptr<Configs>> group_configs_;
+  std::map<std::string, std::shared_ptr<Configs>> client_metrics_configs_;
   std::optional<Features> features_;
   std::shared_ptr<Access> access_;  // null: not changed
   std::shared_ptr<Links> links_;    // null: not changed

@@ -78,6 +78,11 @@ ApplyResult<void> Builder::apply_config(const proto::ConfigRecord& record) {
       configs = &change_configs(group_configs_, base_->group_configs_, record.name());
       delta_.group_configs.insert(record.name());
       break;
+    case proto::CONFIG_RESOURCE_CLIENT_METRICS:
+      configs =
+          &change_configs(client_metrics_configs_, base_->client_metrics_configs_, record.name());
+      delta_.client_metrics_changed = true;
+      break;
     default:
       return too_new("a config resource type that this release does not support");
   }

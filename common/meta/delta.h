@@ -29,12 +29,13 @@ struct Delta {
   std::set<base::BrokerId> brokers;      // registered, changed or removed
   std::set<std::string> broker_configs;  // resource names: broker id, "" = defaults of all
   std::set<std::string> group_configs;   // group names
+  bool client_metrics_changed = false;
   bool features_changed = false;
   bool links_changed = false;
 
   bool empty() const {
     return topics.empty() && brokers.empty() && broker_configs.empty() && group_configs.empty() &&
-           !features_changed && !links_changed;
+           !client_metrics_changed && !features_changed && !links_changed;
   }
 };
 

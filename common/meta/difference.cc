@@ -53,6 +53,9 @@ Delta difference(const Image& before, const Image& after) {
   }
   delta.broker_configs = changed_names(before.brokers_with_configs(), after.brokers_with_configs());
   delta.group_configs = changed_names(before.groups_with_configs(), after.groups_with_configs());
+  delta.client_metrics_changed =
+      !changed_names(before.client_metrics_subscriptions(), after.client_metrics_subscriptions())
+           .empty();
   delta.features_changed = before.features() != after.features();
   delta.links_changed = *before.links() != *after.links();
   return delta;

@@ -6,6 +6,7 @@
 
 #include <array>
 #include <cstdint>
+#include <string>
 #include <string_view>
 
 #include "common/base/level.h"
@@ -17,6 +18,9 @@ struct SupportedFeature {
   std::int16_t min = 0;
   std::int16_t max = 0;
   std::int16_t initial = 0;  // finalized in a new cluster; 0: not finalized
+  // The feature can be enabled from this version of moldau.version on, and finalizing that version
+  // enables it.
+  std::int16_t since_level = base::kFirstLevel;
 };
 
 using base::kLevelFeature;
@@ -36,6 +40,8 @@ inline constexpr std::array kSupportedFeatures = {
     SupportedFeature{"kraft.version", 1, 1, 1},
     SupportedFeature{"metadata.version", 30, 30, 30},
     SupportedFeature{kLevelFeature, 1, kLevelMax, kLevelMax},
+    SupportedFeature{base::kShareFeature, 0, 2, 2, base::kQueueLevel},
+    SupportedFeature{base::kStreamsFeature, 0, 1, 1, base::kQueueLevel},
     SupportedFeature{"transaction.version", 0, 2, 2},
 };
 
@@ -46,5 +52,8 @@ constexpr const SupportedFeature* supported_feature(std::string_view name) {
   }
   return nullptr;
 }
+
+// Tells a client how to enable base::kShareFeature or base::kStreamsFeature.
+std::string disabled_feature_message(std::string_view name);
 
 }  // namespace meta

@@ -26,15 +26,16 @@ bool same_values(const Map& a, const Map& b) {
 bool operator==(const Image& a, const Image& b) {
   // A new member does not compile until it is compared.
   const auto& [offset, epoch, cluster, topics, by_id, collisions, brokers, broker_configs,
-               group_configs, features, producer_id, shared_range_end, balancing, partitions,
-               relocation, access, links, later] = a;
+               group_configs, client_metrics, features, producer_id, shared_range_end, balancing,
+               partitions, relocation, access, links, later] = a;
   return offset == b.offset_ && epoch == b.epoch_ && cluster == b.cluster_id_ &&
          same_values(topics, b.topics_) && same_values(by_id, b.topics_by_id_) &&
          std::ranges::equal(
              collisions, b.collisions_,
              [](const auto& x, const auto& y) { return x.key == y.key && x.value == y.value; }) &&
          same_values(brokers, b.brokers_) && same_values(broker_configs, b.broker_configs_) &&
-         same_values(group_configs, b.group_configs_) && *features == *b.features_ &&
+         same_values(group_configs, b.group_configs_) &&
+         same_values(client_metrics, b.client_metrics_configs_) && *features == *b.features_ &&
          producer_id == b.next_producer_id_ && balancing == b.balancing_ &&
          partitions == b.partition_count_ && relocation == b.relocation_ && *access == *b.access_ &&
          shared_range_end == b.shared_range_end_ && *links == *b.links_ &&
@@ -73,6 +74,18 @@ const Configs& Image::broker_configs(base::BrokerId id) const {
 const Configs& Image::group_configs(std::string_view group) const {
   return or_none(group_configs_.find(group));
 }
+
+const Configs& Image::client_metrics_configs(std::string_view subscription) const {
+  return or_none(client_metrics_configs_.find(subscription));
+}
+
+bool Image::has_share_groups() const { return feature(base::kShareFeature) > 0; }
+
+bool Image::has_dead_letters() const {
+  return feature(base::kShareFeature) >= base::kDeadLetterShareVersion;
+}
+
+bool Image::has_streams_groups() const { return feature(base::kStreamsFeature) > 0; }
 
 std::int16_t Image::feature(std::string_view name) const {
   auto found = features_->find(name);
@@ -117,8 +130,7 @@ Storage storage_of(const Broker& broker, const ReplicaDirectories& directories) 
 }
 
 bool is_internal_topic(std::string_view name) {
-  return name == "__consumer_offsets" || name == "__transaction_state" ||
-         name == "__share_group_state";
+  return name == "__consumer_offsets" || name == "__transaction_state" || name == kShareStateTopic;
 }
 
 }  // namespace meta

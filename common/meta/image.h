@@ -127,6 +127,8 @@ constexpr bool is_under_way(Relocation stage) {
 }
 inline constexpr std::string_view kCoordinatorTopics[] = {"__consumer_offsets",
                                                           "__transaction_state"};
+// The share coordinator's topic is younger than the relocation, so it is not among those.
+inline constexpr std::string_view kShareStateTopic = "__share_group_state";
 
 // Fields that this release does not know, as they came, by what they are about (later_fields.cc).
 using LaterFields = PersistentMap<std::string, std::shared_ptr<const std::string>>;
@@ -175,12 +177,19 @@ class Image {
   const Configs& controller_configs() const;
   const Configs& group_configs(std::string_view group) const;
   const ConfigMap& groups_with_configs() const { return group_configs_; }
+  // The configs of each subscription to client metrics (KIP-714), by its name.
+  const ConfigMap& client_metrics_subscriptions() const { return client_metrics_configs_; }
+  const Configs& client_metrics_configs(std::string_view subscription) const;
   // Key: id, "" = all, kControllers.
   const ConfigMap& brokers_with_configs() const { return broker_configs_; }
 
   const Features& features() const { return *features_; }
   std::int16_t feature(std::string_view name) const;  // 0 when not finalized
   std::int16_t level() const;                         // of moldau.version
+  // These return whether share.version or streams.version enables the feature.
+  bool has_share_groups() const;
+  bool has_dead_letters() const;
+  bool has_streams_groups() const;
 
   // First id of the next block to hand out.
   std::int64_t next_producer_id() const { return next_producer_id_; }
@@ -217,6 +226,7 @@ class Image {
   Brokers brokers_;
   ConfigMap broker_configs_;
   ConfigMap group_configs_;
+  ConfigMap client_metrics_configs_;
   std::shared_ptr<const Features> features_ = std::make_shared<Features>();
   std::int64_t next_producer_id_ = 0;
   std::int64_t shared_range_end_ = 0;

@@ -16,6 +16,9 @@ proto::Snapshot to_snapshot(const Image& image) {
   for (const auto& [name, configs] : image.groups_with_configs()) {
     put_configs(proto::CONFIG_RESOURCE_GROUP, name, *configs, out);
   }
+  for (const auto& [name, configs] : image.client_metrics_subscriptions()) {
+    put_configs(proto::CONFIG_RESOURCE_CLIENT_METRICS, name, *configs, out);
+  }
   put_access(*image.access(), out);
   put_links(image, out);
   put_later_fields(image, out);

@@ -93,7 +93,7 @@ std::vector<proto::Record> bootstrap(base::Uuid cluster_id, std::int16_t level) 
   cluster->set_high(cluster_id.high);
   cluster->set_low(cluster_id.low);
   for (const auto& each : meta::kSupportedFeatures) {
-    if (each.initial == 0 || each.name == meta::kLevelFeature) continue;
+    if (each.initial == 0 || each.name == meta::kLevelFeature || each.since_level > level) continue;
     set_feature(each.name, each.initial, {}, {}, records);
   }
   if (level > base::kFirstLevel) set_feature(meta::kLevelFeature, level, {}, {}, records);
