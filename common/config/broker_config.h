@@ -163,6 +163,27 @@ struct BrokerConfig {
   std::int64_t offsets_retention_check_interval_ms = 0;
   std::int32_t offsets_commit_timeout_ms = 0;
 
+  // Share groups, their coordinator and Streams groups. What a group can override is in
+  // share_group_config.h and streams_group_config.h.
+  std::int32_t group_share_max_size = 0;
+  std::int32_t group_share_max_sessions = 0;
+  std::int32_t group_share_initialize_retry_interval_ms = 0;
+  std::int32_t group_streams_max_size = 0;
+  std::int32_t share_state_topic_num_partitions = 0;
+  std::int16_t share_state_topic_replication_factor = 0;
+  std::int32_t share_state_topic_min_isr = 0;
+  std::int32_t share_state_topic_segment_bytes = 0;
+  std::int32_t share_state_prune_interval_ms = 0;
+  std::int32_t share_state_cold_snapshot_interval_ms = 0;
+  std::int32_t share_state_updates_per_snapshot = 0;
+  std::int32_t share_state_write_timeout_ms = 0;
+
+  // Client metrics.
+  std::int32_t telemetry_max_bytes = 0;
+  std::int32_t telemetry_max_clients = 0;
+  std::int32_t telemetry_max_series = 0;
+  std::int32_t telemetry_max_series_per_client = 0;
+
   // Transactions.
   std::int32_t transaction_max_timeout_ms = 0;
   std::int32_t transaction_abort_check_interval_ms = 0;

@@ -21,8 +21,9 @@ const std::vector<Def>& all_broker_defs() {
     std::vector<Def> defs;
     for (const auto& table :
          {effective_broker_defs(), effective_broker_log_defs(), effective_broker_cluster_defs(),
-          effective_broker_group_defs(), effective_broker_txn_defs(), security_defs(),
-          listener_defs(), inert_broker_defs(), inert_broker_group_defs(), harmless_broker_defs()})
+          effective_broker_group_defs(), broker_share_defs(), broker_streams_defs(),
+          broker_telemetry_defs(), effective_broker_txn_defs(), security_defs(), listener_defs(),
+          inert_broker_defs(), inert_broker_group_defs(), harmless_broker_defs()})
       defs.insert(defs.end(), table.begin(), table.end());
     std::ranges::sort(defs, {}, &Def::name);
     return defs;
@@ -219,6 +220,8 @@ std::span<const Def> defs(Resource resource) {
       return topic_defs();
     case Resource::kBroker:
       return all_broker_defs();
+    case Resource::kClientMetrics:
+      return client_metrics_defs();
     case Resource::kGroup:
       return group_defs();
   }

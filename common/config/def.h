@@ -32,7 +32,7 @@ enum class Type : std::uint8_t {
 std::string_view name(Type type);
 
 // What a key belongs to. Numbers are the protocol's config resource types.
-enum class Resource : std::uint8_t { kTopic = 2, kBroker = 4, kGroup = 32 };
+enum class Resource : std::uint8_t { kTopic = 2, kBroker = 4, kClientMetrics = 16, kGroup = 32 };
 
 enum class Importance : std::uint8_t { kHigh, kMedium, kLow };
 

@@ -184,7 +184,7 @@ TEST(Defs, RefusesWhatHasNoEffect) {
   EXPECT_EQ(refusal(Resource::kBroker, "replica.selector.class",
                     "org.apache.kafka.common.replica.RackAwareReplicaSelector"),
             "");
-  EXPECT_NE(refusal(Resource::kGroup, "streams.session.timeout.ms", "46000"), "");
+  EXPECT_NE(refusal(Resource::kGroup, "streams.assignor.offload.enable", "false"), "");
   EXPECT_EQ(refusal(Resource::kGroup, "consumer.session.timeout.ms", "46000"), "");
   EXPECT_EQ(refusal(Resource::kBroker, "ssl.keystore.password", "secret").find("secret"),
             std::string::npos);

@@ -105,6 +105,10 @@ std::vector<Entry> describe_group(const Overrides& overrides, const BrokerLayers
   return describe_resource(Resource::kGroup, Source::kGroup, overrides, layers);
 }
 
+std::vector<Entry> describe_client_metrics(const Overrides& overrides) {
+  return describe_resource(Resource::kClientMetrics, Source::kClientMetrics, overrides, {});
+}
+
 std::vector<Entry> describe_broker(const BrokerLayers& layers) {
   std::vector<Entry> entries;
   for (const Def& def : defs(Resource::kBroker)) {

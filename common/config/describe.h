@@ -20,6 +20,7 @@ enum class Source : std::int8_t {
   kDynamicCluster = 3,
   kStaticBroker = 4,
   kDefault = 5,
+  kClientMetrics = 7,
   kGroup = 8,
 };
 
@@ -46,6 +47,7 @@ struct Entry {
 // Sorted by name. Entries view the registry, which lives for ever.
 std::vector<Entry> describe_topic(const Overrides& overrides, const BrokerLayers& layers);
 std::vector<Entry> describe_group(const Overrides& overrides, const BrokerLayers& layers);
+std::vector<Entry> describe_client_metrics(const Overrides& overrides);
 std::vector<Entry> describe_broker(const BrokerLayers& layers);
 // The dynamic defaults of all brokers: only what is set there.
 std::vector<Entry> describe_cluster_default(const Overrides& cluster);

@@ -53,6 +53,8 @@ struct TopicConfig {
   std::optional<std::int32_t> min_insync_replicas;  // nothing: base::min_in_sync() says
   bool unclean_leader_election_enable = false;
 
+  bool accepts_dead_letters = false;  // Share groups may write their dead letters to this topic.
+
   ThrottledReplicas leader_throttled;    // on brokers that lead these partitions
   ThrottledReplicas follower_throttled;  // on brokers that copy them
 

@@ -109,8 +109,9 @@ constexpr Def kDefs[] = {
      .default_value = "0",
      .allowed = {.min = 0},
      .change = Change::kClusterWide,
-     .documentation = "The minimum time between two assignments of a consumer group, unless "
-                      "group.consumer.assignment.interval.ms or the group's own config is set."},
+     .documentation =
+         "The minimum time between two assignments of a consumer, share or Streams group, unless "
+         "group.TYPE.assignment.interval.ms or the group's own config is set."},
     {.name = "moldau.group.initial.quiet.ms",
      .type = Type::kInt,
      .default_value = "500",

@@ -18,6 +18,9 @@ std::span<const Def> effective_broker_defs();
 std::span<const Def> effective_broker_log_defs();
 std::span<const Def> effective_broker_cluster_defs();
 std::span<const Def> effective_broker_group_defs();
+std::span<const Def> broker_share_defs();
+std::span<const Def> broker_streams_defs();
+std::span<const Def> broker_telemetry_defs();
 std::span<const Def> effective_broker_txn_defs();
 std::span<const Def> security_defs();
 std::span<const Def> listener_defs();  // those that a listener may have for itself
@@ -25,10 +28,13 @@ std::span<const Def> inert_broker_defs();
 std::span<const Def> inert_broker_group_defs();
 std::span<const Def> harmless_broker_defs();
 std::span<const Def> group_defs();
+std::span<const Def> client_metrics_defs();
 
 // Checks that no range expresses (Allowed::check).
 std::optional<std::string> check_gzip_level(std::string_view text);
 std::optional<std::string> check_not_zero(std::string_view text);
+std::optional<std::string> check_offset_reset(std::string_view text);
+std::optional<std::string> check_dead_letter_topic(std::string_view text);
 std::optional<std::string> check_threads(std::string_view text);
 std::optional<std::string> check_listeners(std::string_view text);
 std::optional<std::string> check_host_port(std::string_view text);
