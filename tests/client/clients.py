@@ -8,6 +8,7 @@ import struct
 
 from harness import deps
 from harness.checks import check, equal
+from harness.jvm import java_command
 from harness.process import run
 from harness.wait import until_equal
 
@@ -152,9 +153,7 @@ def all_clients(install):
     return [
         ("kcat", lambda: Kcat(deps.kcat(install))),
         ("librdkafka", lambda: Client("librdkafka", [deps.c(install)], rest=WITH["librdkafka"])),
-        ("java", lambda: Client("java", ["java", "-XX:TieredStopAtLevel=1", "-Xmx256M",
-                                         f"-Dlog4j2.configurationFile={deps.CLIENTS}/kafka/log4j2.yaml", "-cp",
-                                         deps.java(install), "Client"], rest=WITH["java"])),
+        ("java", lambda: Client("java", [*java_command(deps.java(install)), "Client"], rest=WITH["java"])),
         ("franz-go", lambda: Client("franz-go", [deps.go(install), "franz"], rest=WITH["franz-go"])),
         ("sarama", lambda: Client("sarama", [deps.go(install), "sarama"], rest=WITH["sarama"])),
         python("kafka-python", "kafka_python_client.py"),

@@ -9,6 +9,7 @@ import time
 
 from harness import deps
 from harness.checks import check, equal
+from harness.jvm import java_command
 from harness.kafka_tools import Tools
 from harness.process import spawn
 from harness.wait import until_equal
@@ -69,9 +70,8 @@ def described(tools, group, topic):
 
 def run_consumer_groups(suite, node, install, folder):
     def java(topic, group, name, protocol="consumer"):
-        return Member(["java", "-XX:TieredStopAtLevel=1", "-Xmx256M",
-                       f"-Dlog4j2.configurationFile={deps.CLIENTS}/kafka/log4j2.yaml", "-cp", deps.java(install),
-                       "GroupMember", node.bootstrap, topic, group, protocol], os.path.join(folder, name))
+        return Member([*java_command(deps.java(install)), "GroupMember", node.bootstrap, topic, group, protocol],
+                      os.path.join(folder, name))
 
     def confluent(topic, group, name, protocol="consumer"):
         return Member([deps.python(), os.path.join(deps.CLIENTS, "py", "confluent_member.py"), node.bootstrap, topic, group,

@@ -12,6 +12,7 @@ import urllib.request
 
 from harness import deps
 from harness.checks import check, equal
+from harness.jvm import java_command
 from harness.ports import free_port
 from harness.process import Process, run, spawn
 from harness.wait import until
@@ -26,11 +27,10 @@ class Program(Process):
 
     def __init__(self, folder, name, class_path, main, *arguments):
         super().__init__(os.path.join(folder, name + ".log"))
-        self.name, self.arguments = name, ["-cp", class_path, main, *map(str, arguments)]
+        self.name, self.class_path, self.arguments = name, class_path, [main, *map(str, arguments)]
 
     def command(self):
-        return ["java", "-Xmx384M", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC",
-                f"-Dlog4j2.configurationFile={deps.CLIENTS}/kafka/log4j2.yaml", *self.arguments]
+        return [*java_command(self.class_path, heap="384M"), *self.arguments]
 
     def until(self, what, within, question):
         """Waits for a condition, and fails if the program exits first."""

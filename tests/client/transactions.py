@@ -11,6 +11,7 @@ import time
 
 from harness import deps
 from harness.checks import check, equal
+from harness.jvm import java_command
 from harness.kafka_tools import Tools
 from harness.process import run
 from harness.wire import Connection, create_topic
@@ -20,8 +21,7 @@ SETTINGS = {"transaction.abort.timed.out.transaction.cleanup.interval.ms": "500"
 
 
 def java(install):
-    return ["java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx256M",
-            f"-Dlog4j2.configurationFile={deps.CLIENTS}/kafka/log4j2.yaml", "-cp", deps.java(install), "Transactions"]
+    return [*java_command(deps.java(install)), "Transactions"]
 
 
 def programs(install):

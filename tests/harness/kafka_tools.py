@@ -7,6 +7,7 @@ from typing import Any
 
 from harness import deps
 from harness.checks import equal
+from harness.jvm import java_command
 from harness.process import Result, run
 
 MAIN = {
@@ -21,6 +22,8 @@ MAIN = {
     "kafka-features": "org.apache.kafka.tools.FeatureCommand",
     "kafka-broker-api-versions": "org.apache.kafka.tools.BrokerApiVersionsCommand",
     "kafka-consumer-groups": "org.apache.kafka.tools.consumer.group.ConsumerGroupCommand",
+    "kafka-share-groups": "org.apache.kafka.tools.consumer.group.ShareGroupCommand",
+    "kafka-console-share-consumer": "org.apache.kafka.tools.consumer.ConsoleShareConsumer",
     "kafka-console-producer": "org.apache.kafka.tools.ConsoleProducer",
     "kafka-console-consumer": "org.apache.kafka.tools.consumer.ConsoleConsumer",
     "kafka-producer-perf-test": "org.apache.kafka.tools.ProducerPerformance",
@@ -38,9 +41,7 @@ class Tools:
 
     def run(self, name: str, *arguments: object, bootstrap: bool = True, timeout: float = 60, **options: Any) -> Result:
         server = ["--bootstrap-server", self.bootstrap] if bootstrap else []
-        return run(["java", "-Xmx256M", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC",
-                    f"-Dlog4j2.configurationFile={deps.CLIENTS}/kafka/log4j2.yaml", "-cp", os.path.join(self.lib, "*"),
-                    MAIN[name], *server, *arguments], timeout, **options)
+        return run([*java_command(os.path.join(self.lib, "*")), MAIN[name], *server, *arguments], timeout, **options)
 
     def out(self, name: str, *arguments: object, **options: Any) -> str:
         return self.run(name, *arguments, **options).out
@@ -58,7 +59,7 @@ def kafka_tool(bootstrap: str, main_class: str, *words: str, code: int = 0) -> s
     """Runs a class of org.apache.kafka.tools and returns its output, with its errors if it is meant to fail.
 
     Check the output too, because the tools do not report every failure in their exit status."""
-    result = run(["java", "-Xmx256m", "-XX:TieredStopAtLevel=1", "-cp", os.path.join(deps.kafka_lib(True), "*"),
-                  f"org.apache.kafka.tools.{main_class}", "--bootstrap-server", bootstrap, *words], ok=False)
+    result = run([*java_command(os.path.join(deps.kafka_lib(True), "*")), f"org.apache.kafka.tools.{main_class}",
+                  "--bootstrap-server", bootstrap, *words], ok=False)
     equal(result.status, code, result.text())
     return result.out + (result.err if code else "")
