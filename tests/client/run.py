@@ -2,7 +2,7 @@
 """Real clients against one node: Moldau, or Apache Kafka as the oracle for the same tests.
 
 usage: run.py --moldau BINARY [--against kafka | --cluster | --compare [--seed N] [--seeds N] [--record]]
-              [--only WORD[,WORD]] [--install] [--keep]"""
+              [--only WORD[,WORD]] [--long] [--install] [--keep]"""
 
 import argparse
 import os
@@ -38,6 +38,7 @@ class Context:
 
     def __init__(self, arguments, folder):
         self.against, self.binary, self.install, self.folder = (arguments.against, arguments.moldau, arguments.install, folder)
+        self.long = arguments.long
         self.count = 0
 
     def new_folder(self):
@@ -93,6 +94,7 @@ def main():
     parser.add_argument("--seeds", type=int, default=0, help="how many are compared; without it one if --seed is given, or 10")
     parser.add_argument("--record", action="store_true", help="keep Apache Kafka's answers, for runs without it")
     parser.add_argument("--only", help="tests whose name contains one of these words")
+    parser.add_argument("--long", action="store_true", help="also run the tests that take too long for CI")
     parser.add_argument("--install", action="store_true", help="fetch languages that are missing; nothing is skipped")
     parser.add_argument("--keep", action="store_true", help="keep the data directories")
     arguments = parser.parse_args()

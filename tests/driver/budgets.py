@@ -41,6 +41,7 @@ BUDGETS = {
     "long": {
         "build": 900,
         "examples": 240,
+        "client": 700,
         "gateway": 300,
         "link": 600,
         "console": 240,
