@@ -7,6 +7,7 @@ moldau_library(broker_group
     consumer/consumer_protocol.cc consumer/consumer_reconcile.cc consumer/consumer_target.cc epochs/assignment_pacer.cc
     epochs/topics_hash.cc migration/classic_member_rules.cc migration/protocol_migration.cc offsets/expire.cc
     offsets/offset_rules.cc offsets/offset_store.cc offsets/txn_offsets.cc
+    streams/assign/active_tasks.cc streams/assign/standby_tasks.cc streams/assign/task_assignor.cc
     streams/assign/topology.cc
   DEPS base wire)
 pkg_check_modules(re2 REQUIRED IMPORTED_TARGET GLOBAL re2)
