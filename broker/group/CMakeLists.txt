@@ -18,6 +18,7 @@ moldau_test(broker_group_test
     consumer/consumer_heartbeat_test.cc consumer/consumer_pace_test.cc consumer/consumer_replay_test.cc
     epochs/epoch_group_test.cc migration/protocol_migration_test.cc offsets/offset_store_test.cc
     offsets/offsets_test.cc offsets/txn_offsets_test.cc
+    streams/assign/task_assignor_test.cc streams/assign/topology_test.cc
   DEPS broker_group)
 find_package(rapidcheck REQUIRED)
 target_link_libraries(broker_group_test PRIVATE rapidcheck)
