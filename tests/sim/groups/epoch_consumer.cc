@@ -28,6 +28,12 @@ void SimTopics::grow(std::size_t topic) {
   ++version_;
 }
 
+void SimTopics::create(const std::string& name, std::int32_t partitions) {
+  if (find(name)) return;
+  shapes_.push_back({name, {7, shapes_.size() + 1}, partitions});
+  ++version_;
+}
+
 std::size_t SimTopics::partitions() const {
   return static_cast<std::size_t>(shapes_[0].partitions + shapes_[1].partitions);
 }
@@ -61,12 +67,15 @@ void Holders::take(const std::string& group, const std::string& member, std::int
 EpochConsumer::EpochConsumer(World& world, ShardServer& server, Ownership& ownership,
                              Holders& holders, std::shared_ptr<SimTopics> topics, Options options)
     : world_(world),
-      server_(server),
       ownership_(ownership),
       holders_(holders),
       topics_(std::move(topics)),
       options_(std::move(options)),
-      random_(world.random("consumer " + std::to_string(options_.index))) {}
+      random_(world.random("consumer " + std::to_string(options_.index))),
+      connection_(world, server, random_, faulty_, "c" + std::to_string(options_.index), [this] {
+        says_all_ = true;
+        later(milliseconds(100), classic_ ? &EpochConsumer::join : &EpochConsumer::beat);
+      }) {}
 
 void EpochConsumer::start() {
   later(milliseconds(random_.between(0, 5'000)), &EpochConsumer::begin);
@@ -76,39 +85,10 @@ void EpochConsumer::start() {
 
 void EpochConsumer::send(std::int16_t version, GroupRequest request, Next next,
                          base::Duration patience) {
-  const std::uint64_t number = ++request_;
-  const std::uint64_t connection = connection_;
-  auto shared_next = std::make_shared<Next>(std::move(next));
-  auto travel = [this] {
-    const bool slow = faulty_ && random_.chance(1, 30);
-    return milliseconds(slow ? random_.between(100, 8'000) : random_.between(0, 10));
-  };
-  world_.after(travel(), [this, connection, number, version, request = std::move(request), travel,
-                          shared_next] {
-    if (connection != connection_) return;
-    server_.ask(version, "c" + std::to_string(options_.index), request,
-                [this, connection, number, travel, shared_next](GroupAnswer answer) {
-                  if (faulty_ && random_.chance(1, 50)) return;  // lost with the connection
-                  world_.after(travel(), [this, connection, number, shared_next,
-                                          answer = std::move(answer)]() mutable {
-                    if (connection != connection_ || number != request_) return;
-                    ++request_;
-                    (*shared_next)(std::move(answer));
-                  });
-                });
-  });
-  world_.after(patience, [this, connection, number] {
-    if (connection != connection_ || number != request_) return;
-    hang_up();
-    says_all_ = true;
-    later(milliseconds(100), classic_ ? &EpochConsumer::join : &EpochConsumer::beat);
-  });
+  connection_.send(version, std::move(request), std::move(next), patience);
 }
 
-void EpochConsumer::hang_up() {
-  ++connection_;
-  ++request_;
-}
+void EpochConsumer::hang_up() { connection_.hang_up(); }
 
 void EpochConsumer::later(base::Duration pause, void (EpochConsumer::*what)()) {
   world_.after(pause, [this, plan = ++plan_, what] {

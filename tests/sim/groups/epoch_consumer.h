@@ -16,16 +16,20 @@
 #include <vector>
 
 #include "tests/sim/groups/ownership.h"
+#include "tests/sim/groups/shard_connection.h"
 #include "tests/sim/groups/shard_server.h"
 #include "tests/sim/world.h"
 
 namespace sim {
 
-// Two topics that may grow.
+// Two topics, and any that are created later. They may grow.
 class SimTopics final : public broker::group::Topics {
  public:
   SimTopics(std::int32_t first, std::int32_t second);
   void grow(std::size_t topic);
+  // Does nothing if the topic exists.
+  void create(const std::string& name, std::int32_t partitions);
+  // Counts those of the first two topics.
   std::size_t partitions() const;
 
   std::uint64_t version() const override { return version_; }
@@ -124,7 +128,6 @@ class EpochConsumer {
   broker::group::TopicPartition at(std::int32_t number) const;
 
   World& world_;
-  ShardServer& server_;
   Ownership& ownership_;
   Holders& holders_;
   const std::shared_ptr<SimTopics> topics_;
@@ -133,9 +136,8 @@ class EpochConsumer {
   bool faulty_ = true;
   bool retired_ = false;
 
-  std::uint64_t connection_ = 0;  // grows when the consumer hangs up
-  std::uint64_t request_ = 0;     // the one that is waited for
-  std::uint64_t plan_ = 0;        // what later() has planned last
+  ShardConnection connection_;
+  std::uint64_t plan_ = 0;  // what later() has planned last
   std::uint64_t lives_ = 0;
   std::string member_id_;
   std::vector<std::string> names_ = {"first", "second"};
