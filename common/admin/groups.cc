@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/admin/group_batches.h"
+#include "common/admin/share_groups.h"
 #include "common/wire/msg/delete_groups_request.h"
 #include "common/wire/msg/delete_groups_response.h"
 #include "common/wire/msg/list_groups_request.h"
@@ -34,6 +35,24 @@ Try<client::CommittedOffsets> committed_offsets(
     }
   }
   return committed;
+}
+
+Try<GroupOffsets> as_group_offsets(const Try<client::CommittedOffsets>& committed) {
+  if (!committed) return std::unexpected(committed.error());
+  GroupOffsets offsets;
+  for (const auto& [where, position] : *committed) offsets[where].committed = position.offset;
+  return offsets;
+}
+
+void add_assigned_partitions(Group& group) {
+  for (std::size_t i = 0; i < group.members.size(); ++i) {
+    for (const auto& [topic, partitions] : group.members[i].assignment) {
+      for (const std::int32_t partition : partitions) {
+        PartitionLag& entry = group.partitions[{topic, partition}];
+        if (!group.is_share()) entry.member = i;
+      }
+    }
+  }
 }
 
 }  // namespace
@@ -93,7 +112,32 @@ io::Task<std::vector<Try<client::CommittedOffsets>>> fetch_committed_of(
   co_return results;
 }
 
+io::Task<std::vector<Try<GroupOffsets>>> fetch_offsets_of(Client& client,
+                                                          std::vector<ListedGroup> groups,
+                                                          base::Duration timeout) {
+  std::vector<ListedGroup> sharing;
+  std::vector<ListedGroup> committing;
+  for (const ListedGroup& group : groups)
+    (group.type == kShareGroupType ? sharing : committing).push_back(group);
+  std::vector<Try<GroupOffsets>> starts;
+  std::vector<Try<client::CommittedOffsets>> committed;
+  std::vector<io::Task<void>> tasks;
+  tasks.push_back(store(fetch_committed_of(client, std::move(committing), timeout), &committed));
+  tasks.push_back(store(fetch_start_offsets_of(client, std::move(sharing), timeout), &starts));
+  co_await run_all(std::move(tasks));
+  std::vector<Try<GroupOffsets>> results;
+  results.reserve(groups.size());
+  auto next_start = starts.begin();
+  auto next_committed = committed.begin();
+  for (const ListedGroup& group : groups) {
+    results.push_back(group.type == kShareGroupType ? std::move(*next_start++)
+                                                    : as_group_offsets(*next_committed++));
+  }
+  co_return results;
+}
+
 std::optional<std::int64_t> PartitionLag::lag() const {
+  if (reported_lag) return reported_lag;
   if (!committed || !end) return std::nullopt;
   return std::max<std::int64_t>(*end - *committed, 0);
 }
@@ -109,39 +153,45 @@ std::int64_t Group::total_lag() const {
 }
 
 std::int64_t Group::unknown_lags() const {
-  return std::ranges::count_if(
-      partitions, [](const auto& each) { return each.second.committed && !each.second.end; });
+  return std::ranges::count_if(partitions,
+                               [](const auto& each) { return each.second.is_lag_unknown(); });
 }
 
-std::optional<std::int64_t> lag_of(const client::CommittedOffsets& committed,
-                                   const PartitionOffsets& ends) {
+std::optional<std::int64_t> lag_of(const GroupOffsets& offsets, const PartitionOffsets& ends) {
   std::optional<std::int64_t> sum;
-  for (const auto& [where, position] : committed) {
-    const auto lag = PartitionLag{.committed = position.offset, .end = ends.find(where)}.lag();
-    if (!lag) return std::nullopt;
-    sum = sum.value_or(0) + *lag;
+  for (const auto& [where, offset] : offsets) {
+    PartitionLag partition = offset;
+    partition.end = ends.find(where);
+    if (partition.is_lag_unknown()) return std::nullopt;
+    if (const auto lag = partition.lag()) sum = sum.value_or(0) + *lag;
   }
   return sum;
+}
+
+io::Task<Try<GroupOffsets>> fetch_offsets(Client& client, std::string name, bool is_share) {
+  if (is_share) co_return co_await fetch_start_offsets(client, std::move(name));
+  co_return as_group_offsets(co_await client::fetch_committed(client, std::move(name), false));
 }
 
 io::Task<Try<Group>> describe_with_lag(Client& client, std::string name, base::Duration timeout) {
   Try<Group> group = co_await describe_group(client, name);
   if (!group) co_return group;
-  const auto committed = co_await client::fetch_committed(client, name, false);
-  if (!committed) co_return std::unexpected(committed.error());
-  for (const auto& [where, position] : *committed)
-    group->partitions[where].committed = position.offset;
-  for (std::size_t i = 0; i < group->members.size(); ++i) {
-    for (const auto& [topic, partitions] : group->members[i].assignment) {
-      for (const std::int32_t partition : partitions)
-        group->partitions[{topic, partition}].member = i;
-    }
-  }
+  auto offsets = co_await fetch_offsets(client, name, group->is_share());
+  if (!offsets) co_return std::unexpected(offsets.error());
+  group->partitions = std::move(*offsets);
+  add_assigned_partitions(*group);
   std::set<TopicPartition> wanted;
   for (const auto& [where, partition] : group->partitions) wanted.insert(where);
   PartitionOffsets ends = co_await fetch_ends(client, std::move(wanted), timeout);
   for (auto& [where, partition] : group->partitions) partition.end = ends.find(where);
+  // A subtopology has a task for each partition of its largest topic, which the others lack.
+  if (group->is_streams() && ends.errors.empty()) {
+    std::erase_if(group->partitions,
+                  [](const auto& each) { return !each.second.committed && !each.second.end; });
+  }
   group->errors = std::move(ends.errors);
+  if (auto whole = check_start_offsets(group->partitions); !whole)
+    group->errors.push_back(std::move(whole.error()));
   co_return group;
 }
 

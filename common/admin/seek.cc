@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/admin/share_groups.h"
 #include "common/client/offsets.h"
 
 namespace admin {
@@ -58,7 +59,7 @@ io::Task<Try<std::vector<ResolvedOffset>>> resolve_offsets(Client& client, clien
 }
 
 io::Task<Try<OffsetMoves>> plan_seek(Client& client, Seek seek) {
-  const auto committed = co_await client::fetch_committed(client, seek.group, true);
+  const auto committed = co_await fetch_current_offsets(client, seek.group, seek.is_share);
   if (!committed) co_return std::unexpected(committed.error());
   if (seek.partitions.empty()) {
     for (const auto& [where, position] : *committed)
@@ -76,7 +77,8 @@ io::Task<Try<OffsetMoves>> plan_seek(Client& client, Seek seek) {
     for (std::size_t i = 0; i < partitions.size(); ++i) {
       const client::TopicPartition where{name, partitions[i]};
       OffsetMove& move = moves[where] = {.to = (*found)[i]};
-      if (const auto held = committed->find(where); held != committed->end())
+      if (const auto held = committed->find(where);
+          held != committed->end() && held->second.offset >= 0)
         move.from = held->second.offset;
       if (!seek.shift_by) continue;
       if (!move.from) co_return std::unexpected(nothing_to_shift(seek.group, where));
@@ -90,7 +92,21 @@ bool is_nothing_to_shift(const Error& error) {
   return error.code == wire::ErrorCode::kInvalidRequest && error.kind != Error::Kind::kRefused;
 }
 
-io::Task<Try<void>> commit_seek(Client& client, std::string group, client::Positions offsets) {
+io::Task<Try<client::CommittedOffsets>> fetch_current_offsets(Client& client, std::string group,
+                                                              bool is_share) {
+  if (!is_share) co_return co_await client::fetch_committed(client, std::move(group), true);
+  const auto starts = co_await fetch_all_start_offsets(client, std::move(group));
+  if (!starts) co_return std::unexpected(starts.error());
+  client::CommittedOffsets current;
+  for (const auto& [where, partition] : *starts)
+    current[where].offset = partition.committed.value_or(-1);
+  co_return current;
+}
+
+io::Task<Try<void>> commit_seek(Client& client, std::string group, client::Positions offsets,
+                                bool is_share) {
+  if (is_share)
+    co_return co_await alter_start_offsets(client, std::move(group), std::move(offsets));
   Try<void> done = co_await client.retry(client.deadline(), [&](base::Instant until) {
     return client::try_commit(client, {.group = group}, offsets, until);
   });

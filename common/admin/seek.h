@@ -32,6 +32,7 @@ struct Seek {
   // An empty set selects all partitions of the topic. An empty map selects all partitions in which
   // the group has committed an offset.
   std::map<std::string, std::set<std::int32_t>> partitions;
+  bool is_share = false;  // A share group has start offsets in place of committed ones.
 };
 
 struct OffsetMove {
@@ -45,7 +46,15 @@ io::Task<Try<OffsetMoves>> plan_seek(Client& client, Seek seek);
 // Returns whether planning failed because a partition has no committed offset to shift.
 bool is_nothing_to_shift(const Error& error);
 
-// The coordinator refuses this with kUnknownMemberId while the group has members.
-io::Task<Try<void>> commit_seek(Client& client, std::string group, client::Positions offsets);
+// Returns the offsets that a seek would replace. A partition that a share group is subscribed to
+// and has not read yet has the offset -1.
+io::Task<Try<client::CommittedOffsets>> fetch_current_offsets(Client& client, std::string group,
+                                                              bool is_share);
+
+// While the group has members, the coordinator refuses this with kUnknownMemberId, or with
+// kNonEmptyGroup for a share group. It creates a group that does not exist. A share group forgets
+// the states and delivery counts of its records in these partitions.
+io::Task<Try<void>> commit_seek(Client& client, std::string group, client::Positions offsets,
+                                bool is_share = false);
 
 }  // namespace admin

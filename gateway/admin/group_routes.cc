@@ -22,7 +22,7 @@ struct Progress {
   std::vector<std::string> topics;  // These are the first ones.
 };
 
-Progress progress_of(const client::CommittedOffsets& committed,
+Progress progress_of(const admin::GroupOffsets& committed,
                      const admin::PartitionOffsets& ends) {
   Progress progress{.lag = admin::lag_of(committed, ends), .topic_count = 0};
   const std::string* previous = nullptr;
@@ -45,7 +45,7 @@ io::Task<std::vector<Progress>> fetch_progress(Context& context, const Groups& g
   for (auto start = groups.begin(); start != groups.end();) {
     const auto end = std::ranges::next(start, kGroupsPerRound, groups.end());
     auto committed =
-        co_await admin::fetch_committed_of(context.reads, Groups(start, end), kBrokerTimeout);
+        co_await admin::fetch_offsets_of(context.reads, Groups(start, end), kBrokerTimeout);
     start = end;
     std::set<client::TopicPartition> partitions;
     for (auto& offsets : committed) {

@@ -54,6 +54,7 @@ io::Task<Try<admin::Group>> group_in_path(Listing& listing, bool with_lag) {
   if (name.empty() || name.size() > kWireStringBytesMax) co_return unknown;
   auto group = co_await (with_lag ? admin::describe_with_lag(listing.client(), name)
                                   : admin::describe_group(listing.client(), name));
+  if (group && (group->is_share() || group->is_streams())) co_return unknown;
   if (group) co_return std::move(*group);
   if (group.error().code == wire::ErrorCode::kGroupIdNotFound) co_return unknown;
   co_return fail_as_v3(group.error());

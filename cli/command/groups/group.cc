@@ -41,11 +41,15 @@ std::vector<ListedGroup> all_groups(Cluster& cluster, const ListOptions& options
 // The results have the order of `groups`.
 std::vector<std::optional<std::int64_t>> lags_of(Cluster& cluster,
                                                  const std::vector<ListedGroup>& groups) {
-  auto committed = cluster.run(admin::fetch_committed_of(cluster.client(), groups));
-  std::set<TopicPartition> partitions;
+  auto committed = cluster.run(admin::fetch_offsets_of(cluster.client(), groups));
+  std::set<client::TopicPartition> partitions;
   for (std::size_t i = 0; i < groups.size(); ++i) {
     // Asking for one group works with older brokers, and waits for a coordinator that has moved.
-    if (!committed[i]) committed[i] = fetch_committed(cluster, groups[i].name, false);
+    if (!committed[i]) {
+      const bool is_share = groups[i].type == admin::kShareGroupType;
+      committed[i] = Cluster::value_of(
+          cluster.run(admin::fetch_offsets(cluster.client(), groups[i].name, is_share)));
+    }
     for (const auto& [where, position] : *committed[i]) partitions.insert(where);
   }
   const auto ends = cluster.run(admin::fetch_ends(cluster.client(), std::move(partitions)));
