@@ -18,6 +18,15 @@ inline constexpr int kLeaderAttemptsMax = 4;
 // executor works on one message for long. More groups take several requests.
 inline constexpr std::size_t kGroupsPerRequestMax = 1000;
 
+// One round of a redrive takes at most this many dead letters, or copies of about this size. That
+// bounds its memory, and the records that are sent twice if it is killed.
+inline constexpr std::size_t kRedriveRoundLettersMax = 1000;
+inline constexpr std::int32_t kRedriveRoundBytesMax = 4 << 20;
+// No topic has a longer name, so a record that names one is no dead letter.
+inline constexpr std::size_t kTopicNameBytesMax = 249;
+// A redrive explains this many of the dead letters that it skips, and counts the others.
+inline constexpr std::size_t kRedriveReasonsMax = 10;
+
 // A controller that has not answered its leader for this long counts as down.
 inline constexpr std::int64_t kControllerSilenceMaxMs = 2000;
 

@@ -1,0 +1,383 @@
+#include "common/admin/redrive.h"
+
+#include <algorithm>
+#include <numeric>
+#include <tuple>
+#include <utility>
+
+#include "common/admin/configs.h"
+#include "common/admin/seek.h"
+#include "common/admin/share_groups.h"
+#include "common/base/check.h"
+#include "common/record/dead_letter.h"
+#include "common/text/quantity.h"
+
+namespace admin {
+namespace {
+
+// A fetch is for records that exist, so this only paces the attempts while a leader is missing.
+constexpr std::chrono::milliseconds kRedriveFetchWait{500};
+
+std::optional<std::string_view> header_value(const client::FetchedRecord& record,
+                                             std::string_view name) {
+  for (const auto& [key, value] : record.headers) {
+    if (key == name) return value;
+  }
+  return std::nullopt;
+}
+
+auto origin_of(const DeadLetter& letter) {
+  return std::tie(letter.topic, letter.partition, letter.offset, letter.topic_id);
+}
+
+// Removes the first letters that have the same `member`, and returns them.
+template <class Value>
+std::span<const DeadLetter> take_same(std::span<const DeadLetter>& letters,
+                                      Value DeadLetter::* member) {
+  std::size_t count = 1;
+  while (count < letters.size() && letters[count].*member == letters.front().*member) ++count;
+  return std::exchange(letters, letters.subspan(count)).first(count);
+}
+
+// The offset may hold another record by now, if the topic was created again or its log truncated.
+bool is_original_of(const DeadLetter& letter, const client::FetchedRecord& record,
+                    const client::TopicInfo& topic) {
+  if (record.offset != letter.offset) return false;
+  if (letter.has_copy) return record.key == letter.key && record.value == letter.value;
+  return letter.topic_id.value_or(topic.id) == topic.id;
+}
+
+std::optional<std::int64_t> progress_in(const client::CommittedOffsets& committed,
+                                        const TopicPartition& where) {
+  const auto found = committed.find(where);
+  return found == committed.end() ? std::nullopt : std::optional(found->second.offset);
+}
+
+// Progress beyond the end belongs to a log that no longer exists.
+std::int64_t resume_at(std::int64_t start, std::int64_t end, std::optional<std::int64_t> progress) {
+  return progress && *progress <= end ? std::max(start, *progress) : start;
+}
+
+std::vector<std::int32_t> partition_numbers(const client::TopicInfo& topic) {
+  std::vector<std::int32_t> numbers(topic.partitions.size());
+  std::iota(numbers.begin(), numbers.end(), 0);
+  return numbers;
+}
+
+}  // namespace
+
+io::Task<Try<std::optional<std::string>>> fetch_dead_letter_topic(Client& client,
+                                                                  std::string group) {
+  const ConfigResource resource{ConfigResource::Kind::kGroup, std::move(group)};
+  std::vector<std::string> names{std::string(kDeadLetterTopicConfig)};
+  const auto configs = co_await describe_configs(client, resource, std::move(names));
+  if (!configs) co_return std::unexpected(configs.error());
+  const auto found = std::ranges::find(*configs, kDeadLetterTopicConfig, &Config::name);
+  if (found == configs->end() || found->value.value_or("").empty()) co_return std::nullopt;
+  co_return found->value;
+}
+
+io::Task<std::optional<DeadLetterSummary>> summarize_dead_letters(Client& client, std::string group,
+                                                                  base::Duration timeout) {
+  const auto topic = co_await fetch_dead_letter_topic(client, group);
+  if (!topic || !*topic) co_return std::nullopt;
+  DeadLetterSummary summary{.topic = **topic};
+  const std::vector<std::string> names{summary.topic};
+  const auto metadata = co_await fetch_metadata(client, names, timeout);
+  if (!metadata || metadata->topics.size() != 1 ||
+      metadata->topics.front().error_code != wire::ErrorCode::kNone) {
+    co_return summary;
+  }
+  Leaders leaders;
+  for (const PartitionMetadata& partition : metadata->topics.front().partitions)
+    leaders[{summary.topic, partition.partition_index}] = partition.leader_id;
+  const std::vector<ListedGroup> progress{{.name = redrive_group(group)}};
+  const auto committed = co_await fetch_committed_of(client, progress, timeout);
+  const auto starts = co_await list_offsets_of(client, leaders, client::kEarliest, timeout);
+  if (!committed.front() || starts.offsets.size() != leaders.size()) co_return summary;
+  const auto ends = co_await list_offsets_of(client, leaders, client::kLatest, timeout);
+  if (ends.offsets.size() != leaders.size()) co_return summary;
+  summary.remaining = 0;
+  for (const auto& [where, end] : ends.offsets) {
+    const auto next =
+        resume_at(starts.offsets.at(where), end, progress_in(*committed.front(), where));
+    *summary.remaining += std::max<std::int64_t>(end - next, 0);
+  }
+  co_return summary;
+}
+
+std::int64_t RedrivePlan::remaining() const {
+  std::int64_t count = 0;
+  for (const Range& range : partitions) count += std::max<std::int64_t>(range.end - range.next, 0);
+  return count;
+}
+
+io::Task<Try<RedrivePlan>> plan_redrive(Client& client, std::string group, std::string topic,
+                                        std::optional<text::OffsetSpec> from) {
+  auto info = co_await client.topic(topic);
+  if (!info) co_return std::unexpected(info.error());
+  const auto committed = co_await client::fetch_committed(client, redrive_group(group), false);
+  if (!committed) co_return std::unexpected(committed.error());
+  const auto logs = co_await resolve_offsets(client, *info, partition_numbers(*info),
+                                             from.value_or(text::OffsetSpec()));
+  if (!logs) co_return std::unexpected(logs.error());
+  RedrivePlan plan{.group = std::move(group), .topic = std::move(*info)};
+  for (std::int32_t partition = 0; const ResolvedOffset& log : *logs) {
+    const auto progress = progress_in(*committed, {topic, partition++});
+    plan.partitions.push_back(
+        {.next = from ? log.offset : resume_at(log.log_start, log.high_watermark, progress),
+         .end = log.high_watermark,
+         .committed = progress});
+  }
+  co_return plan;
+}
+
+std::optional<DeadLetter> parse_dead_letter(const client::FetchedRecord& record,
+                                            std::string_view group) {
+  namespace headers = record::dead_letter;
+  if (header_value(record, headers::kGroup) != group) return std::nullopt;
+  const auto number = [&](std::string_view name) {
+    return text::parse_integer(header_value(record, name).value_or("")).value_or(-1);
+  };
+  const std::string_view topic = header_value(record, headers::kTopic).value_or("");
+  const std::int64_t partition = number(headers::kPartition);
+  const std::int64_t offset = number(headers::kOffset);
+  if (topic.empty() || topic.size() > kTopicNameBytesMax || partition < 0 ||
+      partition > INT32_MAX || offset < 0) {
+    return std::nullopt;
+  }
+  return DeadLetter{
+      .topic = std::string(topic),
+      .partition = static_cast<std::int32_t>(partition),
+      .offset = offset,
+      .topic_id = base::Uuid::parse(header_value(record, headers::kTopicId).value_or("")),
+      .has_copy = record.key || record.value || header_value(record, headers::kCopied) == "true",
+      .key = std::optional<std::string>(record.key),
+      .value = std::optional<std::string>(record.value),
+      .place = "offset " + std::to_string(record.offset) + " of " +
+               client::partition_name(record.topic, record.partition)};
+}
+
+Redrive::Redrive(Client& client, RedrivePlan plan, Options options)
+    : client_(client),
+      plan_(std::move(plan)),
+      options_(options),
+      run_id_(base::Uuid::random(client.random()).to_string()),
+      fetcher_(client,
+               {.read_committed = false,
+                .response_timeout = client.options().timeout,
+                .bytes_max = kRedriveRoundBytesMax},
+               [](const std::string&) {}) {
+  for (std::int32_t partition = 0; const RedrivePlan::Range& range : plan_.partitions)
+    fetcher_.assign(plan_.topic, partition++, {.next = range.next, .end = range.end});
+}
+
+bool Redrive::is_finished() const {
+  return has_begun_ && (fetcher_.finished() || letter_count_ == options_.limit);
+}
+
+io::Task<Try<void>> Redrive::run_round(base::WallMs now) {
+  now_ = now;
+  if (!has_begun_) {
+    if (auto good = co_await begin(); !good) co_return good;
+  }
+  if (is_finished()) co_return Try<void>();
+  if (auto good = co_await read_letters(); !good) co_return good;
+  if (auto good = co_await check_progress(); !good) co_return good;
+  for (Letters rest(letters_); !rest.empty();) {
+    if (auto good = co_await send_to_topic(take_same(rest, &DeadLetter::topic)); !good)
+      co_return good;
+  }
+  for (const auto& [where, next] : fetcher_.positions()) {
+    RedrivePlan::Range& range = plan_.partitions[static_cast<std::size_t>(where.second)];
+    range.next = fetcher_.finished() ? std::max(range.next, range.end) : std::min(next, range.end);
+  }
+  co_return co_await commit_progress();
+}
+
+// The first commit proves that we may commit before anything is sent, and stops an earlier redrive.
+io::Task<Try<void>> Redrive::begin() {
+  const auto offsets = co_await fetch_start_offsets(client_, plan_.group);
+  if (!offsets) co_return std::unexpected(offsets.error());
+  for (const auto& [where, partition] : *offsets) group_topics_.insert(where.first);
+  if (auto good = co_await check_progress(); !good) co_return good;
+  has_begun_ = true;
+  co_return co_await commit_progress();
+}
+
+io::Task<Try<void>> Redrive::read_letters() {
+  letters_.clear();
+  if (auto good = co_await fetcher_.wait(kRedriveFetchWait); !good) co_return good;
+  std::int64_t size = 0;
+  const auto read = fetcher_.read([&](const client::FetchedRecord& record) {
+    auto letter = parse_dead_letter(record, plan_.group);
+    if (!letter) return true;
+    size += std::ssize(record.key.value_or("")) + std::ssize(record.value.value_or(""));
+    letters_.push_back(std::move(*letter));
+    return ++letter_count_ != options_.limit && letters_.size() < kRedriveRoundLettersMax &&
+           size < kRedriveRoundBytesMax;
+  });
+  if (!read) co_return std::unexpected(read.error());
+  // A leader that fails while it writes a dead letter leaves it to its successor to write again.
+  std::ranges::sort(letters_, {}, origin_of);
+  const auto repeated = std::ranges::unique(letters_, {}, origin_of);
+  letters_.erase(repeated.begin(), repeated.end());
+  is_original_.assign(letters_.size(), false);
+  co_return Try<void>();
+}
+
+io::Task<Try<void>> Redrive::check_progress() {
+  if (options_.is_dry_run) co_return Try<void>();
+  const auto committed =
+      co_await client::fetch_committed(client_, redrive_group(plan_.group), false);
+  if (!committed) co_return std::unexpected(committed.error());
+  for (const auto& [where, position] : *committed) {
+    const auto index = static_cast<std::size_t>(where.second);
+    if (where.first != plan_.topic.name || index >= plan_.partitions.size()) continue;
+    if (has_begun_ ? position.metadata == run_id_
+                   : position.offset == plan_.partitions[index].committed) {
+      continue;
+    }
+    co_return std::unexpected(
+        Error{.what = "another redrive of group " + plan_.group + " has begun meanwhile",
+              .hint = "repeat this one when the other has ended",
+              .retriable = false,
+              .code = wire::ErrorCode::kRebalanceInProgress});
+  }
+  co_return Try<void>();
+}
+
+io::Task<Try<void>> Redrive::commit_progress() {
+  if (options_.is_dry_run) co_return Try<void>();
+  client::CommittedOffsets offsets;
+  for (std::int32_t partition = 0; const RedrivePlan::Range& range : plan_.partitions)
+    offsets[{plan_.topic.name, partition++}] = {.offset = range.next, .metadata = run_id_};
+  const client::Committer committer{.group = redrive_group(plan_.group)};
+  co_return co_await client_.retry(client_.deadline(), [&](base::Instant until) {
+    return client::try_commit_with_metadata(client_, committer, offsets, until);
+  });
+}
+
+io::Task<Try<void>> Redrive::send_to_topic(Letters letters) {
+  const std::string& name = letters.front().topic;
+  const auto topic = co_await client_.topic(name);
+  const wire::ErrorCode error = topic ? wire::ErrorCode::kNone : topic.error().code;
+  if (!topic && error != wire::ErrorCode::kUnknownTopicOrPartition &&
+      error != wire::ErrorCode::kInvalidTopicException) {
+    co_return std::unexpected(topic.error());
+  }
+  // Whoever may write to the dead-letter topic chooses the headers, and must not be able to use our
+  // permissions for any topic.
+  if (!topic || !group_topics_.contains(name)) {
+    const std::string reason =
+        topic ? "the group does not read topic " + name : "topic " + name + " does not exist";
+    for (const DeadLetter& letter : letters) skip(letter, reason);
+    co_return Try<void>();
+  }
+  std::vector<client::OffsetQuery> queries;
+  for (Letters rest = letters; !rest.empty();) {
+    const std::int32_t partition = take_same(rest, &DeadLetter::partition).front().partition;
+    if (partition < std::ssize(topic->partitions)) queries.push_back({.partition = partition});
+  }
+  const auto ends = co_await client::list_offsets(client_, *topic, std::move(queries), false);
+  if (!ends) co_return std::unexpected(ends.error());
+  client::Producer& producer = producer_for(*topic);
+  for (std::size_t i = 0; !letters.empty(); ++i) {
+    const std::int64_t end = i < ends->size() ? (*ends)[i].value_or(0) : 0;
+    const Letters some = take_same(letters, &DeadLetter::partition);
+    if (auto good = co_await send_to_partition(producer, some, end); !good) co_return good;
+  }
+  if (producer.empty()) co_return Try<void>();
+  co_return co_await producer.flush();
+}
+
+// `end` is the partition's high watermark.
+io::Task<Try<void>> Redrive::send_to_partition(client::Producer& producer, Letters letters,
+                                               std::int64_t end) {
+  while (!letters.empty() && letters.front().offset < end) {
+    if (auto good = co_await send_next_originals(producer, letters, end); !good) co_return good;
+    if (!producer.is_full()) continue;
+    if (auto good = co_await producer.flush(); !good) co_return good;
+  }
+  for (const DeadLetter& letter : letters) add(producer, letter, nullptr);
+  co_return Try<void>();
+}
+
+// Fetches once at the first letter's offset, and removes the letters that the response covers. So
+// the records between distant letters are not read.
+io::Task<Try<void>> Redrive::send_next_originals(client::Producer& producer, Letters& letters,
+                                                 std::int64_t end) {
+  const auto add_until = [&](std::int64_t last, const client::FetchedRecord* record) {
+    for (; !letters.empty() && letters.front().offset <= last; letters = letters.subspan(1)) {
+      const DeadLetter& letter = letters.front();
+      const bool is_same = record != nullptr && is_original_of(letter, *record, producer.topic());
+      add(producer, letter, is_same ? record : nullptr);
+    }
+  };
+  const std::int64_t first = letters.front().offset;
+  const std::int64_t last = std::min(letters.back().offset, end - 1);
+  client::Fetcher fetcher(client_,
+                          {.read_committed = false, .response_timeout = client_.options().timeout},
+                          [](const std::string&) {});
+  fetcher.assign(producer.topic(), letters.front().partition, {.next = first, .end = last + 1});
+  std::int64_t next = first;
+  while (next == first) {
+    if (auto good = co_await fetcher.wait(kRedriveFetchWait); !good) co_return good;
+    const auto read = fetcher.read([&](const client::FetchedRecord& record) {
+      add_until(record.offset, &record);
+      return !producer.is_full();
+    });
+    if (!read) co_return std::unexpected(read.error());
+    next = fetcher.finished() ? last + 1 : fetcher.positions().begin()->second;
+  }
+  add_until(next - 1, nullptr);
+  co_return Try<void>();
+}
+
+void Redrive::add(client::Producer& producer, const DeadLetter& letter,
+                  const client::FetchedRecord* original) {
+  if (original == nullptr && !letter.has_copy) {
+    return skip(letter, "offset " + std::to_string(letter.offset) + " of " +
+                            client::partition_name(letter.topic, letter.partition) +
+                            " is gone, and the dead letter has no copy");
+  }
+  if (options_.is_dry_run) {
+    ++(original != nullptr ? outcome_.originals : outcome_.copies);
+    return;
+  }
+  client::OutgoingRecord record{.key = letter.key, .value = letter.value};
+  if (letter.partition < producer.partition_count()) record.partition = letter.partition;
+  if (original != nullptr) {
+    record.key = original->key;
+    record.value = original->value;
+    for (const auto& [name, value] : original->headers) record.headers.emplace_back(name, value);
+  }
+  const auto index = static_cast<std::size_t>(&letter - letters_.data());
+  is_original_[index] = original != nullptr;
+  const Try<void> added = producer.add(record, now_, index);
+  CHECK(added.has_value());  // It fails only for a partition that the topic lacks.
+}
+
+client::Producer& Redrive::producer_for(const client::TopicInfo& topic) {
+  client::Producer::Options options{.codec = record::Codec::kLz4, .idempotent = true};
+  options.too_large = [this](std::uint64_t index, const Error& error) {
+    skip(letters_[index], error.what);
+  };
+  const auto count = [this](const client::Delivery& delivery) {
+    ++(is_original_[delivery.index] ? outcome_.originals : outcome_.copies);
+  };
+  return producers_.try_emplace(topic.name, client_, topic, std::move(options), count)
+      .first->second;
+}
+
+void Redrive::skip(const DeadLetter& letter, const std::string& reason) {
+  ++outcome_.skipped;
+  if (outcome_.reasons.size() < kRedriveReasonsMax)
+    outcome_.reasons.push_back("the dead letter at " + letter.place + " cannot be sent: " + reason);
+}
+
+bool is_other_redrive(const Error& error) {
+  return error.code == wire::ErrorCode::kRebalanceInProgress && error.kind != Error::Kind::kRefused;
+}
+
+}  // namespace admin

@@ -1,0 +1,139 @@
+// Sends the dead letters of a share group (KIP-1191) back to the topics that they came from.
+//
+// The progress is the offsets that the consumer group redrive_group() has committed in the
+// dead-letter topic. A round commits after its records are acknowledged, so a redrive that is
+// killed loses nothing, and the next one repeats at most that round.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "common/admin/limits.h"
+#include "common/admin/requests.h"
+#include "common/client/fetcher.h"
+#include "common/client/producer.h"
+#include "common/text/offset_spec.h"
+
+namespace admin {
+
+inline constexpr std::string_view kDeadLetterTopicConfig = "errors.deadletterqueue.topic.name";
+
+// The name starts with the share group's, so that ACLs for a prefix cover both.
+inline std::string redrive_group(const std::string& group) { return group + ".redrive"; }
+
+// Returns nothing if the group's configs name no dead-letter topic.
+io::Task<Try<std::optional<std::string>>> fetch_dead_letter_topic(Client& client,
+                                                                  std::string group);
+
+struct DeadLetterSummary {
+  std::string topic;
+  std::optional<std::int64_t> remaining;  // It is what RedrivePlan::remaining() would be.
+};
+// Suits descriptions, because it leaves out what the caller may not see or a leader does not say.
+io::Task<std::optional<DeadLetterSummary>> summarize_dead_letters(
+    Client& client, std::string group, base::Duration timeout = kBrokerTimeout);
+
+// The part of a dead-letter topic that a redrive reads. Its end is fixed, so that a record that
+// fails again meanwhile is not sent a second time.
+struct RedrivePlan {
+  struct Range {
+    std::int64_t next = 0;
+    std::int64_t end = 0;
+    std::optional<std::int64_t> committed;  // It is the progress when the plan was made.
+  };
+  std::string group;
+  client::TopicInfo topic;
+  std::vector<Range> partitions;  // The index is the partition's number.
+
+  // Counts offsets. If groups share the topic, that includes the dead letters of the others.
+  std::int64_t remaining() const;
+};
+
+// Changes nothing. With `from`, the plan starts there instead of where the last redrive ended.
+io::Task<Try<RedrivePlan>> plan_redrive(Client& client, std::string group, std::string topic,
+                                        std::optional<text::OffsetSpec> from = std::nullopt);
+
+// A dead letter, with what its headers say about the record that failed.
+struct DeadLetter {
+  std::string topic;
+  std::int32_t partition = 0;
+  std::int64_t offset = 0;
+  std::optional<base::Uuid> topic_id;  // Apache Kafka does not write it.
+  bool has_copy = false;               // The key and the value are then the original's.
+  std::optional<std::string> key;
+  std::optional<std::string> value;
+  std::string place;  // It is the dead letter's own partition and offset, for messages.
+};
+// Returns nothing unless the record is a well-formed dead letter of the group.
+std::optional<DeadLetter> parse_dead_letter(const client::FetchedRecord& record,
+                                            std::string_view group);
+
+// One task uses it at a time, and does not use it again after an error.
+class Redrive {
+ public:
+  struct Options {
+    bool is_dry_run = false;            // It then counts, and neither produces nor commits.
+    std::optional<std::int64_t> limit;  // It ends after so many dead letters.
+  };
+  struct Outcome {
+    std::int64_t originals = 0;  // These were sent from their topic, with their headers.
+    std::int64_t copies = 0;     // These were sent from the key and value of the dead letter.
+    std::int64_t skipped = 0;    // These cannot be sent, and a later redrive does not try again.
+    std::vector<std::string> reasons;  // They explain the first ones that were skipped.
+  };
+
+  Redrive(Client& client, RedrivePlan plan, Options options);
+  Redrive(const Redrive&) = delete;
+  Redrive& operator=(const Redrive&) = delete;
+
+  // Sends some dead letters and commits the progress. They get the timestamp `now`, so that
+  // retention does not delete them at once. It fails if another redrive of the group has begun.
+  io::Task<Try<void>> run_round(base::WallMs now);
+  bool is_finished() const;
+  std::int64_t remaining() const { return plan_.remaining(); }
+  const Outcome& outcome() const { return outcome_; }
+
+ private:
+  using Letters = std::span<const DeadLetter>;
+
+  io::Task<Try<void>> begin();
+  io::Task<Try<void>> read_letters();
+  io::Task<Try<void>> check_progress();
+  io::Task<Try<void>> commit_progress();
+  io::Task<Try<void>> send_to_topic(Letters letters);
+  io::Task<Try<void>> send_to_partition(client::Producer& producer, Letters letters,
+                                        std::int64_t end);
+  io::Task<Try<void>> send_next_originals(client::Producer& producer, Letters& letters,
+                                          std::int64_t end);
+  void add(client::Producer& producer, const DeadLetter& letter,
+           const client::FetchedRecord* original);
+  client::Producer& producer_for(const client::TopicInfo& topic);
+  void skip(const DeadLetter& letter, const std::string& reason);
+
+  Client& client_;
+  RedrivePlan plan_;
+  const Options options_;
+  // It is the metadata of our commits, by which we notice those of another redrive.
+  const std::string run_id_;
+  bool has_begun_ = false;
+  client::Fetcher fetcher_;
+  std::set<std::string> group_topics_;
+  std::map<std::string, client::Producer> producers_;
+  std::int64_t letter_count_ = 0;
+  Outcome outcome_;
+  // These belong to the current round.
+  base::WallMs now_ = 0;
+  std::vector<DeadLetter> letters_;
+  std::vector<bool> is_original_;  // It has the indexes of `letters_`.
+};
+
+// Returns whether a round has failed because another redrive of the group has begun.
+bool is_other_redrive(const Error& error);
+
+}  // namespace admin
