@@ -17,7 +17,8 @@ moldau_library(cli
     command/cluster/copying.cc command/cluster/quit_key.cc command/cluster/quorum.cc command/cluster/top.cc
     command/cluster/top_rates.cc command/dev/container.cc command/dev/dev.cc command/dev/dev_control.cc
     command/dev/dev_logs.cc command/groups/group.cc command/groups/group_delete_offsets.cc
-    command/groups/group_describe.cc command/groups/group_seek.cc command/groups/txn.cc command/links/link.cc
+    command/groups/group_describe.cc command/groups/group_seek.cc
+    command/groups/group_text.cc command/groups/txn.cc command/links/link.cc
     command/links/link_calls.cc command/links/link_change_text.cc command/links/link_command.cc
     command/links/link_layout.cc command/links/link_mirrors.cc
     command/links/link_settings.cc command/links/link_status.cc command/links/link_text.cc
@@ -40,6 +41,7 @@ target_link_libraries(moldau PRIVATE cli host_allocator)
 moldau_test(cli_test
   SOURCES command/completion_test.cc command/output_test.cc command/progress_test.cc
     command/cluster/copying_test.cc command/cluster/top_rates_test.cc command/records/line_input_test.cc
+    command/groups/group_text_test.cc
     command/links/link_settings_test.cc command/links/link_text_test.cc command/links/link_waits_test.cc
     command/security/acl_checks_test.cc command/security/acl_options_test.cc command/security/profile_test.cc
     command/security/quota_setting_test.cc command/topics/topic_lookup_test.cc

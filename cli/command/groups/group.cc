@@ -3,7 +3,6 @@
 
 #include <set>
 
-#include "cli/client/group_offsets.h"
 #include "cli/command/context.h"
 #include "cli/command/groups/group_describe.h"
 #include "cli/command/groups/group_seek.h"
@@ -18,6 +17,7 @@ namespace {
 
 struct ListOptions {
   std::vector<std::string> states;
+  std::vector<std::string> types;
   std::vector<std::string> patterns;
   bool lag = false;
 };
@@ -61,8 +61,9 @@ std::vector<std::optional<std::int64_t>> lags_of(Cluster& cluster,
 
 void list_groups(const ListOptions& options, Context& context) {
   auto groups = all_groups(context.cluster(), options);
-  std::erase_if(groups,
-                [&](const auto& each) { return !matches_any(options.patterns, each.name); });
+  std::erase_if(groups, [&](const auto& each) {
+    return !matches_any(options.patterns, each.name) || !matches_any(options.types, each.type);
+  });
   std::vector<Table::Column> columns{
       {"GROUP"}, {"TYPE"}, {"PROTOCOL"}, {"STATE"}, {"COORDINATOR", true}};
   std::vector<std::optional<std::int64_t>> lags;
@@ -89,7 +90,7 @@ void list_groups(const ListOptions& options, Context& context) {
     table.add(row);
   }
   if (context.json()) return context.print_json(json);
-  if (table.empty()) return context.remark("no consumer groups match");
+  if (table.empty()) return context.remark("no groups match");
   context.print(table.draw(context.color()));
 }
 
@@ -135,12 +136,16 @@ std::vector<std::string> group_names(Context& context) {
 
 void add_group_commands(CLI::App& root, Context& context) {
   CLI::App* group = root.add_subcommand(
-      "group", "List, describe and delete consumer groups, and reset their offsets");
+      "group", "List, describe and delete groups, reset their offsets and redrive dead letters");
   group->require_subcommand(1);
 
   auto list = std::make_shared<ListOptions>();
-  CLI::App* command = add_leaf(*group, context, "list", "List consumer groups", list, list_groups);
+  CLI::App* command =
+      add_leaf(*group, context, "list", "List consumer groups, share groups and Streams groups",
+               list, list_groups);
   add_repeatable(*command, "--state", list->states, "List only groups in this state", "STATE");
+  add_repeatable(*command, "--type", list->types, "List only groups of this type", "TYPE")
+      ->check(CLI::IsMember({"classic", "consumer", "share", "streams"}));
   command->add_option("PATTERN", list->patterns, "List only names that match, such as 'billing-*'");
   command->add_flag("-l,--lag", list->lag, "Show the total lag of each group");
 
@@ -149,27 +154,18 @@ void add_group_commands(CLI::App& root, Context& context) {
                      describe_groups);
   command->add_option("GROUP", describe->names, "The groups")->required();
   command->add_flag("-m,--members", describe->members, "Show the members instead of the offsets");
+  command
+      ->add_flag("--in-flight", describe->in_flight,
+                 "Show a share group's unfinished records and who holds them")
+      ->excludes("--members");
+  command
+      ->add_flag("--topology", describe->topology,
+                 "Show the topics of a Streams group's subtopologies")
+      ->excludes("--members", "--in-flight");
   command->add_flag("--wide", describe->wide,
                     "Also show the group, consumer ID and host in each row");
 
-  auto seek = std::make_shared<SeekGroupOptions>();
-  command = add_leaf(*group, context, "seek",
-                     "Reset the offsets of a group that has no active members", seek, seek_group);
-  command->add_option("GROUP", seek->group, "The group")->required();
-  command
-      ->add_option(
-          "--to", seek->to,
-          "Reset to beginning, end, an offset, -N (N before the end), a date, or an age such as 2h")
-      ->type_name("WHERE");
-  command
-      ->add_option("--shift-by", seek->shift_by,
-                   "Add N to each committed offset; N may be negative")
-      ->type_name("N")
-      ->excludes("--to");
-  add_repeatable(*command, "--topic", seek->topics, "Reset only this topic, or TOPIC:PARTITION",
-                 "TOPIC");
-  command->add_flag("--execute", seek->execute,
-                    "Commit the new offsets; without it they are only shown");
+  add_seek_command(*group, context);
   add_delete_offsets_command(*group, context);
 
   auto remove = std::make_shared<DeleteOptions>();

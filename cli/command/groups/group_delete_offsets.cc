@@ -9,6 +9,7 @@
 #include "cli/command/groups/group_seek.h"
 #include "cli/command/leaf.h"
 #include "cli/command/refusals.h"
+#include "common/admin/share_groups.h"
 #include "common/wire/msg/offset_delete_request.h"
 #include "common/wire/msg/offset_delete_response.h"
 
@@ -46,11 +47,65 @@ wire::OffsetDeleteRequest offset_delete_request(const DeleteOffsetsOptions& opti
   return request;
 }
 
-void delete_offsets(const DeleteOffsetsOptions& options, Context& context) {
-  const auto request = offset_delete_request(options, context.cluster());
+void confirm_deletion(const DeleteOffsetsOptions& options, Context& context) {
   const std::string what =
       fmt::format("the offsets of group {} for {}", options.group, joined(options.topics));
   context.confirm(options.yes, "Delete " + what + "?", "deleting " + what + " needs confirmation");
+}
+
+void report_deleted(const std::string& group, const Json& deleted, std::string_view noun,
+                    Context& context) {
+  if (context.json()) {
+    context.print_json({{"group", group}, {"deleted", deleted}});
+  } else if (!deleted.empty()) {
+    context.print(
+        fmt::format("deleted {} of group {}\n", counted(std::ssize(deleted), noun), group));
+  }
+}
+
+void delete_share_offsets(const DeleteOffsetsOptions& options, Context& context) {
+  Cluster& cluster = context.cluster();
+  const auto offsets =
+      Cluster::value_of(cluster.run(admin::fetch_start_offsets(cluster.client(), options.group)));
+  std::map<std::string, std::vector<std::int32_t>> chosen;
+  for (const std::string& topic : options.topics) {
+    if (parse_topic_partition(topic).second) {
+      throw usage_failure("a share group can only delete the offsets of whole topics",
+                          "`moldau group seek` resets single partitions");
+    }
+    std::vector<std::int32_t> partitions;
+    for (const auto& [where, offset] : offsets) {
+      if (where.first == topic) partitions.push_back(where.second);
+    }
+    if (partitions.empty()) {
+      throw Failure(fmt::format("group {} has no start offsets for {}", options.group, topic),
+                    "`moldau group describe` shows its offsets");
+    }
+    chosen[topic] = std::move(partitions);
+  }
+  confirm_deletion(options, context);
+  Refusals refusals;
+  Json deleted = Json::array();
+  for (const auto& [topic, partitions] : chosen) {
+    const auto done =
+        cluster.run(admin::delete_start_offsets(cluster.client(), options.group, topic));
+    if (!done) {
+      refusals.add(explained(done.error()));
+      break;
+    }
+    for (const std::int32_t each : partitions)
+      deleted.push_back({{"topic", topic}, {"partition", each}});
+  }
+  report_deleted(options.group, deleted, "start offset", context);
+  refusals.throw_if_any();
+}
+
+void delete_offsets(const DeleteOffsetsOptions& options, Context& context) {
+  Cluster& cluster = context.cluster();
+  if (Cluster::value_of(cluster.run(admin::is_share_group(cluster.client(), options.group))))
+    return delete_share_offsets(options, context);
+  const auto request = offset_delete_request(options, cluster);
+  confirm_deletion(options, context);
   const auto response = context.cluster().call<wire::OffsetDeleteResponse>(
       Target::coordinator(options.group), request,
       [&](const wire::OffsetDeleteResponse& answer) -> std::optional<ClientError> {
@@ -69,12 +124,7 @@ void delete_offsets(const DeleteOffsetsOptions& options, Context& context) {
       }
     }
   }
-  if (context.json()) {
-    context.print_json({{"group", options.group}, {"deleted", deleted}});
-  } else if (!deleted.empty()) {
-    context.print(fmt::format("deleted {} of group {}\n",
-                              counted(std::ssize(deleted), "committed offset"), options.group));
-  }
+  report_deleted(options.group, deleted, "committed offset", context);
   refusals.throw_if_any();
 }
 

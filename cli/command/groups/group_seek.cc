@@ -2,27 +2,40 @@
 
 #include <fmt/format.h>
 
+#include "cli/command/leaf.h"
 #include "cli/command/topics/topic_lookup.h"
 #include "cli/text/shared.h"
 #include "cli/text/table.h"
+#include "common/admin/groups.h"
 #include "common/admin/seek.h"
 
 namespace cli {
 namespace {
 
-OffsetSpec parse_target(const std::string& text) {
-  const auto spec = parse_offset_spec(text, Context::now());
-  using enum OffsetSpec::Kind;
-  if (!spec || spec->kind == kStored || spec->kind == kUntil) {
-    throw usage_failure(
-        fmt::format("--to {} is neither an offset nor a time", text),
-        "use beginning, end, an offset, -N (N before the end), a date, or an age such as 2h");
-  }
-  return *spec;
+struct SeekGroupOptions {
+  std::string group;
+  std::string to;                        // as `moldau consume -o`
+  std::optional<std::int64_t> shift_by;  // from the committed offsets, in place of `to`
+  std::vector<std::string> topics;  // TOPIC or TOPIC:PARTITION; none = all the group has committed
+  std::string type;
+  bool execute = false;
+};
+
+bool seeks_share_group(Cluster& cluster, const SeekGroupOptions& options) {
+  if (options.type.empty())
+    return Cluster::value_of(cluster.run(admin::is_share_group(cluster.client(), options.group)));
+  const bool wants_share = options.type == admin::kShareGroupType;
+  const auto group = cluster.run(admin::describe_group(cluster.client(), options.group));
+  if (!group && group.error().code == wire::ErrorCode::kGroupIdNotFound) return wants_share;
+  if (Cluster::value_of(group).is_share() == wants_share) return wants_share;
+  throw Failure(fmt::format("group {} exists and is a {} group", options.group, group->type),
+                "omit --type, or choose another name");
 }
 
-admin::OffsetMoves plan(Context& context, const SeekGroupOptions& options, const OffsetSpec& spec) {
-  admin::Seek seek{.group = options.group, .to = spec, .shift_by = options.shift_by};
+admin::OffsetMoves plan(Context& context, const SeekGroupOptions& options, const OffsetSpec& spec,
+                        bool is_share) {
+  admin::Seek seek{
+      .group = options.group, .to = spec, .shift_by = options.shift_by, .is_share = is_share};
   for (const std::string& text : options.topics) {
     const auto [name, only] = parse_topic_partition(text);
     const auto count = static_cast<std::int32_t>(find_topic(context, name).partitions.size());
@@ -40,36 +53,26 @@ admin::OffsetMoves plan(Context& context, const SeekGroupOptions& options, const
   return Cluster::value_of(std::move(moves));
 }
 
-void commit(Cluster& cluster, const std::string& group, const admin::OffsetMoves& moves) {
+void commit(Cluster& cluster, const std::string& group, const admin::OffsetMoves& moves,
+            bool is_share) {
   client::Positions offsets;
   for (const auto& [where, move] : moves) offsets[where] = move.to.offset;
-  Cluster::value_of(cluster.run(admin::commit_seek(cluster.client(), group, std::move(offsets))));
-}
-
-}  // namespace
-
-// A topic's name has no colon.
-std::pair<std::string, std::optional<std::int32_t>> parse_topic_partition(const std::string& text) {
-  const std::size_t colon = text.find(':');
-  if (colon == std::string::npos) return {text, std::nullopt};
-  const auto number = parse_integer(std::string_view(text).substr(colon + 1));
-  if (!number || *number < 0 || *number > INT32_MAX) {
-    throw usage_failure(fmt::format("--topic {} is not of the form TOPIC:PARTITION", text));
-  }
-  return {text.substr(0, colon), static_cast<std::int32_t>(*number)};
+  Cluster::value_of(
+      cluster.run(admin::commit_seek(cluster.client(), group, std::move(offsets), is_share)));
 }
 
 void seek_group(const SeekGroupOptions& options, Context& context) {
   if (options.to.empty() && !options.shift_by)
     throw usage_failure("group seek needs either --to or --shift-by");
-  const OffsetSpec spec = options.shift_by ? OffsetSpec() : parse_target(options.to);
+  const OffsetSpec spec = options.shift_by ? OffsetSpec() : parse_position("--to", options.to);
   Cluster& cluster = context.cluster();
-  const admin::OffsetMoves moves = plan(context, options, spec);
+  const bool is_share = seeks_share_group(cluster, options);
+  const admin::OffsetMoves moves = plan(context, options, spec, is_share);
   if (moves.empty()) {
     throw Failure(fmt::format("group {} has committed nothing", options.group),
                   "name its topics with --topic");
   }
-  if (options.execute) commit(cluster, options.group, moves);
+  if (options.execute) commit(cluster, options.group, moves, is_share);
   Table table({{"TOPIC"}, {"PARTITION", true}, {"CURRENT-OFFSET", true}, {"NEW-OFFSET", true}});
   Json partitions = Json::array();
   for (const auto& [where, move] : moves) {
@@ -88,6 +91,60 @@ void seek_group(const SeekGroupOptions& options, Context& context) {
   context.print(table.draw(context.color()));
   if (!options.execute)
     context.remark("this was a dry run; add --execute to commit the new offsets");
+}
+
+}  // namespace
+
+OffsetSpec parse_position(std::string_view option, const std::string& text) {
+  const auto spec = parse_offset_spec(text, Context::now());
+  using enum OffsetSpec::Kind;
+  if (!spec || spec->kind == kStored || spec->kind == kUntil) {
+    throw usage_failure(
+        fmt::format("{} {} is neither an offset nor a time", option, text),
+        "use beginning, end, an offset, -N (N before the end), a date, or an age such as 2h");
+  }
+  return *spec;
+}
+
+// A topic's name has no colon.
+std::pair<std::string, std::optional<std::int32_t>> parse_topic_partition(const std::string& text) {
+  const std::size_t colon = text.find(':');
+  if (colon == std::string::npos) return {text, std::nullopt};
+  const auto number = parse_integer(std::string_view(text).substr(colon + 1));
+  if (!number || *number < 0 || *number > INT32_MAX) {
+    throw usage_failure(fmt::format("--topic {} is not of the form TOPIC:PARTITION", text));
+  }
+  return {text.substr(0, colon), static_cast<std::int32_t>(*number)};
+}
+
+void add_seek_command(CLI::App& group, Context& context) {
+  auto seek = std::make_shared<SeekGroupOptions>();
+  CLI::App* command =
+      add_leaf(group, context, "seek", "Reset the offsets of a group that has no active members",
+               seek, seek_group);
+  command->add_option("GROUP", seek->group, "The group")->required();
+  command
+      ->add_option(
+          "--to", seek->to,
+          "Reset to beginning, end, an offset, -N (N before the end), a date, or an age such as 2h")
+      ->type_name("WHERE");
+  command
+      ->add_option("--shift-by", seek->shift_by,
+                   "Add N to each committed offset; N may be negative")
+      ->type_name("N")
+      ->excludes("--to");
+  add_repeatable(*command, "--topic", seek->topics, "Reset only this topic, or TOPIC:PARTITION",
+                 "TOPIC");
+  command
+      ->add_option("--type", seek->type,
+                   "Create a missing group with this type; the default is consumer")
+      ->type_name("TYPE")
+      ->check(CLI::IsMember({"consumer", "share"}));
+  command->add_flag("--execute", seek->execute,
+                    "Commit the new offsets; without it they are only shown");
+  command->footer(
+      "A share group gets new start offsets, and forgets which records after them it has "
+      "finished.");
 }
 
 }  // namespace cli

@@ -4,22 +4,18 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
-#include <vector>
 
 #include "cli/command/context.h"
+#include "cli/text/shared.h"
 
 namespace cli {
 
-struct SeekGroupOptions {
-  std::string group;
-  std::string to;                        // as `moldau consume -o`
-  std::optional<std::int64_t> shift_by;  // from the committed offsets, in place of `to`
-  std::vector<std::string> topics;  // TOPIC or TOPIC:PARTITION; none = all the group has committed
-  bool execute = false;
-};
+void add_seek_command(CLI::App& group, Context& context);
 
-void seek_group(const SeekGroupOptions& options, Context& context);
+// Reads the value of an option that names a position in a partition. Throws a usage Failure.
+OffsetSpec parse_position(std::string_view option, const std::string& text);
 
 // TOPIC or TOPIC:PARTITION. Throws a usage Failure.
 std::pair<std::string, std::optional<std::int32_t>> parse_topic_partition(const std::string& text);
