@@ -17,7 +17,7 @@ moldau_library(cli
     command/cluster/copying.cc command/cluster/quit_key.cc command/cluster/quorum.cc command/cluster/top.cc
     command/cluster/top_rates.cc command/dev/container.cc command/dev/dev.cc command/dev/dev_control.cc
     command/dev/dev_logs.cc command/groups/group.cc command/groups/group_delete_offsets.cc
-    command/groups/group_describe.cc command/groups/group_seek.cc
+    command/groups/group_describe.cc command/groups/group_redrive.cc command/groups/group_seek.cc
     command/groups/group_text.cc command/groups/txn.cc command/links/link.cc
     command/links/link_calls.cc command/links/link_change_text.cc command/links/link_command.cc
     command/links/link_layout.cc command/links/link_mirrors.cc

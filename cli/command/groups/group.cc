@@ -5,6 +5,7 @@
 
 #include "cli/command/context.h"
 #include "cli/command/groups/group_describe.h"
+#include "cli/command/groups/group_redrive.h"
 #include "cli/command/groups/group_seek.h"
 #include "cli/command/leaf.h"
 #include "cli/command/refusals.h"
@@ -167,6 +168,7 @@ void add_group_commands(CLI::App& root, Context& context) {
 
   add_seek_command(*group, context);
   add_delete_offsets_command(*group, context);
+  add_redrive_command(*group, context);
 
   auto remove = std::make_shared<DeleteOptions>();
   command = add_leaf(*group, context, "delete",
