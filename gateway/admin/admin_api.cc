@@ -9,6 +9,9 @@ namespace {
 constexpr std::string_view kAlterCluster = "Describe and Alter on the cluster";
 constexpr std::string_view kDescribeTopic = "Describe on the topic";
 constexpr std::string_view kDescribeGroup = "Describe on the group";
+constexpr std::string_view kRedrive =
+    "Describe and DescribeConfigs on the group, Read on its dead-letter topic and on the group "
+    "whose name adds .redrive, and Read and Write on its topics";
 
 }  // namespace
 
@@ -67,6 +70,10 @@ AdminApi::AdminApi(Services& services, Router& router) : services_(services) {
       {"POST", "/groups/{group}/reset-preview", preview_reset,
        "Describe on the group and its topics"},
       {"POST", "/groups/{group}/reset", reset_offsets, "Read on the group and its topics", kWrite},
+      {"GET", "/groups/{group}/configs", get_group_configs, "DescribeConfigs on the group"},
+      {"PATCH", "/groups/{group}/configs", edit_group_configs, "AlterConfigs on the group", kWrite},
+      {"GET", "/groups/{group}/in-flight", list_in_flight, kDescribeGroup},
+      {"POST", "/groups/{group}/redrive", redrive_dead_letters, kRedrive, kWrite},
 
       {"GET", "/reassignments", list_reassignments, kDescribeCluster},
       {"POST", "/reassignments", start_reassignments, kAlterCluster, kWrite},

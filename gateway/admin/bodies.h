@@ -49,6 +49,11 @@ struct PreviewedOffset {
 using Preview = std::map<TopicPartition, PreviewedOffset>;
 Try<Preview> read_preview(const Json& body);
 
+// Where a redrive ends in each partition of the dead-letter topic. An empty map stands for the
+// current ends.
+using RedriveEnds = std::map<TopicPartition, std::int64_t>;
+Try<RedriveEnds> read_redrive_ends(const Json& body);
+
 // A partition without replicas has its reassignment cancelled.
 using Reassignments = std::map<TopicPartition, std::optional<std::vector<std::int32_t>>>;
 Try<Reassignments> read_reassignments(const Json& body);

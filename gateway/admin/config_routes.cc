@@ -130,6 +130,14 @@ Page edit_topic_configs(Context& context) {
   return edit_configs(context, {ConfigResource::Kind::kTopic, context.call.path("topic")});
 }
 
+Page get_group_configs(Context& context) {
+  return get_configs(context, {ConfigResource::Kind::kGroup, context.call.path("group")});
+}
+
+Page edit_group_configs(Context& context) {
+  return edit_configs(context, {ConfigResource::Kind::kGroup, context.call.path("group")});
+}
+
 Page get_broker_configs(Context& context) {
   const auto id = co_await live_broker(context);
   if (!id) co_return std::unexpected(id.error());

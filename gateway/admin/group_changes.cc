@@ -17,13 +17,15 @@ std::unexpected<Failure> has_members(const std::string& group) {
 // A coordinator answers with one of these if a member has joined after our check.
 bool is_sign_of_members(ErrorCode code) {
   return code == ErrorCode::kUnknownMemberId || code == ErrorCode::kRebalanceInProgress ||
-         code == ErrorCode::kIllegalGeneration || code == ErrorCode::kStaleMemberEpoch;
+         code == ErrorCode::kIllegalGeneration || code == ErrorCode::kStaleMemberEpoch ||
+         code == ErrorCode::kNonEmptyGroup;
 }
 
 std::optional<std::int64_t> offset_in(const client::CommittedOffsets& committed,
                                       const TopicPartition& where) {
   const auto found = committed.find(where);
-  return found == committed.end() ? std::nullopt : std::optional(found->second.offset);
+  return found == committed.end() || found->second.offset < 0 ? std::nullopt
+                                                              : std::optional(found->second.offset);
 }
 
 // A coordinator commits the partitions that it can and refuses the others. This check finds the
@@ -54,18 +56,20 @@ io::Task<Try<void>> check_topics(Context& context, const Preview& preview) {
   co_return Try<void>();
 }
 
-io::Task<Try<void>> check_group(Context& context, const std::string& name, const Preview& preview) {
+// Returns whether it is a share group.
+io::Task<Try<bool>> check_group(Context& context, const std::string& name, const Preview& preview) {
   const auto group = co_await admin::describe_group(context.reads, name);
   if (!group) co_return fail(group.error());
   if (!group->members.empty()) co_return has_members(name);
-  const auto committed = co_await client::fetch_committed(context.reads, name, true);
+  const auto committed =
+      co_await admin::fetch_current_offsets(context.reads, name, group->is_share());
   if (!committed) co_return fail(committed.error());
   for (const auto& [where, offset] : preview) {
     if (offset_in(*committed, where) == offset.current) continue;
     co_return fail(409, "The offset of " + client::partition_name(where.first, where.second) +
                             " has changed since the preview. Nothing was reset; preview again.");
   }
-  co_return Try<void>();
+  co_return group->is_share();
 }
 
 }  // namespace
@@ -84,6 +88,7 @@ Page preview_reset(Context& context) {
   const std::string& name = seek->group = context.call.path("group");
   const auto group = co_await admin::describe_group(context.reads, name);
   if (!group) co_return fail(group.error());
+  seek->is_share = group->is_share();
   const auto moves = co_await admin::plan_seek(context.reads, *seek);
   if (!moves) co_return fail(moves.error());
   if (moves->empty())
@@ -111,14 +116,15 @@ Page reset_offsets(Context& context) {
   const std::string& name = context.call.path("group");
   if (const auto good = co_await check_topics(context, *preview); !good)
     co_return std::unexpected(good.error());
-  if (const auto good = co_await check_group(context, name, *preview); !good)
-    co_return std::unexpected(good.error());
+  const auto is_share = co_await check_group(context, name, *preview);
+  if (!is_share) co_return std::unexpected(is_share.error());
   client::Positions offsets;
   for (const auto& [where, offset] : *preview) offsets[where] = offset.next;
-  const auto done = co_await admin::commit_seek(context.changes, name, std::move(offsets));
+  const auto done =
+      co_await admin::commit_seek(context.changes, name, std::move(offsets), *is_share);
   if (!done && is_sign_of_members(done.error().code)) co_return has_members(name);
   if (!done) co_return fail(done.error());
-  const auto committed = co_await client::fetch_committed(context.changes, name, true);
+  const auto committed = co_await admin::fetch_current_offsets(context.changes, name, *is_share);
   if (!committed) {
     co_return fail(503, "The offsets were committed, but cannot be read back. " +
                             failure_of(committed.error()).message);

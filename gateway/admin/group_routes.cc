@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/admin/groups.h"
+#include "gateway/admin/queue_routes.h"
 #include "gateway/admin/routes.h"
 
 namespace gateway::console_api {
@@ -22,8 +23,7 @@ struct Progress {
   std::vector<std::string> topics;  // These are the first ones.
 };
 
-Progress progress_of(const admin::GroupOffsets& committed,
-                     const admin::PartitionOffsets& ends) {
+Progress progress_of(const admin::GroupOffsets& committed, const admin::PartitionOffsets& ends) {
   Progress progress{.lag = admin::lag_of(committed, ends), .topic_count = 0};
   const std::string* previous = nullptr;
   for (const auto& [where, position] : committed) {
@@ -53,6 +53,8 @@ io::Task<std::vector<Progress>> fetch_progress(Context& context, const Groups& g
         context.warnings.add(kLagGap, offsets.error(), "Describe on some groups");
         continue;
       }
+      if (const auto whole = admin::check_start_offsets(*offsets); !whole)
+        context.warnings.add(kLagGap, whole.error());
       if (topic)
         std::erase_if(*offsets, [&](const auto& each) { return each.first.first != topic; });
       for (const auto& [where, position] : *offsets) {
@@ -145,24 +147,47 @@ Json member_json(const admin::Member& member) {
   Json assignment = Json::array();
   for (const auto& [topic, partitions] : member.assignment)
     assignment.push_back({{"topic", topic}, {"partitions", partitions}});
-  return {{"member_id", member.id},
-          {"instance_id", or_null(member.instance_id)},
-          {"client_id", member.client_id},
-          {"host", member.host},
-          {"assignment", std::move(assignment)}};
+  Json json{{"member_id", member.id},
+            {"instance_id", or_null(member.instance_id)},
+            {"client_id", member.client_id},
+            {"host", member.host},
+            {"assignment", std::move(assignment)}};
+  if (!member.streams) return json;
+  json["process_id"] = member.streams->process_id;
+  json["endpoint"] = or_null(member.streams->endpoint);
+  json["active_tasks"] = admin::task_names(member.streams->active_tasks);
+  json["standby_tasks"] = admin::task_names(member.streams->standby_tasks);
+  json["warmup_tasks"] = admin::task_names(member.streams->warmup_tasks);
+  return json;
+}
+
+Json topology_json(const admin::Group& group) {
+  Json json = Json::array();
+  for (const admin::Subtopology& each : group.topology) {
+    Json& item = json.emplace_back();
+    item["subtopology"] = each.id;
+    item["source_topics"] = each.source_topics;
+    item["repartition_sink_topics"] = each.repartition_sink_topics;
+    item["changelog_topics"] = each.changelog_topics;
+  }
+  return json;
 }
 
 Json offset_json(const admin::Group& group, const client::TopicPartition& where,
-                 const admin::PartitionLag& partition) {
+                 const admin::PartitionLag& partition, const admin::ShareWindow* window) {
   const admin::Member* member = group.member_of(partition);
-  return {{"topic", where.first},
-          {"partition", where.second},
-          {"committed_offset", or_null(partition.committed)},
-          {"end_offset", or_null(partition.end)},
-          {"lag", or_null(partition.lag())},
-          {"member_id", member != nullptr ? Json(member->id) : Json()},
-          {"client_id", member != nullptr ? Json(member->client_id) : Json()},
-          {"host", member != nullptr ? Json(member->host) : Json()}};
+  Json json{{"topic", where.first},
+            {"partition", where.second},
+            {"committed_offset", or_null(partition.committed)},
+            {"end_offset", or_null(partition.end)},
+            {"lag", or_null(partition.lag())},
+            {"member_id", member != nullptr ? Json(member->id) : Json()},
+            {"client_id", member != nullptr ? Json(member->client_id) : Json()},
+            {"host", member != nullptr ? Json(member->host) : Json()}};
+  if (window == nullptr) return json;
+  json["acquired"] = window->counts.acquired;
+  json["delayed"] = window->counts.delayed;
+  return json;
 }
 
 }  // namespace
@@ -172,6 +197,8 @@ Page list_groups(Context& context) {
   if (!query) co_return std::unexpected(query.error());
   auto groups = co_await fetch_matching_groups(context, *query);
   if (!groups) co_return std::unexpected(groups.error());
+  if (const auto type = context.call.request.parameter("type").value_or(""); !type.empty())
+    std::erase_if(*groups, [&](const ListedGroup& group) { return group.type != type; });
   std::map<std::string, std::int64_t> counts;
   for (const ListedGroup& group : *groups) ++counts[group.state];
   if (const auto state = context.call.request.parameter("state").value_or(""); !state.empty())
@@ -224,16 +251,19 @@ Page get_group(Context& context) {
   Json topics = Json::array();
   for (const auto& [topic, sum] : sums)
     topics.push_back({{"topic", topic}, {"partitions", sum.partitions}, {"lag", or_null(sum.lag)}});
-  co_return Json{{"name", group->name},
-                 {"state", group->state},
-                 {"type", group->type},
-                 {"protocol", group->protocol},
-                 {"assignor", group->assignor},
-                 {"coordinator", null_if_negative(group->coordinator.value_or(-1))},
-                 {"lag", has_lag ? Json(group->total_lag()) : Json()},
-                 {"partitions_with_unknown_lag", group->unknown_lags()},
-                 {"members", std::move(members)},
-                 {"topics", std::move(topics)}};
+  Json page{{"name", group->name},
+            {"state", group->state},
+            {"type", group->type},
+            {"protocol", group->protocol},
+            {"assignor", group->assignor},
+            {"coordinator", null_if_negative(group->coordinator.value_or(-1))},
+            {"lag", has_lag ? Json(group->total_lag()) : Json()},
+            {"partitions_with_unknown_lag", group->unknown_lags()},
+            {"members", std::move(members)},
+            {"topics", std::move(topics)}};
+  if (group->is_streams()) page["topology"] = topology_json(*group);
+  if (group->is_share()) co_await add_queue_summary(context, *group, page);
+  co_return page;
 }
 
 Page list_group_offsets(Context& context) {
@@ -250,9 +280,12 @@ Page list_group_offsets(Context& context) {
     keys.push_back({query->sort == "lag" ? row.second.lag() : std::ssize(rows)});
     rows.push_back(&row);
   }
+  const admin::ShareWindows windows = co_await fetch_windows(context, *group);
   Json items = Json::array();
-  for (const std::size_t index : page_of(keys, *query))
-    items.push_back(offset_json(*group, rows[index]->first, rows[index]->second));
+  for (const std::size_t index : page_of(keys, *query)) {
+    const auto& [where, partition] = *rows[index];
+    items.push_back(offset_json(*group, where, partition, windows.find(where)));
+  }
   co_return list_json(*query, rows.size(), std::move(items));
 }
 

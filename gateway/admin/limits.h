@@ -18,6 +18,8 @@ inline constexpr std::chrono::milliseconds kChangeTimeout{20'000};
 // Brokers learn of a change a moment after the controller has accepted it. A route waits at most
 // this long until one of them shows the change, and succeeds either way.
 inline constexpr std::chrono::milliseconds kVisibilityTimeout{2000};
+// A request redrives dead letters for this long, and then says how many remain.
+inline constexpr std::chrono::milliseconds kRedriveTime{3000};
 
 // A list has this many items unless the request says otherwise. A larger limit is refused.
 inline constexpr std::int64_t kPageItemsDefault = 50;

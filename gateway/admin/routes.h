@@ -113,6 +113,8 @@ Page get_topic_configs(Context& context);
 Page edit_topic_configs(Context& context);
 Page get_broker_configs(Context& context);
 Page edit_broker_configs(Context& context);
+Page get_group_configs(Context& context);
+Page edit_group_configs(Context& context);
 
 // These are in group_routes.cc.
 Page list_groups(Context& context);
@@ -124,6 +126,10 @@ Page list_group_offsets(Context& context);
 Page delete_group(Context& context);
 Page preview_reset(Context& context);
 Page reset_offsets(Context& context);
+
+// These are in queue_routes.cc.
+Page list_in_flight(Context& context);
+Page redrive_dead_letters(Context& context);
 
 // These are in reassignment_routes.cc.
 Page list_reassignments(Context& context);
