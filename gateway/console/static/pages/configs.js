@@ -1,4 +1,4 @@
-// The configs of a topic or of a broker, and the dialog that changes one.
+// The configs of a topic, a broker or a group, and the dialog that changes one.
 
 import { call } from "../lib/api.js";
 import { h } from "../lib/dom.js";
@@ -59,11 +59,15 @@ function restoreDefault(target, config) {
   });
 }
 
-/** @param {import("../lib/view.js").View} view @param {string} target */
-export async function configList(view, target) {
+/**
+ * @param {import("../lib/view.js").View} view @param {string} target
+ * @param {(name: string) => boolean} [applies] Other configs are shown only if they are overridden.
+ */
+export async function configList(view, target, applies = () => true) {
   /** @type {{configs: Config[], warnings: string[]}} */
   const answer = await view.get(target);
-  const configs = answer.configs.toSorted((a, b) => Number(b.overridden) - Number(a.overridden));
+  const configs = answer.configs.filter(({ name, overridden }) => overridden || applies(name))
+    .toSorted((a, b) => Number(b.overridden) - Number(a.overridden));
   /** @type {import("../lib/table.js").Column<Config>[]} */
   const columns = [
     { title: "Name", kind: "name", cell: ({ name, overridden }) => h(overridden ? "strong" : "span", {}, name) },

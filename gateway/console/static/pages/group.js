@@ -1,4 +1,4 @@
-// One consumer group, with its offsets and members, and the reset of its offsets.
+// One group of any type, with its offsets and members, and the reset of its offsets.
 
 import { call, path, session } from "../lib/api.js";
 import { fill, h } from "../lib/dom.js";
@@ -8,17 +8,25 @@ import { fromServer, inMemory, list, table } from "../lib/table.js";
 import { go } from "../lib/view.js";
 import { button, changeButton, empty, later, link, muted, notice, pageHead, refreshButton, stats, tabs,
   warningsOf } from "../lib/widgets.js";
-import { groupStatus, lagOf } from "./groups.js";
+import { configList } from "./configs.js";
+import { groupStatus, hostOf, lagOf, offsetLink } from "./groups.js";
+import { blockedNotice, inFlightList, queueFigures, redriveButton } from "./queue.js";
 
 /** @import { Column } from "../lib/table.js" */
 /** @import { View } from "../lib/view.js" */
 /**
  * @typedef {{member_id: string, instance_id: string | null, client_id: string, host: string,
- *   assignment: {topic: string, partitions: number[]}[]}} Member
+ *   assignment: {topic: string, partitions: number[]}[], acquired?: number, process_id?: string,
+ *   endpoint?: string | null, active_tasks?: string[], standby_tasks?: string[], warmup_tasks?: string[]}} Member
+ * @typedef {{subtopology: string, source_topics: string[], repartition_sink_topics: string[],
+ *   changelog_topics: string[]}} Subtopology
  * @typedef {{name: string, state: string, type: string, assignor: string, coordinator: number | null, lag: number | null,
- *   partitions_with_unknown_lag: number, members: Member[], topics: {topic: string}[], warnings: string[]}} Group
+ *   partitions_with_unknown_lag: number, members: Member[], topics: {topic: string}[], warnings: string[],
+ *   topology?: Subtopology[], in_flight?: {acquired: number, delayed: number, archiving: number} | null,
+ *   dead_letters?: {topic: string, remaining: number | null} | null, dead_letter_error?: string | null}} Group
  * @typedef {{topic: string, partition: number, committed_offset: number | null, end_offset: number | null,
- *   lag: number | null, client_id: string | null, host: string | null}} Position
+ *   lag: number | null, client_id: string | null, host: string | null, acquired?: number,
+ *   delayed?: number}} Position
  * @typedef {{topic: string, partition: number, current_offset: number | null, new_offset: number, end_offset: number}} Change
  */
 
@@ -27,8 +35,8 @@ const TARGETS = { earliest: "The earliest offset", latest: "The latest offset", 
   offset: "An offset",
   shift: "A shift by some records" };
 
-/** Brokers put a slash before the address, as Java prints it. @param {{host: string | null}} member */
-const hostOf = ({ host }) => host?.replace(/^\//, "");
+/** The prefixes of the configs that apply to each type of group. @type {Record<string, RegExp>} */
+const CONFIG_NAMES = { share: /^(share|errors|moldau\.share)\./, streams: /^streams\./ };
 
 /** @type {Column<Position>[]} */
 const offsetColumns = [
@@ -36,11 +44,18 @@ const offsetColumns = [
   { title: "Partition", cell: ({ partition }) => partition },
   { title: "Consumer", kind: "name",
     cell: (row) => (row.client_id === null ? muted("None") : [row.client_id, " ", muted(hostOf(row))]) },
-  { title: "Committed offset", kind: "number", cell: ({ topic, partition, committed_offset: offset }) =>
-    (offset === null ? number(null)
-      : link(number(offset), ["topics", topic, "records"], { start: "offset", partition, offset })) },
+  { title: "Committed offset", kind: "number", cell: (row) => offsetLink(row, row.committed_offset) },
   { title: "End offset", kind: "number", cell: (row) => number(row.end_offset) },
   { title: "Lag", kind: "number", sort: "lag", cell: lagOf },
+];
+
+/** @type {Column<Position>[]} */
+const shareOffsetColumns = [
+  ...offsetColumns.slice(0, 2),
+  { title: "Start offset", kind: "number", cell: (row) => offsetLink(row, row.committed_offset) },
+  ...offsetColumns.slice(-2),
+  { title: "Acquired", kind: "number", cell: (row) => number(row.acquired) },
+  { title: "Delayed", kind: "number", cell: (row) => number(row.delayed) },
 ];
 
 /** @type {Column<Member>[]} */
@@ -51,6 +66,32 @@ const memberColumns = [
   { title: "Assignment", kind: "name", cell: ({ assignment }) => (assignment.length === 0 ? muted("None")
     : assignment.map(({ topic, partitions }) =>
       [link(topic, ["topics", topic]), h("small", {}, `Partitions ${partitions.join(", ")}`)])) },
+];
+
+/** @param {string[] | undefined} tasks */
+const taskList = (tasks) => (tasks?.length ? h("span", "mono", tasks.join(", ")) : muted("None"));
+
+/** @type {Record<string, Column<Member>[]>} */
+const memberColumnsByType = {
+  share: [...memberColumns.filter(({ title }) => title !== "Instance"),
+    { title: "Acquired", kind: "number", cell: (member) => number(member.acquired) }],
+  streams: [...memberColumns.slice(0, 3),
+    { title: "Process", kind: "name", cell: (member) => [member.process_id, h("small", {}, member.endpoint)] },
+    { title: "Active tasks", kind: "name", cell: (member) => taskList(member.active_tasks) },
+    { title: "Standby tasks", kind: "name", cell: (member) => taskList(member.standby_tasks) },
+    { title: "Warm-up tasks", kind: "name", cell: (member) => taskList(member.warmup_tasks) }],
+};
+
+/** @param {string[]} topics */
+const topicLinks = (topics) =>
+  (topics.length === 0 ? muted("None") : topics.map((topic) => h("div", {}, link(topic, ["topics", topic]))));
+
+/** @type {Column<Subtopology>[]} */
+const topologyColumns = [
+  { title: "Subtopology", cell: ({ subtopology }) => subtopology },
+  { title: "Sources", kind: "name", cell: (row) => topicLinks(row.source_topics) },
+  { title: "Repartition sinks", kind: "name", cell: (row) => topicLinks(row.repartition_sink_topics) },
+  { title: "Changelogs", kind: "name", cell: (row) => topicLinks(row.changelog_topics) },
 ];
 
 /** @param {Change} change */
@@ -110,7 +151,9 @@ function resetOffsets(group) {
   let reviewed = null;
   let edits = 0;
   const { form, submit } = dialog({ title: "Reset offsets", submit: "Preview", isWide: true,
-    content: [fields, preview], action });
+    content: [fields, group.type === "share" && h("p", "muted",
+      "The group will deliver every record from the new offsets on, also those that it has finished."), preview],
+    action });
   form.addEventListener("input", forget);
   // Neither a double click nor a second Enter may commit a preview that nobody has read.
   submit.addEventListener("click", (event) => event.detail > 1 && event.preventDefault());
@@ -150,10 +193,12 @@ function resetOffsets(group) {
 }
 
 /** @param {Group} group */
-function deleteGroup({ name }) {
+function deleteGroup({ name, type }) {
   confirm({
     title: "Delete this group?",
-    text: `This deletes the committed offsets of ${name}. Its consumers will start where their auto.offset.reset says.`,
+    text: type === "share"
+      ? `This deletes the state of the records of ${name}. It will start where its share.auto.offset.reset says.`
+      : `This deletes the committed offsets of ${name}. Its consumers will start where their auto.offset.reset says.`,
     submit: "Delete",
     async action() {
       await call("DELETE", path`/console/api/groups/${name}`);
@@ -165,10 +210,23 @@ function deleteGroup({ name }) {
 
 /** @param {View} view @param {Group} group @param {string} tab */
 function tabContent(view, group, tab) {
+  if (tab === "in-flight") return inFlightList(view, group);
+  if (tab === "configs") {
+    return configList(view, path`/console/api/groups/${group.name}/configs`,
+      (name) => (CONFIG_NAMES[group.type] ?? /^consumer\./).test(name));
+  }
+  if (tab === "topology") {
+    return list(view, {
+      label: "Topology",
+      columns: topologyColumns,
+      load: inMemory(() => group.topology ?? []),
+      nothing: empty("topic", "The topology is not ready", "The application's log says which topics are missing."),
+    });
+  }
   if (tab === "members") {
     return list(view, {
       label: "Members",
-      columns: memberColumns,
+      columns: memberColumnsByType[group.type] ?? memberColumns,
       search: "Search members",
       load: inMemory(() => group.members, (member) => `${member.client_id} ${member.member_id} ${member.host}`),
       nothing: empty("user", "The group has no members", "No consumer of this group is running."),
@@ -176,7 +234,7 @@ function tabContent(view, group, tab) {
   }
   return list(view, {
     label: "Offsets",
-    columns: offsetColumns,
+    columns: group.type === "share" ? shareOffsetColumns : offsetColumns,
     search: "Search topics",
     load: fromServer(view, path`/console/api/groups/${group.name}/offsets`),
     nothing: empty("topic", "The group has no offsets", "Its consumers have not committed anything."),
@@ -187,7 +245,11 @@ function tabContent(view, group, tab) {
 export async function show(view) {
   /** @type {Group} */
   const group = await view.get(path`/console/api/groups/${view.parts[1]}`);
-  const tab = view.parts[2] === "members" ? "members" : "offsets";
+  const isShare = group.type === "share";
+  /** @type {Record<string, string>} */
+  const labels = { offsets: "Offsets", ...(isShare && { "in-flight": "In flight" }), members: "Members",
+    ...(group.topology && { topology: "Topology" }), ...(group.type !== "classic" && { configs: "Configs" }) };
+  const tab = Object.hasOwn(labels, view.parts[2]) ? view.parts[2] : "offsets";
   const unknown = group.partitions_with_unknown_lag;
   return [
     pageHead(group.name, {
@@ -197,21 +259,24 @@ export async function show(view) {
       actions: [
         refreshButton(),
         changeButton("Delete", () => deleteGroup(group), { icon: "trash", kind: "danger" }),
+        redriveButton(group),
         button(session.read_only ? "Preview a reset" : "Reset offsets", () => resetOffsets(group),
           { icon: "rewind", kind: "primary" }),
       ],
     }),
     warningsOf(group),
+    blockedNotice(group),
     stats([
       ["Lag", number(group.lag)],
+      ...(isShare ? queueFigures(group) : []),
       ["Members", number(group.members.length)],
       ["Topics", number(group.topics.length)],
-      ["Protocol", words(group.type)],
+      ["Type", words(group.type)],
       ["Assignor", group.assignor || "None"],
       ["Coordinator", group.coordinator === null ? "None"
         : link(`Broker ${group.coordinator}`, ["brokers", group.coordinator])],
     ]),
-    tabs(["groups", group.name], { offsets: "Offsets", members: "Members" }, tab),
+    tabs(["groups", group.name], labels, tab),
     later(tabContent(view, group, tab)),
   ];
 }

@@ -1,4 +1,4 @@
-// The list of consumer groups.
+// The list of groups of all types, and the cells that their pages share.
 
 import { h } from "../lib/dom.js";
 import { number, words } from "../lib/format.js";
@@ -12,7 +12,8 @@ import { empty, link, muted, pageHead, refreshButton, status } from "../lib/widg
 
 /** @type {Record<string, import("../lib/widgets.js").Tone>} */
 const STATE_TONES = { Stable: "good", Empty: "neutral", PreparingRebalance: "warning", CompletingRebalance: "warning",
-  Assigning: "warning", Reconciling: "warning", Dead: "bad" };
+  Assigning: "warning", Reconciling: "warning", NotReady: "bad", Dead: "bad" };
+const TYPES = { classic: "Classic", consumer: "Consumer", share: "Share", streams: "Streams" };
 const SHOWN_TOPIC_COUNT = 3;
 
 /** @param {{state: string}} group */
@@ -20,6 +21,13 @@ export const groupStatus = ({ state }) => status(words(state || "Unknown"), STAT
 
 /** @param {{lag: number | null}} row */
 export const lagOf = ({ lag }) => (lag ? h("strong", {}, number(lag)) : muted(number(lag)));
+
+/** Brokers put a slash before the address, as Java prints it. @param {{host: string | null}} member */
+export const hostOf = ({ host }) => host?.replace(/^\//, "");
+
+/** Links an offset to its record. @param {{topic: string, partition: number}} row @param {number | null} offset */
+export const offsetLink = ({ topic, partition }, offset) => (offset === null ? number(null)
+  : link(number(offset), ["topics", topic, "records"], { start: "offset", partition, offset }));
 
 /** @param {GroupSummary} group */
 function topicsOf({ topics, topic_count: total }) {
@@ -33,7 +41,7 @@ export const groupColumns = [
   { title: "Name", kind: "name", sort: "name", cell: ({ name }) => link(name || "(empty name)", ["groups", name]) },
   { title: "State", sort: "state", cell: groupStatus },
   { title: "Topics", kind: "name", cell: topicsOf },
-  { title: "Protocol", cell: ({ type }) => words(type) },
+  { title: "Type", cell: ({ type }) => words(type) },
   { title: "Members", kind: "number", cell: ({ members }) => number(members) },
   { title: "Lag", kind: "number", sort: "lag", cell: lagOf },
 ];
@@ -47,9 +55,10 @@ export async function show(view) {
       label: "Consumer groups",
       columns: groupColumns,
       search: "Search groups",
-      filters: [{ name: "state", label: "State", choices: { "": "All states", ...states } }],
-      load: fromServer(view, "/console/api/groups", ["state"]),
-      nothing: empty("group", "There are no consumer groups",
+      filters: [{ name: "state", label: "State", choices: { "": "All states", ...states } },
+        { name: "type", label: "Type", choices: { "": "All types", ...TYPES } }],
+      load: fromServer(view, "/console/api/groups", ["state", "type"]),
+      nothing: empty("group", "There are no groups",
         "A group appears here when a consumer joins it or commits an offset."),
     }),
   ];
