@@ -18,6 +18,8 @@ enum class DeadlineKind {
   kJoin,             // the end of a rebalance's join phase
   kSync,             // members that have not sent SyncGroup in time
   kOffsetsCheck,     // the next look for expired offsets
+  kShareSession,     // The session of a member of a share group ends.
+  kShareState,       // A share group repeats an order that failed.
   kConsumerSession,  // a member's of a consumer group
   kConsumerRevoke,   // a member of a consumer group has to have given partitions back
   kConsumerJoin,     // a classic member of a consumer group was told to join again

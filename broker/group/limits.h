@@ -42,6 +42,15 @@ inline constexpr std::size_t kExpressionsMax = 100;
 // Topics that one member of a consumer group may name. Beyond it INVALID_REQUEST.
 inline constexpr std::size_t kSubscribedTopicsMax = 10'000;
 
+// A longer member ID of a share group gets INVALID_REQUEST, as in Kafka.
+inline constexpr std::size_t kShareMemberIdLengthMax = 36;
+// The partitions of one share group. A subscription beyond it gets INVALID_REQUEST, and partitions
+// that are created later are not assigned.
+inline constexpr std::size_t kSharePartitionsMax = 100'000;
+// The requests of one share group that wait for the share coordinator. Further ones get
+// COORDINATOR_LOAD_IN_PROGRESS.
+inline constexpr std::size_t kWaitingShareRequestsMax = 1'000;
+
 static_assert(kTombstonesPerAppend > 0);
 static_assert(kMembersMax < kGroupsMax);
 

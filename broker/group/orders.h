@@ -1,5 +1,4 @@
-// Work that a shard of the group coordinator needs from other parts of the cluster, and its
-// results.
+// Work that a shard of the group coordinator needs from the share coordinator, and its results.
 //
 // An order leaves through Output::orders once the append that it follows from is committed. The
 // owner of the shard reports exactly one result for it, unless the shard ends first. Orders are not
@@ -8,8 +7,8 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
-#include <variant>
 
 #include "broker/group/ids.h"
 #include "broker/group/topics.h"
@@ -20,34 +19,28 @@ namespace broker::group {
 // A share partition with this start offset begins where share.auto.offset.reset says.
 inline constexpr std::int64_t kNoStartOffset = -1;
 
-// Replaces the state of share partitions at the share coordinator with an empty one.
-struct InitializeShareState {
+// What the share coordinator is to do for one group. No partition is in both lists.
+struct ShareStateWork {
+  std::map<PartitionId, std::int64_t> to_initialize;  // The value is the start offset.
   std::int32_t state_epoch = 0;
-  std::map<PartitionId, std::int64_t> start_offsets;
-};
-struct DeleteShareState {
-  Partitions partitions;
-};
-// Asks for the state epochs of share partitions.
-struct InspectShareState {
-  Partitions partitions;
-};
+  bool keeps_existing = true;  // Only partitions without a state are initialized.
+  Partitions to_delete;
 
-using OrderWork = std::variant<InitializeShareState, DeleteShareState, InspectShareState>;
+  bool is_empty() const { return to_initialize.empty() && to_delete.empty(); }
+};
 
 struct Order {
   OrderNumber number;
   std::string group_id;
-  OrderWork work;
+  ShareStateWork work;
 };
 
-// The group may have been deleted or replaced since the order left.
 struct OrderResult {
   OrderNumber number;
   std::string group_id;
-  std::map<PartitionId, wire::ErrorCode> errors;  // The other partitions succeeded.
-  // This is the result of InspectShareState. A partition without a state is missing.
-  std::map<PartitionId, std::int32_t> state_epochs;
+  std::map<PartitionId, wire::Error> errors;  // The other partitions succeeded.
+  // This is the highest stored state epoch of the partitions that failed with FENCED_STATE_EPOCH.
+  std::optional<std::int32_t> fencing_state_epoch;
 };
 
 }  // namespace broker::group

@@ -43,4 +43,9 @@ class Topics {
   virtual void for_each_name(const std::function<void(std::string_view)>& visit) const = 0;
 };
 
+inline std::optional<TopicShape> find_by_id(const Topics& topics, const base::Uuid& id) {
+  const auto name = topics.name_of(id);
+  return name ? topics.find(*name) : std::nullopt;
+}
+
 }  // namespace broker::group
