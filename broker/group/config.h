@@ -51,6 +51,12 @@ struct Config {
   bool may_downgrade() const {
     return migration == Migration::kDowngrade || migration == Migration::kBidirectional;
   }
+  // Share groups. Members that were replayed have this long to send a heartbeat.
+  base::Duration share_session_timeout = std::chrono::seconds(45);
+  std::int32_t share_group_size_max = 200;  // group.share.max.size
+  // group.share.initialize.retry.interval.ms is the longest pause before a failed order is
+  // repeated, and the time between two checks that the state of a group's partitions still exists.
+  base::Duration share_initialize_retry = std::chrono::seconds(30);
   // A change of the cluster's topics is looked at by one expression no sooner after the last.
   base::Duration expression_refresh_min = std::chrono::seconds(10);
   // max.message.bytes of __consumer_offsets: no batch of ours may be larger.

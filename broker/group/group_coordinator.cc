@@ -32,7 +32,9 @@ GroupCoordinator::GroupCoordinator(const Config& config, base::Random random)
       classic_(config_, random_, groups_, log_, deadlines_, stats_),
       migration_(config_, groups_, offsets_.store(), log_, deadlines_, classic_),
       consumers_(config_, random_, groups_, log_, deadlines_, stats_, migration_),
-      classic_members_(config_, random_, log_, deadlines_, consumers_, migration_) {
+      classic_members_(config_, random_, log_, deadlines_, consumers_, migration_),
+      share_states_(config_, groups_, log_, deadlines_, stats_),
+      shares_(config_, groups_, log_, deadlines_, stats_, share_states_) {
   CHECK(config_.offsets_retention_check > base::Duration{});
 }
 
@@ -79,6 +81,8 @@ void GroupCoordinator::replay(std::optional<base::ProducerId> producer, base::By
     }
   } else if (const auto* consumer = std::get_if<ConsumerRecord>(&record)) {
     lifecycle_.replay<ConsumerGroup>(*consumer);
+  } else if (const auto* share = std::get_if<ShareRecord>(&record)) {
+    lifecycle_.replay<ShareGroup>(*share);
   }
 }
 
@@ -91,6 +95,8 @@ void GroupCoordinator::finish_replay(base::Instant now, base::WallMs wall_ms, Ou
   lifecycle_.delete_displaced(turn);
   classic_.resume(turn);
   consumers_.resume(turn);
+  shares_.resume(turn);
+  share_states_.resume(turn);
   lifecycle_.schedule_expiry(turn);
 }
 
@@ -183,6 +189,9 @@ void GroupCoordinator::handle(const Call& call, const ListGroups& request, Outpu
 
 void GroupCoordinator::handle(const Call& call, const DeleteGroup& request, Output& out) {
   Turn turn = turn_of(call, out);
+  if (groups_.find_as<ShareGroup>(request.group_id) != nullptr) {
+    return share_states_.request(call.token, request.group_id, request, turn);
+  }
   lifecycle_.delete_group(call, request, turn);
 }
 
@@ -199,6 +208,36 @@ void GroupCoordinator::handle(const Call& call, const DeleteOffsets& request, Ou
 void GroupCoordinator::handle(const Call& call, const EndTransaction& request, Output& out) {
   Turn turn = turn_of(call, out);
   offsets_.end_transaction(call, request, turn);
+}
+
+void GroupCoordinator::handle(const Call& call, const ShareHeartbeat& request, Output& out) {
+  Turn turn = turn_of(call, out);
+  shares_.heartbeat(call, request, turn);
+}
+
+void GroupCoordinator::handle(const Call& call, const DescribeShareGroup& request, Output& out) {
+  Turn turn = turn_of(call, out);
+  shares_.describe(call, request, turn);
+}
+
+void GroupCoordinator::handle(const Call& call, const ListSharePartitions& request, Output& out) {
+  Turn turn = turn_of(call, out);
+  shares_.list_partitions(call, request, turn);
+}
+
+void GroupCoordinator::handle(const Call& call, const SubscribeShareGroup& request, Output& out) {
+  Turn turn = turn_of(call, out);
+  share_states_.request(call.token, request.group_id, request, turn);
+}
+
+void GroupCoordinator::handle(const Call& call, const ResetShareOffsets& request, Output& out) {
+  Turn turn = turn_of(call, out);
+  share_states_.request(call.token, request.group_id, request, turn);
+}
+
+void GroupCoordinator::handle(const Call& call, const DeleteShareOffsets& request, Output& out) {
+  Turn turn = turn_of(call, out);
+  share_states_.request(call.token, request.group_id, request, turn);
 }
 
 // ---- time and the log
@@ -224,6 +263,10 @@ void GroupCoordinator::on_deadline(const DeadlineKey& due, Turn& turn) {
     case DeadlineKind::kConsumerJoin:
     case DeadlineKind::kConsumerSync:
       return consumers_.on_deadline(owner_of<ConsumerGroup>(due, groups_), due.member_id, turn);
+    case DeadlineKind::kShareSession:
+      return shares_.on_deadline(owner_of<ShareGroup>(due, groups_), due.member_id, turn);
+    case DeadlineKind::kShareState:
+      return share_states_.on_deadline(owner_of<ShareGroup>(due, groups_), turn);
     case DeadlineKind::kOffsetsCheck:
       return lifecycle_.expire(turn);
   }
@@ -233,6 +276,13 @@ void GroupCoordinator::on_topic_deleted(std::string_view topic, const base::Uuid
                                         base::WallMs wall_ms, Output& out) {
   Turn turn = turn_of({}, wall_ms, out);
   offsets_.on_topic_deleted(topic, topic_id, turn);
+  share_states_.on_topic_deleted(topic_id, turn);
+}
+
+void GroupCoordinator::on_order_done(const OrderResult& result, base::Instant now,
+                                     base::WallMs wall_ms, Output& out) {
+  Turn turn = turn_of(now, wall_ms, out);
+  share_states_.on_order_done(result, turn);
 }
 
 void GroupCoordinator::on_committed(AppendNumber number, Output& out) {
@@ -241,6 +291,8 @@ void GroupCoordinator::on_committed(AppendNumber number, Output& out) {
 
 void GroupCoordinator::give_up_waiting(AppendNumber number, Output& out) {
   log_.fail_waiting(number, ErrorCode::kRequestTimedOut, out);
+  Turn turn = turn_of({}, 0, out);
+  share_states_.give_up_waiting(number, turn);
 }
 
 void GroupCoordinator::fail(ErrorCode error, Output& out) {
@@ -249,6 +301,7 @@ void GroupCoordinator::fail(ErrorCode error, Output& out) {
   const ErrorCode reported = coordinator_error(error, OtherErrors::kUnchanged);
   groups_.for_each<ClassicGroup>(
       [&](ClassicGroup& group) { ClassicRules::fail_waiting(group, reported, turn); });
+  share_states_.fail_all(reported, turn);
 }
 
 void GroupCoordinator::check_invariants() const {

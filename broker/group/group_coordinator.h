@@ -33,6 +33,8 @@
 #include "broker/group/offsets/offset_store.h"
 #include "broker/group/requests.h"
 #include "broker/group/shard_log.h"
+#include "broker/group/share/share_rules.h"
+#include "broker/group/share/share_state_rules.h"
 #include "broker/group/stats.h"
 #include "broker/group/turn.h"
 #include "common/base/bytes.h"
@@ -61,7 +63,7 @@ class GroupCoordinator {
   GroupCoordinator& operator=(const GroupCoordinator&) = delete;
 
   // ---- loading: records in log order, then finish_replay once, then everything else.
-  // Kafka's share and streams groups are skipped. Malformed records are too, and counted; as are
+  // Kafka's streams groups are skipped. Malformed records are too, and counted; as are
   // those of a later release, without which the state is an old one that must not be served.
   void replay(base::BytesView key, std::optional<base::BytesView> value);
   // The same within a transaction, and its end.
@@ -87,16 +89,25 @@ class GroupCoordinator {
   void handle(const Call& call, const EndTransaction& request, Output& out);
   void handle(const Call& call, const ConsumerHeartbeat& request, Output& out);
   void handle(const Call& call, const DescribeConsumerGroup& request, Output& out);
+  void handle(const Call& call, const ShareHeartbeat& request, Output& out);
+  void handle(const Call& call, const DescribeShareGroup& request, Output& out);
+  void handle(const Call& call, const ListSharePartitions& request, Output& out);
+  void handle(const Call& call, const SubscribeShareGroup& request, Output& out);
+  void handle(const Call& call, const ResetShareOffsets& request, Output& out);
+  void handle(const Call& call, const DeleteShareOffsets& request, Output& out);
 
   // ---- the world
-  // The topics as they are now, never null. Before the first JoinGroup, SyncGroup, LeaveGroup or
-  // step() since they changed.
+  // The topics as they are now, never null. Call this before step(), on_order_done(), JoinGroup,
+  // SyncGroup, LeaveGroup, DeleteGroup and the requests of share groups.
   void see_topics(std::shared_ptr<const Topics> topics) { topics_ = std::move(topics); }
   // Everything up to `number` is committed (durable, by the topic's rule): releases replies.
   void on_committed(AppendNumber number, Output& out);
   // Everything up to `number` has taken too long to commit: whoever waits for it is told
   // COORDINATOR_NOT_AVAILABLE. The records stay: they may be committed yet.
   void give_up_waiting(AppendNumber number, Output& out);
+  // Takes the result of one of Output::orders.
+  void on_order_done(const OrderResult& result, base::Instant now, base::WallMs wall_ms,
+                     Output& out);
   // Deadlines: call at or after wake_at().
   void step(base::Instant now, base::WallMs wall_ms, Output& out);
   std::optional<base::Instant> wake_at() const;
@@ -140,6 +151,8 @@ class GroupCoordinator {
   ProtocolMigration migration_;
   ConsumerRules consumers_;
   ClassicMemberRules classic_members_;
+  ShareStateRules share_states_;
+  ShareRules shares_;
 };
 
 }  // namespace broker::group

@@ -48,6 +48,8 @@ void GroupLifecycle::expire(Turn& turn) {
   for (auto it = groups_.begin(); it != groups_.end();) {
     Group& group = *it->second;
     ++it;  // The group may be erased.
+    // A share group holds positions at the share coordinator, and stays until it is deleted.
+    if (group.type() == GroupType::kShare) continue;
     offsets_.expire(group, turn);
     if (!group.is_empty() || group.has_pending_members()) continue;
     if (!offsets_.store().of(group.id).empty()) continue;

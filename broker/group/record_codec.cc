@@ -5,6 +5,7 @@
 
 #include "broker/group/consumer/consumer_codec.h"
 #include "broker/group/limits.h"
+#include "broker/group/share/share_codec.h"
 #include "common/base/check.h"
 #include "common/wire/msg/group_metadata_key.h"
 #include "common/wire/msg/group_metadata_value.h"
@@ -148,9 +149,10 @@ LogRecord decode_other(std::int16_t kind, base::BytesView key,
                        std::optional<base::BytesView> value) {
   bool malformed = false;
   if (auto record = decode_consumer(kind, key, value, malformed)) return std::move(*record);
+  if (auto record = decode_share(kind, key, value, malformed)) return std::move(*record);
   if (malformed) return MalformedRecord{};
-  // A kind that Kafka has given up, share groups, streams groups.
-  const bool is_kafkas = kind == 4 || (kind >= 9 && kind <= 15) || (kind >= 17 && kind <= 23);
+  // Kafka has given up the kinds 4 and 9. Streams groups are skipped.
+  const bool is_kafkas = kind == 4 || kind == 9 || (kind >= 17 && kind <= 23);
   return UnknownRecord{.is_later = !is_kafkas};
 }
 

@@ -11,6 +11,7 @@
 #include "broker/group/consumer/consumer_group.h"
 #include "broker/group/offsets/offset_store.h"
 #include "broker/group/requests.h"
+#include "broker/group/share/share_group.h"
 #include "common/base/bytes.h"
 
 namespace broker::group {
@@ -30,8 +31,8 @@ struct UnknownRecord {
   bool is_later = true;  // a later release wrote it; else it is Kafka's and has no meaning here
 };
 struct MalformedRecord {};
-using LogRecord =
-    std::variant<OffsetRecord, GroupRecord, ConsumerRecord, UnknownRecord, MalformedRecord>;
+using LogRecord = std::variant<OffsetRecord, GroupRecord, ConsumerRecord, ShareRecord,
+                               UnknownRecord, MalformedRecord>;
 
 Record encode_offset(std::string_view group_id, const TopicPartition& at,
                      const CommittedOffset& value);

@@ -11,6 +11,7 @@
 
 #include "broker/group/ids.h"
 #include "broker/group/orders.h"
+#include "broker/group/share/share_requests.h"
 #include "broker/group/topics.h"
 #include "common/base/bytes.h"
 #include "common/base/ids.h"
@@ -206,7 +207,9 @@ using Response =
     std::variant<wire::JoinGroupResponse, wire::SyncGroupResponse, wire::HeartbeatResponse,
                  wire::LeaveGroupResponse, OffsetsCommitted, FetchedOffsets, ListedGroups,
                  DescribedGroup, GroupDeleted, OffsetsDeleted, TransactionEnded,
-                 wire::ConsumerGroupHeartbeatResponse, DescribedConsumerGroup>;
+                 wire::ConsumerGroupHeartbeatResponse, DescribedConsumerGroup,
+                 wire::ShareGroupHeartbeatResponse, DescribedShareGroup, SharePartitionsListed,
+                 ShareStateChanged>;
 struct Reply {
   Token token;
   Response response;

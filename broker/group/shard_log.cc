@@ -55,6 +55,15 @@ struct ReplaceWithError {
     std::string group_id = std::move(response.group.group_id);
     response.group = {.error_code = error(), .group_id = std::move(group_id)};
   }
+  void operator()(wire::ShareGroupHeartbeatResponse& response) const {
+    response = {.error_code = error()};
+  }
+  void operator()(DescribedShareGroup& response) const {
+    std::string group_id = std::move(response.group.group_id);
+    response.group = {.error_code = error(), .group_id = std::move(group_id)};
+  }
+  void operator()(SharePartitionsListed& response) const { response = {.error = error()}; }
+  void operator()(ShareStateChanged& response) const { response = {.error = {.code = error()}}; }
   void operator()(TransactionEnded& response) const { response = {.error = append_error}; }
 };
 
@@ -115,7 +124,7 @@ void ShardLog::answer_after(AppendNumber number, Token token, Response response,
                   {.after = number, .reply = {.token = token, .response = std::move(response)}});
 }
 
-OrderNumber ShardLog::order_after(const Group& group, OrderWork work, Turn& turn) {
+OrderNumber ShardLog::order_after(const Group& group, ShareStateWork work, Turn& turn) {
   last_order_ = last_order_ + 1;
   Order order{.number = last_order_, .group_id = group.id, .work = std::move(work)};
   if (is_committed(group.last_append)) {

@@ -38,7 +38,7 @@ class ShardLog {
   // Responds as soon as the append `number` is committed.
   void answer_after(AppendNumber number, Token token, Response response, Turn& turn);
   // Sends the order as soon as the group's last append is committed.
-  OrderNumber order_after(const Group& group, OrderWork work, Turn& turn);
+  OrderNumber order_after(const Group& group, ShareStateWork work, Turn& turn);
   void on_committed(AppendNumber number, Output& out);
   // Fails the responses that wait for an append up to `number` with the translation of `error`.
   void fail_waiting(AppendNumber number, wire::ErrorCode error, Output& out);

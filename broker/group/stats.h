@@ -12,6 +12,8 @@ struct Stats {
   std::uint64_t offset_commits = 0;  // Each partition of a commit counts.
   std::uint64_t offsets_expired = 0;
   std::uint64_t members_expired = 0;
+  std::uint64_t share_rebalances = 0;
+  std::uint64_t share_state_failures = 0;
 };
 
 inline constexpr base::MetricRow<Stats> kMetrics[] = {
@@ -21,6 +23,11 @@ inline constexpr base::MetricRow<Stats> kMetrics[] = {
      &Stats::offsets_expired},
     {"moldau_group_members_expired_total", "Group members that were removed after a timeout.",
      &Stats::members_expired},
+    {"moldau_share_group_rebalances_total", "Assignments computed for share groups.",
+     &Stats::share_rebalances},
+    {"moldau_share_group_state_failures_total",
+     "Failed attempts to initialize or delete the state of a share group's partitions.",
+     &Stats::share_state_failures},
 };
 
 }  // namespace broker::group
