@@ -268,6 +268,7 @@ void ShareStateRules::on_topic_deleted(const base::Uuid& topic_id, Turn& turn) {
 // ---- orders
 
 void ShareStateRules::send(ShareGroup& group, Running running, Turn& turn) {
+  deadlines_.cancel({.kind = DeadlineKind::kShareState, .group_id = group.id});
   running.work.state_epoch = group.epoch;
   running.after = group.last_append;
   running.number = log_.order_after(group, running.work, turn);
