@@ -33,6 +33,7 @@ class ShardTable;
 using GroupRequest =
     std::variant<wire::JoinGroupRequest, wire::SyncGroupRequest, wire::HeartbeatRequest,
                  wire::LeaveGroupRequest, group::CommitOffsets, group::FetchOffsets,
+                 group::StreamsHeartbeat, group::StreamsTopicsCreated, group::DescribeStreamsGroup,
                  group::ListGroups, group::DescribeGroup, group::DeleteGroup, group::DeleteOffsets,
                  group::EndTransaction, group::ConsumerHeartbeat, group::DescribeConsumerGroup>;
 

@@ -35,6 +35,14 @@ bool needs_topics(const GroupRequest& request) {
          std::holds_alternative<group::ConsumerHeartbeat>(request);
 }
 
+// Requests from different reactors can overtake each other. A Streams group that saw an older image
+// after a newer one would miss its new topics and revoke all tasks, so the shard reads the image.
+std::shared_ptr<const group::Topics>* streams_topics_of(GroupRequest& request) {
+  if (auto* heartbeat = std::get_if<group::StreamsHeartbeat>(&request)) return &heartbeat->topics;
+  auto* describe = std::get_if<group::DescribeStreamsGroup>(&request);
+  return describe == nullptr ? nullptr : &describe->topics;
+}
+
 }  // namespace
 
 GroupShard::GroupShard(Node& node, io::Executor& executor, std::shared_ptr<Partition> partition,
@@ -144,6 +152,7 @@ void GroupShard::handle(GroupCaller caller, GroupRequest request, GroupDone done
                          .client_host = std::move(caller.client_host),
                          .now = executor_.now(),
                          .wall_ms = node_.clock.wall_ms()};
+  if (auto* topics = streams_topics_of(request)) *topics = group_topics(node_.image());
   if (needs_topics(request)) core()->see_topics(group_topics(node_.image()));
   group::Output out;
   std::visit([&](const auto& each) { core()->handle(call, each, out); }, request);

@@ -1,5 +1,9 @@
 moldau_library(broker_group
   SOURCES group_coordinator.cc group_lifecycle.cc group_table.cc partition_of.cc record_codec.cc shard_log.cc
+    streams/group_topology.cc streams/reported_offsets.cc streams/streams_admission.cc streams/streams_beat.cc
+    streams/streams_describe.cc streams/streams_group.cc streams/streams_heartbeat.cc streams/streams_member.cc
+    streams/streams_membership.cc streams/streams_reconcile.cc streams/streams_record.cc streams/streams_response.cc
+    streams/task_holders.cc
     classic/classic_group.cc classic/classic_requests.cc classic/classic_rules.cc classic/describe.cc classic/join.cc
     classic/membership.cc classic/rebalance.cc classic/sync.cc consumer/consumer_assignor.cc consumer/consumer_codec.cc
     consumer/consumer_describe.cc consumer/consumer_expression.cc consumer/consumer_group.cc
@@ -22,6 +26,7 @@ moldau_test(broker_group_test
     offsets/offsets_test.cc offsets/txn_offsets_test.cc
     streams/assign/task_assignor_test.cc streams/assign/topology_test.cc
     share/share_assignor_test.cc share/share_rules_test.cc share/share_state_rules_test.cc
+    streams/streams_group_test.cc streams/streams_heartbeat_test.cc
   DEPS broker_group)
 find_package(rapidcheck REQUIRED)
 target_link_libraries(broker_group_test PRIVATE rapidcheck)

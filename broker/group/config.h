@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "broker/group/consumer/consumer_assignor.h"
+#include "broker/group/streams/streams_settings.h"
 #include "common/base/time.h"
 
 namespace broker::group {
@@ -57,6 +58,10 @@ struct Config {
   // group.share.initialize.retry.interval.ms is the longest pause before a failed order is
   // repeated, and the time between two checks that the state of a group's partitions still exists.
   base::Duration share_initialize_retry = std::chrono::seconds(30);
+  // A heartbeat of a Streams group brings the group's own settings. The session timeout here
+  // applies to members that were replayed.
+  StreamsSettings streams;
+  std::int32_t streams_group_size_max = 2'147'483'647;  // group.streams.max.size
   // A change of the cluster's topics is looked at by one expression no sooner after the last.
   base::Duration expression_refresh_min = std::chrono::seconds(10);
   // max.message.bytes of __consumer_offsets: no batch of ours may be larger.

@@ -17,6 +17,8 @@ enum class DeadlineKind {
   kSession,          // a member's, or of a pending member id
   kJoin,             // the end of a rebalance's join phase
   kSync,             // members that have not sent SyncGroup in time
+  kStreamsSession,   // the end of the session of a Streams group's member
+  kStreamsRevoke,    // such a member has to have given up tasks
   kOffsetsCheck,     // the next look for expired offsets
   kShareSession,     // The session of a member of a share group ends.
   kShareState,       // A share group repeats an order that failed.

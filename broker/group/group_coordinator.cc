@@ -31,6 +31,7 @@ GroupCoordinator::GroupCoordinator(const Config& config, base::Random random)
       lifecycle_(config_, groups_, offsets_, log_, deadlines_),
       classic_(config_, random_, groups_, log_, deadlines_, stats_),
       migration_(config_, groups_, offsets_.store(), log_, deadlines_, classic_),
+      streams_(config_, groups_, log_, deadlines_, stats_, migration_),
       consumers_(config_, random_, groups_, log_, deadlines_, stats_, migration_),
       classic_members_(config_, random_, log_, deadlines_, consumers_, migration_),
       share_states_(config_, groups_, log_, deadlines_, stats_),
@@ -79,6 +80,8 @@ void GroupCoordinator::replay(std::optional<base::ProducerId> producer, base::By
     } else if (groups_.find_as<ClassicGroup>(classic->group_id) != nullptr) {
       lifecycle_.replay_tombstone(classic->group_id);
     }
+  } else if (const auto* streams = std::get_if<StreamsRecord>(&record)) {
+    lifecycle_.replay<StreamsGroup>(*streams);
   } else if (const auto* consumer = std::get_if<ConsumerRecord>(&record)) {
     lifecycle_.replay<ConsumerGroup>(*consumer);
   } else if (const auto* share = std::get_if<ShareRecord>(&record)) {
@@ -93,6 +96,7 @@ void GroupCoordinator::replay_end(base::ProducerId producer, bool commit) {
 void GroupCoordinator::finish_replay(base::Instant now, base::WallMs wall_ms, Output& out) {
   Turn turn = turn_of(now, wall_ms, out);
   lifecycle_.delete_displaced(turn);
+  streams_.resume(turn);
   classic_.resume(turn);
   consumers_.resume(turn);
   shares_.resume(turn);
@@ -195,6 +199,21 @@ void GroupCoordinator::handle(const Call& call, const DeleteGroup& request, Outp
   lifecycle_.delete_group(call, request, turn);
 }
 
+void GroupCoordinator::handle(const Call& call, const StreamsHeartbeat& request, Output& out) {
+  Turn turn = turn_of(call, out);
+  streams_.heartbeat(call, request, turn);
+}
+
+void GroupCoordinator::handle(const Call& call, const StreamsTopicsCreated& request, Output& out) {
+  Turn turn = turn_of(call, out);
+  streams_.on_topics_created(call, request, turn);
+}
+
+void GroupCoordinator::handle(const Call& call, const DescribeStreamsGroup& request, Output& out) {
+  Turn turn = turn_of(call, out);
+  streams_.describe(call, request, turn);
+}
+
 void GroupCoordinator::handle(const Call& call, const FetchOffsets& request, Output& out) {
   Turn turn = turn_of(call, out);
   offsets_.fetch(call, request, turn);
@@ -258,6 +277,9 @@ void GroupCoordinator::on_deadline(const DeadlineKey& due, Turn& turn) {
       return classic_.on_join_deadline(owner_of<ClassicGroup>(due, groups_), turn);
     case DeadlineKind::kSync:
       return classic_.on_sync_deadline(owner_of<ClassicGroup>(due, groups_), turn);
+    case DeadlineKind::kStreamsSession:
+    case DeadlineKind::kStreamsRevoke:
+      return streams_.on_deadline(owner_of<StreamsGroup>(due, groups_), due.member_id, turn);
     case DeadlineKind::kConsumerSession:
     case DeadlineKind::kConsumerRevoke:
     case DeadlineKind::kConsumerJoin:

@@ -36,6 +36,7 @@
 #include "broker/group/share/share_rules.h"
 #include "broker/group/share/share_state_rules.h"
 #include "broker/group/stats.h"
+#include "broker/group/streams/streams_rules.h"
 #include "broker/group/turn.h"
 #include "common/base/bytes.h"
 #include "common/base/ids.h"
@@ -86,6 +87,9 @@ class GroupCoordinator {
   void handle(const Call& call, const DescribeGroup& request, Output& out);
   void handle(const Call& call, const DeleteGroup& request, Output& out);
   void handle(const Call& call, const DeleteOffsets& request, Output& out);
+  void handle(const Call& call, const StreamsHeartbeat& request, Output& out);
+  void handle(const Call& call, const StreamsTopicsCreated& request, Output& out);
+  void handle(const Call& call, const DescribeStreamsGroup& request, Output& out);
   void handle(const Call& call, const EndTransaction& request, Output& out);
   void handle(const Call& call, const ConsumerHeartbeat& request, Output& out);
   void handle(const Call& call, const DescribeConsumerGroup& request, Output& out);
@@ -149,6 +153,7 @@ class GroupCoordinator {
   GroupLifecycle lifecycle_;
   ClassicRules classic_;
   ProtocolMigration migration_;
+  StreamsRules streams_;
   ConsumerRules consumers_;
   ClassicMemberRules classic_members_;
   ShareStateRules share_states_;

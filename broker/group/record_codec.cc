@@ -150,9 +150,10 @@ LogRecord decode_other(std::int16_t kind, base::BytesView key,
   bool malformed = false;
   if (auto record = decode_consumer(kind, key, value, malformed)) return std::move(*record);
   if (auto record = decode_share(kind, key, value, malformed)) return std::move(*record);
+  if (auto record = decode_streams(kind, key, value, malformed)) return std::move(*record);
   if (malformed) return MalformedRecord{};
-  // Kafka has given up the kinds 4 and 9. Streams groups are skipped.
-  const bool is_kafkas = kind == 4 || kind == 9 || (kind >= 17 && kind <= 23);
+  // Kafka has given up the kinds 4, 9 and 18.
+  const bool is_kafkas = kind == 4 || kind == 9 || kind == 18;
   return UnknownRecord{.is_later = !is_kafkas};
 }
 

@@ -12,6 +12,7 @@
 #include "broker/group/offsets/offset_store.h"
 #include "broker/group/requests.h"
 #include "broker/group/share/share_group.h"
+#include "broker/group/streams/streams_record.h"
 #include "common/base/bytes.h"
 
 namespace broker::group {
@@ -32,7 +33,7 @@ struct UnknownRecord {
 };
 struct MalformedRecord {};
 using LogRecord = std::variant<OffsetRecord, GroupRecord, ConsumerRecord, ShareRecord,
-                               UnknownRecord, MalformedRecord>;
+                               StreamsRecord, UnknownRecord, MalformedRecord>;
 
 Record encode_offset(std::string_view group_id, const TopicPartition& at,
                      const CommittedOffset& value);

@@ -12,6 +12,7 @@
 #include "broker/group/ids.h"
 #include "broker/group/orders.h"
 #include "broker/group/share/share_requests.h"
+#include "broker/group/streams/streams_requests.h"
 #include "broker/group/topics.h"
 #include "common/base/bytes.h"
 #include "common/base/ids.h"
@@ -209,7 +210,8 @@ using Response =
                  DescribedGroup, GroupDeleted, OffsetsDeleted, TransactionEnded,
                  wire::ConsumerGroupHeartbeatResponse, DescribedConsumerGroup,
                  wire::ShareGroupHeartbeatResponse, DescribedShareGroup, SharePartitionsListed,
-                 ShareStateChanged>;
+                 ShareStateChanged, StreamsHeartbeatAnswer, StreamsTopicsNoted,
+                 DescribedStreamsGroup>;
 struct Reply {
   Token token;
   Response response;

@@ -36,6 +36,14 @@ struct ReplaceWithError {
   void operator()(wire::SyncGroupResponse& response) const { response = {.error_code = error()}; }
   void operator()(wire::HeartbeatResponse& response) const { response = {.error_code = error()}; }
   void operator()(wire::LeaveGroupResponse& response) const { response = {.error_code = error()}; }
+  void operator()(StreamsHeartbeatAnswer& answer) const {
+    answer = {.response = {.error_code = error()}};
+  }
+  void operator()(StreamsTopicsNoted& /*response*/) const {}
+  void operator()(DescribedStreamsGroup& response) const {
+    std::string group_id = std::move(response.group.group_id);
+    response.group = {.error_code = error(), .group_id = std::move(group_id)};
+  }
   void operator()(OffsetsCommitted& response) const {
     for (OffsetCommitted& partition : response.partitions) {
       if (partition.error == ErrorCode::kNone) partition.error = commit_error(append_error);
