@@ -64,7 +64,9 @@
   X(list_config_resources, ListConfigResources, 0, 1)                    \
   X(describe_topic_partitions, DescribeTopicPartitions, 0, 0)            \
   X(add_raft_voter, AddRaftVoter, 0, 1)                                  \
-  X(remove_raft_voter, RemoveRaftVoter, 0, 0)
+  X(remove_raft_voter, RemoveRaftVoter, 0, 0)                            \
+  X(streams_group_heartbeat, StreamsGroupHeartbeat, 0, 1)                \
+  X(streams_group_describe, StreamsGroupDescribe, 0, 1)
 
 // Served to those who know of it: not Kafka's, so not advertised.
 #define MOLDAU_OWN_HANDLERS(X) \

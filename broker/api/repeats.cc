@@ -15,6 +15,7 @@
 #include "common/wire/msg/describe_transactions_request.h"
 #include "common/wire/msg/metadata_request.h"
 #include "common/wire/msg/offset_fetch_request.h"
+#include "common/wire/msg/streams_group_describe_request.h"
 
 namespace broker::api {
 namespace {
@@ -86,6 +87,8 @@ void fold_repeats(wire::DescribeConfigsRequest& request) {
 }
 
 void fold_repeats(wire::DescribeGroupsRequest& request) { fold_equal(request.groups); }
+
+void fold_repeats(wire::StreamsGroupDescribeRequest& request) { fold_equal(request.group_ids); }
 
 void fold_repeats(wire::ConsumerGroupDescribeRequest& request) { fold_equal(request.group_ids); }
 

@@ -11,6 +11,7 @@ void fold_repeats(wire::MetadataRequest& request);
 void fold_repeats(wire::DescribeConfigsRequest& request);
 void fold_repeats(wire::DescribeGroupsRequest& request);
 void fold_repeats(wire::ConsumerGroupDescribeRequest& request);
+void fold_repeats(wire::StreamsGroupDescribeRequest& request);
 void fold_repeats(wire::OffsetFetchRequest& request);
 void fold_repeats(wire::DescribeProducersRequest& request);
 void fold_repeats(wire::DescribeTransactionsRequest& request);

@@ -38,6 +38,7 @@ bool describes_state(wire::ApiKey key) {
                                     kListTransactions,
                                     kConsumerGroupDescribe,
                                     kListConfigResources,
+                                    kStreamsGroupDescribe,
                                     kDescribeTopicPartitions};
   return std::ranges::count(kKeys, key) > 0;
 }
