@@ -64,8 +64,8 @@ class GroupCoordinator {
   GroupCoordinator& operator=(const GroupCoordinator&) = delete;
 
   // ---- loading: records in log order, then finish_replay once, then everything else.
-  // Kafka's streams groups are skipped. Malformed records are too, and counted; as are
-  // those of a later release, without which the state is an old one that must not be served.
+  // Malformed records are skipped and counted. So are those of a later release, without which the
+  // state is an old one that must not be served.
   void replay(base::BytesView key, std::optional<base::BytesView> value);
   // The same within a transaction, and its end.
   void replay_pending(base::ProducerId producer, base::BytesView key,
