@@ -3,6 +3,7 @@
 The requests have the fields of all versions. An allowed request changes nothing for the next one, except for the
 resources named "*.gone"."""
 
+from client.streams_requests import joining, subtopology
 from security.peer import Values, records
 from security.secured_node import acl
 
@@ -91,6 +92,15 @@ def of_groups(ids: dict[str, str], version: int) -> Requests:
         "DeleteGroups": [{"GroupsNames": NAMES[2:]}],
         "ConsumerGroupHeartbeat": [
             one for name in NAMES[:2] for one in for_both(MemberEpoch=9, SubscribedTopicNames=[name])
+        ],
+        # These heartbeats are invalid, because they have a topology although they do not join.
+        "StreamsGroupHeartbeat": [
+            joining(group, "stranger", [subtopology("0", ["ok.there"], [{"Name": name}])]) | {"MemberEpoch": 9}
+            for group in NAMES[:2]
+            for name in (*NAMES[2:], "not a name")
+        ],
+        "StreamsGroupDescribe": [
+            {"GroupIds": ["ok.runs.ok.there", "ok.runs.no.there", *NAMES], "IncludeAuthorizedOperations": True}
         ],
         "ConsumerGroupDescribe": [
             {"GroupIds": ["ok.reads.ok.there", "ok.reads.no.there", *NAMES[2:]], "IncludeAuthorizedOperations": True}

@@ -10,6 +10,7 @@ import pathlib
 import random
 
 from client.compare import messages
+from client.streams_requests import StreamsMember, subtopology
 from harness.checks import check, equal
 from harness.wait import until
 from security import permissions
@@ -120,6 +121,9 @@ def create_resources(node):
             ),
             every=0.02,
         )
+        streams = StreamsMember(node.admin, f"ok.runs.{name}", [subtopology("0", [name])])
+        streams.beat()
+        streams.leave()
         ask("OffsetCommit", 8, GroupId=name, Topics=topics(ids, {}, NAMES[:2]))
         begin = {"TransactionalId": name, "TransactionTimeoutMs": 900_000}
         until("a producer id", 30, lambda begin=begin: not ask("InitProducerId", 1, **begin)["ErrorCode"], every=0.02)
