@@ -19,6 +19,8 @@ LEFT_OUT = {
     "ThrottleTimeMs",
     "ErrorMessage",
     "BatchIndexErrorMessage",
+    "StatusDetail",
+    "EndpointInformationEpoch",
     "Host",
     "Port",
     "ClusterId",

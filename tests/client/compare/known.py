@@ -57,6 +57,12 @@ KNOWN = [
         "(DescribeTopicPartitions|Metadata).*",
     ),
     Known("members of a group that is not yet at rest are to come sooner", "HeartbeatIntervalMs", "5000", "500"),
+    Known(
+        "these settings serve warm-up tasks, which Apache Kafka has from 4.4 on",
+        "TaskOffsetIntervalMs|AcceptableRecoveryLagLegacy",
+        "0",
+        "60000|10000",
+    ),
     Known("no expression is null, not an empty one", r".*\.SubscribedTopicRegex", '""', "null"),
     Known(
         "where producers set the time, Kafka names none, but for a batch that is sent again",

@@ -26,6 +26,7 @@ NUMBERS = {
 API_VERSIONS = 18  # The responses of this API have the old header in every version.
 # The schemas have these versions, but Apache Kafka 4.3 does not accept them.
 NOT_YET = {"ApiVersions": 5, "DeleteGroups": 3, "InitProducerId": 6, "TxnOffsetCommit": 6}
+NOT_YET |= {"StreamsGroupHeartbeat": 1, "StreamsGroupDescribe": 1}
 
 _ALL = [m for m in schema.read_all(ROOT) if m.source.startswith("api/")]
 REQUESTS: dict[str, Any] = {m.name.removesuffix("Request"): m for m in _ALL if m.kind == "request"}

@@ -7,6 +7,8 @@ from harness import deps, node as nodes
 # A group's progress must not depend on time, and no request may create a topic automatically.
 SETTINGS = {
     "group.consumer.assignment.interval.ms": "0",
+    "group.streams.assignment.interval.ms": "0",
+    "group.streams.initial.rebalance.delay.ms": "0",
     "auto.create.topics.enable": "false",
     "offsets.topic.num.partitions": "8",
     "transaction.state.log.num.partitions": "4",
