@@ -4,6 +4,7 @@ import json
 import shutil
 import time
 
+from client.streams_requests import StreamsMember, subtopology
 from harness.checks import check, equal
 from harness.link import Link, Sites, batches, end_offsets, offsets
 from harness.process import start_together
@@ -21,6 +22,7 @@ from link.steps import (
     run_tests,
     two_nodes,
 )
+from security.peer import Peer
 
 
 def await_differences(link: Link, wanted: set[tuple[str, str]]) -> None:
@@ -164,9 +166,36 @@ def chain(sites: Sites) -> None:
     check(epochs[0] < epochs[1] < epochs[2], f"each cluster should have led with a higher epoch: {epochs}")
 
 
+def streams_group(sites: Sites) -> None:
+    """The application runs at the source, then at the target, and then at the source again."""
+    nodes = [sites.new_moldau({"group.streams.initial.rebalance.delay.ms": "0"}) for _ in range(2)]
+    start_together(nodes)
+    a, b = (node.bootstrap for node in nodes)
+    create_topic(sites, a, "orders", 1)
+    write(a, ["orders"], 30)
+    topology = [subtopology("0", ["orders"], [{"Name": "app-changelog"}])]
+    there = StreamsMember(Peer(nodes[0].port), "app", topology)
+    there.await_tasks()
+    there.commit("orders", 10)
+    link = mirror_all(sites, a, b)
+
+    def await_offset(offset: int) -> None:
+        link.until(f"the target has offset {offset}", lambda: committed(b, "app", "orders")[0][0] == offset)
+
+    link.await_same_logs(a, ["orders", "app-changelog"])
+    await_offset(10)
+    here = StreamsMember(Peer(nodes[1].port), "app", topology)
+    equal(here.await_tasks(), there.tasks["ActiveTasks"], "the tasks at the target")
+    equal(committed(b, "app", "orders")[0][0], 10, "the offset after the group has become a Streams group")
+    here.leave()
+    there.commit("orders", 20)
+    await_offset(20)
+
+
 def run_following(suite: Suite, sites: Sites) -> None:
     run_tests(suite, sites, {
         "following: verify names changes of topics, configs, groups and ACLs, and the link makes them": follow_changes,
         "following: verify names the batches and offsets that a restored source has lost": restore_the_source,
+        "following: the offsets of a Streams group are copied, also into one": streams_group,
         "following: a throttle limits the copy": throttle,
         "following: a chain of two links is promoted under a producer": chain}, long=True)
