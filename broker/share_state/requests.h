@@ -66,11 +66,12 @@ enum class Operation : std::uint8_t {
   // with that error.
   kInitialize,
   // Returns the whole state, and fences the leaders before `leader_epoch`. It fails with
-  // FENCED_LEADER_EPOCH, or with INVALID_REQUEST if the share partition is not initialized.
+  // INVALID_REQUEST if the share partition is not initialized, or with FENCED_LEADER_EPOCH and the
+  // stored leader epoch.
   kRead,
   // Merges `batches` into the state: for each offset the higher delivery count wins, then the
   // higher state, then the later time. The start never falls. It fails as a read does, or with
-  // FENCED_STATE_EPOCH.
+  // FENCED_STATE_EPOCH if the state has another epoch or was not read since its initialization.
   kWrite,
   // Removes the state, and succeeds if there is none.
   kDelete,
@@ -79,7 +80,8 @@ enum class Operation : std::uint8_t {
   kSummarize,
 };
 
-// Every operation fails with UNKNOWN_TOPIC_OR_PARTITION if the metadata lacks the partition.
+// If the metadata lacks the partition, a read or a write fails as if it was not initialized, and
+// the other operations fail with UNKNOWN_TOPIC_OR_PARTITION.
 struct Request {
   Operation operation = Operation::kSummarize;
   Key key;
