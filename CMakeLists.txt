@@ -11,8 +11,8 @@ set(moldau_folders
   common/base common/wire common/record common/auth common/config proto common/meta common/io common/host
   common/control common/client common/text common/admin
   controller/raft controller/cluster controller/place controller/node controller controller/shell
-  broker/producer broker/replica broker/group broker/txn broker/fetch broker/log broker/membership
-  broker/access broker/node broker/partition broker/hosting broker/replication broker/coordination broker/link
+  broker/producer broker/replica broker/group broker/txn broker/share_state broker/fetch broker/log broker/membership
+  broker/access broker/node broker/partition broker/hosting broker/replication broker/coordination broker/dead_letter broker/link
   broker/api broker
   broker/shell cli/dev cli
   gateway/json gateway/schema gateway/registry gateway/http gateway/access gateway/api gateway/subjects gateway/records
