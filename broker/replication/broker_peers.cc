@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <string>
+#include <utility>
 
 #include "common/meta/peer_listener.h"
 
@@ -15,7 +16,16 @@ constexpr std::chrono::seconds kRequestTimeout{30};
 }  // namespace
 
 BrokerPeers::BrokerPeers(Node& node, base::Random random)
-    : node_(node), random_(random), by_reactor_(node.reactors.size()) {}
+    : BrokerPeers(node, random,
+                  {.purpose = "txn",
+                   .request_timeout = kRequestTimeout,
+                   .backoff_most = std::chrono::seconds(1)}) {}
+
+BrokerPeers::BrokerPeers(Node& node, base::Random random, Options options)
+    : node_(node),
+      random_(random),
+      options_(std::move(options)),
+      by_reactor_(node.reactors.size()) {}
 
 BrokerPeers::~BrokerPeers() = default;
 
@@ -33,9 +43,10 @@ PeerConnection* BrokerPeers::connection_to(Reactor& reactor, base::BrokerId peer
         random_.split("peer " + std::to_string(peer.value()) + " of reactor " +
                       std::to_string(reactor.index)),
         PeerConnection::Options{
-            .client_id = name + "-txn",
+            .client_id = name + "-" + options_.purpose,
             .frame_bytes_max = std::max(kFrameBytesMax, node_.config.socket_request_max_bytes),
-            .request_timeout = kRequestTimeout,
+            .request_timeout = options_.request_timeout,
+            .backoff_most = options_.backoff_most,
             .level = [&node = node_] { return node.image()->level(); }});
   }
   connection->set_address(io::Address{listener->host, listener->port});

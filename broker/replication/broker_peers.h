@@ -6,6 +6,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <string>
 #include <vector>
 
 #include "broker/node/node.h"
@@ -16,8 +17,15 @@ namespace broker {
 
 class BrokerPeers {
  public:
+  struct Options {
+    std::string purpose;  // The client ID ends with it.
+    base::Duration request_timeout{};
+    base::Duration backoff_most{};
+  };
   // Before the first call.
   BrokerPeers(Node& node, base::Random random);
+  // A peer handles one request of a connection at a time, so slow calls get their own instance.
+  BrokerPeers(Node& node, base::Random random, Options options);
   ~BrokerPeers();
   BrokerPeers(const BrokerPeers&) = delete;
   BrokerPeers& operator=(const BrokerPeers&) = delete;
@@ -41,6 +49,7 @@ class BrokerPeers {
 
   Node& node_;
   base::Random random_;
+  const Options options_;
   std::vector<Connections> by_reactor_;  // each touched by its reactor only
 };
 
