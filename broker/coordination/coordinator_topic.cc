@@ -50,7 +50,11 @@ proto::CreateTopicsRequest CoordinatorTopic::creation() const {
   const std::int32_t replicas = std::clamp<std::int32_t>(
       shape_.replication_factor, 1, std::max(1, usable_brokers(*node_.image())));
   topic->set_replication_factor(replicas);
-  add_config(*topic, "cleanup.policy", "compact");
+  add_config(*topic, "cleanup.policy", shape_.is_compacted ? "compact" : "delete");
+  if (!shape_.is_compacted) {
+    add_config(*topic, "retention.ms", "-1");
+    add_config(*topic, "retention.bytes", "-1");
+  }
   add_config(*topic, "compression.type", "producer");
   add_config(*topic, "segment.bytes", std::to_string(shape_.segment_bytes));
   if (shape_.message_bytes_max > 0)

@@ -1,5 +1,5 @@
-// Makes __consumer_offsets or __transaction_state when somebody first needs a coordinator. Lives on
-// the home executor; many may ask at once, the controller is asked once.
+// Creates the internal topic of a kind of coordinators when somebody first needs one. It lives on
+// the home executor. Many may ask at once, and the controller is asked once.
 #pragma once
 
 #include <deque>
@@ -35,6 +35,7 @@ class CoordinatorTopic {
     std::int32_t segment_bytes = 0;
     std::int32_t min_isr = 0;  // at most: as many as there are replicas. 0: the brokers' default
     std::int32_t message_bytes_max = 0;  // 0: the brokers' default
+    bool is_compacted = true;  // Otherwise the coordinator deletes what it no longer needs.
   };
   CoordinatorTopic(Node& node, Shape shape);
   ~CoordinatorTopic();
