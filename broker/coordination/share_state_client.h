@@ -1,7 +1,7 @@
 // Calls the share coordinator of a share partition, wherever it is. It finds the coordinator from
-// the metadata, creates __share_group_state if that is missing, and skips the wire if the
-// coordinator is on this broker. The calls that one turn of a reactor makes for one group and one
-// other broker leave in one request. Broker owns it.
+// the metadata, and skips the wire if that is on this broker. Calls for one group and one other
+// broker leave in one request if they are made in one turn of a reactor, or wait for a connection
+// together. Broker owns it.
 #pragma once
 
 #include <functional>
@@ -12,6 +12,10 @@
 #include "broker/share_state/requests.h"
 #include "common/base/random.h"
 #include "common/io/executor.h"
+
+namespace proto {
+class HeartbeatRequest;
+}
 
 namespace broker {
 
@@ -26,22 +30,26 @@ class ShareStateClient {
   ShareStateClient& operator=(const ShareStateClient&) = delete;
 
   // Call this on `here`, which is the executor of a reactor. `done` runs once on `here`, never from
-  // within this call, and only after the result is committed.
+  // within this call, and only after the result is committed. If __share_group_state is missing, a
+  // summary or a deletion finds no state, and the other operations create the topic.
   //
-  // While the coordinator is loading, moving or unreachable, the call is repeated. After about ten
-  // seconds it fails with COORDINATOR_NOT_AVAILABLE and a message that names the cause; it may then
-  // have taken effect or not. Calls for one share partition may overtake each other, so wait for
-  // one before making the next.
+  // While the coordinator is loading, moving or unreachable, the call is repeated for
+  // share.coordinator.write.timeout.ms. It then fails with COORDINATOR_NOT_AVAILABLE and a message
+  // that names the cause, and may have taken effect or not. Calls for one share partition may
+  // overtake each other, so wait for one before making the next.
   void call(io::Executor& here, share_state::Request request, Done done);
   // Does the same for several requests. The results are in their order.
   void call_all(io::Executor& here, std::vector<share_state::Request> requests, AllDone done);
 
-  // Fails all calls, also later ones. Any thread may call this.
-  void stop();
+  // Adds the partitions whose leader epoch is below the one that a coordinator has stored, as after
+  // the controllers were restored. The controller raises those. Call it on the home executor.
+  void describe(proto::HeartbeatRequest& request);
 
  private:
   class OnReactor;
+  struct Shared;
 
+  std::shared_ptr<Shared> shared_;
   std::vector<std::shared_ptr<OnReactor>> reactors_;
 };
 
