@@ -1,0 +1,310 @@
+#include "broker/dead_letter/dead_letter_writer.h"
+
+#include <algorithm>
+#include <chrono>
+#include <expected>
+#include <optional>
+#include <set>
+#include <utility>
+
+#include "broker/api/admin/topic_defaults.h"
+#include "broker/dead_letter/dead_letter_batch.h"
+#include "broker/hosting/hosting.h"
+#include "broker/hosting/partition_table.h"
+#include "broker/membership/controller_client.h"
+#include "broker/partition/partition.h"
+#include "broker/replication/broker_peers.h"
+#include "common/base/check.h"
+#include "common/config/share_group_config.h"
+#include "common/config/topic_config.h"
+#include "common/record/validate.h"
+#include "common/wire/msg/produce_request.h"
+#include "common/wire/msg/produce_response.h"
+
+namespace broker {
+namespace {
+
+using wire::ErrorCode;
+
+// Each step of an order may take this long: creating the topic, and committing one batch.
+constexpr std::chrono::milliseconds kDeadLetterStepTimeout{10'000};
+// A Produce request needs less than this besides its batch.
+constexpr std::int32_t kProduceOverheadBytes = 1'000;
+
+config::BrokerLayers config_layers_of(const Node& node, const meta::Image& image) {
+  return {.broker = &image.broker_configs(node.broker_id),
+          .cluster = &image.cluster_configs(),
+          .controllers = &image.controller_configs(),
+          .given = &node.config.given};
+}
+
+wire::Error check_dead_letter_name(const config::ShareGroupConfig& group) {
+  if (group.dead_letter_topic.starts_with("__")) {
+    return {ErrorCode::kInvalidConfig, "its name starts with __, as those of internal topics do"};
+  }
+  if (group.dead_letter_topic.starts_with(group.dead_letter_topic_prefix)) return {};
+  return {ErrorCode::kInvalidConfig, "its name does not start with " +
+                                         group.dead_letter_topic_prefix +
+                                         " (errors.deadletterqueue.topic.name.prefix)"};
+}
+
+}  // namespace
+
+struct DeadLetterWriter::Shared {
+  Shared(Node& of, base::Random random)
+      : node(of),
+        peers(of, random,
+              {.purpose = "dead-letters",
+               .request_timeout = kDeadLetterStepTimeout,
+               .backoff_most = std::chrono::seconds(1)}),
+        deliveries(of.reactors.size()) {}
+
+  Node& node;
+  BrokerPeers peers;
+  // These own the orders under way. Each reactor uses only its own set.
+  std::vector<std::set<std::shared_ptr<Delivery>>> deliveries;
+};
+
+// Carries out one order on one reactor, a batch at a time. Callbacks hold it weakly, so that those
+// that come after its end do nothing.
+class DeadLetterWriter::Delivery : public std::enable_shared_from_this<Delivery> {
+ public:
+  Delivery(Shared& shared, Reactor& reactor, DeadLetterOrder order, Done done)
+      : shared_(shared),
+        node_(shared.node),
+        reactor_(reactor),
+        order_(std::make_shared<const DeadLetterOrder>(std::move(order))),
+        done_(std::move(done)),
+        end_(order_->ranges.empty() ? base::Offset(0) : order_->ranges.front().first),
+        timeout_([this] { finish({ErrorCode::kRequestTimedOut, "no answer came in time"}); }) {}
+
+  void start() { reactor_.executor.post(weakly(&Delivery::begin_batch)); }
+
+ private:
+  using Built = std::expected<DeadLetterBatch, std::string>;
+  struct Commit;
+
+  template <class... Arguments>
+  std::move_only_function<void(Arguments...)> weakly(void (Delivery::*method)(Arguments...)) {
+    return [weak = weak_from_this(), method](Arguments... arguments) {
+      if (const auto self = weak.lock())
+        (self.get()->*method)(std::forward<Arguments>(arguments)...);
+    };
+  }
+  void begin_batch();
+  void create_topic();
+  void on_created(std::expected<proto::CreateTopicsReply, CallError> reply);
+  void build(const config::TopicConfig& topic, bool copies);
+  void send(Built built);
+  void append_here();
+  void on_produced(wire::ProduceResponse* response, const io::IoError& error);
+  void on_written(wire::Error error);
+  void finish(wire::Error error);
+
+  Shared& shared_;
+  Node& node_;
+  Reactor& reactor_;
+  const std::shared_ptr<const DeadLetterOrder> order_;
+  Done done_;
+  base::Offset end_;  // The dead letters below this offset are committed.
+  base::Timer timeout_;
+  bool has_created_ = false;
+  // These shrink the next batch after one was too large, as it can be in the topic's codec.
+  std::int32_t count_max_ = INT32_MAX;
+  bool omits_next_copy_ = false;
+
+  std::string topic_;
+  base::Uuid topic_id_;
+  std::int32_t partition_ = 0;
+  base::BrokerId leader_;
+  std::shared_ptr<DeadLetterBatch> batch_;
+};
+
+struct DeadLetterWriter::Delivery::Commit final : PartitionListener {
+  explicit Commit(std::move_only_function<void(wire::Error)> then) : done(std::move(then)) {}
+  void on_partition_event(std::uint64_t /*tag*/, ErrorCode error) override { done({error, {}}); }
+
+  std::move_only_function<void(wire::Error)> done;
+};
+
+void DeadLetterWriter::Delivery::begin_batch() {
+  if (order_->ranges.empty() || end_ > order_->ranges.back().last) return finish({});
+  const auto image = node_.image();
+  const config::BrokerLayers layers = config_layers_of(node_, *image);
+  const auto group = config::ShareGroupConfig::resolve(image->group_configs(order_->group), layers);
+  topic_ = group.dead_letter_topic;
+  if (topic_.empty() || !image->has_dead_letters()) {
+    end_ = order_->ranges.back().last + 1;
+    return finish({});
+  }
+  if (node_.stopping) return finish({ErrorCode::kNotLeaderOrFollower, "the broker is stopping"});
+  if (auto error = check_dead_letter_name(group); error.code != ErrorCode::kNone) {
+    return finish(std::move(error));
+  }
+  const meta::Topic* topic = image->topic(topic_);
+  if (topic == nullptr) {
+    if (group.dead_letter_auto_create && !has_created_) return create_topic();
+    return finish({ErrorCode::kUnknownTopicOrPartition,
+                   "it does not exist. Create it with errors.deadletterqueue.group.enable=true"});
+  }
+  const auto config = config::TopicConfig::resolve(topic->configs, layers);
+  if (!config.accepts_dead_letters) {
+    return finish({ErrorCode::kInvalidConfig,
+                   "it needs the config errors.deadletterqueue.group.enable=true"});
+  }
+  if (topic->is_mirror()) return finish({kMirrorIsReadOnly, "it is a mirror of a cluster link"});
+  topic_id_ = topic->id;
+  partition_ = order_->source->index() % static_cast<std::int32_t>(topic->partitions.size());
+  leader_ = topic->partitions[static_cast<std::size_t>(partition_)].leader;
+  if (leader_ == meta::kNoBroker) {
+    return finish({ErrorCode::kLeaderNotAvailable,
+                   "its partition " + std::to_string(partition_) + " has no leader"});
+  }
+  build(config, group.dead_letter_copies_record && !omits_next_copy_);
+}
+
+void DeadLetterWriter::Delivery::create_topic() {
+  has_created_ = true;
+  proto::CreateTopicsRequest request;
+  auto* topic = request.add_topics();
+  topic->set_name(topic_);
+  topic->set_partitions(-1);
+  topic->set_replication_factor(-1);
+  auto* config = topic->add_configs();
+  config->set_key("errors.deadletterqueue.group.enable");
+  config->set_value("true");
+  reactor_.executor.timers().set(timeout_, reactor_.executor.now() + kDeadLetterStepTimeout);
+  node_.controller->call(proto::methods::kCreateTopics,
+                         api::with_own_defaults(std::move(request), node_.config),
+                         kDeadLetterStepTimeout, reactor_.executor, weakly(&Delivery::on_created));
+}
+
+void DeadLetterWriter::Delivery::on_created(
+    std::expected<proto::CreateTopicsReply, CallError> reply) {
+  const std::string failed = "it cannot be created: ";
+  if (!reply) return finish({reply.error().code, failed + reply.error().message});
+  for (const auto& topic : reply->topics()) {
+    const auto code = static_cast<ErrorCode>(topic.error().code());
+    if (code != ErrorCode::kNone && code != ErrorCode::kTopicAlreadyExists) {
+      return finish({code, failed + topic.error().message()});
+    }
+  }
+  node_.hosting->when_applied(base::Offset(reply->offset()), reactor_.executor,
+                              weakly(&Delivery::begin_batch));
+}
+
+void DeadLetterWriter::Delivery::build(const config::TopicConfig& topic, bool copies) {
+  timeout_.cancel();
+  const std::int32_t bytes_max =
+      std::min({topic.max_message_bytes, topic.segment_bytes,
+                node_.config.socket_request_max_bytes - kProduceOverheadBytes});
+  const DeadLetterBatch::Options options{
+      .from = end_,
+      .now = node_.clock.wall_ms(),
+      .copies = copies,
+      .bytes_max = static_cast<std::size_t>(std::max(0, bytes_max)),
+      .count_max = count_max_};
+  const auto built = std::make_shared<Built>();
+  reactor_.executor.blocking(
+      [built, order = order_, options] { *built = DeadLetterBatch::build(*order, options); },
+      [built, then = weakly(&Delivery::send)]() mutable { then(std::move(*built)); });
+}
+
+void DeadLetterWriter::Delivery::send(Built built) {
+  if (!built) return finish({ErrorCode::kKafkaStorageError, std::move(built.error())});
+  batch_ = std::make_shared<DeadLetterBatch>(std::move(*built));
+  reactor_.executor.timers().set(timeout_, reactor_.executor.now() + kDeadLetterStepTimeout);
+  if (leader_ == node_.broker_id) return append_here();
+  wire::ProduceRequest request{
+      .acks = -1, .timeout_ms = static_cast<std::int32_t>(kDeadLetterStepTimeout.count() / 2)};
+  request.topic_data.push_back(
+      {.topic_id = topic_id_,
+       .partition_data = {{.index = partition_, .records = wire::Records::of(batch_->bytes)}}});
+  // The request views the batch until it has a connection, which may be after a timeout.
+  shared_.peers.call<wire::ProduceResponse>(
+      reactor_, leader_, std::move(request),
+      [batch = batch_, then = weakly(&Delivery::on_produced)](wire::ProduceResponse* response,
+                                                              const io::IoError& error) mutable {
+        then(response, error);
+      });
+}
+
+void DeadLetterWriter::Delivery::append_here() {
+  const auto partition = node_.partitions->snapshot()->find(topic_id_, partition_);
+  if (partition == nullptr) return finish({ErrorCode::kNotLeaderOrFollower, {}});
+  const base::WallMs now = node_.clock.wall_ms();
+  auto checked = record::validate_produce(
+      batch_->bytes, partition->config()->validate_options(wire::ProduceRequest::kVersionMax, now));
+  if (!checked) return on_written({checked.error().code, std::move(checked.error().message)});
+  BatchAppend append;
+  append.batch = checked->rewritten.empty() ? batch_->bytes : checked->rewritten;
+  append.acks_all = true;
+  partition->append(append, now);
+  if (append.error != ErrorCode::kNone) return on_written({append.error, append.message});
+  if (partition->await_committed(append.end_offset, reactor_.executor,
+                                 std::make_shared<Commit>(weakly(&Delivery::on_written)), 0)) {
+    on_written({});
+  }
+}
+
+void DeadLetterWriter::Delivery::on_produced(wire::ProduceResponse* response,
+                                             const io::IoError& error) {
+  if (response == nullptr || response->responses.empty() ||
+      response->responses.front().partition_responses.empty()) {
+    return finish({ErrorCode::kNetworkException, "broker " + std::to_string(leader_.value()) +
+                                                     " cannot be reached: " + error.what});
+  }
+  const auto& result = response->responses.front().partition_responses.front();
+  on_written({result.error_code, result.error_message.value_or("")});
+}
+
+void DeadLetterWriter::Delivery::on_written(wire::Error error) {
+  const bool is_too_large =
+      error.code == ErrorCode::kMessageTooLarge || error.code == ErrorCode::kRecordListTooLarge;
+  if (error.code == ErrorCode::kNone) {
+    end_ = batch_->end;
+    omits_next_copy_ = false;
+  } else if (is_too_large && !omits_next_copy_) {
+    omits_next_copy_ = batch_->count == 1;
+    count_max_ = std::max(1, batch_->count / 2);
+  } else {
+    return finish(std::move(error));
+  }
+  begin_batch();
+}
+
+void DeadLetterWriter::Delivery::finish(wire::Error error) {
+  const auto self = shared_from_this();
+  shared_.deliveries[reactor_.index].erase(self);
+  timeout_.cancel();
+  if (error.code != ErrorCode::kNone) {
+    error.message =
+        "the dead-letter topic " + topic_ + " cannot be written: " + std::string(error.text());
+  }
+  done_({.error = std::move(error), .end = end_});
+}
+
+DeadLetterWriter::DeadLetterWriter(Node& node, base::Random random)
+    : shared_(std::make_shared<Shared>(node, random)) {}
+
+DeadLetterWriter::~DeadLetterWriter() = default;
+
+std::string DeadLetterWriter::topic_of(const meta::Image& image, std::string_view group) {
+  if (!image.has_dead_letters()) return {};
+  const meta::Configs& configs = image.group_configs(group);
+  const auto found = configs.find("errors.deadletterqueue.topic.name");
+  return found == configs.end() ? std::string() : found->second;
+}
+
+void DeadLetterWriter::write(io::Executor& here, DeadLetterOrder order, Done done) {
+  const auto& reactors = shared_->node.reactors;
+  const auto reactor =
+      std::ranges::find_if(reactors, [&](const auto& each) { return &each->executor == &here; });
+  CHECK(reactor != reactors.end() && here.here());
+  const auto delivery =
+      std::make_shared<Delivery>(*shared_, **reactor, std::move(order), std::move(done));
+  shared_->deliveries[(*reactor)->index].insert(delivery);
+  delivery->start();
+}
+
+}  // namespace broker
