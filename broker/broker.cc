@@ -8,7 +8,10 @@
 #include "broker/coordination/group_coordinators.h"
 #include "broker/coordination/producer_ids.h"
 #include "broker/coordination/relocator.h"
+#include "broker/coordination/share_coordinators.h"
+#include "broker/coordination/share_state_client.h"
 #include "broker/coordination/txn_coordinators.h"
+#include "broker/dead_letter/dead_letter_writer.h"
 #include "broker/link/links.h"
 #include "broker/log/directories/log_directories.h"
 #include "broker/membership/controller_client.h"
@@ -147,16 +150,11 @@ void Broker::begin() {
   node_.isr_change_wanted = [this](std::shared_ptr<Partition> partition) {
     isr_changes_->wanted(std::move(partition));
   };
-  groups_ = std::make_unique<GroupCoordinators>(node_, seams_.random.split("groups"));
-  node_.groups = groups_.get();
   peers_ = std::make_unique<BrokerPeers>(node_, seams_.random.split("peers"));
   node_.peers = peers_.get();
   leader_check_ = std::make_unique<LeaderCheck>(node_);
   node_.leader_check = leader_check_.get();
-  transactions_ = std::make_unique<TxnCoordinators>(node_);
-  node_.transactions = transactions_.get();
-  relocator_ = std::make_unique<Relocator>(node_);
-  node_.relocator = relocator_.get();
+  make_coordinators();
   links_ = std::make_unique<Links>(node_, seams_.load_source_security,
                                    accept_on(0, config_.inter_broker_listener_name),
                                    seams_.random.split("links"));
@@ -174,11 +172,27 @@ void Broker::begin() {
         hosting_->on_change(after, delta);
         groups_->on_change(before, after, delta);
         transactions_->on_change(before, after, delta);
+        share_coordinators_->on_change(before, after, delta);
         hosting_->when_applied(after->offset(), home(),
                                [this, after, delta] { on_applied(after, delta); });
       },
       // The controller may take it for our end.
       [this] { registrar_->heartbeat_soon(); });
+}
+
+void Broker::make_coordinators() {
+  groups_ = std::make_unique<GroupCoordinators>(node_, seams_.random.split("groups"));
+  node_.groups = groups_.get();
+  transactions_ = std::make_unique<TxnCoordinators>(node_);
+  node_.transactions = transactions_.get();
+  relocator_ = std::make_unique<Relocator>(node_);
+  node_.relocator = relocator_.get();
+  share_coordinators_ = std::make_unique<ShareCoordinators>(node_);
+  node_.share_coordinators = share_coordinators_.get();
+  share_state_ = std::make_unique<ShareStateClient>(node_, seams_.random.split("share state"));
+  node_.share_state = share_state_.get();
+  dead_letters_ = std::make_unique<DeadLetterWriter>(node_, seams_.random.split("dead letters"));
+  node_.dead_letters = dead_letters_.get();
 }
 
 void Broker::host_partitions() {
@@ -204,6 +218,7 @@ void Broker::host_partitions() {
   hosting_->on_reopened([this](const meta::ImagePtr& image, const meta::Delta& delta) {
     groups_->on_change(image, image, delta);
     transactions_->on_change(image, image, delta);
+    share_coordinators_->on_change(image, image, delta);
     replicator_->on_change(*image, delta);
     links_->on_change(image, delta);
     directory_watch_->on_applied(*image, delta);
@@ -235,6 +250,8 @@ void Broker::describe_heartbeats() {
       [this](proto::HeartbeatRequest& request) {
         directory_watch_->describe(request);
         relocator_->describe(request);
+        share_coordinators_->describe(request);
+        share_state_->describe(request);
         // Until then partitions are being opened, and an empty table would be told as all there is.
         if (!registrar_->fenced()) size_report_.describe(request);
       },
@@ -351,6 +368,7 @@ void Broker::close(std::move_only_function<void()> done) {
       metadata_->stop();
       isr_changes_->stop();
       transactions_->stop();
+      share_coordinators_->stop();
       groups_->stop();
       relocator_->stop();
       directory_watch_->stop();

@@ -104,6 +104,7 @@ class Broker {
   Replicator::Options replicator_options();
   void describe_heartbeats();
   void begin();
+  void make_coordinators();
   void host_partitions();
   void on_applied(const meta::ImagePtr& image, const meta::Delta& delta);
   void recall_clients(bool again);
@@ -134,6 +135,9 @@ class Broker {
   SizeReport size_report_{table_};
   std::unique_ptr<BrokerPeers> peers_;
   std::unique_ptr<LeaderCheck> leader_check_;
+  std::unique_ptr<ShareCoordinators> share_coordinators_;
+  std::unique_ptr<ShareStateClient> share_state_;
+  std::unique_ptr<DeadLetterWriter> dead_letters_;
   std::unique_ptr<TxnCoordinators> transactions_;
   std::unique_ptr<GroupCoordinators> groups_;
   std::unique_ptr<Relocator> relocator_;

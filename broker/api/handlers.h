@@ -65,6 +65,11 @@
   X(describe_topic_partitions, DescribeTopicPartitions, 0, 0)            \
   X(add_raft_voter, AddRaftVoter, 0, 1)                                  \
   X(remove_raft_voter, RemoveRaftVoter, 0, 0)                            \
+  X(initialize_share_group_state, InitializeShareGroupState, 0, 0)       \
+  X(read_share_group_state, ReadShareGroupState, 0, 0)                   \
+  X(write_share_group_state, WriteShareGroupState, 0, 1)                 \
+  X(delete_share_group_state, DeleteShareGroupState, 0, 0)               \
+  X(read_share_group_state_summary, ReadShareGroupStateSummary, 0, 1)    \
   X(streams_group_heartbeat, StreamsGroupHeartbeat, 0, 1)                \
   X(streams_group_describe, StreamsGroupDescribe, 0, 1)
 

@@ -11,6 +11,7 @@
 #include "broker/api/lookup.h"
 #include "broker/api/security/permissions.h"
 #include "broker/coordination/group_coordinators.h"
+#include "broker/coordination/share_coordinators.h"
 #include "broker/coordination/txn_coordinators.h"
 #include "broker/hosting/hosting.h"
 #include "broker/membership/controller_client.h"
@@ -162,7 +163,10 @@ proto::CreateTopicsRequest to_create(const Node& node, const meta::ImagePtr& ima
       request.MergeFrom(groups ? node.groups->creation() : node.transactions->creation());
       continue;
     }
-    if (meta::is_internal_topic(*topic.name)) continue;  // nothing here uses it
+    if (*topic.name == meta::kShareStateTopic) {
+      if (image->has_share_groups()) request.MergeFrom(node.share_coordinators->creation());
+      continue;
+    }
     auto* create = request.add_topics();
     create->set_name(*topic.name);
     create->set_partitions(-1);

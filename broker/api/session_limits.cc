@@ -80,7 +80,10 @@ void Session::charge(std::uint64_t slot, const ApiEntry& entry, std::size_t byte
   if (!quota || use_.replica || !authentication_.is_authenticated() ||
       key == wire::ApiKey::kSaslHandshake)
     return;
-  if (key == wire::ApiKey::kWriteTxnMarkers && caller_.is_broker(std::nullopt)) return;
+  const bool is_between_brokers =
+      key == wire::ApiKey::kWriteTxnMarkers || (key >= wire::ApiKey::kInitializeShareGroupState &&
+                                                key <= wire::ApiKey::kReadShareGroupStateSummary);
+  if (is_between_brokers && caller_.is_broker(std::nullopt)) return;
   const std::chrono::seconds most(node_.access_control->settings.quota_sample_seconds);
   throttle(slot, std::min<base::Duration>(
                      most, quota.bucket->use(0, quota.limit, reactor_.executor.now())));

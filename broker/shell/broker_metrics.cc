@@ -6,6 +6,7 @@
 
 #include "broker/api/table.h"
 #include "broker/coordination/group_coordinators.h"
+#include "broker/coordination/share_coordinators.h"
 #include "broker/coordination/txn_coordinators.h"
 #include "broker/hosting/partition_table.h"
 #include "broker/log/compaction/cleaner.h"
@@ -86,6 +87,20 @@ void add_transactions(host::Metrics& metrics, Broker& broker) {
   metrics.alias("moldau_txn_coordinator_partitions", "moldau_txn_shards");
   metrics.alias("moldau_txn_coordinator_partitions_loading", "moldau_txn_shards_loading");
   add_rows(metrics, txn::kMetrics, [totals] { return totals().stats; });
+}
+
+void add_share_coordinators(host::Metrics& metrics, Broker& broker) {
+  const auto totals = [&broker] { return broker.node().share_coordinators->totals(); };
+  metrics.gauge("moldau_share_coordinator_partitions",
+                "Partitions of __share_group_state that this broker coordinates.", {},
+                [totals] { return static_cast<double>(totals().shards); });
+  metrics.gauge("moldau_share_coordinator_partitions_loading",
+                "Partitions of __share_group_state that this broker is loading.", {},
+                [totals] { return static_cast<double>(totals().shards_loading); });
+  metrics.gauge("moldau_share_coordinator_states",
+                "Share partitions whose state this broker stores.", {},
+                [totals] { return static_cast<double>(totals().states); });
+  add_rows(metrics, share_state::kMetrics, [totals] { return totals().stats; });
 }
 
 // Of each topic this broker holds: totals over its partitions.
@@ -306,6 +321,7 @@ void add_broker_metrics(host::Metrics& metrics, Broker& broker, bool kafka_names
   add_groups(metrics, broker);
   add_group_metrics(metrics, broker);
   add_transactions(metrics, broker);
+  add_share_coordinators(metrics, broker);
   for (const auto& reactor : broker.node().reactors) add_reactor(metrics, *reactor->stats);
   metrics.gauge(
       "moldau_inflight_bytes",

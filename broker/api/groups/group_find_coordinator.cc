@@ -1,11 +1,12 @@
-// FindCoordinator 0-6: which broker coordinates a group or a transactional id. Version 4 asks for
-// many at once. Kinds: 0 group; 1 transactional id; 2 share group (version 6) has no coordinator in
-// this release.
+// FindCoordinator, versions 0-6, says which broker coordinates a group (type 0), a transactional ID
+// (type 1) or, from version 6, a share partition (type 2). From version 4 it takes many keys.
 #include <utility>
 
 #include "broker/api/groups/group_ask.h"
 #include "broker/api/handlers.h"
+#include "broker/coordination/share_coordinators.h"
 #include "broker/coordination/txn_coordinators.h"
+#include "broker/share_state/coordinator_key.h"
 #include "common/wire/msg/find_coordinator_request.h"
 #include "common/wire/msg/find_coordinator_response.h"
 
@@ -35,7 +36,7 @@ wire::Error check_kind(std::int8_t kind, std::int16_t version) {
       return {};
     case kShare:
       if (version < kShareSince) break;
-      return {.code = ErrorCode::kInvalidRequest, .message = "share groups are not supported"};
+      return {};
     default:
       break;
   }
@@ -103,8 +104,13 @@ void find_coordinator(Context& context, const wire::FindCoordinatorRequest& requ
     };
     if (request.key_type == kTransaction) {
       context.node.transactions->find(keys[i], context.reactor.executor, std::move(done));
-    } else {
+    } else if (request.key_type == kGroup) {
       context.node.groups->find(keys[i], context.reactor.executor, std::move(done));
+    } else if (const auto key = share_state::parse_coordinator_key(keys[i])) {
+      context.node.share_coordinators->find(*key, context.reactor.executor, std::move(done));
+    } else {
+      done(CoordinatorPlace{.error = ErrorCode::kInvalidRequest,
+                            .message = "the key does not have the form group:topic ID:partition"});
     }
   }
   all->one_done();

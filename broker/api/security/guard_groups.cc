@@ -156,6 +156,9 @@ bool guard(Context& context, wire::OffsetFetchRequest& request,
 bool guard(Context& context, wire::FindCoordinatorRequest& request,
            Reply<wire::FindCoordinatorResponse>& reply) {
   const auto error_of = [&](const std::string& key) {
+    if (request.key_type == 2) {  // Earlier versions have no such keys, as the handler says.
+      return unless(context.version < 6 || context.may.cluster(), kClusterDenied);
+    }
     return request.key_type == 1 ? unless(context.may.transaction(key), kTransactionDenied)
                                  : unless(context.may.group(key), kGroupDenied);
   };
