@@ -50,7 +50,7 @@ share_state::Result take_share_state_result(const auto& from) {
     state.batches = share_state::batches_from_wire(from.state_batches);
   }
   if constexpr (requires { from.leader_epoch; }) {
-    state.leader_epoch = base::LeaderEpoch(from.leader_epoch);
+    state.leader_epoch = base::LeaderEpoch(from.stored_leader_epoch);
     state.complete_count = from.delivery_complete_count;
   }
   return result;

@@ -75,8 +75,8 @@ enum class Operation : std::uint8_t {
   kWrite,
   // Removes the state, and succeeds if there is none.
   kDelete,
-  // Returns the state without its batches. Without a state, both epochs are 0 and `start` is
-  // absent.
+  // Returns the state without its batches. Its leader epoch is -1 until a leader has read it, where
+  // Kafka's APIs show 0. Without a state, both epochs are 0 and `start` is absent.
   kSummarize,
 };
 

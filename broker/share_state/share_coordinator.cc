@@ -31,6 +31,12 @@ State without_batches(const State& state) {
           .complete_count = state.complete_count};
 }
 
+State summary_of(const Snapshot& current) {
+  State summary = without_batches(current.state);
+  if (current.is_unread) summary.leader_epoch = base::LeaderEpoch(kAnyEpoch);
+  return summary;
+}
+
 bool is_deposed(const State& asked, const State& stored) {
   return asked.leader_epoch.value() != kAnyEpoch && asked.leader_epoch < stored.leader_epoch;
 }
@@ -116,7 +122,7 @@ Result ShareCoordinator::decide(const Call& call, Request& request, Output& out)
       append(encode_tombstone(request.key), call.wall_ms, out);
       return {};
     case Operation::kSummarize:
-      if (stored != nullptr) return {.state = without_batches(stored->current.state)};
+      if (stored != nullptr) return {.state = summary_of(stored->current)};
       return {.state = {.state_epoch = 0, .leader_epoch = base::LeaderEpoch(0)}};
   }
   return invalid_request("the operation is unknown");

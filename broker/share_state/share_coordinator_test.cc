@@ -129,6 +129,7 @@ TEST_F(ShareCoordinatorTest, LeaderOfADeletedGroupCannotWriteIntoItsSuccessor) {
   sweep();
   commit();
   reload();
+  EXPECT_EQ(ask({}).state.leader_epoch, LeaderEpoch(-1));
   EXPECT_EQ(write(1, 0, 50), ErrorCode::kFencedStateEpoch);
   EXPECT_FALSE(read().state.start.has_value());
   EXPECT_EQ(write(1, 0, 50), ErrorCode::kNone);

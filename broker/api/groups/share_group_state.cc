@@ -2,6 +2,7 @@
 // ReadShareGroupStateSummary (83 to 87), with their guards. Other brokers call the share
 // coordinator with them. The five messages have one shape, and the same names for the fields that
 // they have.
+#include <algorithm>
 #include <map>
 #include <memory>
 #include <string>
@@ -65,20 +66,25 @@ void put_share_state_result(const share_state::Result& result, auto& to) {
     to.start_offset = share_state::start_to_wire(state.start);
   }
   if constexpr (requires { to.leader_epoch; }) {
-    to.leader_epoch = state.leader_epoch.value();
+    to.leader_epoch = std::max(0, state.leader_epoch.value());
+    to.stored_leader_epoch = state.leader_epoch.value();
     to.delivery_complete_count = state.complete_count;
   }
 }
 
-void ask_share_coordinators(Context& context, std::vector<share_state::Request> requests,
-                            Gathering<share_state::Result>::Done done) {
-  io::Executor& here = context.reactor.executor;
-  const auto all = std::make_shared<Gathering<share_state::Result>>(
-      here, std::vector<share_state::Result>(requests.size()), std::move(done));
-  for (std::size_t i = 0; i < requests.size(); ++i) {
-    context.node.share_coordinators->ask(std::move(requests[i]), here, all->place(i));
+template <class Response>
+Response share_state_response(const ShareStateIndexes& indexes,
+                              const std::vector<share_state::Result>& results) {
+  Response response;
+  for (const auto& [partition, index] : indexes) {
+    if (response.results.empty() || response.results.back().topic_id != partition.first) {
+      response.results.emplace_back().topic_id = partition.first;
+    }
+    auto& to = response.results.back().partitions.emplace_back();
+    to.partition = partition.second;
+    put_share_state_result(results[index], to);
   }
-  all->all_asked();
+  return response;
 }
 
 // As in Kafka, a request without a group or with an empty list gets a response without results, and
@@ -96,35 +102,27 @@ void serve_share_state(Context& context, share_state::Operation operation, const
   if (bytes > bounds::kRequestBytesMax) {
     return reply.close_connection("a request to the share coordinator has too many partitions");
   }
-  std::vector<share_state::Request> requests;
-  ShareStateIndexes indexes;
+  io::Executor& here = context.reactor.executor;
+  const auto indexes = std::make_shared<ShareStateIndexes>();
+  const auto all = std::make_shared<Gathering<share_state::Result>>(
+      here, std::vector<share_state::Result>(count),
+      [indexes, reply = std::move(reply)](const std::vector<share_state::Result>& results) mutable {
+        reply(share_state_response<Response>(*indexes, results));
+      });
+  std::size_t index = 0;
   for (const auto& topic : message.topics) {
     for (const auto& each : topic.partitions) {
-      const auto [at, is_first] = indexes.try_emplace({topic.topic_id, each.partition});
+      const auto [at, is_first] = indexes->try_emplace({topic.topic_id, each.partition});
       // Each repeat of a read would keep a copy of the whole state.
-      if (is_first || operation != share_state::Operation::kRead) {
-        at->second = requests.size();
-        requests.push_back(
-            {.operation = operation, .key = {message.group_id, topic.topic_id, each.partition}});
-      }
-      take_share_state_request(each, requests[at->second]);
+      if (!is_first && operation == share_state::Operation::kRead) continue;
+      at->second = index++;
+      share_state::Request request{.operation = operation,
+                                   .key = {message.group_id, topic.topic_id, each.partition}};
+      take_share_state_request(each, request);
+      context.node.share_coordinators->ask(std::move(request), here, all->place(at->second));
     }
   }
-  ask_share_coordinators(
-      context, std::move(requests),
-      [indexes = std::move(indexes),
-       reply = std::move(reply)](std::vector<share_state::Result> results) mutable {
-        Response response;
-        for (const auto& [partition, index] : indexes) {
-          if (response.results.empty() || response.results.back().topic_id != partition.first) {
-            response.results.emplace_back().topic_id = partition.first;
-          }
-          auto& to = response.results.back().partitions.emplace_back();
-          to.partition = partition.second;
-          put_share_state_result(results[index], to);
-        }
-        reply(response);
-      });
+  all->all_asked();
 }
 
 template <class Response>
