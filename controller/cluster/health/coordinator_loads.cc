@@ -31,9 +31,10 @@ std::string CoordinatorLoads::Unloaded::to_string() const {
 std::vector<CoordinatorLoads::Unloaded> CoordinatorLoads::unloaded(const meta::Image& image) const {
   std::vector<Unloaded> out;
   std::vector<Unloaded> loading;
-  for (const std::string_view name : meta::kCoordinatorTopics) {
+  for (const std::string_view name :
+       {meta::kCoordinatorTopics[0], meta::kCoordinatorTopics[1], meta::kShareStateTopic}) {
     const meta::Topic* topic = image.topic(name);
-    if (topic == nullptr) continue;
+    if (topic == nullptr || (name == meta::kShareStateTopic && !image.has_share_groups())) continue;
     std::int32_t index = -1;
     for (const meta::Partition& partition : topic->partitions) {
       ++index;
