@@ -82,7 +82,8 @@ def of_groups(ids: dict[str, str], version: int) -> Requests:
         "OffsetDelete": for_both(Topics=topics(ids, {"PartitionIndex": 7})),
         "FindCoordinator": [
             {"KeyType": kind, "Key": name, "CoordinatorKeys": NAMES} for kind in (0, 1) for name in NAMES[:2]
-        ],
+        ]
+        + [{"KeyType": 2, "Key": "ok.there", "CoordinatorKeys": ["ok.there"]}],
         "JoinGroup": for_both(SessionTimeoutMs=1),
         "Heartbeat": for_both(),
         "LeaveGroup": for_both(Members=[{"MemberId": "stranger"}]),
@@ -133,6 +134,7 @@ def of_transactions(ids: dict[str, str]) -> Requests:
 def of_cluster(ids: dict[str, str]) -> Requests:
     one = topics(ids, 0, NAMES[:1])
     quota = {"Entity": [{"EntityType": "user", "EntityName": "x"}], "Ops": [{"Key": "producer_byte_rate", "Value": 1}]}
+    state = {"GroupId": "ok.there", "Topics": [{"TopicId": ids["ok.missing"], "Partitions": [{}]}]}
     return {
         "ApiVersions": [{"ClientSoftwareName": "a", "ClientSoftwareVersion": "1"}],
         "SaslHandshake": [{"Mechanism": "PLAIN"}],
@@ -156,6 +158,8 @@ def of_cluster(ids: dict[str, str]) -> Requests:
         "ListConfigResources": [{"ResourceTypes": [4]}],
         "AddRaftVoter": [{"ClusterId": "another"}],
         "RemoveRaftVoter": [{"ClusterId": "another"}],
+        **{f"{verb}ShareGroupState": [state] for verb in ("Initialize", "Read", "Write", "Delete")},
+        "ReadShareGroupStateSummary": [state],
     }
 
 

@@ -111,6 +111,8 @@ def create_resources(node):
             lambda kind=kind: not ask("FindCoordinator", 1, Key="x", KeyType=kind)["ErrorCode"],
             every=0.02,
         )
+    share = {"KeyType": 2, "CoordinatorKeys": [f"x:{'A' * 22}:0"]}
+    until("share coordinators", 30, lambda: not ask("FindCoordinator", 6, **share)["Coordinators"][0]["ErrorCode"])
     for name in NAMES[:2]:
         ask("Produce", 9, Acks=-1, TimeoutMs=9000, TopicData=[records(name)])
         until(
