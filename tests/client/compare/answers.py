@@ -32,6 +32,11 @@ LEFT_OUT = {
     "TotalBytes",
     "UsableBytes",
     "Documentation",
+    "AcknowledgeErrorMessage",
+    # Moldau's brokers tell each other these in tagged fields.
+    "StoredStateEpoch",
+    "StoredLeaderEpoch",
+    "StoredCompleteCount",
 }
 IDS = {
     "MemberId": "member",

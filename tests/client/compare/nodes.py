@@ -12,8 +12,14 @@ SETTINGS = {
     "auto.create.topics.enable": "false",
     "offsets.topic.num.partitions": "8",
     "transaction.state.log.num.partitions": "4",
+    "share.coordinator.state.topic.num.partitions": "4",
+    "group.share.assignment.interval.ms": "0",
 }
-AT_ONCE = {"group.consumer.min.assignment.interval.ms": "0", "group.consumer.assignor.offload.enable": "false"}
+AT_ONCE = {
+    "group.consumer.min.assignment.interval.ms": "0",
+    "group.consumer.assignor.offload.enable": "false",
+    "group.share.assignor.offload.enable": "false",
+}
 
 
 class SmallKafka(nodes.Kafka):

@@ -2,12 +2,13 @@
 
 from collections.abc import Callable
 
-from client.compare.areas import administration, groups, records, streams_groups, transactions
+from client.compare.areas import administration, groups, records, shares, streams_groups, transactions
 from client.compare.steps import Run, Steps
 
 AREAS: dict[str, Callable[[Run], Steps]] = {
     "records": records.steps,
     "groups": groups.steps,
+    "shares": shares.steps,
     "transactions": transactions.steps,
     "streams-groups": streams_groups.steps,
     "administration": administration.steps,
