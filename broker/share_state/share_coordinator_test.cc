@@ -58,7 +58,7 @@ class ShareCoordinatorTest : public ::testing::Test {
     results.clear();
     submit(std::move(request));
     commit();
-    return results.at(0);
+    return results.at(results.size() - 1);
   }
   Result initialize(std::int32_t epoch, std::optional<Offset> start, bool keeps_existing = false) {
     return ask({.operation = Operation::kInitialize,
