@@ -6,7 +6,6 @@
 #include <chrono>
 #include <set>
 
-#include "broker/api/admin/topic_defaults.h"
 #include "broker/api/handlers.h"
 #include "broker/api/lookup.h"
 #include "broker/api/security/permissions.h"
@@ -16,6 +15,7 @@
 #include "broker/hosting/hosting.h"
 #include "broker/membership/controller_client.h"
 #include "broker/membership/recent_losses.h"
+#include "broker/membership/topic_defaults.h"
 #include "broker/replication/leader_check.h"
 #include "common/base/mutant.h"
 #include "common/meta/topic_name.h"

@@ -7,11 +7,11 @@
 #include <set>
 #include <utility>
 
-#include "broker/api/admin/topic_defaults.h"
 #include "broker/dead_letter/dead_letter_batch.h"
 #include "broker/hosting/hosting.h"
 #include "broker/hosting/partition_table.h"
 #include "broker/membership/controller_client.h"
+#include "broker/membership/topic_defaults.h"
 #include "broker/partition/partition.h"
 #include "broker/replication/broker_peers.h"
 #include "common/base/check.h"
@@ -175,7 +175,7 @@ void DeadLetterWriter::Delivery::create_topic() {
   config->set_value("true");
   reactor_.executor.timers().set(timeout_, reactor_.executor.now() + kDeadLetterStepTimeout);
   node_.controller->call(proto::methods::kCreateTopics,
-                         api::with_own_defaults(std::move(request), node_.config),
+                         with_own_defaults(std::move(request), node_.config),
                          kDeadLetterStepTimeout, reactor_.executor, weakly(&Delivery::on_created));
 }
 

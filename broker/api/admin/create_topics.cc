@@ -4,11 +4,11 @@
 #include <chrono>
 
 #include "broker/api/admin/config_entries.h"
-#include "broker/api/admin/topic_defaults.h"
 #include "broker/api/handlers.h"
 #include "broker/api/proto_values.h"
 #include "broker/hosting/hosting.h"
 #include "broker/membership/controller_client.h"
+#include "broker/membership/topic_defaults.h"
 #include "common/wire/msg/create_topics_request.h"
 #include "common/wire/msg/create_topics_response.h"
 

@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "broker/api/admin/config_entries.h"
-#include "broker/api/admin/topic_defaults.h"
 #include "broker/api/groups/group_ask.h"
 #include "broker/api/handlers.h"
 #include "broker/api/security/permissions.h"
@@ -15,6 +14,7 @@
 #include "broker/group/streams/streams_limits.h"
 #include "broker/hosting/hosting.h"
 #include "broker/membership/controller_client.h"
+#include "broker/membership/topic_defaults.h"
 #include "common/base/level.h"
 #include "common/base/text.h"
 #include "common/config/streams_group_config.h"

@@ -4,7 +4,7 @@
 #include "common/config/broker_config.h"
 #include "proto/controller.pb.h"
 
-namespace broker::api {
+namespace broker {
 
 // Applies the defaults that are configured on this broker. The controller fills in the rest.
 inline proto::CreateTopicsRequest with_own_defaults(proto::CreateTopicsRequest request,
@@ -19,4 +19,4 @@ inline proto::CreateTopicsRequest with_own_defaults(proto::CreateTopicsRequest r
   return request;
 }
 
-}  // namespace broker::api
+}  // namespace broker
