@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <chrono>
 
+#include "common/base/level.h"
 #include "common/client/connection.h"
 #include "common/wire/api_key.h"
 #include "common/wire/msg/api_versions_request.h"
@@ -14,6 +15,10 @@
 
 namespace client {
 namespace {
+
+// These are the keys from MoldauShareReceive to MoldauShareSubscribe.
+constexpr std::int16_t kFirstQueueApiKey = 20002;
+constexpr std::int16_t kLastQueueApiKey = 20005;
 
 const wire::ApiVersionsResponse::ApiVersion* find_api(const wire::ApiVersionsResponse& response,
                                                       std::int16_t api_key) {
@@ -75,9 +80,19 @@ std::optional<std::int16_t> Connection::common_version(std::int16_t api_key, Ver
 Try<std::int16_t> Connection::choose_version(std::int16_t api_key, Versions ours) const {
   if (const auto version = common_version(api_key, ours)) return *version;
   if (api_key == wire::MoldauAdminRequest::kApiKey) return ours.max;
+  const bool is_for_queues = api_key >= kFirstQueueApiKey && api_key <= kLastQueueApiKey;
+  // The finalized version can rise while the connection lives, so the broker checks that itself.
+  const auto knows_queues = [](const auto& feature) {
+    return feature.name == base::kLevelFeature && feature.max_version >= base::kQueueLevel;
+  };
+  if (is_for_queues && std::ranges::any_of(capabilities_.supported_features, knows_queues))
+    return ours.max;
   const std::string name(wire::name(static_cast<wire::ApiKey>(api_key)));
   std::string what = "broker " + address_.to_string();
-  if (const auto* api = find_api(capabilities_, api_key)) {
+  if (is_for_queues) {
+    what += " does not support " + name +
+            ", an API for queues that Apache Kafka and earlier releases of Moldau lack";
+  } else if (const auto* api = find_api(capabilities_, api_key)) {
     what += " supports " + name + " in versions " + std::to_string(api->min_version) + " to " +
             std::to_string(api->max_version) + ", none of which this client can use";
   } else {
