@@ -1,0 +1,87 @@
+#include "common/client/share/acquired_records.h"
+
+#include <algorithm>
+#include <span>
+#include <utility>
+
+#include "common/client/batch_walk.h"
+
+namespace client {
+namespace {
+
+// Assigns the acquired offsets to runs, in ascending order.
+class RunBuilder {
+ public:
+  RunBuilder(std::span<AcquiredRange> ranges, std::vector<OffsetRun>& runs)
+      : rest_(ranges), runs_(runs) {}
+
+  // Returns the range of the lowest offset that is in no run yet, which begins with that offset.
+  const AcquiredRange* next() const { return rest_.empty() ? nullptr : &rest_.front(); }
+
+  // Adds the remaining offsets below `end`.
+  void add_below(std::int64_t end, OffsetRun::Kind kind) {
+    while (!rest_.empty() && rest_.front().first < end) {
+      AcquiredRange& range = rest_.front();
+      const std::int64_t last = std::min(range.last, end - 1);
+      if (!runs_.empty() && runs_.back().kind == kind && runs_.back().last + 1 == range.first) {
+        runs_.back().last = last;
+      } else {
+        runs_.push_back({.first = range.first, .last = last, .kind = kind});
+      }
+      range.first = last + 1;
+      if (range.first > range.last) rest_ = rest_.subspan(1);
+    }
+  }
+
+ private:
+  std::span<AcquiredRange> rest_;
+  std::vector<OffsetRun>& runs_;
+};
+
+bool are_disjoint(const std::vector<AcquiredRange>& sorted) {
+  std::int64_t previous = -1;
+  for (const AcquiredRange& range : sorted) {
+    if (range.first <= previous || range.last < range.first || range.last == INT64_MAX)
+      return false;
+    previous = range.last;
+  }
+  return true;
+}
+
+}  // namespace
+
+AcquiredWalk walk_acquired(base::BytesView batches, std::vector<AcquiredRange> ranges,
+                           const FetchedRecord& message, const AcquiredSink& sink) {
+  AcquiredWalk walk;
+  if (ranges.empty()) return walk;
+  std::ranges::sort(ranges, {}, &AcquiredRange::first);
+  if (!are_disjoint(ranges)) {
+    walk.error = Error{.what = partition_name(message.topic, message.partition) +
+                               ": the broker has sent malformed ranges of acquired records",
+                       .retriable = false,
+                       .kind = Error::Kind::kProtocol};
+    return walk;
+  }
+  RunBuilder runs(ranges, walk.runs);
+  const auto on_record = [&](const FetchedRecord& record) {
+    runs.add_below(record.offset, OffsetRun::Kind::kGap);
+    const AcquiredRange* range = runs.next();
+    if (range == nullptr || range->first != record.offset) return range != nullptr;
+    walk.is_stopped = !sink(record, range->delivery_count);
+    runs.add_below(record.offset + 1, OffsetRun::Kind::kShown);
+    return !walk.is_stopped;
+  };
+  // The leader does not acquire aborted records for a group that reads only committed ones.
+  auto walked = walk_batches(batches, ranges.front().first, {}, message, on_record);
+  if (walked) {
+    runs.add_below(walked->next, OffsetRun::Kind::kGap);
+  } else {
+    walk.error = std::move(walked.error());
+    walk.error->what.insert(0, partition_name(message.topic, message.partition) + ": ");
+  }
+  // An offset beyond the batches is no gap, because acknowledging it as one could lose a record.
+  runs.add_below(INT64_MAX, OffsetRun::Kind::kUnread);
+  return walk;
+}
+
+}  // namespace client
