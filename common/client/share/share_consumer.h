@@ -1,0 +1,75 @@
+// Reads topics as a queue, as a member of a share group, with Kafka's protocol (KIP-932). One task
+// uses it. It calls wait(), read() and accept() in turn, and close() at the end.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "common/client/share/share_session.h"
+
+namespace client {
+
+class ShareConsumer {
+ public:
+  // Gets a sentence when accepted records may be delivered again.
+  using Warn = std::function<void(const std::string&)>;
+
+  ShareConsumer(Client& client, std::string group, std::vector<std::string> topics, Warn warn)
+      : client_(client),
+        member_(client, std::move(group), std::move(topics)),
+        warn_(std::move(warn)) {}
+  ShareConsumer(const ShareConsumer&) = delete;
+  ShareConsumer& operator=(const ShareConsumer&) = delete;
+
+  void subscribe(std::vector<std::string> topics) { member_.subscribe(std::move(topics)); }
+
+  // Sends what is due, and waits until a leader has answered or `span` is over. All leaders
+  // together acquire at most `wanted_count` records, because each acquisition uses up one of a
+  // record's deliveries. Both this and read() fail once an error has lasted for the client's
+  // timeout.
+  io::Task<Try<void>> wait(base::Duration span, std::int64_t wanted_count = INT64_MAX);
+  // Gives the records that have arrived to `sink`. The consumer can still be closed if that throws.
+  Try<void> read(const AcquiredSink& sink);
+  // Accepts all records that the sink has got. The next requests tell the leaders.
+  void accept();
+  // Returns whether the member has partitions, and none of them has had a record for a while.
+  bool is_drained() const;
+  // Sends the last acknowledgements, releases all other records, and leaves the group. It fails if
+  // accepted records may be delivered again.
+  io::Task<Try<void>> close();
+
+ private:
+  struct Leader {
+    ShareSession session;
+    std::set<ShareSession::Place> partitions;  // They are assigned, and this broker leads them.
+    std::chrono::milliseconds empty_for{0};    // So long has it been polled without a result.
+  };
+
+  io::Task<Try<void>> refresh();
+  Try<void> find_leaders();
+  io::Task<Try<void>> send_all(std::int64_t wanted_count);
+  Try<void> read_response(Leader& leader, const AcquiredSink& sink, bool& is_stopped);
+  // Returns the error if it ends the reading. Otherwise the next wait() refreshes the metadata.
+  Try<void> tolerate(Error error);
+
+  Client& client_;
+  ShareMember member_;
+  const Warn warn_;
+  const std::shared_ptr<Signal> signal_ = std::make_shared<Signal>();
+  std::map<base::Uuid, TopicInfo> topics_;
+  std::map<std::int32_t, Leader> leaders_;
+  std::int32_t last_asked_ = -1;
+  bool is_stale_ = false;
+  std::optional<base::Instant> give_up_at_;  // The first of a series of errors sets it.
+  base::Instant last_error_at_{};
+};
+
+}  // namespace client
