@@ -5,6 +5,12 @@ moldau_library(client
   SOURCES address.cc batch_walk.cc client.cc exchange.cc fetcher.cc group_member.cc group_offsets.cc metadata.cc
     offsets.cc partitioner.cc producer.cc range_assignor.cc record_accumulator.cc retry.cc
   DEPS client_connection record)
+moldau_library(client_share
+  SOURCES share/acquired_records.cc share/queue_calls.cc share/share_consumer.cc share/share_member.cc
+    share/share_session.cc
+  DEPS client)
+moldau_test(client_share_test SOURCES share/acquired_records_test.cc share/share_consumer_test.cc
+  DEPS client_share sim_world)
 moldau_test(client_test
   SOURCES address_test.cc batch_walk_test.cc client_test.cc connection_test.cc fetcher_test.cc group_member_test.cc
     partitioner_test.cc producer_test.cc range_assignor_test.cc
