@@ -22,7 +22,7 @@ moldau_library(cli
     command/links/link_calls.cc command/links/link_change_text.cc command/links/link_command.cc
     command/links/link_layout.cc command/links/link_mirrors.cc
     command/links/link_settings.cc command/links/link_status.cc command/links/link_text.cc
-    command/links/link_waits.cc command/records/consume.cc
+    command/links/link_waits.cc command/records/consume.cc command/records/consume_queue.cc
     command/records/line_input.cc command/records/printer.cc command/records/produce.cc
     command/records/produce_input.cc command/records/topic_copy.cc command/records/topic_selection.cc
     command/records/record_encoder.cc command/records/registry_link.cc command/records/schema.cc
@@ -33,7 +33,7 @@ moldau_library(cli
     command/topics/topic_describe.cc command/topics/topic_list.cc command/topics/topic_lookup.cc
     command/topics/topic_replication.cc
   DEPS cli_text cli_client cli_dev cli_dev_node cli_dump cli_import meta CLI11::CLI11 fmt::fmt
-    nlohmann_json::nlohmann_json)
+    nlohmann_json::nlohmann_json client_share)
 
 add_executable(moldau main.cc)
 target_link_libraries(moldau PRIVATE cli host_allocator)

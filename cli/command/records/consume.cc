@@ -10,6 +10,7 @@
 #include "cli/client/offsets.h"
 #include "cli/command/context.h"
 #include "cli/command/leaf.h"
+#include "cli/command/records/consume_queue.h"
 #include "cli/command/records/printer.h"
 #include "cli/command/records/topic_selection.h"
 #include "cli/command/topics/topic_lookup.h"
@@ -30,8 +31,9 @@ struct ConsumeOptions : PrintOptions {
   std::string group;
   bool regex = false;
   bool no_commit = false;
+  bool queue = false;
   bool exit_at_end = false;
-  std::string isolation = "committed";
+  std::string isolation;  // It is empty unless the option is given.
 };
 
 // From where to where, as the options say.
@@ -125,7 +127,7 @@ class Planner {
                std::int64_t timestamp) {
     std::vector<OffsetQuery> queries;
     for (std::int32_t partition : partitions) queries.push_back({partition, timestamp});
-    return list_offsets(cluster_, topic, queries, options_.isolation == "committed");
+    return list_offsets(cluster_, topic, queries, options_.isolation != "uncommitted");
   }
 
   std::int64_t first_offset(std::int64_t start, std::int64_t end,
@@ -164,7 +166,7 @@ class Planner {
 
 Fetcher make_fetcher(const ConsumeOptions& options, Context& context, milliseconds long_poll) {
   return Fetcher(context.cluster(),
-                 {.read_committed = options.isolation == "committed", .long_poll = long_poll},
+                 {.read_committed = options.isolation != "uncommitted", .long_poll = long_poll},
                  [&context](const std::string& text) { context.remark("warning: " + text); });
 }
 
@@ -267,7 +269,24 @@ class GroupConsumer {
   bool bounded_ = false;
 };
 
+void check_queue_options(const ConsumeOptions& options) {
+  if (options.group.empty())
+    throw usage_failure("--queue needs the name of a share group", "add --group");
+  const auto refuse = [&](std::string_view option, std::string hint) {
+    throw usage_failure(fmt::format("{} cannot be combined with --queue", option), std::move(hint));
+  };
+  if (!options.offsets.empty() || !options.from.empty()) {
+    refuse(options.from.empty() ? "--offset" : "--from",
+           "`moldau group seek` sets where a share group starts");
+  }
+  if (!options.to.empty()) refuse("--to", "stop with --count or --exit-at-end");
+  if (options.no_commit) refuse("--no-commit", "to only look at the records, leave out --group");
+  if (!options.isolation.empty())
+    refuse("--isolation", "the group's config share.isolation.level decides");
+}
+
 void consume(const ConsumeOptions& options, Context& context) {
+  if (options.queue) check_queue_options(options);
   Span span = span_of(options);
   Printer printer(options, context);
   if (printer.enough()) return;
@@ -282,7 +301,11 @@ void consume(const ConsumeOptions& options, Context& context) {
       consume_alone(options, span, selection, printer, context);
     } else {
       const DelayedSigpipe until_the_group_is_left;
-      GroupConsumer(options, span, selection, printer, context).run();
+      if (options.queue) {
+        consume_queue(options.group, options.exit_at_end, selection, printer, context);
+      } else {
+        GroupConsumer(options, span, selection, printer, context).run();
+      }
     }
   } catch (const Interrupted&) {
     // Ctrl-C is how one stops; what was read is printed.
@@ -290,6 +313,16 @@ void consume(const ConsumeOptions& options, Context& context) {
     printer.flush();
     throw;
   }
+}
+
+void add_consume_group_options(CLI::App& command, ConsumeOptions& options) {
+  command
+      .add_option("-g,--group", options.group,
+                  "Join this consumer group, and continue from its committed offsets")
+      ->type_name("GROUP");
+  command.add_flag("--no-commit", options.no_commit, "Do not commit offsets");
+  command.add_flag("--queue", options.queue,
+                   "Treat GROUP as a share group, and acknowledge each record once it is written");
 }
 
 void add_decode_options(CLI::App& command, ConsumeOptions& options) {
@@ -324,11 +357,7 @@ void add_consume_command(CLI::App& root, Context& context) {
       ->type_name("TIME");
   command->add_option("--to", options->to, "Stop at this time")->type_name("TIME");
   add_repeatable(*command, "-p,--partition", options->partitions, "Read only this partition", "N");
-  command
-      ->add_option("-g,--group", options->group,
-                   "Join this consumer group, and continue from its committed offsets")
-      ->type_name("GROUP");
-  command->add_flag("--no-commit", options->no_commit, "Do not commit offsets");
+  add_consume_group_options(*command, *options);
   command->add_option("-n,--count", options->count, "Exit after N records")
       ->type_name("N")
       ->check(CLI::Range(std::int64_t{0}, INT64_MAX));
@@ -359,7 +388,8 @@ void add_consume_command(CLI::App& root, Context& context) {
       "Examples:\n"
       "  moldau consume orders -o -10 -e -f '%p %o %k %v'\n"
       "  moldau consume orders --from 1h --format json | jq .value\n"
-      "  moldau consume orders -g billing");
+      "  moldau consume orders -g billing\n"
+      "  moldau consume jobs -g workers --queue");
 }
 
 }  // namespace cli

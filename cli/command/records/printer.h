@@ -35,6 +35,8 @@ class Printer {
   // Writes all that was shown to the standard output.
   void flush();
   bool enough() const { return left_ == 0; }
+  // Returns how many more records are to be shown.
+  std::int64_t wanted_count() const { return left_ < 0 ? INT64_MAX : left_; }
 
  private:
   // A record whose views point into `bytes_`.
