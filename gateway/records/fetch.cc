@@ -43,6 +43,8 @@ Fetched fetched_from(const FetchAsk& ask, const wire::FetchResponse::PartitionDa
   return fetched;
 }
 
+}  // namespace
+
 void store_record(const client::FetchedRecord& record, Chunk& chunk) {
   StoredRecord& stored = chunk.records.emplace_back();
   stored.record = record;
@@ -61,8 +63,6 @@ void store_record(const client::FetchedRecord& record, Chunk& chunk) {
   }
   chunk.size += size + kRecordOverhead + record.headers.size() * kRecordHeaderOverhead;
 }
-
-}  // namespace
 
 io::Task<std::vector<Fetched>> fetch(client::Client& kafka, std::int32_t leader,
                                      const std::vector<FetchAsk>& asks, FetchOptions options) {

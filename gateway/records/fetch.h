@@ -66,6 +66,9 @@ struct Chunk {
   std::size_t size = 0;
 };
 
+// Appends a copy of the record. Its topic still points to the same name.
+void store_record(const client::FetchedRecord& record, Chunk& chunk);
+
 // Copies the records from `ask.offset` up to `end`, and stops after kChunkSizeMax.
 client::Try<std::shared_ptr<const Chunk>> read_chunk(const FetchAsk& ask, const Fetched& fetched,
                                                      std::int64_t end);

@@ -25,13 +25,6 @@ std::string with_zone_restored(std::string_view time) {
   return restored;
 }
 
-template <class T, class Target>
-Try<void> store(const Try<T>& parsed, Target& target) {
-  if (!parsed) return std::unexpected(parsed.error());
-  target = static_cast<Target>(*parsed);
-  return {};
-}
-
 Try<void> set_from(ReadQuery& query, std::string_view value, base::WallMs now) {
   using Kind = text::OffsetSpec::Kind;
   const auto from = text::parse_offset_spec(with_zone_restored(value), now);
@@ -80,15 +73,8 @@ Try<void> set_page_parameter(ReadQuery& query, std::string_view name, std::strin
   if (name == "format") return store(choice_in(name, value, {"json", "ndjson"}), query.is_ndjson);
   if (name == "limit") return store(integer_in(name, value, 1, kPageRecordsMax), query.count_max);
   if (name == "max_bytes") return store(integer_in(name, value, 1, kPageSizeMax), query.size_max);
-  if (name != "wait")
-    return unknown_parameter(name, std::string(kStreamParameters).append(kPageParameters));
-  const auto wait = text::parse_duration(value);
-  if (!wait || *wait > kLongPollMax) {
-    return fail(400, "The parameter wait must be a duration such as 500ms or 30s, and at most " +
-                         std::to_string(kLongPollMax.count()) + "s.");
-  }
-  query.wait = *wait;
-  return {};
+  if (name == "wait") return store(wait_in(value), query.wait);
+  return unknown_parameter(name, std::string(kStreamParameters).append(kPageParameters));
 }
 
 Try<void> set_read_parameter(ReadQuery& query, std::string_view name, std::string_view value,
@@ -160,6 +146,12 @@ Try<base::WallMs> time_in(std::string_view name, std::string_view value, base::W
   return fail(400,
               "The parameter " + std::string(name) +
                   " must be a time such as 2026-01-01T12:00Z, 15m or milliseconds since 1970.");
+}
+
+Try<std::chrono::milliseconds> wait_in(std::string_view value) {
+  if (const auto wait = text::parse_duration(value); wait && *wait <= kLongPollMax) return *wait;
+  return fail(400, "The parameter wait must be a duration such as 500ms or 30s, and at most " +
+                       std::to_string(kLongPollMax.count()) + "s.");
 }
 
 Try<std::size_t> choice_in(std::string_view name, std::string_view value,

@@ -43,8 +43,17 @@ std::unexpected<Failure> unknown_parameter(std::string_view name, std::string_vi
 Try<std::int64_t> integer_in(std::string_view name, std::string_view value, std::int64_t min,
                              std::int64_t max);
 Try<base::WallMs> time_in(std::string_view name, std::string_view value, base::WallMs now);
+Try<std::chrono::milliseconds> wait_in(std::string_view value);
 // Returns the place of `value` among the choices.
 Try<std::size_t> choice_in(std::string_view name, std::string_view value,
                            std::initializer_list<std::string_view> choices);
+
+// Assigns what one of the functions above has parsed, or returns its failure.
+template <class T, class Target>
+Try<void> store(const Try<T>& parsed, Target& target) {
+  if (!parsed) return std::unexpected(parsed.error());
+  target = static_cast<Target>(*parsed);
+  return {};
+}
 
 }  // namespace gateway
