@@ -6,6 +6,8 @@
 #include "common/base/check.h"
 #include "common/text/json_slices.h"
 #include "common/text/record_json.h"
+#include "gateway/queue/queue_request.h"
+#include "gateway/queue/receipt.h"
 #include "gateway/records/produce_request.h"
 #include "gateway/records/read_query.h"
 
@@ -31,6 +33,18 @@ void check_json_scanner(std::string_view json) {
   CHECK(gateway::parse_json(text::compact_json(json)) == parsed);
 }
 
+void check_queue_request(const http::Request& request) {
+  const auto receive = gateway::parse_receive_query(request);
+  CHECK(receive ? receive->count_max > 0 : receive.error().code == 400);
+  const auto query = gateway::parse_receipts_query(request, true);
+  if (!query) return;
+  CHECK(std::ssize(query->receipts) <= gateway::kQueueRecordsMax);
+  for (const std::string& text : query->receipts) {
+    if (const auto receipt = gateway::parse_receipt(text, "g", {}))
+      CHECK(receipt->partition >= 0 && receipt->offset >= 0);
+  }
+}
+
 }  // namespace
 
 void fuzz_records(std::string_view input) {
@@ -40,6 +54,7 @@ void fuzz_records(std::string_view input) {
   if (const auto cursor = gateway::parse_cursor(query))
     CHECK(gateway::parse_cursor(gateway::format_cursor(*cursor)) == cursor);
   if (!http::parse_target("/?" + std::string(query), request)) return;
+  check_queue_request(request);
   if (const auto read = gateway::parse_read_query(request, false, 0)) {
     const client::FetchedRecord record{.key = request.body, .value = request.body};
     CHECK(read->filter.matches(record) || !read->filter.empty());

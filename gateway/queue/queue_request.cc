@@ -1,0 +1,100 @@
+#include "gateway/queue/queue_request.h"
+
+#include <algorithm>
+#include <string_view>
+
+#include "common/text/quantity.h"
+#include "gateway/records/read_query.h"
+
+namespace gateway {
+namespace {
+
+constexpr std::string_view kReceiptSeparators = " \t\r\n";
+
+Try<void> set_lock(std::chrono::milliseconds& lock, std::string_view value) {
+  const auto parsed = text::parse_duration(value);
+  if (!parsed || *parsed < std::chrono::seconds(1) || *parsed > kQueueLockMax) {
+    return fail(400, "The parameter lock must be a duration from 1s to " +
+                         std::to_string(kQueueLockMax.count()) + "h, such as 45s.");
+  }
+  lock = *parsed;
+  return {};
+}
+
+Try<void> set_receive_parameter(ReceiveQuery& query, std::string_view name,
+                                std::string_view value) {
+  if (name == "limit") return store(integer_in(name, value, 1, kQueueRecordsMax), query.count_max);
+  if (name == "max_bytes")
+    return store(integer_in(name, value, 1, kReceiveSizeMax), query.size_max);
+  if (name == "wait") return store(wait_in(value), query.wait);
+  if (name == "lock") return set_lock(query.lock, value);
+  if (name == "decode")
+    return store(choice_in(name, value, {"false", "true", "text"}), query.style.decoding);
+  return unknown_parameter(name, "limit, max_bytes, wait, lock, decode");
+}
+
+// These two stop after one receipt too many.
+Try<void> add_json_receipts(std::string_view body, std::vector<std::string>& receipts) {
+  const auto json = parse_json(body);
+  if (!json) return fail(400, "The request body is not valid JSON: " + json.error() + ".");
+  const Json* list = member(*json, "receipts");
+  if (list == nullptr || !list->is_array() ||
+      !std::ranges::all_of(*list, [](const Json& each) { return each.is_string(); })) {
+    return fail(400, R"(A JSON body must have the form {"receipts": ["RECEIPT", ...]}.)");
+  }
+  for (const Json& each : *list) {
+    if (std::ssize(receipts) > kQueueRecordsMax) break;
+    receipts.push_back(each.get_ref<const std::string&>());
+  }
+  return {};
+}
+
+void add_plain_receipts(std::string_view body, std::vector<std::string>& receipts) {
+  std::size_t start = body.find_first_not_of(kReceiptSeparators);
+  while (start != std::string_view::npos && std::ssize(receipts) <= kQueueRecordsMax) {
+    const std::size_t end = body.find_first_of(kReceiptSeparators, start);
+    receipts.emplace_back(body.substr(start, end - start));
+    start = body.find_first_not_of(kReceiptSeparators, end);
+  }
+}
+
+}  // namespace
+
+Try<ReceiveQuery> parse_receive_query(const http::Request& request) {
+  // Some clients cannot send a POST without a body. Parameters in one would go unnoticed.
+  if (request.body.find_first_not_of(" \t\r\n{}") != std::string::npos)
+    return fail(400, "This route takes its parameters in the URL, as in receive?wait=30s.");
+  ReceiveQuery query;
+  for (const auto& [name, value] : request.query) {
+    if (const auto set = set_receive_parameter(query, name, value); !set)
+      return std::unexpected(set.error());
+  }
+  return query;
+}
+
+Try<ReceiptsQuery> parse_receipts_query(const http::Request& request, bool is_renewal) {
+  ReceiptsQuery query;
+  for (const auto& [name, value] : request.query) {
+    if (name == "receipt") {
+      query.receipts.push_back(value);
+    } else if (name != "lock" || !is_renewal) {
+      return unknown_parameter(name, is_renewal ? "receipt, lock" : "receipt");
+    } else if (const auto set = set_lock(query.lock, value); !set) {
+      return std::unexpected(set.error());
+    }
+  }
+  const std::size_t start = request.body.find_first_not_of(kReceiptSeparators);
+  if (start == std::string::npos && query.receipts.empty()) {
+    return fail(400,
+                R"(The request needs the parameter receipt, or a body {"receipts": ["RECEIPT"]}.)");
+  }
+  if (start == std::string::npos || (request.body[start] != '{' && request.body[start] != '[')) {
+    add_plain_receipts(request.body, query.receipts);
+  } else if (const auto added = add_json_receipts(request.body, query.receipts); !added) {
+    return std::unexpected(added.error());
+  }
+  if (std::ssize(query.receipts) <= kQueueRecordsMax) return query;
+  return fail(400, "A request can have at most " + std::to_string(kQueueRecordsMax) + " receipts.");
+}
+
+}  // namespace gateway

@@ -1,0 +1,31 @@
+// What the requests of a queue ask for. The failures are 400. Pure.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "gateway/api/call.h"
+#include "gateway/queue/limits.h"
+#include "gateway/records/record_printer.h"
+
+namespace gateway {
+
+struct ReceiveQuery {
+  std::int32_t count_max = 1;
+  std::int32_t size_max = kReceiveSizeDefault;
+  std::chrono::milliseconds wait{0};
+  std::chrono::milliseconds lock{0};  // Zero means the group's duration.
+  PrintStyle style;
+};
+Try<ReceiveQuery> parse_receive_query(const http::Request& request);
+
+struct ReceiptsQuery {
+  std::vector<std::string> receipts;  // Those of the URL come before those of the body.
+  std::chrono::milliseconds lock{0};
+};
+// Only a renewal takes the parameter `lock`.
+Try<ReceiptsQuery> parse_receipts_query(const http::Request& request, bool is_renewal);
+
+}  // namespace gateway

@@ -1,0 +1,57 @@
+#include "gateway/queue/queue_request.h"
+
+#include <gmock/gmock.h>
+
+#include "common/base/text.h"
+
+namespace gateway {
+namespace {
+
+http::Request queue_request_with(const std::string& query, std::string body) {
+  http::Request request{.body = std::move(body)};
+  EXPECT_TRUE(http::parse_target("/?" + query, request));
+  return request;
+}
+
+// Goal: the parameters of a receive are read, and each mistake is named.
+TEST(QueueRequest, ReadsAReceive) {
+  const auto query =
+      parse_receive_query(queue_request_with("limit=7&max_bytes=9&wait=2s&lock=1m", "{}"));
+  EXPECT_EQ(std::tuple(query->count_max, query->size_max, query->wait.count(), query->lock.count()),
+            std::tuple(7, 9, 2000, 60'000));
+  const char* const mistakes[][3] = {
+      {"limit=0", "", "from 1 to 1000"},   {"limit=1001", "", "from 1 to 1000"},
+      {"max_bytes=0", "", "max_bytes"},    {"wait=61s", "", "at most 60s"},
+      {"lock=10ms", "", "from 1s to 24h"}, {"lock=25h", "", "from 1s to 24h"},
+      {"from=earliest", "", "is unknown"}, {"", R"({"limit":5})", "in the URL"}};
+  for (const auto& [parameters, body, words] : mistakes) {
+    EXPECT_THAT(parse_receive_query(queue_request_with(parameters, body)).error().message,
+                testing::HasSubstr(words));
+  }
+}
+
+// Goal: receipts come from the URL, from JSON or from plain text, and their number is bounded.
+TEST(QueueRequest, ReadsReceipts) {
+  std::string too_many;
+  for (int i = 0; i <= kQueueRecordsMax; ++i) too_many += "a ";
+  const std::string cases[][3] = {{"receipt=a&receipt=b", "", "<a,b>"},
+                                  {"receipt=a", R"( {"receipts":["b","c"]})", "<a,b,c>"},
+                                  {"", "a\r\n b\n", "<a,b>"},
+                                  {"", R"({"receipts":[]})", "<>"},
+                                  {"", "\n", "needs the parameter receipt"},
+                                  {"", R"({"receipts":[1]})", "must have the form"},
+                                  {"", R"(["a"])", "must have the form"},
+                                  {"", "{", "not valid JSON"},
+                                  {"receipt=a&lock=5s", "", "is unknown"},
+                                  {"", too_many, "at most 1000"}};
+  for (const auto& [parameters, body, expected] : cases) {
+    const auto query = parse_receipts_query(queue_request_with(parameters, body), false);
+    EXPECT_THAT(query ? "<" + base::join(query->receipts, ",") + ">" : query.error().message,
+                testing::HasSubstr(expected));
+  }
+  EXPECT_EQ(parse_receipts_query(queue_request_with("receipt=a&lock=5s", ""), true)->lock.count(),
+            5000);
+}
+
+}  // namespace
+}  // namespace gateway
