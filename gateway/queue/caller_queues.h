@@ -1,0 +1,46 @@
+// What the requests of one caller share to use queues: Kafka clients, and a little state for each
+// queue. None of it is needed to serve the next request. It is a state of its Caller.
+#pragma once
+
+#include <cstddef>
+#include <deque>
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "gateway/access/caller.h"
+#include "gateway/queue/queue_watch.h"
+
+namespace gateway {
+
+struct KnownQueue {
+  std::shared_ptr<QueueWatch> watch;
+  // The group has state for so many partitions of the topic with this ID.
+  std::pair<base::Uuid, std::size_t> subscribed{};
+  std::size_t turn = 0;  // Leaders and partitions take turns at being asked first.
+};
+
+class CallerQueues {
+ public:
+  explicit CallerQueues(Caller& caller) : caller_(caller) {}
+  CallerQueues(const CallerQueues&) = delete;
+  CallerQueues& operator=(const CallerQueues&) = delete;
+  ~CallerQueues() { shut_down(); }
+
+  // Returns the client with the fewest users. A user holds the pointer while its request runs.
+  std::shared_ptr<client::Client> borrow_client();
+  std::shared_ptr<KnownQueue> find(io::Executor& executor,
+                                   const std::shared_ptr<QueueWatchTotals>& totals,
+                                   const std::string& group, const std::string& topic);
+  // Ends all tasks on these clients before it returns.
+  void shut_down();
+
+ private:
+  Caller& caller_;
+  std::deque<std::shared_ptr<client::Client>> clients_;
+  std::map<std::pair<std::string, std::string>, std::shared_ptr<KnownQueue>> queues_;
+  bool is_shut_down_ = false;
+};
+
+}  // namespace gateway
