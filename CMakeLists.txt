@@ -16,7 +16,7 @@ set(moldau_folders
   broker/api broker
   broker/shell cli/dev cli
   gateway/json gateway/schema gateway/registry gateway/http gateway/access gateway/api gateway/subjects gateway/records
-  gateway/proxy gateway/admin gateway/console gateway gateway/shell
+  gateway/queue gateway/proxy gateway/admin gateway/console gateway gateway/shell
   operator/types operator/plan operator/node operator/shell operator/copy_plugin packaging/services
   tests/support tests/sim/disk tests/sim tests/sim/groups tests/sim/node tests/sim/cluster tests/fuzz
   tests/fuzz/gateway tests/bench)

@@ -7,6 +7,7 @@
 #include "gateway/admin/admin_api.h"
 #include "gateway/console/console_api.h"
 #include "gateway/proxy/proxy_api.h"
+#include "gateway/queue/queue_api.h"
 #include "gateway/records/records_api.h"
 #include "gateway/subjects/subjects_api.h"
 
@@ -66,6 +67,7 @@ void Gateway::make_apis() {
 
   // These read and write records.
   add_api<RecordsApi>("records", schemas);
+  add_api<QueueApi>("queue", schemas, options_.callers.entropy);
   add_api<ProxyApi>("proxy", schemas);
 
   if (!options_.settings.has_console) return;
