@@ -96,13 +96,14 @@ io::Task<Try<void>> ShareConsumer::send_all(std::int64_t wanted_count) {
     last_asked_ = id;
     auto connection =
         co_await client_.connect(Target::broker_id(id), client_.deadline(), Lane::kFetch);
+    Leader& leader = leaders_.at(id);
     if (!connection) {
+      leader.session.end(connection.error());
       if (auto tolerated = tolerate(connection.error()); !tolerated) co_return tolerated;
       continue;
     }
     const std::int64_t count = std::min(wanted_count, kShareFetchRecordsMax);
     wanted_count -= count;
-    Leader& leader = leaders_.at(id);
     leader.session.send(std::move(*connection),
                         {.partitions = leader.partitions,
                          .records_max = static_cast<std::int32_t>(count),

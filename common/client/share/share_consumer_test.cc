@@ -145,6 +145,20 @@ TEST_F(ShareConsumerTest, FollowsTheLeader) {
   EXPECT_THAT(poll(), ElementsAre(1, 2, 3, 4));
 }
 
+// Goal: acknowledgements for a leader that has died are given up, and do not end the reading.
+TEST_F(ShareConsumerTest, OutlastsADeadLeader) {
+  leader = 2;
+  poll(1);
+  consumer.accept();
+  leader = 1;
+  two.scripts[wire::ApiVersionsRequest::kApiKey] = [this](auto&&...) { two.fault = Fault::kClose; };
+  run(kafka().connect(Target::broker_id(2), kafka().deadline(), Lane::kFetch)).value()->close();
+  run(kafka().connect(Target::broker_id(2), kafka().deadline())).value()->close();
+  for (int polls = 0; polls < 20 && result && !consumer.is_drained(); ++polls) poll();
+  EXPECT_TRUE(consumer.is_drained());
+  EXPECT_THAT(warnings, ElementsAre(HasSubstr("1 record may be delivered again")));
+}
+
 // Goal: close() fails if the last acknowledgement does.
 TEST_F(ShareConsumerTest, ReportsAFailedLastAcknowledgement) {
   poll(1);

@@ -49,6 +49,8 @@ class ShareSession {
   bool has_acknowledgements() const { return !accepted_.empty(); }
   // Sends the last acknowledgements, and ends the session.
   io::Task<void> close();
+  // Forgets a session that has been lost. No request may be under way.
+  void end(const Error& cause);
   std::optional<Unacknowledged> take_unacknowledged() { return std::exchange(failed_, {}); }
 
  private:
@@ -56,7 +58,6 @@ class ShareSession {
 
   void give_up(const std::vector<OffsetRun>& runs, const Error& cause);
   void settle(const Place& place, wire::ErrorCode code, const std::optional<std::string>& message);
-  void end(const Error& cause);
   Error refusal_of(wire::ErrorCode code, const std::optional<std::string>& message) const;
 
   Client& client_;
