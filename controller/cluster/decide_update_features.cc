@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <set>
 
 #include "common/base/mutant.h"
@@ -72,6 +73,32 @@ Verdict<void> check(const proto::UpdateFeaturesRequest::Feature& feature, const 
   }
 }
 
+const proto::UpdateFeaturesRequest::Feature* named_feature(
+    const proto::UpdateFeaturesRequest& request, std::string_view name) {
+  const auto found = std::ranges::find_if(request.features(),
+                                          [&](const auto& each) { return each.name() == name; });
+  return found == request.features().end() ? nullptr : &*found;
+}
+
+// `kafka-features upgrade --release-version` names metadata.version, and every other feature with
+// its version in that release of Kafka. Such an upgrade asks for at least those versions.
+bool is_already_higher(const proto::UpdateFeaturesRequest::Feature& feature,
+                       const proto::UpdateFeaturesRequest& request, const meta::Image& image) {
+  constexpr std::string_view kMetadataFeature = "metadata.version";
+  return feature.upgrade_type() == kUpgrade && feature.name() != kMetadataFeature &&
+         feature.level() > 0 && feature.level() < finalized(feature.name(), image) &&
+         named_feature(request, kMetadataFeature) != nullptr;
+}
+
+// `level` is the version of moldau.version that the cluster has after the request.
+Verdict<void> check_prerequisite(const proto::UpdateFeaturesRequest::Feature& feature, int level) {
+  const std::int16_t needed = meta::supported_feature(feature.name())->since_level;
+  if (feature.level() == 0 || level >= needed) return {};
+  return invalid(feature, "It needs feature version " + std::to_string(needed) +
+                              " of moldau.version, and this cluster is at " +
+                              std::to_string(level) + ". Run `moldau cluster upgrade finalize`.");
+}
+
 // The record of a feature, and what a level of ours sets off.
 void set_feature(std::string_view name, std::int16_t level, const meta::Image& image,
                  const Settings& settings, std::vector<proto::Record>& out) {
@@ -107,11 +134,15 @@ Decision<proto::UpdateFeaturesReply> update_features(const proto::UpdateFeatures
                                                      const Settings& settings,
                                                      const CoordinatorLoads& loads) {
   Decision<proto::UpdateFeaturesReply> out;
+  const auto* own = named_feature(request, meta::kLevelFeature);
+  const int level = std::max<int>(image.level(), own == nullptr ? 0 : own->level());
   std::set<std::string> seen;
   for (const auto& feature : request.features()) {
     auto* reply = out.reply.add_features();
     reply->set_name(feature.name());
-    Verdict<void> good = check(feature, image, members, loads);
+    const bool is_kept = is_already_higher(feature, request, image);
+    Verdict<void> good = is_kept ? Verdict<void>() : check(feature, image, members, loads);
+    if (good) good = check_prerequisite(feature, level);
     if (!seen.insert(feature.name()).second) {
       good = refuse(wire::ErrorCode::kInvalidRequest, "The feature is named twice.");
     }
@@ -120,9 +151,15 @@ Decision<proto::UpdateFeaturesReply> update_features(const proto::UpdateFeatures
       if (!out.reply.has_error()) set_error(out.reply.mutable_error(), good.error());
       continue;
     }
-    if (feature.level() == finalized(feature.name(), image)) continue;
+    if (is_kept || feature.level() == finalized(feature.name(), image)) continue;
     set_feature(feature.name(), static_cast<std::int16_t>(feature.level()), image, settings,
                 out.records);
+  }
+  // Finalizing enables the features that come with the new version, unless the request names them.
+  for (const auto& each : meta::kSupportedFeatures) {
+    if (image.level() < each.since_level && each.since_level <= level &&
+        named_feature(request, each.name) == nullptr)
+      set_feature(each.name, each.initial, image, settings, out.records);
   }
   if (request.validate_only() || out.reply.has_error()) out.records.clear();
   return out;

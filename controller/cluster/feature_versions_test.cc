@@ -225,5 +225,52 @@ TEST_F(FirstLevel, RelocationWaitsForThePresentLeaders) {
   EXPECT_EQ(through(1), meta::Relocation::kClearing);
 }
 
+// Goal: share.version and streams.version need version 8, which enables those that a request does
+// not name, and an upgrade to a release of Kafka lowers nothing. Method: a table of requests, each
+// sent to a new cluster at version 7 or 8.
+TEST_F(Levels, EnableShareAndStreamsGroups) {
+  struct Update {
+    const char* name;
+    int level;
+    int type = 1;
+  };
+  const struct {
+    std::int16_t start;
+    std::vector<Update> updates;
+    const char* expected;  // This has share.version and streams.version, or a part of the error.
+  } cases[] = {{7, {}, "0 0"},
+               {8, {}, "2 1"},
+               {7, {{"share.version", 1}}, "moldau cluster upgrade finalize"},
+               {7, {{"streams.version", 1}}, "moldau cluster upgrade finalize"},
+               {7, {{"moldau.version", 8}}, "2 1"},
+               {7, {{"share.version", 1}, {"moldau.version", 8}}, "1 1"},
+               {7, {{"moldau.version", 8}, {"streams.version", 0, 2}}, "2 0"},
+               {8, {{"share.version", 0, 2}, {"moldau.version", 8}}, "0 1"},
+               {8, {{"share.version", 1}}, "A lower version needs"},
+               {8, {{"share.version", 1}, {"metadata.version", 30}}, "2 1"},
+               {8, {{"share.version", 1, 2}, {"metadata.version", 30, 2}}, "1 1"},
+               {8, {{"share.version", 3}, {"metadata.version", 30}}, "supports versions 0-2"}};
+  for (const auto& each : cases) {
+    image = std::make_shared<const meta::Image>();
+    apply(bootstrap({1, 1}, each.start));
+    proto::UpdateFeaturesRequest request;
+    for (const Update& update : each.updates) {
+      auto* feature = request.add_features();
+      feature->set_name(update.name);
+      feature->set_level(update.level);
+      feature->set_upgrade_type(update.type);
+    }
+    const auto decision = update_features(request, *image);
+    apply(decision.records);
+    const std::string outcome = decision.reply.has_error()
+                                    ? decision.reply.error().message()
+                                    : std::to_string(image->feature("share.version")) + " " +
+                                          std::to_string(image->feature("streams.version"));
+    EXPECT_TRUE(decision.reply.has_error() ? outcome.contains(each.expected)
+                                           : outcome == each.expected)
+        << "case " << &each - cases << ": " << outcome;
+  }
+}
+
 }  // namespace
 }  // namespace controller::cluster

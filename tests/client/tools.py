@@ -87,6 +87,10 @@ def cluster(tools):
     # A tool that is older than the level calls it `UNKNOWN 33`.
     check(re.search(r"Feature: metadata.version\s+SupportedMinVersion: \S.*\s+SupportedMaxVersion: \S.*\s+"
                     r"FinalizedVersionLevel: \S", features), features)
+    for name in "share", "streams":
+        check(re.search(rf"Feature: {name}.version\s.*FinalizedVersionLevel: [12]\b", features), features)
+    upgraded = tools.out("kafka-features", "upgrade", "--release-version", "4.3")
+    check("share.version was upgraded" in upgraded, upgraded)
 
 
 def log_dirs(tools):
