@@ -12,6 +12,8 @@
 #include "common/config/listeners.h"
 #include "common/config/number.h"
 #include "common/config/security_config.h"
+#include "common/config/share_group_config.h"
+#include "common/config/streams_group_config.h"
 
 namespace config {
 namespace {
@@ -258,6 +260,12 @@ std::vector<std::string> warnings_at_start(const GivenValues& given) {
   if (const std::string id = values.text("moldau.cluster.id").value_or("");
       !id.empty() && !base::Uuid::parse(id))
     warn("moldau.cluster.id", "which is not 22 characters of base64. The value is ignored.");
+  // Earlier releases ignored these keys, so a conflict among them must not prevent the start.
+  for (const auto check : {check_share_groups, check_streams_groups}) {
+    if (const auto good = check({.given = &given}); !good)
+      warnings.push_back(good.error().message +
+                         ". Groups use the nearest value within the bounds.");
+  }
   return warnings;
 }
 

@@ -2,21 +2,51 @@
 
 #include "broker/api/admin/config_entries.h"
 #include "common/config/consumer_group_config.h"
+#include "common/config/share_group_config.h"
+#include "common/config/streams_group_config.h"
+#include "common/meta/topic_name.h"
 
 namespace broker::api {
+namespace {
+
+std::optional<std::string> why_bad_group_configs(const config::Overrides& configs,
+                                                 const config::BrokerLayers& layers) {
+  for (const auto check :
+       {config::check_consumer_group, config::check_share_group, config::check_streams_group}) {
+    if (auto good = check(configs, layers); !good) return std::move(good.error().message);
+  }
+  // Records would wait forever for a dead-letter topic that cannot exist.
+  const std::string topic = config::ShareGroupConfig::resolve(configs, layers).dead_letter_topic;
+  const auto why = topic.empty() ? std::nullopt : meta::why_bad_topic_name(topic);
+  if (!why) return std::nullopt;
+  return "Invalid value for configuration errors.deadletterqueue.topic.name: " + *why;
+}
+
+std::optional<std::string> why_bad_broker_configs(const config::BrokerLayers& before,
+                                                  const config::BrokerLayers& after) {
+  for (const auto check :
+       {config::check_consumer_groups, config::check_share_groups, config::check_streams_groups}) {
+    auto good = check(after);
+    if (good) continue;
+    // A conflict that the broker was started with must not block the changes of other keys.
+    const auto was_good = check(before);
+    if (was_good || was_good.error().message != good.error().message)
+      return std::move(good.error().message);
+  }
+  return std::nullopt;
+}
+
+}  // namespace
 
 std::optional<std::string> out_of_bounds(const Node& node, const meta::Image& image,
                                          std::int8_t type, const std::string& name,
                                          const config::Overrides& configs) {
-  config::BrokerLayers layers = broker_layers(node, image);
-  std::expected<void, config::Error> good;
-  if (type == kGroupResource) {
-    good = config::check_consumer_group(configs, layers);
-  } else if (type == kBrokerResource) {
-    (name.empty() ? layers.cluster : layers.broker) = &configs;
-    good = config::check_consumer_groups(layers);
-  }
-  return good ? std::nullopt : std::optional(std::move(good.error().message));
+  const config::BrokerLayers layers = broker_layers(node, image);
+  if (type == kGroupResource) return why_bad_group_configs(configs, layers);
+  if (type != kBrokerResource) return std::nullopt;
+  config::BrokerLayers changed = layers;
+  (name.empty() ? changed.cluster : changed.broker) = &configs;
+  return why_bad_broker_configs(layers, changed);
 }
 
 }  // namespace broker::api

@@ -279,6 +279,10 @@ void Loader::take(Written written) {
   const Foreign foreign = classify_foreign_key(key, value);
   if (foreign == Foreign::kHarmless && parsed.error().kind != ErrorKind::kInvalidValue)
     return out_.ignore(origin, needless);
+  // Earlier releases ignored these keys whatever their values, so a node must still start.
+  if (foreign == Foreign::kHarmless && def != nullptr && def->level == base::kQueueLevel &&
+      !def->default_at_any_level)
+    return out_.ignore(origin, parsed.error().message + ". The default applies.");
   if (def != nullptr) return fail(origin, parsed.error().message);
   if (foreign == Foreign::kChangesBehaviour) return fail(origin, foreign_error(key, value));
   const auto near = did_you_mean(Resource::kBroker, key);
