@@ -87,7 +87,8 @@ TEST(Defs, TopicConfigsAreKafkas) {
 // Goal: the tables agree with themselves. Method: sorted names, defaults that parse, synonyms that
 // exist and give the same default, documentation everywhere.
 TEST(Defs, TablesAreSound) {
-  for (Resource resource : {Resource::kTopic, Resource::kBroker, Resource::kGroup}) {
+  for (Resource resource :
+       {Resource::kTopic, Resource::kBroker, Resource::kGroup, Resource::kClientMetrics}) {
     const auto table = defs(resource);
     EXPECT_TRUE(std::ranges::is_sorted(table, {}, &Def::name));
     EXPECT_EQ(std::ranges::adjacent_find(table, {}, &Def::name), table.end());

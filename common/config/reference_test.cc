@@ -35,6 +35,7 @@ std::string section_of(Resource resource, const std::string& title, const std::s
       inert += ",\n`" + std::string(def.name) + "`";
     }
   }
+  if (inert.empty()) return text;
   return text + "\nThese Kafka keys are recognized but have no effect:" + inert.substr(1) + ".\n";
 }
 
@@ -50,6 +51,7 @@ TEST(Reference, IsCurrent) {
       "per broker, cluster-wide or either way.\n" +
       section_of(Resource::kTopic, "Topics", "falls back to") +
       section_of(Resource::kGroup, "Groups", "falls back to") +
+      section_of(Resource::kClientMetrics, "Subscriptions to client metrics", "falls back to") +
       section_of(Resource::kBroker, "Nodes", "update");
   if (std::getenv("REWRITE") != nullptr) std::ofstream(path) << made;
   std::ifstream file(path);

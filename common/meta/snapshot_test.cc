@@ -116,8 +116,10 @@ bool fill(proto::Record::KindCase kind, base::Random& random, const Image& image
       return true;
     case proto::Record::kConfig:
       parse(out.mutable_config());
-      out.mutable_config()->set_resource(random.chance(1, 2) ? proto::CONFIG_RESOURCE_BROKER
-                                                             : proto::CONFIG_RESOURCE_GROUP);
+      out.mutable_config()->set_resource(random.chance(1, 3) ? proto::CONFIG_RESOURCE_BROKER
+                                         : random.chance(1, 2)
+                                             ? proto::CONFIG_RESOURCE_GROUP
+                                             : proto::CONFIG_RESOURCE_CLIENT_METRICS);
       return true;
     case proto::Record::kFeature:
       return parse(out.mutable_feature());

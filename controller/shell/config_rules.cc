@@ -11,6 +11,8 @@ config::Resource resource_of(proto::ConfigResource resource) {
       return config::Resource::kTopic;
     case proto::CONFIG_RESOURCE_GROUP:
       return config::Resource::kGroup;
+    case proto::CONFIG_RESOURCE_CLIENT_METRICS:
+      return config::Resource::kClientMetrics;
     default:
       return config::Resource::kBroker;
   }

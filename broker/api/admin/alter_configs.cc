@@ -19,7 +19,8 @@ constexpr std::chrono::seconds kTimeout{30};
 
 // A broker's own configs are changed through that broker (as Kafka has it), the rest anywhere.
 std::optional<std::string> refusal(const Node& node, std::int8_t type, const std::string& name) {
-  if (type == kTopicResource || type == kGroupResource) return std::nullopt;
+  if (type == kTopicResource || type == kGroupResource || type == kClientMetricsResource)
+    return std::nullopt;
   if (type != kBrokerResource) {
     return "config resources of type " + std::to_string(type) + " cannot be altered";
   }
@@ -75,7 +76,7 @@ Pending<Response> sort_out(const Node& node, const Request& request, AddToCall a
       out.error_message = std::move(why);
       continue;
     }
-    if (resource.resource_type != kTopicResource) {
+    if (resource.resource_type == kBrokerResource || resource.resource_type == kGroupResource) {
       const auto& name = resource.resource_name;
       const auto configs = after(resource, current(*image, node, resource.resource_type, name));
       if (auto why = out_of_bounds(node, *image, resource.resource_type, name, configs)) {

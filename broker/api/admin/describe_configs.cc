@@ -1,5 +1,5 @@
-// DescribeConfigs, versions 1-4: every config of topics, brokers and groups with the value in
-// force, its source, synonyms, type and documentation.
+// DescribeConfigs, versions 1-4: every config of topics, brokers, groups and subscriptions with the
+// value in force, its source, synonyms, type and documentation.
 #include <algorithm>
 
 #include "broker/api/admin/config_entries.h"
@@ -65,7 +65,9 @@ std::vector<config::Entry> entries_of(const Node& node, const meta::Image& image
       refuse(out, ErrorCode::kInvalidRequest, "The group name must not be empty.");
       return {};
     case kClientMetricsResource:
-      return {};  // no subscription has ever been made
+      if (!name.empty()) return config::describe_client_metrics(image.client_metrics_configs(name));
+      refuse(out, ErrorCode::kInvalidRequest, "The subscription name must not be empty.");
+      return {};
     default:
       refuse(
           out, ErrorCode::kInvalidRequest,

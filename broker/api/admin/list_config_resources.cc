@@ -9,8 +9,8 @@ namespace broker::api {
 void list_config_resources(Context& context, const wire::ListConfigResourcesRequest& request,
                            Reply<wire::ListConfigResourcesResponse> reply) {
   wire::ListConfigResourcesResponse response;
-  if (context.version == 0) return reply(response);  // no client metrics are configured
   std::vector<std::int8_t> types = request.resource_types;
+  if (context.version == 0) types = {kClientMetricsResource};
   if (types.empty()) {
     types = {kTopicResource, kBrokerResource, kBrokerLoggerResource, kClientMetricsResource,
              kGroupResource};
@@ -29,6 +29,7 @@ void list_config_resources(Context& context, const wire::ListConfigResourcesRequ
         for (const auto& [id, broker] : image->brokers()) add(std::to_string(id.value()), type);
         break;
       case kClientMetricsResource:
+        for (const auto& [name, configs] : image->client_metrics_subscriptions()) add(name, type);
         break;
       case kGroupResource:
         for (const auto& [name, configs] : image->groups_with_configs()) add(name, type);

@@ -35,6 +35,8 @@ std::optional<std::string> check_gzip_level(std::string_view text);
 std::optional<std::string> check_not_zero(std::string_view text);
 std::optional<std::string> check_offset_reset(std::string_view text);
 std::optional<std::string> check_dead_letter_topic(std::string_view text);
+std::optional<std::string> check_client_match(std::string_view text);
+std::optional<std::string> check_metric_prefixes(std::string_view text);
 std::optional<std::string> check_threads(std::string_view text);
 std::optional<std::string> check_listeners(std::string_view text);
 std::optional<std::string> check_host_port(std::string_view text);

@@ -18,6 +18,8 @@ std::string resource_of(const proto::AlterConfigsReply::Resource& resource) {
       return "Topic:" + resource.name();
     case proto::CONFIG_RESOURCE_GROUP:
       return "Group:" + resource.name();
+    case proto::CONFIG_RESOURCE_CLIENT_METRICS:
+      return "ClientMetrics:" + resource.name();
     default:
       return "Broker:" + resource.name();
   }

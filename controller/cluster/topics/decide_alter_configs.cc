@@ -16,6 +16,10 @@ namespace {
 
 using wire::ErrorCode;
 
+// Brokers match every telemetry request against all subscriptions to client metrics.
+constexpr std::size_t kSubscriptionsMax = 100;
+constexpr std::size_t kSubscriptionNameBytesMax = 255;
+
 struct Resource {
   proto::ConfigResource kind = proto::CONFIG_RESOURCE_UNKNOWN;
   const meta::Configs* current = nullptr;
@@ -52,6 +56,13 @@ Verdict<Resource> find_resource(int type, const std::string& name, const meta::I
                       "Groups have no defaults that can be set: name a group.");
       }
       return Resource{proto::CONFIG_RESOURCE_GROUP, &image.group_configs(name)};
+    case proto::CONFIG_RESOURCE_CLIENT_METRICS:
+      if (name.empty() || name.size() > kSubscriptionNameBytesMax) {
+        return refuse(ErrorCode::kInvalidRequest, "The name of a subscription must have 1 to " +
+                                                      std::to_string(kSubscriptionNameBytesMax) +
+                                                      " bytes.");
+      }
+      return Resource{proto::CONFIG_RESOURCE_CLIENT_METRICS, &image.client_metrics_configs(name)};
     default:
       return refuse(ErrorCode::kInvalidRequest,
                     "Configs of resource type " + std::to_string(type) + " are not known.");
@@ -191,11 +202,33 @@ std::optional<std::string> why_invalid(const Resource& resource, meta::Configs a
   return rules.validate(resource.kind, after);
 }
 
+// Returns the error code with which Kafka refuses invalid configs.
+ErrorCode code_of_invalid(const Resource& resource, const meta::Configs& after,
+                          const ConfigRules& rules) {
+  if (resource.kind == proto::CONFIG_RESOURCE_BROKER) return ErrorCode::kInvalidRequest;
+  if (resource.kind != proto::CONFIG_RESOURCE_CLIENT_METRICS) return ErrorCode::kInvalidConfig;
+  const auto match = after.find("match");
+  const bool is_bad_match = match != after.end() && rules.validate(resource.kind, {*match});
+  return is_bad_match ? ErrorCode::kInvalidConfig : ErrorCode::kInvalidRequest;
+}
+
+// Adds the subscription that the change creates, if any, to `count`.
+Verdict<void> count_subscription(const Resource& resource, const meta::Configs& after,
+                                 std::size_t& count) {
+  const bool is_new = resource.kind == proto::CONFIG_RESOURCE_CLIENT_METRICS &&
+                      resource.current->empty() && !after.empty();
+  if (!is_new || ++count <= kSubscriptionsMax) return {};
+  return refuse(ErrorCode::kPolicyViolation,
+                "A cluster can have at most " + std::to_string(kSubscriptionsMax) +
+                    " subscriptions to client metrics. Delete one first.");
+}
+
 // `next` makes the new overrides of one resource of the request.
 template <class Request, class Next>
 Decision<proto::AlterConfigsReply> alter(const Request& request, const meta::Image& image,
                                          const Settings& settings, Next next) {
   Decision<proto::AlterConfigsReply> out;
+  std::size_t subscription_count = image.client_metrics_subscriptions().size();
   std::map<std::pair<int, std::string>, int> times;
   for (const auto& each : request.resources()) ++times[{each.type(), each.name()}];
   for (const auto& each : request.resources()) {
@@ -215,13 +248,12 @@ Decision<proto::AlterConfigsReply> alter(const Request& request, const meta::Ima
         return refuse(ErrorCode::kInvalidConfig, std::move(*why));
       }
       if (auto why = why_invalid(*resource, *configs, settings.config_rules)) {
-        const bool of_brokers = resource->kind == proto::CONFIG_RESOURCE_BROKER;  // as in Kafka
-        return refuse(of_brokers ? ErrorCode::kInvalidRequest : ErrorCode::kInvalidConfig,
-                      std::move(*why));
+        return refuse(code_of_invalid(*resource, *configs, settings.config_rules), std::move(*why));
       }
       auto known = check_config_versions(resource->kind, *configs, image, settings.config_rules);
       if (!known) return known;
       auto allowed = check_mirror_configs(*resource, each.name(), *configs, image);
+      if (allowed) allowed = count_subscription(*resource, *configs, subscription_count);
       if (!allowed) return allowed;
       if (!request.validate_only()) {
         add_config_records(resource->kind, each.name(), *resource->current, *configs, out.records);

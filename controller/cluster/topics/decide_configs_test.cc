@@ -131,6 +131,30 @@ TEST_F(Configs, LegacyReplacesAll) {
   EXPECT_EQ(image->topic("a")->configs, (meta::Configs{{"both", "2"}, {"new", "2"}}));
 }
 
+// Goal: subscriptions to client metrics are stored, and their number is bounded even within one
+// request. Method: create one too many, and then change one that exists.
+TEST_F(Decide, BoundsSubscriptionsToClientMetrics) {
+  const auto subscribe = [&](int count, const char* key) {
+    proto::AlterConfigsRequest request;
+    for (int i = 0; i < count; ++i) {
+      auto* resource = request.add_resources();
+      resource->set_type(proto::CONFIG_RESOURCE_CLIENT_METRICS);
+      resource->set_name(std::to_string(i));
+      auto* config = resource->add_configs();
+      config->set_key(key);
+      config->set_value("*");
+    }
+    const auto decision = alter_configs(request, *image, settings);
+    apply(decision.records);
+    return static_cast<ErrorCode>(decision.reply.resources(count - 1).error().code());
+  };
+  EXPECT_EQ(subscribe(1, "bad"), ErrorCode::kInvalidRequest);
+  EXPECT_EQ(subscribe(101, "metrics"), ErrorCode::kPolicyViolation);
+  EXPECT_EQ(image->client_metrics_subscriptions().size(), 100);
+  EXPECT_EQ(subscribe(1, "other"), ErrorCode::kNone);
+  EXPECT_EQ(image->client_metrics_configs("0"), (meta::Configs{{"other", "*"}}));
+}
+
 // Goal: a new cluster finalizes what this release has, and nothing that it has not.
 TEST_F(Decide, BootstrapsFeatures) {
   for (const auto& each : meta::kSupportedFeatures) {
