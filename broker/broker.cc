@@ -23,6 +23,7 @@
 #include "broker/replication/repairing_follower.h"
 #include "broker/replication/replica_repairer.h"
 #include "broker/replication/replicator.h"
+#include "broker/telemetry/client_metrics.h"
 #include "common/config/number.h"
 
 namespace broker {
@@ -35,6 +36,9 @@ Broker::Broker(Seams seams, config::BrokerConfig config)
   access_control_ = std::make_unique<AccessControl>(config_, seams_.diag, seams_.reactors.size(),
                                                     seams_.secret, seams_.token_keys);
   node_.access_control = access_control_.get();
+  client_metrics_ = std::make_unique<ClientMetrics>(config_, seams_.clock, seams_.diag,
+                                                    seams_.random.split("client metrics"));
+  node_.client_metrics = client_metrics_.get();
   node_.partitions = &table_;
   node_.throttles = &throttles_;
   node_.losses = &losses_;
@@ -276,6 +280,7 @@ void Broker::on_applied(const meta::ImagePtr& image, const meta::Delta& delta) {
   }
   replicator_->on_change(after, delta);
   links_->on_change(image, delta);
+  client_metrics_->on_change(after, delta);
   isr_changes_->count(delta);
   recall_->on_change(after, delta);
   directory_watch_->on_applied(after, delta);

@@ -118,6 +118,7 @@ class Broker {
   std::unique_ptr<api::InFlightTotal> in_flight_total_;
   std::vector<std::unique_ptr<api::InFlight>> in_flight_;  // by reactor
   std::unique_ptr<AccessControl> access_control_;
+  std::unique_ptr<ClientMetrics> client_metrics_;
   Done started_;
   OnRefused refused_;
   LogDirectories::Left left_;     // by the process before; ids are on the disks or about to be

@@ -15,6 +15,9 @@ namespace {
 
 using wire::ErrorCode;
 
+// A connection keeps this much of the client's software name and version.
+constexpr std::size_t kSoftwareNameBytesMax = 128;
+
 void list_apis(wire::ApiVersionsResponse& response) {
   for (const ApiEntry& api : served_apis()) {
     response.api_keys.push_back({api.key, api.version_min, api.version_max});
@@ -54,6 +57,10 @@ void api_versions(Context& context, const wire::ApiVersionsRequest& request,
   if (other_cluster || other_node) {
     response.error_code = ErrorCode::kRebootstrapRequired;
     return reply(response);
+  }
+  if (context.version >= 3) {
+    context.use.software_name = request.client_software_name.substr(0, kSoftwareNameBytesMax);
+    context.use.software_version = request.client_software_version.substr(0, kSoftwareNameBytesMax);
   }
   list_apis(response);
   meta::add_features(*context.node.image(), context.version, response);

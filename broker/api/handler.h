@@ -32,6 +32,9 @@ struct ConnectionUse {
   bool records = false;         // it produces or fetches
   bool replica = false;         // another broker copies by it
   std::uint32_t produces = 0;   // Produce requests so far
+  // The client names these in ApiVersions.
+  std::string software_name = "unknown";
+  std::string software_version = "unknown";
 };
 
 struct Context {

@@ -61,6 +61,8 @@
   X(list_transactions, ListTransactions, 0, 2)                           \
   X(consumer_group_heartbeat, ConsumerGroupHeartbeat, 0, 1)              \
   X(consumer_group_describe, ConsumerGroupDescribe, 0, 1)                \
+  X(get_telemetry_subscriptions, GetTelemetrySubscriptions, 0, 0)        \
+  X(push_telemetry, PushTelemetry, 0, 0)                                 \
   X(list_config_resources, ListConfigResources, 0, 1)                    \
   X(describe_topic_partitions, DescribeTopicPartitions, 0, 0)            \
   X(add_raft_voter, AddRaftVoter, 0, 1)                                  \

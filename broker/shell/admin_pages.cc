@@ -7,6 +7,7 @@
 #include "broker/shell/access_metrics.h"
 #include "broker/shell/broker_metrics.h"
 #include "broker/shell/link_metrics.h"
+#include "broker/shell/telemetry_metrics.h"
 #include "common/host/metrics/metrics_page.h"
 
 namespace broker::shell {
@@ -52,6 +53,7 @@ void AdminPages::show(Broker& broker, bool kafka_names) {
   add_broker_metrics(metrics_, broker, kafka_names);
   add_access_metrics(metrics_, *broker.node().access_control);
   add_link_metrics(metrics_, *broker.node().links);
+  add_telemetry_metrics(metrics_, *broker.node().client_metrics);
   broker_.store(&broker, std::memory_order_release);
 }
 

@@ -16,6 +16,7 @@ from client import (
     badgroups,
     badinput,
     badtransactions,
+    client_metrics,
     clients,
     commands,
     consumer_groups,
@@ -71,6 +72,7 @@ def run_suite(suite, context, install):
     tools.run_dump_log(suite, node, install, context.folder)
     transactions.run_transactions(suite, context)
     ecosystem.run_ecosystem(suite, context)
+    client_metrics.run_client_metrics(suite, context)
     commands.run_commands(suite, context)
     badinput.run_bad_input(suite, context)
     badgroups.run_bad_groups(suite, context)

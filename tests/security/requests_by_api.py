@@ -155,6 +155,8 @@ def of_cluster(ids: dict[str, str]) -> Requests:
         "UpdateFeatures": [{"FeatureUpdates": [{"Feature": "missing", "MaxVersionLevel": 1}]}],
         "DescribeCluster": [{"IncludeClusterAuthorizedOperations": True}],
         "UnregisterBroker": [{"BrokerId": 99}],
+        "GetTelemetrySubscriptions": [{}],
+        "PushTelemetry": [{}],
         "ListConfigResources": [{"ResourceTypes": [4]}],
         "AddRaftVoter": [{"ClusterId": "another"}],
         "RemoveRaftVoter": [{"ClusterId": "another"}],

@@ -119,6 +119,8 @@ inline constexpr auto kPermissions = [] {
        .group = kRead,
        .note = "A regular expression matches only permitted topics."},
       {.api = "ConsumerGroupDescribe", .topic = kDescribe, .group = kDescribe},
+      {.api = "GetTelemetrySubscriptions"},
+      {.api = "PushTelemetry"},
       {.api = "ListConfigResources", .cluster = kDescribeConfigs},
       {.api = "DescribeTopicPartitions", .topic = kDescribe, .note = "Other topics are hidden."},
       {.api = "AddRaftVoter", .cluster = kAlter, .changes = true},

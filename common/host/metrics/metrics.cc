@@ -134,6 +134,14 @@ class Metrics::Page final : public prometheus::Collectable {
     const base::Lock lock(mutex_);
     preparations_.push_back(std::move(prepare));
   }
+  void append_text(std::function<std::string()> source) {
+    const base::Lock lock(mutex_);
+    texts_.push_back(std::move(source));
+  }
+  std::vector<std::function<std::string()>> texts() const {
+    const base::Lock lock(mutex_);
+    return texts_;
+  }
 
   std::vector<prometheus::MetricFamily> Collect() const override {
     const base::Lock one_at_a_time(scraping_);
@@ -169,6 +177,7 @@ class Metrics::Page final : public prometheus::Collectable {
   mutable base::Mutex mutex_;
   std::map<std::string, Family> families_;
   std::vector<std::function<void()>> preparations_;
+  std::vector<std::function<std::string()>> texts_;
 };
 
 Metrics::Metrics() : page_(std::make_unique<Page>()) {}
@@ -207,10 +216,14 @@ void Metrics::alias(const std::string& name, const std::string& original) {
 void Metrics::before_scrape(std::function<void()> prepare) {
   page_->before_scrape(std::move(prepare));
 }
+void Metrics::append_text(std::function<std::string()> source) {
+  page_->append_text(std::move(source));
+}
 
 std::string Metrics::text() const {
   std::ostringstream out;
   prometheus::TextSerializer().Serialize(out, page_->Collect());
+  for (const auto& source : page_->texts()) out << source();
   return std::move(out).str();
 }
 

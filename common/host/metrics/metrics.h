@@ -48,6 +48,10 @@ class Metrics {
   // `prepare` runs at the start of each scrape that shows a family which is added after this call.
   void before_scrape(std::function<void()> prepare);
 
+  // Ends the page with what `source` returns: whole families in the text format, whose names no
+  // other family has. It is meant for names that are not known in advance.
+  void append_text(std::function<std::string()> source);
+
   // The whole page, text format 0.0.4.
   std::string text() const;
 
