@@ -7,6 +7,7 @@
 #include "broker/api/handlers.h"
 #include "broker/api/table.h"
 #include "common/meta/api_features.h"
+#include "common/wire/api_key.h"
 #include "common/wire/msg/api_versions_request.h"
 #include "common/wire/msg/api_versions_response.h"
 
@@ -18,8 +19,14 @@ using wire::ErrorCode;
 // A connection keeps this much of the client's software name and version.
 constexpr std::size_t kSoftwareNameBytesMax = 128;
 
-void list_apis(wire::ApiVersionsResponse& response) {
+// A client that is offered the telemetry APIs polls them, and librdkafka logs a line about it. So
+// they are listed only if the cluster has a subscription, as Kafka lists them only with a plugin.
+void list_apis(wire::ApiVersionsResponse& response, bool with_telemetry) {
   for (const ApiEntry& api : served_apis()) {
+    const auto key = static_cast<wire::ApiKey>(api.key);
+    const bool is_telemetry =
+        key == wire::ApiKey::kGetTelemetrySubscriptions || key == wire::ApiKey::kPushTelemetry;
+    if (is_telemetry && !with_telemetry) continue;
     response.api_keys.push_back({api.key, api.version_min, api.version_max});
   }
 }
@@ -38,7 +45,7 @@ bool is_software_name(const std::string& text) {
 void reply_unsupported_api_versions(PendingReply pending) {
   wire::ApiVersionsResponse response;
   response.error_code = ErrorCode::kUnsupportedVersion;
-  list_apis(response);
+  list_apis(response, /*with_telemetry=*/false);
   Reply<wire::ApiVersionsResponse> reply(std::move(pending.target), pending.slot,
                                          pending.correlation_id, 0);
   reply(response);
@@ -62,8 +69,9 @@ void api_versions(Context& context, const wire::ApiVersionsRequest& request,
     context.use.software_name = request.client_software_name.substr(0, kSoftwareNameBytesMax);
     context.use.software_version = request.client_software_version.substr(0, kSoftwareNameBytesMax);
   }
-  list_apis(response);
-  meta::add_features(*context.node.image(), context.version, response);
+  const auto image = context.node.image();
+  list_apis(response, !image->client_metrics_subscriptions().empty());
+  meta::add_features(*image, context.version, response);
   reply(response);
 }
 

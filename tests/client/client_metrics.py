@@ -67,7 +67,12 @@ def tool_manages_subscriptions(tools: Tools) -> None:
     def tool(*words: str) -> str:
         return tools.out("kafka-client-metrics", *words)
 
+    def is_offered() -> bool:
+        return "PushTelemetry(72): 0" in tools.out("kafka-broker-api-versions")
+
+    check(not is_offered(), "the telemetry APIs are offered without a subscription")
     tool("--alter", "--name", "all", "--metrics", "*", "--interval", "60000")
+    check(is_offered(), "the telemetry APIs are not offered")
     check("all" in tool("--list").split(), "the subscription is not listed")
     described = tool("--describe", "--name", "all")
     check("interval.ms=60000" in described and "metrics=*" in described, described)
@@ -88,7 +93,7 @@ def run_client_metrics(suite: Suite, context: Any) -> None:
     def tools() -> Tools:
         return Tools(deps.kafka_lib(context.install), node.bootstrap, context.folder)
 
-    suite.run(pushes, lambda: pushes_appear(node, tools()))
     if context.long:
         suite.run(tool, lambda: tool_manages_subscriptions(tools()))
+    suite.run(pushes, lambda: pushes_appear(node, tools()))
     node.stop()
