@@ -65,6 +65,8 @@
   X(push_telemetry, PushTelemetry, 0, 0)                                 \
   X(list_config_resources, ListConfigResources, 0, 1)                    \
   X(describe_topic_partitions, DescribeTopicPartitions, 0, 0)            \
+  X(share_group_heartbeat, ShareGroupHeartbeat, 1, 1)                    \
+  X(share_group_describe, ShareGroupDescribe, 1, 1)                      \
   X(add_raft_voter, AddRaftVoter, 0, 1)                                  \
   X(remove_raft_voter, RemoveRaftVoter, 0, 0)                            \
   X(initialize_share_group_state, InitializeShareGroupState, 0, 0)       \
@@ -73,11 +75,15 @@
   X(delete_share_group_state, DeleteShareGroupState, 0, 0)               \
   X(read_share_group_state_summary, ReadShareGroupStateSummary, 0, 1)    \
   X(streams_group_heartbeat, StreamsGroupHeartbeat, 0, 1)                \
-  X(streams_group_describe, StreamsGroupDescribe, 0, 1)
+  X(streams_group_describe, StreamsGroupDescribe, 0, 1)                  \
+  X(describe_share_group_offsets, DescribeShareGroupOffsets, 0, 1)       \
+  X(alter_share_group_offsets, AlterShareGroupOffsets, 0, 0)             \
+  X(delete_share_group_offsets, DeleteShareGroupOffsets, 0, 0)
 
 // Served to those who know of it: not Kafka's, so not advertised.
-#define MOLDAU_OWN_HANDLERS(X) \
-  X(moldau_admin, MoldauAdmin, 0, 0) X(moldau_relocate, MoldauRelocate, 0, 0)
+#define MOLDAU_OWN_HANDLERS(X)       \
+  X(moldau_admin, MoldauAdmin, 0, 0) \
+  X(moldau_relocate, MoldauRelocate, 0, 0) X(moldau_share_subscribe, MoldauShareSubscribe, 0, 0)
 
 #define MOLDAU_DECLARE(function, Message, version_min, version_max)      \
   namespace wire {                                                       \

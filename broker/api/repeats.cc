@@ -9,12 +9,15 @@
 #include <vector>
 
 #include "common/wire/msg/consumer_group_describe_request.h"
+#include "common/wire/msg/delete_share_group_offsets_request.h"
 #include "common/wire/msg/describe_configs_request.h"
 #include "common/wire/msg/describe_groups_request.h"
 #include "common/wire/msg/describe_producers_request.h"
+#include "common/wire/msg/describe_share_group_offsets_request.h"
 #include "common/wire/msg/describe_transactions_request.h"
 #include "common/wire/msg/metadata_request.h"
 #include "common/wire/msg/offset_fetch_request.h"
+#include "common/wire/msg/share_group_describe_request.h"
 #include "common/wire/msg/streams_group_describe_request.h"
 
 namespace broker::api {
@@ -103,6 +106,26 @@ void fold_repeats(wire::OffsetFetchRequest& request) {
   for (auto& each : request.groups) {
     if (each.topics) fold_partitions(*each.topics);
   }
+}
+
+void fold_repeats(wire::ShareGroupDescribeRequest& request) { fold_equal(request.group_ids); }
+
+void fold_repeats(wire::DescribeShareGroupOffsetsRequest& request) {
+  const auto key_of = [](const auto& it) { return std::pair(it.group_id, it.topics.has_value()); };
+  fold_by(request.groups, key_of, [](auto& first, auto& repeat) {
+    if (first.topics) move_behind(*first.topics, *repeat.topics);
+  });
+  for (auto& each : request.groups) {
+    if (!each.topics) continue;
+    fold_by(
+        *each.topics, [](const auto& it) { return it.topic_name; },
+        [](auto& first, auto& repeat) { move_behind(first.partitions, repeat.partitions); });
+    for (auto& topic : *each.topics) fold_equal(topic.partitions);
+  }
+}
+
+void fold_repeats(wire::DeleteShareGroupOffsetsRequest& request) {
+  fold_by(request.topics, [](const auto& it) { return it.topic_name; }, [](auto&, auto&) {});
 }
 
 void fold_repeats(wire::DescribeProducersRequest& request) { fold_partitions(request.topics); }

@@ -37,6 +37,8 @@ bool describes_state(wire::ApiKey key) {
                                     kDescribeTransactions,
                                     kListTransactions,
                                     kConsumerGroupDescribe,
+                                    kShareGroupDescribe,
+                                    kDescribeShareGroupOffsets,
                                     kListConfigResources,
                                     kStreamsGroupDescribe,
                                     kDescribeTopicPartitions};

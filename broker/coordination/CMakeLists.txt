@@ -1,6 +1,7 @@
 # The coordinators: the cores in broker/group, broker/txn and broker/share_state over their topics.
 moldau_library(broker_coordination
-  SOURCES coordinator_topic.cc group_config.cc group_coordinators.cc group_log.cc group_shard.cc group_topics.cc
+  SOURCES coordinator_topic.cc group_config.cc group_coordinators.cc group_log.cc
+    group_orders.cc group_shard.cc group_topics.cc
     producer_ids.cc relocating_partition.cc relocation_scan.cc relocator.cc shard.cc txn_coordinators.cc txn_markers.cc
     txn_shard.cc
     share_coordinators.cc share_state_client.cc share_state_wire.cc

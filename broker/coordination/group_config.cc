@@ -4,6 +4,7 @@
 #include "broker/coordination/group_shard.h"
 #include "common/base/check.h"
 #include "common/config/consumer_group_config.h"
+#include "common/config/share_group_config.h"
 #include "common/config/streams_group_config.h"
 
 namespace broker {
@@ -68,6 +69,10 @@ group::Config GroupShard::core_config() const {
                       milliseconds(config::StreamsGroupConfig::resolve({}, {.given = &broker.given})
                                        .session_timeout_ms)},
       .streams_group_size_max = broker.group_streams_max_size,
+      .share_session_timeout = milliseconds(
+          config::ShareGroupConfig::resolve({}, {.given = &broker.given}).session_timeout_ms),
+      .share_group_size_max = broker.group_share_max_size,
+      .share_initialize_retry = milliseconds(broker.group_share_initialize_retry_interval_ms),
       .batch_bytes_max =
           static_cast<std::size_t>(std::min(topic->max_message_bytes, topic->segment_bytes)),
       .id_signer = signs ? std::optional(cluster) : std::nullopt};

@@ -35,7 +35,9 @@ using GroupRequest =
                  wire::LeaveGroupRequest, group::CommitOffsets, group::FetchOffsets,
                  group::StreamsHeartbeat, group::StreamsTopicsCreated, group::DescribeStreamsGroup,
                  group::ListGroups, group::DescribeGroup, group::DeleteGroup, group::DeleteOffsets,
-                 group::EndTransaction, group::ConsumerHeartbeat, group::DescribeConsumerGroup>;
+                 group::EndTransaction, group::ConsumerHeartbeat, group::DescribeConsumerGroup,
+                 group::ShareHeartbeat, group::DescribeShareGroup, group::ListSharePartitions,
+                 group::SubscribeShareGroup, group::ResetShareOffsets, group::DeleteShareOffsets>;
 
 // The shard's answer, or why no shard could be asked: COORDINATOR_LOAD_IN_PROGRESS,
 // COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR.

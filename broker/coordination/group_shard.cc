@@ -24,6 +24,8 @@ bool always_writes(const GroupRequest& request) {
          std::holds_alternative<group::CommitOffsets>(request) ||
          std::holds_alternative<group::DeleteGroup>(request) ||
          std::holds_alternative<group::DeleteOffsets>(request) ||
+         std::holds_alternative<group::ResetShareOffsets>(request) ||
+         std::holds_alternative<group::DeleteShareOffsets>(request) ||
          std::holds_alternative<group::EndTransaction>(request);
 }
 
@@ -32,6 +34,12 @@ bool needs_topics(const GroupRequest& request) {
   return std::holds_alternative<wire::JoinGroupRequest>(request) ||
          std::holds_alternative<wire::SyncGroupRequest>(request) ||
          std::holds_alternative<wire::LeaveGroupRequest>(request) ||
+         std::holds_alternative<group::DeleteGroup>(request) ||
+         std::holds_alternative<group::ShareHeartbeat>(request) ||
+         std::holds_alternative<group::DescribeShareGroup>(request) ||
+         std::holds_alternative<group::SubscribeShareGroup>(request) ||
+         std::holds_alternative<group::ResetShareOffsets>(request) ||
+         std::holds_alternative<group::DeleteShareOffsets>(request) ||
          std::holds_alternative<group::ConsumerHeartbeat>(request);
 }
 

@@ -51,6 +51,7 @@ class GroupShard final : public Shard<GroupKind> {
   void begin(group::Output& out) override;
   void committed(group::AppendNumber number, group::Output& out) override;
   void step(group::Output& out) override;
+  void carry_out(group::Output& out) override;  // group_orders.cc
   void on_write_failed(wire::ErrorCode error, std::uint32_t failures) override;
   void publish_core() override;
   base::Duration commit_timeout() const override;
@@ -62,6 +63,7 @@ class GroupShard final : public Shard<GroupKind> {
   wire::ErrorCode refusal(const GroupRequest& request) const;
   wire::ErrorCode check_producer(const GroupRequest& request);  // group_log.cc
   group::Config core_config() const;                            // group_config.cc
+  void on_order_done(std::uint64_t core_incarnation, const group::OrderResult& result);
 
   base::Random random_;
   std::vector<std::pair<std::string, base::Uuid>> deleted_while_loading_;

@@ -123,6 +123,8 @@ inline constexpr auto kPermissions = [] {
       {.api = "PushTelemetry"},
       {.api = "ListConfigResources", .cluster = kDescribeConfigs},
       {.api = "DescribeTopicPartitions", .topic = kDescribe, .note = "Other topics are hidden."},
+      {.api = "ShareGroupHeartbeat", .topic = kDescribe, .group = kRead},
+      {.api = "ShareGroupDescribe", .topic = kDescribe, .group = kDescribe},
       {.api = "AddRaftVoter", .cluster = kAlter, .changes = true},
       {.api = "RemoveRaftVoter", .cluster = kAlter, .changes = true},
       {.api = "InitializeShareGroupState", .cluster = kClusterAction},
@@ -135,11 +137,15 @@ inline constexpr auto kPermissions = [] {
        .group = kRead,
        .note = "Missing internal topics need Create on them or the cluster."},
       {.api = "StreamsGroupDescribe", .topic = kDescribe, .group = kDescribe},
+      {.api = "DescribeShareGroupOffsets", .topic = kDescribe, .group = kDescribe},
+      {.api = "AlterShareGroupOffsets", .topic = kRead, .group = kRead, .changes = true},
+      {.api = "DeleteShareGroupOffsets", .topic = kRead, .group = kDelete, .changes = true},
       {.api = "MoldauAdmin",
        .cluster = kAlter,
        .changes = true,
        .note = "Describe is enough for read-only methods."},
       {.api = "MoldauRelocate", .cluster = kClusterAction, .note = "Only brokers may call it."},
+      {.api = "MoldauShareSubscribe", .topic = kRead, .group = kRead},
   });
 }();
 
