@@ -109,6 +109,28 @@ def of_groups(ids: dict[str, str], version: int) -> Requests:
     }
 
 
+def of_share_groups() -> Requests:
+    def for_both(**values: object) -> list[Values]:
+        return [{"GroupId": name, **values} for name in ("ok.queue", "no.queue")]
+
+    def named(partition: object) -> list[Values]:
+        return [{"TopicName": name, "Partitions": [partition]} for name in NAMES]
+
+    with_members = ["ok.shares.ok.there", "ok.shares.no.there"]
+    return {
+        "ShareGroupHeartbeat": [
+            one for name in NAMES[:2] for one in for_both(MemberId="m", MemberEpoch=9, SubscribedTopicNames=[name])
+        ],
+        "ShareGroupDescribe": [{"GroupIds": [*with_members, *NAMES[2:]], "IncludeAuthorizedOperations": True}],
+        "DescribeShareGroupOffsets": [
+            {"Groups": for_both(Topics=named(0))},
+            {"Groups": [{"GroupId": name, "Topics": None} for name in (*with_members, "no.queue")]},
+        ],
+        "AlterShareGroupOffsets": for_both(Topics=named({"PartitionIndex": 7})),
+        "DeleteShareGroupOffsets": for_both(Topics=named(0)),
+    }
+
+
 def of_transactions(ids: dict[str, str]) -> Requests:
     pairs = [{"TransactionalId": id_, "GroupId": group, "ProducerId": 9999} for id_ in NAMES[2:] for group in NAMES[:2]]
     added = [(id_, topics(ids, 0, names)) for id_ in NAMES[2:] for names in (NAMES, NAMES[:1])]
@@ -166,4 +188,4 @@ def of_cluster(ids: dict[str, str]) -> Requests:
 
 
 def requests(ids: dict[str, str], version: int) -> Requests:
-    return of_topics(ids, version) | of_groups(ids, version) | of_transactions(ids) | of_cluster(ids)
+    return of_topics(ids, version) | of_groups(ids, version) | of_share_groups() | of_transactions(ids) | of_cluster(ids)

@@ -134,12 +134,30 @@ def create_resources(node):
     return ids
 
 
+def create_share_groups(node: SecuredNode) -> None:
+    """Creates a share group with a member for each topic, and one without members or offsets."""
+    ask = node.admin.ask
+    for name in NAMES[:2]:
+        joining = {"GroupId": f"ok.shares.{name}", "MemberId": "m", "SubscribedTopicNames": [name]}
+        until(
+            "a member of a share group",
+            60,
+            lambda body=joining: (ask("ShareGroupHeartbeat", 1, **body)["Assignment"] or {}).get("TopicPartitions"),
+            every=0.02,
+        )
+    for epoch in 0, -1:
+        beat = {"GroupId": "ok.queue", "MemberId": "m", "MemberEpoch": epoch, "SubscribedTopicNames": ["ok.missing"]}
+        until("a share group", 30, lambda body=beat: not ask("ShareGroupHeartbeat", 1, **body)["ErrorCode"], every=0.02)
+
+
 def test_every_api_and_version_is_allowed_denied_and_hidden_as_by_kafka(world):
     long = {f"group.consumer.{key}session.timeout.ms": 3_000_000 for key in ("", "max.")}
+    long |= {f"group.share.{key}session.timeout.ms": 3_000_000 for key in ("", "max.")}
     # Moldau accepts brokers only on the inter-broker listener.
     inside = {} if world.is_kafka else {"inter.broker.listener.name": "SASL_SSL"}
     with SecuredNode(world, {"auto.create.topics.enable": "false", **long, **inside}) as node:
         ids, grants, answers = create_resources(node), users(), {}
+        create_share_groups(node)
         node.add_users(*grants)
         node.allow(*(each for acls in grants.values() for each in acls))
         peers = {user: node.authenticate(user) for user in grants}
