@@ -65,14 +65,14 @@ group::Config GroupShard::core_config() const {
       .consumer_group_size_max = broker.group_consumer_max_size,
       .consumer_assignors = assignors(broker.group_consumer_assignors),
       .migration = migration(broker.group_consumer_migration_policy),
-      .streams = {.session_timeout =
-                      milliseconds(config::StreamsGroupConfig::resolve({}, {.given = &broker.given})
-                                       .session_timeout_ms)},
-      .streams_group_size_max = broker.group_streams_max_size,
       .share_session_timeout = milliseconds(
           config::ShareGroupConfig::resolve({}, {.given = &broker.given}).session_timeout_ms),
       .share_group_size_max = broker.group_share_max_size,
       .share_initialize_retry = milliseconds(broker.group_share_initialize_retry_interval_ms),
+      .streams = {.session_timeout =
+                      milliseconds(config::StreamsGroupConfig::resolve({}, {.given = &broker.given})
+                                       .session_timeout_ms)},
+      .streams_group_size_max = broker.group_streams_max_size,
       .batch_bytes_max =
           static_cast<std::size_t>(std::min(topic->max_message_bytes, topic->segment_bytes)),
       .id_signer = signs ? std::optional(cluster) : std::nullopt};
