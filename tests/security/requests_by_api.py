@@ -188,4 +188,5 @@ def of_cluster(ids: dict[str, str]) -> Requests:
 
 
 def requests(ids: dict[str, str], version: int) -> Requests:
-    return of_topics(ids, version) | of_groups(ids, version) | of_share_groups() | of_transactions(ids) | of_cluster(ids)
+    groups = of_groups(ids, version) | of_share_groups()
+    return of_topics(ids, version) | groups | of_transactions(ids) | of_cluster(ids)

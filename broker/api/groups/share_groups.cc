@@ -77,13 +77,13 @@ struct PendingSubscription {
 
 void share_group_heartbeat(Context& context, const wire::ShareGroupHeartbeatRequest& request,
                            Reply<wire::ShareGroupHeartbeatResponse> reply) {
-  using Response = wire::ShareGroupHeartbeatResponse;
+  using ShareResponse = wire::ShareGroupHeartbeatResponse;
   const auto image = context.node.image();
-  if (!image->has_share_groups()) return reply(with_share_error<Response>(share_groups_off()));
+  if (!image->has_share_groups()) return reply(with_share_error<ShareResponse>(share_groups_off()));
   // An empty ID would otherwise get NOT_COORDINATOR, on which clients try again.
   if (request.group_id.empty()) {
-    return reply(
-        with_share_error<Response>({ErrorCode::kInvalidRequest, "GroupId must not be empty."}));
+    return reply(with_share_error<ShareResponse>(
+        {ErrorCode::kInvalidRequest, "GroupId must not be empty."}));
   }
   const auto config = config::ShareGroupConfig::resolve(image->group_configs(request.group_id),
                                                         broker_layers(context.node, *image));
@@ -95,8 +95,8 @@ void share_group_heartbeat(Context& context, const wire::ShareGroupHeartbeatRequ
   context.node.groups->ask(request.group_id, group_caller(context),
                            group::ShareHeartbeat{.request = request, .timing = timing},
                            [reply = std::move(reply)](GroupAnswer answer) mutable {
-                             if (answer) return reply(std::get<Response>(*answer));
-                             reply(Response{.error_code = answer.error()});
+                             if (answer) return reply(std::get<ShareResponse>(*answer));
+                             reply(ShareResponse{.error_code = answer.error()});
                            });
 }
 
@@ -133,11 +133,11 @@ void share_group_describe(Context& context, const wire::ShareGroupDescribeReques
 
 void alter_share_group_offsets(Context& context, const wire::AlterShareGroupOffsetsRequest& request,
                                Reply<wire::AlterShareGroupOffsetsResponse> reply) {
-  using Response = wire::AlterShareGroupOffsetsResponse;
+  using ShareResponse = wire::AlterShareGroupOffsetsResponse;
   const auto image = context.node.image();
   const wire::Error refusal = check_share_request(*image, request.group_id);
-  if (refusal.code != ErrorCode::kNone) return reply(with_share_error<Response>(refusal));
-  Response response;
+  if (refusal.code != ErrorCode::kNone) return reply(with_share_error<ShareResponse>(refusal));
+  ShareResponse response;
   group::ResetShareOffsets reset{.group_id = request.group_id};
   for (const auto& asked : request.topics) {
     const meta::Topic* topic = image->topic(asked.topic_name);
@@ -159,7 +159,7 @@ void alter_share_group_offsets(Context& context, const wire::AlterShareGroupOffs
       [reply = std::move(reply), response = std::move(response)](GroupAnswer answer) mutable {
         const group::ShareStateChanged changed = share_change_in(std::move(answer));
         if (changed.error.code != ErrorCode::kNone) {
-          return reply(with_share_error<Response>(changed.error));
+          return reply(with_share_error<ShareResponse>(changed.error));
         }
         for (auto& topic : response.responses) {
           for (auto& partition : topic.partitions) {
@@ -176,11 +176,11 @@ void alter_share_group_offsets(Context& context, const wire::AlterShareGroupOffs
 void delete_share_group_offsets(Context& context,
                                 const wire::DeleteShareGroupOffsetsRequest& request,
                                 Reply<wire::DeleteShareGroupOffsetsResponse> reply) {
-  using Response = wire::DeleteShareGroupOffsetsResponse;
+  using ShareResponse = wire::DeleteShareGroupOffsetsResponse;
   const auto image = context.node.image();
   const wire::Error refusal = check_share_request(*image, request.group_id);
-  if (refusal.code != ErrorCode::kNone) return reply(with_share_error<Response>(refusal));
-  Response response;
+  if (refusal.code != ErrorCode::kNone) return reply(with_share_error<ShareResponse>(refusal));
+  ShareResponse response;
   group::DeleteShareOffsets deletion{.group_id = request.group_id};
   for (const auto& asked : request.topics) {
     auto& result = response.responses.emplace_back();
@@ -197,7 +197,7 @@ void delete_share_group_offsets(Context& context,
       [reply = std::move(reply), response = std::move(response)](GroupAnswer answer) mutable {
         const group::ShareStateChanged changed = share_change_in(std::move(answer));
         if (changed.error.code != ErrorCode::kNone) {
-          return reply(with_share_error<Response>(changed.error));
+          return reply(with_share_error<ShareResponse>(changed.error));
         }
         for (auto& topic : response.responses) {
           if (topic.error_code != ErrorCode::kNone) continue;
@@ -211,26 +211,27 @@ void delete_share_group_offsets(Context& context,
 
 void moldau_share_subscribe(Context& context, const wire::MoldauShareSubscribeRequest& request,
                             Reply<wire::MoldauShareSubscribeResponse> reply) {
-  using Response = wire::MoldauShareSubscribeResponse;
+  using ShareResponse = wire::MoldauShareSubscribeResponse;
   const auto image = context.node.image();
   const wire::Error refusal = check_share_request(*image, request.group_id);
-  if (refusal.code != ErrorCode::kNone) return reply(with_share_error<Response>(refusal));
+  if (refusal.code != ErrorCode::kNone) return reply(with_share_error<ShareResponse>(refusal));
   const meta::Topic* topic = image->topic(request.topic_name);
   if (topic == nullptr) {
-    return reply(with_share_error<Response>({.code = ErrorCode::kUnknownTopicOrPartition}));
+    return reply(with_share_error<ShareResponse>({.code = ErrorCode::kUnknownTopicOrPartition}));
   }
   // The coordinator always answers, and its callback keeps the timer alive until then.
   const auto pending = std::make_shared<PendingSubscription>(std::move(reply));
   pending->timeout.on_fire([waiting = pending.get()] {
-    waiting->respond(with_share_error<Response>(
+    waiting->respond(with_share_error<ShareResponse>(
         {ErrorCode::kCoordinatorNotAvailable,
          "The share coordinator has not initialized the topic's partitions in time."}));
   });
   io::Executor& executor = context.reactor.executor;
   executor.timers().set(pending->timeout, executor.now() + std::chrono::milliseconds(
                                                                std::max(request.timeout_ms, 0)));
-  const Response success{.topic_id = topic->id,
-                         .partition_count = static_cast<std::int32_t>(topic->partitions.size())};
+  const ShareResponse success{
+      .topic_id = topic->id,
+      .partition_count = static_cast<std::int32_t>(topic->partitions.size())};
   context.node.groups->ask(
       request.group_id, nameless_caller(context),
       group::SubscribeShareGroup{.group_id = request.group_id, .topic_id = topic->id},
