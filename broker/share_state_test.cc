@@ -19,12 +19,11 @@
 namespace broker::test {
 namespace {
 
-using share_state::Operation;
-
 class ShareNode : public NodeTest {
  protected:
   static constexpr std::int8_t kTopicResource = 2;
   static constexpr std::int8_t kGroupResource = 32;
+  using Operation = share_state::Operation;
   using Letter = std::map<std::string, std::string, std::less<>>;
 
   ShareNode() {
