@@ -21,7 +21,8 @@ namespace sim {
 using GroupRequest =
     std::variant<wire::JoinGroupRequest, wire::SyncGroupRequest, wire::HeartbeatRequest,
                  wire::LeaveGroupRequest, broker::group::CommitOffsets, broker::group::FetchOffsets,
-                 broker::group::ConsumerHeartbeat>;
+                 broker::group::ConsumerHeartbeat, broker::group::StreamsHeartbeat,
+                 broker::group::StreamsTopicsCreated>;
 using GroupAnswer = std::expected<broker::group::Response, wire::ErrorCode>;
 using GroupDone = std::move_only_function<void(GroupAnswer)>;
 
