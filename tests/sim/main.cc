@@ -34,6 +34,7 @@ const std::map<std::string, std::function<void(sim::World&)>> kWorkloads = {
     {"groups", sim::run_groups},
     {"consumer-groups", sim::run_consumer_groups},
     {"group-migration", sim::run_group_migration},
+    {"streams-groups", sim::run_streams_groups},
     {"node", sim::run_node},
     {"node-file-systems", sim::run_node_on_other_file_systems},
     {"node-full-disk", sim::run_node_full_disk},

@@ -58,6 +58,14 @@ const std::vector<Mutant> kMutants = {
     {"classic-is-never-asked-to-join", "group-migration", sim::run_group_migration, 200},
     {"consumer-group-never-goes-back", "group-migration", sim::run_group_migration, 200},
     {"consumer-takes-stale-commits", "consumer-groups", sim::run_consumer_groups, 200},
+    {"streams-assigns-before-revoking", "streams-groups", sim::run_streams_groups, 200},
+    {"streams-assigns-what-others-hold", "streams-groups", sim::run_streams_groups, 200},
+    {"streams-ignores-the-process", "streams-groups", sim::run_streams_groups, 200},
+    {"streams-keeps-the-dead", "streams-groups", sim::run_streams_groups, 200},
+    {"streams-takes-any-epoch", "streams-groups", sim::run_streams_groups, 200},
+    {"streams-takes-stale-commits", "streams-groups", sim::run_streams_groups, 200},
+    {"streams-warmup-never-ends", "streams-groups", sim::run_streams_groups, 200},
+    {"streams-standby-beside-active", "streams-groups", sim::run_streams_groups, 200},
 };
 
 struct Found {

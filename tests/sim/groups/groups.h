@@ -13,5 +13,8 @@ void run_groups(World& world);
 void run_consumer_groups(World& world);
 // The same with members that change between the protocols, and their groups with them.
 void run_group_migration(World& world);
+// The same for a Streams group (KIP-1071): no task is active twice, no process has a task twice,
+// and the group ends up balanced, with its standbys and without warm-ups.
+void run_streams_groups(World& world);
 
 }  // namespace sim

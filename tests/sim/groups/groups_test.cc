@@ -44,5 +44,17 @@ TEST(GroupMigrationWorkload, FixedSeedsAreGoodAndRepeat) {
   }
 }
 
+// Goal, method: the same for Streams groups.
+TEST(StreamsGroupsWorkload, FixedSeedsAreGoodAndRepeat) {
+  for (std::uint64_t seed = 1; seed <= 10; ++seed) {
+    World first(seed);
+    run_streams_groups(first);
+    EXPECT_FALSE(first.failed()) << "seed " << seed << ": " << first.why();
+    World second(seed);
+    run_streams_groups(second);
+    EXPECT_EQ(first.digest(), second.digest()) << "seed " << seed;
+  }
+}
+
 }  // namespace
 }  // namespace sim
