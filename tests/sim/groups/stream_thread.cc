@@ -25,6 +25,11 @@ std::int32_t number_of(const TaskId& task) {
   return std::stoi(task.subtopology) * 1'000 + task.partition;
 }
 
+ErrorCode commit_error(const GroupAnswer& answer) {
+  if (!answer) return answer.error();
+  return std::get<broker::group::OffsetsCommitted>(*answer).partitions.at(0).error;
+}
+
 void add_topology(StreamsRequest& request) {
   auto& parts = request.topology.emplace().subtopologies;
   parts.resize(kStreamsInputs.size());
@@ -48,7 +53,11 @@ StreamThread::StreamThread(StreamsApplication& application, std::size_t index, s
       connection_(application.world, application.server, random_, faulty_, name_,
                   [this] { later(50, 150, &StreamThread::beat); }) {}
 
-void StreamThread::start() { later(0, 5'000, &StreamThread::begin); }
+// Some threads first join when the faults end, so that the last rebalance has warm-ups.
+void StreamThread::start() {
+  const std::int64_t from_ms = random_.chance(1, 4) ? 180'000 : 0;
+  later(from_ms, from_ms + 10'000, &StreamThread::begin);
+}
 
 void StreamThread::retire() {
   connection_.hang_up();
@@ -246,8 +255,7 @@ void StreamThread::commit() {
   position += random_.between(1, 100);
   const FormerTask what{task, position, epoch_};
   send(9, commit_request(what), [this, what](GroupAnswer answer) {
-    if (!answer) return on_error(answer.error());
-    const auto error = std::get<broker::group::OffsetsCommitted>(*answer).partitions.at(0).error;
+    const ErrorCode error = commit_error(answer);
     if (error != ErrorCode::kNone) return on_error(error);
     application_.ownership.committed(group(), number_of(what.task), what.position);
     beat();
@@ -285,10 +293,20 @@ void StreamThread::misbehave() {
       return later(0, 20'000, &StreamThread::begin);
     case 2:
       return beat_late();
-    default:  // It commits for a task that it gave up in an earlier epoch.
-      if (!former_ || former_->epoch == epoch_) return beat();
-      return send(9, commit_request(*former_), [this](GroupAnswer) { beat(); });
+    default:
+      return commit_late();
   }
+}
+
+// It commits for a task that it gave up in an earlier epoch.
+void StreamThread::commit_late() {
+  if (!former_ || former_->epoch == epoch_) return beat();
+  send(9, commit_request(*former_), [this](GroupAnswer answer) {
+    if (commit_error(answer) == ErrorCode::kNone) {
+      application_.world.fail(Verdict::kIncorrect, member_id_ + " committed for a former task");
+    }
+    beat();
+  });
 }
 
 // The last epoch may still be accepted, because a response can be lost, but no earlier one.

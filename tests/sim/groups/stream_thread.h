@@ -85,6 +85,7 @@ class StreamThread {
   void commit();
   void on_error(wire::ErrorCode error);
   void misbehave();
+  void commit_late();
   void beat_late();
 
   StreamsApplication& application_;
