@@ -1,0 +1,104 @@
+// The state of one share partition at its leader: which records from the start offset on are
+// available, held, or finished. Every change applies at once and is never rolled back. The owner
+// writes the changes to the share coordinator, and responds when they are stored.
+//
+//   Available ──acquire()──▶ Acquired, unsent ──deliver()──▶ Acquired ──accept──▶ Acknowledged
+//       ▲ ▲                        │                            │ │
+//       │ └───────withdraw()───────┘                            │ └─reject, or the last delivery
+//       └───release, expired lock, end of the session───────────┘   fails──▶ Archiving ▶ Archived
+//
+// An acquisition is stored as Available with its delivery count, so that the count outlives this
+// leader and the lock does not. docs/internals/share-groups.md has the reasons.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <span>
+#include <vector>
+
+#include "broker/share/core/acknowledgement.h"
+#include "broker/share/core/range_list.h"
+#include "broker/share/core/stats.h"
+#include "broker/share_state/requests.h"
+#include "common/config/share_group_config.h"
+#include "common/wire/error_code.h"
+
+namespace broker::share {
+
+// Its dead-letter topic must be empty while the cluster has no dead letters.
+using ConfigPtr = std::shared_ptr<const config::ShareGroupConfig>;
+
+class Window {
+ public:
+  // Continues from `stored`, which must have a start. `stats` outlives the window.
+  Window(const share_state::State& stored, ConfigPtr config, Stats& stats, Now now);
+
+  const RangeList& ranges() const { return ranges_; }
+  base::Offset start() const { return ranges_.start(); }
+  base::Offset end() const { return ranges_.end(); }
+  const config::ShareGroupConfig& config() const { return *config_; }
+  // A full window only redelivers.
+  bool is_full() const { return end() - start() >= config_->record_locks_max; }
+  // Returns the lowest offset that may be acquired, if the log has it.
+  std::optional<base::Offset> next_offset() const;
+
+  void configure(ConfigPtr config);
+  // Ends the locks and delays that are due.
+  void advance(Now now);
+
+  // ---- delivering
+  // `records` come from a Selection on the present state. They have no lock until deliver().
+  void acquire(const HolderPtr& holder, std::span<const Acquired> records);
+  // The response with these records leaves now.
+  void deliver(const Holder& holder, std::span<const Acquired> records, base::Instant lock_end);
+  // The response does not leave, so the next acquisition of these records has the same count.
+  void withdraw(const Holder& holder, std::span<const Acquired> records);
+
+  // ---- acknowledging
+  // Applies all acknowledgements, which have passed check_form(), or none. A holder without a
+  // session may repeat an acceptance or a rejection.
+  wire::Error acknowledge(const Holder& holder, std::span<const Acknowledgement> acknowledgements,
+                          Now now, base::Instant renewed_lock_end);
+  // Releases what was delivered to the holder, without a delay.
+  void release_all(const Holder& holder);
+
+  // ---- following the log
+  // Archives the available records in `spans`, where the log has nothing to deliver.
+  void skip(std::span<const Span> spans);
+  // The log has lost the records from `end` on, and others will get their offsets.
+  void truncate(base::Offset end);
+
+  // ---- storing
+  bool has_changes() const;
+  // Returns a write with the changes, but without a key and epochs. Only one may be under way.
+  share_state::Request begin_write();
+  // After a failure, the next write has the whole state.
+  void end_write(bool is_stored);
+  // Makes the next write store the start, as after a reset that chose it.
+  void store_start() { written_start_.reset(); }
+
+  // ---- dead letters
+  // Returns the Archiving ranges whose state is stored, so that they may be copied.
+  std::vector<Range> due_dead_letters() const;
+  void archive_dead_letters(Span span);
+
+ private:
+  void restore(const share_state::StateBatch& batch, Now now);
+  wire::Error check(const Holder& holder, Span span, AcknowledgeType type) const;
+  void apply(Range& range, AcknowledgeType type, Now now, base::Instant renewed_lock_end);
+  // `delayed_from` is absent for a release without a delay.
+  void release(Range& range, std::optional<Now> delayed_from);
+  void give_up_exhausted();
+  void give_up(Range& range, bool is_rejected);
+
+  RangeList ranges_;
+  ConfigPtr config_;
+  Stats& stats_;
+  std::optional<base::Offset> written_start_;
+  // The stored state has offsets that the log has lost, which no merge would remove.
+  bool must_replace_ = false;
+  bool is_replacing_ = false;
+};
+
+}  // namespace broker::share
