@@ -1,0 +1,73 @@
+// A share partition's view of the log of its partition. It reads the headers of batches for a
+// Selection, never blocks, and wakes its owner when there is more to read. It belongs to the
+// owner's reactor.
+#pragma once
+
+#include <cstdint>
+#include <expected>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "broker/partition/partition.h"
+#include "broker/share/core/selection.h"
+
+namespace broker::share {
+
+class LogSource final : public PartitionListener, public std::enable_shared_from_this<LogSource> {
+ public:
+  struct Found {
+    std::vector<Acquired> records;
+    std::int64_t record_count = 0;
+    io::FileSlice batches;
+    bool is_isolated = false;
+    bool is_cut = false;     // The log has more, for which there was no room.
+    bool has_moved = false;  // Undeliverable records were archived.
+  };
+
+  // `wake` is never called from within a call of the owner.
+  LogSource(std::shared_ptr<Partition> partition, io::Executor& home, std::function<void()> wake);
+
+  const std::shared_ptr<Partition>& partition() const { return partition_; }
+  base::LeaderEpoch leader_epoch() const { return leader_epoch_; }
+  // These are as of the last refresh().
+  const Partition::Bounds& bounds() const { return bounds_; }
+  // Returns whether this broker still leads the partition in the same epoch.
+  bool refresh(bool read_committed);
+
+  // Returns whether find() may have something at `offset`.
+  bool may_have(base::Offset offset) const;
+  // The log is being read into the page cache.
+  bool is_warming() const { return is_warming_; }
+  // Looks for records that the window can deliver, and archives what it passes on the way.
+  std::expected<Found, wire::Error> find(Window& window, const Allowance& allowance);
+
+  // Wakes the owner when the log has more than it had at the last refresh().
+  void listen();
+  void stop_listening();
+  void on_partition_event(std::uint64_t tag, wire::ErrorCode error) override;
+
+ private:
+  base::Offset visible_end() const {
+    return read_committed_ ? bounds_.last_stable : bounds_.visible;
+  }
+  wire::Error scan(ReadAnswer& answer, Selection& selection);
+  void warm(io::FileSlice slice);
+  wire::Error unreadable(base::Offset offset, std::string_view why) const;
+
+  const std::shared_ptr<Partition> partition_;
+  io::Executor& home_;
+  const std::function<void()> wake_;
+  Partition::Bounds bounds_;
+  const base::LeaderEpoch leader_epoch_;
+  bool read_committed_ = false;
+  bool is_lost_ = false;
+  bool is_listening_ = false;
+  bool is_warming_ = false;
+  std::uint32_t warm_ups_ = 0;  // They are counted since the last read that had all it needed.
+  // The log has no whole batch here, because compaction removed the last ones.
+  std::optional<Span> empty_;
+};
+
+}  // namespace broker::share
