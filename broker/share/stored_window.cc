@@ -1,0 +1,284 @@
+#include "broker/share/stored_window.h"
+
+#include <algorithm>
+#include <iterator>
+#include <string>
+#include <utility>
+
+#include "broker/coordination/share_state_client.h"
+#include "broker/log/offset_lookup.h"
+#include "broker/share/request.h"
+
+namespace broker::share {
+namespace {
+
+using wire::ErrorCode;
+
+wire::Error state_was_replaced() {
+  return {ErrorCode::kNotLeaderOrFollower,
+          "The group's offsets for this partition were reset or deleted."};
+}
+
+wire::Error coordinator_failure(const wire::Error& cause) {
+  return {ErrorCode::kCoordinatorNotAvailable, std::string(cause.text())};
+}
+
+}  // namespace
+
+StoredWindow::StoredWindow(Node& node, io::Executor& home, Stats& stats, share_state::Key key,
+                           std::shared_ptr<LogSource> log, ConfigPtr config,
+                           std::function<void(bool)> wake)
+    : node_(node),
+      home_(home),
+      stats_(stats),
+      key_(std::move(key)),
+      log_(std::move(log)),
+      config_(std::move(config)),
+      wake_(std::move(wake)) {}
+
+void StoredWindow::configure(ConfigPtr config) {
+  config_ = std::move(config);
+  if (window_) window_->configure(config_);
+}
+
+bool StoredWindow::is_busy() const {
+  if (problem_.code != ErrorCode::kNone) return false;
+  return !is_loaded() || call_ == Call::kCheck || is_start_unstored_ || (wants_start_ && !window_);
+}
+
+bool StoredWindow::may_acquire() const {
+  return window_ && problem_.code == ErrorCode::kNone && call_ != Call::kCheck;
+}
+
+bool StoredWindow::has_unstored_changes() const {
+  return window_ && (call_ == Call::kWrite || window_->has_changes());
+}
+
+void StoredWindow::run() {
+  const auto ended = std::ranges::find_if(write_waiters_, [](auto& each) { return !each.result; });
+  std::vector<WriteWaiter> told(std::make_move_iterator(write_waiters_.begin()),
+                                std::make_move_iterator(ended));
+  write_waiters_.erase(write_waiters_.begin(), ended);
+  for (WriteWaiter& each : told) each.written(*each.result);
+
+  if (is_closed_ || call_ != Call::kNone) return;
+  if (retry_at_ != base::Instant::max() && home_.now() < retry_at_) return;
+  retry_at_ = base::Instant::max();
+  if (!is_loaded()) return load();
+  if (!window_ && wants_start_) return choose_start();
+  if (!window_) return;
+  // Changes can cancel each other out, and then those who wait for them need no write.
+  if (!window_->has_changes()) return end_waits(UINT64_MAX, {});
+  ++write_count_;
+  call(Call::kWrite, window_->begin_write(), &StoredWindow::on_written);
+}
+
+void StoredWindow::call(Call kind, share_state::Request request, Handler handler) {
+  call_ = kind;
+  request.key = key_;
+  request.state.leader_epoch = log_->leader_epoch();
+  if (kind == Call::kWrite) request.state.state_epoch = *state_epoch_;
+  node_.share_state->call(home_, std::move(request),
+                          [weak = weak_from_this(), handler](share_state::Result result) {
+                            const auto self = weak.lock();
+                            if (self == nullptr || self->is_closed_) return;
+                            self->call_ = Call::kNone;
+                            ((*self).*handler)(result);
+                          });
+}
+
+// The read replaces the stored leader epoch, even if its response is lost, so a summary comes
+// first.
+void StoredWindow::load() {
+  if (previous_leader_epoch_) {
+    return call(Call::kLoad, {.operation = share_state::Operation::kRead},
+                &StoredWindow::on_loaded);
+  }
+  call(Call::kLoad, {.operation = share_state::Operation::kSummarize}, &StoredWindow::on_summary);
+}
+
+void StoredWindow::on_summary(share_state::Result& result) {
+  if (result.error.code != ErrorCode::kNone) return on_loaded(result);
+  previous_leader_epoch_ = result.state.start ? result.state.leader_epoch : base::LeaderEpoch(-1);
+  load();
+}
+
+void StoredWindow::on_loaded(share_state::Result& result) {
+  if (result.error.code == ErrorCode::kInvalidRequest) {
+    previous_leader_epoch_ = base::LeaderEpoch(-1);
+    return fail({kNotInitialized, "The share group has not subscribed to this partition."});
+  }
+  if (is_fenced_by(result.error)) return;
+  if (result.error.code != ErrorCode::kNone) return fail(coordinator_failure(result.error));
+  state_epoch_ = result.state.state_epoch;
+  if (result.state.start) {
+    window_.emplace(result.state, config_, stats_, now());
+    cut_to_log(*previous_leader_epoch_);
+  }
+  previous_leader_epoch_ = base::LeaderEpoch(-1);
+  succeed();
+  wake_(true);
+}
+
+// An unclean election may have removed records that the state describes, and others have or will
+// get their offsets. They start where the epoch of the previous leader ends in this log.
+void StoredWindow::cut_to_log(base::LeaderEpoch previous) {
+  if (previous.value() < 0 || previous >= log_->leader_epoch()) return;
+  const auto epoch_end = log_->partition()->end_of_epoch(previous);
+  const base::Offset end = epoch_end ? epoch_end->start : log_->partition()->bounds().end;
+  if (end < window_->end()) truncate(end);
+}
+
+void StoredWindow::truncate(base::Offset end) {
+  node_.diag.warn("share", "a share group continues at an earlier offset, where the log was cut",
+                  {{"group", key_.group},
+                   {"topic", log_->partition()->topic()},
+                   {"partition", std::to_string(key_.partition)},
+                   {"from", std::to_string(window_->end().value())},
+                   {"to", std::to_string(end.value())}});
+  // Responses under way would name records that are gone.
+  for (const Range& range :
+       std::vector(window_->ranges().all().begin(), window_->ranges().all().end())) {
+    if (range.holder != nullptr) window_->withdraw(*range.holder, {{Acquired{range.span}}});
+  }
+  ++generation_;
+  window_->truncate(end);
+  wake_(true);
+}
+
+void StoredWindow::check() {
+  if (is_closed_) return;
+  if (problem_.code == kNotInitialized) {
+    // The caller may have subscribed just now.
+    problem_ = {};
+    retry_at_ = base::Instant::max();
+  }
+  if (!is_loaded() || call_ != Call::kNone || has_unstored_changes()) return;
+  checked_start_ = window_ ? std::optional(window_->start()) : std::nullopt;
+  call(Call::kCheck, {.operation = share_state::Operation::kSummarize}, &StoredWindow::on_checked);
+}
+
+// If the coordinator does not answer, the window stays: every write is checked anyway.
+void StoredWindow::on_checked(share_state::Result& result) {
+  confirmed_at_ = home_.now();
+  wake_(true);
+  if (is_fenced_by(result.error) || result.error.code != ErrorCode::kNone) return;
+  if (result.state.state_epoch != state_epoch_ || result.state.start != checked_start_ ||
+      result.state.leader_epoch != log_->leader_epoch()) {
+    drop(state_was_replaced());
+  }
+}
+
+void StoredWindow::on_written(share_state::Result& result) {
+  if (is_fenced_by(result.error)) return;
+  const bool is_stored = result.error.code == ErrorCode::kNone;
+  window_->end_write(is_stored);
+  if (!is_stored) {
+    stats_.write_failures.add();
+    end_waits(UINT64_MAX, coordinator_failure(result.error));
+    return fail(coordinator_failure(result.error));
+  }
+  end_waits(write_count_, {});
+  wake_(std::exchange(is_start_unstored_, false) || problem_.code != ErrorCode::kNone);
+  succeed();
+}
+
+bool StoredWindow::is_fenced_by(const wire::Error& error) {
+  if (error.code == ErrorCode::kFencedLeaderEpoch) {
+    close({ErrorCode::kNotLeaderOrFollower, "Another broker has taken over the partition."});
+  } else if (error.code == ErrorCode::kUnknownTopicOrPartition) {
+    close(error);
+  } else if (error.code == ErrorCode::kFencedStateEpoch ||
+             error.code == ErrorCode::kInvalidRequest) {
+    drop(state_was_replaced());
+  } else {
+    return false;
+  }
+  return true;
+}
+
+void StoredWindow::choose_start() {
+  using Kind = config::ShareOffsetReset::Kind;
+  const config::ShareOffsetReset reset = config_->offset_reset;
+  const Partition::Bounds bounds = log_->bounds();
+  if (reset.kind == Kind::kEarliest) return start_at(bounds.start);
+  // Records that were acknowledged with acks=1 may lie above the high watermark.
+  if (reset.kind == Kind::kLatest) return start_at(bounds.end);
+  const base::WallMs since = std::max<base::WallMs>(0, now().wall_ms - reset.duration_ms);
+  const auto lookup = log_->partition()->try_log([&](Log& log) {
+    return std::make_shared<OffsetLookup>(log.prepare_lookup(since, bounds.end));
+  });
+  if (!lookup) return close({ErrorCode::kNotLeaderOrFollower, {}});
+  call_ = Call::kSearch;
+  const auto found = std::make_shared<io::IoResult<std::optional<TimestampedOffset>>>();
+  home_.blocking(
+      [lookup = *lookup, found] { *found = lookup->run(); },
+      [weak = weak_from_this(), found, end = bounds.end] {
+        const auto self = weak.lock();
+        if (self == nullptr || self->is_closed_) return;
+        self->call_ = Call::kNone;
+        if (*found) return self->start_at(**found ? (**found)->offset : end);
+        self->fail({ErrorCode::kKafkaStorageError,
+                    "The search for share.auto.offset.reset has failed: " + found->error().what});
+      });
+}
+
+void StoredWindow::start_at(base::Offset start) {
+  window_.emplace(share_state::State{.start = start}, config_, stats_, now());
+  window_->store_start();
+  is_start_unstored_ = true;
+  problem_ = {};
+  wake_(true);
+}
+
+void StoredWindow::await_write(Written written) {
+  const bool needs_next = window_->has_changes();
+  write_waiters_.push_back({write_count_ + (needs_next ? 1 : 0), std::move(written)});
+}
+
+void StoredWindow::end_waits(std::uint64_t last_write, const wire::Error& result) {
+  for (WriteWaiter& each : write_waiters_) {
+    if (each.result || each.write > last_write) continue;
+    each.result = result;
+    wake_(false);
+  }
+}
+
+void StoredWindow::close(wire::Error why) {
+  if (std::exchange(is_closed_, true)) return;
+  drop(why);
+  problem_ = std::move(why);
+  retry_at_ = base::Instant::max();
+  log_->stop_listening();
+}
+
+void StoredWindow::drop(const wire::Error& for_waiters) {
+  end_waits(UINT64_MAX, for_waiters);
+  window_.reset();
+  state_epoch_.reset();
+  ++generation_;
+  is_start_unstored_ = wants_start_ = false;
+  problem_ = {};
+  wake_(true);
+}
+
+void StoredWindow::fail(wire::Error problem) {
+  if (problem.code != kNotInitialized && problem != problem_) {
+    node_.diag.warn("share", "a share partition delivers nothing until its state is available",
+                    {{"group", key_.group},
+                     {"topic", log_->partition()->topic()},
+                     {"partition", std::to_string(key_.partition)},
+                     {"why", problem.message}});
+  }
+  problem_ = std::move(problem);
+  retry_at_ = home_.now() + backoff_.next();
+  wake_(true);
+}
+
+void StoredWindow::succeed() {
+  problem_ = {};
+  backoff_.reset();
+  confirmed_at_ = home_.now();
+}
+
+}  // namespace broker::share
