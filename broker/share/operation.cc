@@ -1,0 +1,274 @@
+#include "broker/share/operation.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "common/base/mutant.h"
+
+namespace broker::share {
+namespace {
+
+using wire::ErrorCode;
+using Reading = Request::Reading;
+
+// A request whose acquisition could not be stored starts over, so that a reset of the offsets or a
+// short outage of the coordinator does not reach the client as an empty response.
+constexpr std::uint32_t kAcquireAttemptsMax = 3;
+
+}  // namespace
+
+void Operation::start(Setting setting, Done done) {
+  done_ = std::move(done);
+  lock_duration_ = setting.lock_duration;
+  rotation_ = setting.rotation;
+  deadline_ = home_.now() + request_.wait_max;
+  is_reading_ = request_.reading != Reading::kNone;
+  timer_.on_fire([this] { advance(); });
+  slots_.resize(request_.items.size());
+  for (std::size_t i = 0; i < slots_.size(); ++i) {
+    Slot& slot = slots_[i];
+    slot.share = std::move(setting.partitions[i]);
+    if (slot.share == nullptr) continue;
+    slot.must_acknowledge = !request_.items[i].acknowledgements.empty();
+    if (slot.must_acknowledge) ++unacknowledged_count_;
+    if (slot.must_acknowledge) slot.share->schedule();
+    acknowledge(i);
+    slot.share->on_request(request_);
+  }
+  if (request_.reading == Reading::kAcquire) {
+    for (const Slot& slot : slots_) {
+      if (slot.share != nullptr) slot.share->offer();
+    }
+  }
+  advance();
+}
+
+void Operation::cancel() {
+  is_cancelled_ = true;
+  advance();
+}
+
+bool Operation::is_abandoned() const {
+  return is_cancelled_ || (request_.holder != nullptr && request_.holder->has_ended);
+}
+
+void Operation::advance() {
+  if (done_ == nullptr) return;
+  const auto self = shared_from_this();
+  for (std::size_t i = 0; i < slots_.size() && unacknowledged_count_ > 0; ++i) acknowledge(i);
+  if (has_acquired_ && write_count_ == 0 && !drop_void_records()) {
+    has_acquired_ = false;
+    is_reading_ = attempts_ < kAcquireAttemptsMax;
+  }
+  if (is_reading_ && (is_abandoned() || read())) is_reading_ = false;
+  update_waits();
+  if (!is_reading_ && unacknowledged_count_ == 0 && write_count_ == 0) finish();
+}
+
+void Operation::acknowledge(std::size_t index) {
+  Slot& slot = slots_[index];
+  if (!slot.must_acknowledge) return;
+  StoredWindow& state = slot.share->state();
+  if (!state.is_loaded() && state.is_busy()) return;
+  slot.must_acknowledge = false;
+  --unacknowledged_count_;
+  Item& item = request_.items[index];
+  if (state.window() == nullptr) {
+    item.acknowledge_error = state.is_loaded()
+                                 ? wire::Error{ErrorCode::kInvalidRecordState,
+                                               "The group has acquired nothing in this partition."}
+                                 : state.problem();
+    return;
+  }
+  item.acknowledge_error = state.window()->acknowledge(
+      *request_.holder, item.acknowledgements, slot.share->now(), home_.now() + lock_duration_);
+  slot.share->schedule();
+  // A repeated acknowledgement changes nothing, but the first one may not be stored yet.
+  if (item.acknowledge_error.code == ErrorCode::kNone && state.has_unstored_changes() &&
+      !MUTANT("share-acknowledges-before-write")) {
+    await_write(index, true);
+  }
+}
+
+void Operation::await_write(std::size_t index, bool is_acknowledgement) {
+  ++write_count_;
+  slots_[index].share->state().await_write(
+      [weak = weak_from_this(), index, is_acknowledgement](const wire::Error& error) {
+        const auto self = weak.lock();
+        if (self == nullptr) return;
+        if (is_acknowledgement) {
+          self->request_.items[index].acknowledge_error = error;
+        } else if (error.code != ErrorCode::kNone) {
+          self->withdraw(index);
+        }
+        if (--self->write_count_ == 0) self->advance();
+      });
+}
+
+bool Operation::read() {
+  const bool must_end = look_at_all();
+  if (request_.reading == Reading::kDescribe) {
+    return std::ranges::all_of(slots_, [](auto& slot) { return !slot.share || slot.has_looked; });
+  }
+  const bool is_due = must_end || home_.now() >= deadline_;
+  if ((is_due || request_.bytes_min <= 1 || has_enough_bytes()) && take_records()) return true;
+  if (must_end) return true;
+  bool reads_any = false;
+  for (std::size_t i = 0; i < slots_.size(); ++i) {
+    if (slots_[i].share == nullptr || !request_.items[i].is_read) continue;
+    reads_any = true;
+    if (request_.items[i].read_error.code != ErrorCode::kNone) return true;
+    if (!slots_[i].has_looked && slots_[i].share->is_busy()) return false;
+    slots_[i].has_looked = true;
+  }
+  return is_due || !reads_any;
+}
+
+// Returns whether the client has to act on an error, instead of waiting for it to pass.
+bool Operation::look_at_all() {
+  bool must_end = false;
+  for (std::size_t i = 0; i < slots_.size(); ++i) {
+    Slot& slot = slots_[i];
+    if (slot.share == nullptr || !request_.items[i].is_read) continue;
+    StoredWindow& state = slot.share->state();
+    if (request_.reading == Reading::kDescribe) {
+      slot.has_looked = slot.has_looked || !state.is_busy();
+      continue;
+    }
+    if (state.is_loaded() && state.window() == nullptr && state.want_start())
+      slot.share->schedule();
+    must_end = must_end || state.is_closed() ||
+               (state.problem().code == kNotInitialized && request_.holder->session == 0);
+  }
+  return must_end;
+}
+
+Allowance Operation::whole_allowance() const {
+  return {.records = request_.reading == Reading::kAwait ? 1 : request_.records_max,
+          .bytes = request_.bytes_max,
+          .is_strict = request_.is_strict,
+          .range_records = request_.range_records};
+}
+
+std::optional<LogSource::Found> Operation::find(std::size_t index, const Allowance& allowance) {
+  Item& item = request_.items[index];
+  SharePartition* share = slots_[index].share.get();
+  if (share == nullptr || !item.is_read || !share->may_offer()) return std::nullopt;
+  auto found = share->find(allowance);
+  if (!found) item.read_error = std::move(found.error());
+  if (!found || found->records.empty()) return std::nullopt;
+  return std::move(*found);
+}
+
+// Waiting is also pointless once the request or a window has no room for more records.
+bool Operation::has_enough_bytes() {
+  Allowance left = whole_allowance();
+  std::int64_t bytes = 0;
+  for (std::size_t i = 0; i < slots_.size(); ++i) {
+    const auto found = find(i, left);
+    if (!found) continue;
+    bytes += static_cast<std::int64_t>(found->batches.length);
+    left.records -= found->record_count;
+    if (bytes >= request_.bytes_min || left.records <= 0 || found->is_cut) return true;
+  }
+  return false;
+}
+
+bool Operation::take_records() {
+  Allowance left = whole_allowance();
+  bool has_any = false;
+  for (std::size_t step = 0; step < slots_.size(); ++step) {
+    const std::size_t index = (rotation_ + step) % slots_.size();
+    auto found = find(index, left);
+    if (!found) continue;
+    has_any = true;
+    Item& item = request_.items[index];
+    item.is_available = true;
+    if (request_.reading == Reading::kAwait) continue;
+    Slot& slot = slots_[index];
+    slot.share->state().window()->acquire(request_.holder, found->records);
+    slot.share->schedule();
+    slot.generation = slot.share->state().generation();
+    item.records = std::move(found->records);
+    item.batches = std::move(found->batches);
+    if (!MUTANT("share-delivers-before-write")) await_write(index, false);
+    if (!std::exchange(has_acquired_, true)) ++attempts_;
+    left.is_first = false;
+    left.records -= found->record_count;
+    left.bytes -= static_cast<std::int64_t>(item.batches.length);
+    if (left.records <= 0 || left.bytes <= 0 || found->is_isolated) break;
+  }
+  return has_any;
+}
+
+void Operation::update_waits() {
+  // A request that only acknowledges may name a partition several times, and waits at one of them.
+  bool awaits_load = false;
+  for (std::size_t i = 0; i < slots_.size(); ++i) {
+    Slot& slot = slots_[i];
+    if (slot.share == nullptr) continue;
+    const bool waits = (is_reading_ && request_.items[i].is_read) ||
+                       (slot.must_acknowledge && !std::exchange(awaits_load, true));
+    if (waits == slot.place.has_value()) continue;
+    if (waits) {
+      slot.place = slot.share->add_waiter(*this);
+      slot.share->schedule();
+    } else {
+      slot.share->remove_waiter(*std::exchange(slot.place, std::nullopt));
+    }
+  }
+  if (!is_reading_ || home_.now() >= deadline_) return timer_.cancel();
+  if (!timer_.is_set()) home_.timers().set(timer_, deadline_);
+}
+
+bool Operation::drop_void_records() {
+  bool has_any = false;
+  for (std::size_t i = 0; i < slots_.size(); ++i) {
+    if (request_.items[i].records.empty()) continue;
+    if (is_abandoned() || slots_[i].generation != slots_[i].share->state().generation()) {
+      withdraw(i);
+    } else {
+      has_any = true;
+    }
+  }
+  return has_any;
+}
+
+void Operation::withdraw(std::size_t index) {
+  Item& item = request_.items[index];
+  Slot& slot = slots_[index];
+  if (slot.generation == slot.share->state().generation()) {
+    slot.share->state().window()->withdraw(*request_.holder, item.records);
+    slot.share->schedule();
+  }
+  item.records.clear();
+  item.batches = {};
+  item.is_available = slot.has_looked = false;
+}
+
+void Operation::finish() {
+  drop_void_records();
+  for (std::size_t i = 0; i < slots_.size(); ++i) {
+    Item& item = request_.items[i];
+    SharePartition* share = slots_[i].share.get();
+    if (share == nullptr || !item.is_read || request_.reading == Reading::kNone) continue;
+    StoredWindow& state = share->state();
+    if (!item.records.empty()) {
+      state.window()->deliver(*request_.holder, item.records, home_.now() + lock_duration_);
+      share->partition()->note_fetched(item.batches.length);
+      share->schedule();
+    } else if (request_.reading == Reading::kDescribe && state.is_loaded()) {
+      item.description = std::make_unique<Description>(share->describe());
+    } else if (item.read_error.code == ErrorCode::kNone) {
+      item.read_error = state.problem();
+    }
+  }
+  slots_.clear();
+  std::exchange(done_, nullptr)(
+      {.items = std::move(request_.items),
+       .lock_duration_ms = static_cast<std::int32_t>(
+           std::chrono::duration_cast<std::chrono::milliseconds>(lock_duration_).count())});
+}
+
+}  // namespace broker::share

@@ -1,0 +1,81 @@
+// One request to share partitions, from its arrival at the group's reactor to its answer. It
+// applies the acknowledgements, waits for records and acquires them, waits until all of that is
+// stored, and only then starts the locks. The group's reactor owns it.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "broker/share/request.h"
+#include "broker/share/share_partition.h"
+#include "common/base/timer_wheel.h"
+
+namespace broker::share {
+
+class Operation final : public SharePartition::Waiter,
+                        public std::enable_shared_from_this<Operation> {
+ public:
+  struct Setting {
+    // There is one for each item, and it is null if the item has no partition.
+    std::vector<std::shared_ptr<SharePartition>> partitions;
+    base::Duration lock_duration{};
+    std::size_t rotation = 0;  // Requests start at different partitions, so that none starves.
+  };
+
+  // Any thread may construct it.
+  Operation(io::Executor& home, Request request) : home_(home), request_(std::move(request)) {}
+
+  const Request& request() const { return request_; }
+  // `done` is called once, perhaps from within this call.
+  void start(Setting setting, Done done);
+  // The caller has gone, so the request stops waiting and its records become available again.
+  void cancel();
+  void on_share_event() override { advance(); }
+
+ private:
+  struct Slot {
+    std::shared_ptr<SharePartition> share;
+    std::optional<SharePartition::Place> place;
+    bool must_acknowledge = false;
+    bool has_looked = false;       // It has been seen while it was not busy.
+    std::uint64_t generation = 0;  // The records were acquired in this generation.
+  };
+
+  void advance();
+  void acknowledge(std::size_t index);
+  // These return whether the request has waited long enough for what it reads.
+  bool read();
+  bool look_at_all();
+  bool has_enough_bytes();
+  bool take_records();
+  Allowance whole_allowance() const;
+  std::optional<LogSource::Found> find(std::size_t index, const Allowance& allowance);
+
+  void await_write(std::size_t index, bool is_acknowledgement);
+  void update_waits();
+  bool is_abandoned() const;
+  // Returns whether any acquired records are left.
+  bool drop_void_records();
+  void withdraw(std::size_t index);
+  void finish();
+
+  io::Executor& home_;
+  Request request_;
+  Done done_;
+  std::vector<Slot> slots_;
+  base::Duration lock_duration_{};
+  std::size_t rotation_ = 0;
+  base::Instant deadline_{};
+  base::Timer timer_;
+  std::size_t unacknowledged_count_ = 0;
+  std::size_t write_count_ = 0;  // It waits for so many writes.
+  std::uint32_t attempts_ = 0;
+  bool is_reading_ = false;
+  bool has_acquired_ = false;
+  bool is_cancelled_ = false;
+};
+
+}  // namespace broker::share
