@@ -2,5 +2,9 @@
 moldau_library(broker_share_core
   SOURCES core/acknowledgement.cc core/range_list.cc core/selection.cc core/sessions.cc core/window.cc
   DEPS config wire)
+moldau_library(broker_share
+  SOURCES dead_letter_feed.cc log_source.cc operation.cc share_partition.cc share_partitions.cc share_reactor.cc
+    stored_window.cc
+  DEPS broker_coordination broker_dead_letter broker_share_core)
 moldau_test(broker_share_test SOURCES core/selection_test.cc core/sessions_test.cc core/window_test.cc
   DEPS broker_share_core)

@@ -1,0 +1,146 @@
+#include "broker/share/share_reactor.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "common/config/number.h"
+
+namespace broker::share {
+namespace {
+
+// So often, idle share partitions learn of new configs and leaders, and the gauges are updated.
+constexpr std::chrono::seconds kSweepEvery{1};
+
+void add_to_gauges(std::vector<QueueGauges>& all, const std::string& group, SharePartition& share) {
+  const Window* window = share.state().window();
+  if (window == nullptr) return;
+  const std::string& topic = share.partition()->topic();
+  if (all.empty() || all.back().topic != topic || all.back().group != group) {
+    all.push_back({.group = group, .topic = topic});
+  }
+  QueueGauges& gauges = all.back();
+  const Totals& totals = window->ranges().totals();
+  ++gauges.partitions;
+  gauges.acquired += totals.acquired;
+  gauges.delayed += totals.delayed;
+  gauges.archiving += totals.archiving;
+  if (window->is_full()) ++gauges.full_windows;
+  if (share.is_blocked_by_dead_letters()) gauges.blocked += totals.archiving;
+}
+
+}  // namespace
+
+ShareReactor::ShareReactor(Node& node, io::Executor& executor)
+    : node_(node), executor_(executor), sweep_timer_([this] { sweep(); }) {}
+
+std::vector<QueueGauges> ShareReactor::gauges() const {
+  base::Lock lock(mutex_);
+  return gauges_;
+}
+
+void ShareReactor::start(std::shared_ptr<Operation> operation, Done done) {
+  const Request& request = operation->request();
+  Group& group = groups_[request.group];
+  configure(request.group, group, node_.image());
+  if (!sweep_timer_.is_set() && !is_stopped_) {
+    executor_.timers().set(sweep_timer_, executor_.now() + kSweepEvery);
+  }
+  // A counter would give each of several clients that take turns the same partition every time.
+  rotation_ = (rotation_ * 6364136223846793005ULL) + 1442695040888963407ULL;
+  Operation::Setting setting{
+      .lock_duration = request.lock_duration
+                           ? std::min(*request.lock_duration, group.lock_duration_max)
+                           : std::chrono::milliseconds(group.config->record_lock_duration_ms),
+      .rotation = rotation_ >> 40};
+  setting.partitions.reserve(request.items.size());
+  for (const Item& item : request.items) {
+    setting.partitions.push_back(item.partition ? find_or_open(request.group, group, item)
+                                                : nullptr);
+  }
+  const auto place = group.operations.insert(group.operations.end(), operation);
+  operation->start(std::move(setting),
+                   [&group, place, done = std::move(done)](Answer answer) mutable {
+                     group.operations.erase(place);
+                     done(std::move(answer));
+                   });
+  if (request.closes_session) release(request.group, *request.holder);
+}
+
+void ShareReactor::configure(const std::string& name, Group& group, const meta::ImagePtr& image) {
+  if (group.configured_by.lock() == image) return;
+  group.configured_by = image;
+  const config::BrokerLayers layers{.broker = &image->broker_configs(node_.broker_id),
+                                    .cluster = &image->cluster_configs(),
+                                    .given = &node_.config.given};
+  auto resolved = config::ShareGroupConfig::resolve(image->group_configs(name), layers);
+  if (!image->has_dead_letters()) resolved.dead_letter_topic.clear();
+  group.lock_duration_max = std::chrono::milliseconds(config::number<std::int32_t>(
+      layers.value("group.share.max.record.lock.duration.ms").value_or("0")));
+  if (group.config != nullptr && *group.config == resolved) return;
+  group.config = std::make_shared<const config::ShareGroupConfig>(std::move(resolved));
+  for (const auto& [id, share] : group.partitions) {
+    share->state().configure(group.config);
+    share->schedule();
+  }
+}
+
+std::shared_ptr<SharePartition> ShareReactor::find_or_open(const std::string& name, Group& group,
+                                                           const Item& item) {
+  std::shared_ptr<SharePartition>& share = group.partitions[item.id];
+  if (share != nullptr) {
+    if (share->partition() != item.partition) share->close();
+    share->refresh();
+    if (!share->state().is_closed()) return share;
+  }
+  share = SharePartition::open(node_, executor_, stats_, name, item.partition, group.config);
+  if (is_stopped_) share->close();
+  share->refresh();
+  return share;
+}
+
+void ShareReactor::release(const std::string& name, const Holder& holder) {
+  const auto found = groups_.find(name);
+  if (found == groups_.end()) return;
+  Group& group = found->second;
+  for (const auto& [id, share] : group.partitions) {
+    Window* window = share->state().window();
+    if (window == nullptr || window->ranges().totals().acquired == 0) continue;
+    window->release_all(holder);
+    share->schedule();
+  }
+  for (auto next = group.operations.begin(); next != group.operations.end();) {
+    Operation& operation = **next++;
+    if (operation.request().holder.get() == &holder) operation.cancel();
+  }
+}
+
+void ShareReactor::sweep() {
+  const meta::ImagePtr image = node_.image();
+  std::vector<QueueGauges> gauges;
+  for (auto& [name, group] : groups_) {
+    configure(name, group, image);
+    std::erase_if(group.partitions, [&](const auto& entry) {
+      if (!image->has_share_groups()) entry.second->close();
+      if (!entry.second->sweep(entry.second.use_count() > 1)) return true;
+      add_to_gauges(gauges, name, *entry.second);
+      return false;
+    });
+  }
+  std::erase_if(groups_, [](const auto& entry) {
+    return entry.second.partitions.empty() && entry.second.operations.empty();
+  });
+  if (!groups_.empty()) executor_.timers().set(sweep_timer_, executor_.now() + kSweepEvery);
+  base::Lock lock(mutex_);
+  gauges_ = std::move(gauges);
+}
+
+void ShareReactor::stop() {
+  is_stopped_ = true;
+  sweep_timer_.cancel();
+  for (const auto& [name, group] : groups_) {
+    for (const auto& [id, share] : group.partitions) share->close();
+  }
+}
+
+}  // namespace broker::share
