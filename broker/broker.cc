@@ -23,6 +23,7 @@
 #include "broker/replication/repairing_follower.h"
 #include "broker/replication/replica_repairer.h"
 #include "broker/replication/replicator.h"
+#include "broker/share/share_partitions.h"
 #include "broker/telemetry/client_metrics.h"
 #include "common/config/number.h"
 
@@ -197,6 +198,8 @@ void Broker::make_coordinators() {
   node_.share_state = share_state_.get();
   dead_letters_ = std::make_unique<DeadLetterWriter>(node_, seams_.random.split("dead letters"));
   node_.dead_letters = dead_letters_.get();
+  shares_ = std::make_unique<SharePartitions>(node_);
+  node_.shares = shares_.get();
 }
 
 void Broker::host_partitions() {
@@ -373,6 +376,7 @@ void Broker::close(std::move_only_function<void()> done) {
       metadata_->stop();
       isr_changes_->stop();
       transactions_->stop();
+      shares_->stop();
       share_coordinators_->stop();
       groups_->stop();
       relocator_->stop();

@@ -139,6 +139,7 @@ class Broker {
   std::unique_ptr<ShareCoordinators> share_coordinators_;
   std::unique_ptr<ShareStateClient> share_state_;
   std::unique_ptr<DeadLetterWriter> dead_letters_;
+  std::unique_ptr<SharePartitions> shares_;
   std::unique_ptr<TxnCoordinators> transactions_;
   std::unique_ptr<GroupCoordinators> groups_;
   std::unique_ptr<Relocator> relocator_;

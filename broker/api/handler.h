@@ -35,6 +35,8 @@ struct ConnectionUse {
   // The client names these in ApiVersions.
   std::string software_name = "unknown";
   std::string software_version = "unknown";
+  // Its number at SharePartitions, once it has used a share session.
+  std::uint64_t share_connection = 0;
 };
 
 struct Context {

@@ -67,6 +67,8 @@
   X(describe_topic_partitions, DescribeTopicPartitions, 0, 0)            \
   X(share_group_heartbeat, ShareGroupHeartbeat, 1, 1)                    \
   X(share_group_describe, ShareGroupDescribe, 1, 1)                      \
+  X(share_fetch, ShareFetch, 1, 2)                                       \
+  X(share_acknowledge, ShareAcknowledge, 1, 2)                           \
   X(add_raft_voter, AddRaftVoter, 0, 1)                                  \
   X(remove_raft_voter, RemoveRaftVoter, 0, 0)                            \
   X(initialize_share_group_state, InitializeShareGroupState, 0, 0)       \
@@ -81,9 +83,15 @@
   X(delete_share_group_offsets, DeleteShareGroupOffsets, 0, 0)
 
 // Served to those who know of it: not Kafka's, so not advertised.
-#define MOLDAU_OWN_HANDLERS(X)       \
-  X(moldau_admin, MoldauAdmin, 0, 0) \
-  X(moldau_relocate, MoldauRelocate, 0, 0) X(moldau_share_subscribe, MoldauShareSubscribe, 0, 0)
+// clang-format off
+#define MOLDAU_OWN_HANDLERS(X)                              \
+  X(moldau_admin, MoldauAdmin, 0, 0)                        \
+  X(moldau_relocate, MoldauRelocate, 0, 0)                  \
+  X(moldau_share_receive, MoldauShareReceive, 0, 0)         \
+  X(moldau_share_acknowledge, MoldauShareAcknowledge, 0, 0) \
+  X(moldau_share_describe, MoldauShareDescribe, 0, 0)       \
+  X(moldau_share_subscribe, MoldauShareSubscribe, 0, 0)
+// clang-format on
 
 #define MOLDAU_DECLARE(function, Message, version_min, version_max)      \
   namespace wire {                                                       \

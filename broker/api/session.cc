@@ -7,6 +7,7 @@
 #include "broker/api/table.h"
 #include "broker/limits.h"
 #include "broker/node/stats.h"
+#include "broker/share/share_partitions.h"
 #include "common/base/check.h"
 #include "common/base/mutant.h"
 #include "common/wire/api_key.h"
@@ -211,6 +212,8 @@ void Session::send_ready() {
 void Session::recall(bool again) {
   const bool learns_leaders = use_.metadata_asked ? !again : use_.records;
   if (closed_ || recalled_ || !learns_leaders || use_.replica) return;
+  // Its consumer would lose the records that it holds, and each would be counted as a failure.
+  if (use_.share_connection != 0) return;
   recalled_ = true;
   leave();
 }
@@ -287,6 +290,7 @@ void Session::on_closed(const std::string& error) {
   input_bytes_ = slot_bytes_ = unsent_bytes_ = 0;
   account_.set(0);
   if (const auto on_close = std::exchange(on_close_, nullptr)) on_close();
+  if (use_.share_connection != 0) node_.shares->end_connection(use_.share_connection);
 }
 
 void Session::check_idle() {

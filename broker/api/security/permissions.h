@@ -125,6 +125,8 @@ inline constexpr auto kPermissions = [] {
       {.api = "DescribeTopicPartitions", .topic = kDescribe, .note = "Other topics are hidden."},
       {.api = "ShareGroupHeartbeat", .topic = kDescribe, .group = kRead},
       {.api = "ShareGroupDescribe", .topic = kDescribe, .group = kDescribe},
+      {.api = "ShareFetch", .topic = kRead, .group = kRead},
+      {.api = "ShareAcknowledge", .topic = kRead, .group = kRead},
       {.api = "AddRaftVoter", .cluster = kAlter, .changes = true},
       {.api = "RemoveRaftVoter", .cluster = kAlter, .changes = true},
       {.api = "InitializeShareGroupState", .cluster = kClusterAction},
@@ -146,6 +148,9 @@ inline constexpr auto kPermissions = [] {
        .note = "Describe is enough for read-only methods."},
       {.api = "MoldauRelocate", .cluster = kClusterAction, .note = "Only brokers may call it."},
       {.api = "MoldauShareSubscribe", .topic = kRead, .group = kRead},
+      {.api = "MoldauShareReceive", .topic = kRead, .group = kRead},
+      {.api = "MoldauShareAcknowledge", .topic = kRead, .group = kRead},
+      {.api = "MoldauShareDescribe", .topic = kDescribe, .group = kDescribe},
   });
 }();
 
