@@ -1,7 +1,7 @@
 moldau_library(broker_shell
   SOURCES access_metrics.cc admin_pages.cc broker_metrics.cc fetched_keys.cc group_metrics.cc held_partitions.cc link_metrics.cc
     high_watermarks.cc kafka_names.cc key_set_download.cc keyring.cc lag_series.cc listening.cc real_broker.cc
-    source_credentials.cc telemetry_metrics.cc topic_traffic.cc
+    share_partition_metrics.cc source_credentials.cc telemetry_metrics.cc topic_traffic.cc
   DEPS broker host config)
 
 # Apart, as it needs gRPC: `moldau dev` with one process links none.

@@ -14,6 +14,7 @@
 #include "broker/node/stats.h"
 #include "broker/partition/replication_throttle.h"
 #include "broker/shell/group_metrics.h"
+#include "broker/shell/share_partition_metrics.h"
 #include "broker/shell/held_partitions.h"
 #include "broker/shell/kafka_names.h"
 #include "broker/shell/topic_traffic.h"
@@ -320,6 +321,7 @@ void add_broker_metrics(host::Metrics& metrics, Broker& broker, bool kafka_names
   if (kafka_names) add_kafka_names(metrics, broker);
   add_groups(metrics, broker);
   add_group_metrics(metrics, broker);
+  add_share_partition_metrics(metrics, *broker.node().shares);
   add_transactions(metrics, broker);
   add_share_coordinators(metrics, broker);
   for (const auto& reactor : broker.node().reactors) add_reactor(metrics, *reactor->stats);

@@ -1,0 +1,99 @@
+#include "broker/shell/share_partition_metrics.h"
+
+#include <algorithm>
+#include <array>
+#include <memory>
+#include <vector>
+
+#include "broker/share/core/limits.h"
+
+namespace broker::shell {
+namespace {
+
+using share::QueueGauges;
+
+constexpr std::array<const char*, share::kAcknowledgeTypeCount> kAcknowledgeTypeLabels = {
+    "gap", "accept", "release", "reject", "renew", "unsent"};
+
+// Queues whose dead letters are blocked keep their labels first, because an alert names them.
+std::vector<QueueGauges> with_bounded_labels(std::vector<QueueGauges> queues) {
+  if (queues.size() <= share::limits::kLabeledQueuesMax) return queues;
+  std::ranges::partition(queues, [](const QueueGauges& queue) { return queue.blocked > 0; });
+  QueueGauges rest;
+  for (; queues.size() > share::limits::kLabeledQueuesMax; queues.pop_back()) {
+    for (const auto field :
+         {&QueueGauges::partitions, &QueueGauges::full_windows, &QueueGauges::acquired,
+          &QueueGauges::delayed, &QueueGauges::archiving, &QueueGauges::blocked}) {
+      rest.*field += queues.back().*field;
+    }
+  }
+  queues.push_back(rest);
+  return queues;
+}
+
+void add_share_counters(host::Metrics& metrics, const std::vector<const share::Stats*>& reactors) {
+  for (const auto& row : share::kShareMetrics) {
+    metrics.counter(row.name, row.help, {}, [reactors, field = row.field] {
+      double sum = 0;
+      for (const share::Stats* stats : reactors)
+        sum += static_cast<double>((stats->*field).value());
+      return sum;
+    });
+  }
+  metrics.counters("moldau_share_acknowledgements_total",
+                   "Records that consumers of share groups have acknowledged, by the type.",
+                   [reactors](const host::Metrics::Emit& emit) {
+                     for (std::size_t type = 0; type < kAcknowledgeTypeLabels.size(); ++type) {
+                       double sum = 0;
+                       for (const share::Stats* stats : reactors) {
+                         sum += static_cast<double>(stats->acknowledged[type].value());
+                       }
+                       emit({{"type", kAcknowledgeTypeLabels[type]}}, sum);
+                     }
+                   });
+}
+
+}  // namespace
+
+void add_share_partition_metrics(host::Metrics& metrics, const SharePartitions& shares) {
+  add_share_counters(metrics, shares.stats());
+  const auto queues = std::make_shared<std::vector<QueueGauges>>();
+  metrics.before_scrape([&shares, queues] { *queues = with_bounded_labels(shares.gauges()); });
+  const auto by_queue = [queues](std::int64_t QueueGauges::* field) {
+    return [queues, field](const host::Metrics::Emit& emit) {
+      for (const QueueGauges& queue : *queues) {
+        emit({{"group", queue.group}, {"topic", queue.topic}}, static_cast<double>(queue.*field));
+      }
+    };
+  };
+  metrics.gauge("moldau_share_sessions",
+                "Open share sessions, which group.share.max.share.sessions limits.", {},
+                [&shares] { return static_cast<double>(shares.session_count()); });
+  metrics.gauges(
+      "moldau_share_partitions",
+      "Share partitions that are in use at this leader. Beyond 1,000 pairs of group and "
+      "topic, this and the other gauges of share partitions are summed with empty labels.",
+      by_queue(&QueueGauges::partitions));
+  metrics.gauges("moldau_share_windows_full",
+                 "Share partitions that deliver no new records, because their window has reached "
+                 "share.partition.max.record.locks.",
+                 by_queue(&QueueGauges::full_windows));
+  metrics.gauges("moldau_share_dead_letters_blocked",
+                 "Records that wait for a dead-letter topic that cannot be written.",
+                 by_queue(&QueueGauges::blocked));
+  metrics.gauges("moldau_share_records",
+                 "Records of share groups that are acquired, delayed, or being copied to a "
+                 "dead-letter topic.",
+                 [queues](const host::Metrics::Emit& emit) {
+                   for (const QueueGauges& queue : *queues) {
+                     for (const auto& [state, count] : {std::pair("acquired", queue.acquired),
+                                                        std::pair("delayed", queue.delayed),
+                                                        std::pair("archiving", queue.archiving)}) {
+                       emit({{"group", queue.group}, {"topic", queue.topic}, {"state", state}},
+                            static_cast<double>(count));
+                     }
+                   }
+                 });
+}
+
+}  // namespace broker::shell
