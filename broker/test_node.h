@@ -36,7 +36,10 @@ class DirectConnection final : public io::Connection,
     if (!reads) unread_bytes_ += bytes.size();
     received.push_back(std::move(bytes));
   }
-  void send(io::FileSlice) override {}
+  void send(io::FileSlice slice) override {
+    if (!keeps_records) return;
+    EXPECT_TRUE(slice.file->read_at(received.emplace_back(slice.length), slice.position));
+  }
   void flush() override {}
   std::uint64_t queued_bytes() const override { return unread_bytes_; }
   void pause_reading() override { is_paused_ = true; }
@@ -56,6 +59,7 @@ class DirectConnection final : public io::Connection,
   std::shared_ptr<io::ConnectionHandler> handler;
   std::vector<base::Bytes> received;  // a response without records is one piece
   bool reads = true;
+  bool keeps_records = false;
   bool is_closed = false;
 
  private:
