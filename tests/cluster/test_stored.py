@@ -88,6 +88,9 @@ def open_again(binaries: str, archive: str, finalize: bool, folder: str) -> None
             status = json.loads(commands.run("cluster", "upgrade", "status", "--json"))
             return bool(status["level"] == status["newest"])
         until("the feature version is finalized", 30, is_finalized)
+    features = json.loads(commands.run("cluster", "upgrade", "status", "--json"))["kafka_features"]
+    equal([features["share.version"], features["streams.version"]], [2, 1] if finalize else [0, 0],
+          "the versions that finalizing enables")
     shown = json.loads(commands.run("config", "get", "topic", "compacted", *INHERITED, "--json"))
     equal({each["name"]: each["value"] for each in shown}, INHERITED, "what a topic inherits from the brokers' files")
     equal("log.retention.ms" in cluster.broker(1).log(), True, "whether the broker warns of a retention of 0")

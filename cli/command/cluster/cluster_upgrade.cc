@@ -2,6 +2,9 @@
 
 #include <fmt/format.h>
 
+#include <map>
+#include <string>
+
 #include "cli/command/leaf.h"
 #include "cli/text/table.h"
 #include "common/wire/msg/update_features_request.h"
@@ -21,6 +24,8 @@ struct FeatureVersion {
   std::int16_t finalized = 1;           // The first release reports neither version.
   std::int16_t newest = 1;              // The brokers' release supports this one.
   std::optional<std::string> obstacle;  // It says why the newest cannot be finalized yet.
+  // This has the finalized versions of Kafka's features, and 0 for those that are disabled.
+  std::map<std::string, std::int16_t> kafka_features;
 };
 
 std::optional<ClientError> error_of(const wire::UpdateFeaturesResponse& answer) {
@@ -55,10 +60,13 @@ FeatureVersion find_feature_version(Cluster& cluster) {
         FeatureVersion found;
         for (const auto& each : response.supported_features) {
           if (each.name == kFeature) found.newest = each.max_version;
+          found.kafka_features[each.name] = 0;
         }
         for (const auto& each : response.finalized_features) {
           if (each.name == kFeature) found.finalized = each.max_version_level;
+          found.kafka_features[each.name] = each.max_version_level;
         }
+        found.kafka_features.erase(kFeature);
         return found;
       });
   if (version.newest <= version.finalized) return version;
@@ -73,16 +81,24 @@ FeatureVersion find_feature_version(Cluster& cluster) {
 
 void show_status(const StatusOptions&, Context& context) {
   const FeatureVersion version = find_feature_version(context.cluster());
+  Json features = Json::object();
+  std::string listed;
+  for (const auto& [name, level] : version.kafka_features) {
+    features[name] = level;
+    listed += fmt::format("{}{}={}", listed.empty() ? "" : ", ", name, level);
+  }
   if (context.json()) {
     return context.print_json(
         {{"level", version.finalized},
          {"feature_version", version.finalized},
          {"newest", version.newest},
+         {"kafka_features", features},
          {"obstacle", version.obstacle ? Json(*version.obstacle) : Json(nullptr)}});
   }
   Facts facts;
   facts.add("Feature version", std::to_string(version.finalized));
   facts.add("Newest supported", std::to_string(version.newest));
+  if (!listed.empty()) facts.add("Kafka features", listed);
   facts.add("Next step", version.newest <= version.finalized
                              ? "there is nothing to finalize"
                              : version.obstacle.value_or("`moldau cluster upgrade finalize`"));
