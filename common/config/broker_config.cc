@@ -264,7 +264,7 @@ std::vector<std::string> warnings_at_start(const GivenValues& given) {
   for (const auto check : {check_share_groups, check_streams_groups}) {
     if (const auto good = check({.given = &given}); !good)
       warnings.push_back(good.error().message +
-                         ". Groups use the nearest value within the bounds.");
+                         ". A value outside its bounds is replaced by the nearest bound.");
   }
   return warnings;
 }
