@@ -83,6 +83,11 @@ bool fill_link(proto::Record::KindCase kind, const std::string& fields, const Im
   return true;
 }
 
+// The configs of these resources can have any name.
+constexpr proto::ConfigResource kNamedResources[] = {proto::CONFIG_RESOURCE_BROKER,
+                                                     proto::CONFIG_RESOURCE_GROUP,
+                                                     proto::CONFIG_RESOURCE_CLIENT_METRICS};
+
 // A record of this kind with all fields set, but for what it must fit to. False when there is none
 // of the kind.
 bool fill(proto::Record::KindCase kind, base::Random& random, const Image& image,
@@ -116,10 +121,7 @@ bool fill(proto::Record::KindCase kind, base::Random& random, const Image& image
       return true;
     case proto::Record::kConfig:
       parse(out.mutable_config());
-      out.mutable_config()->set_resource(random.chance(1, 3) ? proto::CONFIG_RESOURCE_BROKER
-                                         : random.chance(1, 2)
-                                             ? proto::CONFIG_RESOURCE_GROUP
-                                             : proto::CONFIG_RESOURCE_CLIENT_METRICS);
+      out.mutable_config()->set_resource(kNamedResources[random.below(3)]);
       return true;
     case proto::Record::kFeature:
       return parse(out.mutable_feature());
