@@ -24,6 +24,7 @@ from client import (
     pacedgroups,
     rolling,
     storage,
+    streams_groups,
     tools,
     transactions,
 )
@@ -73,6 +74,7 @@ def run_suite(suite, context, install):
     transactions.run_transactions(suite, context)
     ecosystem.run_ecosystem(suite, context)
     client_metrics.run_client_metrics(suite, context)
+    streams_groups.run_streams_groups(suite, context)
     commands.run_commands(suite, context)
     badinput.run_bad_input(suite, context)
     badgroups.run_bad_groups(suite, context)
