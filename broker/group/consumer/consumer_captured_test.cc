@@ -3,9 +3,8 @@
 // finds the group in the middle of it, and the group goes on.
 #include <gtest/gtest.h>
 
-#include <fstream>
-
 #include "broker/group/consumer/test_consumers.h"
+#include "broker/group/test_captured.h"
 
 namespace broker::group {
 namespace {
@@ -13,25 +12,6 @@ namespace {
 using namespace testing;
 
 constexpr const char* kNewMember = "member-of-kip-848";
-
-base::Bytes unhex(std::string_view text) {
-  base::Bytes out;
-  for (std::size_t i = 0; i + 1 < text.size(); i += 2) {
-    out.push_back(static_cast<std::byte>(std::stoi(std::string(text.substr(i, 2)), nullptr, 16)));
-  }
-  return out;
-}
-
-std::vector<Record> captured(const std::string& file) {
-  std::ifstream in("testdata/kafka-4.3.1/" + file);
-  std::vector<Record> out;
-  for (std::string key, value; in >> key >> value;) {
-    Record& record = out.emplace_back(Record{.key = unhex(key), .value = std::nullopt});
-    if (value != "-") record.value = unhex(value);
-  }
-  EXPECT_GT(out.size(), 10u) << file;
-  return out;
-}
 
 // The topic as it was in that cluster.
 class CapturedTopics final : public Topics {
@@ -57,7 +37,7 @@ class CapturedTopics final : public Topics {
 class Captured : public Bench {
  public:
   explicit Captured(const std::string& file) {
-    log = captured(file);
+    log = captured_records(file);
     restart();
     EXPECT_NE(group("migrating"), nullptr);
     topics = std::make_shared<CapturedTopics>(
@@ -144,7 +124,7 @@ TEST(ConsumerCaptured, KnowsAGroupThatWentBack) {
 // Goal: wherever the log of a change is cut off - Kafka wrote it in several batches - it is loaded,
 // and its invariants hold. Method: every prefix of the longer log.
 TEST(ConsumerCaptured, LoadsEveryPrefix) {
-  const std::vector<Record> all = captured("downgraded.txt");
+  const std::vector<Record> all = captured_records("downgraded.txt");
   for (std::size_t size = 0; size <= all.size(); ++size) {
     Bench bench;
     bench.log.assign(all.begin(), all.begin() + static_cast<std::ptrdiff_t>(size));

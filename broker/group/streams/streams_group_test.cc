@@ -1,12 +1,14 @@
 // Tests a Streams group's topology, topics, offsets, conversions and replay on one shard.
 #include <gtest/gtest.h>
 
+#include <map>
 #include <string>
 #include <vector>
 
 #include "broker/group/record_codec.h"
 #include "broker/group/streams/streams_limits.h"
 #include "broker/group/streams/test_streams.h"
+#include "broker/group/test_captured.h"
 
 namespace broker::group::testing {
 namespace {
@@ -217,6 +219,31 @@ TEST(StreamsReplay, AssignsEveryTaskAfterAnyPrefixOfTheLog) {
     }
     EXPECT_EQ(survivor.tasks.active.size(), 4U);
   }
+}
+
+// tests/client/capture_streams.py wrote the file, while "a" had to give up two tasks for "b".
+TEST(StreamsReplay, ContinuesARebalanceThatKafkaBegan) {
+  StreamsBench bench;
+  bench.topics->set("log", 4);
+  bench.log = captured_records("streams.txt");
+  bench.restart();
+  EXPECT_EQ(bench.shard->malformed_records() + bench.shard->later_records(), 0U);
+  EXPECT_EQ(bench.shard->offsets().of("g").find({"t", 0})->offset, 7);
+  EXPECT_EQ(bench.streams().state_name(), "Reconciling");
+  const StreamsMember revoking = *bench.streams().find("a");
+  EXPECT_EQ(revoking.state, StreamsMemberState::kUnrevoked);
+  // Kafka stores the same bytes for this member as we do.
+  const Record ours = encode_streams({"g", "a", revoking.current_record()});
+  EXPECT_TRUE(std::ranges::any_of(bench.log, [&](const Record& kafkas) {
+    return kafkas.key == ours.key && kafkas.value == ours.value;
+  }));
+
+  StreamThread a{.id = "a", .epoch = revoking.epoch, .tasks = without_epochs(revoking.owned)};
+  StreamThread b{.id = "b", .epoch = bench.streams().find("b")->epoch};
+  bench.settle({&a, &b});
+  EXPECT_EQ(a.tasks, without_epochs(revoking.owned));
+  EXPECT_EQ(b.tasks, without_epochs(revoking.revoking));
+  EXPECT_EQ(b.tasks.active.size(), 2U);
 }
 
 TEST(StreamsReplay, TellsDamageFromRecordsOfALaterRelease) {
