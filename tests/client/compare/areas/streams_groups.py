@@ -107,7 +107,8 @@ class StreamsGroup:
         member = Member(f"member-{self.made}")
         self.members.append(member)
         body = joining(self.name, member.id, self.topology)
-        body |= self.rng.choice([{}, {"RackId": "a"}, {"ClientTags": [{"Key": "zone", "Value": "b"}]}])
+        optional: list[Values] = [{}, {"RackId": "a"}, {"ClientTags": [{"Key": "zone", "Value": "b"}]}]
+        body |= self.rng.choice(optional)
         if self.size_max == 2:
             body["UserEndpoint"] = {"Host": member.id, "Port": 8000 + self.made}
         has_sources = self.run.name("missing") not in self.topology[0]["SourceTopics"]
@@ -117,7 +118,8 @@ class StreamsGroup:
     def beat(self) -> Steps:
         if self.members:
             member = self.rng.choice(self.members)
-            more = self.rng.choice([{}] * 8 + [dict.fromkeys(NO_TASKS), {"ShutdownApplication": True}])
+            rare: list[Values] = [dict.fromkeys(NO_TASKS), {"ShutdownApplication": True}]
+            more = self.rng.choice([{}] * 8 + rare)
             yield from self.heartbeat(member, self.body_of(member) | more)
 
     def rejected_join(self) -> Steps:
@@ -162,7 +164,8 @@ class StreamsGroup:
     def commit(self) -> Steps:
         if self.members:
             member = self.rng.choice(self.members)
-            yield from self.questions.commit(self.name, self.rng.choice([member.id] * 6 + ["nobody"]), self.epoch_of(member))
+            sender = self.rng.choice([member.id] * 6 + ["nobody"])
+            yield from self.questions.commit(self.name, sender, self.epoch_of(member))
 
     def fetch(self) -> Steps:
         if self.members:
