@@ -65,7 +65,7 @@ void add_groups(host::Metrics& metrics, Broker& broker) {
   metrics.gauge("moldau_group_shards_loading",
                 "Partitions of __consumer_offsets that this broker is loading.", {},
                 [totals] { return static_cast<double>(totals().shards_loading); });
-  metrics.gauge("moldau_groups", "Consumer groups that this broker coordinates.", {},
+  metrics.gauge("moldau_groups", "Groups of any type that this broker coordinates.", {},
                 [totals] { return static_cast<double>(totals().groups); });
   metrics.alias("moldau_group_coordinator_partitions", "moldau_group_shards");
   metrics.alias("moldau_group_coordinator_partitions_loading", "moldau_group_shards_loading");

@@ -4,10 +4,11 @@
 #include <chrono>
 #include <map>
 #include <memory>
-#include <span>
+#include <string_view>
 #include <utility>
 
 #include "broker/coordination/group_coordinators.h"
+#include "broker/coordination/share_state_client.h"
 #include "broker/node/reactor.h"
 #include "broker/shell/awaited.h"
 #include "broker/shell/high_watermarks.h"
@@ -27,6 +28,10 @@ constexpr std::size_t kGroupsAtOnce = 64;
 constexpr std::size_t kCommittedOffsetsMax = 200'000;
 // Bounds the size of the page: lag_series.h.
 constexpr std::size_t kLagSeriesMax = 10'000;
+
+constexpr std::string_view kShareType = "share";
+
+using ScrapeDeadline = std::chrono::steady_clock::time_point;
 
 GroupCaller caller_of(Node& node) {
   return {.version = 0,
@@ -79,29 +84,89 @@ std::optional<PartitionOffsets> committed_in(const std::optional<GroupAnswer>& a
   return committed;
 }
 
+// The share coordinators' answers about the partitions of one share group.
+struct AskedShareGroup {
+  GroupOffsets* group = nullptr;
+  std::vector<PartitionOffsets::key_type> partitions;
+  Awaited<std::vector<share_state::Result>> summaries;  // They have the order of `partitions`.
+};
+
+std::optional<AskedShareGroup> ask_share_coordinators(Node& node, GroupOffsets& group,
+                                                      const std::optional<GroupAnswer>& answer,
+                                                      const meta::Image& image) {
+  if (!answer || !*answer) return std::nullopt;
+  const auto& listed = std::get<group::SharePartitionsListed>(**answer);
+  if (listed.error != wire::ErrorCode::kNone) return std::nullopt;
+  AskedShareGroup asked{.group = &group};
+  std::vector<share_state::Request> requests;
+  for (const auto& [topic_id, partition] : listed.partitions) {
+    const meta::Topic* topic = image.topic(topic_id);
+    if (topic == nullptr || image.partition(topic->name, partition) == nullptr) continue;
+    asked.partitions.emplace_back(topic->name, partition);
+    requests.push_back({.operation = share_state::Operation::kSummarize,
+                        .key = {group.group, topic_id, partition}});
+  }
+  asked.summaries = decltype(asked.summaries)::from([&](auto done) {
+    io::Executor& home = node.reactors.front()->executor;
+    home.post([&node, &home, requests = std::move(requests), done]() mutable {
+      node.share_state->call_all(home, std::move(requests), done);
+    });
+  });
+  return asked;
+}
+
+// Finished records are no lag, so they count as if they were the first after the start offset.
+std::optional<PartitionOffsets> share_positions(AskedShareGroup& asked, ScrapeDeadline deadline) {
+  const auto summaries = asked.summaries.until(deadline);
+  if (!summaries) return std::nullopt;
+  PartitionOffsets positions;
+  for (std::size_t i = 0; i < summaries->size(); ++i) {
+    const share_state::Result& summary = (*summaries)[i];
+    if (summary.error.code != wire::ErrorCode::kNone) return std::nullopt;
+    if (!summary.state.start) continue;
+    positions[asked.partitions[i]] =
+        summary.state.start->value() + std::max(summary.state.complete_count, 0);
+  }
+  return positions;
+}
+
+Awaited<GroupAnswer> ask_for_offsets(Node& node, const group::ListedGroup& listed) {
+  const std::string& id = listed.group_id;
+  return Awaited<GroupAnswer>::from([&](auto done) {
+    if (listed.type == kShareType)
+      return node.groups->ask(id, caller_of(node), group::ListSharePartitions{id}, std::move(done));
+    node.groups->ask(id, caller_of(node),
+                     group::FetchOffsets{.group_id = id, .all = true, .partitions = {}},
+                     std::move(done));
+  });
+}
+
+// The share coordinators are awaited last, so that a silent one hides no other group's lag.
 std::vector<GroupOffsets> read_offsets(Node& node, const std::vector<group::ListedGroup>& listed,
                                        const meta::Image& image) {
   std::vector<GroupOffsets> groups;
   for (const auto& each : listed) groups.push_back({.group = each.group_id});
   const auto deadline = std::chrono::steady_clock::now() + kOffsetsTimeout;
   std::size_t offsets = 0;
-  for (std::span rest(groups); !rest.empty();) {
+  std::vector<AskedShareGroup> share_groups;
+  for (std::size_t next = 0; next < groups.size();) {
     if (offsets >= kCommittedOffsetsMax || std::chrono::steady_clock::now() >= deadline) break;
-    const auto batch = rest.first(std::min(kGroupsAtOnce, rest.size()));
-    rest = rest.subspan(batch.size());
     std::vector<Awaited<GroupAnswer>> answers;
-    for (const GroupOffsets& each : batch) {
-      answers.push_back(Awaited<GroupAnswer>::from([&](auto done) {
-        node.groups->ask(each.group, caller_of(node),
-                         group::FetchOffsets{.group_id = each.group, .all = true, .partitions = {}},
-                         std::move(done));
-      }));
-    }
-    for (std::size_t i = 0; i < batch.size(); ++i) {
-      batch[i].committed = committed_in(answers[i].until(deadline), image);
-      if (batch[i].committed) offsets += batch[i].committed->size();
+    for (std::size_t i = next; i < std::min(next + kGroupsAtOnce, groups.size()); ++i)
+      answers.push_back(ask_for_offsets(node, listed[i]));
+    for (Awaited<GroupAnswer>& answer : answers) {
+      GroupOffsets& group = groups[next];
+      if (listed[next++].type != kShareType) {
+        group.committed = committed_in(answer.until(deadline), image);
+        if (group.committed) offsets += group.committed->size();
+      } else if (auto asked = ask_share_coordinators(node, group, answer.until(deadline), image)) {
+        offsets += asked->partitions.size();
+        share_groups.push_back(std::move(*asked));
+      }
     }
   }
+  for (AskedShareGroup& asked : share_groups)
+    asked.group->committed = share_positions(asked, deadline);
   return groups;
 }
 
@@ -134,15 +199,17 @@ void add_group_metrics(host::Metrics& metrics, Broker& broker) {
   const auto lag = std::make_shared<LagScrape>(node);
   metrics.before_scrape([&node, lag] { lag->listing = list_own_groups(node); });
   metrics.gauges("moldau_groups_in_state",
-                 "Consumer groups that this broker coordinates, by their state.",
+                 "Groups of all types that this broker coordinates, by their state.",
                  [lag](const host::Metrics::Emit& emit) {
-                   std::map<std::string, double> count;
+                   // An alert watches this state, so its series always exists.
+                   std::map<std::string, double> count{{"NotReady", 0}};
                    for (const auto& each : lag->listing.groups) ++count[each.state];
                    for (const auto& [state, groups] : count) emit({{"state", state}}, groups);
                  });
   metrics.gauges("moldau_group_lag_records",
                  "Records between a group's committed offset and the high watermark, exported by "
-                 "the group's coordinator. NaN means unknown. Beyond 10,000 series on a broker, "
+                 "the group's coordinator. For a share group, it counts the unfinished records "
+                 "from the start offset on. NaN means unknown. Beyond 10,000 series on a broker, "
                  "groups are summed by topic and have no partition label.",
                  [&node, lag](const host::Metrics::Emit& emit) { lag->run(node, emit); });
   // Families are collected in the order of their names, so this tells of the same scrape.
