@@ -6,6 +6,7 @@ from gateway_board import GATEWAY
 from health_row import HEALTH, unhealthy
 from link_board import LINKS
 from panels import NODE, graph, needs_quorum, number, quantile, rate, table
+from queue_rows import QUEUES, STREAMS
 
 # While a group moves, two brokers may report it. max() prefers a figure to NaN, which means unknown; sum() keeps NaN.
 LAG = ('max by (group, topic, partition) (label_replace(moldau_group_lag_records{$S,$G}, "group", "(unreported groups)", '
@@ -167,6 +168,8 @@ GROUPS = [
         table("Partitions with the largest lag", "short", f"topk(50, {LAG} >= 0)", LAG_COLUMNS, "Lag", width=12),
         table("Partitions with unknown lag", "short", f"{LAG} unless {LAG} >= 0", LAG_COLUMNS, None, width=12, empty="None"),
     ]),
+    QUEUES,
+    STREAMS,
     ("Coordinators", [
         number("Coordinators loading", "short", "sum(moldau_group_shards_loading{$S})",
                "Partitions of __consumer_offsets that are being loaded.", width=8),

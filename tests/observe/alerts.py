@@ -53,6 +53,14 @@ def lag(values):
             for partition, each in enumerate((values, " ".join(["NaN"] * 60)))]
 
 
+def blocked(records: int) -> tuple[str, str]:
+    return (f'moldau_share_dead_letters_blocked{{{NODE},group="workers",topic="jobs"}}', f"{records}x60")
+
+
+def groups(state: str, count: int) -> tuple[str, str]:
+    return (f'moldau_groups_in_state{{{NODE},state="{state}"}}', f"{count}x60")
+
+
 def link(metric: str, value: int, more: str = "") -> tuple[str, str]:
     return (f'moldau_link_{metric}{{{CONTROLLER.format(1)},link="old"{more}}}', f"{value}x60")
 
@@ -112,6 +120,10 @@ FIRES = {
     "MoldauGroupLagUnknown": ([node("moldau_groups_without_lag", "2x60")], 15, [node("moldau_groups_without_lag", "0x60")]),
     "MoldauCoordinatorLoading": ([node("moldau_group_shards_loading", "1x60"), node("moldau_txn_shards_loading", "0x60")], 10,
                                  [node("moldau_group_shards_loading", "0x60"), node("moldau_txn_shards_loading", "0x60")]),
+    "MoldauDeadLettersBlocked": ([blocked(3)], 5, [blocked(0)]),
+    "MoldauShareStateFailing": ([node("moldau_share_write_failures_total", "0+6x60")], 6,
+                                [node("moldau_share_write_failures_total", "0 0 9 9x57")]),
+    "MoldauStreamsGroupNotReady": ([groups("NotReady", 1)], 15, [groups("NotReady", 0), groups("Stable", 4)]),
     "MoldauGatewayDown": ([gateway("up", "0x60")], 2,
                           [gateway("up", "0x60"), gateway("moldau_gateway_ready", "1x60", number=2)]),
     "MoldauGatewayErrors": ([responses(503, 6), responses(200, 100, "records")], 12,

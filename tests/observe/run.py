@@ -25,7 +25,7 @@ from harness.process import kill_all, spawn
 from harness.suite import Suite
 from harness.tree import ROOT, import_script
 from harness.wait import until
-from observe import alerts, link, prometheus, screen, test_connect, test_schema, test_status, test_values
+from observe import alerts, link, prometheus, queues, screen, test_connect, test_schema, test_status, test_values
 from observe.rules import NOT_METRICS, OF_CONNECTORS, RULES, SELECTOR, rules, write_without_delays
 from observe.screen import CLUSTER, NAMESPACE, VARIABLES, Screen, dashboard, labels_of
 
@@ -43,6 +43,7 @@ FAULTS = {
     "controller": {"MoldauControllerDown"},
     "quorum": {"MoldauNoActiveController"},
     "gateway": {"MoldauGatewayDown"},
+    "queue": {"MoldauDeadLettersBlocked"},
     "source": {"MoldauLinkSourceUnreachable"},
 }
 
@@ -122,7 +123,8 @@ class Watched:
     """The cluster, its load and Prometheus."""
 
     def __init__(self, folder, binaries, more):
-        self.dev = Dev(folder, os.path.join(binaries, "moldau"), {"moldau.metrics.kafka.names": "true"}, flags=THREE_AND_THREE)
+        settings = {"moldau.metrics.kafka.names": "true", **queues.SETTINGS}
+        self.dev = Dev(folder, os.path.join(binaries, "moldau"), settings, flags=THREE_AND_THREE)
         self.folder, self.binaries, self.more = folder, binaries, more
         self.gateway = self.load = self.prometheus = self.plain = self.slow = self.source = None
 
@@ -135,6 +137,7 @@ class Watched:
         self.gateway = Gateway(self.folder, self.binaries, self.dev.all_brokers())
         self.gateway.start()
         self.gateway.call("GET", "/subjects")
+        queues.start_queue(self.dev, self.gateway)
         members = [*self.dev.members(), {"role": "gateway", "id": 1, "http": f"127.0.0.1:{self.gateway.port}"}]
         targets = [(each["http"], labels_of(each)) for each in members] + self.more
         self.prometheus = prometheus.Prometheus(os.path.join(self.folder, "prometheus"), [write_without_delays(self.folder)], targets)
@@ -305,6 +308,11 @@ def the_gateway_dies(watched: Watched) -> str:
     return watched.until_firing(FAULTS["gateway"])
 
 
+def a_dead_letter_is_blocked(watched: Watched) -> str:
+    queues.block_dead_letter(watched.gateway, watched.prometheus)
+    return watched.until_firing(FAULTS["queue"])
+
+
 def the_source_dies(watched: Watched) -> str:
     link.lose_source(watched.source, watched.prometheus)
     return watched.until_firing(FAULTS["source"])
@@ -335,6 +343,7 @@ def run_cluster(suite, binaries, more):
             if "operator" in scraped:
                 suite.run("observe: every metric of an operator's alert is there", lambda: alerts_have_data(watched, True))
             for name, test in (("nothing fires in health", nothing_fires),
+                               ("a dead letter is blocked", a_dead_letter_is_blocked),
                                ("a link's source dies", the_source_dies), ("a broker dies", a_broker_dies),
                                ("a broker restarts again and again", a_broker_restarts),
                                ("a controller dies", a_controller_dies), ("the quorum is lost", the_quorum_is_lost),

@@ -247,13 +247,41 @@ groups:
       - alert: MoldauCoordinatorLoading
         expr: >-
           sum by (namespace, moldau_cluster, pod) (moldau_group_shards_loading + moldau_txn_shards_loading) > 0
+          or sum by (namespace, moldau_cluster, pod) (moldau_share_coordinator_partitions_loading) > 0
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.pod }} has been loading groups or transactions for 10 minutes"
+          summary: "{{ $labels.pod }} has been loading groups, transactions or share state for 10 minutes"
           description: "Their clients get COORDINATOR_LOAD_IN_PROGRESS and retry. Check the broker's log."
           runbook: docs/operations/alerts.md#moldaucoordinatorloading
           runbook_url: docs/operations/alerts.md#moldaucoordinatorloading
+      - alert: MoldauDeadLettersBlocked
+        expr: sum by (namespace, moldau_cluster, group, topic) (moldau_share_dead_letters_blocked) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Group {{ $labels.group }} cannot write {{ $value }} dead letters of {{ $labels.topic }}"
+          description: "The records are kept, and their partitions stop delivering once the window is full. `moldau group describe` shows the cause."
+          runbook: docs/operations/alerts.md#moldaudeadlettersblocked
+          runbook_url: docs/operations/alerts.md#moldaudeadlettersblocked
+      - alert: MoldauShareStateFailing
+        expr: sum by (namespace, moldau_cluster, pod) (rate(moldau_share_write_failures_total[2m])) > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.pod }} cannot store the state of share groups"
+          description: "The affected queues deliver no records and confirm no acknowledgements. Check the topic __share_group_state."
+          runbook: docs/operations/alerts.md#moldausharestatefailing
+          runbook_url: docs/operations/alerts.md#moldausharestatefailing
+      - alert: MoldauStreamsGroupNotReady
+        expr: sum by (namespace, moldau_cluster) (moldau_groups_in_state{state="NotReady"}) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} Streams groups of {{ $labels.moldau_cluster }} run no tasks"
+          description: "Their topics are missing or have the wrong partition counts. `moldau group list --state NotReady` names them."
+          runbook: docs/operations/alerts.md#moldaustreamsgroupnotready
+          runbook_url: docs/operations/alerts.md#moldaustreamsgroupnotready
   - name: moldau-gateway
     rules:
       - alert: MoldauGatewayDown
