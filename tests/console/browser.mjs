@@ -10,13 +10,14 @@ import * as administration from "./test_administration.mjs";
 import * as connect from "./test_connect.mjs";
 import * as links from "./test_links.mjs";
 import * as pages from "./test_pages.mjs";
+import * as queues from "./test_queues.mjs";
 import * as records from "./test_records.mjs";
 import * as safety from "./test_safety.mjs";
 
 const [executablePath, packages, logs] = process.argv.slice(2);
 const require = createRequire(`${packages}/`);
 const groups = { ...pages.groups, ...administration.groups, ...records.groups, ...safety.groups, ...links.groups,
-  ...connect.groups };
+  ...connect.groups, ...queues.groups };
 const browser = await require("playwright-core").chromium.launch({
   executablePath,
   args: ["--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking",

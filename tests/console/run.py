@@ -143,6 +143,16 @@ def test_connect(browser: Browser, stack: Stack, screenshots: Path | None) -> No
     node.kill()
 
 
+def test_queues(browser: Browser, stack: Stack, screenshots: Path | None) -> None:
+    node = stack.new_node(sample.PATIENT_GROUPS)
+    node.start()
+    with running(stack.new_gateway(node.bootstrap)) as gateway:
+        sample.fill_queue(Commands(str(stack.binaries), node.bootstrap))
+        sample.join_streams_group(node)
+        browser.run_group("queues", url=gateway.url, screenshots=screenshots and str(screenshots))
+    node.kill()
+
+
 def test_worker(browser: Browser, stack: Stack, screenshots: Path | None) -> None:
     with real_worker(stack) as (worker, gateway):
         visit = functools.partial(browser.run, "worker", url=gateway.url, screenshots=screenshots and str(screenshots))
@@ -177,10 +187,12 @@ def main() -> int:
             if arguments.picture:
                 browser.run("manual", "picture", url=start_shop(stack)[1].url, file=str(arguments.picture))
                 return 0
-            if browser.wants(*set(browser.tests) - {"manual", "secured", "large", "connect", "worker"}):
+            if browser.wants(*set(browser.tests) - {"manual", "secured", "large", "connect", "worker", "queues"}):
                 test_shop(browser, stack, arguments.screenshots)
             if browser.wants("secured"):
                 test_secured(browser, stack, arguments.screenshots)
+            if browser.wants("queues"):
+                test_queues(browser, stack, arguments.screenshots)
             if browser.wants("connect"):
                 test_connect(browser, stack, arguments.screenshots)
             suite.run("connect: a real worker, alive and killed",

@@ -11,16 +11,22 @@ from gateway import statuses
 from gateway.statuses import connector
 from harness import classic, wire
 from harness.checks import equal
+from harness.cluster import Commands
 from harness.gateway import HttpClient
 from harness.node import Node
 from harness.wait import retry_while, until
 from harness.wire import array, string
+from security.peer import Peer
 
 OFFSET_COMMIT = 8
 # A broker answers with these while a topic or a coordinator is not ready, or if another broker is the coordinator.
 RETRIABLE = (3, 14, 15, 16)
 # A member stays in its group for this long without a heartbeat.
 SESSION_MS = 1_800_000
+# With these settings, a lock and a member of a Streams group last as long.
+PATIENT_GROUPS = dict.fromkeys(["group.share.record.lock.duration.ms", "group.share.max.record.lock.duration.ms",
+                                "group.streams.session.timeout.ms", "group.streams.max.session.timeout.ms"],
+                               str(SESSION_MS)) | {"group.streams.initial.rebalance.delay.ms": "0"}
 
 TOPICS: dict[str, tuple[int, dict[str, str]]] = {
     "orders": (6, {"retention.ms": "14d", "min.insync.replicas": "2"}),
@@ -149,6 +155,26 @@ def fill_connect(gateway: HttpClient, node: Node, odd_name: str) -> None:
     statuses.leave(node, "legacy-connect", statuses.join(node, "legacy-connect", "legacy:8083"))
     statuses.create(gateway, "connect.copy.status", connector("remote", "remote:8083", "RUNNING"))
     statuses.create(gateway, "pipeline-states", connector("hidden", "pipeline:8083", "RUNNING"))
+
+
+def fill_queue(commands: Commands) -> None:
+    """The share group has three records to deliver, and its dead-letter topic does not exist yet."""
+    commands.run("topic", "create", "jobs")
+    commands.run("produce", "jobs", lines="resize\nconvert\npublish\n")
+    commands.run("config", "set", "group", "workers", "errors.deadletterqueue.topic.name=dlq.jobs",
+                 f"moldau.share.redelivery.delay.ms={SESSION_MS}", f"moldau.share.redelivery.delay.max.ms={SESSION_MS}")
+    commands.run("group", "seek", "workers", "--type", "share", "--topic", "jobs", "--to", "beginning", "--execute")
+
+
+def join_streams_group(node: Node) -> None:
+    """Joins with a topology that reads the topic of fill_queue(), until the member has the task."""
+    peer = Peer(node.port)
+    subtopology = {"SubtopologyId": "0", "SourceTopics": ["jobs"],
+                   "StateChangelogTopics": [{"Name": "totals-store-changelog"}]}
+    until("the task of the Streams group", 60, lambda: peer.ask(
+        "StreamsGroupHeartbeat", 0, GroupId="totals", MemberId="member", ProcessId="process",
+        RebalanceTimeoutMs=SESSION_MS, Topology={"Subtopologies": [subtopology]}, ActiveTasks=[], StandbyTasks=[],
+        WarmupTasks=[])["ActiveTasks"])
 
 
 def fill_large(node: Node, topic_count: int, group_count: int) -> None:

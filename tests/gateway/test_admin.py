@@ -311,6 +311,38 @@ def serves_a_denied_user(stack: Stack) -> None:
     equal(secured.gateway.request("GET", f"{API}/topics").status, 401, "the status without credentials")
 
 
+def redrives_with_the_permissions_of_the_caller(stack: Stack) -> None:
+    secured, commands, path = stack.secured, stack.secured.commands, "/groups/admin-queue"
+    fill(commands, "admin-jobs", [2])
+    commands.run("topic", "create", "dlq.admin", "-c", "errors.deadletterqueue.group.enable=true")
+    commands.run("group", "seek", "admin-queue", "--type", "share", "--topic", "admin-jobs", "--to", "2", "--execute")
+    commands.run("config", "set", "group", "admin-queue", "errors.deadletterqueue.topic.name=dlq.admin")
+    origin = {"group": "admin-queue", "topic": "admin-jobs", "partition": "0"}
+    commands.run("produce", "dlq.admin", "-f", "json", lines="".join(json.dumps({"headers": {
+        f"__dlq.errors.{name}": value for name, value in {**origin, "offset": offset}.items()}}) + "\n" for offset in "01"))
+    secured.node.add_users("admin-mender")
+    secured.node.allow(*(acl("admin-mender", *rule) for rule in [
+        ("Read", "topic", "admin-jobs"), ("Read", "topic", "dlq.admin"), ("Describe", "group", "admin-queue"),
+        ("DescribeConfigs", "group", "admin-queue"), ("Read", "group", "admin-queue.redrive")]))
+    mender = secured.user("admin-mender")
+
+    def await_remaining(count: int) -> None:
+        until_equal("the dead letters", WITHIN, lambda: whole(mender, path)["dead_letters"],
+                    {"topic": "dlq.admin", "remaining": count})
+
+    await_remaining(2)
+    refused(mender, "POST", f"{path}/redrive", {}, 403, "Write on its topics")
+    refused(mender, "POST", f"{path}/redrive", {"ends": None}, 400, "must be an array")
+    await_remaining(2)
+    secured.node.allow(acl("admin-mender", "Write", "topic", "admin-jobs"))
+    first = {"ends": [{"topic": "dlq.admin", "partition": 0, "end_offset": 1}]}
+    until("the redrive of the first dead letter", WITHIN,
+          lambda: mender.request("POST", f"{API}{path}/redrive", first).json().get("originals") == 1)
+    equal(mender.call("POST", f"{API}{path}/redrive", first)["originals"], 0, "a repeated redrive")
+    await_remaining(1)
+    equal(column(whole(mender, "/groups?type=share"), "lag"), [1], "the lag of the share groups")
+
+
 def warns(client: HttpClient, path: str, words: str) -> bool:
     return any(words in warning for warning in client.call("GET", API + path)["warnings"])
 
@@ -319,3 +351,6 @@ def run_admin(suite: Suite, stack: Stack) -> None:
     for test in (describes_the_cluster, changes_topics, edits_configs, lists_and_deletes_records, resets_offsets,
                  protects_live_groups, only_previews_when_read_only, changes_users_and_acls, serves_a_denied_user):
         suite.run("admin: " + test.__name__.replace("_", " "), functools.partial(test, stack))
+    if not stack.is_kafka:
+        suite.run("admin: redrives with the permissions of the caller",
+                  functools.partial(redrives_with_the_permissions_of_the_caller, stack))
