@@ -110,7 +110,22 @@ def normal(step: Step, prefix: str, answer: Answer, names: Names) -> Answer:
     if step.api in LISTS and not step.body.get("Topics"):
         listed, key = LISTS[step.api]
         answer = {**answer, listed: [each for each in answer[listed] if (each[key] or prefix).startswith(prefix)]}
+    if step.api == "ShareGroupDescribe":  # Setting offsets raises the epoch of a share group only in Moldau.
+        groups = [{key: each[key] for key in each if not key.endswith("Epoch")} for each in answer["Groups"]]
+        answer = {**answer, "Groups": groups}
     return _structure(answer, names)
+
+
+def joined(acquired: list[dict[str, int]]) -> list[dict[str, int]]:
+    """Joins adjacent ranges of acquired records with the same delivery count. A node may cut them anywhere."""
+    ranges: list[dict[str, int]] = []
+    for each in acquired:
+        follows = ranges and ranges[-1]["LastOffset"] + 1 == each["FirstOffset"]
+        if follows and ranges[-1]["DeliveryCount"] == each["DeliveryCount"]:
+            ranges[-1]["LastOffset"] = each["LastOffset"]
+        else:
+            ranges.append(dict(each))
+    return ranges
 
 
 def needed(partition: dict[str, Any]) -> list[dict[str, Any]]:
@@ -123,6 +138,8 @@ def needed(partition: dict[str, Any]) -> list[dict[str, Any]]:
 def _structure(values: dict[str, Any], names: Names) -> dict[str, Any]:
     if "AbortedTransactions" in values:
         values = {**values, "AbortedTransactions": needed(values)}
+    if "AcquiredRecords" in values:
+        values = {**values, "AcquiredRecords": joined(values["AcquiredRecords"])}
     left_out = LEFT_OUT | BESIDE_ERRORS if values.get("ErrorCode", 0) else LEFT_OUT
     return {key: _value(key, value, names) for key, value in values.items() if key not in left_out}
 

@@ -30,6 +30,27 @@ class Known:
 
 KNOWN = [
     Known(
+        "Moldau repeats the assignment for a member that has missed a response",
+        "Assignment",
+        "null",
+        r"\{.*",
+        "ShareGroupHeartbeat.*",
+    ),
+    Known(
+        "Apache Kafka stores the start of a share partition's window only with the next write",
+        r".*\.StartOffset",
+        r"\d+",
+        r"\d+",
+        r'DescribeShareGroupOffsets.*\.queue".*',
+    ),
+    Known(
+        "Moldau also responds for a partition that has no acknowledgements in a session's last request",
+        r"Responses\.0",
+        r'"\(absent\)"',
+        r'.*"ErrorCode": "NONE".*',
+        r'ShareAcknowledge.*"ShareSessionEpoch": -1.*"AcknowledgementBatches": \[\].*',
+    ),
+    Known(
         "Moldau has configs of its own, and of later versions",
         r".*\.Configs\.[^.]+(\.[^.]+)*",
         r'"\(absent\)"',
