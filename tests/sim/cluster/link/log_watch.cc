@@ -156,6 +156,11 @@ void LogWatch::update(broker::Partition& partition, Replica& replica) {
   replica.bounds = now;
   replica.leads_mirror = leads_mirror;
   if (now.is_leader) update_view(replica, is_mirror);
+  // A thawed leader may accept a DeleteRecords and be a follower when it takes effect.
+  if (!is_mirror && !now.is_leader && now.start > before.start) {
+    PartitionLineage& lineage = *replica.view->lineage;
+    lineage.start_max = std::max(lineage.start_max, now.start.value());
+  }
 }
 
 void LogWatch::on_truncated(Replica& replica, std::int64_t end, bool is_leaders_choice) {
