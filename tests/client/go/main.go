@@ -83,9 +83,14 @@ func main() {
 		run(os.Args[3], os.Args[4])
 		return
 	}
+	if len(os.Args) == 7 && os.Args[1] == "franz" && os.Args[2] == "queue" {
+		franzQueue(os.Args[3], os.Args[4], os.Args[5], os.Args[6])
+		return
+	}
 	if len(os.Args) != 7 {
 		fmt.Fprintln(os.Stderr, "usage: client franz|sarama first|rest BOOTSTRAP TOPIC GROUP COUNT\n"+
-			"       client franz|sarama transactions BOOTSTRAP PREFIX")
+			"       client franz|sarama transactions BOOTSTRAP PREFIX\n"+
+			"       client franz queue BOOTSTRAP TOPIC GROUP MODE")
 		os.Exit(2)
 	}
 	count, err := strconv.Atoi(os.Args[6])
