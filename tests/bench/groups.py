@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""Groups, transactions and compaction, Moldau beside Apache Kafka on this machine: `./dev bench groups`. The client is
-the same for both: raw sockets, and librdkafka for what writes records; docs/reference/benchmarks.md."""
+"""Compares groups, queues, transactions and compaction with Apache Kafka on this machine. Both get the same clients:
+raw sockets, librdkafka for what writes records, and franz-go for queues. See docs/reference/benchmarks.md."""
 
 import argparse
 import os
@@ -13,7 +13,7 @@ from statistics import median
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
-from bench.grouping import classic, consumers, gap, logs
+from bench.grouping import classic, consumers, gap, logs, queues
 from bench.grouping.common import FIND_COORDINATOR, commit, commit_body, until_ready
 from harness import deps, node as nodes, wire
 from harness.process import kill_all
@@ -40,7 +40,8 @@ def forming(protocol):
 
 WORKLOADS = {"commits": classic.commits, "classic": forming(classic), "consumer": forming(consumers),
              "transactions": logs.transactions,
-             "java-transactions": logs.java_transactions, "compaction": logs.compaction, "load": classic.load}
+             "java-transactions": logs.java_transactions, "compaction": logs.compaction, "load": classic.load,
+             "queues": queues.queues}
 # figure: unit, target of the ratio (at most; at least where more is better), target of ours alone
 FIGURES = {
     "commits, CPU each": ("us", 0.3, None),
@@ -55,6 +56,13 @@ FIGURES = {
     "compaction, wall time": ("s", None, None),
     "compaction, left": ("%", None, None),
     "load of live commits after kill -9": ("s", None, 1),
+    "queue, a request per acknowledgement: CPU per record": ("us", 0.3, None),
+    "queue, a request per acknowledgement: records a second": ("", None, None),
+    "queue, acknowledgements sent per poll: CPU per record": ("us", 0.3, None),
+    "queue, acknowledgements sent per poll: records a second": ("", None, None),
+    "queue, 100 consumers: CPU per record": ("us", None, None),
+    "queue, 100 consumers: records a second": ("", -2, None),
+    "queue, a killed consumer's record is delivered again": ("s", None, 1),
 }
 
 
@@ -138,10 +146,13 @@ def main():
     parser.add_argument("--compact-gb", type=float, help="to compact (default 2)")
     parser.add_argument("--keys", type=int, help="in what is compacted (default 1,000,000)")
     parser.add_argument("--kills", type=int, help="of a coordinator (default 9)")
+    parser.add_argument("--queue-records", type=int, help="to read from a queue (default 1,000,000)")
     parser.add_argument("--dir", default=os.path.join(ROOT, "build/bench"), help="data directories are made here, and deleted")
     args = parser.parse_args()
-    full = {"commits": 50_000, "live": 1_000_000, "seconds": 20, "compact_gb": 2, "keys": 1_000_000, "kills": 9}
-    quick = {"commits": 5_000, "live": 50_000, "seconds": 4, "compact_gb": 0.2, "keys": 100_000, "kills": 2}
+    full = {"commits": 50_000, "live": 1_000_000, "seconds": 20, "compact_gb": 2, "keys": 1_000_000, "kills": 9,
+            "queue_records": 1_000_000}
+    quick = {"commits": 5_000, "live": 50_000, "seconds": 4, "compact_gb": 0.2, "keys": 100_000, "kills": 2,
+             "queue_records": 100_000}
     for key, value in (quick if args.quick else full).items():
         if getattr(args, key) is None:
             setattr(args, key, value)
