@@ -169,19 +169,26 @@ def survive_kills(context, kills):
     cluster = context.new_cluster(SETTINGS)
     cluster.start()
     cluster.bootstrap = cluster.all_brokers()
-    with Queue(context, cluster, "failover", partitions=6, replicas=3) as queue:
+    with Queue(context, cluster, "failover", partitions=3, replicas=3) as queue:
         values = []
 
         def produce():
-            more = mixed_values(len(values), 400)
+            more = mixed_values(len(values), 100)
             queue.produce(more)
             values.extend(more)
             until("some of the new records arrive", TIMEOUT, lambda: queue.deliveries().keys() & more, every=0.01)
 
+        def occupy_workers():
+            more = [f"pause {len(values) + partition}" for partition in range(3)]
+            for partition, value in enumerate(more):
+                queue.produce([value], "-p", partition)
+            values.extend(more)
+            until("the workers hold records", TIMEOUT, lambda: queue.deliveries().keys() >= set(more), every=0.01)
+
         workers = [queue.start(library, MODES[library][-1]) for library in LIBRARIES]
         until("every worker gets records", TIMEOUT, lambda: produce() or all(each.lines("got") for each in workers), every=0.5)
         for broker in itertools.islice(itertools.cycle("123"), kills):
-            produce()
+            occupy_workers()
             cluster.dev("kill", "broker", broker)
             produce()
             cluster.dev("restart", "broker", broker)

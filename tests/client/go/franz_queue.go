@@ -47,6 +47,9 @@ func franzQueue(bootstrap, topic, group, mode string) {
 
 func process(client *kgo.Client, record *kgo.Record) kgo.AckStatus {
 	kind, _, _ := strings.Cut(string(record.Value), " ")
+	if kind == "pause" {
+		time.Sleep(time.Second)
+	}
 	for i := 0; kind == "slow" && i < renewals; i++ {
 		time.Sleep(time.Second)
 		record.Ack(kgo.AckRenew)

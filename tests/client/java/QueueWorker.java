@@ -51,6 +51,7 @@ public class QueueWorker {
         String kind = record.value().split(" ")[0];
         // The client returns a renewed record from the next poll again.
         if (!kind.equals("slow") || renewals == 0) System.out.println("got\t" + count + " " + record.value());
+        if (kind.equals("pause")) Thread.sleep(1000);
         if (kind.equals("slow") && renewals++ < RENEWALS) {
             Thread.sleep(1000);
             return AcknowledgeType.RENEW;

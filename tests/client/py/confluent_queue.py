@@ -1,10 +1,11 @@
-"""librdkafka's share consumer as a worker. tests/client/README.md says what it does with each record and what it prints.
+"""librdkafka in a share group. tests/client/README.md says what it does with each record and what it prints.
 
 usage: confluent_queue.py BOOTSTRAP TOPIC GROUP MODE"""
 
 import signal
 import sys
 import threading
+import time
 
 from confluent_kafka import AcknowledgeType, KafkaException, ShareConsumer
 
@@ -13,6 +14,8 @@ def process(message):
     value, count = message.value().decode(), message.delivery_count()
     print(f"got\t{count} {value}", flush=True)
     kind = value.split()[0]
+    if kind == "pause":
+        time.sleep(1)
     if kind == "poison" or (kind == "retry" and count == 1):
         return AcknowledgeType.RELEASE
     return AcknowledgeType.REJECT if kind == "reject" else AcknowledgeType.ACCEPT
