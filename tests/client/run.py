@@ -23,9 +23,9 @@ from client import (
     ecosystem,
     pacedgroups,
     rolling,
-    share_groups,
     storage,
     streams_groups,
+    test_share_groups,
     tools,
     transactions,
 )
@@ -72,7 +72,7 @@ def run_suite(suite, context, install):
     consumer_groups.run_consumer_groups(suite, node, install, context.folder)
     node.stop()
     tools.run_dump_log(suite, node, install, context.folder)
-    share_groups.run_share_groups(suite, context)
+    test_share_groups.run_share_groups(suite, context)
     transactions.run_transactions(suite, context)
     ecosystem.run_ecosystem(suite, context)
     client_metrics.run_client_metrics(suite, context)
