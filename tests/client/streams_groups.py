@@ -19,7 +19,7 @@ PREFIX, GROUP = "digits", "digits.app"
 REPARTITION, CHANGELOG = f"{GROUP}-digits-repartition", f"{GROUP}-digits-changelog"
 PARTITIONS = 3
 TASKS = 2 * PARTITIONS  # One subtopology is stateless, and the other is stateful.
-PATIENCE = 180
+TIMEOUT = 180
 SETTINGS = {
     "group.streams.initial.rebalance.delay.ms": "0",
     "group.streams.min.heartbeat.interval.ms": "200",
@@ -53,7 +53,7 @@ class Application:
         self.program.launch()
 
     def stop(self) -> None:
-        self.program.stop(PATIENCE)
+        self.program.stop(TIMEOUT)
 
     def await_tasks(self, standbys: int) -> None:
         """Waits until the instances share the tasks evenly, and each knows the endpoints of all partitions."""
@@ -64,21 +64,21 @@ class Application:
                 return False
             return (all(int(each[1]) == TASKS // len(instances) and int(each[3]) == TASKS for each in instances)
                     and sum(int(each[2]) for each in instances) == standbys)
-        self.program.until("the tasks are shared", PATIENCE, is_settled)
+        self.program.until("the tasks are shared", TIMEOUT, is_settled)
 
     def feed(self, count: int, seconds: int = 0) -> Callable[[], None]:
         """Starts to produce orders, and returns a function that waits for the last one."""
         self.orders += count
         feeder = spawn([deps.python(), os.path.join(deps.CLIENTS, "py/feed.py"), self.node.bootstrap, "orders", PREFIX,
                         "12", str(ecosystem.START_MS), str(count), str(seconds)])
-        return lambda: equal(feeder.wait(PATIENCE), 0, "the feeder's status")
+        return lambda: equal(feeder.wait(TIMEOUT), 0, "the feeder's status")
 
     def await_counts(self) -> None:
         """Every digit's count must have risen by one at a time, up to its share of the orders."""
         def read_all() -> list[tuple[str, ...]]:
             lines = ecosystem.lines_of(self.node, f"{PREFIX}.counts")
             return lines if len(lines) >= self.orders else []
-        got = collections.Counter(self.program.until("all orders are counted", PATIENCE, read_all))
+        got = collections.Counter(self.program.until("all orders are counted", TIMEOUT, read_all))
         want = collections.Counter((str(digit), str(n + 1)) for digit in range(10) for n in range(self.orders // 10))
         check(got == want, f"lost {list(want - got)[:5]}, unexpected {list(got - want)[:5]}")
 
@@ -88,7 +88,7 @@ class Application:
 
     def tool(self, *words: str) -> list[list[str]]:
         """Runs kafka-streams-groups, and returns the words of each line."""
-        out = self.tools.out("kafka-streams-groups", *words, timeout=PATIENCE)
+        out = self.tools.out("kafka-streams-groups", *words, timeout=TIMEOUT)
         return [line.split() for line in out.splitlines() if line.strip()]
 
 
@@ -131,11 +131,11 @@ def is_administered(app: Application) -> None:
     app.count(120)
     equal(state(), [[GROUP, "Stable"]], "the list")
     equal(app.tool("--describe", "--group", GROUP, "--state")[1][-2:], ["Stable", "1"], "the state and members")
-    until_equal("the committed offsets", PATIENCE, described_offsets, ["40"] * PARTITIONS)
+    until_equal("the committed offsets", TIMEOUT, described_offsets, ["40"] * PARTITIONS)
     refusal = app.tools.run("kafka-streams-groups", "--delete", "--group", GROUP, ok=False).text()
     check("could not be deleted" in refusal, refusal)
     app.stop()
-    until("the group is empty", PATIENCE, lambda: state() == [[GROUP, "Empty"]])
+    until("the group is empty", TIMEOUT, lambda: state() == [[GROUP, "Empty"]])
 
     topic = ("--group", GROUP, "--input-topic", f"{PREFIX}.orders")
     app.tool("--reset-offsets", *topic, "--to-offset", "7", "--execute")

@@ -36,8 +36,9 @@ class Queue:
         self.configure("share.auto.offset.reset=earliest", f"share.delivery.count.limit={LIMIT}",
                        "share.record.lock.duration.ms=60000")
         if self.has_dead_letters:
-            self.moldau("topic", "create", f"dlq.{name}", "-r", replicas, "-c", "errors.deadletterqueue.group.enable=true")
-            self.configure(f"errors.deadletterqueue.topic.name=dlq.{name}", "errors.deadletterqueue.copy.record.enable=true")
+            prefix = "errors.deadletterqueue"
+            self.moldau("topic", "create", f"dlq.{name}", "-r", replicas, "-c", f"{prefix}.group.enable=true")
+            self.configure(f"{prefix}.topic.name=dlq.{name}", f"{prefix}.copy.record.enable=true")
 
     def __enter__(self):
         return self
@@ -157,7 +158,8 @@ def use_kafkas_tools(context, node):
         check("not EMPTY" in refused, refused)
         queue.close(worker)
         shows(r"tools\s+tools\s+0\s+0", "--reset-offsets", "--to-earliest", "--topic", "tools", "--execute", *group)
-        read = tools.out("kafka-console-share-consumer", "--topic", "tools", "--max-messages", 10, *group, timeout=TIMEOUT)
+        read = tools.out("kafka-console-share-consumer", "--topic", "tools", "--max-messages", 10, *group,
+                         timeout=TIMEOUT)
         equal(read.splitlines(), values, "what is read after the reset")
         shows(r"tools\s+Successful", "--delete-offsets", "--topic", "tools", *group)
         shows("was successful", "--delete", *group)
@@ -186,7 +188,8 @@ def survive_kills(context, kills):
             until("the workers hold records", TIMEOUT, lambda: queue.deliveries().keys() >= set(more), every=0.01)
 
         workers = [queue.start(library, MODES[library][-1]) for library in LIBRARIES]
-        until("every worker gets records", TIMEOUT, lambda: produce() or all(each.lines("got") for each in workers), every=0.5)
+        until("every worker gets records", TIMEOUT,
+              lambda: produce() or all(each.lines("got") for each in workers), every=0.5)
         for broker in itertools.islice(itertools.cycle("123"), kills):
             occupy_workers()
             cluster.dev("kill", "broker", broker)
@@ -199,8 +202,8 @@ def survive_kills(context, kills):
         deliveries, dead_letters = queue.deliveries(), set(queue.dead_letters())
         equal(sorted(set(values) - deliveries.keys() - dead_letters), [], "records that were lost")
         equal(sorted(given_up(values) - dead_letters), [], "records that are missing among the dead letters")
-        equal({value: counts for value, counts in deliveries.items() if len(set(counts)) < len(counts) or counts[-1] > LIMIT},
-              {}, "records whose delivery count was repeated or is above the limit")
+        wrong = {value: each for value, each in deliveries.items() if len(set(each)) < len(each) or each[-1] > LIMIT}
+        equal(wrong, {}, "records whose delivery count was repeated or is above the limit")
     cluster.stop()
     return f"{len(values)} records, {sum(len(worker.lines('refused')) for worker in workers)} refused acknowledgements"
 

@@ -30,8 +30,9 @@ def class_archive(jars: str) -> str:
             with open(settings, "w") as file:
                 file.write("request.timeout.ms=200\ndefault.api.timeout.ms=200\n")
             # Nothing listens on the port. The tool fails after it has loaded the client.
-            run(["java", *FLAGS, f"-XX:DumpLoadedClassList={classes}", "-cp", jars, "org.apache.kafka.tools.TopicCommand",
-                 "--bootstrap-server", f"127.0.0.1:{free_port()}", "--command-config", settings, "--list"], 300, ok=False)
+            run(["java", *FLAGS, f"-XX:DumpLoadedClassList={classes}", "-cp", jars,
+                 "org.apache.kafka.tools.TopicCommand", "--bootstrap-server", f"127.0.0.1:{free_port()}",
+                 "--command-config", settings, "--list"], 300, ok=False)
             deps.call("java", "-Xshare:dump", f"-XX:SharedClassListFile={classes}", f"-XX:SharedArchiveFile={archive}",
                       "-cp", jars)
     return archive

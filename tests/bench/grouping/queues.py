@@ -17,8 +17,9 @@ CROWD, CROWD_PER_POLL = 100, 20
 
 
 def create(node: Any, args: argparse.Namespace, name: str) -> None:
-    for words in ("topic", "create", name, "-p", 1), ("config", "set", "group", name, "share.auto.offset.reset=earliest"):
-        run([args.moldau, *words, "--brokers", node.bootstrap])
+    brokers = ("--brokers", node.bootstrap)
+    run([args.moldau, "topic", "create", name, "-p", 1, *brokers])
+    run([args.moldau, "config", "set", "group", name, "share.auto.offset.reset=earliest", *brokers])
 
 
 def start(*command: object) -> "subprocess.Popen[Any]":

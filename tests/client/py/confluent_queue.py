@@ -6,11 +6,12 @@ import signal
 import sys
 import threading
 import time
+from typing import Any
 
 from confluent_kafka import AcknowledgeType, KafkaException, ShareConsumer
 
 
-def process(message):
+def process(message: Any) -> Any:
     value, count = message.value().decode(), message.delivery_count()
     print(f"got\t{count} {value}", flush=True)
     kind = value.split()[0]
@@ -21,7 +22,7 @@ def process(message):
     return AcknowledgeType.REJECT if kind == "reject" else AcknowledgeType.ACCEPT
 
 
-def main():
+def main() -> None:
     bootstrap, topic, group, mode = sys.argv[1:]
     ended = threading.Event()
     signal.signal(signal.SIGTERM, lambda *_: ended.set())
@@ -38,8 +39,8 @@ def main():
             consumer.acknowledge(message, process(message))
         if messages and mode == "hold":
             ended.wait()
-        for error in filter(None, consumer.commit_sync().values() if messages else []):
-            print(f"refused\t{error}", flush=True)
+        for refusal in filter(None, consumer.commit_sync().values() if messages else []):
+            print(f"refused\t{refusal}", flush=True)
     consumer.close()
     print("closed", flush=True)
 
