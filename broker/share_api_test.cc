@@ -12,6 +12,8 @@
 #include "broker/test_node.h"
 #include "common/record/batch_view.h"
 #include "common/record/builder.h"
+#include "common/wire/msg/create_acls_request.h"
+#include "common/wire/msg/create_acls_response.h"
 #include "common/wire/msg/delete_records_request.h"
 #include "common/wire/msg/delete_records_response.h"
 #include "common/wire/msg/incremental_alter_configs_request.h"
@@ -75,7 +77,8 @@ class ShareApi : public NodeTest {
               ErrorCode::kNone);
   }
 
-  void produce(int count, base::WallMs timestamp = 1) {
+  void produce(int count, base::WallMs age_ms = 0) {
+    const base::WallMs timestamp = node.broker()->node().clock.wall_ms() - age_ms;
     record::BatchBuilder builder;
     for (int i = 0; i < count; ++i) builder.add(timestamp, std::nullopt, base::Bytes(100));
     const base::Bytes batch = builder.build();
@@ -257,8 +260,8 @@ TEST_F(ShareApi, NoticesResetOffsets) {
 
 // Goal: the first fetch, and not a description, chooses the start offset and stores it.
 TEST_F(ShareApi, StartsByTheResetPolicy) {
+  produce(2, 7'200'000);
   produce(2);
-  produce(2, node.broker()->node().clock.wall_ms());
   for (const auto& [policy, start] :
        {std::pair("latest", 4), std::pair("earliest", 0), std::pair("by_duration:PT1H", 2)}) {
     reset_to(std::nullopt);
@@ -314,15 +317,40 @@ TEST_F(ShareApi, ArchivesOnlyWithADeadLetter) {
   EXPECT_EQ(node.broker()->node().partitions->find("dlq.t", 0)->bounds().visible.value(), 2);
 }
 
+// Goal: a topic's permission is checked in every request, also if only the session names the topic,
+// and so is the group's. Method: everybody may do everything until a resource gets an ACL.
+TEST_F(ShareApi, ChecksPermissions) {
+  start({{"authorizer.class.name", {"moldau"}}, {"allow.everyone.if.no.acl.found", {"true"}}});
+  const auto allow_only_describe = [&](std::int8_t resource_type, const std::string& name) {
+    const wire::CreateAclsRequest request{{{resource_type, name, 3, "User:*", "*", 8, 3}}};
+    EXPECT_EQ(call<wire::CreateAclsResponse>(request, 3).results.at(0).error_code,
+              ErrorCode::kNone);
+  };
+  produce(2);
+  EXPECT_EQ(receive(1, 1), "0-0x1");
+  EXPECT_EQ(fetch(ann), "1-1x1");
+  allow_only_describe(2, "t");
+  const wire::ShareFetchRequest without_topics{
+      .group_id = "g", .member_id = "ann", .share_session_epoch = ann.epoch++, .max_records = 1};
+  ann.client->write(sim::framed(without_topics, 2, 1));
+  EXPECT_EQ(end_fetch(ann), "TOPIC_AUTHORIZATION_FAILED");
+  EXPECT_EQ(receive(2), "TOPIC_AUTHORIZATION_FAILED");
+  EXPECT_EQ(acknowledge(1, 0, 0, kAccept), ErrorCode::kTopicAuthorizationFailed);
+  allow_only_describe(3, "g");
+  EXPECT_EQ(fetch(ann), "GROUP_AUTHORIZATION_FAILED");
+  EXPECT_EQ(receive(2), "GROUP_AUTHORIZATION_FAILED");
+  EXPECT_EQ(describe().acquired_count, 2);
+}
+
 // Goal: an outage of the share coordinator delivers nothing and uses up no delivery. Method: its
-// topic takes no batch for a while.
+// disk is full for a while.
 TEST_F(ShareApi, KeepsCountsWhileWritesFail) {
   produce(2);
   EXPECT_EQ(receive(1, 1), "0-0x1");
-  configure("max.message.bytes", "10", "__share_group_state");
+  node.disk.faults.capacity_bytes = 0;
   for (int i = 0; i < 6; ++i) EXPECT_EQ(receive(2), "COORDINATOR_NOT_AVAILABLE");
   EXPECT_EQ(fetch(ann), "");
-  configure("max.message.bytes", "1000000", "__share_group_state");
+  node.disk.faults.capacity_bytes.reset();
   world.run_for(40s);
   EXPECT_EQ(receive(3, 500, 60'000), "0-0x2 1-1x1");
 }
