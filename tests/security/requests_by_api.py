@@ -109,7 +109,7 @@ def of_groups(ids: dict[str, str], version: int) -> Requests:
     }
 
 
-def of_share_groups() -> Requests:
+def of_share_groups(ids: dict[str, str]) -> Requests:
     def for_both(**values: object) -> list[Values]:
         return [{"GroupId": name, **values} for name in ("ok.queue", "no.queue")]
 
@@ -122,6 +122,9 @@ def of_share_groups() -> Requests:
             one for name in NAMES[:2] for one in for_both(MemberId="m", MemberEpoch=9, SubscribedTopicNames=[name])
         ],
         "ShareGroupDescribe": [{"GroupIds": [*with_members, *NAMES[2:]], "IncludeAuthorizedOperations": True}],
+        # The partition does not exist, so that the answers do not depend on the share coordinator.
+        "ShareFetch": for_both(MemberId="m", MaxRecords=1, Topics=topics(ids, {"PartitionIndex": 7}, NAMES[:2])),
+        "ShareAcknowledge": for_both(MemberId="without-session", ShareSessionEpoch=1),
         "DescribeShareGroupOffsets": [
             {"Groups": for_both(Topics=named(0))},
             {"Groups": [{"GroupId": name, "Topics": None} for name in (*with_members, "no.queue")]},
@@ -188,5 +191,5 @@ def of_cluster(ids: dict[str, str]) -> Requests:
 
 
 def requests(ids: dict[str, str], version: int) -> Requests:
-    groups = of_groups(ids, version) | of_share_groups()
+    groups = of_groups(ids, version) | of_share_groups(ids)
     return of_topics(ids, version) | groups | of_transactions(ids) | of_cluster(ids)
