@@ -35,8 +35,8 @@ ShareReactor::ShareReactor(Node& node, io::Executor& executor)
     : node_(node), executor_(executor), sweep_timer_([this] { sweep(); }) {}
 
 std::vector<QueueGauges> ShareReactor::gauges() const {
-  base::Lock lock(mutex_);
-  return gauges_;
+  const auto latest = gauges_.load();
+  return latest ? *latest : std::vector<QueueGauges>();
 }
 
 void ShareReactor::start(std::shared_ptr<Operation> operation, Done done) {
@@ -131,8 +131,7 @@ void ShareReactor::sweep() {
     return entry.second.partitions.empty() && entry.second.operations.empty();
   });
   if (!groups_.empty()) executor_.timers().set(sweep_timer_, executor_.now() + kSweepEvery);
-  base::Lock lock(mutex_);
-  gauges_ = std::move(gauges);
+  gauges_.store(std::make_shared<const std::vector<QueueGauges>>(std::move(gauges)));
 }
 
 void ShareReactor::stop() {

@@ -2,6 +2,7 @@
 // reactor uses it, except where a function says otherwise. Without groups it has no timer.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <list>
 #include <map>
@@ -12,7 +13,6 @@
 #include "broker/share/operation.h"
 #include "broker/share/share_partition.h"
 #include "broker/share/share_partitions.h"
-#include "common/base/mutex.h"
 
 namespace broker::share {
 
@@ -51,8 +51,7 @@ class ShareReactor {
   std::size_t rotation_ = 0;
   bool is_stopped_ = false;
   base::Timer sweep_timer_;
-  mutable base::Mutex mutex_;
-  std::vector<QueueGauges> gauges_ MOLDAU_GUARDED_BY(mutex_);
+  std::atomic<std::shared_ptr<const std::vector<QueueGauges>>> gauges_;
 };
 
 }  // namespace broker::share

@@ -14,9 +14,9 @@
 #include "broker/node/stats.h"
 #include "broker/partition/replication_throttle.h"
 #include "broker/shell/group_metrics.h"
-#include "broker/shell/share_partition_metrics.h"
 #include "broker/shell/held_partitions.h"
 #include "broker/shell/kafka_names.h"
+#include "broker/shell/share_partition_metrics.h"
 #include "broker/shell/topic_traffic.h"
 
 namespace broker::shell {
