@@ -220,8 +220,7 @@ void add_queue_facts(const GroupReport& report, Facts& head) {
                                  : "in topic " + letters->topic);
   }
   if (const auto error = report.windows.dead_letter_error(); error && total) {
-    head.add("Blocked", fmt::format("{} cannot be written to the dead-letter topic: {}",
-                                    counted(total->archiving, "record"), *error));
+    head.add("Blocked", fmt::format("{}, because {}", counted(total->archiving, "record"), *error));
   }
 }
 

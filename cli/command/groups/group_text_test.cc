@@ -22,13 +22,12 @@ TEST(GroupText, ShowsWhoHoldsWhichRecords) {
   report.group.partitions[{"jobs", 1}] = {.error = wire::ErrorCode::kCoordinatorNotAvailable};
   report.windows.partitions[{"jobs", 0}] = {
       .counts = {.delayed = 1, .acquired = 3, .archiving = 2},
-      .dead_letter_error = "The disk is full.",
+      .dead_letter_error = "the disk is full",
       .ranges = {{4, 6, kAcquired, 2, "m1", "worker", "/10.0.0.1", 11'500},
                  {9, 9, kDelayed, 3, std::nullopt, "", "", 200}}};
   const std::string text = without_padding(group_text(report, {}, false));
   EXPECT_THAT(text, HasSubstr("at least 12 (unknown for 1 unavailable partition)"));
-  EXPECT_THAT(text,
-              HasSubstr("2 records cannot be written to the dead-letter topic: The disk is full."));
+  EXPECT_THAT(text, HasSubstr("Blocked 2 records, because the disk is full"));
   EXPECT_THAT(text, HasSubstr("jobs 0 4 20 12 3 1\njobs 1 - - - - -\n"));
   EXPECT_THAT(
       without_padding(group_text(report, {.in_flight = true}, false)),

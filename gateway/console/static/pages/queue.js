@@ -91,7 +91,7 @@ export const redriveButton = (group) =>
 
 /** @param {Group} group */
 export const blockedNotice = ({ dead_letter_error: error, in_flight: counts }) => error && counts &&
-  notice("bad", `${count(counts.archiving, "record")} cannot be written to the dead-letter topic: ${error}`);
+  notice("bad", `${count(counts.archiving, "record")} cannot be archived, because ${error}`);
 
 /** @param {Group} group @returns {[string, Child][]} */
 export function queueFigures({ in_flight: counts, dead_letters: letters }) {
