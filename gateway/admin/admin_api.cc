@@ -9,9 +9,12 @@ namespace {
 constexpr std::string_view kAlterCluster = "Describe and Alter on the cluster";
 constexpr std::string_view kDescribeTopic = "Describe on the topic";
 constexpr std::string_view kDescribeGroup = "Describe on the group";
+constexpr std::string_view kPreviewReset = "Describe on the group and its topics";
 constexpr std::string_view kRedrive =
     "Describe and DescribeConfigs on the group, Read on its dead-letter topic and on the group "
     "whose name adds .redrive, and Read and Write on its topics";
+
+constexpr Access kWrite = Access::kWrite;
 
 }  // namespace
 
@@ -42,7 +45,6 @@ struct AdminApi::Endpoint {
 
 AdminApi::AdminApi(Services& services, Router& router) : services_(services) {
   using namespace console_api;
-  constexpr Access kWrite = Access::kWrite;
   static constexpr Endpoint kEndpoints[] = {
       {"GET", "/overview", get_overview, kDescribeCluster},
       {"GET", "/brokers", list_brokers, kDescribeCluster},
@@ -67,8 +69,7 @@ AdminApi::AdminApi(Services& services, Router& router) : services_(services) {
       {"GET", "/groups/{group}", get_group, kDescribeGroup},
       {"DELETE", "/groups/{group}", delete_group, "Delete on the group", kWrite},
       {"GET", "/groups/{group}/offsets", list_group_offsets, kDescribeGroup},
-      {"POST", "/groups/{group}/reset-preview", preview_reset,
-       "Describe on the group and its topics"},
+      {"POST", "/groups/{group}/reset-preview", preview_reset, kPreviewReset},
       {"POST", "/groups/{group}/reset", reset_offsets, "Read on the group and its topics", kWrite},
       {"GET", "/groups/{group}/configs", get_group_configs, "DescribeConfigs on the group"},
       {"PATCH", "/groups/{group}/configs", edit_group_configs, "AlterConfigs on the group", kWrite},
