@@ -318,8 +318,9 @@ def redrives_with_the_permissions_of_the_caller(stack: Stack) -> None:
     commands.run("group", "seek", "admin-queue", "--type", "share", "--topic", "admin-jobs", "--to", "2", "--execute")
     commands.run("config", "set", "group", "admin-queue", "errors.deadletterqueue.topic.name=dlq.admin")
     origin = {"group": "admin-queue", "topic": "admin-jobs", "partition": "0"}
-    commands.run("produce", "dlq.admin", "-f", "json", lines="".join(json.dumps({"headers": {
-        f"__dlq.errors.{name}": value for name, value in {**origin, "offset": offset}.items()}}) + "\n" for offset in "01"))
+    letters = [{"headers": {f"__dlq.errors.{name}": value for name, value in {**origin, "offset": offset}.items()}}
+               for offset in "01"]
+    commands.run("produce", "dlq.admin", "-f", "json", lines="".join(json.dumps(each) + "\n" for each in letters))
     secured.node.add_users("admin-mender")
     secured.node.allow(*(acl("admin-mender", *rule) for rule in [
         ("Read", "topic", "admin-jobs"), ("Read", "topic", "dlq.admin"), ("Describe", "group", "admin-queue"),
