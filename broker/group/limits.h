@@ -47,6 +47,8 @@ inline constexpr std::size_t kShareMemberIdLengthMax = 36;
 // The partitions of one share group. A subscription beyond it gets INVALID_REQUEST, and partitions
 // that are created later are not assigned.
 inline constexpr std::size_t kSharePartitionsMax = 100'000;
+// The state of each partition repeats the group ID, so a long ID lowers that limit.
+inline constexpr std::size_t kShareKeyBytesMax = 32 << 20;
 // The requests of one share group that wait for the share coordinator. Further ones get
 // COORDINATOR_LOAD_IN_PROGRESS.
 inline constexpr std::size_t kWaitingShareRequestsMax = 1'000;

@@ -152,6 +152,15 @@ TEST(ShareState, FailsWaitingRequests) {
   EXPECT_EQ(bench.answer<ShareStateChanged>(running).error.code, ErrorCode::kNotCoordinator);
 }
 
+// Goal: a long group ID cannot be multiplied by a large number of partitions.
+TEST(ShareState, LimitsThePartitionsOfALongId) {
+  ShareBench bench;
+  bench.topics->set("wide", 2'000);
+  const SubscribeShareGroup request{std::string(kIdBytesMax, 'g'), bench.at("wide", 0).topic_id};
+  EXPECT_EQ(bench.change(request).error.code, ErrorCode::kInvalidRequest);
+  EXPECT_TRUE(bench.log.empty());
+}
+
 // Goal: a topic that is deleted while its initialization is under way does not come back.
 TEST(ShareState, ForgetsADeletedTopic) {
   ShareBench bench;

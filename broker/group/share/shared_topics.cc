@@ -75,7 +75,10 @@ bool has_unfinished_work(const SharedTopics& shared) {
 
 SharedTopicsBudget::SharedTopicsBudget(const SharedTopics& shared, std::string_view group_id,
                                        std::size_t batch_bytes_max)
-    : bytes_(kSharedRecordOverheadBytes + group_id.size()), bytes_max_(batch_bytes_max) {
+    : partition_count_max_(
+          std::min(kSharePartitionsMax, kShareKeyBytesMax / (group_id.size() + 1))),
+      bytes_(kSharedRecordOverheadBytes + group_id.size()),
+      bytes_max_(batch_bytes_max) {
   for (const auto& [topic_id, topic] : shared) {
     const std::size_t count = topic.initializing.size() + topic.initialized.size();
     reserved_[topic_id] = count;
@@ -92,7 +95,7 @@ bool SharedTopicsBudget::reserve(const TopicShape& topic) {
   const std::size_t more = is_new ? count : count - known->second;
   const std::size_t bytes =
       bytes_ + more * sizeof(std::int32_t) + (is_new ? shared_topic_bytes(topic.name) : 0);
-  if (partition_count_ + more > kSharePartitionsMax || bytes > bytes_max_) return false;
+  if (partition_count_ + more > partition_count_max_ || bytes > bytes_max_) return false;
   reserved_[topic.id] = count;
   partition_count_ += more;
   bytes_ = bytes;

@@ -53,6 +53,7 @@ class SharedTopicsBudget {
  private:
   std::map<base::Uuid, std::size_t> reserved_;  // The value counts the topic's partitions.
   std::size_t partition_count_ = 0;
+  std::size_t partition_count_max_;
   std::size_t bytes_ = 0;
   std::size_t bytes_max_;
 };
