@@ -6,6 +6,7 @@
 #include "common/wire/msg/describe_configs_request.h"
 #include "common/wire/msg/describe_groups_request.h"
 #include "common/wire/msg/describe_producers_request.h"
+#include "common/wire/msg/describe_share_group_offsets_request.h"
 #include "common/wire/msg/describe_transactions_request.h"
 #include "common/wire/msg/metadata_request.h"
 #include "common/wire/msg/offset_fetch_request.h"
@@ -28,6 +29,20 @@ TEST(Repeats, OfIdsAreDropped) {
   EXPECT_EQ(groups.groups, (Names{"b", "a", "c"}));
   EXPECT_EQ(consumers.group_ids, groups.groups);
   EXPECT_EQ(transactions.transactional_ids, groups.groups);
+}
+
+// Goal: a share group's offsets are described once for each partition, however often it is named.
+TEST(Repeats, OfSharePartitionsAreMerged) {
+  wire::DescribeShareGroupOffsetsRequest request;
+  for (const std::int32_t index : {1, 0, 1}) {
+    auto& group = request.groups.emplace_back();
+    group.group_id = "g";
+    group.topics.emplace().push_back({.topic_name = "t", .partitions = {index, index}});
+  }
+  fold_repeats(request);
+  ASSERT_EQ(request.groups.size(), 1U);
+  ASSERT_EQ(request.groups[0].topics->size(), 1U);
+  EXPECT_EQ(request.groups[0].topics->front().partitions, (std::vector<std::int32_t>{1, 0}));
 }
 
 // Goal: a topic id does not get past by coming with other names.

@@ -3,6 +3,7 @@
 #include <cstdint>
 
 #include "broker/group/record_codec.h"
+#include "broker/group/share/share_codec.h"
 #include "common/base/check.h"
 
 using namespace broker::group;
@@ -20,6 +21,11 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     const Record again = encode_group(*group->value);
     const LogRecord twice = decode_record(again.key, *again.value);
     CHECK(std::get<GroupRecord>(twice).value->members.size() == group->value->members.size());
+  } else if (const auto* share = std::get_if<ShareRecord>(&record)) {
+    ShareGroup replayed(share->group_id);
+    replayed.apply(*share);
+    const Record again = encode_share(*share);
+    CHECK(std::holds_alternative<ShareRecord>(decode_record(again.key, *again.value)));
   }
   return 0;
 }
