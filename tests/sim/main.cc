@@ -18,6 +18,7 @@
 
 #include "common/base/mutant.h"
 #include "tests/sim/cluster/link/link_workload.h"
+#include "tests/sim/cluster/share/share_workload.h"
 #include "tests/sim/cluster/workloads.h"
 #include "tests/sim/cluster/workloads/registry_workload.h"
 #include "tests/sim/groups/groups.h"
@@ -58,6 +59,7 @@ const std::map<std::string, std::function<void(sim::World&)>> kWorkloads = {
     {"access", sim::run_access},
     {"client", sim::run_client},
     {"registry", sim::run_registry},
+    {"share", sim::run_share},
     {"link", sim::run_link},
     {"changing-minimum", sim::run_changing_minimum},
     {"balance", sim::run_balance},

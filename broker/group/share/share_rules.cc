@@ -9,6 +9,7 @@
 #include "broker/group/partition_of.h"
 #include "broker/group/share/share_assignor.h"
 #include "broker/group/share/share_codec.h"
+#include "common/base/mutant.h"
 
 namespace broker::group {
 
@@ -271,6 +272,7 @@ void ShareRules::remove_member(ShareGroup& group, const std::string& member_id, 
 }
 
 void ShareRules::on_deadline(ShareGroup& group, const std::string& member_id, Turn& turn) {
+  if (MUTANT("share-group-keeps-the-dead")) return;
   ++stats_.members_expired;
   remove_member(group, member_id, turn);
 }

@@ -7,6 +7,7 @@
 #include "broker/group/limits.h"
 #include "common/base/backoff.h"
 #include "common/base/check.h"
+#include "common/base/mutant.h"
 
 namespace broker::group {
 
@@ -69,7 +70,7 @@ ShareStateWork plan_state_change(const StateChange& change, const Topics& topics
                                   "The group has no offsets for this topic."};
       }
     }
-  } else {
+  } else if (!MUTANT("share-group-leaves-its-state")) {
     for (const auto& [topic_id, topic_] : shared) order_deletion(shared, topic_id, topics, work);
   }
   return work;

@@ -12,6 +12,7 @@
 
 #include "common/base/mutant.h"
 #include "tests/sim/cluster/link/link_workload.h"
+#include "tests/sim/cluster/share/share_workload.h"
 #include "tests/sim/cluster/workloads.h"
 #include "tests/sim/cluster/workloads/registry_workload.h"
 #include "tests/sim/mutant_child.h"
@@ -123,6 +124,15 @@ constexpr Defect kDefects[] = {
     {"link-acknowledges-before-mirrored", 1, sim::run_link},
     {"link-does-not-clamp-groups", 2, sim::run_link},
     {"link-rewinds-groups", 4, sim::run_link},
+    // share groups
+    {"share-acknowledges-before-write", 1, sim::run_share},
+    {"share-delivers-before-write", 1, sim::run_share},
+    {"share-new-leader-ignores-limit", 1, sim::run_share},
+    {"share-acquisition-not-written", 1, sim::run_share},
+    {"share-lock-ends-at-once", 1, sim::run_share},
+    {"share-archives-without-copy", 1, sim::run_share},
+    {"share-group-leaves-its-state", 1, sim::run_share},
+    {"share-group-keeps-the-dead", 1, sim::run_share},
     // throttles
     {"throttle-holds-those-in-sync", 1, sim::run_throttled},
 };

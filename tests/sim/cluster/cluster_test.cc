@@ -1,5 +1,6 @@
 #include <gtest/gtest.h>
 
+#include "tests/sim/cluster/share/share_workload.h"
 #include "tests/sim/cluster/workloads.h"
 
 namespace sim {
@@ -71,6 +72,9 @@ TEST(ClusterSimulation, GoesByTheLatestRights) { run_seeds(run_access, 4); }
 
 // Goal: what was acknowledged is found at once, also with acks=1. Method: some seeds.
 TEST(ClusterSimulation, FindsWhatWasJustWritten) { run_seeds(run_lookups, 8); }
+
+// Goal: a share group loses no record and repeats none that is finished. Method: some seeds.
+TEST(ClusterSimulation, SharesAQueue) { run_seeds(run_share, 4); }
 
 }  // namespace
 }  // namespace sim

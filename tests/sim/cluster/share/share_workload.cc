@@ -1,0 +1,275 @@
+#include "tests/sim/cluster/share/share_workload.h"
+
+#include <algorithm>
+#include <chrono>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "common/wire/msg/alter_share_group_offsets_request.h"
+#include "common/wire/msg/alter_share_group_offsets_response.h"
+#include "common/wire/msg/delete_groups_request.h"
+#include "common/wire/msg/delete_groups_response.h"
+#include "common/wire/msg/describe_share_group_offsets_request.h"
+#include "common/wire/msg/describe_share_group_offsets_response.h"
+#include "common/wire/msg/fetch_request.h"
+#include "common/wire/msg/fetch_response.h"
+#include "common/wire/msg/incremental_alter_configs_request.h"
+#include "common/wire/msg/incremental_alter_configs_response.h"
+#include "tests/sim/cluster/clients/insistent_admin.h"
+#include "tests/sim/cluster/clients/load.h"
+#include "tests/sim/cluster/mischief.h"
+#include "tests/sim/cluster/share/share_clients.h"
+
+namespace sim {
+namespace {
+
+using std::chrono::milliseconds;
+using std::chrono::seconds;
+using wire::ErrorCode;
+
+constexpr const char* kDeadLetterTopic = "dlq.jobs";
+constexpr std::int8_t kGroupResource = 32;
+// Later versions are also served by followers, whose high watermark may be behind.
+constexpr std::int16_t kLeaderOnlyFetch = 10;
+constexpr seconds kShareFaultSpan{20};
+constexpr std::int64_t kRewoundRecords = 5;
+
+class ShareRun {
+ public:
+  explicit ShareRun(World& world)
+      : world_(world),
+        random_(world.random("workload")),
+        cluster_(world, {.brokers = random_.chance(2, 3) ? 3 : 4}),
+        queue_{
+            .delivery_limit = static_cast<std::int16_t>(random_.between(2, 5)),
+            .lock = milliseconds(random_.between(1'000, 3'000)),
+            .redelivery_delay = milliseconds(random_.chance(1, 2) ? random_.between(50, 500) : 0)},
+        mischief_(cluster_, queue_.topic, queue_.partitions),
+        admin_(cluster_,
+               [this] { return cluster_.brokers[random_.below(cluster_.brokers.size())]->host(); }),
+        load_(cluster_, queue_.topic, queue_.partitions),
+        ledger_(cluster_, queue_) {
+    cluster_.facts.slowness = std::int64_t{8} << random_.below(3);
+    for (auto& broker : cluster_.brokers) {
+      broker->given = {{"group.share.min.record.lock.duration.ms", {"1000"}},
+                       {"group.share.min.heartbeat.interval.ms", {"500"}},
+                       {"group.share.min.session.timeout.ms", {"4000"}},
+                       {"group.share.heartbeat.interval.ms", {"1000"}},
+                       {"group.share.session.timeout.ms", {"4000"}},
+                       {"share.coordinator.state.topic.num.partitions", {"2"}},
+                       {"share.coordinator.snapshot.update.records.per.snapshot", {"7"}},
+                       {"share.coordinator.state.topic.prune.interval.ms", {"1500"}},
+                       {"share.coordinator.cold.partition.snapshot.interval.ms", {"2500"}}};
+    }
+  }
+
+  void run() {
+    cluster_.start();
+    if (!create_queue()) return;
+    load_.start();
+    const auto members = random_.between(2, 4);
+    for (std::int64_t i = 0; i <= members; ++i) add_worker(/*is_member=*/i < members);
+    // In the other seeds, the group and the coordinators' topics are created during the faults.
+    if (random_.chance(2, 3)) world_.run_for(seconds(2));
+    mischief_.start(kShareFaultSpan);
+    world_.run_for(kShareFaultSpan);
+    if (world_.failed()) return;
+    mischief_.stop();
+    world_.trace("heal");
+    cluster_.heal();
+    workers_.front()->stop();
+    for (auto& each : workers_) each->is_reliable = true;
+    load_.finish();
+    cluster_.facts.slowness = 1;
+    if (world_.failed() || !drain() || !members_cover_the_topic()) return;
+    check_dead_letters();
+    if (!world_.failed() && rewind()) delete_group();
+  }
+
+ private:
+  using Offsets = wire::DescribeShareGroupOffsetsResponse;
+
+  bool require(bool has_happened, const std::string& why) {
+    if (!has_happened && !world_.failed()) cluster_.facts.no_progress(why);
+    return !world_.failed();
+  }
+
+  bool create_queue() {
+    if (!admin_.create({.name = queue_.topic, .partitions = queue_.partitions}) ||
+        !admin_.create({.name = kDeadLetterTopic,
+                        .configs = {{"errors.deadletterqueue.group.enable", "true"}}})) {
+      return false;
+    }
+    const auto in_ms = [](base::Duration span) { return std::to_string(span / milliseconds(1)); };
+    const std::map<std::string, std::string> configs{
+        {"share.auto.offset.reset", "earliest"},
+        {"share.delivery.count.limit", std::to_string(queue_.delivery_limit)},
+        {"share.record.lock.duration.ms", in_ms(queue_.lock)},
+        {"share.partition.max.record.locks", random_.chance(1, 2) ? "100" : "2000"},
+        {"moldau.share.redelivery.delay.ms", in_ms(queue_.redelivery_delay)},
+        {"moldau.share.redelivery.delay.max.ms", "1000"},
+        {"errors.deadletterqueue.topic.name", kDeadLetterTopic},
+        {"errors.deadletterqueue.copy.record.enable", "true"}};
+    wire::IncrementalAlterConfigsRequest request;
+    auto& resource = request.resources.emplace_back();
+    resource.resource_type = kGroupResource;
+    resource.resource_name = queue_.group;
+    for (const auto& [name, value] : configs)
+      resource.configs.push_back({.name = name, .value = value});
+    const auto all_know = [&] {
+      return std::ranges::all_of(cluster_.brokers, [&](const auto& each) {
+        return each->serving() &&
+               !each->broker()->node().image()->group_configs(queue_.group).empty();
+      });
+    };
+    const bool is_set =
+        admin_.insist<wire::IncrementalAlterConfigsResponse>(request, 1, [](const auto& response) {
+          return response.responses.at(0).error_code == ErrorCode::kNone;
+        });
+    if (!require(is_set && world_.run_until(all_know, seconds(30)), "the group has no configs")) {
+      return false;
+    }
+    queue_.topic_id = cluster_.brokers.front()->broker()->node().image()->topic(queue_.topic)->id;
+    return true;
+  }
+
+  void add_worker(bool is_member) {
+    workers_.push_back(std::make_unique<ShareWorker>(
+        cluster_, queue_, ledger_, "worker" + std::to_string(workers_.size()), is_member));
+    workers_.back()->start();
+  }
+
+  // Asks for the group's offsets until `is_good` holds for every partition.
+  bool await_offsets(const std::function<bool(std::int64_t start, std::int64_t lag)>& is_good) {
+    wire::DescribeShareGroupOffsetsRequest request;
+    auto& group = request.groups.emplace_back();
+    group.group_id = queue_.group;
+    auto& topic = group.topics.emplace().emplace_back();
+    topic.topic_name = queue_.topic;
+    for (std::int32_t i = 0; i < queue_.partitions; ++i) topic.partitions.push_back(i);
+    return admin_.insist<Offsets>(request, 1, [this, is_good](const Offsets& response) {
+      for (const auto& each : response.groups.at(0).topics.at(0).partitions) {
+        world_.trace("start and lag", static_cast<std::uint64_t>(each.start_offset),
+                     static_cast<std::uint64_t>(each.lag));
+      }
+      return std::ranges::all_of(
+          response.groups.at(0).topics.at(0).partitions, [&](const auto& each) {
+            return each.error_code == ErrorCode::kNone && is_good(each.start_offset, each.lag);
+          });
+    });
+  }
+
+  bool drain() {
+    const auto is_drained = [](std::int64_t /*start*/, std::int64_t lag) { return lag == 0; };
+    bool has_drained = false;
+    for (int i = 0; i < 3 && !has_drained && !world_.failed(); ++i) {
+      has_drained = await_offsets(is_drained);
+    }
+    return require(has_drained, "90 s after all healed, the group still has a lag");
+  }
+
+  // The first worker has stopped without leaving, so its partitions must go to the others.
+  bool members_cover_the_topic() {
+    const auto are_covered = [&] {
+      std::set<std::int32_t> covered;
+      for (std::size_t i = 1; i < workers_.size(); ++i) {
+        const ShareSubscription& each = workers_[i]->subscription();
+        if (!each.is_member()) continue;
+        if (each.partitions().empty()) return false;
+        covered.insert(each.partitions().begin(), each.partitions().end());
+      }
+      return std::ssize(covered) == queue_.partitions;
+    };
+    return require(world_.run_until(are_covered, seconds(30)),
+                   "a partition has no member, or a member has no partition");
+  }
+
+  void check_dead_letters() {
+    std::set<Value> dead_letters;
+    std::int64_t position = 0;
+    std::int64_t end = 1;
+    const auto take = [&](const wire::FetchResponse& response) {
+      const auto& data = response.responses.at(0).partitions.at(0);
+      if (data.error_code != ErrorCode::kNone) return false;
+      end = data.high_watermark;
+      for (const Polled& each : parse_records(cluster_.facts, data.records)) {
+        dead_letters.insert(each.value);
+        position = each.offset + 1;
+      }
+      return true;
+    };
+    // Only then does every broker that answers as the leader have all dead letters.
+    const auto is_whole = [&] { return cluster_.fully_replicated(kDeadLetterTopic); };
+    if (!require(world_.run_until(is_whole, seconds(60)), "the dead letters are not in sync"))
+      return;
+    while (position < end) {
+      wire::FetchRequest request;
+      auto& topic = request.topics.emplace_back();
+      topic.topic = kDeadLetterTopic;
+      topic.partitions.push_back({.fetch_offset = position, .partition_max_bytes = 1 << 15});
+      if (!require(admin_.insist<wire::FetchResponse>(request, kLeaderOnlyFetch, take),
+                   "the dead letters cannot be read")) {
+        return;
+      }
+    }
+    world_.trace("dead letters", dead_letters.size());
+    ledger_.check_outcome(dead_letters);
+  }
+
+  // The leaders still have the drained state in memory, and must notice the reset.
+  bool rewind() {
+    for (auto& each : workers_) each->stop();
+    const auto are_idle = [&] {
+      return std::ranges::all_of(workers_, [](const auto& each) { return each->is_idle(); });
+    };
+    if (!require(world_.run_until(are_idle, seconds(30)), "a worker cannot stop")) return false;
+    const auto end = std::ssize(cluster_.facts.history(queue_.topic, 0).by_offset());
+    const std::int64_t start = std::max<std::int64_t>(end - kRewoundRecords, 0);
+    wire::AlterShareGroupOffsetsRequest request{.group_id = queue_.group};
+    request.topics.push_back({.topic_name = queue_.topic, .partitions = {{.start_offset = start}}});
+    const bool is_reset =
+        admin_.insist<wire::AlterShareGroupOffsetsResponse>(request, 0, [](const auto& response) {
+          return response.error_code == ErrorCode::kNone &&
+                 response.responses.at(0).partitions.at(0).error_code == ErrorCode::kNone;
+        });
+    if (!require(is_reset, "the group cannot be rewound")) return false;
+    ledger_.reset(0, start);
+    add_worker(/*is_member=*/random_.chance(1, 2));
+    workers_.back()->is_reliable = true;
+    const auto is_read = [&] { return start == end || ledger_.was_delivered(0, start); };
+    if (!require(world_.run_until(is_read, seconds(30)), "the rewound records are not delivered") ||
+        !drain()) {
+      return false;
+    }
+    workers_.back()->stop();
+    return require(world_.run_until(are_idle, seconds(30)), "a worker cannot stop");
+  }
+
+  void delete_group() {
+    const bool is_deleted = admin_.insist<wire::DeleteGroupsResponse>(
+        wire::DeleteGroupsRequest{.groups_names = {queue_.group}}, 2,
+        [](const auto& response) { return response.results.at(0).error_code == ErrorCode::kNone; });
+    if (!require(is_deleted, "the group cannot be deleted")) return;
+    require(await_offsets([](std::int64_t start, std::int64_t /*lag*/) { return start == -1; }),
+            "the deleted group still has offsets");
+  }
+
+  World& world_;
+  base::Random random_;
+  Cluster cluster_;
+  Queue queue_;
+  Mischief mischief_;
+  InsistentAdmin admin_;
+  Load load_;
+  ShareLedger ledger_;
+  std::vector<std::unique_ptr<ShareWorker>> workers_;
+};
+
+}  // namespace
+
+void run_share(World& world) { std::make_unique<ShareRun>(world)->run(); }
+
+}  // namespace sim

@@ -1,0 +1,13 @@
+// The workload of a share group on a whole cluster.
+#pragma once
+
+#include "tests/sim/world.h"
+
+namespace sim {
+
+// Members and consumers without a session read one topic through every fault of mischief.h.
+// Delivery counts rise, a record has one holder, finished records stay finished, and in the end
+// every record is accepted or a dead letter. The group is then rewound, read again and deleted.
+void run_share(World& world);
+
+}  // namespace sim
