@@ -34,6 +34,7 @@ void StreamsGroup::apply(const StreamsRecord& record) {
     target_ms = *computed ? (*computed)->assignment_timestamp : 0;
   } else if (const auto& stored = std::get<StreamsRecord::StoredTopology>(value)) {
     topology.emplace(*stored);
+    endpoint_table.reset();
   } else {
     topology.reset();
   }
@@ -77,6 +78,7 @@ void StreamsGroup::apply_member(const std::string& member_id,
   }
   if (!value) {
     reported_offsets.forget(member_id);
+    endpoints_sent_at.erase(member_id);
     members.erase(member_id);
     return;
   }
@@ -108,6 +110,7 @@ void StreamsGroup::apply_target(const std::string& member_id,
 void StreamsGroup::raise_endpoints_epoch() {
   const bool is_last = endpoints_epoch == std::numeric_limits<std::int32_t>::max();
   endpoints_epoch = is_last ? 0 : endpoints_epoch + 1;
+  endpoint_table.reset();
 }
 
 std::vector<Record> StreamsGroup::tombstones() const {

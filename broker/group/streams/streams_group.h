@@ -6,6 +6,8 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -72,6 +74,11 @@ class StreamsGroup final : public EpochGroup<StreamsMember, TaskAssignment> {
   std::optional<std::string> shutdown_requested_by;
   // This changes with the table that tells which endpoint serves which partitions.
   std::int32_t endpoints_epoch = 0;
+  // This is the table of that epoch and the present topology, once a member has needed it.
+  std::optional<std::vector<wire::StreamsGroupHeartbeatResponse::EndpointToPartitions>>
+      endpoint_table;
+  // This tells when each member was last sent the table.
+  std::map<std::string, base::Instant, std::less<>> endpoints_sent_at;
 
  private:
   void apply_metadata(const wire::StreamsGroupMetadataValue& value);

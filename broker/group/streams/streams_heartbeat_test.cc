@@ -263,5 +263,33 @@ TEST(StreamsHeartbeat, SendsTheEndpointsWheneverTheyChange) {
   EXPECT_EQ(bench.beat(a).partitions_by_user_endpoint, std::vector{expected});
 }
 
+TEST(StreamsHeartbeat, PacesTheEndpointsUntilTheGroupIsStable) {
+  StreamsBench bench;
+  StreamThread a{"a"}, b{"b"};
+  for (StreamThread* thread : {&a, &b}) {
+    StreamsAsk request = thread->heartbeat();
+    request.user_endpoint = {.host = thread->id, .port = 80};
+    EXPECT_TRUE(bench.beat(*thread, request).partitions_by_user_endpoint);
+  }
+  const std::int32_t first_epoch = a.endpoints_epoch;
+  EXPECT_FALSE(bench.beat(a).partitions_by_user_endpoint);
+  EXPECT_EQ(a.endpoints_epoch, first_epoch);
+  EXPECT_FALSE(bench.streams().endpoint_table);
+  bench.pass(5s);
+  EXPECT_EQ(bench.beat(a).partitions_by_user_endpoint.value().size(), 2U);
+  EXPECT_TRUE(bench.streams().endpoint_table);
+  EXPECT_EQ(bench.streams().state_name(), "Reconciling");
+
+  bench.beat(b);
+  const auto table = bench.beat(a).partitions_by_user_endpoint.value();
+  EXPECT_EQ(table.at(1).active_partitions.at(0).partitions.size(), 2U);
+  // The cached table does not outlive the partition counts of its topics.
+  bench.topics->set("t", 6);
+  bench.settle({&a, &b});
+  EXPECT_EQ(bench.streams().endpoint_table->at(1).active_partitions.at(0).partitions.size(), 3U);
+  bench.leave(b);
+  EXPECT_EQ(bench.streams().endpoints_sent_at.size(), 1U);
+}
+
 }  // namespace
 }  // namespace broker::group::testing

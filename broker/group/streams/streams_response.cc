@@ -133,9 +133,22 @@ std::vector<StreamsResponse::EndpointToPartitions> endpoint_table(const StreamsG
   return table;
 }
 
+// During a rebalance the table changes with almost every heartbeat, and heartbeats are hurried. A
+// member that has an earlier table then gets the next one only after a normal interval.
+bool is_endpoint_table_due(const StreamsGroup& group, const StreamsBeat& beat) {
+  const std::int32_t known_epoch = beat.request.endpoint_information_epoch;
+  // A joining member may have its number from a group that was deleted.
+  if (beat.joins() || known_epoch < 0) return true;
+  if (known_epoch == group.endpoints_epoch) return false;
+  const auto sent_at = group.endpoints_sent_at.find(beat.request.member_id);
+  return sent_at == group.endpoints_sent_at.end() ||
+         beat.turn.now - sent_at->second >= beat.settings.heartbeat_interval ||
+         group.state_name() == "Stable";
+}
+
 }  // namespace
 
-StreamsResponse streams_response(const StreamsGroup& group, const StreamsBeat& beat,
+StreamsResponse streams_response(StreamsGroup& group, const StreamsBeat& beat,
                                  const Config& config) {
   const StreamsMember& member = *group.find(beat.request.member_id);
   const std::int64_t lag = beat.settings.assignor.acceptable_recovery_lag;
@@ -149,16 +162,19 @@ StreamsResponse streams_response(const StreamsGroup& group, const StreamsBeat& b
       .task_offset_interval_ms = streams_wire_ms(beat.settings.task_offset_interval),
       .acceptable_recovery_lag = lag,
       .status = streams_statuses(group, member),
-      .endpoint_information_epoch = group.endpoints_epoch};
+      // Clients adopt this epoch even from a response without the table.
+      .endpoint_information_epoch = beat.request.endpoint_information_epoch};
   if (beat.sends_tasks) {
     const TaskAssignment tasks = without_epochs(member.owned);
     response.active_tasks = task_list<StreamsResponse::TaskIds>(tasks.active);
     response.standby_tasks = task_list<StreamsResponse::TaskIds>(tasks.standby);
     response.warmup_tasks = task_list<StreamsResponse::TaskIds>(tasks.warmup);
   }
-  // A joining member may have its number from a group that was deleted.
-  if (beat.joins() || beat.request.endpoint_information_epoch != group.endpoints_epoch) {
-    response.partitions_by_user_endpoint = endpoint_table(group, beat.topics);
+  if (is_endpoint_table_due(group, beat)) {
+    if (!group.endpoint_table) group.endpoint_table = endpoint_table(group, beat.topics);
+    group.endpoints_sent_at[member.id] = beat.turn.now;
+    response.endpoint_information_epoch = group.endpoints_epoch;
+    response.partitions_by_user_endpoint = group.endpoint_table;
   }
   return response;
 }

@@ -1,4 +1,4 @@
-// Builds the response to a heartbeat that a Streams group has accepted. The function is pure.
+// Builds the response to a heartbeat that a Streams group has accepted.
 #pragma once
 
 #include "broker/group/config.h"
@@ -8,8 +8,9 @@
 
 namespace broker::group {
 
-// The group already reflects the heartbeat.
-wire::StreamsGroupHeartbeatResponse streams_response(const StreamsGroup& group,
-                                                     const StreamsBeat& beat, const Config& config);
+// The group already reflects the heartbeat. Only its cached table of endpoints and the time at
+// which the member got that table change here.
+wire::StreamsGroupHeartbeatResponse streams_response(StreamsGroup& group, const StreamsBeat& beat,
+                                                     const Config& config);
 
 }  // namespace broker::group
