@@ -98,6 +98,27 @@ TEST(StreamsTopology, ChangesOnlyWhileNoOtherMemberRuns) {
   EXPECT_EQ(bench.streams().members.size(), 1U);
 }
 
+TEST(StreamsTopology, AStaleMemberCreatesNoTopicsAndReplacesTheTopologyWhenAlone) {
+  StreamsBench bench;
+  StreamThread newer{.id = "a", .topology = simple_topology("theirs")};
+  StreamThread stale{.id = "b", .topology = simple_topology("own")};
+  newer.topology.epoch = 7;
+  bench.beat(newer);
+  bench.pass(kTopicOrderTimeout);
+  EXPECT_EQ(bench.beat(stale).error_code, ErrorCode::kNone);
+  EXPECT_FALSE(bench.order);
+  bench.beat(newer);
+  EXPECT_TRUE(bench.order);
+
+  bench.leave(newer);
+  stale.epoch = kJoinEpoch;
+  EXPECT_EQ(status_codes(bench.beat(stale)),
+            StatusCodes{StreamsStatusCode::kMissingInternalTopics});
+  EXPECT_EQ(bench.order.value().topics.at(0).name, "own");
+  bench.restart();
+  EXPECT_EQ(bench.streams().topology->stored().epoch, 0);
+}
+
 TEST(StreamsOffsets, AcceptsAnOlderEpochOnlyForTasksOwnedSinceThen) {
   using enum ErrorCode;
   StreamsBench bench;

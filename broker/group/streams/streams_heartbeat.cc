@@ -103,8 +103,9 @@ StreamsGroup& StreamsRules::group_to_join(StreamsBeat& beat) {
     group = &groups_.put(StreamsGroup(group_id));
   }
   const auto& present = group->topology;
-  const bool is_stale = present && beat.topology->epoch < present->stored().epoch;
-  if (!present || (!is_stale && !present->is_same_as(*beat.topology))) {
+  // While others run, only a member with a stale topology is admitted with a different one.
+  const bool may_replace = !group->has_running_member(beat.request.member_id);
+  if (!present || (may_replace && !present->is_same_as(*beat.topology))) {
     // The tasks that static members have left behind belong to the old topology.
     while (present && !group->members.empty()) {
       drop_member(*group, group->members.begin()->first, beat.records);
@@ -169,9 +170,13 @@ void StreamsRules::reconcile(StreamsGroup& group, StreamsBeat& beat) {
 }
 
 void StreamsRules::respond(StreamsGroup& group, StreamsBeat& beat) {
-  StreamsHeartbeatAnswer answer{
-      .response = streams_response(group, beat, config_),
-      .order = group.topology->order_missing_topics(last_order_ + 1, beat.turn.now)};
+  StreamsHeartbeatAnswer answer{.response = streams_response(group, beat, config_)};
+  // The topics are created with the member's permissions, so they must be those of its own
+  // topology.
+  const StreamsMember& member = *group.find(beat.request.member_id);
+  if (member.metadata.topology_epoch >= group.topology->stored().epoch) {
+    answer.order = group.topology->order_missing_topics(last_order_ + 1, beat.turn.now);
+  }
   if (answer.order) last_order_ = answer.order->number;
   log_.answer_after(group.last_append, beat.call.token, std::move(answer), beat.turn);
 }
