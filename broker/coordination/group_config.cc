@@ -36,10 +36,14 @@ group::Migration migration(std::string_view policy) {
 
 }  // namespace
 
+std::size_t GroupShard::batch_bytes_max() const {
+  const auto topic = partition_->config();
+  return static_cast<std::size_t>(std::min(topic->max_message_bytes, topic->segment_bytes));
+}
+
 group::Config GroupShard::core_config() const {
   using std::chrono::milliseconds;
   const config::BrokerConfig& broker = node_.config;
-  const auto topic = partition_->config();
   // An offsets topic from before ids were signed names topics of our own that are not signed
   // either.
   const base::Uuid cluster = node_.image()->cluster_id();
@@ -73,8 +77,7 @@ group::Config GroupShard::core_config() const {
                       milliseconds(config::StreamsGroupConfig::resolve({}, {.given = &broker.given})
                                        .session_timeout_ms)},
       .streams_group_size_max = broker.group_streams_max_size,
-      .batch_bytes_max =
-          static_cast<std::size_t>(std::min(topic->max_message_bytes, topic->segment_bytes)),
+      .batch_bytes_max = batch_bytes_max(),
       .id_signer = signs ? std::optional(cluster) : std::nullopt};
 }
 

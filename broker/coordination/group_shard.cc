@@ -161,6 +161,7 @@ void GroupShard::handle(GroupCaller caller, GroupRequest request, GroupDone done
                          .now = executor_.now(),
                          .wall_ms = node_.clock.wall_ms()};
   if (auto* topics = streams_topics_of(request)) *topics = group_topics(node_.image());
+  core()->see_batch_limit(batch_bytes_max());
   if (needs_topics(request)) core()->see_topics(group_topics(node_.image()));
   group::Output out;
   std::visit([&](const auto& each) { core()->handle(call, each, out); }, request);

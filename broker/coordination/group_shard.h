@@ -6,6 +6,7 @@
 #pragma once
 
 #include <atomic>
+#include <cstddef>
 #include <memory>
 #include <string>
 #include <utility>
@@ -62,6 +63,7 @@ class GroupShard final : public Shard<GroupKind> {
   void handle(GroupCaller caller, GroupRequest request, GroupDone done);
   wire::ErrorCode refusal(const GroupRequest& request) const;
   wire::ErrorCode check_producer(const GroupRequest& request);  // group_log.cc
+  std::size_t batch_bytes_max() const;                          // group_config.cc
   group::Config core_config() const;                            // group_config.cc
   void on_order_done(std::uint64_t core_incarnation, const group::OrderResult& result);
 

@@ -261,6 +261,12 @@ void GroupCoordinator::handle(const Call& call, const DeleteShareOffsets& reques
 
 // ---- time and the log
 
+void GroupCoordinator::see_batch_limit(std::size_t bytes) {
+  if (bytes <= config_.batch_bytes_max) return;
+  config_.batch_bytes_max = bytes;
+  log_.set_batch_bytes_max(bytes);
+}
+
 std::optional<base::Instant> GroupCoordinator::wake_at() const { return deadlines_.next(); }
 
 void GroupCoordinator::step(base::Instant now, base::WallMs wall_ms, Output& out) {

@@ -14,6 +14,7 @@
 // after that record is committed; a generation is assigned at most once.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -104,6 +105,9 @@ class GroupCoordinator {
   // The topics as they are now, never null. Call this before step(), on_order_done(), JoinGroup,
   // SyncGroup, LeaveGroup, DeleteGroup and the requests of share groups.
   void see_topics(std::shared_ptr<const Topics> topics) { topics_ = std::move(topics); }
+  // Takes the present limit of the offsets topic. A lower one is ignored until the shard is loaded
+  // again, because records that are yet to be written were admitted under the higher one.
+  void see_batch_limit(std::size_t bytes);
   // Everything up to `number` is committed (durable, by the topic's rule): releases replies.
   void on_committed(AppendNumber number, Output& out);
   // Everything up to `number` has taken too long to commit: whoever waits for it is told
@@ -138,7 +142,7 @@ class GroupCoordinator {
   // Returns the consumer group that serves classic requests for this ID: one with members.
   ConsumerGroup* find_active_consumer_group(std::string_view group_id);
 
-  const Config config_;
+  Config config_;
   base::Random random_;
   GroupTable groups_;
   ShardLog log_;

@@ -21,6 +21,7 @@ class ShardLog {
  public:
   explicit ShardLog(std::size_t batch_bytes_max) : batch_bytes_max_(batch_bytes_max) {}
 
+  void set_batch_bytes_max(std::size_t bytes) { batch_bytes_max_ = bytes; }
   // Returns whether one batch can hold the records.
   bool fits(const std::vector<Record>& records) const;
   bool fits(const Record& record) const;
@@ -53,7 +54,7 @@ class ShardLog {
     Order order;
   };
 
-  const std::size_t batch_bytes_max_;
+  std::size_t batch_bytes_max_;
   AppendNumber last_append_{};
   AppendNumber committed_{};
   std::deque<Waiting> waiting_;  // The responses are sorted by `after`.

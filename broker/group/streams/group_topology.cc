@@ -64,6 +64,7 @@ const std::string* GroupTopology::subtopology_reading(std::string_view topic) co
 }
 
 void GroupTopology::refresh(const Topics& topics, std::size_t task_bytes_max) {
+  if (std::exchange(task_bytes_max_, task_bytes_max) != task_bytes_max) topics_version_.reset();
   if (topics_version_ == topics.version()) return;
   std::set<std::string_view> names;
   for (const auto& [topic, subtopology_] : subtopology_by_input_) names.insert(topic);

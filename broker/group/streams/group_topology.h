@@ -29,8 +29,9 @@ class GroupTopology {
   // Returns the ID of the subtopology that consumes the topic, or null if none does.
   const std::string* subtopology_reading(std::string_view topic) const;
 
-  // Updates `configured` and `metadata_hash`. It does little unless the topology's topics changed.
-  // The tasks of one member must fit a record of `task_bytes_max`, or the group gets a status.
+  // Updates `configured` and `metadata_hash`. It does little unless the topology's topics or
+  // `task_bytes_max` changed. The tasks of one member must fit a record of `task_bytes_max`, or the
+  // group gets a status.
   void refresh(const Topics& topics, std::size_t task_bytes_max);
   const ConfiguredTopology& configured() const { return configured_; }
   std::int64_t metadata_hash() const { return metadata_hash_; }
@@ -49,6 +50,7 @@ class GroupTopology {
   std::map<std::string, std::string, std::less<>> subtopology_by_input_;
 
   std::optional<std::uint64_t> topics_version_;
+  std::size_t task_bytes_max_ = 0;
   std::int64_t metadata_hash_ = 0;
   ConfiguredTopology configured_;
 

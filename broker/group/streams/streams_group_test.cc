@@ -82,6 +82,22 @@ TEST(StreamsTopics, FollowsASourceTopicThatGrowsShrinksAndDisappears) {
             StatusCodes{StreamsStatusCode::kIncorrectlyPartitionedTopics});
 }
 
+TEST(StreamsTopics, FollowsARaisedBatchLimitWithoutAReload) {
+  StreamsBench bench(Config{.batch_bytes_max = 2'000});
+  bench.topics->set("t", 300);
+  StreamThread a{"a"};
+  StreamsAsk large = StreamThread{"b"}.heartbeat();
+  large.rack_id = std::string(3'000, 'r');
+  EXPECT_EQ(status_codes(bench.beat(a)),
+            StatusCodes{StreamsStatusCode::kIncorrectlyPartitionedTopics});
+  EXPECT_EQ(bench.beat(large).error_code, ErrorCode::kInvalidRequest);
+  bench.shard->see_batch_limit(10'000);
+  bench.beat(a);
+  EXPECT_EQ(a.tasks.active.size(), 300U);
+  bench.shard->see_batch_limit(2'000);
+  EXPECT_EQ(bench.beat(large).error_code, ErrorCode::kNone);
+}
+
 TEST(StreamsTopology, ChangesOnlyWhileNoOtherMemberRuns) {
   StreamsBench bench;
   bench.topics->set("u", 1);
