@@ -34,6 +34,26 @@ group::Migration migration(std::string_view policy) {
   return group::Migration::kBidirectional;
 }
 
+// `GroupConfig` is the reader of the configs of one type of group, and `key` is its session
+// timeout.
+template <class GroupConfig>
+group::ReplayedSessions replayed_sessions(const Node& node, const meta::Image& image,
+                                          const std::string& key) {
+  const config::BrokerLayers layers{.broker = &image.broker_configs(node.broker_id),
+                                    .cluster = &image.cluster_configs(),
+                                    .controllers = &image.controller_configs(),
+                                    .given = &node.config.given,
+                                    .level = image.level()};
+  const auto timeout_with = [&](const config::Overrides& overrides) {
+    return std::chrono::milliseconds(GroupConfig::resolve(overrides, layers).session_timeout_ms);
+  };
+  group::ReplayedSessions sessions{.default_timeout = timeout_with({})};
+  for (const auto& [group_id, configs] : image.groups_with_configs()) {
+    if (configs->contains(key)) sessions.timeout_by_group[group_id] = timeout_with(*configs);
+  }
+  return sessions;
+}
+
 }  // namespace
 
 std::size_t GroupShard::batch_bytes_max() const {
@@ -44,9 +64,10 @@ std::size_t GroupShard::batch_bytes_max() const {
 group::Config GroupShard::core_config() const {
   using std::chrono::milliseconds;
   const config::BrokerConfig& broker = node_.config;
+  const auto image = node_.image();
   // An offsets topic from before ids were signed names topics of our own that are not signed
   // either.
-  const base::Uuid cluster = node_.image()->cluster_id();
+  const base::Uuid cluster = image->cluster_id();
   const bool signs = partition_->topic_id().is_signed_by(cluster);
   return {
       .session_timeout_min = milliseconds(broker.group_min_session_timeout_ms),
@@ -69,13 +90,12 @@ group::Config GroupShard::core_config() const {
       .consumer_group_size_max = broker.group_consumer_max_size,
       .consumer_assignors = assignors(broker.group_consumer_assignors),
       .migration = migration(broker.group_consumer_migration_policy),
-      .share_session_timeout = milliseconds(
-          config::ShareGroupConfig::resolve({}, {.given = &broker.given}).session_timeout_ms),
+      .share_sessions =
+          replayed_sessions<config::ShareGroupConfig>(node_, *image, "share.session.timeout.ms"),
       .share_group_size_max = broker.group_share_max_size,
       .share_initialize_retry = milliseconds(broker.group_share_initialize_retry_interval_ms),
-      .streams = {.session_timeout =
-                      milliseconds(config::StreamsGroupConfig::resolve({}, {.given = &broker.given})
-                                       .session_timeout_ms)},
+      .streams_sessions = replayed_sessions<config::StreamsGroupConfig>(
+          node_, *image, "streams.session.timeout.ms"),
       .streams_group_size_max = broker.group_streams_max_size,
       .batch_bytes_max = batch_bytes_max(),
       .id_signer = signs ? std::optional(cluster) : std::nullopt};

@@ -3,7 +3,9 @@
 
 #include <chrono>
 #include <cstdint>
+#include <map>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "broker/group/consumer/consumer_assignor.h"
@@ -14,6 +16,17 @@ namespace broker::group {
 
 // group.consumer.migration.policy: whether groups with members change their protocol.
 enum class Migration { kDisabled, kUpgrade, kDowngrade, kBidirectional };
+
+// How long the members that were replayed have to send a heartbeat, which renews their sessions.
+struct ReplayedSessions {
+  base::Duration default_timeout = std::chrono::seconds(45);
+  std::map<std::string, base::Duration> timeout_by_group;  // These groups have their own config.
+
+  base::Duration timeout_of(const std::string& group_id) const {
+    const auto found = timeout_by_group.find(group_id);
+    return found == timeout_by_group.end() ? default_timeout : found->second;
+  }
+};
 
 struct Config {
   base::Duration session_timeout_min = std::chrono::seconds(6);   // group.min.session.timeout.ms
@@ -52,15 +65,15 @@ struct Config {
   bool may_downgrade() const {
     return migration == Migration::kDowngrade || migration == Migration::kBidirectional;
   }
-  // Share groups. Members that were replayed have this long to send a heartbeat.
-  base::Duration share_session_timeout = std::chrono::seconds(45);
+  // Share groups.
+  ReplayedSessions share_sessions;
   std::int32_t share_group_size_max = 200;  // group.share.max.size
   // group.share.initialize.retry.interval.ms is the longest pause before a failed order is
   // repeated, and the time between two checks that the state of a group's partitions still exists.
   base::Duration share_initialize_retry = std::chrono::seconds(30);
-  // A heartbeat of a Streams group brings the group's own settings. The session timeout here
-  // applies to members that were replayed.
+  // These settings apply to a heartbeat of a Streams group that does not bring the group's own.
   StreamsSettings streams;
+  ReplayedSessions streams_sessions;
   std::int32_t streams_group_size_max = 2'147'483'647;  // group.streams.max.size
   // A change of the cluster's topics is looked at by one expression no sooner after the last.
   base::Duration expression_refresh_min = std::chrono::seconds(10);

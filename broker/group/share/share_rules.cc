@@ -281,7 +281,7 @@ void ShareRules::resume(Turn& turn) {
   groups_.for_each<ShareGroup>([&](const ShareGroup& group) {
     for (const auto& [member_id, member_] : group.members) {
       deadlines_.set({DeadlineKind::kShareSession, group.id, member_id},
-                     turn.now + config_.share_session_timeout);
+                     turn.now + config_.share_sessions.timeout_of(group.id));
     }
   });
 }

@@ -166,5 +166,16 @@ TEST(ShareGroup, YieldsItsIdToALaterGroup) {
   }
 }
 
+// Goal: after a failover, a member has the session timeout of its group to send a heartbeat.
+TEST(ShareGroup, ResumesSessionsWithTheTimeoutOfTheGroup) {
+  ShareBench bench({.share_sessions = {.timeout_by_group = {{"g", 60s}}}});
+  bench.join_and_settle("a");
+  bench.restart();
+  bench.pass(59s);
+  EXPECT_FALSE(bench.group("g")->is_empty());
+  bench.pass(1s);
+  EXPECT_TRUE(bench.group("g")->is_empty());
+}
+
 }  // namespace
 }  // namespace broker::group::testing

@@ -283,6 +283,18 @@ TEST(StreamsReplay, ContinuesARebalanceThatKafkaBegan) {
   EXPECT_EQ(b.tasks.active.size(), 2U);
 }
 
+TEST(StreamsReplay, KeepsAStaticMemberForTheSessionTimeoutOfItsGroup) {
+  StreamsBench bench(Config{.streams_sessions = {.timeout_by_group = {{"g", 300s}}}});
+  StreamThread a{"a", "p", "one"};
+  bench.beat(a);
+  bench.leave(a, kStaticLeaveEpoch);
+  bench.restart();
+  bench.pass(299s);
+  EXPECT_FALSE(bench.streams().is_empty());
+  bench.pass(1s);
+  EXPECT_TRUE(bench.streams().is_empty());
+}
+
 TEST(StreamsReplay, TellsDamageFromRecordsOfALaterRelease) {
   Record record = encode_streams({"g", "", wire::StreamsGroupMetadataValue{.epoch = 5}});
   EXPECT_EQ(record.key,

@@ -100,9 +100,9 @@ void StreamsRules::schedule_revocation(const StreamsGroup& group, const StreamsM
   DeadlineKey key{DeadlineKind::kStreamsRevoke, group.id, member.id};
   if (member.state != StreamsMemberState::kUnrevoked) return deadlines_.cancel(key);
   const base::Duration timeout = std::chrono::milliseconds(member.metadata.rebalance_timeout_ms);
-  deadlines_.set(
-      std::move(key),
-      turn.now + (timeout > base::Duration() ? timeout : config_.streams.session_timeout));
+  deadlines_.set(std::move(key), turn.now + (timeout > base::Duration()
+                                                 ? timeout
+                                                 : config_.streams_sessions.timeout_of(group.id)));
 }
 
 void StreamsRules::on_deadline(StreamsGroup& group, const std::string& member_id, Turn& turn) {
@@ -121,7 +121,7 @@ void StreamsRules::resume(Turn& turn) {
         static_cast<std::int32_t>(turn.wall_ms & std::numeric_limits<std::int32_t>::max());
     for (const auto& [member_id, member] : group.members) {
       deadlines_.set({DeadlineKind::kStreamsSession, group.id, member_id},
-                     turn.now + config_.streams.session_timeout);
+                     turn.now + config_.streams_sessions.timeout_of(group.id));
       schedule_revocation(group, member, turn);
     }
   });
