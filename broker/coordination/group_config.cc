@@ -96,6 +96,7 @@ group::Config GroupShard::core_config() const {
       .share_initialize_retry = milliseconds(broker.group_share_initialize_retry_interval_ms),
       .streams_sessions = replayed_sessions<config::StreamsGroupConfig>(
           node_, *image, "streams.session.timeout.ms"),
+      .has_streams_groups = image->has_streams_groups(),
       .streams_group_size_max = broker.group_streams_max_size,
       .batch_bytes_max = batch_bytes_max(),
       .id_signer = signs ? std::optional(cluster) : std::nullopt};

@@ -95,6 +95,7 @@ void GroupCoordinator::replay_end(base::ProducerId producer, bool commit) {
 
 void GroupCoordinator::finish_replay(base::Instant now, base::WallMs wall_ms, Output& out) {
   Turn turn = turn_of(now, wall_ms, out);
+  if (!config_.has_streams_groups) lifecycle_.displace_streams_groups();
   lifecycle_.delete_displaced(turn);
   streams_.resume(turn);
   classic_.resume(turn);

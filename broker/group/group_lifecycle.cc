@@ -71,6 +71,17 @@ void GroupLifecycle::displace(const std::string& group_id) {
   groups_.put(ClassicGroup(group_id));
 }
 
+void GroupLifecycle::displace_streams_groups() {
+  std::vector<std::string> group_ids;
+  for (const auto& [group_id, group] : groups_) {
+    if (group->type() == GroupType::kStreams) group_ids.push_back(group_id);
+  }
+  for (const std::string& group_id : group_ids) {
+    displace(group_id);
+    replay_tombstone(group_id);
+  }
+}
+
 void GroupLifecycle::forget_displaced(const std::string& group_id, GroupType type) {
   if (!displaced_.empty()) displaced_.erase({group_id, type});
 }

@@ -52,6 +52,9 @@ class GroupLifecycle {
   // use their IDs. The replay calls this before a record of such a later group. It replaces a share
   // or Streams group with an empty classic group.
   void displace(const std::string& group_id);
+  // Displaces all Streams groups at the end of a replay. While their feature is off, no member can
+  // reach them, and they would only keep other clients from using their IDs. Their offsets stay.
+  void displace_streams_groups();
   // Appends the tombstones of the displaced groups, so that compaction cannot bring them back.
   void delete_displaced(Turn& turn);
 

@@ -295,6 +295,36 @@ TEST(StreamsReplay, KeepsAStaticMemberForTheSessionTimeoutOfItsGroup) {
   EXPECT_TRUE(bench.streams().is_empty());
 }
 
+TEST(StreamsReplay, FreesTheIdOfAGroupFromKafkaWhileTheFeatureIsOff) {
+  StreamsBench off(Config{.initial_rebalance_delay = {}, .has_streams_groups = false});
+  off.log = captured_records("streams.txt");
+  off.restart();
+  EXPECT_EQ(off.shard->offsets().of("g").find({"t", 0})->offset, 7);
+  EXPECT_EQ(off.ask<OffsetsCommitted>(commit_one("g", 8), 9).partitions.at(0).error,
+            ErrorCode::kNone);
+  const Token token = off.send(join("g"), 3);
+  off.pass(1ms);
+  EXPECT_EQ(off.answer<wire::JoinGroupResponse>(token).error_code, ErrorCode::kNone);
+
+  // The Streams group does not come back with the feature.
+  StreamsBench on;
+  on.log = off.log;
+  on.restart();
+  EXPECT_EQ(on.group("g")->type(), GroupType::kClassic);
+  EXPECT_EQ(on.shard->offsets().of("g").find({"t", 0})->offset, 8);
+}
+
+TEST(StreamsReplay, GivesWayToAClassicGroupThatWasStoredLater) {
+  StreamsBench bench;
+  bench.log = captured_records("streams.txt");
+  ClassicGroup later("g");
+  later.protocol_type = "consumer";
+  bench.log.push_back(encode_group(later));
+  bench.restart();
+  EXPECT_EQ(bench.group("g")->type(), GroupType::kClassic);
+  EXPECT_EQ(bench.shard->offsets().of("g").find({"t", 0})->offset, 7);
+}
+
 TEST(StreamsReplay, TellsDamageFromRecordsOfALaterRelease) {
   Record record = encode_streams({"g", "", wire::StreamsGroupMetadataValue{.epoch = 5}});
   EXPECT_EQ(record.key,
