@@ -13,8 +13,9 @@ inline constexpr std::size_t kTopologyTopicsMax = 50'000;
 // Every task carries a copy of the ID. Kafka Streams uses decimal numbers.
 inline constexpr std::size_t kSubtopologyIdBytesMax = 64;
 
-// A group with more tasks gets none, and a status that says why.
-inline constexpr std::int64_t kTasksMax = 100'000;
+// A group with more tasks gets none, and a status that says why. The first assignment runs on a
+// reactor, and takes time in proportion to the number of tasks.
+inline constexpr std::int64_t kTasksMax = 20'000;
 
 // The assignor runs on a reactor. After it has compared this many candidates for standby tasks, it
 // stops improving their placement and puts the remaining ones on the least loaded processes.

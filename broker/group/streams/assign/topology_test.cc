@@ -112,6 +112,9 @@ TEST(StreamsTopology, ReportsTopicsThatDoNotFit) {
       {{"a <r3 ="}, kIncorrectlyPartitionedTopics, "a has 2 partitions and r has 3"},
       {{"<r3 <s4 ="}, kIncorrectlyPartitionedTopics, "r has 3 partitions and s has 4"},
       {{"b +c +d"}, kIncorrectlyPartitionedTopics, "d has 2 partitions, but the topology needs 6"},
+      {{"<r20001"},
+       kIncorrectlyPartitionedTopics,
+       "20001 tasks, but a group can have at most 20000"},
       {{"<r2147483647", "<s2147483647"}, kIncorrectlyPartitionedTopics, "4294967294 tasks"},
   };
   for (const auto& each : cases) {
