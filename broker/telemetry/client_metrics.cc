@@ -137,7 +137,8 @@ ErrorCode ClientMetrics::admit(const Sender& sender, const wire::PushTelemetryRe
                               .user = sender.user,
                               .subscription_id = request.subscription_id,
                               .interval = std::chrono::milliseconds(interval_ms),
-                              .is_terminating = request.terminating},
+                              .is_terminating = request.terminating,
+                              .connection = sender.address.to_string()},
                              clock_.now());
   }
   switch (admission) {
@@ -159,6 +160,10 @@ ErrorCode ClientMetrics::admit(const Sender& sender, const wire::PushTelemetryRe
 ErrorCode ClientMetrics::store(const Sender& sender, const wire::PushTelemetryRequest& request) {
   auto pushed = series_of_push(request, static_cast<std::size_t>(config_.telemetry_max_bytes));
   if (!pushed) {
+    {
+      const base::Lock lock(mutex_);
+      table_.abandon(request.client_instance_id);
+    }
     const bool is_large = pushed.error() == PayloadError::kTooLarge;
     warn(sender, "a client's metrics are refused",
          is_large ? "they exceed telemetry.max.bytes or have too many entries; subscribe to fewer"

@@ -120,5 +120,19 @@ TEST_F(Telemetry, RefusesBadPushes) {
   EXPECT_EQ(warnings, 4);
 }
 
+// Goal: a failed first push takes no slot and still counts against its connection's rate. A later
+// failure leaves the client's series.
+TEST_F(Telemetry, FreesTheSlotOfAFailedFirstPush) {
+  subscribe("all", {{"metrics", "*"}});
+  const auto malformed = next_push("\xFF");
+  EXPECT_EQ(metrics.push(sender, malformed), ErrorCode::kInvalidRecord);
+  EXPECT_EQ(metrics.stats().clients, 0);
+  EXPECT_EQ(metrics.push(sender, malformed), ErrorCode::kThrottlingQuotaExceeded);
+  EXPECT_EQ(metrics.push(sender, next_push(one_gauge)), ErrorCode::kNone);
+  time += std::chrono::minutes(5);
+  EXPECT_EQ(metrics.push(sender, malformed), ErrorCode::kInvalidRecord);
+  EXPECT_EQ(metrics.stats().series, 1);
+}
+
 }  // namespace
 }  // namespace broker::telemetry::test

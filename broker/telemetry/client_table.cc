@@ -50,6 +50,12 @@ std::string exposition_text(const ClientsSeries& clients) {
 ClientTable::Admission ClientTable::admit(const Push& push, base::Instant now) {
   expire(now);
   auto found = clients_.find(push.instance_id);
+  // Neither another instance ID nor a failed first push lets a connection push sooner.
+  if (const auto recent = connections_.find(push.connection); recent != connections_.end()) {
+    if (found == clients_.end() || recent->second.instance_id != push.instance_id) {
+      return Admission::kTooEarly;
+    }
+  }
   if (found == clients_.end()) {
     if (clients_.size() >= limits_.clients) return Admission::kTooManyClients;
     found = clients_.emplace(push.instance_id, Client{.user = std::string(push.user)}).first;
@@ -71,7 +77,31 @@ ClientTable::Admission ClientTable::admit(const Push& push, base::Instant now) {
       now + std::max<base::Duration>(kRetentionMin,
                                      push.is_terminating ? base::Duration() : 3 * push.interval);
   by_expiry_.emplace(client.expires_at, push.instance_id);
+  remember_connection(push, now);
   return Admission::kAdmitted;
+}
+
+void ClientTable::remember_connection(const Push& push, base::Instant now) {
+  if (const auto known = connections_.find(push.connection); known != connections_.end()) {
+    connections_by_expiry_.erase({known->second.expires_at, push.connection});
+  }
+  const base::Instant expires_at = now + push.interval / 2;
+  connections_[push.connection] = {.instance_id = push.instance_id, .expires_at = expires_at};
+  connections_by_expiry_.emplace(expires_at, push.connection);
+  // Refusing instead would let connections with malformed pushes keep other clients out.
+  if (connections_.size() > limits_.clients) forget_first_connection();
+}
+
+void ClientTable::forget_first_connection() {
+  connections_.erase(connections_by_expiry_.begin()->second);
+  connections_by_expiry_.erase(connections_by_expiry_.begin());
+}
+
+void ClientTable::abandon(base::Uuid instance_id) {
+  const auto found = clients_.find(instance_id);
+  if (found == clients_.end() || found->second.shown) return;
+  by_expiry_.erase({found->second.expires_at, instance_id});
+  clients_.erase(found);
 }
 
 std::size_t ClientTable::store(base::Uuid instance_id, ClientSeries pushed) {
@@ -104,6 +134,9 @@ void ClientTable::expire(base::Instant now) {
     const auto expired = clients_.extract(by_expiry_.begin()->second);
     series_count_ -= expired.mapped().series_count();
     by_expiry_.erase(by_expiry_.begin());
+  }
+  while (!connections_by_expiry_.empty() && connections_by_expiry_.begin()->first <= now) {
+    forget_first_connection();
   }
 }
 

@@ -43,6 +43,7 @@ class ClientTable {
     std::int32_t subscription_id = 0;
     base::Duration interval{};
     bool is_terminating = false;
+    std::string connection;  // This is the address and port of the peer.
   };
   enum class Admission : std::uint8_t {
     kAdmitted,
@@ -56,6 +57,9 @@ class ClientTable {
 
   // Decides whether a push is taken, before the work of parsing it is done.
   Admission admit(const Push& push, base::Instant now);
+  // Frees the slot of an admitted client whose push has failed, unless it has series from an
+  // earlier one. Its connection still has to wait before the next push.
+  void abandon(base::Uuid instance_id);
   // Replaces the series of an admitted client. Returns how many did not fit and were dropped.
   std::size_t store(base::Uuid instance_id, ClientSeries pushed);
   ClientsSeries snapshot(base::Instant now);
@@ -76,10 +80,21 @@ class ClientTable {
     std::size_t series_count() const { return shown ? shown->series.size() : 0; }
   };
 
+  // A connection that has pushed within the last half interval.
+  struct Connection {
+    base::Uuid instance_id;
+    base::Instant expires_at;
+  };
+
+  void remember_connection(const Push& push, base::Instant now);
+  void forget_first_connection();
+
   Limits limits_;
   std::map<base::Uuid, Client> clients_;
   std::set<std::pair<base::Instant, base::Uuid>> by_expiry_;
   std::size_t series_count_ = 0;
+  std::map<std::string, Connection> connections_;  // There are at most `limits_.clients`.
+  std::set<std::pair<base::Instant, std::string>> connections_by_expiry_;
 };
 
 }  // namespace broker::telemetry

@@ -12,7 +12,10 @@ using enum ClientTable::Admission;
 base::Instant at_second(int second) { return base::Instant(std::chrono::seconds(second)); }
 
 ClientTable::Push push_of(std::uint64_t client) {
-  return {.instance_id = {1, client}, .user = "alice", .interval = std::chrono::seconds(100)};
+  return {.instance_id = {1, client},
+          .user = "alice",
+          .interval = std::chrono::seconds(100),
+          .connection = std::to_string(client)};
 }
 
 ClientSeries series_of(const std::string& client, std::vector<Series> series) {
@@ -36,6 +39,19 @@ TEST(ClientTable, AdmitsOnePushPerInterval) {
   EXPECT_EQ(table.admit(push, at_second(53)), kTerminated);
   EXPECT_EQ(table.admit(push_of(2), at_second(111)), kTooManyClients);
   EXPECT_EQ(table.admit(push_of(2), at_second(112)), kAdmitted);
+}
+
+// Goal: a connection cannot push more often by using new or known instance IDs.
+TEST(ClientTable, LimitsEachConnection) {
+  ClientTable table({.clients = 9});
+  ClientTable::Push other_id = push_of(2);
+  other_id.connection = push_of(1).connection;
+  EXPECT_EQ(table.admit(push_of(1), at_second(0)), kAdmitted);
+  EXPECT_EQ(table.admit(other_id, at_second(49)), kTooEarly);
+  EXPECT_EQ(table.admit(push_of(3), at_second(49)), kAdmitted);
+  EXPECT_EQ(table.admit(other_id, at_second(50)), kAdmitted);
+  EXPECT_EQ(table.admit(push_of(1), at_second(99)), kTooEarly);
+  EXPECT_EQ(table.admit(push_of(1), at_second(100)), kAdmitted);
 }
 
 // Goal: the limits on series hold, and an expired client frees its share of them.
