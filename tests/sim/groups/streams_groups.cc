@@ -50,6 +50,7 @@ class StreamsGroupsRun final : public GroupFaultPlan {
     broker::group::Config config;
     auto& settings = config.streams;
     settings.session_timeout = std::chrono::seconds(10);
+    config.streams_sessions.default_timeout = settings.session_timeout;
     if (random.chance(1, 2)) settings.initial_rebalance_delay = {};
     if (random.chance(1, 2)) {
       settings.assignment_interval = std::chrono::milliseconds(random.between(200, 6'000));
