@@ -74,8 +74,8 @@ struct Config {
   // These settings apply to a heartbeat of a Streams group that does not bring the group's own.
   StreamsSettings streams;
   ReplayedSessions streams_sessions;
-  bool has_streams_groups =
-      true;  // This tells whether streams.version was on when the shard loaded.
+  // This tells whether streams.version was on when the shard began to load.
+  bool has_streams_groups = true;
   std::int32_t streams_group_size_max = 2'147'483'647;  // group.streams.max.size
   // A change of the cluster's topics is looked at by one expression no sooner after the last.
   base::Duration expression_refresh_min = std::chrono::seconds(10);
