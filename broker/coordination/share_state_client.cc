@@ -4,7 +4,6 @@
 #include <array>
 #include <chrono>
 #include <map>
-#include <set>
 #include <string>
 #include <utility>
 
@@ -12,6 +11,7 @@
 #include "broker/coordination/share_coordinators.h"
 #include "broker/coordination/share_state_wire.h"
 #include "broker/membership/registrar.h"
+#include "broker/share_state/call_queue.h"
 #include "broker/share_state/limits.h"
 #include "common/base/backoff.h"
 #include "common/base/check.h"
@@ -40,7 +40,7 @@ class ShareStateClient::OnReactor : public std::enable_shared_from_this<OnReacto
  private:
   using Operation = share_state::Operation;
   using Result = share_state::Result;
-  using Number = std::uint64_t;
+  using Number = share_state::CallQueue::Number;
   struct Call {
     share_state::Request request;
     Done done;
@@ -48,7 +48,7 @@ class ShareStateClient::OnReactor : public std::enable_shared_from_this<OnReacto
     base::Backoff backoff{std::chrono::milliseconds(5), std::chrono::milliseconds(200)};
   };
   struct Peer {
-    std::vector<Number> queue;
+    share_state::CallQueue queue;
     std::array<bool, share_state::limits::kConnectionsPerPeerMax> is_lane_busy{};
   };
 
@@ -57,7 +57,6 @@ class ShareStateClient::OnReactor : public std::enable_shared_from_this<OnReacto
   void route(Number number);
   void on_found(Number number, const CoordinatorPlace& place);
   void send_queued(base::BrokerId broker);
-  std::vector<Number> take_request(Peer& peer);
   void on_response(base::BrokerId broker, std::size_t lane, const std::vector<Number>& numbers,
                    std::vector<Result> results);
   void on_result(Number number, Result result);
@@ -120,7 +119,7 @@ void ShareStateClient::OnReactor::on_found(Number number, const CoordinatorPlace
     return on_result(number, {.error = {place.error, place.message}});
   }
   if (place.broker != node_.broker_id) {
-    peers_[place.broker].queue.push_back(number);
+    peers_[place.broker].queue.add(number, calls_.at(number).request);
     if (!is_routing_) send_queued(place.broker);
     return;
   }
@@ -133,9 +132,9 @@ void ShareStateClient::OnReactor::on_found(Number number, const CoordinatorPlace
 
 void ShareStateClient::OnReactor::send_queued(base::BrokerId broker) {
   Peer& peer = peers_.at(broker);
-  for (std::size_t lane = 0; lane < lanes_.size() && !peer.queue.empty(); ++lane) {
+  for (std::size_t lane = 0; lane < lanes_.size() && !peer.queue.is_empty(); ++lane) {
     if (std::exchange(peer.is_lane_busy[lane], true)) continue;
-    std::vector<Number> numbers = take_request(peer);
+    std::vector<Number> numbers = peer.queue.take_request();
     std::vector<const share_state::Request*> requests;
     requests.reserve(numbers.size());
     for (const Number number : numbers) requests.push_back(&calls_.at(number).request);
@@ -149,30 +148,6 @@ void ShareStateClient::OnReactor::send_queued(base::BrokerId broker) {
   }
 }
 
-// Removes the oldest call from the queue, with those that can share its request.
-std::vector<ShareStateClient::OnReactor::Number> ShareStateClient::OnReactor::take_request(
-    Peer& peer) {
-  const share_state::Request& first = calls_.at(peer.queue.front()).request;
-  const std::size_t count_max = first.operation == Operation::kRead
-                                    ? share_state::limits::kReadsPerRequestMax
-                                    : share_state::limits::kCallsPerRequestMax;
-  std::vector<Number> taken;
-  std::set<std::pair<base::Uuid, std::int32_t>> partitions;
-  std::size_t batch_count = 0;
-  std::erase_if(peer.queue, [&](Number number) {
-    if (taken.size() == count_max || batch_count > share_state::limits::kBatchesMax) return false;
-    const share_state::Request& request = calls_.at(number).request;
-    if (request.operation != first.operation || request.key.group != first.key.group ||
-        !partitions.emplace(request.key.topic_id, request.key.partition).second) {
-      return false;
-    }
-    batch_count += request.state.batches.size();
-    taken.push_back(number);
-    return true;
-  });
-  return taken;
-}
-
 void ShareStateClient::OnReactor::on_response(base::BrokerId broker, std::size_t lane,
                                               const std::vector<Number>& numbers,
                                               std::vector<Result> results) {
@@ -180,13 +155,9 @@ void ShareStateClient::OnReactor::on_response(base::BrokerId broker, std::size_t
   peer.is_lane_busy[lane] = false;
   // If the broker is gone, the queued calls look for their coordinator again.
   const bool is_lost = results.front().error.code == wire::ErrorCode::kNetworkException;
-  std::vector<Number> given_up;
-  std::erase_if(peer.queue, [&](Number number) {
-    if (!is_lost && calls_.at(number).deadline > executor().now()) return false;
-    given_up.push_back(number);
-    return true;
-  });
-  for (const Number number : given_up) {
+  while (!peer.queue.is_empty() &&
+         (is_lost || calls_.at(peer.queue.oldest()).deadline <= executor().now())) {
+    const Number number = peer.queue.take_oldest();
     on_result(number, {.error = is_lost ? results.front().error
                                         : wire::Error{wire::ErrorCode::kRequestTimedOut, {}}});
   }
