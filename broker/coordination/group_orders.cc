@@ -84,6 +84,10 @@ void GroupShard::carry_out(group::Output& out) {
         [self = self(), core_incarnation = incarnation(),
          order = std::move(order)](const std::vector<share_state::Result>& results) {
           self->on_order_done(core_incarnation, result_of_order(order, results));
+        },
+        // A later attempt could undo what the next coordinator of the group has done.
+        [self = self(), core_incarnation = incarnation()] {
+          return self->state() == State::kServing && self->incarnation() == core_incarnation;
         });
   }
 }

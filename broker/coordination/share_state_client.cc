@@ -35,7 +35,7 @@ class ShareStateClient::OnReactor : public std::enable_shared_from_this<OnReacto
       : shared_(shared), node_(shared->node), lanes_(shared->lanes), reactor_(reactor) {}
 
   io::Executor& executor() const { return reactor_.executor; }
-  void call(share_state::Request request, Done done);
+  void call(share_state::Request request, Done done, IsWanted is_wanted);
 
  private:
   using Operation = share_state::Operation;
@@ -44,8 +44,11 @@ class ShareStateClient::OnReactor : public std::enable_shared_from_this<OnReacto
   struct Call {
     share_state::Request request;
     Done done;
+    IsWanted is_wanted;
     base::Instant deadline;
     base::Backoff backoff{std::chrono::milliseconds(5), std::chrono::milliseconds(200)};
+
+    bool is_abandoned() const { return is_wanted && !is_wanted(); }
   };
   struct Peer {
     share_state::CallQueue queue;
@@ -57,6 +60,7 @@ class ShareStateClient::OnReactor : public std::enable_shared_from_this<OnReacto
   void route(Number number);
   void on_found(Number number, const CoordinatorPlace& place);
   void send_queued(base::BrokerId broker);
+  std::vector<Number> take_request(Peer& peer);
   void on_response(base::BrokerId broker, std::size_t lane, const std::vector<Number>& numbers,
                    std::vector<Result> results);
   void on_result(Number number, Result result);
@@ -74,10 +78,12 @@ class ShareStateClient::OnReactor : public std::enable_shared_from_this<OnReacto
   std::map<base::BrokerId, Peer> peers_;
 };
 
-void ShareStateClient::OnReactor::call(share_state::Request request, Done done) {
+void ShareStateClient::OnReactor::call(share_state::Request request, Done done,
+                                       IsWanted is_wanted) {
   const std::chrono::milliseconds timeout(node_.config.share_state_write_timeout_ms);
   calls_.emplace(next_number_, Call{.request = std::move(request),
                                     .done = std::move(done),
+                                    .is_wanted = std::move(is_wanted),
                                     .deadline = executor().now() + timeout});
   route_soon(next_number_++);
 }
@@ -118,6 +124,9 @@ void ShareStateClient::OnReactor::on_found(Number number, const CoordinatorPlace
   if (place.error != wire::ErrorCode::kNone) {
     return on_result(number, {.error = {place.error, place.message}});
   }
+  if (calls_.at(number).is_abandoned()) {
+    return on_result(number, {.error = {.code = wire::ErrorCode::kNotCoordinator}});
+  }
   if (place.broker != node_.broker_id) {
     peers_[place.broker].queue.add(number, calls_.at(number).request);
     if (!is_routing_) send_queued(place.broker);
@@ -133,8 +142,10 @@ void ShareStateClient::OnReactor::on_found(Number number, const CoordinatorPlace
 void ShareStateClient::OnReactor::send_queued(base::BrokerId broker) {
   Peer& peer = peers_.at(broker);
   for (std::size_t lane = 0; lane < lanes_.size() && !peer.queue.is_empty(); ++lane) {
-    if (std::exchange(peer.is_lane_busy[lane], true)) continue;
-    std::vector<Number> numbers = peer.queue.take_request();
+    if (peer.is_lane_busy[lane]) continue;
+    std::vector<Number> numbers = take_request(peer);
+    if (numbers.empty()) return;
+    peer.is_lane_busy[lane] = true;
     std::vector<const share_state::Request*> requests;
     requests.reserve(numbers.size());
     for (const Number number : numbers) requests.push_back(&calls_.at(number).request);
@@ -146,6 +157,22 @@ void ShareStateClient::OnReactor::send_queued(base::BrokerId broker) {
                                 }
                               });
   }
+}
+
+// The result is empty if only abandoned calls were left. Routing them again ends them.
+std::vector<ShareStateClient::OnReactor::Number> ShareStateClient::OnReactor::take_request(
+    Peer& peer) {
+  std::vector<Number> taken;
+  while (taken.empty() && !peer.queue.is_empty()) {
+    for (const Number number : peer.queue.take_request()) {
+      if (calls_.at(number).is_abandoned()) {
+        route_soon(number);
+      } else {
+        taken.push_back(number);
+      }
+    }
+  }
+  return taken;
 }
 
 void ShareStateClient::OnReactor::on_response(base::BrokerId broker, std::size_t lane,
@@ -167,7 +194,9 @@ void ShareStateClient::OnReactor::on_response(base::BrokerId broker, std::size_t
 
 void ShareStateClient::OnReactor::on_result(Number number, Result result) {
   Call& call = calls_.at(number);
-  if (is_retriable(call, result.error.code)) {
+  if (result.error.code != wire::ErrorCode::kNone && call.is_abandoned()) {
+    result = {.error = {.code = wire::ErrorCode::kNotCoordinator}};
+  } else if (is_retriable(call, result.error.code)) {
     if (executor().now() < call.deadline && !node_.stopping) {
       return reactor_.after(call.backoff.next(), [weak = weak_from_this(), number] {
         if (const auto self = weak.lock()) self->route_soon(number);
@@ -240,20 +269,24 @@ ShareStateClient::ShareStateClient(Node& node, base::Random random)
 
 ShareStateClient::~ShareStateClient() = default;
 
-void ShareStateClient::call(io::Executor& here, share_state::Request request, Done done) {
+ShareStateClient::OnReactor& ShareStateClient::on_reactor(io::Executor& here) {
   const auto reactor =
       std::ranges::find_if(reactors_, [&](const auto& each) { return &each->executor() == &here; });
   CHECK(reactor != reactors_.end() && here.here());
-  (*reactor)->call(std::move(request), std::move(done));
+  return **reactor;
+}
+
+void ShareStateClient::call(io::Executor& here, share_state::Request request, Done done) {
+  on_reactor(here).call(std::move(request), std::move(done), {});
 }
 
 void ShareStateClient::call_all(io::Executor& here, std::vector<share_state::Request> requests,
-                                AllDone done) {
+                                AllDone done, const IsWanted& is_wanted) {
   if (requests.empty()) return here.post([done = std::move(done)]() mutable { done({}); });
   const auto all = std::make_shared<Gathering<share_state::Result>>(
       here, std::vector<share_state::Result>(requests.size()), std::move(done));
   for (std::size_t i = 0; i < requests.size(); ++i) {
-    call(here, std::move(requests[i]), all->place(i));
+    on_reactor(here).call(std::move(requests[i]), all->place(i), is_wanted);
   }
   all->all_asked();
 }

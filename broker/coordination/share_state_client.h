@@ -23,6 +23,7 @@ class ShareStateClient {
  public:
   using Done = std::move_only_function<void(share_state::Result)>;
   using AllDone = std::move_only_function<void(std::vector<share_state::Result>)>;
+  using IsWanted = std::function<bool()>;
 
   ShareStateClient(Node& node, base::Random random);
   ~ShareStateClient();
@@ -38,8 +39,10 @@ class ShareStateClient {
   // that names the cause, and may have taken effect or not. Calls for one share partition may
   // overtake each other, so wait for one before making the next.
   void call(io::Executor& here, share_state::Request request, Done done);
-  // Does the same for several requests. The results are in their order.
-  void call_all(io::Executor& here, std::vector<share_state::Request> requests, AllDone done);
+  // Does the same for several requests. The results are in their order. Once `is_wanted` returns
+  // false on `here`, nothing more is sent, and the remaining calls fail with NOT_COORDINATOR.
+  void call_all(io::Executor& here, std::vector<share_state::Request> requests, AllDone done,
+                const IsWanted& is_wanted = {});
 
   // Adds the partitions whose leader epoch is below the one that a coordinator has stored, as after
   // the controllers were restored. The controller raises those. Call it on the home executor.
@@ -48,6 +51,8 @@ class ShareStateClient {
  private:
   class OnReactor;
   struct Shared;
+
+  OnReactor& on_reactor(io::Executor& here);
 
   std::shared_ptr<Shared> shared_;
   std::vector<std::shared_ptr<OnReactor>> reactors_;
