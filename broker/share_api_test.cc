@@ -14,8 +14,12 @@
 #include "common/record/builder.h"
 #include "common/wire/msg/create_acls_request.h"
 #include "common/wire/msg/create_acls_response.h"
+#include "common/wire/msg/delete_groups_request.h"
+#include "common/wire/msg/delete_groups_response.h"
 #include "common/wire/msg/delete_records_request.h"
 #include "common/wire/msg/delete_records_response.h"
+#include "common/wire/msg/find_coordinator_request.h"
+#include "common/wire/msg/find_coordinator_response.h"
 #include "common/wire/msg/incremental_alter_configs_request.h"
 #include "common/wire/msg/incremental_alter_configs_response.h"
 #include "common/wire/msg/moldau_share_acknowledge_request.h"
@@ -24,10 +28,14 @@
 #include "common/wire/msg/moldau_share_describe_response.h"
 #include "common/wire/msg/moldau_share_receive_request.h"
 #include "common/wire/msg/moldau_share_receive_response.h"
+#include "common/wire/msg/moldau_share_subscribe_request.h"
+#include "common/wire/msg/moldau_share_subscribe_response.h"
 #include "common/wire/msg/produce_request.h"
 #include "common/wire/msg/produce_response.h"
 #include "common/wire/msg/share_fetch_request.h"
 #include "common/wire/msg/share_fetch_response.h"
+#include "common/wire/msg/update_features_request.h"
+#include "common/wire/msg/update_features_response.h"
 
 namespace broker::test {
 namespace {
@@ -75,6 +83,16 @@ class ShareApi : public NodeTest {
                                  .configs = {{.name = key, .value = value}}});
     EXPECT_EQ(call<wire::IncrementalAlterConfigsResponse>(request, 1).responses.at(0).error_code,
               ErrorCode::kNone);
+  }
+
+  void set_share_version(std::int16_t level) {
+    const bool falls = level < node.broker()->node().image()->feature("share.version");
+    wire::UpdateFeaturesRequest request;
+    request.feature_updates.push_back({.feature = "share.version",
+                                       .max_version_level = level,
+                                       .upgrade_type = static_cast<std::int8_t>(falls ? 2 : 1)});
+    EXPECT_EQ(call<wire::UpdateFeaturesResponse>(request, 1).error_code, ErrorCode::kNone);
+    world.run_for(2s);
   }
 
   void produce(int count, base::WallMs age_ms = 0) {
@@ -353,6 +371,20 @@ TEST_F(ShareApi, KeepsCountsWhileWritesFail) {
   node.disk.faults.capacity_bytes.reset();
   world.run_for(40s);
   EXPECT_EQ(receive(3, 500, 60'000), "0-0x2 1-1x1");
+}
+
+// Goal: a group that is deleted while the feature is off leaves no state to a later one.
+TEST_F(ShareApi, DeletesStateWhileTheFeatureIsOff) {
+  wire::MoldauShareSubscribeRequest subscribe{.group_id = "g"};
+  call<wire::FindCoordinatorResponse>(wire::FindCoordinatorRequest{.key = "g"}, 1);
+  world.run_for(5s);
+  EXPECT_EQ(call<wire::MoldauShareSubscribeResponse>(subscribe, 0).error_code, ErrorCode::kNone);
+  set_share_version(0);
+  const wire::DeleteGroupsRequest request{.groups_names = {"g"}};
+  EXPECT_EQ(call<wire::DeleteGroupsResponse>(request, 2).results.at(0).error_code,
+            ErrorCode::kNone);
+  set_share_version(2);
+  EXPECT_EQ(ask_coordinator({}).state.start, std::nullopt);
 }
 
 }  // namespace

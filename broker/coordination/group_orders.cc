@@ -8,7 +8,6 @@
 #include "broker/coordination/group_topics.h"
 #include "broker/coordination/share_state_client.h"
 #include "common/io/clock.h"
-#include "common/meta/features.h"
 
 namespace broker {
 namespace {
@@ -56,28 +55,10 @@ group::OrderResult result_of_order(const group::Order& order,
   return all;
 }
 
-// A log from Kafka may hold share groups while the feature is off. They have no state to delete,
-// and none may be created.
-group::OrderResult result_without_share_groups(const group::Order& order) {
-  group::OrderResult result{.number = order.number, .group_id = order.group_id};
-  for (const auto& [at, start_] : order.work.to_initialize) {
-    result.errors[at] = {wire::ErrorCode::kUnsupportedVersion,
-                         meta::disabled_feature_message(base::kShareFeature)};
-  }
-  return result;
-}
-
 }  // namespace
 
 void GroupShard::carry_out(group::Output& out) {
   for (group::Order& order : out.orders) {
-    if (!node_.image()->has_share_groups()) {
-      executor_.post([self = self(), core_incarnation = incarnation(),
-                      result = result_without_share_groups(order)] {
-        self->on_order_done(core_incarnation, result);
-      });
-      continue;
-    }
     auto requests = requests_of_order(order);
     node_.share_state->call_all(
         executor_, std::move(requests),

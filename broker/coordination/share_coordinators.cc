@@ -150,6 +150,12 @@ wire::Error share_groups_are_off() {
           .message = meta::disabled_feature_message(base::kShareFeature)};
 }
 
+// A group can be deleted while the feature is off, and a later one must not inherit its state.
+bool is_served(share_state::Operation operation, const meta::Image& image) {
+  return image.has_share_groups() || (operation == share_state::Operation::kDelete &&
+                                      image.topic(meta::kShareStateTopic) != nullptr);
+}
+
 }  // namespace
 
 const meta::Partition* partition_of(const share_state::Key& key, const meta::Image& image) {
@@ -190,7 +196,7 @@ void ShareCoordinators::ask(share_state::Request request, io::Executor& back, Do
   const auto refuse = [&](wire::Error error) {
     give(back, std::move(done), share_state::Result{.error = std::move(error)});
   };
-  if (!node_.image()->has_share_groups()) return refuse(share_groups_are_off());
+  if (!is_served(request.operation, *node_.image())) return refuse(share_groups_are_off());
   const auto shard = shards_->shard_of(share_state::coordinator_key(request.key));
   if (!shard) return refuse({.code = shard.error()});
   (*shard)->ask(
@@ -200,8 +206,9 @@ void ShareCoordinators::ask(share_state::Request request, io::Executor& back, Do
 }
 
 void ShareCoordinators::find(const share_state::Key& key, io::Executor& back,
-                             std::move_only_function<void(CoordinatorPlace)> done) {
-  if (!node_.image()->has_share_groups()) {
+                             std::move_only_function<void(CoordinatorPlace)> done,
+                             share_state::Operation operation) {
+  if (!is_served(operation, *node_.image())) {
     auto [code, message] = share_groups_are_off();
     return done({.error = code, .message = std::move(message)});
   }

@@ -43,7 +43,8 @@ class ShareCoordinators {
   void ask(share_state::Request request, io::Executor& back, Done done);
   // Finds the coordinator, and creates the topic if it is missing. `done` runs as for ask().
   void find(const share_state::Key& key, io::Executor& back,
-            std::move_only_function<void(CoordinatorPlace)> done);
+            std::move_only_function<void(CoordinatorPlace)> done,
+            share_state::Operation operation = share_state::Operation::kRead);
   // Returns the request that creates the topic.
   proto::CreateTopicsRequest creation() const;
   // Adds the partitions that fail to load.

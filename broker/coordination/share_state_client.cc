@@ -114,10 +114,12 @@ void ShareStateClient::OnReactor::route(Number number) {
   if (needs_no_topic && node_.image()->topic(meta::kShareStateTopic) == nullptr) {
     return on_result(number, {.state = {.state_epoch = 0, .leader_epoch = base::LeaderEpoch(0)}});
   }
-  node_.share_coordinators->find(request.key, executor(),
-                                 [weak = weak_from_this(), number](const CoordinatorPlace& place) {
-                                   if (const auto self = weak.lock()) self->on_found(number, place);
-                                 });
+  node_.share_coordinators->find(
+      request.key, executor(),
+      [weak = weak_from_this(), number](const CoordinatorPlace& place) {
+        if (const auto self = weak.lock()) self->on_found(number, place);
+      },
+      request.operation);
 }
 
 void ShareStateClient::OnReactor::on_found(Number number, const CoordinatorPlace& place) {
