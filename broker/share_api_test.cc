@@ -76,13 +76,14 @@ class ShareApi : public NodeTest {
                      .state = {.state_epoch = ++state_epoch, .start = start}});
   }
 
-  void configure(const std::string& key, const std::string& value, const std::string& name = "g") {
+  void configure(const std::string& key, const std::string& value, const std::string& name = "g",
+                 ErrorCode expected = ErrorCode::kNone) {
     wire::IncrementalAlterConfigsRequest request;
     request.resources.push_back({.resource_type = static_cast<std::int8_t>(name == "g" ? 32 : 2),
                                  .resource_name = name,
                                  .configs = {{.name = key, .value = value}}});
     EXPECT_EQ(call<wire::IncrementalAlterConfigsResponse>(request, 1).responses.at(0).error_code,
-              ErrorCode::kNone);
+              expected);
   }
 
   void set_share_version(std::int16_t level) {
@@ -328,8 +329,15 @@ TEST_F(ShareApi, ArchivesOnlyWithADeadLetter) {
   EXPECT_EQ(describe().archiving_count, 2);
   EXPECT_TRUE(describe().dead_letter_error.value_or("").contains("dlq.t"));
   EXPECT_EQ(node.broker()->node().shares->gauges().at(0).blocked, 2);
+  set_share_version(1);
   create_topic("dlq.t", 1);
   configure("errors.deadletterqueue.group.enable", "true", "dlq.t");
+  configure("errors.deadletterqueue.topic.name", "dlq.other", "g", ErrorCode::kInvalidConfig);
+  configure("errors.deadletterqueue.copy.record.enable", "true");
+  world.run_for(10s);
+  EXPECT_EQ(describe().archiving_count, 2);
+  EXPECT_TRUE(describe().dead_letter_error.value_or("").contains("share.version 2"));
+  set_share_version(2);
   world.run_for(10s);
   EXPECT_EQ(describe().start_offset, 2);
   EXPECT_EQ(node.broker()->node().partitions->find("dlq.t", 0)->bounds().visible.value(), 2);

@@ -133,9 +133,14 @@ void DeadLetterWriter::Delivery::begin_batch() {
   const config::BrokerLayers layers = config_layers_of(node_, *image);
   const auto group = config::ShareGroupConfig::resolve(image->group_configs(order_->group), layers);
   topic_ = group.dead_letter_topic;
-  if (topic_.empty() || !image->has_dead_letters()) {
+  if (topic_.empty()) {
     end_ = order_->ranges.back().last + 1;
     return finish({});
+  }
+  if (!image->has_dead_letters()) {
+    return finish({ErrorCode::kUnsupportedVersion,
+                   "dead letters need share.version 2. Run `kafka-features upgrade --feature "
+                   "share.version=2`"});
   }
   if (node_.stopping) return finish({ErrorCode::kNotLeaderOrFollower, "the broker is stopping"});
   if (auto error = check_dead_letter_name(group); error.code != ErrorCode::kNone) {
@@ -288,13 +293,6 @@ DeadLetterWriter::DeadLetterWriter(Node& node, base::Random random)
     : shared_(std::make_shared<Shared>(node, random)) {}
 
 DeadLetterWriter::~DeadLetterWriter() = default;
-
-std::string DeadLetterWriter::topic_of(const meta::Image& image, std::string_view group) {
-  if (!image.has_dead_letters()) return {};
-  const meta::Configs& configs = image.group_configs(group);
-  const auto found = configs.find("errors.deadletterqueue.topic.name");
-  return found == configs.end() ? std::string() : found->second;
-}
 
 void DeadLetterWriter::write(io::Executor& here, DeadLetterOrder order, Done done) {
   const auto& reactors = shared_->node.reactors;

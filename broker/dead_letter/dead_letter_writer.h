@@ -50,10 +50,6 @@ class DeadLetterWriter {
   DeadLetterWriter(const DeadLetterWriter&) = delete;
   DeadLetterWriter& operator=(const DeadLetterWriter&) = delete;
 
-  // Returns the name of the group's dead-letter topic. It is empty if the group has none, or if
-  // share.version is below 2.
-  static std::string topic_of(const meta::Image& image, std::string_view group);
-
   // Call this on `here`, which is the executor of a reactor. `done` runs once on `here`, never from
   // within this call, when the dead letters are committed or at the first error. The caller tries
   // again after a pause, and keeps one order per share partition under way. If the group no longer

@@ -74,7 +74,6 @@ void ShareReactor::configure(const std::string& name, Group& group, const meta::
                                     .cluster = &image->cluster_configs(),
                                     .given = &node_.config.given};
   auto resolved = config::ShareGroupConfig::resolve(image->group_configs(name), layers);
-  if (!image->has_dead_letters()) resolved.dead_letter_topic.clear();
   group.lock_duration_max = std::chrono::milliseconds(config::number<std::int32_t>(
       layers.value("group.share.max.record.lock.duration.ms").value_or("0")));
   if (group.config != nullptr && *group.config == resolved) return;

@@ -9,7 +9,8 @@
 namespace broker::api {
 namespace {
 
-std::optional<std::string> why_bad_group_configs(const config::Overrides& configs,
+std::optional<std::string> why_bad_group_configs(const meta::Image& image, const std::string& group,
+                                                 const config::Overrides& configs,
                                                  const config::BrokerLayers& layers) {
   for (const auto check :
        {config::check_consumer_group, config::check_share_group, config::check_streams_group}) {
@@ -17,7 +18,16 @@ std::optional<std::string> why_bad_group_configs(const config::Overrides& config
   }
   // Records would wait forever for a dead-letter topic that cannot exist.
   const std::string topic = config::ShareGroupConfig::resolve(configs, layers).dead_letter_topic;
-  const auto why = topic.empty() ? std::nullopt : meta::why_bad_topic_name(topic);
+  if (topic.empty()) return std::nullopt;
+  auto why = meta::why_bad_topic_name(topic);
+  // A name from before the feature was lowered must not block the changes of other keys.
+  if (!why && !image.has_dead_letters() &&
+      topic !=
+          config::ShareGroupConfig::resolve(image.group_configs(group), layers).dead_letter_topic) {
+    why =
+        "dead letters need share.version 2. Run `kafka-features upgrade --feature "
+        "share.version=2`.";
+  }
   if (!why) return std::nullopt;
   return "Invalid value for configuration errors.deadletterqueue.topic.name: " + *why;
 }
@@ -42,7 +52,7 @@ std::optional<std::string> out_of_bounds(const Node& node, const meta::Image& im
                                          std::int8_t type, const std::string& name,
                                          const config::Overrides& configs) {
   const config::BrokerLayers layers = broker_layers(node, image);
-  if (type == kGroupResource) return why_bad_group_configs(configs, layers);
+  if (type == kGroupResource) return why_bad_group_configs(image, name, configs, layers);
   if (type != kBrokerResource) return std::nullopt;
   config::BrokerLayers changed = layers;
   (name.empty() ? changed.cluster : changed.broker) = &configs;

@@ -26,7 +26,6 @@
 
 namespace broker::share {
 
-// Its dead-letter topic must be empty while the cluster has no dead letters.
 using ConfigPtr = std::shared_ptr<const config::ShareGroupConfig>;
 
 class Window {
