@@ -45,7 +45,7 @@ using wire::ErrorCode;
 
 class ShareApi : public NodeTest {
  protected:
-  enum : std::int8_t { kAccept = 1, kRelease = 2, kReject = 3 };
+  enum : std::int8_t { kAccept = 1, kRelease = 2, kReject = 3, kUnsent = 5 };
   struct Member {
     std::string id;
     Client client;
@@ -393,6 +393,16 @@ TEST_F(ShareApi, DeletesStateWhileTheFeatureIsOff) {
             ErrorCode::kNone);
   set_share_version(2);
   EXPECT_EQ(ask_coordinator({}).state.start, std::nullopt);
+}
+
+// Goal: a delivery that never left is not counted after the share partition has left memory.
+TEST_F(ShareApi, ForgetsUnsentDeliveriesWhenIdle) {
+  produce(2);
+  EXPECT_EQ(receive(1), "0-1x1");
+  EXPECT_EQ(acknowledge(1, 0, 0, kUnsent), ErrorCode::kNone);
+  world.run_for(70s);
+  EXPECT_TRUE(node.broker()->node().shares->gauges().empty());
+  EXPECT_EQ(receive(2), "0-0x1 1-1x2");
 }
 
 }  // namespace

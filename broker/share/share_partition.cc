@@ -166,15 +166,16 @@ bool SharePartition::sweep(bool is_in_use) {
   if (needs_check && state_->is_loaded() && swept_at - state_->confirmed_at() > kStateTrustedFor) {
     state_->check();
   }
-  const Window* window = state_->window();
+  Window* window = state_->window();
+  const bool is_idle = !is_in_use && swept_at - used_at_ >= limits::kIdleMax;
+  if (window != nullptr && is_idle) window->store_sent_counts();
   if (window != nullptr && (window->has_changes() || (may_offer() && !waiters_.empty())))
     schedule();
   if (is_in_use) return true;
   log_->stop_listening();
   if (window == nullptr) return false;
   const Totals& totals = window->ranges().totals();
-  return totals.acquired + totals.archiving > 0 || state_->has_unstored_changes() ||
-         swept_at - used_at_ < limits::kIdleMax;
+  return totals.acquired + totals.archiving > 0 || state_->has_unstored_changes() || !is_idle;
 }
 
 }  // namespace broker::share

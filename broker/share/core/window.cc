@@ -276,6 +276,16 @@ void Window::truncate(base::Offset end) {
   must_replace_ = true;
 }
 
+void Window::store_sent_counts() {
+  for (Range& range : ranges_.all()) {
+    if (range.state != DeliveryState::kAvailable || !range.is_unsent) continue;
+    range.delivery_count = range.sent_count();
+    range.is_unsent = false;
+    must_replace_ = true;
+  }
+  ranges_.settle();
+}
+
 bool Window::has_changes() const {
   return ranges_.has_changes() || written_start_ != start() || must_replace_;
 }

@@ -76,6 +76,9 @@ class Window {
   void end_write(bool is_stored);
   // Makes the next write store the start, as after a reset that chose it.
   void store_start() { written_start_.reset(); }
+  // Takes the deliveries that never left out of the counts, and makes the next write store that.
+  // Otherwise only this window knows of them.
+  void store_sent_counts();
 
   // ---- dead letters
   // Returns the Archiving ranges whose state is stored, so that they may be copied.
@@ -95,7 +98,7 @@ class Window {
   ConfigPtr config_;
   Stats& stats_;
   std::optional<base::Offset> written_start_;
-  // The stored state has offsets that the log has lost, which no merge would remove.
+  // The stored state has lost offsets or counts that are too high, which no merge would remove.
   bool must_replace_ = false;
   bool is_replacing_ = false;
 };
