@@ -319,6 +319,36 @@ TEST_F(ShareApi, DeliversWhatReplacedLostRecords) {
   EXPECT_EQ(ask_coordinator({}).state.start, base::Offset(3));
 }
 
+// Goal: the window is also cut after an earlier attempt has stored the new leader's epoch, or if
+// the log's epochs are not those of its leaders, as in a mirror.
+TEST_F(ShareApi, CutsByTheEpochOfTheLastRecord) {
+  const auto leader_epoch = [&] {
+    return node.broker()->node().partitions->find("t", 0)->bounds().leader_epoch;
+  };
+  produce(3);
+  EXPECT_EQ(receive(1), "0-2x1");
+  EXPECT_EQ(ask_coordinator({}).state.last_record_epoch, leader_epoch());
+  ask_coordinator({.operation = share_state::Operation::kWrite,
+                   .state = {.start = base::Offset(6), .last_record_epoch = leader_epoch()}});
+  restart();
+  produce(5);
+  ask_coordinator(
+      {.operation = share_state::Operation::kRead, .state = {.leader_epoch = leader_epoch()}});
+  restart();
+  EXPECT_EQ(receive(2), "3-7x1");
+}
+
+// Goal: a new leader does not take offsets beyond the end of the log for a cut.
+TEST_F(ShareApi, WaitsForOffsetsBeyondTheEnd) {
+  produce(3);
+  reset_to(base::Offset(6));
+  EXPECT_EQ(receive(1, 500, 1000), "");
+  restart();
+  EXPECT_EQ(receive(1), "");
+  produce(5);
+  EXPECT_EQ(receive(1), "6-7x1");
+}
+
 // Goal: a rejected record waits, with the cause visible, until its dead letter is written.
 TEST_F(ShareApi, ArchivesOnlyWithADeadLetter) {
   configure("errors.deadletterqueue.topic.name", "dlq.t");

@@ -106,6 +106,26 @@ bool LogSource::refresh(bool read_committed) {
   return !is_lost_ && bounds_.is_leader && bounds_.leader_epoch == leader_epoch_;
 }
 
+std::optional<LogSource::EpochLookup> LogSource::look_up_epochs(base::LeaderEpoch epoch,
+                                                                base::Offset end) const {
+  const auto found = partition_->try_log([&](Log& log) {
+    const auto epoch_end = log.end_offset_for_epoch(epoch);
+    EpochLookup lookup{.epoch_end = epoch_end ? epoch_end->start : log.end_offset(),
+                       .log_end = log.end_offset(),
+                       .last_record_epoch = share_state::kUnknownRecordEpoch};
+    if (end > lookup.log_end) {
+      lookup.last_record_epoch = share_state::kBeyondLogEnd;
+    } else if (end.value() > 0) {
+      // The epoch of a deleted record is at most that of the log's first one.
+      lookup.last_record_epoch = log.epochs()
+                                     .epoch_at(std::max(end - 1, log.start_offset()))
+                                     .value_or(share_state::kUnknownRecordEpoch);
+    }
+    return lookup;
+  });
+  return partition_->bounds().leader_epoch == leader_epoch_ ? found : std::nullopt;
+}
+
 bool LogSource::may_have(base::Offset offset) const {
   return !is_warming_ && offset < visible_end() && empty_ != Span{offset, visible_end()};
 }

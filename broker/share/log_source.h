@@ -26,6 +26,12 @@ class LogSource final : public PartitionListener, public std::enable_shared_from
     bool has_moved = false;  // Undeliverable records were archived.
   };
 
+  struct EpochLookup {
+    base::Offset epoch_end;  // The log's records from here on have a later epoch than was asked.
+    base::Offset log_end;
+    base::LeaderEpoch last_record_epoch;  // It is as in share_state::State.
+  };
+
   // `wake` is never called from within a call of the owner.
   LogSource(std::shared_ptr<Partition> partition, io::Executor& home, std::function<void()> wake);
 
@@ -35,6 +41,10 @@ class LogSource final : public PartitionListener, public std::enable_shared_from
   const Partition::Bounds& bounds() const { return bounds_; }
   // Returns whether this broker still leads the partition in the same epoch.
   bool refresh(bool read_committed);
+
+  // Looks up where `epoch` ends, and the epoch of the record before `end`. The result is empty
+  // while the log is being cut, and after the leader epoch has changed.
+  std::optional<EpochLookup> look_up_epochs(base::LeaderEpoch epoch, base::Offset end) const;
 
   // Returns whether find() may have something at `offset`.
   bool may_have(base::Offset offset) const;

@@ -54,11 +54,8 @@ void SharePartition::refresh() {
   Window* window = state_->window();
   if (window == nullptr) return;
   const Partition::Bounds& bounds = log_->bounds();
-  // An operator may have put an empty window beyond the end of the log, where it then waits. The
-  // log of a mirror can be cut without a change of its leader.
-  if (window->end() > bounds.end && (window->start() < window->end() || partition()->is_mirror())) {
-    state_->truncate(bounds.end);
-  }
+  // The log of a mirror can be cut without a change of its leader.
+  if (partition()->is_mirror()) state_->follow_log();
   if (window->ranges().next_deadline() <= home_.now()) window->advance(now());
   if (window->start() < bounds.start) window->skip({{Span{window->start(), bounds.start}}});
 }

@@ -69,6 +69,10 @@ void StoredWindow::run() {
   if (!window_) return;
   // Changes can cancel each other out, and then those who wait for them need no write.
   if (!window_->has_changes()) return end_waits(UINT64_MAX, {});
+  if (!follow_log()) {
+    retry_at_ = home_.now() + backoff_.next();
+    return;
+  }
   ++write_count_;
   call(Call::kWrite, window_->begin_write(), &StoredWindow::on_written);
 }
@@ -77,7 +81,10 @@ void StoredWindow::call(Call kind, share_state::Request request, Handler handler
   call_ = kind;
   request.key = key_;
   request.state.leader_epoch = log_->leader_epoch();
-  if (kind == Call::kWrite) request.state.state_epoch = *state_epoch_;
+  if (kind == Call::kWrite) {
+    request.state.state_epoch = *state_epoch_;
+    request.state.last_record_epoch = last_record_epoch_;
+  }
   node_.share_state->call(home_, std::move(request),
                           [weak = weak_from_this(), handler](share_state::Result result) {
                             const auto self = weak.lock();
@@ -111,17 +118,53 @@ void StoredWindow::on_loaded(share_state::Result& result) {
   if (is_fenced_by(result.error)) return;
   if (result.error.code != ErrorCode::kNone) return fail(coordinator_failure(result.error));
   state_epoch_ = result.state.state_epoch;
-  if (result.state.start) {
-    window_.emplace(result.state, config_, stats_, now());
-    cut_to_log(*previous_leader_epoch_);
+  if (result.state.start && !restore(result.state, *previous_leader_epoch_)) {
+    return close({ErrorCode::kNotLeaderOrFollower, {}});
   }
   previous_leader_epoch_ = base::LeaderEpoch(-1);
   succeed();
   wake_(true);
 }
 
-// An unclean election may have removed records that the state describes, and others have or will
-// get their offsets. They start where the epoch of the previous leader ends in this log.
+bool StoredWindow::restore(const share_state::State& stored, base::LeaderEpoch previous_leader) {
+  window_.emplace(stored, config_, stats_, now());
+  followed_end_ = window_->end();
+  last_record_epoch_ = stored.last_record_epoch;
+  if (stored.last_record_epoch != share_state::kUnknownRecordEpoch) return follow_log();
+  // The state comes from a reset or from Kafka. An empty window beyond the end of the log was put
+  // there on purpose, unless it is a mirror's and has been in use.
+  cut_to_log(previous_leader);
+  const bool is_empty = window_->start() == window_->end();
+  if (is_empty && (previous_leader.value() < 0 || !log_->partition()->is_mirror())) {
+    last_record_epoch_ = share_state::kBeyondLogEnd;
+  }
+  if (!follow_log()) return false;
+  // The next leader then knows the epoch even if no record is acquired until then.
+  if (is_empty && last_record_epoch_ != share_state::kUnknownRecordEpoch) window_->store_start();
+  return true;
+}
+
+// An unclean election or the resync of a mirror may have removed records that the window describes.
+// Others have or will get their offsets, in a later epoch.
+bool StoredWindow::follow_log() {
+  while (const auto log = log_->look_up_epochs(last_record_epoch_, window_->end())) {
+    const bool is_known = last_record_epoch_.value() >= 0;
+    const bool has_moved = window_->end() != followed_end_;
+    const bool waits = last_record_epoch_ == share_state::kBeyondLogEnd && !has_moved;
+    const base::Offset kept =
+        is_known && log->epoch_end < followed_end_ ? log->epoch_end : log->log_end;
+    if (!waits && kept < window_->end()) {
+      truncate(kept);
+      continue;
+    }
+    if (has_moved || !is_known) last_record_epoch_ = log->last_record_epoch;
+    followed_end_ = window_->end();
+    return true;
+  }
+  return false;
+}
+
+// Without the epoch of the last record, that of the previous leader is an upper bound for it.
 void StoredWindow::cut_to_log(base::LeaderEpoch previous) {
   if (previous.value() < 0 || previous >= log_->leader_epoch()) return;
   const auto epoch_end = log_->partition()->end_of_epoch(previous);
@@ -143,6 +186,8 @@ void StoredWindow::truncate(base::Offset end) {
   }
   ++generation_;
   window_->truncate(end);
+  followed_end_ = end;
+  last_record_epoch_ = share_state::kUnknownRecordEpoch;
   wake_(true);
 }
 
@@ -225,6 +270,8 @@ void StoredWindow::choose_start() {
 
 void StoredWindow::start_at(base::Offset start) {
   window_.emplace(share_state::State{.start = start}, config_, stats_, now());
+  followed_end_ = start;
+  last_record_epoch_ = share_state::kUnknownRecordEpoch;
   window_->store_start();
   is_start_unstored_ = true;
   problem_ = {};

@@ -55,7 +55,9 @@ class StoredWindow : public std::enable_shared_from_this<StoredWindow> {
   bool want_start() { return !std::exchange(wants_start_, true); }
   // `written` is called from run() once all changes so far are stored, or a write has failed.
   void await_write(Written written);
-  void truncate(base::Offset end);
+  // Cuts the window if the log has lost records that it describes, and notes the epoch of its last
+  // record. It returns false if the log cannot be asked now. The window must exist.
+  bool follow_log();
   // Drops the window for good, because this broker no longer leads the partition.
   void close(wire::Error why);
 
@@ -77,7 +79,10 @@ class StoredWindow : public std::enable_shared_from_this<StoredWindow> {
   void on_written(share_state::Result& result);
   // Returns whether the error has closed or dropped the window.
   bool is_fenced_by(const wire::Error& error);
+  // Returns false as follow_log() does.
+  bool restore(const share_state::State& stored, base::LeaderEpoch previous_leader);
   void cut_to_log(base::LeaderEpoch previous);
+  void truncate(base::Offset end);
   void choose_start();
   void start_at(base::Offset start);
   void drop(const wire::Error& for_waiters);
@@ -97,6 +102,9 @@ class StoredWindow : public std::enable_shared_from_this<StoredWindow> {
   std::optional<std::int32_t> state_epoch_;
   // This is the epoch of the last leader that read the state before this one did, or -1.
   std::optional<base::LeaderEpoch> previous_leader_epoch_;
+  // These are the window's end and the epoch of the record before it at the last follow_log().
+  base::Offset followed_end_;
+  base::LeaderEpoch last_record_epoch_ = share_state::kUnknownRecordEpoch;
   std::optional<base::Offset> checked_start_;
   std::uint64_t generation_ = 0;
   std::uint64_t write_count_ = 0;

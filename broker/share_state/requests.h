@@ -47,6 +47,11 @@ struct StateBatch {
 // A request with this epoch is not checked against the stored one.
 inline constexpr std::int32_t kAnyEpoch = -1;
 
+// These two stand in for State::last_record_epoch. With the second, the window is empty and was
+// put beyond the end of the log on purpose.
+inline constexpr base::LeaderEpoch kUnknownRecordEpoch{-1};
+inline constexpr base::LeaderEpoch kBeyondLogEnd{-2};
+
 struct State {
   std::int32_t state_epoch = kAnyEpoch;       // Only an initialization changes it.
   base::LeaderEpoch leader_epoch{kAnyEpoch};  // Only a read changes it.
@@ -56,6 +61,9 @@ struct State {
   std::int32_t complete_count = -1;
   // Stored batches are sorted, disjoint and not below `start`. Offsets between them are available.
   std::vector<StateBatch> batches;
+  // This is the leader epoch of the record before the window's end, which shows whether the log
+  // still has that record. A write changes it only if it reaches the end or replaces the state.
+  base::LeaderEpoch last_record_epoch = kUnknownRecordEpoch;
 
   friend bool operator==(const State&, const State&) = default;
 };

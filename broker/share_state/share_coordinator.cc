@@ -28,7 +28,15 @@ State without_batches(const State& state) {
   return {.state_epoch = state.state_epoch,
           .leader_epoch = state.leader_epoch,
           .start = state.start,
-          .complete_count = state.complete_count};
+          .complete_count = state.complete_count,
+          .last_record_epoch = state.last_record_epoch};
+}
+
+// Returns the last offset that the state describes, or -1.
+base::Offset last_offset_of(const State& state) {
+  base::Offset last = state.start.value_or(base::Offset(0)) - 1;
+  for (const StateBatch& batch : state.batches) last = std::max(last, batch.last);
+  return last;
 }
 
 State summary_of(const Snapshot& current) {
@@ -66,6 +74,7 @@ void ShareCoordinator::replay(base::BytesView key, std::optional<base::BytesView
       state.leader_epoch = std::max(state.leader_epoch, logged.leader_epoch);
       if (logged.start) state.start = logged.start;
       state.complete_count = logged.complete_count;
+      state.last_record_epoch = logged.last_record_epoch;
       state.batches = merge(state.batches, logged.batches, state.start);
       found->second.current.is_unread = false;
       ++found->second.update_count;
@@ -176,6 +185,9 @@ Result ShareCoordinator::write(const Call& call, Request& request, Stored& store
   if (!std::ranges::all_of(change.batches, is_valid)) {
     return invalid_request("a state batch has impossible offsets, or an impossible state or count");
   }
+  if (!request.replaces && last_offset_of(change) < last_offset_of(state)) {
+    change.last_record_epoch = state.last_record_epoch;
+  }
   if (!request.replaces && change.start && change.start < state.start) {
     // The write is late, and the records below the stored start are finished.
     change.start = state.start;
@@ -189,6 +201,7 @@ Result ShareCoordinator::write(const Call& call, Request& request, Stored& store
   if (!fits(request.key, std::max(batches.size(), change.batches.size()))) return too_many();
   state.start = start;
   state.complete_count = change.complete_count;
+  state.last_record_epoch = change.last_record_epoch;
   state.batches = std::move(batches);
   change.leader_epoch = state.leader_epoch;
   ++stats_.writes;

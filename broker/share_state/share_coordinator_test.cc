@@ -238,5 +238,25 @@ TEST_F(ShareCoordinatorTest, ReplayOfAPrunedLogGivesTheSameStates) {
   }
 }
 
+TEST_F(ShareCoordinatorTest, KeepsTheRecordEpochOfTheWriteThatReachesFurthest) {
+  initialize(1, Offset(0));
+  read();
+  const auto epoch_after = [&](Request request, std::int32_t epoch, bool replaces = false) {
+    request.state.last_record_epoch = LeaderEpoch(epoch);
+    request.replaces = replaces;
+    EXPECT_EQ(ask(std::move(request)).error.code, ErrorCode::kNone);
+    const State before = read().state;
+    reload();
+    EXPECT_EQ(read().state, before);
+    return before.last_record_epoch.value();
+  };
+  EXPECT_EQ(epoch_after(write_of(1, 0, 0, {accepted(5, 9)}), 3), 3);
+  EXPECT_EQ(epoch_after(write_of(1, 0, 0, {accepted(2, 3)}), 2), 3);
+  EXPECT_EQ(epoch_after(write_of(1, 0, 12), 4), 4);
+  EXPECT_EQ(epoch_after(write_of(1, 0, 10), 3), 4);
+  EXPECT_EQ(epoch_after(write_of(1, 0, 4), 2, true), 2);
+  EXPECT_EQ(epoch_after(write_of(1, 0, 20), -1), -1);
+}
+
 }  // namespace
 }  // namespace broker::share_state

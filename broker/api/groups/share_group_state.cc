@@ -44,6 +44,7 @@ void take_share_state_request(const auto& from, share_state::Request& request) {
   if constexpr (requires { from.state_batches; }) {
     state.complete_count = from.delivery_complete_count;
     state.batches = share_state::batches_from_wire(from.state_batches);
+    state.last_record_epoch = base::LeaderEpoch(from.last_record_epoch);
     request.replaces = from.replaces;
   }
 }
@@ -54,6 +55,7 @@ void put_share_state_result(const share_state::Result& result, auto& to) {
   if constexpr (requires { to.state_batches; }) {
     to.stored_leader_epoch = state.leader_epoch.value();
     to.stored_complete_count = state.complete_count;
+    to.last_record_epoch = state.last_record_epoch.value();
     share_state::batches_to_wire(state.batches, to.state_batches);
   }
   if (result.error.code != wire::ErrorCode::kNone) {
