@@ -413,7 +413,7 @@ TEST_F(ShareApi, KeepsCountsWhileWritesFail) {
 
 // Goal: a group that is deleted while the feature is off leaves no state to a later one.
 TEST_F(ShareApi, DeletesStateWhileTheFeatureIsOff) {
-  wire::MoldauShareSubscribeRequest subscribe{.group_id = "g"};
+  const wire::MoldauShareSubscribeRequest subscribe{.group_id = "g", .topic_name = "t"};
   call<wire::FindCoordinatorResponse>(wire::FindCoordinatorRequest{.key = "g"}, 1);
   world.run_for(5s);
   EXPECT_EQ(call<wire::MoldauShareSubscribeResponse>(subscribe, 0).error_code, ErrorCode::kNone);
