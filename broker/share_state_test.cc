@@ -176,12 +176,12 @@ TEST_F(ShareNode, DeadLettersHaveTheOriginalsThatExistAndFit) {
   EXPECT_EQ(seen, "1b 2none 3d 4e 6g 7none ");
 }
 
-// Goal: a deletion that is being repeated ends with its caller. Method: the coordinator's topic
-// takes no batch until the caller has gone.
+// Goal: a deletion that is being repeated ends with its caller. Method: the coordinator's disk
+// is full until the caller has gone.
 TEST_F(ShareNode, AbandonedDeletionIsNotRepeated) {
   using Results = std::vector<share_state::Result>;
   ask(Operation::kInitialize, {.state_epoch = 2});
-  configure(kTopicResource, "__share_group_state", "max.message.bytes", "10");
+  node.disk.faults.capacity_bytes = 0;
   bool is_wanted = true;
   Results results;
   io::Executor& here = services().reactors[0]->executor;
@@ -193,7 +193,7 @@ TEST_F(ShareNode, AbandonedDeletionIsNotRepeated) {
   world.run_for(std::chrono::milliseconds(300));
   EXPECT_TRUE(results.empty());
   is_wanted = false;
-  configure(kTopicResource, "__share_group_state", "max.message.bytes", "1000000");
+  node.disk.faults.capacity_bytes.reset();
   world.run_for(std::chrono::seconds(15));
   EXPECT_EQ(results.at(0).error.code, wire::ErrorCode::kNotCoordinator);
   EXPECT_EQ(ask(Operation::kSummarize).state.state_epoch, 2);
