@@ -5,8 +5,11 @@
 namespace client {
 namespace {
 
-// A reader has to finish so many records from each leader within the duration of a lock.
+// Even the fastest reader asks each leader for no more than this.
 constexpr std::int64_t kShareFetchRecordsMax = 500;
+// A round is quick if so many of them fit into a lock. The next one can take twice as long, and its
+// records can have waited for a whole round of another leader's.
+constexpr int kQuickRoundsPerLock = 8;
 constexpr std::chrono::milliseconds kShareLongPoll{500};
 // Leaders take turns with this wait if the reader wants too few records to ask all of them at once.
 constexpr std::chrono::milliseconds kShareShortPoll{100};
@@ -25,6 +28,8 @@ std::string text_of_unacknowledged(const ShareSession::Unacknowledged& failed) {
 }  // namespace
 
 io::Task<Try<void>> ShareConsumer::wait(base::Duration span, std::int64_t wanted_count) {
+  // The executor's time can stand still between read() and accept(), which run outside of it.
+  adapt_records_max();
   const base::Instant until = client_.now() + span;
   if (!is_stale_ && client_.now() > last_error_at_ + kErrorSeriesGap) give_up_at_.reset();
   const Try<bool> has_changed = co_await member_.heartbeat();
@@ -81,7 +86,7 @@ Try<void> ShareConsumer::find_leaders() {
 
 io::Task<Try<void>> ShareConsumer::send_all(std::int64_t wanted_count) {
   const bool takes_turns =
-      leaders_.size() > 1 && wanted_count < kShareFetchRecordsMax * std::ssize(leaders_);
+      leaders_.size() > 1 && wanted_count < records_max_ * std::ssize(leaders_);
   std::vector<std::int32_t> idle;
   for (const auto& [id, leader] : leaders_) {
     if (const ShareSession::Fetch* pending = leader.session.pending()) {
@@ -102,7 +107,7 @@ io::Task<Try<void>> ShareConsumer::send_all(std::int64_t wanted_count) {
       if (auto tolerated = tolerate(connection.error()); !tolerated) co_return tolerated;
       continue;
     }
-    const std::int64_t count = std::min(wanted_count, kShareFetchRecordsMax);
+    const std::int64_t count = std::min(wanted_count, records_max_);
     wanted_count -= count;
     leader.session.send(std::move(*connection),
                         {.partitions = leader.partitions,
@@ -114,6 +119,8 @@ io::Task<Try<void>> ShareConsumer::send_all(std::int64_t wanted_count) {
 }
 
 Try<void> ShareConsumer::read(const AcquiredSink& sink) {
+  round_began_at_ = client_.now();
+  round_record_count_ = 0;
   bool is_stopped = false;
   for (auto& [id, leader] : leaders_) {
     Try<void> good;
@@ -131,6 +138,8 @@ Try<void> ShareConsumer::read_response(Leader& leader, const AcquiredSink& sink,
   if (asked.partitions == leader.partitions) leader.empty_for += asked.wait;
   const auto reply = leader.session.take();
   if (!reply) return tolerate(reply.error());
+  if (const std::int32_t lock_ms = reply->body.acquisition_lock_timeout_ms; lock_ms > 0)
+    lock_ = std::chrono::milliseconds(lock_ms);
   FirstError errors;
   for (const auto& answered : reply->body.responses) {
     const auto topic = topics_.find(answered.topic_id);
@@ -150,6 +159,9 @@ Try<void> ShareConsumer::read_response(Leader& leader, const AcquiredSink& sink,
           walk_acquired(data.records.bytes, acquired_ranges_of(data.acquired_records),
                         {.topic = name, .partition = data.partition_index}, sink);
       leader.session.note({answered.topic_id, data.partition_index}, walk.runs);
+      for (const OffsetRun& run : walk.runs) {
+        if (run.kind == OffsetRun::Kind::kShown) round_record_count_ += run.last - run.first + 1;
+      }
       is_stopped = walk.is_stopped;
       if (walk.error) errors.add(std::move(*walk.error));
     }
@@ -159,6 +171,17 @@ Try<void> ShareConsumer::read_response(Leader& leader, const AcquiredSink& sink,
 
 void ShareConsumer::accept() {
   for (auto& [id, leader] : leaders_) leader.session.accept_shown();
+}
+
+void ShareConsumer::adapt_records_max() {
+  const std::int64_t count = std::exchange(round_record_count_, 0);
+  if (count == 0) return;
+  const base::Duration quick = lock_ / kQuickRoundsPerLock;
+  base::Duration took = client_.now() - round_began_at_;
+  // A quick round with fewer records does not show that the reader can take more.
+  if (took < quick && count >= records_max_)
+    records_max_ = std::min(2 * records_max_, kShareFetchRecordsMax);
+  for (; took >= quick && records_max_ > 1; took /= 2) records_max_ /= 2;
 }
 
 bool ShareConsumer::is_drained() const {

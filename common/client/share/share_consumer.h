@@ -34,7 +34,8 @@ class ShareConsumer {
   // Sends what is due, and waits until a leader has answered or `span` is over. All leaders
   // together acquire at most `wanted_count` records, because each acquisition uses up one of a
   // record's deliveries. Both this and read() fail once an error has lasted for the client's
-  // timeout.
+  // timeout. The time since the last read() began decides how many records it asks for, so that a
+  // slow reader finishes them within their locks.
   io::Task<Try<void>> wait(base::Duration span, std::int64_t wanted_count = INT64_MAX);
   // Gives the records that have arrived to `sink`. The consumer can still be closed if that throws.
   Try<void> read(const AcquiredSink& sink);
@@ -47,6 +48,8 @@ class ShareConsumer {
   io::Task<Try<void>> close();
 
  private:
+  static constexpr std::int64_t kFirstRecordsMax = 5;
+
   struct Leader {
     ShareSession session;
     std::set<ShareSession::Place> partitions;  // They are assigned, and this broker leads them.
@@ -57,6 +60,7 @@ class ShareConsumer {
   Try<void> find_leaders();
   io::Task<Try<void>> send_all(std::int64_t wanted_count);
   Try<void> read_response(Leader& leader, const AcquiredSink& sink, bool& is_stopped);
+  void adapt_records_max();
   // Returns the error if it ends the reading. Otherwise the next wait() refreshes the metadata.
   Try<void> tolerate(Error error);
 
@@ -67,6 +71,11 @@ class ShareConsumer {
   std::map<base::Uuid, TopicInfo> topics_;
   std::map<std::int32_t, Leader> leaders_;
   std::int32_t last_asked_ = -1;
+  std::int64_t records_max_ = kFirstRecordsMax;     // Each leader is asked for at most so many.
+  base::Duration lock_ = std::chrono::seconds(30);  // The leaders' responses correct it.
+  // A round lasts from read() to the next wait().
+  base::Instant round_began_at_{};
+  std::int64_t round_record_count_ = 0;
   bool is_stale_ = false;
   std::optional<base::Instant> give_up_at_;  // The first of a series of errors sets it.
   base::Instant last_error_at_{};

@@ -21,12 +21,12 @@ using testing::ElementsAre;
 using testing::HasSubstr;
 using testing::IsEmpty;
 
-// The leader hands out the offsets from `next` up to `end` of one batch with five records.
+// The leader hands out the offsets from `next` up to `end` of one batch with 100 records.
 class ShareConsumerTest : public TestCluster {
  protected:
   ShareConsumerTest() {
     record::BatchBuilder builder;
-    for (int i = 0; i < 5; ++i) builder.add(0, std::nullopt, std::nullopt);
+    for (int i = 0; i < 100; ++i) builder.add(0, std::nullopt, std::nullopt);
     batch_ = builder.build();
     for (TestBroker* broker : {&one, &two}) {
       broker->serve<wire::ShareGroupHeartbeatRequest>([this](const auto& asked) {
@@ -94,7 +94,7 @@ class ShareConsumerTest : public TestCluster {
       data.records = wire::Records::of(batch_);
       data.acquired_records = {{first, next - 1, 1}};
     }
-    return {.responses = {{.partitions = {data}}}};
+    return {.acquisition_lock_timeout_ms = 8000, .responses = {{.partitions = {data}}}};
   }
 
   base::Bytes batch_;
@@ -121,6 +121,22 @@ TEST_F(ShareConsumerTest, AcceptsNothingThatWasNotWritten) {
   EXPECT_THAT(poll(), ElementsAre(3, 4));
   EXPECT_TRUE(run(consumer.close()));
   EXPECT_THAT(requests, ElementsAre("0", "1 0-1", "-1"));
+}
+
+// Goal: the count doubles after a quick and full round, and falls until rounds are quick again.
+TEST_F(ShareConsumerTest, AsksForWhatTheReaderFinishesWithinTheLock) {
+  const struct {
+    std::int64_t end;
+    std::size_t expected_count;
+    int round_ms;
+  } rounds[] = {{2, 2, 0},      {100, 5, 0},    {100, 10, 900}, {100, 20, 1100}, {100, 10, 3000},
+                {100, 2, 9000}, {100, 1, 9000}, {100, 1, 0},    {100, 2, 0}};
+  for (const auto& round : rounds) {
+    end = round.end;
+    EXPECT_EQ(poll().size(), round.expected_count) << next;
+    consumer.accept();
+    ASSERT_TRUE(run(kafka().pause(std::chrono::milliseconds(round.round_ms))));
+  }
 }
 
 // Goal: a lost session is opened again without the old acknowledgements, which are reported.
