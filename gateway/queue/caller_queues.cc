@@ -22,7 +22,8 @@ std::shared_ptr<KnownQueue> CallerQueues::find(io::Executor& executor,
   const std::pair key(group, topic);
   if (const auto found = queues_.find(key); found != queues_.end()) return found->second;
   auto known = std::make_shared<KnownQueue>(
-      KnownQueue{.watch = std::make_shared<QueueWatch>(executor, totals)});
+      KnownQueue{.watch = std::make_shared<QueueWatch>(executor, totals),
+                 .fetches = Gate(executor, kReceivesPerQueueMax)});
   if (is_shut_down_) {
     known->watch->shut_down();
     return known;

@@ -11,11 +11,13 @@
 
 #include "gateway/access/caller.h"
 #include "gateway/queue/queue_watch.h"
+#include "gateway/records/gate.h"
 
 namespace gateway {
 
 struct KnownQueue {
   std::shared_ptr<QueueWatch> watch;
+  Gate fetches;  // A receive passes it before the gate that all queues share.
   // The group has state for so many partitions of the topic with this ID.
   std::pair<base::Uuid, std::size_t> subscribed{};
   std::size_t turn = 0;  // Leaders and partitions take turns at being asked first.

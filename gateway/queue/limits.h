@@ -29,12 +29,16 @@ inline constexpr std::chrono::seconds kQueueOutageTimeout{20};
 
 // So many receives hold fetched records at once. Others wait, and get 503 after the outage timeout.
 inline constexpr std::size_t kReceivesMax = 32;
+// One caller's receives from one queue are at most so many of them, so that a stalled queue leaves
+// room for the others.
+inline constexpr std::size_t kReceivesPerQueueMax = 8;
 // A broker serves a connection's requests one at a time, and each waits for a replicated write. A
 // caller therefore gets up to so many connections to each broker, beyond which requests share them.
 inline constexpr std::size_t kQueueClientsMax = 16;
 // A caller's idle queues are forgotten when it has more than this.
 inline constexpr std::size_t kQueuesKeptMax = 256;
-// Each queue that a caller waits for takes a connection to each leader. Further ones get 503.
+// Each pair of a caller and a queue that it waits for takes a connection to each leader. A further
+// pair replaces one that no request waits for, or gets 503.
 inline constexpr std::size_t kWatchedQueuesMax = 1000;
 // Those connections stay open for so long after the last wait.
 inline constexpr std::chrono::seconds kQueueWatchLinger{30};

@@ -22,6 +22,14 @@ using testing::ElementsAre;
 using testing::HasSubstr;
 using testing::IsEmpty;
 
+class Warnings final : public base::Diag {
+ public:
+  void write(Level, std::string_view, std::string_view, const Details& details) override {
+    causes.push_back(details.back().second);
+  }
+  std::vector<std::string> causes;
+};
+
 // The leaders hand out each batch once and as a whole, and they answer a long poll at once.
 class QueueApiTest : public TestTopic {
  protected:
@@ -32,8 +40,12 @@ class QueueApiTest : public TestTopic {
         has_state = subscribe_error == Code::kNone;
         return wire::MoldauShareSubscribeResponse{.error_code = subscribe_error};
       });
-      broker->serve<wire::MoldauShareReceiveRequest>(
-          [this, id](const auto& asked) { return hand_out(asked, id); });
+      broker->serve<wire::MoldauShareReceiveRequest>([this, broker, id](const auto& asked) {
+        if (asked.group_id != stalled_group) return hand_out(asked, id);
+        ++stalled_count;
+        broker->fault = Fault::kSilence;
+        return wire::MoldauShareReceiveResponse();
+      });
       broker->serve<wire::MoldauShareAcknowledgeRequest>(
           [this, id](const auto& asked) { return settle(asked, id); });
     }
@@ -54,13 +66,21 @@ class QueueApiTest : public TestTopic {
     ASSERT_EQ(gauge->value(), count);
   }
 
+  void await_settled(std::size_t count) {
+    world.run_until([&] { return settled.size() >= count; }, std::chrono::seconds(5));
+  }
+
   bool has_state = false;
+  std::string stalled_group;  // Its receives get no response.
+  std::size_t stalled_count = 0;
   Code subscribe_error = Code::kNone;
   Code receive_error = Code::kNone;
   std::function<void()> on_acquisition;
   std::map<std::pair<std::int32_t, std::int64_t>, base::Uuid> holders;
   std::vector<std::string> settled;  // Each is FIRST-LAST:TYPE.
-  QueueApi queues{services, router, schemas, [this] { return std::to_string(random.next()); }};
+  Warnings warnings;
+  Services logging{executor, clock, warnings, random, settings, *caller, metrics};
+  QueueApi queues{logging, router, schemas, [this] { return std::to_string(random.next()); }};
 
  private:
   wire::MoldauShareReceiveResponse hand_out(const wire::MoldauShareReceiveRequest& request,
@@ -112,6 +132,7 @@ class QueueApiTest : public TestTopic {
 TEST_F(QueueApiTest, ReceivesAndAcknowledges) {
   append(0, {{0, "a"}, {0, "b"}}, 3);
   const Json delivery = post("receive?limit=9");
+  await_settled(1);
   EXPECT_EQ(delivery["records"][1]["value"], "b");
   EXPECT_EQ(delivery["records"][1]["delivery_count"], 2);
   EXPECT_EQ(delivery["lock_ms"], 30'000);
@@ -185,6 +206,66 @@ TEST_F(QueueApiTest, ReleasesADamagedBatch) {
   logs[0].batches[0].back() ^= std::byte{1};
   EXPECT_THAT(to_text(post("receive")), HasSubstr("its checksum is wrong"));
   EXPECT_THAT(settled, ElementsAre("0-0:2"));
+}
+
+// Goal: the records behind a damaged batch keep their deliveries, and a success logs the cause.
+TEST_F(QueueApiTest, ReleasesOnlyTheDamagedBatch) {
+  for (const char* value : {"a", "b", "c"}) append(0, {{0, value}});
+  auto& batches = logs[0].batches;
+  batches[1].back() ^= std::byte{1};
+  for (const std::int64_t last : {1, 0}) {  // The leader hands out all three at once.
+    batches[2].insert(batches[2].begin(), batches[last].begin(), batches[last].end());
+    batches.erase(last);
+  }
+  EXPECT_EQ(post("receive?limit=3")["records"].size(), 1U);
+  await_settled(2);
+  EXPECT_THAT(settled, ElementsAre("1-1:2", "2-2:5"));
+  EXPECT_THAT(warnings.causes, ElementsAre(HasSubstr("batch at offset 1: its checksum is wrong")));
+}
+
+// Goal: a response does not wait for the acknowledgement of leftovers, which holds the caller.
+TEST_F(QueueApiTest, AcknowledgesLeftoversInTheBackground) {
+  append(0, {{0, "a"}, {0, "b"}}, 2);
+  EXPECT_EQ(post("receive?limit=9")["records"].size(), 2U);
+  EXPECT_THAT(settled, IsEmpty());
+  EXPECT_EQ(caller.use_count(), 2);
+  world.run_until([&] { return caller.use_count() == 1; }, std::chrono::seconds(5));
+  EXPECT_EQ(caller.use_count(), 1);
+  EXPECT_THAT(settled, ElementsAre("1-1:0"));
+}
+
+// Goal: the receives from a stalled queue take only some passes, and other queues are served.
+TEST_F(QueueApiTest, ServesOtherQueuesWhileOneIsStalled) {
+  stalled_group = "stalled";
+  finish(begin("POST", "queues/g/receive"));
+  for (std::size_t i = 0; i < 2 * kReceivesMax; ++i) begin("POST", "queues/stalled/receive");
+  ASSERT_TRUE(run(kafka().pause(std::chrono::seconds(1))));
+  append(0, {{0, "a"}});
+  EXPECT_EQ(post("receive")["records"][0]["value"], "a");
+  EXPECT_EQ(stalled_count, kReceivesPerQueueMax);
+}
+
+// Goal: a watch that no request waits at makes room for another, even while it still polls.
+TEST_F(QueueApiTest, ClosesAnIdleWatchBeforeItRefuses) {
+  has_state = true;
+  const auto totals = std::make_shared<QueueWatchTotals>();
+  totals->connected_max = 1;
+  const auto first = std::make_shared<QueueWatch>(executor, totals);
+  const auto second = std::make_shared<QueueWatch>(executor, totals);
+  const client::Queue queue{"g", std::make_shared<const client::TopicInfo>(topic().value())};
+  RecordedExchange exchange;
+  Call call{exchange, exchange.asked, caller, {}};
+  const auto wait_at = [&](QueueWatch& watch) {
+    return watch.wait(call, queue, executor.now() + std::chrono::milliseconds(200));
+  };
+  const auto waiting = start(wait_at(*first));
+  EXPECT_THAT(run(wait_at(*second)).error().message, HasSubstr("pairs of credentials and queue"));
+  world.run_until([&] { return waiting->has_value(); }, std::chrono::seconds(5));
+  EXPECT_TRUE(run(wait_at(*second)));
+  EXPECT_THAT(totals->connected, ElementsAre(second.get()));
+  append(0, {{0, "a"}});
+  EXPECT_EQ(run(wait_at(*first)).value(), 1);
+  first->shut_down();
 }
 
 // Goal: a deleted group is created again, and a partition without a leader does not stop others.

@@ -19,9 +19,12 @@
 
 namespace gateway {
 
+class QueueWatch;
+
 // What the watches of all callers count together.
 struct QueueWatchTotals {
-  std::size_t connected_count = 0;
+  std::size_t connected_max = kWatchedQueuesMax;
+  std::list<QueueWatch*> connected;  // The first is the one whose last wait began longest ago.
   std::size_t waiting_count = 0;
 };
 
@@ -52,6 +55,8 @@ class QueueWatch : public std::enable_shared_from_this<QueueWatch> {
     std::optional<std::int32_t> leader;  // Whoever sets it removes the waiter from the list.
   };
 
+  // Returns false if the most watches are connected, and requests wait at all of them.
+  bool connect(Caller& caller);
   void start_polls(const std::shared_ptr<Caller>& caller);
   io::Task<void> poll(std::shared_ptr<QueueWatch> self, std::shared_ptr<Caller> caller,
                       std::int32_t leader);
@@ -61,7 +66,8 @@ class QueueWatch : public std::enable_shared_from_this<QueueWatch> {
   io::Executor& executor_;
   const std::shared_ptr<QueueWatchTotals> totals_;
   client::Queue queue_;
-  std::unique_ptr<client::Client> client_;
+  std::shared_ptr<client::Client> client_;  // The polls share it, and end when it is replaced.
+  std::list<QueueWatch*>::iterator place_;  // It is valid while there is a client.
   std::list<Waiter*> waiters_;
   std::set<std::int32_t> polled_;  // A task polls each of these brokers.
   std::chrono::milliseconds wake_pause_ = kWakePauseMin;

@@ -45,6 +45,14 @@ base::Uuid holder_from(std::string_view entropy) {
   return holder;
 }
 
+// If this fails, the locks expire. It holds the caller, because it can outlive the request.
+io::Task<void> acknowledge_leftovers(std::shared_ptr<Caller> caller, client::Queue queue,
+                                     std::vector<client::HeldRange> leftovers) {
+  const auto kafka = caller->state<CallerQueues>().borrow_client();
+  std::ignore = co_await client::acknowledge(*kafka, std::move(queue), std::move(leftovers), {},
+                                             kafka->now() + kPartitionTimeout);
+}
+
 class Receiver {
  public:
   Receiver(Receiving& receiving, Call& call, const ReceiveQuery& query)
@@ -137,9 +145,27 @@ class Receiver {
 
   io::Task<void> ask_leader(std::int32_t leader, std::vector<std::int32_t> partitions,
                             Round& round) {
+    auto leftovers = co_await deliver_from(leader, std::move(partitions), round);
+    if (leftovers.empty()) co_return;
+    round.has_leftovers = true;
+    io::Task<void> task = acknowledge_leftovers(call_.caller, queue_, std::move(leftovers));
+    // A response does not wait, because its locks are running. Another round needs the outcome.
+    if (round.response) {
+      io::spawn(std::move(task));
+    } else {
+      co_await std::move(task);
+    }
+  }
+
+  // Returns the leftovers. The passes end with this task, as do the fetched records.
+  io::Task<std::vector<client::HeldRange>> deliver_from(std::int32_t leader,
+                                                        std::vector<std::int32_t> partitions,
+                                                        Round& round) {
     Delivery delivery{.holder = holder_from(receiving_.entropy())};
-    const Gate::Pass pass =
-        co_await receiving_.fetches.enter(kafka_, kafka_.now() + kQueueOutageTimeout);
+    const base::Instant until = kafka_.now() + kQueueOutageTimeout;
+    const Gate::Pass queue_pass = co_await known_->fetches.enter(kafka_, until);
+    Gate::Pass pass;
+    if (queue_pass) pass = co_await receiving_.fetches.enter(kafka_, until);
     client::Try<void> fetched =
         std::unexpected(client::Error{.what = "the gateway is busy with other receives"});
     if (pass) fetched = co_await fetch_from(leader, partitions, delivery, round);
@@ -155,12 +181,7 @@ class Receiver {
                                 delivery.shown.end());
     }
     if (round.response) receiving_.services.records.consumed += delivery.chunk.records.size();
-    if (delivery.leftovers.empty()) co_return;
-    round.has_leftovers = true;
-    // If this fails, their locks expire.
-    const auto kafka = queues_.borrow_client();
-    std::ignore = co_await client::acknowledge(*kafka, queue_, std::move(delivery.leftovers), {},
-                                               kafka->now() + kPartitionTimeout);
+    co_return std::move(delivery.leftovers);
   }
 
   io::Task<client::Try<void>> fetch_from(std::int32_t leader, std::vector<std::int32_t> partitions,
@@ -206,13 +227,20 @@ class Receiver {
         client::walk_acquired(has_room() ? data.records.bytes : base::BytesView(),
                               client::acquired_ranges_of(data.acquired_records),
                               {.topic = queue_.topic->name, .partition = partition}, keep);
-    if (walk.error) round.errors.add(*walk.error);
+    if (walk.error) {
+      // A response with other records does not report the error.
+      receiving_.services.diag.warn("queue", "Records of a queue cannot be read",
+                                    {{"group", queue_.group}, {"why", walk.error->what}});
+      round.errors.add(*walk.error);
+    }
     for (const client::OffsetRun& run : walk.runs) {
       client::HeldRange range{delivery.holder, partition, run.first, run.last,
                               Acknowledgement::kUnsent};
       if (run.kind == kGap) range.type = Acknowledgement::kGap;
-      // A batch that cannot be read uses up its deliveries, so that it does not block the queue.
-      if (run.kind == kUnread && has_room()) range.type = Acknowledgement::kRelease;
+      // A batch that cannot be read, or that the leader has left out, uses up its deliveries, so
+      // that it does not block the queue. The records behind a failed batch keep theirs.
+      if (run.kind == kFailed || (run.kind == kUnread && !walk.error && has_room()))
+        range.type = Acknowledgement::kRelease;
       (run.kind == kShown ? delivery.shown : delivery.leftovers).push_back(range);
     }
   }

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "common/client/batch_walk.h"
+#include "common/record/batch_view.h"
 
 namespace client {
 namespace {
@@ -48,6 +49,34 @@ bool are_disjoint(const std::vector<AcquiredRange>& sorted) {
   return true;
 }
 
+// Walks one batch at a time, so that it knows which offsets a failure concerns.
+Try<void> walk_each_batch(base::BytesView bytes, const FetchedRecord& message, RunBuilder& runs,
+                          const std::function<bool(const FetchedRecord&)>& on_record) {
+  record::BatchReader batches(bytes);
+  while (runs.next() != nullptr) {
+    const std::int64_t from = runs.next()->first;
+    const auto batch = batches.next();
+    // If no whole batch is left, walk_batches() tells whether the rest is damaged. The leader does
+    // not acquire aborted records for a group that reads only committed ones.
+    auto walked = walk_batches(batch ? batch->bytes() : bytes.subspan(batches.position()), from, {},
+                               message, on_record);
+    if (!walked) {
+      // The failed batch's own last offset may be what is damaged. Without a header, only the
+      // first offset is known to be affected.
+      std::int64_t end = from + 1;
+      if (batch) {
+        const auto following = batches.next();
+        end = std::max(end, (following ? following->base_offset() : batch->next_offset()).value());
+      }
+      runs.add_below(end, OffsetRun::Kind::kFailed);
+      return std::unexpected(std::move(walked.error()));
+    }
+    runs.add_below(walked->next, OffsetRun::Kind::kGap);
+    if (!batch || walked->stopped) break;
+  }
+  return {};
+}
+
 }  // namespace
 
 AcquiredWalk walk_acquired(base::BytesView batches, std::vector<AcquiredRange> ranges,
@@ -71,11 +100,7 @@ AcquiredWalk walk_acquired(base::BytesView batches, std::vector<AcquiredRange> r
     runs.add_below(record.offset + 1, OffsetRun::Kind::kShown);
     return !walk.is_stopped;
   };
-  // The leader does not acquire aborted records for a group that reads only committed ones.
-  auto walked = walk_batches(batches, ranges.front().first, {}, message, on_record);
-  if (walked) {
-    runs.add_below(walked->next, OffsetRun::Kind::kGap);
-  } else {
+  if (auto walked = walk_each_batch(batches, message, runs, on_record); !walked) {
     walk.error = std::move(walked.error());
     walk.error->what.insert(0, partition_name(message.topic, message.partition) + ": ");
   }

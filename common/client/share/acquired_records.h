@@ -37,6 +37,7 @@ struct OffsetRun {
     kShown,   // The sink got these records.
     kGap,     // The log has no such records, or only markers of transactions.
     kUnread,  // The walk ended before these offsets.
+    kFailed,  // These belong to the batch that could not be read.
   };
   std::int64_t first = 0;
   std::int64_t last = 0;

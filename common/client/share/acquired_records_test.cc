@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "common/record/batch_view.h"
 #include "common/record/builder.h"
 
 namespace client {
@@ -32,7 +33,7 @@ std::string describe_acquired(base::BytesView bytes, std::vector<AcquiredRange> 
         return record.offset != stop_at;
       });
   for (const OffsetRun& run : walk.runs) {
-    text += std::string(1, "SGU"[static_cast<int>(run.kind)]) + std::to_string(run.first) + "-" +
+    text += std::string(1, "SGUF"[static_cast<int>(run.kind)]) + std::to_string(run.first) + "-" +
             std::to_string(run.last) + " ";
   }
   return text + (walk.error ? walk.error->what : walk.is_stopped ? "stopped" : "done");
@@ -62,9 +63,22 @@ TEST(AcquiredRecords, LeavesDamagedBatchesUnread) {
   base::Bytes bytes = two_batches_with_gaps();
   bytes.back() ^= std::byte{1};
   EXPECT_EQ(describe_acquired(bytes, {{14, 21, 1}}),
-            "14*1 S14-14 U15-21 partition t-0: batch at offset 20: its checksum is wrong");
+            "14*1 S14-14 F15-21 partition t-0: batch at offset 20: its checksum is wrong");
   bytes.pop_back();
   EXPECT_EQ(describe_acquired(bytes, {{14, 21, 1}}), "14*1 S14-14 U15-21 done");
+}
+
+// Goal: a failure concerns only the offsets of its batch, and only if some of them are acquired.
+TEST(AcquiredRecords, ConfinesAFailureToItsBatch) {
+  base::Bytes bytes = two_batches_with_gaps();
+  bytes[record::Layout::kCrc] ^= std::byte{1};
+  const std::string cause = "partition t-0: batch at offset 10: its checksum is wrong";
+  EXPECT_EQ(describe_acquired(bytes, {{11, 14, 1}, {20, 21, 1}}), "F11-14 U20-21 " + cause);
+  EXPECT_EQ(describe_acquired(bytes, {{20, 21, 1}}), "20*1 21*1 S20-21 done");
+  bytes[record::Layout::kLastOffsetDelta + 2] = std::byte{1};
+  EXPECT_EQ(describe_acquired(bytes, {{11, 14, 1}, {20, 21, 1}}), "F11-14 U20-21 " + cause);
+  bytes[record::Layout::kMagic] = std::byte{9};
+  EXPECT_TRUE(describe_acquired(bytes, {{11, 21, 1}}).starts_with("F11-11 U12-21 partition t-0"));
 }
 
 // Goal: ranges that no correct broker sends are an error.

@@ -88,7 +88,8 @@ Try<Reply<wire::ShareFetchResponse>> ShareSession::take() {
 
 void ShareSession::note(const Place& place, const std::vector<OffsetRun>& runs) {
   for (const OffsetRun& run : runs) {
-    if (run.kind != OffsetRun::Kind::kUnread) shown_[place].push_back(run);
+    if (run.kind == OffsetRun::Kind::kShown || run.kind == OffsetRun::Kind::kGap)
+      shown_[place].push_back(run);
   }
 }
 
