@@ -82,10 +82,11 @@ class ShareGroup:
             yield from self.heartbeat(self.members.pop(self.rng.randrange(len(self.members))), MemberEpoch=-1)
 
     def wrong(self) -> Steps:
+        no_topics: list[list[str] | None] = [None, []]
         mistakes: list[dict[str, Any]] = [
             *({"MemberEpoch": epoch} for epoch in (77, -1, -2)),
             *({key: ""} for key in ("GroupId", "MemberId", "RackId")),
-            *({"SubscribedTopicNames": names} for names in (None, [])),
+            *({"SubscribedTopicNames": names} for names in no_topics),
             {"GroupId": self.missing, "MemberEpoch": 3},
         ]
         yield from self.heartbeat(Member("stranger"), **self.rng.choice(mistakes))
@@ -108,7 +109,8 @@ class ShareGroup:
         yield self.rng.choice(steps)
 
     def ask(self) -> Steps:
-        named = [{"TopicName": name, "Partitions": [0]} for name in self.rng.sample([*self.partitions, self.missing], 2)]
+        names = self.rng.sample([*self.partitions, self.missing], 2)
+        named = [{"TopicName": name, "Partitions": [0]} for name in names]
         offsets = {"Groups": [{"GroupId": self.name, "Topics": self.rng.choice([None, named])}]}
         described = {"GroupIds": [self.name], "IncludeAuthorizedOperations": self.rng.random() < 0.3}
         yield self.rng.choice(
