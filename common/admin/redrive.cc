@@ -17,6 +17,8 @@ namespace {
 
 // A fetch is for records that exist, so this only paces the attempts while a leader is missing.
 constexpr std::chrono::milliseconds kRedriveFetchWait{500};
+// The progress has to outlast the dead letters, and their topic may keep them for ever.
+constexpr std::chrono::years kRedriveProgressRetention{100};
 
 std::optional<std::string_view> header_value(const client::FetchedRecord& record,
                                              std::string_view name) {
@@ -58,6 +60,19 @@ std::int64_t resume_at(std::int64_t start, std::int64_t end, std::optional<std::
   return progress && *progress <= end ? std::max(start, *progress) : start;
 }
 
+Error progress_beyond_end(const std::string& group, const TopicPartition& where,
+                          std::int64_t progress, std::int64_t end) {
+  return {.what = "the last redrive of group " + group + " ended at offset " +
+                  std::to_string(progress) + ", but " +
+                  client::partition_name(where.first, where.second) + " now ends at " +
+                  std::to_string(end),
+          .hint =
+              "the partition has lost records; choose where to start with the option --from "
+              "of moldau group redrive",
+          .retriable = false,
+          .code = wire::ErrorCode::kOffsetOutOfRange};
+}
+
 std::vector<std::int32_t> partition_numbers(const client::TopicInfo& topic) {
   std::vector<std::int32_t> numbers(topic.partitions.size());
   std::iota(numbers.begin(), numbers.end(), 0);
@@ -97,12 +112,15 @@ io::Task<std::optional<DeadLetterSummary>> summarize_dead_letters(Client& client
   if (!committed.front() || starts.offsets.size() != leaders.size()) co_return summary;
   const auto ends = co_await list_offsets_of(client, leaders, client::kLatest, timeout);
   if (ends.offsets.size() != leaders.size()) co_return summary;
-  summary.remaining = 0;
+  std::int64_t remaining = 0;
+  summary.has_progress = false;
   for (const auto& [where, end] : ends.offsets) {
-    const auto next =
-        resume_at(starts.offsets.at(where), end, progress_in(*committed.front(), where));
-    *summary.remaining += std::max<std::int64_t>(end - next, 0);
+    const auto stored = progress_in(*committed.front(), where);
+    if (stored) summary.has_progress = true;
+    if (stored > end) co_return summary;
+    remaining += std::max<std::int64_t>(end - resume_at(starts.offsets.at(where), end, stored), 0);
   }
+  summary.remaining = remaining;
   co_return summary;
 }
 
@@ -110,6 +128,25 @@ std::int64_t RedrivePlan::remaining() const {
   std::int64_t count = 0;
   for (const Range& range : partitions) count += std::max<std::int64_t>(range.end - range.next, 0);
   return count;
+}
+
+std::int64_t RedrivePlan::unsent() const {
+  std::int64_t count = 0;
+  for (const Range& range : partitions)
+    count += std::max<std::int64_t>(range.end - std::max(range.next, range.first_unsent), 0);
+  return count;
+}
+
+std::int64_t RedrivePlan::passed_over() const {
+  std::int64_t count = 0;
+  for (const Range& range : partitions)
+    count += std::max<std::int64_t>(range.next - range.first_unsent, 0);
+  return count;
+}
+
+bool RedrivePlan::has_progress() const {
+  return std::ranges::any_of(partitions,
+                             [](const Range& range) { return range.committed.has_value(); });
 }
 
 io::Task<Try<RedrivePlan>> plan_redrive(Client& client, std::string group, std::string topic,
@@ -123,11 +160,16 @@ io::Task<Try<RedrivePlan>> plan_redrive(Client& client, std::string group, std::
   if (!logs) co_return std::unexpected(logs.error());
   RedrivePlan plan{.group = std::move(group), .topic = std::move(*info)};
   for (std::int32_t partition = 0; const ResolvedOffset& log : *logs) {
-    const auto progress = progress_in(*committed, {topic, partition++});
-    plan.partitions.push_back(
-        {.next = from ? log.offset : resume_at(log.log_start, log.high_watermark, progress),
-         .end = log.high_watermark,
-         .committed = progress});
+    const TopicPartition where{topic, partition++};
+    const auto progress = progress_in(*committed, where);
+    if (!from && progress && *progress > log.high_watermark)
+      co_return std::unexpected(
+          progress_beyond_end(plan.group, where, *progress, log.high_watermark));
+    const std::int64_t first_unsent = resume_at(log.log_start, log.high_watermark, progress);
+    plan.partitions.push_back({.next = from ? log.offset : first_unsent,
+                               .end = log.high_watermark,
+                               .committed = progress,
+                               .first_unsent = first_unsent});
   }
   co_return plan;
 }
@@ -250,9 +292,12 @@ io::Task<Try<void>> Redrive::check_progress() {
 io::Task<Try<void>> Redrive::commit_progress() {
   if (options_.is_dry_run) co_return Try<void>();
   client::CommittedOffsets offsets;
-  for (std::int32_t partition = 0; const RedrivePlan::Range& range : plan_.partitions)
-    offsets[{plan_.topic.name, partition++}] = {.offset = range.next, .metadata = run_id_};
-  const client::Committer committer{.group = redrive_group(plan_.group)};
+  for (std::int32_t partition = 0; const RedrivePlan::Range& range : plan_.partitions) {
+    offsets[{plan_.topic.name, partition++}] = {.offset = std::max(range.next, range.first_unsent),
+                                                .metadata = run_id_};
+  }
+  const client::Committer committer{.group = redrive_group(plan_.group),
+                                    .retention = kRedriveProgressRetention};
   co_return co_await client_.retry(client_.deadline(), [&](base::Instant until) {
     return client::try_commit_with_metadata(client_, committer, offsets, until);
   });
@@ -378,6 +423,10 @@ void Redrive::skip(const DeadLetter& letter, const std::string& reason) {
 
 bool is_other_redrive(const Error& error) {
   return error.code == wire::ErrorCode::kRebalanceInProgress && error.kind != Error::Kind::kRefused;
+}
+
+bool is_progress_beyond_end(const Error& error) {
+  return error.code == wire::ErrorCode::kOffsetOutOfRange && error.kind != Error::Kind::kRefused;
 }
 
 }  // namespace admin

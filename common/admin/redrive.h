@@ -2,7 +2,8 @@
 //
 // The progress is the offsets that the consumer group redrive_group() has committed in the
 // dead-letter topic. A round commits after its records are acknowledged, so a redrive that is
-// killed loses nothing, and the next one repeats at most that round.
+// killed loses nothing, and the next one repeats at most that round. The progress does not expire,
+// and a redrive that starts before it does not move it back.
 #pragma once
 
 #include <cstdint>
@@ -34,6 +35,7 @@ io::Task<Try<std::optional<std::string>>> fetch_dead_letter_topic(Client& client
 struct DeadLetterSummary {
   std::string topic;
   std::optional<std::int64_t> remaining;  // It is what RedrivePlan::remaining() would be.
+  std::optional<bool> has_progress;
 };
 // Suits descriptions, because it leaves out what the caller may not see or a leader does not say.
 io::Task<std::optional<DeadLetterSummary>> summarize_dead_letters(
@@ -46,6 +48,7 @@ struct RedrivePlan {
     std::int64_t next = 0;
     std::int64_t end = 0;
     std::optional<std::int64_t> committed;  // It is the progress when the plan was made.
+    std::int64_t first_unsent = 0;          // No earlier redrive has passed this offset.
   };
   std::string group;
   client::TopicInfo topic;
@@ -53,9 +56,15 @@ struct RedrivePlan {
 
   // Counts offsets. If groups share the topic, that includes the dead letters of the others.
   std::int64_t remaining() const;
+  // Counts those of them that no earlier redrive has passed, which the next one would read.
+  std::int64_t unsent() const;
+  // Counts the offsets before the plan's start that no redrive has read. They will count as done.
+  std::int64_t passed_over() const;
+  bool has_progress() const;
 };
 
 // Changes nothing. With `from`, the plan starts there instead of where the last redrive ended.
+// Without it, progress beyond the end of a partition is an error.
 io::Task<Try<RedrivePlan>> plan_redrive(Client& client, std::string group, std::string topic,
                                         std::optional<text::OffsetSpec> from = std::nullopt);
 
@@ -97,6 +106,7 @@ class Redrive {
   io::Task<Try<void>> run_round(base::WallMs now);
   bool is_finished() const;
   std::int64_t remaining() const { return plan_.remaining(); }
+  std::int64_t unsent() const { return plan_.unsent(); }
   const Outcome& outcome() const { return outcome_; }
 
  private:
@@ -135,5 +145,7 @@ class Redrive {
 
 // Returns whether a round has failed because another redrive of the group has begun.
 bool is_other_redrive(const Error& error);
+// Returns whether a plan has failed because the progress is beyond the end of a partition.
+bool is_progress_beyond_end(const Error& error);
 
 }  // namespace admin

@@ -8,6 +8,8 @@
 #include "common/record/dead_letter.h"
 #include "common/wire/msg/describe_share_group_offsets_request.h"
 #include "common/wire/msg/describe_share_group_offsets_response.h"
+#include "common/wire/msg/offset_commit_request.h"
+#include "common/wire/msg/offset_commit_response.h"
 
 namespace admin {
 namespace {
@@ -43,11 +45,8 @@ TEST(AdminDeadLetter, NeedsItsGroupAndAPlaceThatCanExist) {
 class AdminRedrive : public TestPartitions {};
 
 TEST_F(AdminRedrive, ResumesWithinTheLog) {
-  const std::pair<std::int64_t, std::int64_t> cases[] = {{20, kEnd - 20},
-                                                         {kEnd, 0},
-                                                         {-1, kEnd - kStart},
-                                                         {kStart - 1, kEnd - kStart},
-                                                         {kEnd + 1, kEnd - kStart}};
+  const std::pair<std::int64_t, std::int64_t> cases[] = {
+      {20, kEnd - 20}, {kEnd, 0}, {-1, kEnd - kStart}, {kStart - 1, kEnd - kStart}};
   for (const auto& [progress, remaining] : cases) {
     committed = progress;
     EXPECT_EQ(run(plan_redrive(kafka(), "g", "t")).value().remaining(), remaining) << progress;
@@ -55,6 +54,38 @@ TEST_F(AdminRedrive, ResumesWithinTheLog) {
   committed = kEnd;
   EXPECT_EQ(run(plan_redrive(kafka(), "g", "t", text::OffsetSpec())).value().remaining(),
             kEnd - kStart);
+}
+
+TEST_F(AdminRedrive, RefusesProgressBeyondTheEnd) {
+  committed = kEnd + 1;
+  EXPECT_TRUE(is_progress_beyond_end(run(plan_redrive(kafka(), "g", "t")).error()));
+}
+
+TEST_F(AdminRedrive, NeverMovesValidProgressBackAndKeepsItForLong) {
+  one.serve<wire::DescribeShareGroupOffsetsRequest>([](const auto&) {
+    return wire::DescribeShareGroupOffsetsResponse{.groups = {{.group_id = "g"}}};
+  });
+  wire::OffsetCommitRequest commit;
+  one.serve<wire::OffsetCommitRequest>([&](const auto& asked) {
+    commit = asked;
+    return wire::OffsetCommitResponse();
+  });
+  const struct {
+    std::int64_t progress, from, passed_over, stored;
+  } cases[] = {
+      {30, 17, 0, 30}, {30, 45, 15, 45}, {-1, 17, 17 - kStart, 17}, {kEnd + 1, kStart, 0, kStart}};
+  for (const auto& each : cases) {
+    committed = each.progress;
+    const text::OffsetSpec from{.kind = text::OffsetSpec::Kind::kAbsolute, .value = each.from};
+    RedrivePlan plan = run(plan_redrive(kafka(), "g", "t", from)).value();
+    EXPECT_EQ(plan.passed_over(), each.passed_over);
+    EXPECT_EQ(plan.has_progress(), each.progress >= 0);
+    Redrive redrive(kafka(), std::move(plan), {.limit = 0});
+    ASSERT_TRUE(run(redrive.run_round(0)));
+    EXPECT_EQ(commit.topics.at(0).partitions.at(0).committed_offset, each.stored);
+    EXPECT_EQ(redrive.unsent(), kEnd - each.stored);
+    EXPECT_GT(std::chrono::milliseconds(commit.retention_time_ms), std::chrono::years(10));
+  }
 }
 
 TEST_F(AdminRedrive, StopsIfAnotherHasCommittedSinceThePlan) {

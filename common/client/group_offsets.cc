@@ -10,6 +10,8 @@ namespace {
 
 // From version 10 on, both APIs name topics only by their ID.
 constexpr Versions kVersionsWithNames{.min = 2, .max = 9};
+// Later versions of OffsetCommit have no retention time.
+constexpr Versions kVersionsWithRetention{.min = 2, .max = 4};
 
 template <class Topics>
 Try<CommittedOffsets> committed_in(const Topics& topics) {
@@ -73,6 +75,7 @@ io::Task<Try<void>> try_commit_with_metadata(Client& client, Committer committer
   request.group_id = committer.group;
   request.generation_id_or_member_epoch = committer.generation;
   request.member_id = committer.member_id;
+  if (committer.retention) request.retention_time_ms = committer.retention->count();
   for (const auto& [where, offset] : offsets) {
     if (request.topics.empty() || request.topics.back().name != where.first)
       request.topics.emplace_back().name = where.first;
@@ -83,7 +86,8 @@ io::Task<Try<void>> try_commit_with_metadata(Client& client, Committer committer
   }
   const Target target = Target::coordinator(committer.group);
   const auto reply = co_await client.try_call<wire::OffsetCommitResponse>(
-      target, std::move(request), until, kVersionsWithNames);
+      target, std::move(request), until,
+      committer.retention ? kVersionsWithRetention : kVersionsWithNames);
   if (!reply) co_return std::unexpected(reply.error());
   for (const auto& topic : reply->body.topics) {
     for (const auto& partition : topic.partitions) {

@@ -1,8 +1,10 @@
 // Reads and writes the committed offsets of a group, from outside or as a member.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 
 #include "common/client/client.h"
@@ -28,6 +30,8 @@ struct Committer {
   std::string group;
   std::int32_t generation = -1;
   std::string member_id;
+  // It replaces offsets.retention.minutes for these offsets, which then have no leader epoch.
+  std::optional<std::chrono::milliseconds> retention = std::nullopt;
 };
 
 // Makes one attempt to commit. The error's code says whether a member has lost its membership.

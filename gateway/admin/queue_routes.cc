@@ -39,7 +39,11 @@ io::Task<Try<admin::RedrivePlan>> plan_group_redrive(Context& context, const Red
   if (!topic) co_return fail(topic.error());
   if (!*topic) co_return fail(400, "The group " + name + " has no dead-letter topic.");
   auto plan = co_await admin::plan_redrive(context.reads, name, **topic);
-  if (!plan) co_return fail(plan.error());
+  if (!plan) {
+    Failure failure = failure_of(plan.error());
+    if (admin::is_progress_beyond_end(plan.error())) failure.code = 409;
+    co_return std::unexpected(std::move(failure));
+  }
   if (ends.empty()) co_return std::move(*plan);
   for (std::int32_t partition = 0; admin::RedrivePlan::Range & range : plan->partitions) {
     const auto end = ends.find({**topic, partition++});
@@ -80,8 +84,12 @@ io::Task<void> add_queue_summary(Context& context, const admin::Group& group, Js
   }
   page["dead_letter_error"] = or_null(windows.dead_letter_error());
   page["dead_letters"] = nullptr;
-  if (letters)
-    page["dead_letters"] = {{"topic", letters->topic}, {"remaining", or_null(letters->remaining)}};
+  if (letters) {
+    page["dead_letters"] = {
+        {"topic", letters->topic},
+        {"remaining", or_null(letters->remaining)},
+        {"has_progress", letters->has_progress ? Json(*letters->has_progress) : Json()}};
+  }
 }
 
 Page list_in_flight(Context& context) {

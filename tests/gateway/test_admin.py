@@ -327,11 +327,11 @@ def redrives_with_the_permissions_of_the_caller(stack: Stack) -> None:
         ("DescribeConfigs", "group", "admin-queue"), ("Read", "group", "admin-queue.redrive")]))
     mender = secured.user("admin-mender")
 
-    def await_remaining(count: int) -> None:
+    def await_remaining(count: int, has_progress: bool = True) -> None:
         until_equal("the dead letters", WITHIN, lambda: whole(mender, path)["dead_letters"],
-                    {"topic": "dlq.admin", "remaining": count})
+                    {"topic": "dlq.admin", "remaining": count, "has_progress": has_progress})
 
-    await_remaining(2)
+    await_remaining(2, has_progress=False)
     refused(mender, "POST", f"{path}/redrive", {}, 403, "Write on its topics")
     refused(mender, "POST", f"{path}/redrive", {"ends": None}, 400, "must be an array")
     await_remaining(2)

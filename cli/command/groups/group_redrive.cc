@@ -59,7 +59,7 @@ void report_redrive(const RedriveOptions& options, const std::string& topic,
     json["originals"] = outcome.originals;
     json["copies"] = outcome.copies;
     json["skipped"] = outcome.skipped;
-    json["remaining"] = redrive.remaining();
+    json["remaining"] = redrive.unsent();
     return context.print_json(json);
   }
   std::string text = fmt::format(
@@ -67,26 +67,42 @@ void report_redrive(const RedriveOptions& options, const std::string& topic,
       counted(outcome.originals + outcome.copies, "dead letter"), escape_control(options.group));
   if (outcome.copies > 0)
     text += fmt::format(", {} of them as a copy without headers", human_count(outcome.copies));
-  if (redrive.remaining() > 0) {
-    text += fmt::format("; topic {} has {}", topic, counted(redrive.remaining(), "more record"));
+  if (redrive.unsent() > 0) {
+    text += fmt::format("; topic {} has {}", topic, counted(redrive.unsent(), "more record"));
   }
   context.print(text + "\n");
+}
+
+void confirm_redrive(const RedriveOptions& options, const admin::RedrivePlan& plan,
+                     Context& context) {
+  std::string notes;
+  if (!plan.has_progress() && options.from.empty())
+    notes =
+        "No progress of an earlier redrive is stored, so this one starts at the oldest dead "
+        "letter. ";
+  if (plan.passed_over() > 0) {
+    const std::string text =
+        fmt::format("--from skips up to {} that no redrive has sent, and marks them as done",
+                    counted(plan.passed_over(), "dead letter"));
+    notes = "The option " + text + ". ";
+    if (options.yes || options.how.is_dry_run) context.remark("warning: " + text);
+  }
+  const std::int64_t count = std::min(plan.remaining(), options.how.limit.value_or(INT64_MAX));
+  // With --from, even a redrive that sends nothing can change the progress.
+  if (options.how.is_dry_run || (count == 0 && options.from.empty())) return;
+  const std::string what =
+      fmt::format("up to {} of group {}", counted(count, "dead letter"), options.group);
+  context.confirm(
+      options.yes,
+      fmt::format("{}Produce {} again? Every group that reads their topics will receive them.",
+                  notes, what),
+      fmt::format("redriving {} needs confirmation", what));
 }
 
 void redrive_group(const RedriveOptions& options, Context& context) {
   admin::RedrivePlan plan = redrive_plan(options, context);
   const std::string topic = plan.topic.name;
-  const std::int64_t count = std::min(plan.remaining(), options.how.limit.value_or(INT64_MAX));
-  // With --from, even a redrive that sends nothing changes the progress.
-  if (!options.how.is_dry_run && (count > 0 || !options.from.empty())) {
-    const std::string what =
-        fmt::format("up to {} of group {}", counted(count, "dead letter"), options.group);
-    context.confirm(
-        options.yes,
-        fmt::format("Produce {} again? Every group that reads their topics will receive them.",
-                    what),
-        fmt::format("redriving {} needs confirmation", what));
-  }
+  confirm_redrive(options, plan, context);
   Cluster& cluster = context.cluster();
   admin::Redrive redrive(cluster.client(), std::move(plan), options.how);
   Try<void> good;

@@ -23,7 +23,8 @@ import { blockedNotice, inFlightList, queueFigures, redriveButton } from "./queu
  * @typedef {{name: string, state: string, type: string, assignor: string, coordinator: number | null, lag: number | null,
  *   partitions_with_unknown_lag: number, members: Member[], topics: {topic: string}[], warnings: string[],
  *   topology?: Subtopology[], in_flight?: {acquired: number, delayed: number, archiving: number} | null,
- *   dead_letters?: {topic: string, remaining: number | null} | null, dead_letter_error?: string | null}} Group
+ *   dead_letters?: {topic: string, remaining: number | null, has_progress: boolean | null} | null,
+ *   dead_letter_error?: string | null}} Group
  * @typedef {{topic: string, partition: number, committed_offset: number | null, end_offset: number | null,
  *   lag: number | null, client_id: string | null, host: string | null, acquired?: number,
  *   delayed?: number}} Position

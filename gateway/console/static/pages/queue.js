@@ -51,7 +51,7 @@ export function inFlightList(view, group) {
 }
 
 /** One request redrives for a few seconds, so this repeats it while the dialog is open. @param {Group} group */
-function redrive({ name }) {
+function redrive({ name, dead_letters: letters }) {
   const report = h("div", { class: "stack tight", role: "status" });
   /** @type {object[] | undefined} */
   let ends;
@@ -63,7 +63,10 @@ function redrive({ name }) {
     title: "Redrive the dead letters?",
     submit: "Redrive",
     content: [h("p", {}, `This produces each dead letter of ${name} since the last redrive to its topic again. `,
-      "Every group that reads that topic will receive it."), report],
+      "Every group that reads that topic will receive it."),
+      letters?.has_progress === false &&
+        h("p", {}, "No progress of an earlier redrive is stored, so this one starts at the oldest dead letter."),
+      report],
     async action() {
       for (let remaining = 1; remaining > 0 && form.isConnected;) {
         /** @type {Redriven} */
