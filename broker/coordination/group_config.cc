@@ -83,6 +83,8 @@ group::Config GroupShard::core_config() const {
       .offsets_retention_check =
           within_a_century(milliseconds(broker.offsets_retention_check_interval_ms)),
       .consumer_session_timeout = milliseconds(broker.group_consumer_session_timeout_ms),
+      .consumer_sessions = replayed_sessions<config::ConsumerGroupConfig>(
+          node_, *image, "consumer.session.timeout.ms"),
       .consumer_heartbeat_interval = milliseconds(broker.group_consumer_heartbeat_interval_ms),
       .consumer_assignment_interval =
           milliseconds(config::ConsumerGroupConfig::resolve({}, {.given = &broker.given})

@@ -44,6 +44,8 @@ struct Config {
   // Groups of the consumer protocol.
   base::Duration consumer_session_timeout =
       std::chrono::seconds(45);  // group.consumer.session.timeout.ms
+  // Without this, replayed members get consumer_session_timeout.
+  std::optional<ReplayedSessions> consumer_sessions;
   base::Duration consumer_heartbeat_interval =
       std::chrono::seconds(5);  // group.consumer.heartbeat.interval.ms
   // group.consumer.assignment.interval.ms: the shortest time between two targets of one group.

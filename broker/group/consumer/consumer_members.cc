@@ -144,10 +144,13 @@ void ConsumerRules::resume(Turn& turn) {
 }
 
 void ConsumerRules::resume(const ConsumerGroup& group, Turn& turn) {
+  const base::Duration timeout = config_.consumer_sessions
+                                     ? config_.consumer_sessions->timeout_of(group.id)
+                                     : config_.consumer_session_timeout;
   for (const auto& [member_id, member] : group.members) {
     const base::Duration session =
         member.classic ? std::chrono::milliseconds(std::max(member.classic->session_timeout_ms, 0))
-                       : config_.consumer_session_timeout;
+                       : timeout;
     deadlines_.set({DeadlineKind::kConsumerSession, group.id, member_id}, turn.now + session);
     if (member.state != ConsumerMemberState::kUnrevoked || member.classic) continue;
     deadlines_.set({DeadlineKind::kConsumerRevoke, group.id, member_id},

@@ -86,6 +86,19 @@ RC_GTEST_PROP(ConsumerReplay, GivesTheSameStateWhenCompacted, ()) {
   if (before) RC_ASSERT(*group_cast<ConsumerGroup>(replayed) == *before);
 }
 
+TEST(ConsumerReplay, KeepsAMemberForTheSessionTimeoutOfItsGroup) {
+  using std::chrono::seconds;
+  ConsumerBench bench(
+      {.consumer_sessions = ReplayedSessions{.timeout_by_group = {{"g", seconds(300)}}}});
+  TestMember a{.id = "a"};
+  bench.join(a);
+  bench.restart();
+  bench.pass(seconds(299));
+  EXPECT_FALSE(bench.consumers().is_empty());
+  bench.pass(seconds(1));
+  EXPECT_TRUE(bench.consumers().is_empty());
+}
+
 // Goal: records that are cut short or of a newer form do no harm. Method: cut each at every byte.
 TEST(ConsumerReplay, PassesOverWhatIsMalformed) {
   ConsumerBench bench;
