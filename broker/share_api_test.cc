@@ -45,6 +45,23 @@ TEST_F(ShareApi, WakesWaitingFetchesInOrder) {
   EXPECT_EQ(end_fetch(bob), "3-12x1");
 }
 
+// Goal: a client that fetches ahead gets its turn to acknowledge, while others keep waiting.
+TEST_F(ShareApi, EndsTheWaitOfAHolderAtAFullWindow) {
+  configure("share.partition.max.record.locks", "100");
+  produce(100);
+  produce(5);
+  begin_fetch(ann, {.max_records = 100});
+  EXPECT_EQ(end_fetch(ann), "0-99x1");
+  begin_fetch(bob, {.max_wait_ms = 50'000, .max_records = 500});
+  begin_fetch(ann, {.max_wait_ms = 50'000, .max_records = 500});
+  EXPECT_TRUE(is_answered(ann.client, 1s));
+  EXPECT_EQ(end_fetch(ann), "");
+  EXPECT_FALSE(is_answered(bob.client, 10s));
+  begin_fetch(ann, {.max_wait_ms = 50'000, .max_records = 500});
+  EXPECT_FALSE(is_answered(ann.client, 4s));
+  EXPECT_TRUE(is_answered(ann.client, 4s));
+}
+
 // Goal: counts, acknowledgements and delays outlive the process, and locks do not.
 TEST_F(ShareApi, ContinuesAfterACrash) {
   configure("moldau.share.redelivery.delay.ms", "50000");

@@ -15,6 +15,7 @@ using Reading = Request::Reading;
 // A request whose acquisition could not be stored starts over, so that a reset of the offsets or a
 // short outage of the coordinator does not reach the client as an empty response.
 constexpr std::uint32_t kAcquireAttemptsMax = 3;
+constexpr std::chrono::milliseconds kHoldersWaitMin{1};
 
 }  // namespace
 
@@ -219,7 +220,24 @@ void Operation::update_waits() {
     }
   }
   if (!is_reading_ || home_.now() >= deadline_) return timer_.cancel();
-  if (!timer_.is_set()) home_.timers().set(timer_, deadline_);
+  if (timer_.is_set()) return;
+  shorten_wait_of_holder();
+  home_.timers().set(timer_, deadline_);
+}
+
+// A client that fetches ahead cannot acknowledge while its fetch waits, and a full window waits for
+// its acknowledgements. The wait grows with the age of its records, so that a slow one asks rarely.
+void Operation::shorten_wait_of_holder() {
+  if (request_.reading != Reading::kAcquire || request_.holder->session == 0) return;
+  const base::Instant now = home_.now();
+  for (const Slot& slot : slots_) {
+    const Window* window = slot.share == nullptr ? nullptr : slot.share->state().window();
+    if (window == nullptr || !window->is_full()) continue;
+    const auto lock_end = window->last_lock_end(*request_.holder);
+    if (!lock_end) continue;
+    const base::Duration age = lock_duration_ - (*lock_end - now);
+    deadline_ = std::min(deadline_, now + std::max<base::Duration>(age / 2, kHoldersWaitMin));
+  }
 }
 
 bool Operation::drop_void_records() {

@@ -56,6 +56,7 @@ class Operation final : public SharePartition::Waiter,
 
   void await_write(std::size_t index, bool is_acknowledgement);
   void update_waits();
+  void shorten_wait_of_holder();
   bool is_abandoned() const;
   // Returns whether any acquired records are left.
   bool drop_void_records();

@@ -96,6 +96,14 @@ std::optional<base::Offset> Window::next_offset() const {
   return end();
 }
 
+std::optional<base::Instant> Window::last_lock_end(const Holder& holder) const {
+  std::optional<base::Instant> last;
+  for (const Range& range : ranges_.all()) {
+    if (is_held_by(range, holder) && !range.is_unsent && last < range.until) last = range.until;
+  }
+  return last;
+}
+
 void Window::configure(ConfigPtr config) {
   config_ = std::move(config);
   give_up_exhausted();

@@ -41,6 +41,8 @@ class Window {
   bool is_full() const { return end() - start() >= config_->record_locks_max; }
   // Returns the lowest offset that may be acquired, if the log has it.
   std::optional<base::Offset> next_offset() const;
+  // Returns when the latest lock of the holder ends, or nothing if it has no lock.
+  std::optional<base::Instant> last_lock_end(const Holder& holder) const;
 
   void configure(ConfigPtr config);
   // Ends the locks and delays that are due.
