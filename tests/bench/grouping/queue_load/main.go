@@ -65,7 +65,11 @@ type group struct {
 func (g *group) consume() {
 	client := newClient(kgo.ShareGroup(*name), kgo.ConsumeTopics(*name), kgo.ShareMaxRecords(int32(*perPoll)),
 		kgo.ShareMaxRecordsStrict(), kgo.FetchMaxWait(500*time.Millisecond),
-		kgo.ShareAckCallback(func(_ *kgo.Client, results kgo.ShareAckResults) { must(results.Error()) }))
+		kgo.ShareAckCallback(func(_ *kgo.Client, results kgo.ShareAckResults) {
+			if !results.Ok() {
+				log.Print(results.Error())
+			}
+		}))
 	for first := true; ; {
 		polled := client.PollRecords(context.Background(), 0).Records()
 		if first && len(polled) > 0 {
