@@ -102,6 +102,16 @@ void ShareShard::ask(share_state::Request request, io::Executor& back, Done done
       .token = await_answer(back, std::move(done)),
       .wall_ms = node_.clock.wall_ms(),
       .partition_exists = partition_of(request.key, *node_.image()) != nullptr};
+  // Only a group that has initialized the partition before names a start and keeps what exists.
+  if (request.keeps_existing && request.state.start && call.partition_exists &&
+      !core()->has_state(request.key)) {
+    node_.diag.warn("share",
+                    "the state of a share partition was lost, so its group reads it again from the "
+                    "start of the log",
+                    {{"group", request.key.group},
+                     {"topic", node_.image()->topic(request.key.topic_id)->name},
+                     {"partition", std::to_string(request.key.partition)}});
+  }
   Output out;
   core()->handle(call, std::move(request), out);
   take(std::move(out));

@@ -18,6 +18,9 @@ namespace broker::group {
 
 // A share partition with this start offset begins where share.auto.offset.reset says.
 inline constexpr std::int64_t kNoStartOffset = -1;
+// A partition that the group has initialized before gets this start offset if its state was lost,
+// because share.auto.offset.reset could skip its backlog. The leader raises it to the log's start.
+inline constexpr std::int64_t kRestoredStartOffset = 0;
 
 // What the share coordinator is to do for one group. No partition is in both lists.
 struct ShareStateWork {

@@ -81,6 +81,7 @@ class ShareCoordinator {
 
   const Stats& stats() const { return stats_; }
   std::size_t state_count() const { return states_.size(); }
+  bool has_state(const Key& key) const { return states_.contains(key); }
 
  private:
   struct Stored {

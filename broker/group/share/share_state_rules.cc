@@ -52,8 +52,9 @@ ShareStateWork plan_state_change(const StateChange& change, const Topics& topics
   if (const auto* subscribe = std::get_if<SubscribeShareGroup>(&change)) {
     const TopicShape topic = *find_by_id(topics, subscribe->topic_id);
     add_topic(shared, topic);
+    const std::set<std::int32_t>& known = shared[topic.id].initialized;
     for (std::int32_t i = 0; i < topic.partitions; ++i) {
-      work.to_initialize[{topic.id, i}] = kNoStartOffset;
+      work.to_initialize[{topic.id, i}] = known.contains(i) ? kRestoredStartOffset : kNoStartOffset;
     }
   } else if (const auto* reset = std::get_if<ResetShareOffsets>(&change)) {
     work.keeps_existing = false;
@@ -233,7 +234,7 @@ void ShareStateRules::start_background(ShareGroup& group, bool verifies, Turn& t
     }
     if (!verifies || !group.is_subscribed_to(topic.name)) continue;
     for (const std::int32_t index : topic.initialized) {
-      running.work.to_initialize[{topic_id, index}] = kNoStartOffset;
+      running.work.to_initialize[{topic_id, index}] = kRestoredStartOffset;
     }
   }
   std::vector<Record> records;

@@ -43,7 +43,8 @@ TEST(ShareState, RepeatsAFailedInitialization) {
   EXPECT_EQ(bench.told["a"].size(), 4U);
 }
 
-// Goal: state that the share coordinator has lost is created again, and other state is kept.
+// Goal: state that the share coordinator has lost is created again at the start of the log, and
+// other state is kept.
 TEST(ShareState, RestoresLostState) {
   ShareBench bench;
   bench.join_and_settle("a");
@@ -55,7 +56,24 @@ TEST(ShareState, RestoresLostState) {
   bench.finish_order();
   EXPECT_EQ(bench.states.size(), 4U);
   EXPECT_EQ(bench.states[bench.at("t", 0)].start, 9);
+  EXPECT_EQ(bench.states[bench.at("t", 1)].start, 0);
+  EXPECT_EQ(bench.states[bench.at("t", 2)].start, kNoStartOffset);
   EXPECT_EQ(bench.log.size(), records);
+}
+
+// Goal: a subscription without a member also restores lost state at the start of the log, while a
+// partition that is new to the group follows share.auto.offset.reset.
+TEST(ShareState, TellsLostPartitionsFromNewOnes) {
+  ShareBench bench;
+  const SubscribeShareGroup subscribe{"g", bench.at("t", 0).topic_id};
+  bench.change(subscribe);
+  bench.states.erase(bench.at("t", 1));
+  bench.topics->set("t", 5);
+  bench.restart();
+  bench.change(subscribe);
+  EXPECT_EQ(bench.states.at(bench.at("t", 0)).start, kNoStartOffset);
+  EXPECT_EQ(bench.states.at(bench.at("t", 1)).start, 0);
+  EXPECT_EQ(bench.states.at(bench.at("t", 4)).start, kNoStartOffset);
 }
 
 // Goal: a reset needs an empty group, keeps it empty meanwhile, and always raises the state epoch,
