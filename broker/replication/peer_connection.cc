@@ -39,6 +39,7 @@ class PeerConnection::Link final : public std::enable_shared_from_this<Link> {
         overdue([this] { fail({ETIMEDOUT, "no answer from " + address.to_string()}); }) {}
 
   void send(std::int16_t key, Encode encode, Answer answer);
+  void redirect(const io::Address& to);
   void abort();
   void end();
   void forget_failures();
@@ -187,6 +188,23 @@ void PeerConnection::Link::drop_stream() {
   if (const auto gone = std::exchange(stream, nullptr)) gone->close();
 }
 
+// Without a stream nothing has been sent, so the calls that wait can go to the new address.
+void PeerConnection::Link::redirect(const io::Address& to) {
+  address = to;
+  if (stream != nullptr) {
+    drop_stream();
+    executor.post([self = shared_from_this(), lost = std::exchange(pending, {}),
+                   aborts_before = aborts, where = to.to_string()]() mutable {
+      for (Pending& each : lost) {
+        if (self->aborts != aborts_before) return;
+        each.answer(nullptr, 0, {ECONNRESET, "the broker has moved to " + where});
+      }
+    });
+    watch_front();
+  }
+  forget_failures();
+}
+
 void PeerConnection::Link::abort() {
   ++aborts;
   drop_stream();
@@ -215,10 +233,7 @@ PeerConnection::PeerConnection(io::Executor& executor, io::Net& net, base::Diag&
 PeerConnection::~PeerConnection() { link_->end(); }
 
 void PeerConnection::set_address(const io::Address& address) {
-  if (link_->address == address) return;
-  link_->address = address;
-  link_->abort();
-  link_->forget_failures();
+  if (link_->address != address) link_->redirect(address);
 }
 
 const io::Address& PeerConnection::address() const { return link_->address; }

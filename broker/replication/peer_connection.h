@@ -52,7 +52,8 @@ class PeerConnection {
   PeerConnection(const PeerConnection&) = delete;
   PeerConnection& operator=(const PeerConnection&) = delete;
 
-  // Where the peer is. Another address than before aborts and forgets the backoff.
+  // Sets where the peer is. Another address than before ends the connection and the backoff, and
+  // the calls on that connection fail in a later turn.
   void set_address(const io::Address& address);
   const io::Address& address() const;
 

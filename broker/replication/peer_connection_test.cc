@@ -123,6 +123,24 @@ TEST_F(Peer, AbortIsSilent) {
   EXPECT_EQ(outcomes.size(), 1u);
 }
 
+// Goal: when the peer's address changes, even twice, the calls under way fail in order and outside
+// set_address(), and a call that was not sent yet goes to the new address.
+TEST_F(Peer, AnswersItsCallsWhenThePeerMoves) {
+  call();
+  call();
+  world.run_for(milliseconds(10));
+  TestLeader moved(world, network, "moved");
+  connection->set_address({"elsewhere", TestLeader::kPort});
+  call();
+  connection->set_address({"moved", TestLeader::kPort});
+  EXPECT_TRUE(codes.empty());
+  world.run_for(milliseconds(10));
+  ASSERT_EQ(moved.asked.size(), 1u);
+  moved.answer(wire::FetchResponse{});
+  world.run_for(seconds(3));
+  EXPECT_EQ(codes, (std::vector<int>{ECONNRESET, ECONNRESET, 0}));
+}
+
 // Goal: a peer is sent nothing that it does not serve, and is asked anew with each connection.
 TEST_F(Peer, AsksWhatThePeerServes) {
   leader->serves.api_keys = {{1, 4, 12}};
