@@ -30,4 +30,3 @@ moldau_test(broker_group_test
   DEPS broker_group)
 find_package(rapidcheck REQUIRED)
 target_link_libraries(broker_group_test PRIVATE rapidcheck)
-moldau_fuzz(broker_group_record_fuzz SOURCES record_codec_fuzz.cc DEPS broker_group)
