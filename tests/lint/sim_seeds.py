@@ -14,7 +14,7 @@ import time
 SEEDS = 60
 # A seed of these is a life for each operation of a disk: seconds, not a tenth of one.
 FEWER = {"metadata-each-operation": 30, "node-moves": 10, "node-each-operation": 20, "rot": 25, "metadata": 30,
-         "client": 20, "registry": 20, "link": 14}
+         "client": 20, "registry": 20, "link": 14, "share": 8}
 SECONDS_MAX = 600
 
 

@@ -15,7 +15,9 @@ moldau_library(sim_link
   SOURCES link/batch_tree.cc link/link_admin.cc link/link_faults.cc link/link_groups.cc link/link_outcome.cc
     link/link_producer.cc link/link_workload.cc link/log_watch.cc link/site.cc link/two_sites.cc
   DEPS sim_cluster)
-moldau_library(sim_share SOURCES share/share_clients.cc share/share_ledger.cc share/share_workload.cc DEPS sim_cluster)
+moldau_library(sim_share
+  SOURCES share/share_clients.cc share/share_ledger.cc share/share_workload.cc share/txn_writer.cc
+  DEPS sim_cluster)
 moldau_test(sim_cluster_test SOURCES cluster_test.cc DEPS sim_cluster sim_share)
 moldau_test(sim_dead_directory_test SOURCES dead_directory_test.cc DEPS sim_cluster)
 

@@ -48,7 +48,7 @@ struct Polled {
   Value value;
 };
 // The records of a Fetch answer; tells `facts` what is wrong with them. A batch that was cut short
-// at the end is left out.
+// at the end is left out, and so are transaction markers.
 std::vector<Polled> parse_records(Facts& facts, const wire::Records& records);
 
 // A batch of one record for each value, padded.

@@ -14,6 +14,7 @@ std::vector<Polled> parse_records(Facts& facts, const wire::Records& records) {
   record::BatchReader batches(records.bytes);
   while (auto batch = batches.next()) {
     if (!batch->crc_ok()) facts.wrong("a polled batch with a bad checksum");
+    if (batch->is_control()) continue;
     record::RecordReader reader(batch->records(), batch->count());
     record::RecordView each;
     while (reader.next(each)) {

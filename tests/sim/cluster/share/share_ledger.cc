@@ -86,11 +86,12 @@ void ShareLedger::held(const Delivery& delivery, base::Instant until) {
 
 void ShareLedger::check_outcome(const std::set<Value>& dead_letters) {
   for (std::int32_t partition = 0; partition < queue_.partitions; ++partition) {
-    for (const auto& [offset, value] :
-         cluster_.facts.history(queue_.topic, partition).by_offset()) {
+    const PartitionHistory& history = cluster_.facts.history(queue_.topic, partition);
+    for (const auto& [offset, value] : history.by_offset()) {
       const Entry& entry = entries_[{partition, offset}];
       const bool is_dead = dead_letters.contains(value);
-      if (is_dead ? !entry.is_accepted : entry.may_be_accepted) continue;
+      if (is_dead ? !entry.is_accepted : entry.may_be_accepted || offset < history.deletable())
+        continue;
       return cluster_.facts.wrong("offset " + std::to_string(offset) + " in partition " +
                                   std::to_string(partition) +
                                   (is_dead ? " is both accepted and a dead letter"

@@ -55,7 +55,8 @@ class ShareLedger {
   // if another consumer got the record within the lock.
   void held(const Delivery& delivery, base::Instant until);
 
-  // Every record must have been accepted or be among the dead letters, and no record both.
+  // Every record must have been accepted or deleted, or be among the dead letters. No accepted
+  // record may be among them.
   void check_outcome(const std::set<Value>& dead_letters);
   // The partition's records from `offset` on start over.
   void reset(std::int32_t partition, std::int64_t offset);

@@ -8,6 +8,8 @@
 #include <string>
 #include <vector>
 
+#include "common/record/batch_view.h"
+#include "common/record/record_view.h"
 #include "common/wire/msg/alter_share_group_offsets_request.h"
 #include "common/wire/msg/alter_share_group_offsets_response.h"
 #include "common/wire/msg/delete_groups_request.h"
@@ -22,6 +24,7 @@
 #include "tests/sim/cluster/clients/load.h"
 #include "tests/sim/cluster/mischief.h"
 #include "tests/sim/cluster/share/share_clients.h"
+#include "tests/sim/cluster/share/txn_writer.h"
 
 namespace sim {
 namespace {
@@ -36,6 +39,25 @@ constexpr std::int8_t kGroupResource = 32;
 constexpr std::int16_t kLeaderOnlyFetch = 10;
 constexpr seconds kShareFaultSpan{20};
 constexpr std::int64_t kRewoundRecords = 5;
+// The partitions below this one have no transactions.
+constexpr std::int32_t kTxnPartition = 2;
+
+// Adds the values of the dead letters, and returns the offset behind them. The dead letter of a
+// deleted record has no value.
+std::int64_t add_dead_letters(const wire::Records& records, std::int64_t position,
+                              std::set<Value>& values) {
+  record::BatchReader batches(records.bytes);
+  while (const auto batch = batches.next()) {
+    record::RecordReader reader(batch->records(), batch->count());
+    for (record::RecordView each; reader.next(each);) {
+      if (each.value && each.value->size() >= sizeof(Value)) {
+        values.insert(base::load_be<Value>(each.value->data()));
+      }
+    }
+    position = batch->base_offset().value() + batch->count();
+  }
+  return position;
+}
 
 class ShareRun {
  public:
@@ -44,13 +66,14 @@ class ShareRun {
         random_(world.random("workload")),
         cluster_(world, {.brokers = random_.chance(2, 3) ? 3 : 4}),
         queue_{
+            .partitions = kTxnPartition + (world.random("transactions").chance(1, 2) ? 1 : 0),
             .delivery_limit = static_cast<std::int16_t>(random_.between(2, 5)),
             .lock = milliseconds(random_.between(1'000, 3'000)),
             .redelivery_delay = milliseconds(random_.chance(1, 2) ? random_.between(50, 500) : 0)},
         mischief_(cluster_, queue_.topic, queue_.partitions),
         admin_(cluster_,
                [this] { return cluster_.brokers[random_.below(cluster_.brokers.size())]->host(); }),
-        load_(cluster_, queue_.topic, queue_.partitions),
+        load_(cluster_, queue_.topic, kTxnPartition),
         ledger_(cluster_, queue_) {
     cluster_.facts.slowness = std::int64_t{8} << random_.below(3);
     for (auto& broker : cluster_.brokers) {
@@ -70,6 +93,9 @@ class ShareRun {
     cluster_.start();
     if (!create_queue()) return;
     load_.start();
+    if (queue_.partitions > kTxnPartition) {
+      txn_writer_ = std::make_unique<TxnWriter>(cluster_, queue_.topic, kTxnPartition);
+    }
     const auto members = random_.between(2, 4);
     for (std::int64_t i = 0; i <= members; ++i) add_worker(/*is_member=*/i < members);
     // In the other seeds, the group and the coordinators' topics are created during the faults.
@@ -82,6 +108,7 @@ class ShareRun {
     cluster_.heal();
     workers_.front()->stop();
     for (auto& each : workers_) each->is_reliable = true;
+    finish_transactions();
     load_.finish();
     cluster_.facts.slowness = 1;
     if (world_.failed() || !drain() || !members_cover_the_topic()) return;
@@ -106,6 +133,8 @@ class ShareRun {
     const auto in_ms = [](base::Duration span) { return std::to_string(span / milliseconds(1)); };
     const std::map<std::string, std::string> configs{
         {"share.auto.offset.reset", "earliest"},
+        {"share.isolation.level",
+         queue_.partitions > kTxnPartition ? "read_committed" : "read_uncommitted"},
         {"share.delivery.count.limit", std::to_string(queue_.delivery_limit)},
         {"share.record.lock.duration.ms", in_ms(queue_.lock)},
         {"share.partition.max.record.locks", random_.chance(1, 2) ? "100" : "2000"},
@@ -140,6 +169,14 @@ class ShareRun {
     workers_.push_back(std::make_unique<ShareWorker>(
         cluster_, queue_, ledger_, "worker" + std::to_string(workers_.size()), is_member));
     workers_.back()->start();
+  }
+
+  // At least one transaction is committed and one aborted, whatever the faults have prevented.
+  void finish_transactions() {
+    if (txn_writer_ == nullptr) return;
+    txn_writer_->finish();
+    require(world_.run_until([&] { return txn_writer_->is_done(); }, seconds(90)),
+            "the transactional producer cannot finish");
   }
 
   // Asks for the group's offsets until `is_good` holds for every partition.
@@ -195,10 +232,7 @@ class ShareRun {
       const auto& data = response.responses.at(0).partitions.at(0);
       if (data.error_code != ErrorCode::kNone) return false;
       end = data.high_watermark;
-      for (const Polled& each : parse_records(cluster_.facts, data.records)) {
-        dead_letters.insert(each.value);
-        position = each.offset + 1;
-      }
+      position = add_dead_letters(data.records, position, dead_letters);
       return true;
     };
     // Only then does every broker that answers as the leader have all dead letters.
@@ -230,13 +264,21 @@ class ShareRun {
     const std::int64_t start = std::max<std::int64_t>(end - kRewoundRecords, 0);
     wire::AlterShareGroupOffsetsRequest request{.group_id = queue_.group};
     request.topics.push_back({.topic_name = queue_.topic, .partitions = {{.start_offset = start}}});
+    // This is below the start of the log, as for a partition whose state was lost.
+    if (txn_writer_ != nullptr) {
+      request.topics.back().partitions.push_back(
+          {.partition_index = kTxnPartition, .start_offset = 0});
+    }
     const bool is_reset =
         admin_.insist<wire::AlterShareGroupOffsetsResponse>(request, 0, [](const auto& response) {
           return response.error_code == ErrorCode::kNone &&
-                 response.responses.at(0).partitions.at(0).error_code == ErrorCode::kNone;
+                 std::ranges::all_of(response.responses.at(0).partitions, [](const auto& each) {
+                   return each.error_code == ErrorCode::kNone;
+                 });
         });
     if (!require(is_reset, "the group cannot be rewound")) return false;
     ledger_.reset(0, start);
+    ledger_.reset(kTxnPartition, 0);
     add_worker(/*is_member=*/random_.chance(1, 2));
     workers_.back()->is_reliable = true;
     const auto is_read = [&] { return start == end || ledger_.was_delivered(0, start); };
@@ -245,7 +287,15 @@ class ShareRun {
       return false;
     }
     workers_.back()->stop();
-    return require(world_.run_until(are_idle, seconds(30)), "a worker cannot stop");
+    return require(world_.run_until(are_idle, seconds(30)), "a worker cannot stop") &&
+           require(were_commits_delivered(), "a committed record was skipped after the rewind");
+  }
+
+  bool were_commits_delivered() {
+    const PartitionHistory& history = cluster_.facts.history(queue_.topic, kTxnPartition);
+    return std::ranges::all_of(history.by_offset(), [&](const auto& each) {
+      return each.first < history.deletable() || ledger_.was_delivered(kTxnPartition, each.first);
+    });
   }
 
   void delete_group() {
@@ -265,6 +315,7 @@ class ShareRun {
   InsistentAdmin admin_;
   Load load_;
   ShareLedger ledger_;
+  std::unique_ptr<TxnWriter> txn_writer_;  // It is null in seeds without transactions.
   std::vector<std::unique_ptr<ShareWorker>> workers_;
 };
 

@@ -8,6 +8,7 @@ namespace sim {
 // Members and consumers without a session read one topic through every fault of mischief.h.
 // Delivery counts rise, a record has one holder, finished records stay finished, and in the end
 // every record is accepted or a dead letter. The group is then rewound, read again and deleted.
+// Half of the seeds add a partition with transactions and DeleteRecords, read as read_committed.
 void run_share(World& world);
 
 }  // namespace sim
