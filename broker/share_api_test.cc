@@ -256,6 +256,20 @@ TEST_F(ShareApi, DeletesStateWhileTheFeatureIsOff) {
   EXPECT_EQ(ask_coordinator({}).state.start, std::nullopt);
 }
 
+// Goal: a partition whose state is lost keeps its backlog, although share.auto.offset.reset is
+// latest. Method: the state is deleted without the group's knowledge.
+TEST_F(ShareApi, RestartsLostStateAtTheStartOfTheLog) {
+  const wire::MoldauShareSubscribeRequest subscribe{.group_id = "g", .topic_name = "t"};
+  call<wire::FindCoordinatorResponse>(wire::FindCoordinatorRequest{.key = "g"}, 1);
+  world.run_for(5s);
+  EXPECT_EQ(call<wire::MoldauShareSubscribeResponse>(subscribe, 0).error_code, ErrorCode::kNone);
+  produce(3);
+  ask_coordinator({.operation = share_state::Operation::kDelete});
+  ASSERT_EQ(ask_coordinator({}).state.start, std::nullopt);
+  EXPECT_EQ(call<wire::MoldauShareSubscribeResponse>(subscribe, 0).error_code, ErrorCode::kNone);
+  EXPECT_EQ(receive(1), "0-2x1");
+}
+
 // Goal: a delivery that never left is not counted after the share partition has left memory.
 TEST_F(ShareApi, ForgetsUnsentDeliveriesWhenIdle) {
   produce(2);
