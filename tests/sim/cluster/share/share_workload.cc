@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "broker/partition/partition.h"
 #include "common/record/batch_view.h"
 #include "common/record/record_view.h"
 #include "common/wire/msg/alter_share_group_offsets_request.h"
@@ -177,6 +178,23 @@ class ShareRun {
     txn_writer_->finish();
     require(world_.run_until([&] { return txn_writer_->is_done(); }, seconds(90)),
             "the transactional producer cannot finish");
+    require(world_.run_until([&] { return is_last_marker_copied(); }, seconds(60)),
+            "the last transaction marker does not reach every replica");
+  }
+
+  // The marker is written after the response to EndTxn, and replicas are compared next.
+  bool is_last_marker_copied() const {
+    std::set<base::Offset> ends;
+    bool is_stable = false;
+    for (const auto& each : cluster_.brokers) {
+      if (!each->serving()) return false;
+      const auto replica = each->broker()->node().partitions->find(queue_.topic, kTxnPartition);
+      if (replica == nullptr) continue;
+      const auto bounds = replica->bounds();
+      ends.insert(bounds.end);
+      is_stable = is_stable || (bounds.is_leader && bounds.last_stable == bounds.end);
+    }
+    return is_stable && ends.size() == 1;
   }
 
   // Asks for the group's offsets until `is_good` holds for every partition.

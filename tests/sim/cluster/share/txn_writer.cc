@@ -77,7 +77,7 @@ void TxnWriter::produce() {
     sequence_ += static_cast<std::int32_t>(values.size());
     if (!random_.chance(1, 12)) return go_on();
     // The new start may lie in the open transaction, in the group's window or below it.
-    delete_records(std::max<std::int64_t>(offset - random_.between(0, 40), 0));
+    delete_records(std::max<std::int64_t>(offset - random_.between(1, 40), 0));
   });
 }
 
