@@ -107,8 +107,11 @@ void TxnWriter::end() {
                                     .committed = commits_};
   client_.call<wire::EndTxnResponse>(request, 5, [this](const auto* response) {
     const ErrorCode error = response ? response->error_code : ErrorCode::kNone;
-    // An InitProducerId that it had given up waiting for may arrive late.
-    if (error == ErrorCode::kProducerFenced) return give_up();
+    // A late InitProducerId aborts the transaction, and so does a new coordinator whose clock is
+    // ahead by more than the timeout.
+    if (error == ErrorCode::kProducerFenced || (commits_ && error == ErrorCode::kInvalidTxnState)) {
+      return give_up();
+    }
     if (went_wrong(response != nullptr, error)) return;
     facts_.world.trace(commits_ ? "committed" : "aborted", written_.size());
     if (commits_) {
