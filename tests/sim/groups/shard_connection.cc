@@ -8,7 +8,7 @@ namespace sim {
 using std::chrono::milliseconds;
 
 void ShardConnection::send(std::int16_t version, GroupRequest request, GroupDone next,
-                           base::Duration patience) {
+                           base::Duration timeout) {
   const std::uint64_t number = ++request_;
   const std::uint64_t connection = connection_;
   auto shared_next = std::make_shared<GroupDone>(std::move(next));
@@ -30,7 +30,7 @@ void ShardConnection::send(std::int16_t version, GroupRequest request, GroupDone
                   });
                 });
   });
-  world_.after(patience, [this, connection, number] {
+  world_.after(timeout, [this, connection, number] {
     if (connection != connection_ || number != request_) return;
     hang_up();
     on_timeout_();

@@ -27,7 +27,7 @@ class ShardConnection {
         client_id_(std::move(client_id)),
         on_timeout_(std::move(on_timeout)) {}
 
-  void send(std::int16_t version, GroupRequest request, GroupDone next, base::Duration patience);
+  void send(std::int16_t version, GroupRequest request, GroupDone next, base::Duration timeout);
   // Drops whatever is on its way.
   void hang_up();
 
