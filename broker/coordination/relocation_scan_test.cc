@@ -135,7 +135,9 @@ TEST(RelocationScan, DeletesOffsetsThenMembersThenTheGroup) {
           group::encode_consumer(
               {.group_id = id, .name = "", .value = wire::ConsumerGroupMetadataValue{.epoch = 1}}),
           group::encode_consumer(
-              {.group_id = id, .name = "m", .value = group::member_metadata_of({.id = "m"})}),
+              {.group_id = id,
+               .name = "m",
+               .value = group::member_metadata_of(group::ConsumerMember{.id = "m"})}),
           group::encode_offset(id, {.topic = "t", .partition = 0}, {.offset = 1})}});
   std::vector<int> kinds;
   for (const MovedRecord& each : log.read(0).tombstones()) {
