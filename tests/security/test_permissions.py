@@ -8,6 +8,7 @@ import gzip
 import json
 import pathlib
 import random
+import re
 
 from client.compare import messages
 from client.streams_requests import StreamsMember, subtopology
@@ -48,6 +49,10 @@ def as_kafka(world, name, answers):
         path.write_bytes(gzip.compress(json.dumps(answers).encode(), mtime=0))
     kafka = json.loads(gzip.decompress(path.read_bytes()))
     check(kafka.keys() == answers.keys(), "other requests were recorded: ./dev test security --against kafka")
+    for key in kafka:
+        if key.startswith("AlterShareGroupOffsets ") and not world.is_kafka:
+            # Kafka tells the ID of a topic that it refuses (error 29), and so that it exists. Moldau must not.
+            kafka[key] = re.sub(r" #\S+ \[29]", " [29]", kafka[key])
     wrong = {key.split()[0]: key for key in answers if answers[key] != kafka[key]}
     check(not wrong, "\n".join(f"{k}\n  Kafka  {kafka[k]}\n  Moldau {answers[k]}" for k in wrong.values()))
     return f"{len(answers)} answers as Apache Kafka's"
