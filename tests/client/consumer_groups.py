@@ -68,7 +68,7 @@ def described(tools, group, topic):
     check(re.search(rf"{group}\s+\S*[Cc]onsumer\s+Stable", listed), listed)
 
 
-def run_consumer_groups(suite, node, install, folder):
+def run_consumer_groups(suite, node, install, folder, long):
     def java(topic, group, name, protocol="consumer"):
         return Member([*java_command(deps.java(install)), "GroupMember", node.bootstrap, topic, group, protocol],
                       os.path.join(folder, name))
@@ -159,6 +159,7 @@ def run_consumer_groups(suite, node, install, folder):
         polled = sum(int(count) for member in everybody for count in member.lines("polled"))
         check(polled >= 5 * RECORDS, f"{polled} of {5 * RECORDS} records were read")
 
-    suite.run("consumer groups: a rolling switch of protocols, there and back", with_members(rolling_switch))
+    if long:
+        suite.run("consumer groups: a rolling switch of protocols, there and back", with_members(rolling_switch))
     suite.run("consumer groups: members join, leave, die and survive a restart", with_members(join_leave_die))
     suite.run("consumer groups: subscriptions by expression", with_members(expression))

@@ -249,7 +249,7 @@ def run_ecosystem(suite, context):
         with_nodes("ecosystem: Kafka Streams, exactly once, killed", 1, lambda node: streams(node, install, node.folder, lambda: None)),
         with_nodes("ecosystem: Connect with file source and sink, killed", 1, lambda node: connect(node, install, node.folder)),
         with_nodes("ecosystem: MirrorMaker 2 between two nodes", 2, lambda a, b: mirror(a, b, install, a.folder)),
-        ("ecosystem: MirrorMaker 2 from Apache Kafka", from_kafka),
+        *([("ecosystem: MirrorMaker 2 from Apache Kafka", from_kafka)] if context.long else []),
     ], at_once=2)
     name = "ecosystem of a cluster: Kafka Streams, exactly once, killed with a broker"
     if context.against == "kafka" or not suite.wants(name):

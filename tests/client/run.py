@@ -69,7 +69,7 @@ def run_suite(suite, context, install):
     print(f"{node.name} ready in {node.start():.2f} s on {node.bootstrap}, data in {context.folder}", flush=True)
     clients.run_clients(suite, node, install)
     tools.run_tools(suite, node, install, context.folder)
-    consumer_groups.run_consumer_groups(suite, node, install, context.folder)
+    consumer_groups.run_consumer_groups(suite, node, install, context.folder, context.long)
     node.stop()
     tools.run_dump_log(suite, node, install, context.folder)
     test_share_groups.run_share_groups(suite, context)
