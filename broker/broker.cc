@@ -56,7 +56,9 @@ Broker::Broker(Seams seams, config::BrokerConfig config)
   }
 }
 
-Broker::~Broker() = default;
+Broker::~Broker() {
+  for (const auto& reactor : node_.reactors) reactor->drop_delayed();
+}
 
 void Broker::start(const std::string& cluster_id, std::vector<meta::Listener> listeners, Done done,
                    OnRefused refused) {

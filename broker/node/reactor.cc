@@ -1,5 +1,7 @@
 #include "broker/node/reactor.h"
 
+#include <utility>
+
 #include "broker/fetch/fetch_session.h"
 #include "broker/membership/client_sessions.h"
 #include "broker/node/stats.h"
@@ -22,6 +24,11 @@ Reactor::Reactor(std::uint32_t number, io::Executor& runs, io::Net& connects, ba
       client_sessions(std::make_unique<ClientSessions>()) {}
 
 Reactor::~Reactor() = default;
+
+// Destroying work can add more of it.
+void Reactor::drop_delayed() {
+  while (!delayed_.empty()) std::exchange(delayed_, {}).clear();
+}
 
 void Reactor::after(base::Duration delay, io::Executor::Work work) {
   delayed_.push_back(std::make_unique<Delayed>());

@@ -26,6 +26,8 @@ struct Reactor {
   // Runs `work` on the reactor a little later. Its own thread; what still waits when the reactor
   // goes is dropped.
   void after(base::Duration delay, io::Executor::Work work);
+  // Drops what still waits. It may hold partitions, which must not outlive their directories.
+  void drop_delayed();
 
   Reactor(std::uint32_t number, io::Executor& runs, io::Net& connects, base::Random random,
           std::size_t fetch_sessions_max);
