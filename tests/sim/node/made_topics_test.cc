@@ -47,14 +47,13 @@ class MadeTopics : public ::testing::Test {
 // Goal: tools that read the offsets of groups start on a new cluster, as with Apache Kafka. Method:
 // the topics of coordinators are asked for before anybody needed one.
 TEST_F(MadeTopics, ThoseOfCoordinators) {
-  for (const char* name : {"__consumer_offsets", "__transaction_state"}) {
+  for (const char* name : {"__consumer_offsets", "__transaction_state", "__share_group_state"}) {
     EXPECT_EQ(ask(name, false).error_code, ErrorCode::kUnknownTopicOrPartition) << name;
     const auto told = ask(name, true);
     EXPECT_EQ(told.error_code, ErrorCode::kNone) << name;
     EXPECT_TRUE(told.is_internal) << name;
     EXPECT_GT(told.partitions.size(), 1u) << name;
   }
-  EXPECT_EQ(ask("__share_group_state", true).error_code, ErrorCode::kUnknownTopicOrPartition);
 }
 
 }  // namespace
