@@ -40,8 +40,8 @@ def read(node: Any, args: argparse.Namespace, name: str, records: int, *options:
     os.sync()  # Kafka has not synced what was produced.
     cpu, began = cpu_seconds(node.process.pid), time.monotonic()
     print(file=program.stdin, flush=True)
-    equal(next_line(program), "end", "the load program's last line")
-    figures = (cpu_seconds(node.process.pid) - cpu) / records * 1e6, records / (time.monotonic() - began)
+    accepted = int(next_line(program))
+    figures = (cpu_seconds(node.process.pid) - cpu) / accepted * 1e6, accepted / (time.monotonic() - began)
     program.communicate("\n")
     return figures
 

@@ -1,7 +1,8 @@
 // Loads a share group with franz-go, for tests/bench/grouping/queues.py.
 //
-// It fills the topic, lets every consumer join and get a record, and then reads the given number of records. It prints
-// "start" and "end" around that part, and waits for a line on standard input before it goes on after each.
+// It fills the topic, lets every consumer join and get a record, and then reads the given number of records, or as many
+// as it can in 15 seconds. It prints "start" before that part and the number of records after it, and waits for a line
+// on standard input before it goes on after each.
 package main
 
 import (
@@ -22,6 +23,8 @@ import (
 const (
 	recordBytes = 1024
 	batchBytes  = 17_000 // This holds 16 records, as Java's default batch size does.
+	warmUpStep  = 4000
+	readTime    = 15 * time.Second
 )
 
 var (
@@ -60,6 +63,20 @@ type group struct {
 	gate     sync.RWMutex
 	accepted atomic.Int64
 	active   atomic.Int64 // This counts the consumers that have had a record.
+	seenLock sync.Mutex
+	seen     []bool // This is indexed by offset. A record's first delivery can be lost with its session.
+}
+
+func (g *group) count(offset int64) {
+	g.seenLock.Lock()
+	defer g.seenLock.Unlock()
+	for int64(len(g.seen)) <= offset {
+		g.seen = append(g.seen, false)
+	}
+	if !g.seen[offset] {
+		g.seen[offset] = true
+		g.accepted.Add(1)
+	}
 }
 
 func (g *group) consume() {
@@ -82,9 +99,7 @@ func (g *group) consume() {
 			if *flushEach {
 				must(client.FlushAcks(context.Background()))
 			}
-			if record.DeliveryCount() == 1 {
-				g.accepted.Add(1)
-			}
+			g.count(record.Offset)
 		}
 		g.gate.RUnlock()
 	}
@@ -106,9 +121,10 @@ func main() {
 	}
 	// This also warms up the broker.
 	produced := int64(0)
-	for produced < *records/2 || g.active.Load() < int64(*consumers) {
-		produce(producer, *records/10)
-		produced += *records / 10
+	deadline := time.Now().Add(readTime)
+	for (produced < *records/2 && time.Now().Before(deadline)) || g.active.Load() < int64(*consumers) {
+		produce(producer, warmUpStep)
+		produced += warmUpStep
 		g.await(produced)
 	}
 	g.gate.Lock()
@@ -116,7 +132,10 @@ func main() {
 	fmt.Println("start")
 	input.Scan()
 	g.gate.Unlock()
-	g.await(produced + *records)
-	fmt.Println("end")
+	deadline = time.Now().Add(readTime)
+	for g.accepted.Load() < produced+*records && time.Now().Before(deadline) {
+		time.Sleep(time.Millisecond)
+	}
+	fmt.Println(g.accepted.Load() - produced)
 	input.Scan()
 }
