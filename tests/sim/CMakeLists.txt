@@ -1,4 +1,4 @@
-moldau_library(sim_world SOURCES sim_executor.cc sim_net.cc sim_rpc.cc world.cc DEPS base io)
+moldau_library(sim_world SOURCES sim_executor.cc sim_net.cc sim_object_store.cc sim_rpc.cc world.cc DEPS base io)
 
 set(workloads workload/metadata.cc workload/raft.cc workload/raft_member.cc)
 # Has a name that another of them takes from a library.
