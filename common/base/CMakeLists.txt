@@ -1,4 +1,4 @@
-moldau_library(base SOURCES base64.cc check.cc crc32c.cc suggest.cc timer_wheel.cc uuid.cc)
+moldau_library(base SOURCES base64.cc calendar.cc check.cc crc32c.cc suggest.cc timer_wheel.cc uuid.cc)
 if(CMAKE_SYSTEM_PROCESSOR MATCHES "x86_64|amd64|AMD64|aarch64|arm64")
   find_library(isal_library isal REQUIRED)
   target_link_libraries(base PRIVATE ${isal_library})
