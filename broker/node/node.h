@@ -39,6 +39,7 @@ struct ReplicationThrottles;
 class ShareCoordinators;
 class SharePartitions;
 class ShareStateClient;
+class Tiering;
 class TxnCoordinators;
 
 struct Node {
@@ -68,6 +69,7 @@ struct Node {
   SharePartitions* shares = nullptr;
   DeadLetterWriter* dead_letters = nullptr;
   ClientMetrics* client_metrics = nullptr;
+  Tiering* tiering = nullptr;  // It stays null if the broker has no bucket.
   // A partition has a change of its ISR to propose: Partition::take_isr_proposal(). Any thread.
   std::function<void(std::shared_ptr<Partition>)> isr_change_wanted;
   LogDirectories* directories = nullptr;  // any thread
@@ -76,6 +78,8 @@ struct Node {
   RecentLosses* losses = nullptr;             // any thread
   // The broker ends: sessions take no further request.
   std::atomic<bool> stopping{false};
+  // While a restore is under way, sessions serve only brokers.
+  std::atomic<bool> restoring{false};
 
   std::shared_ptr<const meta::Image> image() const;
   // Number of the reactor that owns what is keyed by `index` (coordinator shards).

@@ -34,8 +34,10 @@ inline constexpr std::int16_t kLinkLevel = 7;
 // Share groups and Streams groups can be enabled, and the metadata has subscriptions to client
 // metrics.
 inline constexpr std::int16_t kQueueLevel = 8;
+// Topics can keep their older segments in a bucket, and the metadata records which bucket.
+inline constexpr std::int16_t kTierLevel = 9;
 // This is the newest version that this release supports.
-inline constexpr std::int16_t kLevelMax = 8;
+inline constexpr std::int16_t kLevelMax = 9;
 
 // These features of Kafka can be enabled from kQueueLevel on.
 inline constexpr std::string_view kShareFeature = "share.version";

@@ -67,6 +67,12 @@ ApplyResult<void> Builder::apply_known(const proto::Record& record) {
       return apply_link_acl(record.link_acl());
     case proto::Record::kMirror:
       return apply_mirror(record.mirror());
+    case proto::Record::kBucket:
+      return apply_bucket(record.bucket());
+    case proto::Record::kDeletedTopic:
+      remember_deleted_topic(from_proto(record.deleted_topic().topic_id()),
+                             base::Offset(record.deleted_topic().offset()));
+      return {};
     case proto::Record::KIND_NOT_SET:
       break;
   }

@@ -54,6 +54,8 @@ class Builder {
   ApplyResult<void> apply_link(const proto::LinkRecord& record);
   ApplyResult<void> apply_link_acl(const proto::LinkAclRecord& record);
   ApplyResult<void> apply_mirror(const proto::MirrorRecord& record);
+  ApplyResult<void> apply_bucket(const proto::BucketRecord& record);
+  void remember_deleted_topic(base::Uuid id, base::Offset offset);
 
   // The topic, copied once per batch so that it can be changed; null when unknown.
   Topic* change_topic(base::Uuid id);

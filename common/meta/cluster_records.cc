@@ -61,12 +61,14 @@ Configs& Builder::change_configs(std::map<std::string, std::shared_ptr<Configs>>
 
 ApplyResult<void> Builder::apply_config(const proto::ConfigRecord& record) {
   Configs* configs = nullptr;
+  Topic* topic = nullptr;
   switch (record.resource()) {
     case proto::CONFIG_RESOURCE_TOPIC: {
       const TopicPtr* found = next_->topics_.find(record.name());
       if (!found) return misfit("a record sets a config of unknown topic " + record.name());
       const base::Uuid id = (*found)->id;
-      configs = &change_topic(id)->configs;
+      topic = change_topic(id);
+      configs = &topic->configs;
       delta_.topics[id].configs_changed = true;
       break;
     }
@@ -86,11 +88,13 @@ ApplyResult<void> Builder::apply_config(const proto::ConfigRecord& record) {
     default:
       return too_new("a config resource type that this release does not support");
   }
+  const bool was_tiered = topic != nullptr && topic->is_tiered();
   if (record.has_value()) {
     (*configs)[record.key()] = record.value();
   } else {
     configs->erase(record.key());
   }
+  if (was_tiered && !topic->is_tiered()) ++topic->tier.epoch;
   return {};
 }
 

@@ -32,10 +32,11 @@ struct Delta {
   bool client_metrics_changed = false;
   bool features_changed = false;
   bool links_changed = false;
+  bool bucket_changed = false;
 
   bool empty() const {
     return topics.empty() && brokers.empty() && broker_configs.empty() && group_configs.empty() &&
-           !client_metrics_changed && !features_changed && !links_changed;
+           !client_metrics_changed && !features_changed && !links_changed && !bucket_changed;
   }
 };
 

@@ -1,4 +1,5 @@
 // Compares two images in the slow and obvious way.
+#include "common/meta/bucket.h"
 #include "common/meta/delta.h"
 
 namespace meta {
@@ -58,6 +59,9 @@ Delta difference(const Image& before, const Image& after) {
            .empty();
   delta.features_changed = before.features() != after.features();
   delta.links_changed = *before.links() != *after.links();
+  delta.bucket_changed = before.bucket() != nullptr && after.bucket() != nullptr
+                             ? *before.bucket() != *after.bucket()
+                             : before.bucket() != after.bucket();
   return delta;
 }
 

@@ -2,7 +2,9 @@
 
 #include <algorithm>
 
+#include "common/base/text.h"
 #include "common/meta/access.h"
+#include "common/meta/bucket.h"
 #include "common/meta/features.h"
 
 namespace meta {
@@ -27,20 +29,31 @@ bool operator==(const Image& a, const Image& b) {
   // A new member does not compile until it is compared.
   const auto& [offset, epoch, cluster, topics, by_id, collisions, brokers, broker_configs,
                group_configs, client_metrics, features, producer_id, shared_range_end, balancing,
-               partitions, relocation, access, links, later] = a;
+               partitions, relocation, access, links, bucket, deleted, later] = a;
+  const auto same_entry = [](const auto& x, const auto& y) {
+    return x.key == y.key && x.value == y.value;
+  };
   return offset == b.offset_ && epoch == b.epoch_ && cluster == b.cluster_id_ &&
          same_values(topics, b.topics_) && same_values(by_id, b.topics_by_id_) &&
-         std::ranges::equal(
-             collisions, b.collisions_,
-             [](const auto& x, const auto& y) { return x.key == y.key && x.value == y.value; }) &&
+         std::ranges::equal(collisions, b.collisions_, same_entry) &&
          same_values(brokers, b.brokers_) && same_values(broker_configs, b.broker_configs_) &&
          same_values(group_configs, b.group_configs_) &&
          same_values(client_metrics, b.client_metrics_configs_) && *features == *b.features_ &&
          producer_id == b.next_producer_id_ && balancing == b.balancing_ &&
          partitions == b.partition_count_ && relocation == b.relocation_ && *access == *b.access_ &&
          shared_range_end == b.shared_range_end_ && *links == *b.links_ &&
+         (bucket && b.bucket_ ? *bucket == *b.bucket_ : bucket == b.bucket_) &&
+         std::ranges::equal(deleted, b.deleted_tiered_topics_, same_entry) &&
          same_values(later, b.later_fields_);
 }
+
+bool enables_tiering(const Configs& topic_configs) {
+  const auto found = topic_configs.find("remote.storage.enable");
+  return found != topic_configs.end() &&
+         base::equals_ignoring_case(base::trim(found->second), "true");
+}
+
+bool Topic::is_tiered() const { return enables_tiering(configs); }
 
 const Partition* Image::partition(std::string_view name, std::int32_t index) const {
   const Topic* found = topic(name);

@@ -101,6 +101,16 @@ struct Partition {
 // Overrides by name; defaults are common/config's business.
 using Configs = std::map<std::string, std::string, std::less<>>;
 
+// What the metadata says about a topic's objects in the bucket.
+struct TopicTier {
+  // A restore created this tiered topic, and its partitions began with this leader epoch. It is 0
+  // for all other topics.
+  base::LeaderEpoch restored_epoch{0};
+  // This rises each time that tiering is turned off, which makes the earlier manifests void.
+  std::int32_t epoch = 0;
+  friend bool operator==(const TopicTier&, const TopicTier&) = default;
+};
+
 struct Topic {
   std::string name;
   base::Uuid id;
@@ -108,10 +118,13 @@ struct Topic {
   PersistentVector<Partition> partitions;  // by partition number, none missing
   Configs configs;
   std::optional<Mirror> mirror;  // It stays after the promotion.
+  TopicTier tier;
   friend bool operator==(const Topic&, const Topic&) = default;
 
   // Returns whether only a cluster link may write the topic.
   bool is_mirror() const { return mirror && !mirror->is_promoted(); }
+  // Returns whether remote.storage.enable is true.
+  bool is_tiered() const;
 };
 using TopicPtr = std::shared_ptr<const Topic>;
 using BrokerPtr = std::shared_ptr<const Broker>;
@@ -133,6 +146,7 @@ inline constexpr std::string_view kShareStateTopic = "__share_group_state";
 // Fields that this release does not know, as they came, by what they are about (later_fields.cc).
 using LaterFields = PersistentMap<std::string, std::shared_ptr<const std::string>>;
 
+struct Bucket;  // bucket.h
 struct Access;  // access.h
 std::shared_ptr<const Access> no_access();
 
@@ -142,6 +156,7 @@ class Image {
   using TopicsById = PersistentMap<base::Uuid, TopicPtr>;
   using Brokers = PersistentMap<base::BrokerId, BrokerPtr>;
   using ConfigMap = PersistentMap<std::string, std::shared_ptr<const Configs>>;
+  using DeletedTopics = PersistentMap<base::Uuid, base::Offset>;
 
   // Of the last entry applied; -1 when none.
   base::Offset offset() const { return offset_; }
@@ -207,6 +222,10 @@ class Image {
     const auto found = links_->find(name);
     return found == links_->end() ? nullptr : &found->second;
   }
+  // It is null until a broker with a bucket has reported it.
+  const Bucket* bucket() const { return bucket_.get(); }
+  // The most recently deleted topics that were ever tiered, with the offsets of their deletion.
+  const DeletedTopics& deleted_tiered_topics() const { return deleted_tiered_topics_; }
   const LaterFields& later_fields() const { return later_fields_; }
 
   // All that an image says, compared by value. What is derived from the rest counts too.
@@ -235,6 +254,8 @@ class Image {
   Relocation relocation_ = Relocation::kBefore;
   std::shared_ptr<const Access> access_ = no_access();
   std::shared_ptr<const Links> links_ = std::make_shared<Links>();
+  std::shared_ptr<const Bucket> bucket_;
+  DeletedTopics deleted_tiered_topics_;
   LaterFields later_fields_;
 };
 using ImagePtr = std::shared_ptr<const Image>;
@@ -243,6 +264,9 @@ using ImagePtr = std::shared_ptr<const Image>;
 const base::Uuid* directory_of(base::BrokerId broker, const ReplicaDirectories& directories);
 // Of the broker's replica, of which `directories` are told. Where nothing is told it may be in any.
 Storage storage_of(const Broker& broker, const ReplicaDirectories& directories);
+
+// Returns whether a topic with these overrides is tiered. The key has no default on brokers.
+bool enables_tiering(const Configs& topic_configs);
 
 // The name with every '.' as '_', or empty when it has neither.
 std::string collision_key(std::string_view name);

@@ -147,6 +147,9 @@ void with_subject(const proto::Record& record, const Image& image, const auto& v
     case proto::Record::kLinkAcl:
     case proto::Record::kMirror:
       return with_link_subject(record, image, visit);
+    case proto::Record::kBucket:
+      return visit(record.bucket(), Does::kState, fixed("bucket"));
+    case proto::Record::kDeletedTopic:  // It is derived from a record that removes its subject.
     case proto::Record::kReplicaDirectories:  // It has many subjects, and is in no snapshot.
     case proto::Record::KIND_NOT_SET:
       return;

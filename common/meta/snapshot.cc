@@ -21,6 +21,7 @@ proto::Snapshot to_snapshot(const Image& image) {
   }
   put_access(*image.access(), out);
   put_links(image, out);
+  put_bucket(image, out);
   put_later_fields(image, out);
   return out;
 }

@@ -140,6 +140,10 @@ bool fill(proto::Record::KindCase kind, base::Random& random, const Image& image
       return parse(out.mutable_replica_directories());
     case proto::Record::kRelocation:
       return parse(out.mutable_relocation());
+    case proto::Record::kBucket:
+      return parse(out.mutable_bucket());
+    case proto::Record::kDeletedTopic:
+      return parse(out.mutable_deleted_topic());
     case proto::Record::kTopic:  // the test makes one
     case proto::Record::kRemoveTopic:
     case proto::Record::kRemoveBroker:

@@ -27,6 +27,8 @@ void put_topic(const Topic& topic, proto::Snapshot& out) {
   auto* record = out.add_records()->mutable_topic();
   record->set_name(topic.name);
   to_proto(topic.id, record->mutable_topic_id());
+  record->set_restored_epoch(topic.tier.restored_epoch.value());
+  record->set_tier_epoch(topic.tier.epoch);
   std::int32_t index = 0;
   for (const Partition& each : topic.partitions) {
     auto* partition = out.add_records()->mutable_partition();
@@ -62,6 +64,7 @@ ApplyResult<void> Builder::apply_topic(const proto::TopicRecord& record) {
   topic->name = record.name();
   topic->id = id;
   topic->is_internal = is_internal_topic(record.name());
+  topic->tier = {base::LeaderEpoch(record.restored_epoch()), record.tier_epoch()};
   topics_[id] = topic;
   next_->topics_.set(topic->name, topic);
   next_->topics_by_id_.set(id, topic);
@@ -189,6 +192,7 @@ ApplyResult<void> Builder::apply_remove_topic(const proto::RemoveTopicRecord& re
   next_->collisions_.erase(collision_key(topic->name));
   next_->topics_by_id_.erase(id);
   topics_.erase(id);
+  if (topic->is_tiered() || topic->tier.epoch > 0) remember_deleted_topic(id, next_->offset_);
   return {};
 }
 
