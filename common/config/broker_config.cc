@@ -14,6 +14,7 @@
 #include "common/config/security_config.h"
 #include "common/config/share_group_config.h"
 #include "common/config/streams_group_config.h"
+#include "common/config/tier_config.h"
 
 namespace config {
 namespace {
@@ -292,6 +293,12 @@ std::expected<BrokerConfig, Error> BrokerConfig::from(GivenValues given) {
   auto security = SecurityConfig::from(config);
   if (!security) return std::unexpected(std::move(security.error()));
   config.security = std::make_shared<SecurityConfig>(*std::move(security));
+  auto tier = TierConfig::from(config);
+  if (!tier) return std::unexpected(std::move(tier.error()));
+  config.tier = std::make_shared<TierConfig>(*std::move(tier));
+  // Tools for Kafka read this key to learn whether topics can be tiered.
+  if (config.tier->has_bucket())
+    config.given.try_emplace("remote.log.storage.system.enable", "true", "moldau.s3.bucket");
   if (auto checked = check_relations(config); !checked)
     return std::unexpected(std::move(checked.error()));
   return config;

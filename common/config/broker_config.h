@@ -73,6 +73,7 @@ struct Voter {
 std::expected<std::vector<Voter>, std::string> parse_voters(std::string_view text);
 
 struct SecurityConfig;
+struct TierConfig;
 
 // Typed values. Members are named like the keys; units are in the names. The rows of *_defs.cc have
 // the defaults: what a member begins with here is never in force.
@@ -195,6 +196,7 @@ struct BrokerConfig {
   std::int32_t transactional_id_expiration_ms = 0;
 
   std::shared_ptr<const SecurityConfig> security;  // security_config.h; never null
+  std::shared_ptr<const TierConfig> tier;          // tier_config.h; never null
 
   // As they were given at start: for describe() and for what topics inherit.
   GivenValues given;

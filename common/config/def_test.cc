@@ -65,8 +65,8 @@ std::string refusal(Resource resource, std::string_view key, std::string_view va
 }
 
 // Goal: every topic config of Kafka 4.4 is there with its type and default; only
-// min.insync.replicas has a default of our own, and moldau.durability is added. Method: Kafka's
-// table.
+// min.insync.replicas has a default of our own, and three moldau.* keys are added. Method:
+// Kafka's table.
 TEST(Defs, TopicConfigsAreKafkas) {
   for (const Known& known : kKafkaTopicConfigs) {
     const Def* def = find(Resource::kTopic, known.name);
@@ -80,7 +80,7 @@ TEST(Defs, TopicConfigsAreKafkas) {
       EXPECT_EQ(def->default_value, known.default_value) << known.name;
     }
   }
-  EXPECT_EQ(defs(Resource::kTopic).size(), std::size(kKafkaTopicConfigs) + 1);
+  EXPECT_EQ(defs(Resource::kTopic).size(), std::size(kKafkaTopicConfigs) + 3);
   EXPECT_NE(find(Resource::kTopic, "moldau.durability"), nullptr);
 }
 
@@ -166,18 +166,18 @@ TEST(Defs, HoldsRanges) {
 // Goal: what has no effect is refused by name, but its default is taken however it is written.
 // Method: each type of such keys.
 TEST(Defs, RefusesWhatHasNoEffect) {
-  const Def* remote = find(Resource::kTopic, "remote.storage.enable");
-  const auto refused = parse_value(*remote, "true");
+  const Def* inert = find(Resource::kBroker, "transaction.partition.verification.enable");
+  const auto refused = parse_value(*inert, "false");
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().kind, ErrorKind::kNoEffect);
-  EXPECT_EQ(refused.error().key, "remote.storage.enable");
-  EXPECT_EQ(
-      refused.error().message,
-      "Invalid value true for configuration remote.storage.enable: remote.storage.enable has no "
-      "effect in Moldau and can only have its default false");
-  EXPECT_EQ(refusal(Resource::kTopic, "remote.storage.enable", "False"), "");
-  EXPECT_EQ(refusal(Resource::kTopic, "local.retention.ms", "-2"), "");
-  EXPECT_NE(refusal(Resource::kTopic, "local.retention.ms", "-1"), "");
+  EXPECT_EQ(refused.error().key, inert->name);
+  EXPECT_EQ(refused.error().message,
+            "Invalid value false for configuration transaction.partition.verification.enable: "
+            "transaction.partition.verification.enable has no effect in Moldau and can only have "
+            "its default true");
+  EXPECT_EQ(refusal(Resource::kBroker, inert->name, "True"), "");
+  EXPECT_EQ(refusal(Resource::kBroker, "queued.max.requests", "500"), "");
+  EXPECT_NE(refusal(Resource::kBroker, "queued.max.requests", "501"), "");
   // Moldau syncs by moldau.durability, and needs no room made beforehand: any value does no harm.
   EXPECT_EQ(refusal(Resource::kTopic, "flush.messages", "1"), "");
   EXPECT_EQ(refusal(Resource::kTopic, "preallocate", "true"), "");

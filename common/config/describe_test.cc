@@ -26,7 +26,7 @@ TEST(Describe, TopicDefaults) {
   EXPECT_FALSE(retention.is_read_only);
   EXPECT_EQ(retention.synonyms,
             (std::vector<EntrySynonym>{{"log.retention.hours", "168", Source::kDefault}}));
-  EXPECT_TRUE(entry(entries, "remote.storage.enable").is_read_only);
+  EXPECT_FALSE(entry(entries, "remote.storage.enable").is_read_only);
   const auto internal = describe_topic({{"internal.segment.bytes", "500"}}, {});
   EXPECT_EQ(entry(internal, "internal.segment.bytes").value, "500");
 }

@@ -60,6 +60,15 @@ void read_policies(const Values& values, TopicConfig& config) {
   const auto policies = split_list(values.required("cleanup.policy"));
   config.deletes = std::ranges::find(policies, "delete") != policies.end();
   config.compacts = std::ranges::find(policies, "compact") != policies.end();
+  // The controller refuses the combination, but a broker's file can still change the default.
+  if (config.remote_storage_enable) config.compacts = false;
+  if (values.required("moldau.remote.when.full") == "drop-oldest")
+    config.remote_when_full = WhenFull::kDropOldest;
+}
+
+std::int64_t local_limit(std::int64_t local, std::int64_t total) {
+  if (total < 0) return local < 0 ? -1 : local;
+  return local < 0 ? total : std::min(local, total);
 }
 
 void read_batches(const Values& values, TopicConfig& config) {
@@ -91,6 +100,14 @@ TopicConfig TopicConfig::resolve(const Overrides& overrides, const BrokerLayers&
   config.producer_id_expiration_ms =
       number<std::int64_t>(parsed_or_default(*expiration, layers.value(expiration->name)));
   return config;
+}
+
+std::int64_t TopicConfig::effective_local_retention_ms() const {
+  return local_limit(local_retention_ms, retention_ms);
+}
+
+std::int64_t TopicConfig::effective_local_retention_bytes() const {
+  return local_limit(local_retention_bytes, retention_bytes);
 }
 
 record::ValidateOptions TopicConfig::validate_options(std::int16_t produce_version,

@@ -23,6 +23,9 @@ enum class Durability : std::uint8_t {
   kReplicated,  // at once; the page cache of several brokers keeps it, as in Kafka
 };
 
+// moldau.remote.when.full: what happens when a disk fills with records that are not in the bucket.
+enum class WhenFull : std::uint8_t { kRefuse, kDropOldest };
+
 struct TopicConfig {
   Durability durability = Durability::kFsync;
 
@@ -53,6 +56,16 @@ struct TopicConfig {
   std::optional<std::int32_t> min_insync_replicas;  // nothing: base::min_in_sync() says
   bool unclean_leader_election_enable = false;
 
+  bool remote_storage_enable = false;  // A topic for which it is true never compacts.
+  bool remote_copy_disable = false;
+  bool remote_delete_on_disable = false;
+  WhenFull remote_when_full = WhenFull::kRefuse;
+  std::int64_t local_retention_ms = -2;         // -2 means the same as retention_ms.
+  std::int64_t local_retention_bytes = -2;      // -2 means the same as retention_bytes.
+  std::int64_t remote_copy_lag_ms = 0;          // -1 means the effective local retention.
+  std::int64_t remote_copy_lag_bytes = -1;      // -1 means the effective local retention.
+  std::int64_t remote_upload_max_ms = 900'000;  // -1 means no limit.
+
   bool accepts_dead_letters = false;  // Share groups may write their dead letters to this topic.
 
   ThrottledReplicas leader_throttled;    // on brokers that lead these partitions
@@ -64,6 +77,11 @@ struct TopicConfig {
 
   // Overrides that validate() would refuse are passed over: they were written by another release.
   static TopicConfig resolve(const Overrides& overrides, const BrokerLayers& layers);
+
+  // These return the local retention of a tiered topic, which is never more than its total
+  // retention. -1 means no limit.
+  std::int64_t effective_local_retention_ms() const;
+  std::int64_t effective_local_retention_bytes() const;
 
   // How a batch for this topic is to be checked.
   record::ValidateOptions validate_options(std::int16_t produce_version, base::WallMs now) const;

@@ -10,7 +10,8 @@ namespace meta {
 constexpr bool is_local_topic_config(std::string_view key) {
   return key == "min.insync.replicas" || key == "unclean.leader.election.enable" ||
          key == "leader.replication.throttled.replicas" ||
-         key == "follower.replication.throttled.replicas" || key.starts_with("moldau.");
+         key == "follower.replication.throttled.replicas" || key.starts_with("moldau.") ||
+         key.starts_with("remote.") || key.starts_with("local.retention.");
 }
 
 }  // namespace meta

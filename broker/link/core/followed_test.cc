@@ -88,8 +88,8 @@ TEST(FollowedTopics, TakesOverridesAndDefaultsThatDiffer) {
                                              {"min.compaction.lag.ms", "9"},
                                              {"retention.bytes", "-1"}}));
   const auto named = [](const char* name) { return testing::Field(&SkippedItem::name, name); };
-  EXPECT_THAT(followed.skipped, ElementsAre(named("t/remote.storage.enable"), named("t/vendor.key"),
-                                            named("t/max.compaction.lag.ms")));
+  EXPECT_THAT(followed.skipped,
+              ElementsAre(named("t/vendor.key"), named("t/max.compaction.lag.ms")));
 }
 
 // A name that ends with a star is a prefix, unless it is only that.

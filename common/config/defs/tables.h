@@ -21,6 +21,7 @@ std::span<const Def> effective_broker_group_defs();
 std::span<const Def> broker_share_defs();
 std::span<const Def> broker_streams_defs();
 std::span<const Def> broker_telemetry_defs();
+std::span<const Def> broker_tier_defs();
 std::span<const Def> effective_broker_txn_defs();
 std::span<const Def> security_defs();
 std::span<const Def> listener_defs();  // those that a listener may have for itself
@@ -42,5 +43,13 @@ std::optional<std::string> check_listeners(std::string_view text);
 std::optional<std::string> check_host_port(std::string_view text);
 std::optional<std::string> check_voters(std::string_view text);
 std::optional<std::string> check_throttled_replicas(std::string_view text);
+std::optional<std::string> check_bucket_name(std::string_view text);
+std::optional<std::string> check_bucket_prefix(std::string_view text);
+std::optional<std::string> check_bucket_endpoint(std::string_view text);
+std::optional<std::string> check_bucket_region(std::string_view text);
+std::optional<std::string> check_restore_point(std::string_view text);
+std::optional<std::string> check_upload_max(std::string_view text);
+
+inline constexpr std::string_view kWhenFull[] = {"refuse", "drop-oldest"};
 
 }  // namespace config

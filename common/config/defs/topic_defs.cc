@@ -1,4 +1,4 @@
-// The configs of topics: every one of Apache Kafka 4.4, and moldau.durability.
+// The configs of topics: every one of Apache Kafka 4.4, and those that begin with moldau.
 #include "common/config/defs/store.h"
 #include "common/config/defs/tables.h"
 #include "common/config/topic_config.h"
@@ -11,7 +11,6 @@ constexpr std::string_view kCodecs[] = {"uncompressed", "zstd", "lz4",
 constexpr std::string_view kPolicies[] = {"compact", "delete"};
 constexpr std::string_view kTimestampTypes[] = {"CreateTime", "LogAppendTime"};
 constexpr std::string_view kDurabilities[] = {"fsync", "interval", "replicated"};
-constexpr auto kDefaultOnly = Effect::kDefaultOnly;
 
 constexpr Synonym kCleanupPolicy[] = {{"log.cleanup.policy"}};
 constexpr Synonym kGzipLevel[] = {{"compression.gzip.level"}};
@@ -35,6 +34,8 @@ constexpr Synonym kDirtyRatio[] = {{"log.cleaner.min.cleanable.ratio"}};
 constexpr Synonym kMinCompactionLag[] = {{"log.cleaner.min.compaction.lag.ms"}};
 constexpr Synonym kMinInsync[] = {{"min.insync.replicas"}};
 constexpr Synonym kDurability[] = {{"moldau.durability"}};
+constexpr Synonym kUploadMax[] = {{"moldau.remote.upload.max.ms"}};
+constexpr Synonym kWhenFullDefault[] = {{"moldau.remote.when.full"}};
 constexpr Synonym kPreallocate[] = {{"log.preallocate"}};
 constexpr Synonym kCopyLagBytes[] = {{"log.remote.copy.lag.bytes"}};
 constexpr Synonym kCopyLagMs[] = {{"log.remote.copy.lag.ms"}};
@@ -150,16 +151,22 @@ constexpr Def kDefs[] = {
      .type = Type::kLong,
      .default_value = "-2",
      .allowed = {.min = -2},
-     .effect = kDefaultOnly,
+     .level = 9,
+     .default_at_any_level = true,
      .synonyms = kLocalRetentionBytes,
-     .documentation = "Bytes kept on local disks when remote storage has the rest."},
+     .store = to<&TopicConfig::local_retention_bytes>,
+     .documentation = "The bytes of a tiered partition that stay on local disks. -2 means "
+                      "retention.bytes, and -1 means no limit."},
     {.name = "local.retention.ms",
      .type = Type::kLong,
      .default_value = "-2",
      .allowed = {.min = -2},
-     .effect = kDefaultOnly,
+     .level = 9,
+     .default_at_any_level = true,
      .synonyms = kLocalRetentionMs,
-     .documentation = "Time kept on local disks when remote storage has the rest."},
+     .store = to<&TopicConfig::local_retention_ms>,
+     .documentation = "How long the segments of a tiered topic stay on local disks. -2 means "
+                      "retention.ms, and -1 means no limit."},
     {.name = "max.compaction.lag.ms",
      .type = Type::kLong,
      .default_value = "9223372036854775807",
@@ -235,6 +242,23 @@ constexpr Def kDefs[] = {
      .documentation = "When a replica counts a record as written. With fsync, after it is flushed "
                       "to disk. With interval, immediately; it is flushed within 100 ms or 256 "
                       "KiB. With replicated, immediately; the operating system flushes it."},
+    {.name = "moldau.remote.upload.max.ms",
+     .type = Type::kLong,
+     .default_value = "900000",
+     .allowed = {.min = -1, .check = check_upload_max},
+     .level = 9,
+     .synonyms = kUploadMax,
+     .store = to<&TopicConfig::remote_upload_max_ms>,
+     .documentation = "A tiered topic closes a segment for upload when its oldest record has "
+                      "waited this long, which bounds what a restore can miss. -1 means no limit."},
+    {.name = "moldau.remote.when.full",
+     .type = Type::kString,
+     .default_value = "refuse",
+     .allowed = {.one_of = kWhenFull},
+     .level = 9,
+     .synonyms = kWhenFullDefault,
+     .documentation = "Whether a tiered topic refuses writes or drops its oldest records when a "
+                      "disk fills with records that are not in the bucket."},
     {.name = "preallocate",
      .type = Type::kBoolean,
      .default_value = "false",
@@ -246,31 +270,46 @@ constexpr Def kDefs[] = {
      .type = Type::kLong,
      .default_value = "-1",
      .allowed = {.min = -1},
-     .effect = kDefaultOnly,
+     .level = 9,
+     .default_at_any_level = true,
      .synonyms = kCopyLagBytes,
-     .documentation = "Bytes that the copy in remote storage may lag behind."},
+     .store = to<&TopicConfig::remote_copy_lag_bytes>,
+     .documentation = "A closed segment is uploaded once this many bytes follow it, or once "
+                      "remote.copy.lag.ms allows it. -1 means the local retention."},
     {.name = "remote.copy.lag.ms",
      .type = Type::kLong,
      .default_value = "0",
      .allowed = {.min = -1},
-     .effect = kDefaultOnly,
+     .level = 9,
+     .default_at_any_level = true,
      .synonyms = kCopyLagMs,
-     .documentation = "Time that the copy in remote storage may lag behind."},
+     .store = to<&TopicConfig::remote_copy_lag_ms>,
+     .documentation = "A closed segment is uploaded once its newest record is this old, or once "
+                      "remote.copy.lag.bytes allows it. -1 means the local retention."},
     {.name = "remote.log.copy.disable",
      .type = Type::kBoolean,
      .default_value = "false",
-     .effect = kDefaultOnly,
-     .documentation = "Stops copying of segments to remote storage."},
+     .level = 9,
+     .default_at_any_level = true,
+     .store = to<&TopicConfig::remote_copy_disable>,
+     .documentation =
+         "Whether a tiered topic stops uploading. What is in the bucket stays readable."},
     {.name = "remote.log.delete.on.disable",
      .type = Type::kBoolean,
      .default_value = "false",
-     .effect = kDefaultOnly,
-     .documentation = "Whether turning remote storage off deletes what was stored there."},
+     .level = 9,
+     .default_at_any_level = true,
+     .store = to<&TopicConfig::remote_delete_on_disable>,
+     .documentation = "Whether remote.storage.enable may be turned off, which deletes the topic's "
+                      "records in the bucket."},
     {.name = "remote.storage.enable",
      .type = Type::kBoolean,
      .default_value = "false",
-     .effect = kDefaultOnly,
-     .documentation = "Whether old segments move to remote storage."},
+     .level = 9,
+     .default_at_any_level = true,
+     .store = to<&TopicConfig::remote_storage_enable>,
+     .documentation = "Whether the topic's closed segments are copied to the bucket "
+                      "(moldau.s3.bucket), so that local disks need only keep the newest."},
     {.name = "retention.bytes",
      .type = Type::kLong,
      .default_value = "-1",

@@ -107,7 +107,6 @@ struct Refusal {
 };
 
 constexpr std::string_view kNoPlugins = "it cannot load Java classes";
-constexpr std::string_view kNoTiers = "it has no tiered storage";
 constexpr std::string_view kNoDelegation = "it has no delegation tokens; use SCRAM or OAUTHBEARER";
 
 constexpr Refusal kRefusals[] = {
@@ -117,7 +116,8 @@ constexpr Refusal kRefusals[] = {
     {"client.quota.callback.", "it cannot load Java classes; use `moldau quota set`"},
     {"config.providers", "it cannot load Java classes; set the values in environment variables"},
     {"confluent.authorizer.access.rule.providers", "it has no role bindings; use ACLs"},
-    {"confluent.tier.enable", kNoTiers},
+    {"confluent.tier.enable",
+     "it cannot read Confluent's tiers; set moldau.s3.bucket to use its own"},
     {"controller.quorum.auto.join.enable", "add controllers with `moldau quorum add`"},
     {"cordoned.log.dirs", "it places new partitions in all log directories"},
     {"create.topic.policy.", kNoPlugins},
@@ -125,7 +125,6 @@ constexpr Refusal kRefusals[] = {
     {"delegation.token.master.key", kNoDelegation},
     {"delegation.token.secret.key", kNoDelegation},
     {"principal.builder.", "it cannot load Java classes; use ssl.principal.mapping.rules"},
-    {"remote.log.storage.system.enable", kNoTiers},
     {"sasl.kerberos.service.name", "it has no Kerberos; use SCRAM, OAUTHBEARER or mutual TLS"},
     {"sasl.oauthbearer.jwt.validator.",
      "it cannot load Java classes; use sasl.oauthbearer.jwks.endpoint.url"},
