@@ -41,6 +41,9 @@ class SharePartitions;
 class ShareStateClient;
 class Tiering;
 class TxnCoordinators;
+namespace tier {
+class RemoteReader;
+}
 
 struct Node {
   const config::BrokerConfig& config;
@@ -70,6 +73,8 @@ struct Node {
   DeadLetterWriter* dead_letters = nullptr;
   ClientMetrics* client_metrics = nullptr;
   Tiering* tiering = nullptr;  // It stays null if the broker has no bucket.
+  // Any reactor may use it. It is null exactly if `tiering` is.
+  tier::RemoteReader* remote_reader = nullptr;
   // A partition has a change of its ISR to propose: Partition::take_isr_proposal(). Any thread.
   std::function<void(std::shared_ptr<Partition>)> isr_change_wanted;
   LogDirectories* directories = nullptr;  // any thread
