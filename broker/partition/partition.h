@@ -30,6 +30,7 @@
 #include "broker/log/durability/flusher.h"
 #include "broker/log/log.h"
 #include "broker/partition/append_and_read.h"
+#include "broker/partition/replica_services.h"
 #include "broker/partition/role_and_follow.h"
 #include "broker/partition/stalled_followers.h"
 #include "broker/partition/waiters.h"
@@ -45,28 +46,6 @@
 #include "common/wire/error_code.h"
 
 namespace broker {
-
-class LogDirectory;
-class Partition;
-
-// What replicas of one broker share. All of it outlives them.
-struct ReplicaServices {
-  base::BrokerId self;
-  Flusher& flusher;
-  LogDirectory* directory = nullptr;  // takes recovery points before a log is cut
-  io::Clock* clock = nullptr;         // wall clock, for the same
-  base::Diag* diag = nullptr;
-  base::Duration lag_max = std::chrono::seconds(30);  // replica.lag.time.max.ms
-  // The partition would have its ISR changed: take_isr_proposal(). Any thread, no lock held.
-  std::function<void(std::shared_ptr<Partition>)> isr_change_wanted;
-  // The follower has a new divergence(). Any thread, no lock held.
-  std::function<void(std::shared_ptr<Partition>)> diverged;
-  // The follower took a later log start offset from its leader, and reports it once the callee has
-  // made it durable. Any thread, no lock held.
-  std::function<void(std::shared_ptr<Partition>)> start_moved;
-  // A follower does not get past this offset of the leader's log. Any thread, no lock held.
-  std::function<void(PartitionName, base::Offset)> follower_stalled;
-};
 
 class Partition final : public Flushable, public std::enable_shared_from_this<Partition> {
  public:
