@@ -1,5 +1,6 @@
 moldau_library(broker_log
-  SOURCES log.cc log_append.cc log_producers.cc log_read.cc log_removal.cc log_truncate.cc offset_lookup.cc
+  SOURCES log.cc log_append.cc log_producers.cc log_read.cc log_removal.cc log_tiers.cc log_truncate.cc
+    offset_lookup.cc
     compaction/cleaner.cc compaction/cleaning.cc compaction/compact_filter.cc compaction/compact_plan.cc
     compaction/compact_swap.cc compaction/key_map.cc compaction/log_compact.cc directories/left_partitions.cc
     directories/log_directories.cc directories/log_directory.cc directories/log_directory_move.cc
@@ -11,7 +12,8 @@ moldau_library(broker_log
     recovery/recovery.cc recovery/recovery_debt.cc recovery/recovery_extent.cc recovery/recovery_scan.cc
     recovery/scrubber.cc retention/retention.cc retention/retention_rules.cc segments/batch_scanner.cc
     segments/copy_file.cc segments/epoch_cache.cc segments/file_cache.cc segments/index_search.cc
-    segments/old_segments.cc segments/recent_batches.cc segments/segment.cc
+    segments/local_start.cc segments/old_segments.cc segments/recent_batches.cc segments/segment.cc
+    segments/segment_export.cc
   DEPS base io record broker_producer)
 moldau_test(broker_log_test PARSES
   SOURCES aborted_test.cc kafka_files_test.cc log_test.cc lookup_test.cc producers_test.cc compaction/cleaner_test.cc

@@ -52,6 +52,7 @@ void Log::set_config(const LogConfig& config) {
   config_ = config;
   // Positions in a segment are 31 bits wide.
   config_.segment_bytes = std::clamp<std::uint64_t>(config.segment_bytes, 1, INT32_MAX);
+  if (!config.tiered) copied_.reset();
   producers_.set_expiration_ms(config.producer_id_expiration_ms);
 }
 

@@ -3,9 +3,9 @@
 // thread at a time. No clock: time is an argument. No call but open, recover and close blocks for
 // longer than a write into the page cache or a read of what is cached, except where it says so.
 //
-// Invariants: start <= durable end <= end after a flush, start <= end always; batches are stored as
-// given, except for base offset and leader epoch; an offset once given is never given again unless
-// the log was truncated; once a write failed, nothing more is appended.
+// Invariants: start <= durable end <= end after a flush, start <= local start <= end always;
+// batches are stored as given, except for base offset and leader epoch; an offset once given is
+// never given again unless the log was truncated; once a write failed, nothing more is appended.
 //
 // How bytes become durable: append writes into the page cache and take_unflushed() says what has to
 // be synced, elsewhere (Flusher). How files go: retention/retention.h proposes, advance_start()
@@ -13,6 +13,7 @@
 // take_removals() give back what may now be removed, elsewhere.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -35,6 +36,7 @@
 #include "broker/log/segments/index_search.h"
 #include "broker/log/segments/recent_batches.h"
 #include "broker/log/segments/segment.h"
+#include "broker/log/segments/uncopied.h"
 #include "broker/producer/aborted.h"
 #include "broker/producer/producer_states.h"
 #include "common/base/bytes.h"
@@ -49,6 +51,9 @@
 namespace broker {
 
 class Journal;
+class LocalStartWrite;
+class SegmentExporter;
+struct LogBase;
 
 // What logs of one directory share. All of it outlives them.
 struct LogServices {
@@ -149,7 +154,7 @@ class Log {
                                                 base::WallMs now);
 
   // Whole batches from the one that contains `spec.from` on (the next one, if that offset was
-  // compacted away). Never reaches beyond one segment. ERANGE: from is not in [start, end].
+  // compacted away). Never reaches beyond one segment. ERANGE: from is not in [local start, end].
   io::IoResult<LogSlice> read(const ReadSpec& spec);
 
   // Prepares a search for the first record with a timestamp at or above `timestamp`, with
@@ -191,8 +196,8 @@ class Log {
   Removal take_removals();
 
   // Follower truncation: nothing at or above `offset` remains, nor a batch that reaches there; if
-  // that batch also holds the start, the log starts over at its start. Before this, the owner has
-  // made a recovery point at or below `offset` durable. Blocks (it waits for the medium).
+  // that batch begins below the local start, the log starts over at its start. Before this, the
+  // owner has made a recovery point at or below `offset` durable. Blocks (it waits for the medium).
   io::IoResult<void> truncate_to(base::Offset offset, base::WallMs now);
   // Drops everything; the next record gets `offset`. The owner has made recovery point 0 durable.
   io::IoResult<void> truncate_fully_and_start_at(base::Offset offset, base::WallMs now);
@@ -227,13 +232,36 @@ class Log {
   bool begin_swap(const std::shared_ptr<SegmentSwap>& swap);
   // Takes note of a swap that has ended.
   void collect_swap();
-  // No compaction from now on: the partition is deleted. Waits for one that is under way.
+  // No compaction or local retention from now on: the partition is deleted. Waits for one that is
+  // under way.
   void stop_compaction();
   // The segment that holds `offset`, or the first one. Nothing at the log end offset, and once the
   // log is closed, deleted or failed.
   std::optional<SegmentView> segment_view(base::Offset offset);
   // Grows when offsets are given anew.
   std::uint64_t truncations() const { return truncations_; }
+
+  // ---- tiered storage (log_tiers.cc). The records below the local start offset are not here.
+  base::Offset local_start_offset() const { return std::max(start_, local_start_); }
+  // The records below this offset have a copy elsewhere. It is unknown after a restart.
+  std::optional<base::Offset> copied_offset() const { return copied_; }
+  void set_copied(std::optional<base::Offset> copied);
+  Uncopied uncopied(base::Offset upper_bound) const;
+  // Returns when the segment, which is not the active one, was closed, or else opened.
+  base::WallMs closed_at(std::size_t index) const { return segments_[index + 1]->created; }
+  // Closes the active segment if it is due to be copied or freed, and returns whether it did.
+  bool roll_for_copy(base::WallMs now, bool leads);
+  // Returns false if no closed segment has records from `from` on and ends at or below the bound.
+  // This reads indexes and a snapshot.
+  io::IoResult<bool> prepare_export(base::Offset from, base::Offset upper_bound,
+                                    SegmentExporter& exporter);
+  // Returns null if no copied segment ends at or below `offset`. Once the caller has run the write,
+  // take_removals() moves the local start offset and gives those segments.
+  std::shared_ptr<LocalStartWrite> prepare_local_start(base::Offset offset);
+  io::IoResult<LogBase> log_base() const;  // This reads a snapshot.
+  // Makes an empty log, which must not end above `from.start`, continue at `from.local_start`. This
+  // blocks. A crash leaves it empty or done.
+  io::IoResult<void> start_at(const LogBase& from, base::WallMs now);
 
   // Everything that must reach the medium for the log to be durable up to its end now. Empty when
   // nothing is to do. Any number may be under way; each is marked when its work has succeeded.
@@ -310,6 +338,10 @@ class Log {
   base::Offset skip_without_aborts(base::Offset offset);
   void note_without_aborts(base::Offset from, base::Offset to);
 
+  io::IoResult<base::Bytes> snapshot_at(base::Offset offset) const;
+  void collect_local_start();
+  io::IoResult<void> reset_local_start(base::Offset local_start);
+
   void finish_swap();
   bool upkeep_due() const;
   // How much of the active segment goes along: its indexes only when they are far behind, always,
@@ -327,6 +359,9 @@ class Log {
   std::vector<base::Offset> snapshots_;             // producer snapshots on disk, rising
   base::Offset start_{0};
   base::Offset durable_start_{0};
+  base::Offset local_start_{0};  // as .moldau-local-start has it; the start may have passed it
+  std::shared_ptr<LocalStartWrite> local_start_write_;  // handed out, its success not seen yet
+  std::optional<base::Offset> copied_;
   base::Offset end_{0};
   base::Offset durable_end_{0};
   EpochCache epochs_;

@@ -173,6 +173,7 @@ void Log::take_in(Append& append, base::WallMs now) {
       recent_.clear();
     }
     const auto batch = *record::BatchView::parse(append.batches[i]);
+    if (position == 0) append.shares[share].segment->first_written = now;
     recent_.add({.base_offset = batch.base_offset(),
                  .next_offset = batch.next_offset(),
                  .position = static_cast<std::uint32_t>(position),

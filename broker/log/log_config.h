@@ -23,6 +23,11 @@ struct LogConfig {
   // cleanup.policy; both may hold, and neither keeps records for ever.
   bool deletes = true;
   bool compacted = false;
+  // remote.storage.enable; the next three count only with it, and are negative for no limit.
+  bool tiered = false;
+  std::int64_t local_retention_ms = -1;
+  std::int64_t local_retention_bytes = -1;
+  std::int64_t upload_max_ms = -1;
   // How far the active segment may run ahead of the indexes on disk: bounds what recovery reads.
   std::uint64_t checkpoint_bytes = 64 << 20;
 

@@ -153,6 +153,7 @@ void Log::take_over(Log& from) {
   epochs_ = from.epochs_;
   ++epochs_version_;
   epochs_unsaved_from_ = start_;
+  copied_ = from.copied_;
   producers_ = std::move(from.producers_);
   truncations_ = from.truncations_ + 1;
 }

@@ -70,9 +70,10 @@ io::IoResult<std::optional<std::uint64_t>> Log::position_of(std::size_t index, b
 }
 
 io::IoResult<LogSlice> Log::read(const ReadSpec& spec) {
-  if (spec.from < start_ || spec.from > end_) {
+  if (spec.from < local_start_offset() || spec.from > end_) {
     return io::io_failure(ERANGE, directory_ + ": offset " + std::to_string(spec.from.value()) +
-                                      " is outside [" + std::to_string(start_.value()) + ", " +
+                                      " is outside [" +
+                                      std::to_string(local_start_offset().value()) + ", " +
                                       std::to_string(end_.value()) + "]");
   }
   const base::Offset bound = std::min(spec.upper_bound, end_);

@@ -59,7 +59,9 @@ Removal Log::take_removals() {
   Removal removal{.directory = directory_};
   std::size_t count = 0;
   collect_swap();
-  while (count + 1 < segments_.size() && segments_[count + 1]->base() <= durable_start_) {
+  collect_local_start();
+  const base::Offset kept_from = std::max(durable_start_, local_start_);
+  while (count + 1 < segments_.size() && segments_[count + 1]->base() <= kept_from) {
     // What compaction is about to replace goes later.
     if (swap_ && segments_[count] == swap_->olds().front()) break;
     ++count;

@@ -185,7 +185,7 @@ io::IoResult<bool> Log::cut_straddles_start(base::Offset offset) const {
   const std::size_t index = index_of(offset);
   auto found = find_batch(index, offset, Wait::kMayBlock);
   if (!found) return std::unexpected(found.error());
-  return found->value && std::min(found->value->base_offset, offset) < start_;
+  return found->value && std::min(found->value->base_offset, offset) < local_start_offset();
 }
 
 io::IoResult<void> Log::truncate_to(base::Offset offset, base::WallMs now) {
@@ -195,6 +195,7 @@ io::IoResult<void> Log::truncate_to(base::Offset offset, base::WallMs now) {
     return io::io_failure(ERANGE,
                           directory_ + ": the log cannot be truncated below its log start offset");
   }
+  if (offset < local_start_) return truncate_fully_and_start_at(start_, now);
   finish_swap();
   auto straddles = cut_straddles_start(offset);
   if (!straddles) return std::unexpected(straddles.error());
@@ -208,11 +209,13 @@ io::IoResult<void> Log::truncate_to(base::Offset offset, base::WallMs now) {
   if (auto left = leave_journal(); !left) return truncated(left);
   ++truncations_;
   recent_.clear();
+  if (auto reset = reset_local_start(local_start_); !reset) return truncated(reset);
   while (segments_.size() > 1 && active().base() >= offset) {
     if (auto removed = remove_newest_segment(); !removed) return truncated(removed);
   }
   if (auto cut = cut_active(offset); !cut) return truncated(cut);
   durable_end_ = std::min(durable_end_, end_);
+  set_copied(copied_);
   if (auto removed = remove_snapshots_above(end_); !removed) return truncated(removed);
   if (epochs_.truncate_end(end_)) ++epochs_version_;
   if (auto wrote = write_epochs(); !wrote) return truncated(wrote);
@@ -238,6 +241,8 @@ io::IoResult<void> Log::truncate_fully_and_start_at(base::Offset offset, base::W
   if (auto left = leave_journal(); !left) return truncated(left);
   ++truncations_;
   recent_.clear();
+  copied_.reset();
+  if (auto reset = reset_local_start(local_start_); !reset) return truncated(reset);
   while (!segments_.empty()) {
     if (auto removed = remove_newest_segment(); !removed) {
       if (segments_.empty()) segments_.push_back(make_segment(offset, now));
@@ -246,6 +251,7 @@ io::IoResult<void> Log::truncate_fully_and_start_at(base::Offset offset, base::W
   }
   segments_.push_back(make_segment(offset, now));
   start_ = durable_start_ = end_ = durable_end_ = offset;
+  if (auto reset = reset_local_start(base::Offset(0)); !reset) return truncated(reset);
   if (auto removed = remove_snapshots_above(base::Offset(-1)); !removed) return truncated(removed);
   epochs_.clear();
   ++epochs_version_;

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "broker/log/log.h"
+#include "broker/log/segments/local_start.h"
 
 namespace broker {
 
@@ -89,6 +90,7 @@ void Log::finish_swap() {
 
 void Log::stop_compaction() {
   compaction_stopped_ = true;
+  if (local_start_write_) local_start_write_->cancel();
   finish_swap();
 }
 

@@ -101,6 +101,9 @@ class LogDirectory {
   void measure_space();
   // Full, or nearly so when it was last measured. Does not block.
   bool is_short_of_space() const { return !failed() && (health_.full() || nearly_full_); }
+  // Returns how much must be freed for a tenth of the disk to be free, as last measured. That is
+  // at least one byte while the disk is full. This does not block.
+  std::uint64_t bytes_wanted() const;
   const SyncScope& sync_scope() const { return scope_; }
   // How the process before ended.
   bool was_clean() const { return was_clean_; }
@@ -225,6 +228,7 @@ class LogDirectory {
   SyncScope scope_;
   std::vector<std::string> neighbours_;  // the other log directories on this file system
   std::atomic<bool> nearly_full_{false};
+  std::atomic<std::uint64_t> bytes_wanted_{0};
   base::Diag& diag_;
   std::unique_ptr<io::DirectoryLock> lock_;
   DirectoryIdentity identity_;

@@ -13,6 +13,8 @@ constexpr std::string_view kProbeFile = "/.moldau-space";
 constexpr std::uint64_t kProbeBytes = 1 << 20;
 // A disk is nearly full when less than a twentieth is free, as for the alert MoldauDiskNearlyFull.
 constexpr std::uint64_t kNearlyFull = 20;
+// Segments that have a copy in the bucket make room before that, while less than a tenth is free.
+constexpr std::uint64_t kRoomWanted = 10;
 
 }  // namespace
 
@@ -51,8 +53,14 @@ void LogDirectory::measure_space() {
   if (!health_.full() && !reserve_.refill()) (void)try_space();
   const auto space = disk_.space(path_);
   nearly_full_ = space && space->free_bytes < space->total_bytes / kNearlyFull;
+  const std::uint64_t room = space ? space->total_bytes / kRoomWanted : 0;
+  bytes_wanted_ = space ? room - std::min(room, space->free_bytes) : 0;
   // Another process may have filled the disk while nothing is written here.
   if (nearly_full_ && space->free_bytes < kProbeBytes && !health_.full()) (void)try_space();
+}
+
+std::uint64_t LogDirectory::bytes_wanted() const {
+  return failed() ? 0 : std::max<std::uint64_t>(bytes_wanted_, health_.full() ? 1 : 0);
 }
 
 // The previous process had already deleted these files logically, so their space is used before the

@@ -5,6 +5,7 @@
 #include <ranges>
 
 #include "broker/log/directories/partition_metadata.h"
+#include "broker/log/segments/local_start.h"
 #include "broker/log/segments/old_segments.h"
 #include "broker/log/segments/segment_name.h"
 #include "common/base/mutant.h"
@@ -14,6 +15,7 @@ namespace broker {
 io::IoResult<RecoveryReport> Recovery::run() {
   auto names = list();
   if (!names) return std::unexpected(names.error());
+  if (auto done = load_local_start(*names); !done) return std::unexpected(done.error());
   if (auto done = finish_swaps(*names); !done) return std::unexpected(done.error());
   if (auto done = sweep(*names); !done) return std::unexpected(done.error());
   if (auto done = sift_snapshots(); !done) return std::unexpected(done.error());
@@ -44,6 +46,10 @@ io::IoResult<RecoveryReport> Recovery::run() {
   if (log_.end_ < log_.start_) {
     if (auto done = restart_at(log_.start_); !done) return std::unexpected(done.error());
   }
+  if (remote_start_) {
+    log_.local_start_ = log_.start_;
+    log_.start_ = *remote_start_;
+  }
   log_.durable_start_ = log_.start_;
   if (log_.epochs_.truncate_end(log_.end_)) ++log_.epochs_version_;
   if (log_.epochs_.truncate_start(log_.start_)) ++log_.epochs_version_;
@@ -66,6 +72,7 @@ io::IoResult<Recovery::Names> Recovery::list() const {
       names.leftovers.push_back(entry.name);
       continue;
     }
+    if (name == kLocalStartFile) names.has_local_start = true;
     const auto offset = offset_of(name);
     if (!offset) continue;
     const std::string_view suffix = name.substr(kOffsetDigits);

@@ -28,8 +28,10 @@ class Recovery {
     std::set<base::Offset> swaps;
     std::vector<std::string> other_swaps;  // indexes beside those, or of a swap that never was
     std::vector<std::string> leftovers;
+    bool has_local_start = false;
   };
   io::IoResult<Names> list() const;
+  io::IoResult<void> load_local_start(const Names& names);
   io::IoResult<void> finish_swaps(Names& names);
   io::IoResult<void> sweep(const Names& names);
   io::IoResult<void> convert_old_segments(Names& names);
@@ -65,7 +67,10 @@ class Recovery {
   io::IoError damaged() const;
 
   Log& log_;
-  const OpenHints hints_;
+  // If the log has remote records, `log_start` here is the local start offset, because no file
+  // below that is needed. `remote_start_` is then the log start offset.
+  OpenHints hints_;
+  std::optional<base::Offset> remote_start_;
   RecoveryReport report_;
   bool changed_ = false;              // names or contents: to be synced
   base::Offset trusted_{0};           // indexes and producers below it were believed

@@ -1,13 +1,33 @@
-// This part of recovery finds out where a copied log starts, and whether segments are missing
-// before the newest one.
+// This part of recovery finds out where a copied or tiered log starts, and whether segments are
+// missing before the newest one.
+#include <algorithm>
+#include <cerrno>
 #include <cstdint>
 #include <optional>
 #include <string>
 
 #include "broker/log/recovery/recovery.h"
+#include "broker/log/segments/local_start.h"
 #include "common/base/mutant.h"
 
 namespace broker {
+
+io::IoResult<void> Recovery::load_local_start(const Names& names) {
+  if (!names.has_local_start || MUTANT("tier-forgets-the-local-start")) return {};
+  auto found = read_local_start(log_.services_.disk, log_.directory_);
+  if (!found && found.error().code == EBADMSG && hints_.tolerate_loss) {
+    found = LocalStart{.local_start = names.logs.empty() ? base::Offset(0) : *names.logs.begin()};
+    if (auto wrote = write_local_start(log_.services_.disk, log_.directory_, *found); !wrote) {
+      return wrote;
+    }
+  }
+  if (!found) return std::unexpected(found.error());
+  log_.local_start_ = found->local_start;
+  const base::Offset start = std::max(hints_.log_start, found->start);
+  if (found->local_start > start) remote_start_ = start;
+  hints_.log_start = std::max(start, found->local_start);
+  return {};
+}
 
 // The start offset of a copied log stayed behind in the other cluster's checkpoint. Both Apache
 // Kafka and Moldau also move the first leader epoch entry up to it. Segments below the start are

@@ -315,7 +315,7 @@ io::IoResult<void> Recovery::apply_cut() {
 io::IoResult<void> Recovery::restart_at(base::Offset start) {
   // The batches that tell the newest epoch go: it is written down first.
   log_.epochs_.truncate_end(start);
-  log_.epochs_.truncate_start(start);
+  log_.epochs_.truncate_start(remote_start_.value_or(start));
   ++log_.epochs_version_;
   if (auto wrote = log_.write_epochs(); !wrote) return wrote;
   while (!log_.segments_.empty()) {

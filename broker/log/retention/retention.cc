@@ -1,5 +1,6 @@
 #include "broker/log/retention/retention.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <vector>
 
@@ -21,6 +22,21 @@ base::Offset retention_start(Log& log, base::WallMs now, base::Offset upper_boun
   const bool is_due = *start > log.start_offset() || log.services().health.full();
   if (*start == log.end_offset() && is_due) log.roll_for_removal(now);
   return *start;
+}
+
+base::Offset local_retention_start(Log& log, base::WallMs now) {
+  const LogConfig& config = log.config();
+  const auto copied = log.copied_offset();
+  if (!copied) return log.local_start_offset();
+  const auto start = first_retained_offset(
+      log, {.limits = {.ms = config.local_retention_ms, .bytes = config.local_retention_bytes},
+            .now = now,
+            .upper_bound = *copied});
+  if (start) return std::max(*start, log.local_start_offset());
+  log.services().diag.error("log",
+                            "local retention is skipped, because the time index cannot be read",
+                            {{"log", log.directory()}, {"error", start.error().what}});
+  return log.local_start_offset();
 }
 
 io::IoResult<base::Offset> first_retained_offset(Log& log, const RetentionCheck& check) {

@@ -15,6 +15,10 @@ namespace broker {
 // the active segment. A time index that cannot be read is logged, and nothing is to be deleted.
 base::Offset retention_start(Log& log, base::WallMs now, base::Offset upper_bound);
 
+// Returns the local start offset that local.retention.ms and local.retention.bytes call for, which
+// is never above the copied offset. The caller passes it to Log::prepare_local_start().
+base::Offset local_retention_start(Log& log, base::WallMs now);
+
 // Evaluates any limits and leaves the log's segments as they are. This may read the last entry of
 // the time index of each expired segment, and of the next segment.
 io::IoResult<base::Offset> first_retained_offset(Log& log, const RetentionCheck& check);

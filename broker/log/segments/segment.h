@@ -67,8 +67,9 @@ class Segment {
   std::int64_t last_time_entry = -1;  // timestamp of the newest time entry
   std::optional<base::WallMs> first_batch_timestamp;
   base::WallMs created = 0;
-  base::WallMs written = 0;             // last, by this process
-  std::optional<base::Bytes> snapshot;  // producers as of base(), to be written
+  base::WallMs written = 0;                   // last, by this process
+  std::optional<base::WallMs> first_written;  // unset if an earlier process did that
+  std::optional<base::Bytes> snapshot;        // producers as of base(), to be written
 
   bool is_durable() const { return durable_size >= size && durable_cuts == cuts; }
   // Begins an empty segment, with nothing in any file.
