@@ -66,6 +66,10 @@ struct ReadAnswer {
   base::Offset high_watermark{-1};
   base::Offset last_stable{-1};
   base::Offset log_start{-1};
+  base::Offset local_start{-1};
+  std::optional<base::Offset> copied;  // the bucket has the records below it
+  // Set instead of `slice` for a consumer at the leader: only the bucket has what it may read next.
+  bool remote = false;
   std::optional<LogSlice> slice;  // none when there is nothing to read
   // Set instead of `slice` when the place must be brought into the page cache first.
   std::optional<io::FileSlice> cold;
@@ -76,6 +80,19 @@ struct ReadAnswer {
   std::optional<base::BrokerId> read_there;
   bool throttled = false;  // what this follower copies counts against the leader's throttle
   bool held_back = false;  // so that nothing was read
+};
+
+// What Partition::bounds() returns.
+struct PartitionBounds {
+  base::Offset start, visible, last_stable, durable, end;
+  base::LeaderEpoch leader_epoch;
+  std::uint64_t size_bytes = 0;
+  bool is_leader = false;
+  base::BrokerId leader{-1};
+  base::Offset epoch_start{0};         // of this leadership: its records begin here
+  base::Offset leader_watermark{0};    // as the leader told it last; 0 when leading
+  base::Offset local_start{0};         // only the bucket has the records from `start` to here
+  std::optional<base::Offset> copied;  // the bucket has the records below; unset while unknown
 };
 
 }  // namespace broker

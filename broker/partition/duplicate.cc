@@ -10,7 +10,7 @@ namespace {
 
 // Returns the first batch that ends above `offset`, or no bytes if the log has none.
 io::IoResult<base::Bytes> read_batch(Log& log, base::Offset offset) {
-  if (offset < log.start_offset()) return base::Bytes();
+  if (offset < log.local_start_offset()) return base::Bytes();
   const auto slice = log.read(
       {.from = offset, .upper_bound = log.end_offset(), .bytes_max = 1, .may_block = true});
   if (!slice) return std::unexpected(slice.error());

@@ -16,6 +16,10 @@ LogConfig log_config(const config::TopicConfig& config) {
   out.producer_id_expiration_ms = config.producer_id_expiration_ms;
   out.deletes = config.deletes;
   out.compacted = config.compacts;
+  out.tiered = config.remote_storage_enable;
+  out.local_retention_ms = config.effective_local_retention_ms();
+  out.local_retention_bytes = config.effective_local_retention_bytes();
+  out.upload_max_ms = config.remote_upload_max_ms;
   return out;
 }
 

@@ -19,7 +19,7 @@ Partition::Partition(Identity identity, std::unique_ptr<Log> log,
       flusher_(&services.flusher),
       log_(std::move(log)),
       config_(std::move(config)),
-      high_watermark_(std::clamp(high_watermark, log_->start_offset(), log_->end_offset())) {
+      high_watermark_(std::clamp(high_watermark, log_->local_start_offset(), log_->end_offset())) {
   log_->producers().on_high_watermark(high_watermark_);
 }
 
@@ -64,8 +64,10 @@ base::Offset Partition::stable_locked() const {
 void Partition::append(std::span<BatchAppend* const> batches, base::WallMs now,
                        AppendOrigin origin) {
   Woken woken;
+  bool wants_manifest = false;
   {
     base::Lock lock(mutex_);
+    wants_manifest = manifest_wait_.role.has_value();
     std::vector<BatchAppend*> run;
     run.reserve(batches.size());
     for (BatchAppend* append : batches) {
@@ -82,9 +84,10 @@ void Partition::append(std::span<BatchAppend* const> batches, base::WallMs now,
       if (admit_locked(*append, origin)) run.push_back(append);
     }
     write_locked(run, now);
-    woken = after_change_locked();
+    if (!cutting_) woken = after_change_locked();
   }
   Waiters::tell(std::move(woken));
+  if (wants_manifest) want_manifest();
 }
 
 bool Partition::admit_locked(BatchAppend& append, AppendOrigin origin) {
@@ -207,10 +210,12 @@ ErrorCode Partition::check_reader_locked(const ReadRequest& request, ReadAnswer&
     return *request.leader_epoch < leader_epoch_ ? ErrorCode::kFencedLeaderEpoch
                                                  : ErrorCode::kUnknownLeaderEpoch;
   }
-  if (!leading_ && (request.follower || !request.any_replica || cutting_)) {
+  if (!leading_ && (request.follower || !request.any_replica || cutting_ || manifest_wait_.role)) {
     return ErrorCode::kNotLeaderOrFollower;
   }
   answer.log_start = log_->start_offset();
+  answer.local_start = log_->local_start_offset();
+  answer.copied = log_->copied_offset();
   if (request.last_fetched_epoch && !MUTANT("node-finds-no-divergence")) {
     const auto end = end_of_epoch_locked(*request.last_fetched_epoch);
     if (!end) return leading_ ? ErrorCode::kOffsetOutOfRange : ErrorCode::kNotLeaderOrFollower;
@@ -224,7 +229,9 @@ ErrorCode Partition::check_reader_locked(const ReadRequest& request, ReadAnswer&
     // place.
     return leading_ ? ErrorCode::kOffsetOutOfRange : ErrorCode::kNotLeaderOrFollower;
   }
-  return ErrorCode::kNone;
+  if (request.from >= answer.local_start) return ErrorCode::kNone;
+  if (request.follower) return ErrorCode::kOffsetMovedToTieredStorage;
+  return leading_ ? ErrorCode::kNone : ErrorCode::kNotLeaderOrFollower;
 }
 
 ErrorCode Partition::note_progress_locked(const ReadRequest& request) {
@@ -249,8 +256,10 @@ ReadAnswer Partition::read(const ReadRequest& request) {
   Woken woken;
   bool wants_change = false;
   bool is_stalled = false;
+  bool wants_manifest = false;
   {
     base::Lock lock(mutex_);
+    wants_manifest = manifest_wait_.role && !request.follower;
     answer.error = check_reader_locked(request, answer);
     if (answer.error == ErrorCode::kNone && !answer.diverging && request.follower &&
         request.follower->is_progress) {
@@ -263,7 +272,12 @@ ReadAnswer Partition::read(const ReadRequest& request) {
       answer.last_stable = stable_locked();
     }
     if (answer.error == ErrorCode::kNone && !answer.diverging) {
-      if (leading_) answer.read_there = leading_->reader_among(request.nearby, request.from);
+      // A follower may have freed any copied segment, and would send the consumer back.
+      const bool is_on_followers =
+          !config_->remote_storage_enable || (answer.copied && request.from >= *answer.copied);
+      if (leading_ && is_on_followers) {
+        answer.read_there = leading_->reader_among(request.nearby, request.from);
+      }
       if (!answer.read_there) read_locked(request, answer);
       // A follower on a full disk asks for one byte, and does not mean to advance.
       const bool wants_records =
@@ -275,6 +289,7 @@ ReadAnswer Partition::read(const ReadRequest& request) {
   }
   Waiters::tell(std::move(woken));
   if (wants_change) want_isr_change();
+  if (wants_manifest) want_manifest();
   if (is_stalled && services_.follower_stalled) services_.follower_stalled(name(), request.from);
   return answer;
 }
@@ -292,6 +307,8 @@ void Partition::read_locked(const ReadRequest& request, ReadAnswer& answer) {
                                                       : answer.high_watermark;
   if (request.from >= bound && !request.follower && leading_) sync_for_waiter_locked();
   if (request.from >= bound || (request.bytes_max == 0 && !request.at_least_one_batch)) return;
+  answer.remote = request.from < answer.local_start;
+  if (answer.remote) return;
   std::uint32_t bytes_max = request.bytes_max;
   answer.throttled = request.follower && is_throttled_locked(request.follower->id);
   if (answer.throttled) {

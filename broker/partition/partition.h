@@ -47,6 +47,9 @@
 
 namespace broker {
 
+struct SegmentExport;
+struct TierState;
+
 class Partition final : public Flushable, public std::enable_shared_from_this<Partition> {
  public:
   struct Identity {
@@ -169,6 +172,27 @@ class Partition final : public Flushable, public std::enable_shared_from_this<Pa
   void repair_mirror(LeaderAnswer answer, io::Executor& home,
                      std::move_only_function<void(Followed)> done);
 
+  // ---- tiered storage (partition_tiers.cc)
+  TierState tier_state();
+  // The leader's manifest ends at `copied`. Returns false unless the replica leads in that epoch.
+  bool set_copied(base::LeaderEpoch leader_epoch, base::Offset copied);
+  // Closes the active segment if it is due to be copied or freed.
+  void roll_for_upload(base::WallMs now);
+  // Returns the leader's records from `from` to the end of their segment, or nothing until that is
+  // closed and stable. This reads them all, mostly without the lock. EBADMSG: one is damaged.
+  io::IoResult<std::optional<SegmentExport>> export_segment(base::LeaderEpoch leader_epoch,
+                                                            base::Offset from);
+  // Returns what a follower below the leader's local start offset needs. This reads a small file.
+  std::expected<LogBase, wire::ErrorCode> log_base(base::LeaderEpoch leader_epoch);
+  // A leader that may lack records of the bucket serves nothing until one of these two is called.
+  // The second empties its log, which must still end at `end`, and continues behind the bucket's
+  // records, aborting the transactions that are open there. `done` is called as by repair().
+  void end_manifest_wait(base::LeaderEpoch leader_epoch);
+  void continue_at(LogBase from, base::LeaderEpoch leader_epoch, base::Offset end,
+                   io::Executor& home, std::move_only_function<void(Followed)> done);
+  // A client was refused. If the leader waits for its manifest, that is loaded before others.
+  void want_manifest();
+
   // ---- forwarding
   // These count the batches that are with a link's forwarder. Until the last one has returned,
   // later batches take the same way, so that they do not overtake it after a promotion.
@@ -186,15 +210,7 @@ class Partition final : public Flushable, public std::enable_shared_from_this<Pa
   std::map<base::BrokerId, Leadership::Progress> followers();
 
   // Under the lock: everything about the log that the APIs ask for.
-  struct Bounds {
-    base::Offset start, visible, last_stable, durable, end;
-    base::LeaderEpoch leader_epoch;
-    std::uint64_t size_bytes = 0;
-    bool is_leader = false;
-    base::BrokerId leader{-1};
-    base::Offset epoch_start{0};       // of this leadership: its records begin here
-    base::Offset leader_watermark{0};  // as the leader told it last; 0 when leading
-  };
+  using Bounds = PartitionBounds;
   Bounds bounds();
   // What clients wrote to and read from this replica since it was opened. Without the lock.
   struct Traffic {
@@ -267,6 +283,7 @@ class Partition final : public Flushable, public std::enable_shared_from_this<Pa
   struct Cut {
     base::Offset to{0};
     bool fully = false;
+    const LogBase* log_base = nullptr;  // The emptied log continues behind remote records.
   };
 
   wire::ErrorCode refusal_locked() const MOLDAU_REQUIRES(mutex_);
@@ -301,7 +318,10 @@ class Partition final : public Flushable, public std::enable_shared_from_this<Pa
   Followed take_locked(const LeaderAnswer& answer) MOLDAU_REQUIRES(mutex_);
   Followed judge_cut_locked(const LeaderAnswer& answer, base::Offset leader_end)
       MOLDAU_REQUIRES(mutex_);
-  Followed cut_log(const LeaderAnswer& answer, bool leads_mirror);
+  void repair_as(bool leads, LeaderAnswer answer, io::Executor& home,
+                 std::move_only_function<void(Followed)> done);
+  bool may_cut_locked(const LeaderAnswer& answer, bool leads) const MOLDAU_REQUIRES(mutex_);
+  Followed cut_log(const LeaderAnswer& answer, bool leads);
   // Without the lock: while `cutting_`, nobody else touches the log.
   io::IoResult<void> carry_out(const Cut& cut) MOLDAU_UNCHECKED_LOCKS;
   void request_durable_locked() MOLDAU_REQUIRES(mutex_);
@@ -317,7 +337,16 @@ class Partition final : public Flushable, public std::enable_shared_from_this<Pa
       MOLDAU_REQUIRES(mutex_);
   Followed take_from_source_locked(const LeaderAnswer& answer) MOLDAU_REQUIRES(mutex_);
   Woken suspend_leadership_locked() MOLDAU_REQUIRES(mutex_);
-  void abort_mirrored_transactions_locked() MOLDAU_REQUIRES(mutex_);
+  void abort_orphaned_transactions_locked() MOLDAU_REQUIRES(mutex_);
+
+  bool leads_in_locked(base::LeaderEpoch leader_epoch) const MOLDAU_REQUIRES(mutex_);
+  bool awaits_manifest_locked(const PartitionRole& role, base::Instant now) MOLDAU_REQUIRES(mutex_);
+  void end_manifest_wait_locked(Woken& woken) MOLDAU_REQUIRES(mutex_);
+  std::expected<Cut, std::string> plan_start_locked(const LogBase& from) const
+      MOLDAU_REQUIRES(mutex_);
+  io::IoResult<void> start_log_at(const LogBase& from) MOLDAU_UNCHECKED_LOCKS;
+  void limit_manifest_wait();
+  void leave_tiering();
 
   const Identity identity_;
   const ReplicaServices services_;
@@ -338,7 +367,9 @@ class Partition final : public Flushable, public std::enable_shared_from_this<Pa
   // The other log starts here, inside a batch. This log was emptied to start at that batch.
   std::optional<base::Offset> other_start_ MOLDAU_GUARDED_BY(mutex_);
   std::optional<base::LeaderEpoch> protected_from_ MOLDAU_GUARDED_BY(mutex_);
-  // This is the promoted epoch, until this leader has aborted the transactions from before it.
+  ManifestWait manifest_wait_ MOLDAU_GUARDED_BY(mutex_);
+  // The epoch of a promotion or a restore, until this leader has aborted the transactions from
+  // before it.
   std::optional<base::LeaderEpoch> aborts_before_ MOLDAU_GUARDED_BY(mutex_);
   std::optional<Divergence> divergence_ MOLDAU_GUARDED_BY(mutex_);
   wire::ErrorCode closed_ MOLDAU_GUARDED_BY(mutex_) = wire::ErrorCode::kNone;

@@ -101,8 +101,13 @@ Followed Partition::take_locked(const LeaderAnswer& answer) {
   if (is_full(directory_) && !answer.diverging) {
     (void)log_->advance_start(std::min(answer.log_start, log_->end_offset()));
     high_watermark_ = std::max(high_watermark_, log_->start_offset());
+    if (answer.copied && !answer.out_of_range) {
+      log_->set_copied(std::min(*answer.copied, answer.fetch_offset));
+    }
     return failure("");  // it backs off without a warning: the full disk was reported
   }
+  // The leader has found no divergence, so the bucket has all records of this log.
+  if (answer.moved_to_tier) return {.kind = Followed::Kind::kNeedsTruncation};
   if (answer.out_of_range) return judge_cut_locked(answer, answer.log_start);
   if (answer.diverging) {
     // Compaction may have removed a whole epoch from the leader's log. This log is then truncated
@@ -136,6 +141,7 @@ Followed Partition::take_locked(const LeaderAnswer& answer) {
                                  : std::min({answer.high_watermark, agreed, log_->end_offset()});
   high_watermark_ = std::max(high_watermark_, known);
   leader_watermark_ = answer.high_watermark;
+  if (answer.copied) log_->set_copied(std::min(*answer.copied, agreed));
   if (answer.log_start > log_->start_offset()) {
     (void)log_->advance_start(std::min(answer.log_start, log_->end_offset()));
     high_watermark_ = std::max(high_watermark_, log_->start_offset());
@@ -168,15 +174,21 @@ Followed Partition::judge_cut_locked(const LeaderAnswer& answer, base::Offset le
 
 void Partition::repair(LeaderAnswer answer, io::Executor& home,
                        std::move_only_function<void(Followed)> done) {
+  repair_as(false, std::move(answer), home, std::move(done));
+}
+
+void Partition::repair_as(bool leads, LeaderAnswer answer, io::Executor& home,
+                          std::move_only_function<void(Followed)> done) {
   answer.records = {};
   auto result = std::make_shared<Followed>();
-  home.blocking(
-      [self = shared_from_this(), answer, result] { *result = self->cut_log(answer, false); },
-      [result, done = std::move(done)]() mutable { done(std::move(*result)); });
+  home.blocking([self = shared_from_this(), answer, leads,
+                 result] { *result = self->cut_log(answer, leads); },
+                [result, done = std::move(done)]() mutable { done(std::move(*result)); });
 }
 
 std::expected<Partition::Cut, std::string> Partition::plan_cut_locked(
     const LeaderAnswer& answer) const {
+  if (answer.log_base) return plan_start_locked(*answer.log_base);
   if (answer.out_of_range) {
     if (answer.log_start.value() < 0) return std::unexpected("the leader sent no log start offset");
     return Cut{answer.log_start, true};
@@ -205,29 +217,36 @@ std::expected<Partition::Cut, std::string> Partition::plan_cut_locked(
   return Cut{to, to < log_->start_offset()};
 }
 
-Followed Partition::cut_log(const LeaderAnswer& answer, bool leads_mirror) {
+bool Partition::may_cut_locked(const LeaderAnswer& answer, bool leads) const {
+  if (!leads) return follows_locked(answer.leader_epoch);
+  const bool is_current = answer.log_base ? leads_in_locked(answer.leader_epoch) &&
+                                                log_->end_offset() == answer.fetch_offset
+                                          : leads_mirror_locked(answer.leader_epoch);
+  // A new Leadership would not know of members that the controller may yet add to the ISR.
+  return is_current && (!leading_ || (!leading_->under_way() && leading_->maximal_isr().size() ==
+                                                                    leading_->set().isr.size()));
+}
+
+Followed Partition::cut_log(const LeaderAnswer& answer, bool leads) {
   Cut cut;
   Woken suspended;
   {
     base::Lock lock(mutex_);
     if (exchanging_) return failure(name().to_string() + " is moving to another log directory");
-    // A new Leadership would not know of members that the controller may yet add to the ISR.
-    const bool is_current =
-        leads_mirror ? leads_mirror_locked(answer.leader_epoch) && !leading_->under_way() &&
-                           leading_->maximal_isr().size() == leading_->set().isr.size()
-                     : follows_locked(answer.leader_epoch);
-    if (!is_current) return {.kind = Followed::Kind::kStale};
+    if (!may_cut_locked(answer, leads)) return {.kind = Followed::Kind::kStale};
     if (log_->failed()) return failure(log_->failed()->what);
     auto planned = plan_cut_locked(answer);
     if (!planned) return failure(name().to_string() + ": " + planned.error());
     cut = *planned;
+    // Remote records cannot be truncated here. The log is emptied, and keeps its start offset.
+    if (!cut.fully && cut.to < log_->local_start_offset()) cut = {log_->start_offset(), true};
     bounds_before_cut_ = bounds_locked();
-    if (leads_mirror) suspended = suspend_leadership_locked();
+    if (leads) suspended = suspend_leadership_locked();
     cutting_ = true;
     ++works_under_way_;
   }
   Waiters::tell(std::move(suspended));
-  const auto carried_out = carry_out(cut);
+  const auto carried_out = cut.log_base != nullptr ? start_log_at(*cut.log_base) : carry_out(cut);
   Woken woken;
   {
     base::Lock lock(mutex_);
@@ -235,8 +254,12 @@ Followed Partition::cut_log(const LeaderAnswer& answer, bool leads_mirror) {
     work_ended_locked();
     if (cut.fully && carried_out) high_watermark_ = cut.to;
     high_watermark_ = std::min(high_watermark_, log_->end_offset());
+    if (leads && answer.log_base && carried_out) {
+      manifest_wait_.ended_in = manifest_wait_.continued_in = leader_epoch_;
+    }
     // A fetch below the other log's start would be out of range, and would undo this cut.
-    const bool is_inside_batch = cut.fully && !answer.out_of_range && !answer.diverging;
+    const bool is_inside_batch =
+        cut.fully && !answer.out_of_range && !answer.diverging && !answer.log_base;
     other_start_ = is_inside_batch ? std::optional(bounds_before_cut_.start) : std::nullopt;
     parted_at_.reset();
     if (config_after_cut_) log_->set_config(*std::exchange(config_after_cut_, std::nullopt));

@@ -112,21 +112,21 @@ Followed Partition::take_from_source_locked(const LeaderAnswer& answer) {
 
 void Partition::repair_mirror(LeaderAnswer answer, io::Executor& home,
                               std::move_only_function<void(Followed)> done) {
-  answer.records = {};
-  auto result = std::make_shared<Followed>();
-  home.blocking(
-      [self = shared_from_this(), answer, result] { *result = self->cut_log(answer, true); },
-      [result, done = std::move(done)]() mutable { done(std::move(*result)); });
+  repair_as(true, std::move(answer), home, std::move(done));
 }
 
 // A high watermark never falls within one Leadership, and what the followers have reported is void
 // after a cut. So the replica begins a new one in the same epoch when the cut has ended.
 Partition::Woken Partition::suspend_leadership_locked() {
+  if (manifest_wait_.role) {
+    role_after_cut_.emplace(*manifest_wait_.role, services_.clock->now());
+    return {};
+  }
   role_after_cut_.emplace(PartitionRole{.leader = leader_,
                                         .set = leading_->set(),
                                         .live = leading_->live(),
                                         .protected_from = protected_from_,
-                                        .is_mirror = true},
+                                        .is_mirror = is_mirror()},
                           services_.clock->now());
   high_watermark_ = visible_locked();
   leading_.reset();
@@ -138,13 +138,22 @@ Partition::Woken Partition::suspend_leadership_locked() {
 
 // Every leader of a promoted topic looks, because an earlier one may have died before its markers
 // were committed. A transaction whose records are all deleted can be aborted whoever owns it.
-void Partition::abort_mirrored_transactions_locked() {
-  if (!aborts_before_ || !leading_ || MUTANT("link-leaves-transactions-open")) return;
+// The same goes for a restored topic. Only stable records are copied to the bucket, so a
+// transaction that is open among the remote records has lost its marker too.
+void Partition::abort_orphaned_transactions_locked() {
+  if (!leading_ || is_mirror() || MUTANT("link-leaves-transactions-open")) return;
+  const base::Offset local_start = log_->local_start_offset();
+  const auto is_remote = [&, has_remote = local_start > log_->start_offset()](const auto& first) {
+    return has_remote && first && *first < local_start;
+  };
+  if (!aborts_before_ && !is_remote(log_->producers().first_unstable_offset())) return;
   const base::WallMs now = services_.clock->wall_ms();
   std::vector<base::Bytes> markers;
   for (const ProducerEntry* entry : log_->producers().with_open_transactions()) {
     const base::Offset last = entry->last_data_offset();
-    if (last >= log_->start_offset() && log_->epochs().epoch_at(last) >= aborts_before_) continue;
+    const bool is_foreign = aborts_before_ && (last < log_->start_offset() ||
+                                               log_->epochs().epoch_at(last) < aborts_before_);
+    if (!is_foreign && !is_remote(entry->current_txn_first_offset)) continue;
     markers.push_back(record::build_end_txn_marker(
         {.commit = false, .coordinator_epoch = std::max(entry->coordinator_epoch, 0)},
         entry->producer_id, entry->producer_epoch, now));

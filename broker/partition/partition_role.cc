@@ -21,14 +21,19 @@ void Partition::become(PartitionRole role, base::Instant now) {
     become_locked(role, now, woken);
   }
   Waiters::tell(std::move(woken));
+  leave_tiering();
 }
 
 void Partition::become_locked(const PartitionRole& role, base::Instant now, Woken& woken) {
   if (role.set.leader_epoch < leader_epoch_) return;
   const bool is_new_epoch = role.set.leader_epoch > leader_epoch_;
   in_sync_ = std::ranges::find(role.set.isr, services_.self) != role.set.isr.end();
-  protected_from_ = role.protected_from;
-  const bool leads = role.leader == services_.self ||
+  // An unclean leader may take records out of the manifest.
+  if (std::exchange(protected_from_, role.protected_from) != role.protected_from) {
+    log_->set_copied(std::nullopt);
+  }
+  const bool waits = awaits_manifest_locked(role, now);
+  const bool leads = (role.leader == services_.self && !waits) ||
                      (leading_.has_value() && MUTANT("node-leads-on-when-replaced"));
   if (!is_new_epoch && leads == leading_.has_value()) {
     leader_ = role.leader;
@@ -44,7 +49,10 @@ void Partition::become_locked(const PartitionRole& role, base::Instant now, Woke
     parted_at_.reset();
     if (is_new_epoch) other_start_.reset();
     const bool was_mirror = is_mirror_.exchange(role.is_mirror, std::memory_order_acq_rel);
-    aborts_before_ = role.is_mirror ? std::nullopt : role.promoted_epoch;
+    aborts_before_ =
+        role.is_mirror
+            ? std::nullopt
+            : std::max({role.promoted_epoch, role.restored_epoch, manifest_wait_.continued_in});
     if (leads) divergence_.reset();
     if (leads && !role.is_mirror) {
       log_->assign_epoch(leader_epoch_, log_->end_offset());
@@ -68,7 +76,7 @@ void Partition::become_locked(const PartitionRole& role, base::Instant now, Woke
       waiters_.take(woken, ErrorCode::kNotLeaderOrFollower,
                     [](const Waiter& waiter) { return waiter.wanted == Wanted::kCommitted; });
     }
-    abort_mirrored_transactions_locked();
+    abort_orphaned_transactions_locked();
   }
   std::ranges::move(after_change_locked(), std::back_inserter(woken));
 }
@@ -78,6 +86,7 @@ void Partition::set_live(std::shared_ptr<const LiveBrokers> live) {
   {
     base::Lock lock(mutex_);
     if (role_after_cut_) role_after_cut_->first.live = live;
+    if (manifest_wait_.role) manifest_wait_.role->live = live;
     if (!leading_ || closed_ != ErrorCode::kNone) return;
     leading_->on_live(std::move(live));
     woken = after_change_locked();
@@ -113,13 +122,15 @@ void Partition::on_isr_answer(const IsrProposal& asked, const IsrAnswer& answer)
 }
 
 void Partition::check_isr(base::Instant now) {
+  limit_manifest_wait();
+  leave_tiering();
   Woken woken;
   bool wants_change = false;
   {
     base::Lock lock(mutex_);
     if (!leading_ || closed_ != ErrorCode::kNone) return;
     leading_->on_time(now);
-    abort_mirrored_transactions_locked();
+    abort_orphaned_transactions_locked();
     woken = after_change_locked();
     wants_change = leading_->wants_change();
   }

@@ -100,7 +100,9 @@ Partition::Bounds Partition::bounds_locked() const {
           .is_leader = leading_.has_value(),
           .leader = leader_,
           .epoch_start = leading_ ? leading_->epoch_start() : base::Offset(0),
-          .leader_watermark = leading_ ? base::Offset(0) : leader_watermark_};
+          .leader_watermark = leading_ ? base::Offset(0) : leader_watermark_,
+          .local_start = log_->local_start_offset(),
+          .copied = log_->copied_offset()};
 }
 
 std::optional<EpochStart> Partition::end_of_epoch(base::LeaderEpoch asked) {
@@ -131,8 +133,12 @@ void Partition::set_config(std::shared_ptr<const config::TopicConfig> config,
     if (log_->wants_flush() && log_->failed() == std::nullopt) {
       flusher_->request_sync(shared_from_this());
     }
+    if (manifest_wait_.role && !config_->remote_storage_enable && closed_ == ErrorCode::kNone) {
+      end_manifest_wait_locked(woken);
+    }
   }
   Waiters::tell(std::move(woken));
+  leave_tiering();
 }
 
 void Partition::close(ErrorCode why) {

@@ -34,6 +34,8 @@ struct ReplicaServices {
   std::function<void(std::shared_ptr<Partition>)> start_moved;
   // A follower does not get past this offset of the leader's log. Any thread, no lock held.
   std::function<void(PartitionName, base::Offset)> follower_stalled;
+  // A client needs a leader that waits for its manifest. Any thread, no lock held.
+  std::function<void(std::shared_ptr<Partition>)> manifest_wanted;
 };
 
 }  // namespace broker

@@ -11,8 +11,11 @@
 #include "broker/replica/leadership.h"
 #include "common/base/bytes.h"
 #include "common/base/ids.h"
+#include "common/base/time.h"
 
 namespace broker {
+
+struct LogBase;
 
 // What the metadata makes of this replica.
 struct PartitionRole {
@@ -26,6 +29,18 @@ struct PartitionRole {
   bool is_mirror = false;
   // The topic was a mirror before this leader epoch. Earlier transactions have no coordinator here.
   std::optional<base::LeaderEpoch> promoted_epoch;
+  // The topic was restored from the bucket with this leader epoch, and the same holds.
+  std::optional<base::LeaderEpoch> restored_epoch;
+};
+
+// The state of a leader that may lack records of the bucket, and so does not lead yet.
+struct ManifestWait {
+  std::optional<PartitionRole> role;   // It takes this role afterwards. Unset: it does not wait.
+  std::optional<base::Instant> until;  // It then leads without a manifest.
+  bool is_wanted = false;              // A client was refused.
+  // In these epochs it last ended a wait, and last continued behind the records of a manifest.
+  std::optional<base::LeaderEpoch> ended_in;
+  std::optional<base::LeaderEpoch> continued_in;
 };
 
 // Where a follower goes on.
@@ -56,6 +71,11 @@ struct LeaderAnswer {
   std::optional<EpochEnd> diverging;
   bool out_of_range = false;               // OFFSET_OUT_OF_RANGE: start over at log_start
   std::optional<base::Offset> damaged_at;  // this batch is taken although its checksum is wrong
+  std::optional<base::Offset> copied;      // the bucket has the leader's records below it
+  // The leader has the fetch offset only in the bucket. repair() then needs the leader's
+  // `log_base`.
+  bool moved_to_tier = false;
+  std::shared_ptr<const LogBase> log_base;
 };
 struct Followed {
   enum class Kind : std::uint8_t {

@@ -25,7 +25,7 @@ std::optional<ForwardQueue::LastMirrored> last_mirrored_batch(Partition& partiti
 
 // A batch that retention or compaction has removed already counts as present.
 bool log_has_forwarded_batch(Log& log, const BatchFingerprint& sent, base::Offset offset) {
-  if (offset < log.start_offset()) return true;
+  if (offset < log.local_start_offset()) return true;
   const auto slice = log.read(
       {.from = offset, .upper_bound = log.end_offset(), .bytes_max = 1, .may_block = true});
   if (!slice) return false;

@@ -1,0 +1,39 @@
+// How far a replica of a tiered topic is copied, as Partition::tier_state() returns it.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+
+#include "common/base/ids.h"
+#include "common/base/time.h"
+
+namespace broker {
+
+struct TierState {
+  bool is_tiered = false;
+  // The metadata names this replica as the leader. While it awaits its manifest, it serves nothing.
+  bool leads = false;
+  bool awaits_manifest = false;
+  // The log is being truncated or is closed. Only `is_tiered` and the leader epoch are set then.
+  bool is_unavailable = false;
+  bool is_short_of_space = false;  // Its log directory wants copied segments to be freed.
+  base::LeaderEpoch leader_epoch{-1};
+  base::Offset start{0};
+  base::Offset local_start{0};
+  std::optional<base::Offset> copied;
+  // The newest closed segment at or below the last stable offset ends here. There is something to
+  // copy if this is above both `start` and `copied`.
+  base::Offset copyable_end{0};
+  base::Offset last_stable{0};
+  base::Offset end{0};
+  std::uint64_t truncations = 0;
+  std::uint64_t local_bytes = 0;
+  // The rest describes the segments that end above the copied offset.
+  std::uint64_t uncopied_bytes = 0;
+  std::size_t uncopied_segments = 0;           // The active one does not count.
+  std::optional<base::WallMs> uncopied_since;  // The oldest one got its first record then.
+  std::optional<base::WallMs> closed_at;       // The oldest one was closed then.
+};
+
+}  // namespace broker
