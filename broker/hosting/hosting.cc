@@ -6,6 +6,7 @@
 #include "broker/membership/registrar.h"
 #include "common/base/level.h"
 #include "common/base/mutant.h"
+#include "common/config/tier_config.h"
 
 namespace broker {
 
@@ -35,6 +36,7 @@ Hosting::Hosting(Node& node, io::Disk& disk, LogDirectories& directories, io::Ex
       inventory_(disk, directories),
       strays_(disk, directories, node.diag, node.config.stray_retention_ms),
       shared_(std::make_shared<Shared>()),
+      tiered_space_(disk, node.diag, std::chrono::milliseconds(node.config.tier->task_interval_ms)),
       moves_({.node = node,
               .disk = disk,
               .directories = directories,
@@ -150,6 +152,7 @@ void Hosting::plan_opening(Round& round, const meta::Topic& topic, std::int32_t 
 PartitionRole Hosting::role_of(const meta::Topic& topic, std::int32_t index) const {
   const meta::Partition& state = topic.partitions[static_cast<std::size_t>(index)];
   const bool is_promoted = topic.mirror && topic.mirror->is_promoted();
+  const bool is_restored = topic.tier.restored_epoch > base::LeaderEpoch(0);
   const bool is_guarded = level_ >= base::kTruncationGuardLevel;
   return {
       .leader = pending_.is_ahead({topic.id, index}) ? meta::kNoBroker : state.leader,
@@ -162,7 +165,8 @@ PartitionRole Hosting::role_of(const meta::Topic& topic, std::int32_t index) con
       .live = live_for(state),
       .protected_from = is_guarded ? std::optional(state.unclean_leader_epoch) : std::nullopt,
       .is_mirror = topic.is_mirror(),
-      .promoted_epoch = is_promoted ? std::optional(topic.mirror->promoted_epoch) : std::nullopt};
+      .promoted_epoch = is_promoted ? std::optional(topic.mirror->promoted_epoch) : std::nullopt,
+      .restored_epoch = is_restored ? std::optional(topic.tier.restored_epoch) : std::nullopt};
 }
 
 // Before any role of the same change: who may join an ISR now.

@@ -28,6 +28,7 @@
 #include "broker/hosting/replica_inventory.h"
 #include "broker/hosting/replica_moves.h"
 #include "broker/hosting/stray_replicas.h"
+#include "broker/hosting/tiered_space.h"
 #include "broker/log/compaction/cleaner.h"
 #include "broker/log/directories/log_directories.h"
 #include "broker/log/recovery/scrubber.h"
@@ -81,6 +82,15 @@ class Hosting {
   void on_reopened(Reopened reopened) { reopened_ = std::move(reopened); }
   // A log knows this producer id, which the metadata has not given yet. Any thread.
   void found_producer(base::ProducerId id);
+  // Home. The bucket has records of a later leader epoch than the metadata. The replica is not
+  // served until the controller has raised the partition's epoch to `at_least`.
+  void raise_leader_epoch(const base::Uuid& topic_id, std::int32_t partition,
+                          base::LeaderEpoch at_least);
+  // Home. Told once of each leader that waits for its manifest, when it first refuses a client.
+  using ManifestWanted = std::function<void(std::shared_ptr<Partition>)>;
+  void on_manifest_wanted(ManifestWanted wanted) { manifest_wanted_ = std::move(wanted); }
+  // Any thread.
+  const TieredSpace::Stats& tiered_space_stats() const { return tiered_space_.stats(); }
   // Home. Told of offsets [from, until) of a partition among which a batch may be damaged.
   using Suspected =
       std::function<void(const PartitionName& name, base::Offset from, base::Offset until)>;
@@ -190,6 +200,7 @@ class Hosting {
     base::Offset start{-1};
     Removal removal;
   };
+  bool free_tiered(LogDirectory& directory, std::vector<Advance>& advances);
   void advance_all(std::vector<Advance>& advances);
   void advance_in(LogDirectory& directory, std::vector<Advance>& advances);
   void remove_old_segments(std::vector<Advance>& advances);
@@ -242,6 +253,9 @@ class Hosting {
   std::function<void(const Partition&)> moved_;
   Reopened reopened_;
   Suspected suspected_;
+  ManifestWanted manifest_wanted_;
+  TieredSpace tiered_space_;  // used while `placement_` is held
+  bool wants_space_ = false;  // a directory with tiered logs has less than a tenth free
   ReplicaMoves moves_;
 };
 

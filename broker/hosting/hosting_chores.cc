@@ -199,8 +199,9 @@ void Hosting::write_checkpoints() {
   const bool waited = home_.now() - debt_paid_ >= kDebtPaidEvery;
   const bool pays = std::exchange(debt_due_, false) || (waited && owes);
   if (pays) debt_paid_ = home_.now();
+  auto wants_space = std::make_shared<bool>(false);
   home_.blocking(
-      [this, pays] {
+      [this, pays, wants_space] {
         base::Lock lock(placement_);
         for (const auto& directory : directories_.all()) {
           if (pays) pay_recovery_debt(*directory);
@@ -208,13 +209,18 @@ void Hosting::write_checkpoints() {
         const base::WallMs now = node_.clock.wall_ms();
         for (const auto& partition : all_partitions()) {
           const base::Offset visible = partition->bounds().visible;
+          bool is_tiered = false;
           // Noted under the lock: a cut that comes after it notes less.
           partition->with_open_log([&](Log& log) {
             log.producers().expire(now);
             LogDirectory& directory = *partition->directory();
             directory.note_recovery_point(partition->name(), log.recovery_point());
             directory.note_high_watermark(partition->name(), std::min(visible, log.end_offset()));
+            is_tiered = log.config().tiered;
           });
+          if (!is_tiered) continue;
+          partition->roll_for_upload(now);
+          *wants_space = *wants_space || partition->directory()->bytes_wanted() > 0;
         }
         for (const auto& each : directories_.all()) {
           LogDirectory& directory = *each;
@@ -229,9 +235,10 @@ void Hosting::write_checkpoints() {
           }
         }
       },
-      [this] {
+      [this, wants_space] {
         checkpointing_ = false;
-        if (is_short_of_space(directories_)) arm(retention_timer_, {});
+        wants_space_ = *wants_space;
+        if (wants_space_ || is_short_of_space(directories_)) arm(retention_timer_, {});
         arm(checkpoint_timer_, debt_due_ ? base::Duration{} : kCheckpointEvery);
       });
 }
@@ -245,13 +252,16 @@ void Hosting::advance_all(std::vector<Advance>& advances) {
 void Hosting::advance_in(LogDirectory& directory, std::vector<Advance>& advances) {
   const base::WallMs now = node_.clock.wall_ms();
   // Durable before anybody sees it: a start that was seen never falls back in a crash.
-  bool moves = false;
+  bool moves = free_tiered(directory, advances);
   for (Advance& advance : advances) {
     if (advance.partition->directory() != &directory) continue;
     const base::Offset visible = advance.partition->bounds().visible;
     const bool is_open = advance.partition->with_open_log([&](Log& log) {
       // A mirror deletes what its source has deleted, and nothing else.
       if (!advance.to && advance.partition->is_mirror()) advance.to = base::Offset(0);
+      // Until the leader has left tiering, the remote records stay.
+      if (!advance.to && log.local_start_offset() > log.start_offset())
+        advance.to = base::Offset(0);
       // A follower's start may have moved with its leader's already.
       const base::Offset to = std::max(
           advance.to ? *advance.to : retention_start(log, now, visible), log.start_offset());
@@ -309,7 +319,7 @@ void Hosting::remove_old_segments(std::vector<Advance>& advances) {
     remove_later(std::move(advance.removal), advance.partition->config()->file_delete_delay_ms);
   }
   // A disk that is short of space does not wait for file.delete.delay.ms.
-  if (!is_short_of_space(directories_)) return;
+  if (!wants_space_ && !is_short_of_space(directories_)) return;
   for (const auto& [id, timer] : removals_) arm(*timer, {});
 }
 

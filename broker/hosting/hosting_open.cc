@@ -268,6 +268,12 @@ ReplicaServices Hosting::replica_services(LogDirectory& directory) {
                           suspected_(name, offset, offset + 1);
                       });
                 });
+              },
+          .manifest_wanted =
+              [this](std::shared_ptr<Partition> partition) {
+                home_.post([this, partition = std::move(partition)] {
+                  if (!stopping_ && manifest_wanted_) manifest_wanted_(partition);
+                });
               }};
 }
 

@@ -37,7 +37,7 @@ void Hosting::check_for_damage(PartitionName name) {
     const auto partition = node_.partitions->find(name.topic, name.partition);
     if (stopping_ || partition == nullptr || !suspected_) return;
     const auto bounds = partition->bounds();
-    suspected_(name, bounds.start, bounds.end);
+    suspected_(name, bounds.local_start, bounds.end);
   });
 }
 

@@ -4,6 +4,7 @@
 #include <cerrno>
 #include <utility>
 
+#include "broker/log/segments/log_base.h"
 #include "broker/partition/log_config.h"
 #include "common/base/check.h"
 #include "common/base/mutant.h"
@@ -99,7 +100,15 @@ io::IoResult<void> ReplicaCopy::make() {
   future_ = std::move(*made);
   truncations_ = first->truncations;
   phase_ = Phase::kCopying;
-  return {};
+  return first->local_start > first->start ? skip_remote_records() : io::IoResult<void>();
+}
+
+// If the log has changed meanwhile, the next piece does not fit and the copy starts over.
+io::IoResult<void> ReplicaCopy::skip_remote_records() {
+  const auto from = partition_->with_log([](Log& log) { return log.log_base(); });
+  if (!from) return std::unexpected(from.error());
+  if (from->start < future_.log->end_offset() || from->local_start == from->start) return {};
+  return future_.log->start_at(*from, services_.clock.wall_ms());
 }
 
 // ---- copying
@@ -112,10 +121,11 @@ void ReplicaCopy::note_copy() {
 io::IoResult<ReplicaCopy::Piece> ReplicaCopy::next_piece(Log& from, bool may_block) const {
   Piece piece{.slice = {},
               .start = from.start_offset(),
+              .local_start = from.local_start_offset(),
               .end = from.end_offset(),
               .truncations = from.truncations()};
   const base::Offset copied = future_.log != nullptr ? future_.log->end_offset() : base::Offset(0);
-  auto slice = from.read({.from = std::clamp(copied, piece.start, piece.end),
+  auto slice = from.read({.from = std::clamp(copied, piece.local_start, piece.end),
                           .upper_bound = piece.end,
                           .bytes_max = piece_bytes_,
                           .may_block = may_block});
@@ -125,8 +135,8 @@ io::IoResult<ReplicaCopy::Piece> ReplicaCopy::next_piece(Log& from, bool may_blo
 }
 
 bool ReplicaCopy::goes_on(const Log& to, const Piece& piece) const {
-  const bool is_empty = piece.start == piece.end;
-  return piece.truncations == truncations_ && to.end_offset() >= piece.start &&
+  const bool is_empty = piece.local_start == piece.end;
+  return piece.truncations == truncations_ && to.end_offset() >= piece.local_start &&
          (!is_empty || to.end_offset() == piece.end);
 }
 
@@ -242,7 +252,7 @@ bool ReplicaCopy::complete(Log& from, Log& to) {
   const std::uint64_t until = copied_bytes_ + kLastBytesMax;
   for (int i = 0; i < kLastPiecesMax && copied_bytes_ <= until; ++i) {
     auto piece = next_piece(from, false);
-    if (!piece || piece->slice.cold || to.end_offset() < piece->start) return false;
+    if (!piece || piece->slice.cold || to.end_offset() < piece->local_start) return false;
     const base::Offset before = to.end_offset();
     if (piece->slice.bytes.length > 0) {
       base::Bytes bytes(piece->slice.bytes.length);

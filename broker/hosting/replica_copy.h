@@ -73,12 +73,14 @@ class ReplicaCopy {
   struct Piece {
     LogSlice slice;
     base::Offset start{0};
+    base::Offset local_start{0};
     base::Offset end{0};
     std::uint64_t truncations = 0;
   };
 
   io::IoResult<void> check_space();
   io::IoResult<void> make();
+  io::IoResult<void> skip_remote_records();
   io::IoResult<void> copy(std::int64_t bytes_max);
   io::IoResult<Piece> look();
   io::IoResult<Piece> next_piece(Log& from, bool may_block) const;

@@ -13,6 +13,7 @@
 #include "broker/log/directories/log_directories.h"
 #include "broker/node/stats.h"
 #include "broker/partition/replication_throttle.h"
+#include "broker/partition/tier_state.h"
 #include "broker/shell/group_metrics.h"
 #include "broker/shell/held_partitions.h"
 #include "broker/shell/kafka_names.h"
@@ -266,6 +267,27 @@ void add_cleaner(host::Metrics& metrics, Broker& broker) {
                  });
 }
 
+void add_tiered_space(host::Metrics& metrics, Broker& broker) {
+  const TieredSpace::Stats& stats = broker.hosting().tiered_space_stats();
+  metrics.counter("moldau_tier_freed_early_bytes_total",
+                  "Bytes of copied segments that were removed before their local retention ended, "
+                  "because the disk was short of space.",
+                  {}, stats.freed_early_bytes);
+  metrics.counter("moldau_tier_dropped_records_total",
+                  "Records that moldau.remote.when.full=drop-oldest has deleted.", {},
+                  stats.dropped_records);
+  metrics.gauge("moldau_tier_uncopied_bytes",
+                "Bytes of tiered replicas on this broker that are not known to be in the bucket, "
+                "and so cannot be freed.",
+                {}, [&broker] {
+                  std::uint64_t bytes = 0;
+                  each_held(broker, [&](const Held& each) {
+                    bytes += each.here->tier_state().uncopied_bytes;
+                  });
+                  return static_cast<double>(bytes);
+                });
+}
+
 // Records that the slowest follower of a partition still has to fetch.
 std::int64_t lag_of(Partition& partition) {
   std::int64_t lag = 0;
@@ -319,6 +341,7 @@ void add_replication(host::Metrics& metrics, Broker& broker) {
 
 void add_broker_metrics(host::Metrics& metrics, Broker& broker, bool kafka_names) {
   if (kafka_names) add_kafka_names(metrics, broker);
+  if (broker.node().tiering != nullptr) add_tiered_space(metrics, broker);
   add_groups(metrics, broker);
   add_group_metrics(metrics, broker);
   add_share_partition_metrics(metrics, *broker.node().shares);

@@ -1,0 +1,40 @@
+// What Hosting does for the partitions of tiered topics.
+#include <memory>
+#include <vector>
+
+#include "broker/hosting/hosting.h"
+#include "broker/membership/registrar.h"
+
+namespace broker {
+
+void Hosting::raise_leader_epoch(const base::Uuid& topic_id, std::int32_t partition,
+                                 base::LeaderEpoch at_least) {
+  const ReplicaKey key{topic_id, partition};
+  const meta::Partition* state = find_replica_state(key, *image_);
+  const auto replica = node_.partitions->snapshot()->find(topic_id, partition);
+  if (stopping_ || state == nullptr || replica == nullptr || state->leader_epoch >= at_least)
+    return;
+  if (pending_.is_ahead(key)) return;
+  pending_.add_ahead(key, {.leader_epoch = at_least});
+  replica->become(role_of(*image_->topic(topic_id), partition), home_.now());
+  node_.registrar->tell_soon();
+}
+
+// Total retention of a tiered log is up to its leader's copier, so its start moves only if records
+// are dropped. Returns whether the directory has such a log.
+bool Hosting::free_tiered(LogDirectory& directory, std::vector<Advance>& advances) {
+  std::vector<Advance*> tiered;
+  std::vector<TieredSpace::Replica> replicas;
+  for (Advance& advance : advances) {
+    if (advance.to || advance.partition->directory() != &directory) continue;
+    if (!advance.partition->config()->remote_storage_enable) continue;
+    tiered.push_back(&advance);
+    replicas.push_back({.partition = advance.partition.get()});
+  }
+  if (replicas.empty()) return false;
+  tiered_space_.free(directory, replicas, node_.clock.wall_ms());
+  for (std::size_t i = 0; i < replicas.size(); ++i) tiered[i]->to = replicas[i].drop_below;
+  return true;
+}
+
+}  // namespace broker

@@ -1,0 +1,152 @@
+#include "broker/hosting/tiered_space.h"
+
+#include <algorithm>
+#include <cerrno>
+#include <chrono>
+#include <memory>
+#include <string>
+#include <tuple>
+#include <vector>
+
+#include "broker/log/directories/log_directory.h"
+#include "broker/log/full_disk.h"
+#include "broker/log/retention/retention.h"
+#include "broker/log/segments/local_start.h"
+#include "broker/partition/partition.h"
+#include "common/base/mutant.h"
+
+namespace broker {
+namespace {
+
+struct SpareSegment {
+  base::WallMs newest = 0;  // It never falls within a log, so that a log's segments go in order.
+  base::Offset end{0};
+  std::uint64_t size = 0;
+  TieredSpace::Replica* replica = nullptr;
+};
+
+// Adds the closed segments that end in (from, until] and were closed by `closed_by`.
+void add_spare_segments(Log& log, TieredSpace::Replica& replica, base::Offset from,
+                        base::Offset until, base::WallMs closed_by, std::vector<SpareSegment>& to) {
+  base::WallMs newest = 0;
+  for (std::size_t i = 0; i + 1 < log.segment_count(); ++i) {
+    const SegmentFacts facts = log.segment_facts(i);
+    if (facts.end <= from) continue;
+    if (facts.end > until || log.closed_at(i) > closed_by) return;
+    newest = std::max(newest, log.largest_timestamp(i).value_or(newest));
+    to.push_back({.newest = newest, .end = facts.end, .size = facts.size, .replica = &replica});
+  }
+}
+
+// Keeps the oldest segments that make up `wanted` bytes, and returns their size.
+std::uint64_t keep_oldest(std::vector<SpareSegment>& segments, std::uint64_t wanted) {
+  std::ranges::sort(segments, {}, [](const SpareSegment& it) {
+    return std::tuple(it.newest, it.replica, it.end);
+  });
+  std::uint64_t size = 0;
+  std::size_t count = 0;
+  while (count < segments.size() && size < wanted) size += segments[count++].size;
+  segments.resize(count);
+  return size;
+}
+
+}  // namespace
+
+TieredSpace::TieredSpace(io::Disk& disk, base::Diag& diag, base::Duration copy_interval)
+    : disk_(disk),
+      diag_(diag),
+      patience_ms_(2 *
+                   std::chrono::duration_cast<std::chrono::milliseconds>(copy_interval).count()) {}
+
+void TieredSpace::free(LogDirectory& directory, std::span<Replica> replicas, base::WallMs now) {
+  if (directory.bytes_wanted() > 0) directory.measure_space();
+  const std::uint64_t wanted = directory.bytes_wanted();
+  std::uint64_t freed = 0;
+  for (Replica& replica : replicas) freed += plan_retention(replica, now);
+  if (freed < wanted) freed += plan_early(replicas, wanted - freed);
+  for (const Replica& replica : replicas) move_local_start(directory, replica);
+  if (wanted == 0) {
+    short_since_.erase(directory.id());
+    return;
+  }
+  const base::WallMs since = short_since_.try_emplace(directory.id(), now).first->second;
+  // Half of what is wanted is enough to leave the nearly full state, and no more is dropped.
+  const std::uint64_t needed = (wanted + 1) / 2;
+  if (freed < needed && directory.is_short_of_space() && now - since >= patience_ms_) {
+    plan_drops(replicas, needed - freed, now);
+  }
+}
+
+// Returns the size of the segments that are to go.
+std::uint64_t TieredSpace::plan_retention(Replica& replica, base::WallMs now) {
+  std::uint64_t size = 0;
+  replica.partition->with_open_log([&](Log& log) {
+    replica.free_below = local_retention_start(log, now);
+    for (std::size_t i = 0; i + 1 < log.segment_count(); ++i) {
+      const SegmentFacts facts = log.segment_facts(i);
+      if (facts.end > replica.free_below) break;
+      size += facts.size;
+    }
+  });
+  return size;
+}
+
+std::uint64_t TieredSpace::plan_early(std::span<Replica> replicas, std::uint64_t wanted) {
+  std::vector<SpareSegment> segments;
+  for (Replica& replica : replicas) {
+    replica.partition->with_open_log([&](Log& log) {
+      const base::Offset copied = log.copied_offset().value_or(base::Offset(0));
+      add_spare_segments(log, replica, replica.free_below, copied, INT64_MAX, segments);
+    });
+  }
+  const std::uint64_t size = keep_oldest(segments, wanted);
+  for (const SpareSegment& segment : segments) segment.replica->free_below = segment.end;
+  stats_.freed_early_bytes.add(size);
+  return size;
+}
+
+// A follower never drops by itself. If it led later, its start would delete records that the bucket
+// has received since.
+void TieredSpace::plan_drops(std::span<Replica> replicas, std::uint64_t wanted, base::WallMs now) {
+  std::vector<SpareSegment> segments;
+  for (Replica& replica : replicas) {
+    const auto config = replica.partition->config();
+    const Partition::Bounds bounds = replica.partition->bounds();
+    const bool may_drop = config->remote_when_full == config::WhenFull::kDropOldest ||
+                          MUTANT("tier-drops-although-it-must-refuse");
+    if (!may_drop || !bounds.is_leader) continue;
+    const base::Offset from = std::max(bounds.local_start, bounds.copied.value_or(bounds.start));
+    replica.partition->with_open_log([&](Log& log) {
+      add_spare_segments(log, replica, from, bounds.visible, now - patience_ms_, segments);
+    });
+  }
+  keep_oldest(segments, wanted);
+  for (const SpareSegment& segment : segments) segment.replica->drop_below = segment.end;
+  for (const Replica& replica : replicas) {
+    if (replica.drop_below == base::Offset(0)) continue;
+    const base::Offset start = replica.partition->bounds().start;
+    if (replica.drop_below <= start) continue;
+    stats_.dropped_records.add(static_cast<std::uint64_t>(replica.drop_below - start));
+    diag_.error("log",
+                "the disk is filling with records that are not in the bucket, so the oldest "
+                "records are dropped, as moldau.remote.when.full=drop-oldest asks",
+                {{"partition", replica.partition->name().to_string()},
+                 {"first_offset", std::to_string(start.value())},
+                 {"last_offset", std::to_string(replica.drop_below.value() - 1)}});
+  }
+}
+
+void TieredSpace::move_local_start(LogDirectory& directory, const Replica& replica) {
+  std::shared_ptr<LocalStartWrite> write;
+  replica.partition->with_open_log(
+      [&](Log& log) { write = log.prepare_local_start(replica.free_below); });
+  if (write == nullptr) return;
+  const auto wrote = directory.health().with_reserve([&] { return write->run(disk_); });
+  if (wrote || wrote.error().code == ENOENT) return;
+  diag_.error(
+      "log", "the local start offset could not be written, so no segments are removed",
+      {{"partition", replica.partition->name().to_string()}, {"error", wrote.error().what}});
+  if (!is_full_disk(wrote.error())) directory.health().fail(wrote.error());
+}
+
+}  // namespace broker

@@ -1,0 +1,58 @@
+// Frees the local disk space of tiered logs. Local retention removes copied segments. While less
+// than a tenth of a disk is free, further copied segments go, the oldest first. If that is not
+// enough, leaders of topics with moldau.remote.when.full=drop-oldest give up their oldest records.
+//
+// Hosting owns it, and calls it on one worker thread at a time.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <span>
+
+#include "common/base/diag.h"
+#include "common/base/histogram.h"
+#include "common/base/ids.h"
+#include "common/base/time.h"
+#include "common/base/uuid.h"
+#include "common/io/disk.h"
+
+namespace broker {
+
+class LogDirectory;
+class Partition;
+
+class TieredSpace {
+ public:
+  // Copiers look for work every `copy_interval`. Nothing is dropped before they had two turns.
+  TieredSpace(io::Disk& disk, base::Diag& diag, base::Duration copy_interval);
+
+  struct Replica {
+    Partition* partition = nullptr;
+    base::Offset free_below{0};
+    base::Offset drop_below{0};  // The caller must move the log start offset here.
+  };
+  // Writes new local start offsets for the tiered replicas of one directory, and sets the offsets
+  // in `replicas`. Log::take_removals() then gives the files. This blocks.
+  void free(LogDirectory& directory, std::span<Replica> replicas, base::WallMs now);
+
+  // Any thread may read these.
+  struct Stats {
+    base::Counter freed_early_bytes;
+    base::Counter dropped_records;
+  };
+  const Stats& stats() const { return stats_; }
+
+ private:
+  std::uint64_t plan_retention(Replica& replica, base::WallMs now);
+  std::uint64_t plan_early(std::span<Replica> replicas, std::uint64_t wanted);
+  void plan_drops(std::span<Replica> replicas, std::uint64_t wanted, base::WallMs now);
+  void move_local_start(LogDirectory& directory, const Replica& replica);
+
+  io::Disk& disk_;
+  base::Diag& diag_;
+  const std::int64_t patience_ms_;
+  std::map<base::Uuid, base::WallMs> short_since_;  // by directory, while it wants space
+  Stats stats_;
+};
+
+}  // namespace broker
