@@ -87,6 +87,7 @@
 #define MOLDAU_OWN_HANDLERS(X)                              \
   X(moldau_admin, MoldauAdmin, 0, 0)                        \
   X(moldau_relocate, MoldauRelocate, 0, 0)                  \
+  X(moldau_log_base, MoldauLogBase, 0, 0)                   \
   X(moldau_share_receive, MoldauShareReceive, 0, 0)         \
   X(moldau_share_acknowledge, MoldauShareAcknowledge, 0, 0) \
   X(moldau_share_describe, MoldauShareDescribe, 0, 0)       \

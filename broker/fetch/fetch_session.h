@@ -59,6 +59,7 @@ struct FetchTarget {
   std::int64_t told_high_watermark = -1;
   std::int64_t told_last_stable = -1;
   std::int64_t told_log_start = -1;
+  std::int64_t told_copied = -1;  // Only followers are told.
 };
 
 // What a target takes in a session's list and index, without its name.

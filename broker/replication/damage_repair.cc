@@ -31,7 +31,7 @@ io::IoResult<DamageRepair::Scan> DamageRepair::scan(std::uint64_t bytes) {
     view = log.segment_view(next_);
     if (view && view->facts.size > 0) file = view->segment->file();
     epochs_ = log.epochs();
-    log_start = log.start_offset();
+    log_start = log.local_start_offset();
     is_compacted_ = log.config().compacted;
   });
   if (!view) return Scan::kDone;

@@ -230,6 +230,13 @@ void FetchLoop::take(Items::iterator at, const Data& data) {
   answer.fetch_offset = base::Offset(at->second.sent->fetch_offset);
   answer.high_watermark = base::Offset(data.high_watermark);
   answer.log_start = base::Offset(data.log_start_offset);
+  if (!options_.source && data.moldau_copied_offset >= 0) {
+    answer.copied = base::Offset(data.moldau_copied_offset);
+  }
+  if (!options_.source && data.error_code == ErrorCode::kOffsetMovedToTieredStorage) {
+    answer.moved_to_tier = true;
+    return take_good(at, answer);
+  }
   if (data.error_code == ErrorCode::kOffsetOutOfRange && data.log_start_offset >= 0) {
     answer.out_of_range = true;
     return take_good(at, answer);
@@ -308,9 +315,11 @@ void FetchLoop::repair(Items::iterator at, LeaderAnswer answer) {
   answer.records = {};
   at->second.state = Item::State::kRepairing;
   forget(at);
-  const std::string name = at->second.follower->name();
-  diag_.info("replicator", "truncating records that the leader does not have",
-             {{"partition", name}, {"leader", std::to_string(options_.leader.value())}});
+  if (!answer.moved_to_tier) {
+    diag_.info("replicator", "truncating records that the leader does not have",
+               {{"partition", at->second.follower->name()},
+                {"leader", std::to_string(options_.leader.value())}});
+  }
   at->second.follower->repair(answer, executor_,
                               [self = shared_from_this(), tag = at->second.tag](Followed outcome) {
                                 self->on_repaired(tag, outcome);

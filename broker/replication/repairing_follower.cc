@@ -13,6 +13,7 @@
 #include "broker/replication/batch_restore.h"
 #include "broker/replication/damaged_copy.h"
 #include "broker/replication/replica_read.h"
+#include "broker/replication/skip_remote.h"
 #include "common/base/mutant.h"
 #include "common/record/batch_view.h"
 
@@ -122,6 +123,9 @@ class RepairingFollower final : public Follower {
   void stop_waiting(const PartitionListener* listener) override { inner_->stop_waiting(listener); }
   void repair(LeaderAnswer answer, io::Executor& home,
               std::move_only_function<void(Followed)> done) override {
+    if (answer.moved_to_tier) {
+      return skip_remote_records(node_, partition_, std::move(answer), home, std::move(done));
+    }
     inner_->repair(answer, home, std::move(done));
   }
 

@@ -23,6 +23,12 @@ std::size_t min_in_sync_of(Partition& partition, const meta::Partition& state) {
                            state.adding.size());
 }
 
+// The bucket has the records below this offset, and other replicas may have freed them.
+base::Offset first_unique_offset(Partition& partition) {
+  const Partition::Bounds bounds = partition.bounds();
+  return std::max(bounds.local_start, bounds.copied.value_or(bounds.start));
+}
+
 }  // namespace
 
 // A run is one attempt at a job.
@@ -230,7 +236,7 @@ void ReplicaRepairer::replace_if_needed() {
   if (run.failed.empty() || !run.differs) return end();
   run.brokers = sources_of_copy();
   if (run.brokers.empty()) return end();
-  run.verified = run.partition->bounds().start;
+  run.verified = first_unique_offset(*run.partition);
   verify_next();
 }
 
@@ -293,7 +299,7 @@ void ReplicaRepairer::on_verified_part() {
   if (is_at_end) {
     run.brokers.pop_back();
     run.has_verified_some = false;
-    run.verified = run.partition->bounds().start;
+    run.verified = first_unique_offset(*run.partition);
   }
   verify_next();
 }

@@ -252,7 +252,8 @@ def test_the_audit_log_has_refusals_and_changes_within_a_bound(world):
         node.peer().plain('eve"\n', PASSWORD)
         bob = node.authenticate("bob")
         bob.fetch("t")
-        equal([bob.ask(api, 0)["ErrorCode"] for api in ("MoldauAdmin", "MoldauRelocate")], [31, 31], "our own APIs")
+        own = ("MoldauAdmin", "MoldauRelocate", "MoldauLogBase")
+        equal([bob.ask(api, 0)["ErrorCode"] for api in own], [31, 31, 31], "our own APIs")
         bob.ask("Metadata", 12, Topics=[{"Name": f"t{i}"} for i in range(20_000)])
         until(
             "the count of what was dropped",

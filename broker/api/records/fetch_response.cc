@@ -17,7 +17,8 @@ bool FetchOperation::is_in_response(const Item& item) const {
          answer.diverging.has_value() || answer.read_there.has_value() ||
          answer.high_watermark.value() != item.target->told_high_watermark ||
          answer.last_stable.value() != item.target->told_last_stable ||
-         answer.log_start.value() != item.target->told_log_start;
+         answer.log_start.value() != item.target->told_log_start ||
+         (follower_ && answer.copied && answer.copied->value() != item.target->told_copied);
 }
 
 // A consumer that is over its quota gets no records, and they are not counted (KIP-219).
@@ -80,6 +81,7 @@ void FetchOperation::tell(Item& item, wire::FetchResponse& response,
   out.high_watermark = answer.high_watermark.value();
   out.last_stable_offset = answer.last_stable.value();
   out.log_start_offset = answer.log_start.value();
+  if (follower_ && answer.copied) out.moldau_copied_offset = answer.copied->value();
   if (with_hints_ && LeaderHints::wants(answer.error)) {
     LeaderHints(node_, listener_)
         .add(key.topic_id, key.topic.text(), key.partition, out.current_leader,
@@ -110,6 +112,7 @@ void FetchOperation::tell(Item& item, wire::FetchResponse& response,
   item.target->told_high_watermark = answer.high_watermark.value();
   item.target->told_last_stable = answer.last_stable.value();
   item.target->told_log_start = answer.log_start.value();
+  item.target->told_copied = out.moldau_copied_offset;
 }
 
 }  // namespace broker::api

@@ -36,6 +36,8 @@
 #include "common/wire/msg/list_partition_reassignments_response.h"
 #include "common/wire/msg/moldau_admin_request.h"
 #include "common/wire/msg/moldau_admin_response.h"
+#include "common/wire/msg/moldau_log_base_request.h"
+#include "common/wire/msg/moldau_log_base_response.h"
 #include "common/wire/msg/moldau_relocate_request.h"
 #include "common/wire/msg/moldau_relocate_response.h"
 #include "common/wire/msg/remove_raft_voter_request.h"
@@ -122,6 +124,11 @@ bool guard(Context& context, wire::DescribeClientQuotasRequest&,
 
 bool guard(Context& context, wire::MoldauRelocateRequest&,
            Reply<wire::MoldauRelocateResponse>& reply) {
+  return context.may.act_as_broker() || deny(reply, kClusterDenied);
+}
+
+bool guard(Context& context, wire::MoldauLogBaseRequest&,
+           Reply<wire::MoldauLogBaseResponse>& reply) {
   return context.may.act_as_broker() || deny(reply, kClusterDenied);
 }
 

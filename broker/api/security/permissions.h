@@ -147,6 +147,7 @@ inline constexpr auto kPermissions = [] {
        .changes = true,
        .note = "Describe is enough for read-only methods."},
       {.api = "MoldauRelocate", .cluster = kClusterAction, .note = "Only brokers may call it."},
+      {.api = "MoldauLogBase", .cluster = kClusterAction, .note = "Only brokers may call it."},
       {.api = "MoldauShareSubscribe", .topic = kRead, .group = kRead},
       {.api = "MoldauShareReceive", .topic = kRead, .group = kRead},
       {.api = "MoldauShareAcknowledge", .topic = kRead, .group = kRead},
