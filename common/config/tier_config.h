@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "common/config/broker_config.h"
 #include "common/config/def.h"
@@ -52,10 +53,12 @@ struct TierConfig {
   std::int64_t cleanup_interval_ms = 0;
   std::int64_t orphan_interval_ms = 0;
 
-  std::int64_t owner_heartbeat_ms = 0;
+  std::int64_t owner_timeout_ms = 0;
   std::int64_t backup_interval_ms = 0;
   std::int64_t backup_retention_ms = 0;
+  std::vector<std::string> backup_topics;
   std::optional<RestorePoint> restore;
+  std::int32_t restore_brokers = 0;
   bool restore_force = false;
 
   bool has_bucket() const { return !bucket.empty(); }
