@@ -9,10 +9,11 @@
 #include "common/meta/features.h"
 #include "controller/cluster/partitions/partition_change.h"
 #include "controller/cluster/security/access_secret.h"
+#include "controller/cluster/tier/decide_alter_bucket.h"
 #include "controller/cluster/verdict.h"
 #include "controller/core.h"
 #include "controller/serve_method.h"
-#include "proto/methods.h"
+#include "proto/tier_methods.h"
 
 namespace controller {
 namespace {
@@ -168,6 +169,9 @@ void Controller::Core::serve_movement() {
 }
 
 void Controller::Core::serve_brokers() {
+  serve_method(proto::methods::kAlterBucket, [this](const auto& request) {
+    return cluster::alter_bucket(request, *state_.head(), random_);
+  });
   serve_method(proto::methods::kAllocateProducerIds, [this](const auto& request) {
     return cluster::allocate_producer_ids(request, *state_.head());
   });

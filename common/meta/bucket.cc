@@ -12,6 +12,13 @@ bool is_known_stage(int stage) {
 
 }  // namespace
 
+base::BrokerId backup_broker(const Image& image) {
+  for (const auto& [id, broker] : image.brokers()) {
+    if (broker->live()) return id;
+  }
+  return kNoBroker;
+}
+
 proto::BucketRecord record_of(const Bucket& bucket) {
   proto::BucketRecord record;
   record.set_name(bucket.name);

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "common/base/ids.h"
 #include "common/base/time.h"
 #include "common/base/uuid.h"
 
@@ -52,6 +53,11 @@ struct Bucket {
     return restore_stage != RestoreStage::kNone && restore_stage != RestoreStage::kDone;
   }
 };
+
+class Image;
+// Returns the broker that makes the backup and carries out a restore, which is the live one with
+// the lowest ID, or kNoBroker.
+base::BrokerId backup_broker(const Image& image);
 
 proto::BucketRecord record_of(const Bucket& bucket);
 // A stage that this release does not know becomes kRequested, which is the most cautious one.

@@ -8,7 +8,7 @@ moldau_library(cluster
     topics/decide_create_partitions.cc topics/decide_create_topics.cc topics/decide_delete_topics.cc
     topics/topic_rules.cc brokers/producer_id_allocator.cc links/decide_alter_link.cc links/decide_describe_links.cc
     links/decide_mirrors.cc links/decide_sync_link.cc links/link_metrics.cc links/link_reports.cc links/link_rules.cc
-    links/mirror_states.cc links/accepted_configs.cc
+    links/mirror_states.cc links/accepted_configs.cc tier/decide_alter_bucket.cc
   DEPS base config wire meta place proto)
 moldau_test(cluster_test
   SOURCES decide_describe_test.cc feature_versions_test.cc random_cluster.cc random_cluster_directories.cc

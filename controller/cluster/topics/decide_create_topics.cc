@@ -3,6 +3,7 @@
 
 #include "common/meta/apply.h"
 #include "controller/cluster/decide.h"
+#include "controller/cluster/tier/decide_alter_bucket.h"
 #include "controller/cluster/topics/topic_rules.h"
 #include "controller/cluster/verdict.h"
 
@@ -96,6 +97,8 @@ Verdict<std::vector<Replicas>> place(const proto::CreateTopicsRequest::Topic& to
 Verdict<Planned> plan(const proto::CreateTopicsRequest::Topic& topic, const meta::Image& image,
                       const Settings& settings, base::Random& random) {
   if (auto good = check_topic_name(topic.name()); !good) return std::unexpected(good.error());
+  if (auto good = check_not_restoring(topic.name(), image); !good)
+    return std::unexpected(good.error());
   // Kafka's own name for the log that is ours here.
   if (topic.name() == "__cluster_metadata") {
     return refuse(ErrorCode::kTopicAuthorizationFailed, "The topic name is reserved.");
