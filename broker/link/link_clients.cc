@@ -43,6 +43,18 @@ client::ConnectionOptions source_connection_options(const meta::Link& link,
           .credentials = security.credentials};
 }
 
+io::Net& local_client_net(Node& node) {
+  return node.links != nullptr ? node.links->local_net() : node.reactors[0]->net;
+}
+
+client::Client::Options local_client_options(const Node& node, std::string_view role,
+                                             std::chrono::milliseconds timeout) {
+  const std::string id = std::to_string(node.broker_id.value());
+  return {.bootstrap = own_address(node),
+          .timeout = timeout,
+          .connection = {.client_id = "broker-" + id + "-" + std::string(role)}};
+}
+
 LinkClients::LinkClients(Node& node, const meta::Link& link, SourceSecurityPtr security,
                          base::Random random, std::chrono::milliseconds timeout)
     : security_(std::move(security)),
@@ -50,13 +62,8 @@ LinkClients::LinkClients(Node& node, const meta::Link& link, SourceSecurityPtr s
               {.bootstrap = source_addresses(link),
                .timeout = timeout,
                .connection = source_connection_options(link, *security_)}),
-      local_(node.reactors[0]->executor,
-             node.links != nullptr ? node.links->local_net() : node.reactors[0]->net,
-             random.split("local"),
-             {.bootstrap = own_address(node),
-              .timeout = timeout,
-              .connection = {.client_id =
-                                 "broker-" + std::to_string(node.broker_id.value()) + "-link"}}) {}
+      local_(node.reactors[0]->executor, local_client_net(node), random.split("local"),
+             local_client_options(node, "link", timeout)) {}
 
 void LinkClients::shut_down() {
   source_.shut_down();

@@ -4,6 +4,7 @@
 
 #include <chrono>
 #include <string>
+#include <string_view>
 
 #include "broker/link/source_security.h"
 #include "broker/node/node.h"
@@ -17,6 +18,13 @@ namespace broker {
 client::ConnectionOptions source_connection_options(const meta::Link& link,
                                                     const SourceSecurity& security);
 
+// These two are for a client of this cluster on the home executor. It connects to the inter-broker
+// listener as a broker does, or within the process if this broker runs alone. `role` ends its
+// client ID.
+io::Net& local_client_net(Node& node);
+client::Client::Options local_client_options(const Node& node, std::string_view role,
+                                             std::chrono::milliseconds timeout);
+
 class LinkClients {
  public:
   // `node` outlives it. Only the name and the source of `link` count. `timeout` limits each
@@ -25,8 +33,6 @@ class LinkClients {
               std::chrono::milliseconds timeout);
 
   client::Client& source() { return source_; }
-  // It connects to the inter-broker listener as a broker does, or within the process if this broker
-  // runs alone.
   client::Client& local() { return local_; }
   const SourceSecurityPtr& security() const { return security_; }
 
