@@ -112,6 +112,9 @@ void Session::handle_frame(base::BytesView frame) {
                "api key " + std::to_string(header.api_key) + " is not supported");
   }
   caller_.refresh(header.client_id.value_or(""), reactor_.executor.now());
+  // Clients connect again by themselves, whereas many would give up on an unknown user or topic.
+  if (node_.restoring.load(std::memory_order_relaxed) && !caller_.is_peer()) [[unlikely]]
+    return end("refused: the cluster is being restored", "moldau.s3.restore");
   if (!authentication_.admits(*entry, header.api_version)) return;
   const auto slot = open_slot(*entry);
   charge(slot, *entry, frame.size());
