@@ -1,0 +1,115 @@
+#include "broker/tier/backup/prefix_claim.h"
+
+#include <utility>
+
+namespace broker::tier {
+namespace {
+
+std::unexpected<client::Error> prefix_is_taken(const std::string& location,
+                                               const std::string& owner) {
+  return give_up(location + " belongs to " + owner +
+                 ", so this cluster writes nothing there. Choose another moldau.s3.prefix, or "
+                 "restore that cluster into a new one with moldau.s3.restore.");
+}
+
+}  // namespace
+
+std::string describe_owner(const OwnerName& name) {
+  return "another cluster (ID " + name.cluster_id.to_string() + ", generation " +
+         std::to_string(name.generation) + ")";
+}
+
+io::Task<Try<std::int64_t>> PrefixClaim::take(base::Uuid self, Mode mode) {
+  auto owners = co_await calls_.list_owners(self);
+  if (owners && !owners->is_owner()) owners = co_await claim(std::move(*owners), mode);
+  if (!owners) co_return std::unexpected(owners.error());
+  // The former owner may write for as long as a heartbeat from before our owner object lasts.
+  if (const OwnerObject* former = owners->other_owner()) {
+    const auto left = co_await lease_left(*former);
+    if (!left) co_return std::unexpected(left.error());
+    const auto waited = co_await calls_.client().pause(*left);
+    if (!waited) co_return std::unexpected(waited.error());
+  }
+  co_return owners->own()->name.generation;
+}
+
+// Returns a listing in which this cluster is the owner.
+io::Task<Try<Owners>> PrefixClaim::claim(Owners owners, Mode mode) {
+  const OwnerObject* former = owners.owner();
+  // Backups outlive owner objects that somebody has deleted or has not copied.
+  const auto backups = co_await calls_.list_backups(io::ListObjects::kLimitMax);
+  if (!backups) co_return std::unexpected(backups.error());
+  const std::int64_t floor = backups->empty() ? 0 : backups->front().generation;
+  if (former != nullptr && (mode == Mode::kIfUnused || owners.own() != nullptr)) {
+    if (mode == Mode::kIfUnused)
+      co_return prefix_is_taken(calls_.location(), describe_owner(former->name));
+    co_return give_up("The restore has lost " + calls_.location() + " to " +
+                      describe_owner(former->name) + ".");
+  }
+  if (mode == Mode::kIfUnused && floor > 0)
+    co_return prefix_is_taken(calls_.location(), "another cluster, whose backup is there");
+  Try<void> good;
+  if (former != nullptr && mode == Mode::kIfStopped) good = co_await check_has_stopped(*former);
+  if (good) good = give_way_to(owners.rival());
+  if (!good) co_return std::unexpected(good.error());
+
+  const std::string& prefix = calls_.config().prefix;
+  OwnerName name{.generation = owners.next_generation(floor),
+                 .cluster_id = calls_.node().image()->cluster_id(),
+                 .owner_id = owners.self,
+                 .is_claim = true};
+  const std::string body = encode_owner_timeout(calls_.owner_timeout());
+  good = co_await calls_.put(owner_key(prefix, name), body);
+  if (!good) co_return std::unexpected(good.error());
+  auto now = co_await calls_.list_owners(owners.self);
+  if (!now || now->is_owner()) co_return now;
+  const bool has_new_owner =
+      now->owner() != nullptr && (former == nullptr || now->owner()->name != former->name);
+  if (has_new_owner || !now->has_won(name.generation))
+    co_return try_later("Another cluster claims " + calls_.location() + " at the same time.");
+
+  name.is_claim = false;
+  good = co_await calls_.put(owner_key(prefix, name), body);
+  if (!good) co_return std::unexpected(good.error());
+  now = co_await calls_.list_owners(owners.self);
+  if (now && !now->is_owner())
+    co_return try_later("Another cluster has claimed " + calls_.location() + " meanwhile.");
+  co_return now;
+}
+
+// A cluster that was lost a moment ago has a fresh heartbeat too, but it does not renew it.
+io::Task<Try<void>> PrefixClaim::check_has_stopped(OwnerObject owner) {
+  const auto left = co_await lease_left(owner);
+  if (!left) co_return std::unexpected(left.error());
+  if (*left == base::Duration::zero()) co_return Try<void>();
+  if (!watched_ || watched_->name != owner.name) watched_ = owner;
+  if (owner.written_ms != watched_->written_ms) {
+    co_return give_up(calls_.location() + " belongs to " + describe_owner(owner.name) +
+                      ", which is still running. Stop that cluster, or set "
+                      "moldau.s3.restore.force=true to take the prefix from it for good.");
+  }
+  co_return try_later("The restore waits until the old cluster's last heartbeat has expired.");
+}
+
+// A rival that has won needs time to write its owner object. Rivals that have both lost wait for
+// different times, so that one of them wins the next generation.
+Try<void> PrefixClaim::give_way_to(const OwnerObject* rival) {
+  if (rival == nullptr) return {};
+  client::Client& client = calls_.client();
+  if (rival_ != rival->name) {
+    rival_ = rival->name;
+    const base::Duration timeout = calls_.owner_timeout();
+    rival_expires_ =
+        client.now() + timeout + base::Duration(client.random().between(0, timeout.count()));
+  }
+  if (client.now() >= rival_expires_) return {};
+  return try_later("Another cluster claims " + calls_.location() + " at the same time.");
+}
+
+io::Task<Try<base::Duration>> PrefixClaim::lease_left(OwnerObject owner) {
+  const auto bytes = co_await calls_.get(owner_key(calls_.config().prefix, owner.name));
+  if (!bytes) co_return std::unexpected(bytes.error());
+  co_return owner.lease_left_at_most(decode_owner_timeout(*bytes).value_or(calls_.owner_timeout()));
+}
+
+}  // namespace broker::tier
