@@ -1,0 +1,227 @@
+#include "broker/tier/backup/backup_writer.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "common/admin/groups.h"
+#include "common/admin/share_groups.h"
+#include "common/meta/apply.h"
+
+namespace broker::tier {
+namespace {
+
+// At the default interval, about 400 backups are kept.
+constexpr std::size_t kListedBackupsMax = 100'000;
+// The older backups are thinned out once in this many intervals.
+constexpr int kBackupIntervalsPerThinning = 10;
+
+// Offsets name their topic by its ID, so that a topic that is created again does not inherit them.
+// `before` and `after` are the images from before and after the offsets were read.
+void add_group_offsets(const admin::ListedGroup& group, const client::CommittedOffsets& offsets,
+                       const meta::Image& before, const meta::Image& after, proto::Backup& backup) {
+  proto::BackupGroup out;
+  const meta::Topic* last = nullptr;
+  for (const auto& [partition, committed] : offsets) {
+    const meta::Topic* topic = before.topic(partition.first);
+    if (topic == nullptr || topic->is_internal || after.topic(topic->id) == nullptr) continue;
+    if (std::exchange(last, topic) != topic)
+      meta::to_proto(topic->id, out.add_topics()->mutable_topic_id());
+    auto* saved = out.mutable_topics()->rbegin()->add_partitions();
+    saved->set_index(partition.second);
+    saved->set_offset(committed.offset);
+    saved->set_leader_epoch(committed.leader_epoch);
+    saved->set_metadata(committed.metadata);
+  }
+  if (last == nullptr) return;
+  out.set_name(group.name);
+  out.set_is_share(group.type == admin::kShareGroupType);
+  *backup.add_groups() = std::move(out);
+}
+
+Try<client::CommittedOffsets> start_offsets_as_committed(const Try<admin::GroupOffsets>& starts) {
+  if (!starts) return std::unexpected(starts.error());
+  if (auto whole = admin::check_start_offsets(*starts); !whole)
+    return std::unexpected(whole.error());
+  client::CommittedOffsets offsets;
+  for (const auto& [partition, start] : *starts) {
+    if (start.committed) offsets[partition].offset = *start.committed;
+  }
+  return offsets;
+}
+
+// A broker lists no error for a partition of the offsets topic that it does not lead.
+Try<void> check_coordinators_are_stable(const meta::Image& before, const meta::Image& after) {
+  const meta::Topic* was = before.topic(meta::kCoordinatorTopics[0]);
+  const meta::Topic* is = after.topic(meta::kCoordinatorTopics[0]);
+  if (was == nullptr) return {};
+  for (std::size_t i = 0; i < was->partitions.size(); ++i) {
+    if (is == nullptr || i >= is->partitions.size() ||
+        is->partitions[i].leader == meta::kNoBroker ||
+        is->partitions[i].leader_epoch != was->partitions[i].leader_epoch) {
+      return try_later("A partition of " + was->name + " has no leader, or has just got one.");
+    }
+  }
+  return {};
+}
+
+}  // namespace
+
+void BackupWriter::forget() {
+  previous_ = nullptr;
+  is_previous_newest_ = false;
+  table_ends_.clear();
+}
+
+io::Task<Try<BackupWriter::Outcome>> BackupWriter::back_up(meta::Bucket bucket) {
+  if (!ownership_.may_write()) co_return try_later(ownership_.problem());
+  Try<void> good;
+  if (previous_ == nullptr) good = co_await load_previous(bucket);
+  // A broker that is cut off from the controllers would make old metadata the newest backup.
+  if (good) good = co_await calls_.confirm_backup_broker(bucket);
+  if (!good) co_return std::unexpected(good.error());
+  const meta::ImagePtr image = calls_.node().image();
+  const base::WallMs time_ms = calls_.node().clock.wall_ms();
+
+  const auto backup = std::make_shared<proto::Backup>();
+  const auto previous = previous_;
+  Outcome outcome;
+  outcome.completeness = co_await add_groups(image, backup.get());
+  const bool lacks_groups = !outcome.completeness;
+  next_table_ends_.clear();
+  for (const std::string& name : calls_.config().backup_topics) {
+    const meta::TopicPtr topic = image->topic_ptr(name);
+    if (topic == nullptr || topic->is_internal || topic->is_tiered()) continue;
+    if (auto added = co_await add_table(topic, backup.get()); !added) outcome.completeness = added;
+  }
+
+  const auto bytes = std::make_shared<Try<std::string>>();
+  io::Executor::Work encode = [=, must_write = !is_previous_newest_] {
+    backup->MergeFrom(backup_of(*image));
+    keep_earlier_groups(lacks_groups ? *previous : proto::Backup::default_instance(), *backup);
+    const std::string message = backup->SerializeAsString();
+    if (message.size() > kBackupBytesMax) {
+      *bytes = try_later("The backup exceeds " + std::to_string(kBackupBytesMax >> 20U) + " MiB.");
+    } else if (must_write || message != previous->SerializeAsString()) {
+      *bytes = encode_backup(message);
+    }
+  };
+  if (good = co_await calls_.compute(std::move(encode)); !good)
+    co_return std::unexpected(good.error());
+  if (!*bytes) co_return std::unexpected(bytes->error());
+  if (!(*bytes)->empty()) {
+    outcome.written_size = (*bytes)->size();
+    good = co_await write(bucket.generation, time_ms, std::move(**bytes));
+    if (!good) co_return std::unexpected(good.error());
+  }
+  previous_ = backup;
+  table_ends_ = std::move(next_table_ends_);
+  if (const auto thinned = co_await thin_out(); !thinned && calls_.client().retries()) {
+    calls_.node().diag.warn("backup", "old backups cannot be deleted",
+                            {{"why", thinned.error().what}});
+  }
+  co_return outcome;
+}
+
+// The previous backup stands in for the groups and topics that cannot be read.
+io::Task<Try<void>> BackupWriter::load_previous(meta::Bucket bucket) {
+  const auto names = co_await calls_.list_backups(io::ListObjects::kLimitMax);
+  if (!names) co_return std::unexpected(names.error());
+  std::string key = bucket.restore_backup;
+  if (!names->empty() && names->front().generation == bucket.generation) {
+    key = backup_key(bucket.prefix, names->front());
+    newest_ms_ = std::max(newest_ms_, names->front().time_ms);
+  }
+  const auto previous = std::make_shared<proto::Backup>();
+  const auto name = parse_backup_key(bucket.prefix, key);
+  if (name && (bucket.is_restoring() || std::ranges::count(*names, *name) > 0)) {
+    auto read = co_await calls_.read_backup(key);
+    if (!read) co_return std::unexpected(read.error());
+    if (*read) *previous = std::move(**read);
+  }
+  previous_ = previous;
+  co_return Try<void>();
+}
+
+io::Task<Try<void>> BackupWriter::add_groups(meta::ImagePtr image, proto::Backup* backup) {
+  if (image->topic(meta::kCoordinatorTopics[0]) == nullptr) co_return Try<void>();
+  client::Client& client = calls_.client();
+  const auto listing = co_await admin::list_groups(client);
+  if (!listing) co_return std::unexpected(listing.error());
+  client::FirstError errors;
+  for (const client::Error& error : listing->errors) errors.add(error);
+  std::vector<admin::ListedGroup> sharing;
+  std::vector<admin::ListedGroup> committing;
+  for (const admin::ListedGroup& group : listing->groups)
+    (group.type == admin::kShareGroupType ? sharing : committing).push_back(group);
+  auto offsets = co_await admin::fetch_committed_of(client, committing);
+  const auto starts =
+      co_await admin::fetch_start_offsets_of(client, sharing, admin::kBrokerTimeout);
+  for (const auto& each : starts) offsets.push_back(start_offsets_as_committed(each));
+  const meta::ImagePtr after = calls_.node().image();
+  for (std::size_t i = 0; i < offsets.size(); ++i) {
+    const auto& group = i < committing.size() ? committing[i] : sharing[i - committing.size()];
+    if (offsets[i]) {
+      add_group_offsets(group, *offsets[i], *image, *after, *backup);
+    } else {
+      errors.add(offsets[i].error());
+    }
+  }
+  if (auto stable = check_coordinators_are_stable(*image, *after); !stable)
+    errors.add(stable.error());
+  co_return errors.result();
+}
+
+io::Task<Try<void>> BackupWriter::add_table(meta::TopicPtr topic, proto::Backup* backup) {
+  const auto previous = previous_;
+  const auto earlier = std::ranges::find_if(previous->tables(), [&](const auto& table) {
+    return meta::from_proto(table.topic_id()) == topic->id;
+  });
+  const bool has_earlier = earlier != previous->tables().end();
+  const auto ends = co_await read_table_ends(calls_.client(), topic);
+  Try<proto::BackupTable> table;
+  if (!ends) {
+    table = std::unexpected(ends.error());
+  } else if (has_earlier && table_ends_.contains(topic->id) && table_ends_[topic->id] == *ends) {
+    table = *earlier;
+  } else {
+    table = co_await read_table(calls_.client(), topic, *ends);
+  }
+  if (!table) {
+    if (has_earlier) *backup->add_tables() = *earlier;
+    co_return std::unexpected(table.error());
+  }
+  *backup->add_tables() = std::move(*table);
+  next_table_ends_[topic->id] = *ends;
+  co_return Try<void>();
+}
+
+io::Task<Try<void>> BackupWriter::write(std::int64_t generation, base::WallMs time_ms,
+                                        std::string bytes) {
+  if (!ownership_.may_write()) co_return try_later(ownership_.problem());
+  // The names rise even if the clock is set back. A write that fails may still take effect.
+  newest_ms_ = std::max(time_ms, newest_ms_ + 1);
+  is_previous_newest_ = false;
+  auto written = co_await calls_.put(backup_key(calls_.config().prefix, {generation, newest_ms_}),
+                                     std::move(bytes));
+  is_previous_newest_ = written.has_value();
+  co_return written;
+}
+
+io::Task<Try<void>> BackupWriter::thin_out() {
+  const config::TierConfig& config = calls_.config();
+  const base::Instant now = calls_.client().now();
+  if (thin_out_at_ && now < *thin_out_at_) co_return Try<void>();
+  thin_out_at_ =
+      now + kBackupIntervalsPerThinning * std::chrono::milliseconds(config.backup_interval_ms);
+  const auto names = co_await calls_.list_backups(kListedBackupsMax);
+  if (!names) co_return std::unexpected(names.error());
+  std::vector<std::string> keys;
+  const base::WallMs now_ms = calls_.node().clock.wall_ms();
+  for (const BackupName& name : backups_to_delete(*names, now_ms, config.backup_retention_ms))
+    keys.push_back(backup_key(config.prefix, name));
+  if (keys.empty() || !ownership_.may_write()) co_return Try<void>();
+  co_return co_await calls_.remove(std::move(keys));
+}
+
+}  // namespace broker::tier
