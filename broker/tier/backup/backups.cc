@@ -1,0 +1,255 @@
+#include "broker/tier/backup/backups.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "broker/membership/registrar.h"
+#include "broker/tier/backup/backup_writer.h"
+#include "broker/tier/backup/prefix_keeper.h"
+#include "broker/tier/backup/restorer.h"
+#include "common/base/backoff.h"
+
+namespace broker::tier {
+namespace {
+
+constexpr std::chrono::milliseconds kBackupRetryFirst{50};
+// Clients are kept out while a restore pauses.
+constexpr std::chrono::milliseconds kRestoreRetryMax{500};
+// A problem that lasts is logged again after this time.
+constexpr std::chrono::seconds kProblemLoggedEvery{30};
+
+// The pause of a task that works in steps.
+class StepPause {
+ public:
+  // Ends the present pause, or else the next one.
+  void wake() {
+    is_woken_ = true;
+    signal_->notify();
+  }
+  io::Task<Try<void>> wait(client::Client& client, base::Duration span) {
+    if (is_woken_) span = {};
+    auto waited = co_await client.wait(signal_, client.now() + span);
+    is_woken_ = false;
+    co_return waited;
+  }
+
+ private:
+  std::shared_ptr<client::Signal> signal_ = std::make_shared<client::Signal>();
+  bool is_woken_ = false;
+};
+
+// Limits how often one task logs its problems.
+class ProblemRation {
+ public:
+  bool allows(const client::Error& error, base::Instant now) {
+    // Another broker was faster with the same change, or this one stops.
+    if (error.code == wire::ErrorCode::kInvalidUpdateVersion ||
+        error.kind == client::Error::Kind::kCancelled) {
+      return false;
+    }
+    const bool is_news = !error.retriable && error.what != last_;
+    if (!is_news && next_at_ && now < *next_at_) return false;
+    last_ = error.what;
+    next_at_ = now + kProblemLoggedEvery;
+    return true;
+  }
+
+ private:
+  std::string last_;
+  std::optional<base::Instant> next_at_;
+};
+
+}  // namespace
+
+struct Backups::Running {
+  Running(Node& node, io::ObjectStore& store, base::Random random, Ownership& ownership)
+      : calls(node, store, random), keeper(calls, ownership), writer(calls, ownership) {}
+
+  BucketCalls calls;
+  PrefixKeeper keeper;
+  BackupWriter writer;
+  Restorer restorer{calls, writer};
+  StepPause keeper_pause;
+  StepPause work_pause;
+  ProblemRation work_problems;
+  std::uint32_t work_failures = 0;
+  std::optional<base::Instant> backup_due;  // It is absent while another broker makes the backup.
+};
+
+Backups::Backups(Node& node, io::ObjectStore& store, base::Random random)
+    : node_(node), store_(store), random_(random), ownership_(node.clock) {
+  ownership_.on_granted([this] {
+    if (running_ != nullptr) running_->work_pause.wake();
+  });
+}
+
+Backups::~Backups() { stop(); }
+
+void Backups::stop() {
+  if (std::exchange(is_stopped_, true)) return;
+  if (running_ != nullptr) running_->calls.shut_down();
+  ownership_.revoke("The broker is stopping.");
+}
+
+void Backups::when_restored(Restored done) {
+  if (!node_.restoring) return done({});
+  restored_ = std::move(done);
+  if (refusal_) tell_restored();
+}
+
+// Whoever is told may stop this object, which must not happen within one of its tasks.
+void Backups::tell_restored() {
+  if (restored_ == nullptr) return;
+  std::expected<void, std::string> outcome;
+  if (node_.restoring) outcome = std::unexpected(refusal_.value_or(""));
+  node_.reactors[0]->executor.post(
+      [done = std::exchange(restored_, nullptr), outcome]() mutable { done(outcome); });
+}
+
+BackupStatus Backups::status() const {
+  const base::Lock lock(mutex_);
+  return status_;
+}
+
+void Backups::on_change(const meta::Image& after, const meta::Delta& delta) {
+  if (is_stopped_) return;
+  if (running_ == nullptr) {
+    const meta::Broker* self = after.broker(node_.broker_id);
+    if (self == nullptr || self->epoch != node_.registrar->epoch()) return;
+    follow_record(after);
+    running_ = std::make_unique<Running>(node_, store_, random_, ownership_);
+    io::spawn(keep_prefix());
+    io::spawn(restore_and_back_up());
+    return;
+  }
+  const bool has_news = delta.bucket_changed || delta.features_changed;
+  if (has_news || node_.restoring) follow_record(after);
+  if (is_stopped_) return;
+  if (has_news) running_->keeper_pause.wake();
+  if (has_news || !delta.brokers.empty()) running_->work_pause.wake();
+}
+
+void Backups::follow_record(const meta::Image& image) {
+  const config::TierConfig& config = *node_.config.tier;
+  const meta::Bucket* bucket = image.bucket();
+  if (is_configured_location(bucket, config) && bucket->generation > 0) {
+    ownership_.locate(bucket->generation);
+    if (bucket->superseded) ownership_.revoke("A restored cluster has taken over the prefix.");
+  } else {
+    ownership_.dislocate();
+  }
+  const bool is_restoring =
+      (bucket != nullptr && bucket->is_restoring()) || should_begin_restore(image, config);
+  if (node_.restoring.exchange(is_restoring) == is_restoring) return;
+  if (is_restoring) {
+    return node_.diag.info("restore", "clients are not served until the cluster is restored");
+  }
+  if (bucket != nullptr && bucket->restore_stage == meta::RestoreStage::kDone) {
+    node_.diag.info("restore", "the cluster is restored",
+                    {{"topics", std::to_string(image.topics().size())},
+                     {"partitions", std::to_string(image.partition_count())}});
+  } else {
+    node_.diag.warn("restore", "the cluster starts without a restore");
+  }
+  tell_restored();
+}
+
+io::Task<void> Backups::keep_prefix() {
+  Running& running = *running_;
+  client::Client& client = running.calls.client();
+  const base::Duration pause_max = running.calls.owner_timeout() / 6;
+  base::Backoff backoff(kBackupRetryFirst, pause_max);
+  ProblemRation problems;
+  for (Try<void> goes_on; goes_on;) {
+    const auto pause = co_await running.keeper.step();
+    if (pause) backoff.reset();
+    if (!pause && problems.allows(pause.error(), client.now())) {
+      node_.diag.write(
+          pause.error().retriable ? base::Diag::Level::kWarn : base::Diag::Level::kError, "tier",
+          "the ownership of the bucket's prefix is not confirmed", {{"why", pause.error().what}});
+    }
+    goes_on = co_await running.keeper_pause.wait(client, pause ? *pause : backoff.next(random_));
+  }
+}
+
+io::Task<void> Backups::restore_and_back_up() {
+  Running& running = *running_;
+  for (Try<void> goes_on; goes_on;) {
+    const meta::ImagePtr image = node_.image();
+    base::Duration pause = running.calls.owner_timeout();
+    const bool is_here = is_configured_location(image->bucket(), running.calls.config());
+    if (is_here && image->bucket()->is_restoring()) {
+      pause = co_await restore(*image->bucket());
+    } else if (is_here && meta::backup_broker(*image) == node_.broker_id) {
+      pause = co_await back_up(*image->bucket());
+    } else {
+      running.writer.forget();
+      running.backup_due.reset();
+      const base::Lock lock(mutex_);
+      status_.current_at_ms.reset();
+      status_.error.clear();
+    }
+    goes_on = co_await running.work_pause.wait(running.calls.client(), pause);
+  }
+}
+
+io::Task<base::Duration> Backups::restore(meta::Bucket bucket) {
+  Running& running = *running_;
+  if (refusal_) co_return running.calls.owner_timeout();
+  const Try<void> good = co_await running.restorer.step(std::move(bucket));
+  if (is_stopped_) co_return base::Duration();
+  {
+    const base::Lock lock(mutex_);
+    status_.restore_progress = good ? "" : good.error().what;
+  }
+  if (good) {
+    running.work_failures = 0;
+    co_return kRestoreRetryMax;
+  }
+  if (!good.error().retriable) {
+    refusal_ = "The restore is refused. " + good.error().what;
+    node_.diag.error("restore", "the restore is refused", {{"why", good.error().what}});
+    tell_restored();
+    co_return running.calls.owner_timeout();
+  }
+  if (running.work_problems.allows(good.error(), running.calls.client().now()))
+    node_.diag.info("restore", "the restore is not finished", {{"why", good.error().what}});
+  co_return base::doubled(kBackupRetryFirst, running.work_failures++, kRestoreRetryMax);
+}
+
+io::Task<base::Duration> Backups::back_up(meta::Bucket bucket) {
+  Running& running = *running_;
+  client::Client& client = running.calls.client();
+  const base::Duration interval =
+      std::chrono::milliseconds(running.calls.config().backup_interval_ms);
+  const base::Instant began = client.now();
+  const base::WallMs began_ms = node_.clock.wall_ms();
+  if (!running.backup_due) {
+    running.backup_due = began;
+    const base::Lock lock(mutex_);
+    status_.current_at_ms = began_ms;
+  }
+  if (began < *running.backup_due) co_return *running.backup_due - began;
+  // The other task reports why the broker may not write, and wakes this one when it may.
+  if (!ownership_.may_write()) co_return interval;
+  const auto outcome = co_await running.writer.back_up(std::move(bucket));
+  const Try<void> good = outcome ? outcome->completeness : std::unexpected(outcome.error());
+  if (!good && running.work_problems.allows(good.error(), client.now())) {
+    node_.diag.warn("backup",
+                    outcome ? "a part of the backup is outdated" : "the backup has failed",
+                    {{"why", good.error().what}});
+  }
+  if (good) running.work_failures = 0;
+  const base::Duration pause =
+      good ? interval : base::doubled(std::chrono::seconds(1), running.work_failures++, interval);
+  // What was written counts against the interval, even if a part of it is outdated.
+  running.backup_due = began + (outcome && outcome->written_size ? interval : pause);
+  const base::Lock lock(mutex_);
+  status_.error = good ? "" : good.error().what;
+  if (good) status_.current_at_ms = began_ms;
+  if (!good) ++status_.error_count;
+  if (outcome && outcome->written_size) status_.size = *outcome->written_size;
+  co_return std::max(*running.backup_due - client.now(), base::Duration::zero());
+}
+
+}  // namespace broker::tier

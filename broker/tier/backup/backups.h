@@ -1,0 +1,76 @@
+// Runs this broker's part in the ownership of the prefix, the backup and the restore. Tiering owns
+// it, and it lives on the home executor. See docs/internals/backup.md.
+#pragma once
+
+#include <cstdint>
+#include <expected>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "broker/node/node.h"
+#include "broker/tier/backup/ownership.h"
+#include "common/base/mutex.h"
+#include "common/base/random.h"
+#include "common/io/object_store.h"
+#include "common/meta/bucket.h"
+#include "common/meta/delta.h"
+
+namespace broker::tier {
+
+struct BackupStatus {
+  // The backup was known to be current at this time, or else this broker began to make it then. It
+  // is absent on the brokers that do not make the backup.
+  std::optional<base::WallMs> current_at_ms;
+  std::string error;  // It is empty after a success.
+  std::uint64_t error_count = 0;
+  std::uint64_t size = 0;        // of the last backup that this broker has written
+  std::string restore_progress;  // It says what a restore waits for.
+};
+
+class Backups {
+ public:
+  // `node` and `store` outlive it.
+  Backups(Node& node, io::ObjectStore& store, base::Random random);
+  ~Backups();
+  Backups(const Backups&) = delete;
+  Backups& operator=(const Backups&) = delete;
+
+  // Runs `done` once no restore keeps clients out, or with the reason why the restore is refused.
+  // The process should then end. It may run within this call.
+  using Restored = std::move_only_function<void(std::expected<void, std::string>)>;
+  void when_restored(Restored done);
+
+  // The partitions have taken the roles that the image gives them.
+  void on_change(const meta::Image& after, const meta::Delta& delta);
+  // Ends all work at once. It may be called after the executors were killed.
+  void stop();
+
+  // Any thread may use these two.
+  Ownership& ownership() { return ownership_; }
+  BackupStatus status() const;
+
+ private:
+  struct Running;
+
+  void tell_restored();
+  void follow_record(const meta::Image& image);
+  io::Task<void> keep_prefix();
+  io::Task<void> restore_and_back_up();
+  io::Task<base::Duration> restore(meta::Bucket bucket);
+  io::Task<base::Duration> back_up(meta::Bucket bucket);
+
+  Node& node_;
+  io::ObjectStore& store_;
+  base::Random random_;
+  Ownership ownership_;
+  Restored restored_;
+  std::optional<std::string> refusal_;
+  bool is_stopped_ = false;
+  mutable base::Mutex mutex_;
+  BackupStatus status_ MOLDAU_GUARDED_BY(mutex_);
+  std::unique_ptr<Running> running_;  // It is null until the metadata has this broker.
+};
+
+}  // namespace broker::tier
