@@ -25,6 +25,7 @@
 #include "broker/replication/replicator.h"
 #include "broker/share/share_partitions.h"
 #include "broker/telemetry/client_metrics.h"
+#include "broker/tier/tiering.h"
 #include "common/config/number.h"
 
 namespace broker {
@@ -166,6 +167,10 @@ void Broker::begin() {
                                    accept_on(0, config_.inter_broker_listener_name),
                                    seams_.random.split("links"));
   node_.links = links_.get();
+  if (seams_.object_store != nullptr) {
+    tiering_ = std::make_unique<Tiering>(node_, *seams_.object_store, seams_.random.split("tier"));
+    node_.tiering = tiering_.get();
+  }
   recall_ = std::make_unique<Recall>(node_.broker_id, home(),
                                      [this](bool again) { recall_clients(again); });
   isr_changes_->start();
@@ -230,6 +235,7 @@ void Broker::host_partitions() {
     share_coordinators_->on_change(image, image, delta);
     replicator_->on_change(*image, delta);
     links_->on_change(image, delta);
+    if (tiering_) tiering_->on_change(*image, delta);
     directory_watch_->on_applied(*image, delta);
     hosting_->when_applied(image->offset(), home(),
                            [this, image] { relocator_->on_applied(*image); });
@@ -285,6 +291,7 @@ void Broker::on_applied(const meta::ImagePtr& image, const meta::Delta& delta) {
   }
   replicator_->on_change(after, delta);
   links_->on_change(image, delta);
+  if (tiering_) tiering_->on_change(after, delta);
   client_metrics_->on_change(after, delta);
   isr_changes_->count(delta);
   recall_->on_change(after, delta);
@@ -352,6 +359,7 @@ void Broker::abandon() {
   if (directories_) directories_->abandon();
   if (replicator_) replicator_->abandon();
   if (links_) links_->abandon();
+  if (tiering_) tiering_->stop();
   // Partitions and who waits for them hold each other.
   for (const auto& [id, topic] : table_.snapshot()->by_id) {
     for (const auto& partition : topic->partitions) {
@@ -373,6 +381,7 @@ void Broker::close(std::move_only_function<void()> done) {
   if (registrar_) registrar_->stop();
   if (hosting_ == nullptr) return (*shared_done)();
   links_->stop();
+  if (tiering_) tiering_->stop();
   on_every_reactor([this, shared_done] {
     replicator_->stop([this, shared_done] {
       metadata_->stop();

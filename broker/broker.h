@@ -31,6 +31,10 @@
 #include "common/io/rpc.h"
 #include "common/meta/image.h"
 
+namespace io {
+class ObjectStore;
+}
+
 namespace broker {
 
 namespace api {
@@ -62,6 +66,7 @@ struct Seams {
   std::function<void(std::int32_t)> set_background_threads;  // may be empty
   // Without it, links reach their sources through the reactors' networks and do not authenticate.
   LoadSourceSecurity load_source_security;
+  io::ObjectStore* object_store = nullptr;  // is null if the broker has no bucket
 };
 
 class Broker {
@@ -147,6 +152,7 @@ class Broker {
   std::shared_ptr<ReplicaRepairer> repairer_;
   std::unique_ptr<Replicator> replicator_;
   std::unique_ptr<Links> links_;
+  std::unique_ptr<Tiering> tiering_;  // is null if the broker has no bucket
   std::unique_ptr<Recall> recall_;
 };
 

@@ -1,0 +1,18 @@
+# Tiered storage: its formats and rules, and the nodes that use the bucket.
+moldau_library(broker_tier_core
+  SOURCES core/keys.cc core/manifest.cc
+  DEPS base record config)
+
+moldau_library(broker_tier
+  SOURCES
+    tiering.cc
+    # copy
+    copy/manifest_table.cc
+
+    # read
+
+    # backup
+
+    # cleanup
+
+  DEPS broker_tier_core broker_hosting)

@@ -1,0 +1,69 @@
+#include "broker/tier/copy/manifest_table.h"
+
+#include <algorithm>
+
+namespace broker::tier {
+
+ManifestTable::Found ManifestTable::find(const base::Uuid& topic_id, std::int32_t partition) {
+  const PartitionId id{topic_id, partition};
+  Found found;
+  {
+    const base::Lock lock(mutex_);
+    const auto at = entries_.find(id);
+    if (at == entries_.end()) return found;
+    Entry& entry = at->second;
+    if (entry.manifest != nullptr) return {.manifest = entry.manifest};
+    found.error = entry.status.error;
+    if (std::exchange(entry.is_wanted, true)) return found;
+  }
+  if (wanted_) wanted_(id);
+  return found;
+}
+
+std::optional<CopyStatus> ManifestTable::status(const base::Uuid& topic_id,
+                                                std::int32_t partition) const {
+  const base::Lock lock(mutex_);
+  const auto at = entries_.find({topic_id, partition});
+  if (at == entries_.end()) return std::nullopt;
+  return at->second.status;
+}
+
+std::vector<CopyStatus> ManifestTable::failing() const {
+  std::vector<CopyStatus> found;
+  const base::Lock lock(mutex_);
+  for (const auto& [id, entry] : entries_) {
+    if (!entry.status.error.empty()) found.push_back(entry.status);
+  }
+  return found;
+}
+
+std::vector<CopyStatus> ManifestTable::by_topic() const {
+  std::vector<CopyStatus> sums;
+  const base::Lock lock(mutex_);
+  for (const auto& [id, entry] : entries_) {
+    const CopyStatus& status = entry.status;
+    if (sums.empty() || sums.back().topic_id != status.topic_id)
+      sums.push_back({.topic = status.topic, .topic_id = status.topic_id, .is_loaded = true});
+    CopyStatus& sum = sums.back();
+    sum.is_loaded = sum.is_loaded && status.is_loaded;
+    sum.remote_bytes += status.remote_bytes;
+    sum.remote_segments += status.remote_segments;
+    sum.lag_bytes += status.lag_bytes;
+    sum.lag_ms = std::max(sum.lag_ms, status.lag_ms);
+  }
+  return sums;
+}
+
+void ManifestTable::put(const CopyStatus& status, std::shared_ptr<const Manifest> manifest) {
+  const base::Lock lock(mutex_);
+  Entry& entry = entries_[{status.topic_id, status.partition}];
+  entry.status = status;
+  entry.manifest.swap(manifest);  // The earlier one is freed after the lock is released.
+}
+
+void ManifestTable::erase(const PartitionId& id) {
+  const base::Lock lock(mutex_);
+  entries_.erase(id);
+}
+
+}  // namespace broker::tier

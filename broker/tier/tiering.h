@@ -1,0 +1,45 @@
+// Assembles the parts of a broker that use the bucket (docs/internals/tiered-storage.md). Broker
+// owns it if there is a bucket, and it lives on the home executor.
+#pragma once
+
+#include <memory>
+
+#include "broker/node/node.h"
+#include "broker/tier/copy/manifest_table.h"
+#include "common/base/random.h"
+#include "common/meta/delta.h"
+
+namespace io {
+class ObjectStore;
+}
+
+namespace broker {
+
+namespace tier {
+class Copier;
+}  // namespace tier
+
+class Tiering {
+ public:
+  // Both outlive it, and `node` has its hosting and its metadata follower.
+  Tiering(Node& node, io::ObjectStore& store, base::Random random);
+  ~Tiering();
+  Tiering(const Tiering&) = delete;
+  Tiering& operator=(const Tiering&) = delete;
+
+  // The partitions have taken the roles that `image` gives them.
+  void on_change(const meta::Image& image, const meta::Delta& delta);
+  // Ends all work at once. It may be called twice, and after the executors were killed.
+  void stop();
+
+  // Any thread may use these.
+  tier::ManifestTable& manifests() { return manifests_; }
+  const tier::CopyStats& copy_stats() const { return copy_stats_; }
+
+ private:
+  Node& node_;
+  tier::ManifestTable manifests_;
+  tier::CopyStats copy_stats_;
+};
+
+}  // namespace broker
