@@ -11,6 +11,15 @@ std::string HttpResponse::header(std::string_view name) const {
   return "";
 }
 
+std::uint64_t HttpRequest::body_size() const {
+  std::uint64_t size = body.size();
+  for (const HttpBodyPiece& piece : body_pieces) {
+    const auto* slice = std::get_if<FileSlice>(&piece);
+    size += slice != nullptr ? slice->length : std::get<std::string_view>(piece).size();
+  }
+  return size;
+}
+
 std::string_view HttpError::summary() const {
   switch (kind) {
     case Kind::kInvalidUrl:
@@ -40,6 +49,8 @@ std::string_view HttpError::summary() const {
       return "a redirect cannot be followed";
     case Kind::kCancelled:
       return "the request was cancelled";
+    case Kind::kUnreadableFile:
+      return "a file of the request's body cannot be read";
   }
   std::unreachable();
 }

@@ -12,13 +12,18 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "common/base/time.h"
+#include "common/io/net.h"
 
 namespace io {
 
 using HttpHeaders = std::vector<std::pair<std::string, std::string>>;
+
+// The text is not owned, and must outlive the call.
+using HttpBodyPiece = std::variant<std::string_view, FileSlice>;
 
 struct HttpResponse {
   int status = 0;
@@ -34,6 +39,9 @@ struct HttpRequest {
   std::string url;  // begins with http:// or https://
   HttpHeaders headers;
   std::string body;
+  // A large body can be given as pieces instead. They are not copied into memory, and without TLS
+  // files are sent with sendfile, for which the process must ignore SIGPIPE.
+  std::vector<HttpBodyPiece> body_pieces;
 
   // The deadline of the whole call. It also holds against a server that sends a byte at a time.
   std::optional<base::Duration> timeout;
@@ -48,6 +56,8 @@ struct HttpRequest {
   // returning false. `on_head` runs once, before the body.
   std::function<bool(const HttpResponse& head)> on_head;
   std::function<bool(std::string_view bytes)> on_body;
+
+  std::uint64_t body_size() const;
 };
 
 // The reason why there is no complete response. An HTTP status is never an error.
@@ -66,6 +76,7 @@ struct HttpError {
     kTooLarge,
     kRedirect,
     kCancelled,
+    kUnreadableFile,
   };
   Kind kind = Kind::kClosed;
   std::string detail;  // may be empty, and never has a header's value or a URL's path

@@ -9,7 +9,9 @@
 #include <optional>
 #include <string_view>
 #include <utility>
+#include <variant>
 
+#include "common/base/check.h"
 #include "common/base/text.h"
 #include "common/host/http/http_connection.h"
 #include "common/io/http_redirect.h"
@@ -33,7 +35,9 @@ class HttpExchange final : public httplib::Stream {
   io::HttpResult run(const io::HttpEndpoint& server, const std::string& target,
                      const HttpClientOptions& options);
   // After a successful run(), tells whether another request may follow on the connection.
-  bool is_reusable() const { return is_persistent_ && !has_ended_ && unread_.empty(); }
+  bool is_reusable() const {
+    return is_persistent_ && !has_ended_ && !send_error_ && unread_.empty();
+  }
 
   bool is_readable() const override { return true; }
   bool is_writable() const override { return true; }
@@ -56,6 +60,7 @@ class HttpExchange final : public httplib::Stream {
   };
 
   httplib::Request translate_request(const io::HttpEndpoint& server, const std::string& target);
+  void send_pieces();
   bool take_head(const httplib::Response& head);
   bool count_framing(std::string_view bytes);
   // These record the first error, and return whether there is none.
@@ -72,10 +77,12 @@ class HttpExchange final : public httplib::Stream {
   const io::HttpRequest& request_;
   io::HttpResponse response_;
   std::optional<io::HttpError> error_;
-  std::array<char, std::size_t{16} << 10U> buffer_;
+  std::optional<io::HttpError> send_error_;  // the server closed while the pieces were sent
+  std::array<char, std::size_t{64} << 10U> buffer_;
   std::string_view unread_;  // points into buffer_
   std::size_t line_bytes_ = 0;
   std::size_t framing_bytes_ = 0;
+  bool has_sent_pieces_ = false;
   bool has_head_ = false;
   bool has_ended_ = false;  // the server has closed the connection
   bool is_persistent_ = false;
@@ -101,6 +108,7 @@ io::HttpResult HttpExchange::run(const io::HttpEndpoint& server, const std::stri
   // The library does not report the head of a response that cannot have a body.
   if (!error_ && !has_head_) take_head(response);
   if (error_) return std::unexpected(*error_);
+  if (send_error_ && response_.status < 300) return std::unexpected(*send_error_);
   is_persistent_ = !closes && response.version != "HTTP/1.0" &&
                    !base::equals_ignoring_case(response_.header("Connection"), "close");
   return std::move(response_);
@@ -114,6 +122,12 @@ httplib::Request HttpExchange::translate_request(const io::HttpEndpoint& server,
   request.body = request_.body;
   request.headers.insert(request_.headers.begin(), request_.headers.end());
   if (!request.has_header("Host")) request.set_header("Host", server.authority());
+  if (!request_.body_pieces.empty()) {
+    CHECK(request_.body.empty());
+    // This empty provider keeps the library from adding a length of zero. See send_pieces().
+    request.content_provider_ = [](std::size_t, std::size_t, httplib::DataSink&) { return true; };
+    request.set_header("Content-Length", std::to_string(request_.body_size()));
+  }
   request.response_handler = [this](const httplib::Response& head) { return take_head(head); };
   request.content_receiver = [this](const char* bytes, std::size_t size, std::uint64_t /*offset*/,
                                     std::uint64_t /*total*/) {
@@ -121,6 +135,18 @@ httplib::Request HttpExchange::translate_request(const io::HttpEndpoint& server,
     return size == 0 || check(io::deliver_body(request_, {bytes, size}, response_));
   };
   return request;
+}
+
+// The library could only copy the pieces, so they are sent when it begins to read the response.
+void HttpExchange::send_pieces() {
+  for (const io::HttpBodyPiece& piece : request_.body_pieces) {
+    const auto sent =
+        std::visit([this](const auto& each) { return connection_.write(each); }, piece);
+    if (sent) continue;
+    // A server that refuses a request may close without reading it, and its response says why.
+    (sent.error().kind == Kind::kClosed ? send_error_ : error_) = sent.error();
+    return;
+  }
 }
 
 bool HttpExchange::take_head(const httplib::Response& head) {
@@ -133,6 +159,7 @@ bool HttpExchange::take_head(const httplib::Response& head) {
 }
 
 ssize_t HttpExchange::read(char* to, size_t size) {
+  if (!error_ && !std::exchange(has_sent_pieces_, true)) send_pieces();
   if (error_) return -1;
   if (unread_.empty()) {
     const auto received = connection_.read(buffer_);

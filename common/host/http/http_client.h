@@ -11,15 +11,21 @@
 
 namespace host {
 
+// Loading the system's CAs takes tens of milliseconds. Clients with equal TLS options can share
+// this cache, which loads them at most once a minute. It is thread-safe.
+class HttpTlsCache;
+std::shared_ptr<HttpTlsCache> make_http_tls_cache();
+
 // These options contain a private key, so they are never printed.
 struct HttpTlsOptions {
   // Every certificate in these is trusted, whether it is a root or not. Without either, the
-  // system's CAs are trusted. The file is read for each connection.
+  // system's CAs are trusted. Without a cache, the file is read for each connection.
   std::string ca_pem;
   std::string ca_file;
   bool verifies_server = true;
   std::string certificate_pem;  // the client's own certificate and its chain, if it has one
   std::string key_pem;
+  std::shared_ptr<HttpTlsCache> cache;
 };
 
 struct HttpClientOptions {

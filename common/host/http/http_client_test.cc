@@ -11,8 +11,10 @@
 #include <thread>
 
 #include "common/host/descriptor.h"
+#include "common/host/disk/posix_disk.h"
 #include "common/host/reactor/socket_address.h"
 #include "common/host/system_clock.h"
+#include "common/host/test_directory.h"
 #include "common/io/http_redirect.h"
 
 namespace host {
@@ -92,6 +94,37 @@ class HttpClientTest : public testing::Test {
   std::atomic<bool> is_stopping_{false};
   std::thread server_;
 };
+
+// Goal: a body of text and file slices arrives with one correct length, and a file that is too
+// short is named as the cause. Method: compare the bytes.
+TEST_F(HttpClientTest, SendsABodyInPieces) {
+  const TestDirectory folder;
+  const auto file = PosixDisk().open(folder.path() + "/f", io::OpenMode::kCreate).value();
+  ASSERT_TRUE(file->write_at(base::as_bytes("0123456789"), 0));
+  std::string received;
+  serve([&](const ScriptedPeer& peer) {
+    received = peer.read_until("end");
+    peer.write(kOkResponse);
+    peer.wait_for_close();
+  });
+  request.method = "PUT";
+  request.body_pieces = {"start", io::FileSlice{file, 2, 3}, "end"};
+  EXPECT_EQ(failure_of(client->send(request)), std::nullopt);
+  request.body_pieces = {io::FileSlice{file, 8, 3}};
+  EXPECT_EQ(failure_of(client->send(request)), HttpFailure::kUnreadableFile);
+  stop();
+  EXPECT_TRUE(received.ends_with("\r\n\r\nstart234end") && received.contains("Length: 11\r\n"));
+  EXPECT_EQ(received.find("Content-Length"), received.rfind("Content-Length"));
+}
+
+// Goal: a refusal is returned although the server did not read the body. Method: close early.
+TEST_F(HttpClientTest, ReturnsARefusalThatInterruptsTheBody) {
+  const std::string megabyte(std::size_t{1} << 20U, 'x');
+  request.method = "PUT";
+  request.body_pieces.assign(64, megabyte);
+  EXPECT_EQ(call_with("HTTP/1.1 403 Forbidden\r\nContent-Length: 2\r\n\r\nno").value().body, "no");
+  EXPECT_EQ(failure_of(call_with(std::string(kOkResponse))), HttpFailure::kClosed);
+}
 
 // Goal: a request arrives as given, and an error status is a response. Method: compare the bytes.
 TEST_F(HttpClientTest, SendsTheRequestAndReturnsAnyStatus) {

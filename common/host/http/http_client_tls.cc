@@ -5,11 +5,12 @@
 #include <openssl/x509v3.h>
 
 #include <array>
+#include <chrono>
 #include <string_view>
 
 #include "common/auth/acl.h"
-#include "common/auth/owned.h"
 #include "common/base/check.h"
+#include "common/base/mutex.h"
 #include "common/host/tls/certificate.h"
 
 namespace host {
@@ -55,12 +56,11 @@ bool is_issued_for(X509* certificate, const std::string& host) {
                          X509_CHECK_FLAG_ALWAYS_CHECK_SUBJECT, nullptr) == 1;
 }
 
-}  // namespace
+using HttpTlsContext = std::expected<std::shared_ptr<SSL_CTX>, io::HttpError>;
 
-std::expected<std::shared_ptr<SSL>, io::HttpError> new_http_tls_session(
-    const HttpTlsOptions& options, const std::string& host) {
+HttpTlsContext new_http_tls_context(const HttpTlsOptions& options) {
   using Kind = io::HttpError::Kind;
-  const auto context = auth::owned(SSL_CTX_new(TLS_client_method()), SSL_CTX_free);
+  std::shared_ptr<SSL_CTX> context(SSL_CTX_new(TLS_client_method()), SSL_CTX_free);
   CHECK(context != nullptr);
   if (!options.certificate_pem.empty() && !load_client_certificate(context.get(), options)) {
     ERR_clear_error();
@@ -73,7 +73,36 @@ std::expected<std::shared_ptr<SSL>, io::HttpError> new_http_tls_session(
     }
     SSL_CTX_set_verify(context.get(), SSL_VERIFY_PEER, nullptr);
   }
-  std::shared_ptr<SSL> session(SSL_new(context.get()), SSL_free);
+  return context;
+}
+
+}  // namespace
+
+class HttpTlsCache {
+ public:
+  HttpTlsContext get(const HttpTlsOptions& options) {
+    const base::Lock lock(mutex_);
+    const auto now = std::chrono::steady_clock::now();
+    if (context_ && now - loaded_at_ < std::chrono::minutes(1)) return context_;
+    HttpTlsContext loaded = new_http_tls_context(options);
+    context_ = loaded.value_or(nullptr);
+    loaded_at_ = now;
+    return loaded;
+  }
+
+ private:
+  base::Mutex mutex_;
+  std::shared_ptr<SSL_CTX> context_ MOLDAU_GUARDED_BY(mutex_);
+  std::chrono::steady_clock::time_point loaded_at_ MOLDAU_GUARDED_BY(mutex_);
+};
+
+std::shared_ptr<HttpTlsCache> make_http_tls_cache() { return std::make_shared<HttpTlsCache>(); }
+
+std::expected<std::shared_ptr<SSL>, io::HttpError> new_http_tls_session(
+    const HttpTlsOptions& options, const std::string& host) {
+  const auto context = options.cache ? options.cache->get(options) : new_http_tls_context(options);
+  if (!context) return std::unexpected(context.error());
+  std::shared_ptr<SSL> session(SSL_new(context->get()), SSL_free);
   BIO* input = BIO_new(BIO_s_mem());
   BIO* output = BIO_new(BIO_s_mem());
   CHECK(session != nullptr && input != nullptr && output != nullptr);

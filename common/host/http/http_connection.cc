@@ -6,6 +6,7 @@
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <poll.h>
+#include <sys/sendfile.h>
 #include <sys/socket.h>
 
 #include <algorithm>
@@ -26,7 +27,8 @@ namespace {
 using HttpErrorKind = io::HttpError::Kind;
 
 // OpenSSL's buffers hold about this much in each direction.
-constexpr std::size_t kTlsPieceBytes = std::size_t{16} << 10U;
+constexpr std::size_t kTlsPieceBytes = std::size_t{64} << 10U;
+constexpr std::uint64_t kFilePieceBytes = std::uint64_t{128} << 10U;
 
 std::unexpected<io::HttpError> http_failure(HttpErrorKind kind, std::string detail = "") {
   return std::unexpected(io::HttpError{.kind = kind, .detail = std::move(detail)});
@@ -108,6 +110,20 @@ HttpConnection::Result<void> HttpConnection::write(std::string_view bytes) {
   return {};
 }
 
+HttpConnection::Result<void> HttpConnection::write(const io::FileSlice& slice) {
+  if (!tls_ && slice.file->native_handle() >= 0) return send_file(slice);
+  base::Bytes buffer(std::min(slice.length, kFilePieceBytes));
+  for (std::uint64_t at = 0; at < slice.length; at += buffer.size()) {
+    buffer.resize(std::min<std::uint64_t>(buffer.size(), slice.length - at));
+    const auto size = slice.file->read_at(buffer, slice.position + at);
+    if (!size) return http_failure(HttpErrorKind::kUnreadableFile, size.error().what);
+    if (*size < buffer.size())
+      return http_failure(HttpErrorKind::kUnreadableFile, "it is too short");
+    if (auto sent = write(base::as_text(buffer)); !sent) return sent;
+  }
+  return {};
+}
+
 HttpConnection::Result<std::size_t> HttpConnection::read(std::span<char> to) {
   if (!tls_) return receive(to);
   for (;;) {
@@ -159,6 +175,23 @@ HttpConnection::Result<void> HttpConnection::send_all(std::string_view bytes) {
       bytes.remove_prefix(static_cast<std::size_t>(size));
       continue;
     }
+    if (errno != EAGAIN && errno != EINTR) return socket_failure(HttpErrorKind::kClosed, errno);
+    if (auto ready = wait_for(POLLOUT); !ready) return ready;
+  }
+  return {};
+}
+
+HttpConnection::Result<void> HttpConnection::send_file(const io::FileSlice& slice) {
+  auto position = static_cast<off_t>(slice.position);
+  for (std::uint64_t left = slice.length; left > 0;) {
+    if (auto allowed = check_limits(); !allowed) return allowed;
+    const ssize_t size = sendfile(socket_.get(), slice.file->native_handle(), &position, left);
+    if (size == 0) return http_failure(HttpErrorKind::kUnreadableFile, "it is too short");
+    if (size > 0) {
+      left -= static_cast<std::uint64_t>(size);
+      continue;
+    }
+    if (errno == EIO) return socket_failure(HttpErrorKind::kUnreadableFile, errno);
     if (errno != EAGAIN && errno != EINTR) return socket_failure(HttpErrorKind::kClosed, errno);
     if (auto ready = wait_for(POLLOUT); !ready) return ready;
   }

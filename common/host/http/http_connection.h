@@ -45,6 +45,7 @@ class HttpConnection {
   Result<void> connect(const std::string& host, std::uint16_t port);
   Result<void> handshake(const HttpTlsOptions& options, const std::string& host);
   Result<void> write(std::string_view bytes);
+  Result<void> write(const io::FileSlice& slice);
   // Returns at least one byte, or zero once the server has closed the connection.
   Result<std::size_t> read(std::span<char> to);
 
@@ -56,6 +57,7 @@ class HttpConnection {
   Result<void> check_limits() const;
   Result<void> wait_for(short events) const;
   Result<void> send_all(std::string_view bytes);
+  Result<void> send_file(const io::FileSlice& slice);
   Result<std::size_t> receive(std::span<char> to);
   Result<void> flush_tls();
   Result<std::size_t> fill_tls();
