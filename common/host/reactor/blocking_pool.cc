@@ -106,6 +106,10 @@ std::size_t BlockingPool::thread_count() const {
 }
 
 void BlockingPool::serve() {
+  if (options_.is_batch) {
+    const sched_param no_priority{};
+    sched_setscheduler(0, SCHED_BATCH, &no_priority);  // A refusal costs only latency.
+  }
   Place place;
   base::Lock lock(mutex_);
   while (!stopping_) {

@@ -23,6 +23,8 @@ class BlockingPool {
     // A thread stays on the CPU that last gave it work, as long as that work is short: waking a
     // thread on one's own CPU takes a few microseconds, on an idle other one tens.
     bool follow_caller = true;
+    // The threads get their fair share of the CPUs, but do not preempt others when they wake.
+    bool is_batch = false;
     base::Diag* diag = nullptr;  // is told when the system gives no more threads
   };
   BlockingPool() : BlockingPool(Options{}) {}
