@@ -1,0 +1,90 @@
+#include "common/s3/address.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "common/base/text.h"
+#include "common/io/http_redirect.h"
+
+namespace s3 {
+namespace {
+
+bool is_unreserved_in_uri(char c) {
+  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' ||
+         c == '.' || c == '_' || c == '~';
+}
+
+bool is_plain_name(std::string_view name) {
+  return !name.empty() && std::ranges::all_of(name, is_unreserved_in_uri);
+}
+
+bool is_ip_address(std::string_view host) {
+  return host.contains(':') || host.find_first_not_of("0123456789.") == std::string_view::npos;
+}
+
+}  // namespace
+
+std::string uri_encode(std::string_view text) {
+  constexpr std::string_view kDigits = "0123456789ABCDEF";
+  std::string encoded;
+  for (const char c : text) {
+    const auto byte = static_cast<unsigned char>(c);
+    if (is_unreserved_in_uri(c)) {
+      encoded += c;
+    } else {
+      encoded += {'%', kDigits[byte >> 4U], kDigits[byte & 15U]};
+    }
+  }
+  return encoded;
+}
+
+// The names of S3's parameters need no encoding, so the map's order is that of the encoded names.
+std::string encode_query(const Query& query) {
+  std::string text;
+  for (const auto& [name, value] : query)
+    text.append(text.empty() ? "" : "&").append(name).append("=").append(uri_encode(value));
+  return text;
+}
+
+std::string amazon_endpoint(std::string_view service, std::string_view region) {
+  return "https://" + std::string(service) + "." + std::string(region) +
+         (region.starts_with("cn-") ? ".amazonaws.com.cn" : ".amazonaws.com");
+}
+
+std::expected<BucketAddress, std::string> BucketAddress::from(const BucketOptions& options) {
+  if (!is_plain_name(options.bucket))
+    return std::unexpected("\"" + options.bucket + "\" is not a valid name for a bucket");
+  if (!is_plain_name(options.region))
+    return std::unexpected("\"" + options.region + "\" is not a valid name for a region");
+  const bool is_amazon = options.endpoint.empty();
+  const std::string endpoint = is_amazon ? amazon_endpoint("s3", options.region) : options.endpoint;
+  const io::HttpUrl url = endpoint.contains("://") ? io::HttpUrl::split(endpoint) : io::HttpUrl();
+  auto server = endpoint.contains("://") ? url.server() : std::nullopt;
+  // The message does not quote the endpoint, because a URL can contain a password.
+  if (!server || endpoint.find_first_of("?#@ ") != std::string::npos)
+    return std::unexpected("the S3 endpoint must have the form http[s]://HOST[:PORT]");
+  std::string root(base::trim_end(url.target, "/"));
+  // Amazon's certificates do not cover the host name of a bucket that has a dot in its name.
+  if (options.path_style || (is_amazon && options.bucket.contains('.'))) {
+    root += "/" + options.bucket;
+  } else if (is_ip_address(server->host)) {
+    return std::unexpected("the S3 endpoint " + endpoint +
+                           " is an IP address, so the bucket must be addressed in path style");
+  } else {
+    server->host = options.bucket + "." + server->host;
+  }
+  return BucketAddress{.bucket = options.bucket,
+                       .region = options.region,
+                       .origin = server->origin(),
+                       .authority = server->authority(),
+                       .root = std::move(root)};
+}
+
+std::string BucketAddress::path_of(std::string_view key) const {
+  if (key.empty()) return root.empty() ? "/" : root;
+  std::string path = root;
+  for (const std::string_view part : base::split(key, '/')) path += "/" + uri_encode(part);
+  return path;
+}
+
+}  // namespace s3
