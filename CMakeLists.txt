@@ -8,7 +8,7 @@ enable_testing()
 
 # In order of layers: a target may link only what stands above it (tests/lint/layers.txt).
 set(moldau_folders
-  common/base common/wire common/record common/auth common/config proto common/meta common/io common/host
+  common/base common/wire common/record common/auth common/config proto common/meta common/io common/s3 common/host
   common/control common/client common/text common/admin
   controller/raft controller/cluster controller/place controller/node controller controller/shell
   broker/producer broker/replica broker/group broker/txn broker/share_state broker/fetch broker/log broker/membership
@@ -34,7 +34,7 @@ foreach(folder IN LISTS moldau_folders)
     add_subdirectory(${folder})
   endif()
 endforeach()
-moldau_small(admin cli_import gateway_admin operator_types operator_plan operator_node operator_shell operator_plan_test
+moldau_small(s3 admin cli_import gateway_admin operator_types operator_plan operator_node operator_shell operator_plan_test
   operator_node_test)
 
 # The checks record which files passed. As a target, they use the time in which `./dev test` waits for other kinds, and
