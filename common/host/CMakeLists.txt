@@ -18,6 +18,10 @@ moldau_library(host
 # httplib's macros change the layout of its classes: only the package's own flags fit its library.
 target_link_libraries(host PRIVATE PkgConfig::cpp_httplib PkgConfig::prometheus_cpp)
 
+moldau_library(host_s3
+  SOURCES s3/credential_cache.cc s3/s3_operations.cc s3/s3_store.cc s3/s3_transport.cc s3/s3_upload.cc
+  DEPS host s3)
+
 # Apart, so that programs of one process link no gRPC (docs/decisions/0009-grpc.md).
 # pkg-config needs up to a second for gRPC, and pkg_check_modules would call it twenty times.
 if(NOT grpc_flags)
@@ -65,5 +69,6 @@ moldau_test(host_tls_test PARSES
   DEPS host_tls)
 moldau_test(host_http_client_test PARSES SOURCES http/http_client_test.cc http/http_client_tls_test.cc
   DEPS host PkgConfig::cpp_httplib)
+moldau_test(host_s3_test PARSES SOURCES s3/credential_cache_test.cc s3/s3_store_test.cc DEPS host_s3)
 moldau_test(host_receive_buffer_test PARSES SOURCES reactor/receive_buffer_test.cc DEPS host)
 moldau_test(host_grpc_test SOURCES rpc/grpc_rpc_test.cc DEPS host_grpc)
