@@ -11,6 +11,7 @@ target_link_libraries(sim PRIVATE host_allocator)
 add_dependencies(simulators sim)
 moldau_test(sim_test SOURCES sim_test.cc ${workloads}
   DEPS sim_world sim_disk controller broker_membership)
+moldau_test(sim_object_store_test SOURCES sim_object_store_test.cc DEPS sim_world)
 # Few seeds here; ./dev sim runs more.
 add_test(NAME sim_seeds COMMAND sim --workload all --seeds 3 --twice)
 set_tests_properties(sim_seeds PROPERTIES LABELS sim TIMEOUT 120)
