@@ -19,7 +19,7 @@ set(moldau_folders
   gateway/queue gateway/proxy gateway/admin gateway/console gateway gateway/shell
   operator/types operator/plan operator/node operator/shell operator/copy_plugin packaging/services
   tests/support tests/sim/disk tests/sim tests/sim/groups tests/sim/node tests/sim/cluster tests/fuzz
-  tests/fuzz/gateway tests/bench)
+  tests/fuzz/gateway tests/bench tests/tiered)
 if(MOLDAU_BATCHES)
   find_package(Python3 3.9 REQUIRED COMPONENTS Interpreter)
   file(GLOB_RECURSE sources broker/*.cc cli/*.cc common/*.cc controller/*.cc gateway/*.cc operator/*.cc tests/*.cc)

@@ -64,7 +64,7 @@ def signed_headers(method: str, host: str, path: str, query: str) -> dict[str, s
 class Minio(Process):
     """A server with one bucket, which exists once `start` has returned. Its objects survive `kill` and `start`.
 
-    With `tls`, it serves HTTPS with a certificate of its own for localhost and 127.0.0.1."""
+    With `tls`, it serves HTTPS with a certificate of its own for 127.0.0.1 and BUCKET.s3.test."""
 
     name = "MinIO"
     ready_within = 90
@@ -74,7 +74,8 @@ class Minio(Process):
         self.program, self.folder, self.bucket, self.port = minio_program(), Path(folder), bucket, free_port()
         self.endpoint = f"{'https' if tls else 'http'}://127.0.0.1:{self.port}"
         self.environment.update(MINIO_ROOT_USER=ACCESS_KEY, MINIO_ROOT_PASSWORD=SECRET_KEY, MINIO_UPDATE="off",
-                                MINIO_BROWSER="off", MINIO_CALLHOME_ENABLE="off", MINIO_CI_CD="on")
+                                MINIO_BROWSER="off", MINIO_CALLHOME_ENABLE="off", MINIO_CI_CD="on",
+                                MINIO_DOMAIN="s3.test")
         (self.folder / "access-key").write_text(ACCESS_KEY)
         (self.folder / "secret-key").write_text(SECRET_KEY)
         certificates = self.folder / "minio-certs"
@@ -82,7 +83,7 @@ class Minio(Process):
         self.ca_file = str(certificates / "public.crt") if tls else None
         if tls:
             run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj",
-                 "/CN=minio", "-addext", "subjectAltName=DNS:localhost,IP:127.0.0.1", "-keyout",
+                 "/CN=minio", "-addext", "subjectAltName=DNS:*.s3.test,IP:127.0.0.1", "-keyout",
                  certificates / "private.key", "-out", self.ca_file])
 
     def command(self) -> list[str]:
