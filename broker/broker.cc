@@ -282,12 +282,11 @@ void Broker::on_applied(const meta::ImagePtr& image, const meta::Delta& delta) {
       directory->journal().allow(static_cast<std::uint64_t>(config_.journal_bytes));
     }
   }
-  if (seams_.set_background_threads && !delta.broker_configs.empty()) {
+  if (seams_.set_threads && !delta.broker_configs.empty()) {
     const config::BrokerLayers layers{.broker = &after.broker_configs(node_.broker_id),
                                       .cluster = &after.cluster_configs(),
                                       .given = &config_.given};
-    seams_.set_background_threads(
-        config::number<std::int32_t>(layers.value("background.threads").value_or("0")));
+    seams_.set_threads(layers);
   }
   replicator_->on_change(after, delta);
   links_->on_change(image, delta);

@@ -61,9 +61,10 @@ struct Seams {
   std::size_t open_files_max = FileCache::kDefaultOpenMax;
   // The newest level that it admits to know. Lower only where a test plays an earlier release.
   std::int16_t level_max = base::kLevelMax;
-  std::string secret;                                        // that nobody can guess
-  std::map<std::string, KeySource*> token_keys;              // by listener
-  std::function<void(std::int32_t)> set_background_threads;  // may be empty
+  std::string secret;                            // that nobody can guess
+  std::map<std::string, KeySource*> token_keys;  // by listener
+  // If set, it applies the configs that size thread pools whenever broker configs change.
+  std::function<void(const config::BrokerLayers&)> set_threads;
   // Without it, links reach their sources through the reactors' networks and do not authenticate.
   LoadSourceSecurity load_source_security;
   io::ObjectStore* object_store = nullptr;  // is null if the broker has no bucket

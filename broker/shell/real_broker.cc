@@ -4,7 +4,9 @@
 #include <thread>
 #include <utility>
 
+#include "broker/shell/bucket_access.h"
 #include "broker/shell/source_credentials.h"
+#include "common/config/number.h"
 #include "common/host/allocator.h"
 #include "common/host/descriptor_limit.h"
 #include "common/host/disk/timed_disk.h"
@@ -64,8 +66,15 @@ RealBroker::RealBroker(const config::BrokerConfig& config, base::Diag& diag,
       listening_(pool_, config),
       pages_(pool_, diag) {}
 
+RealBroker::~RealBroker() = default;
+
 std::expected<void, std::string> RealBroker::load_keys() {
-  return keyring_.load(config_, pages_.metrics());
+  if (auto loaded = keyring_.load(config_, pages_.metrics()); !loaded) return loaded;
+  auto store = open_bucket(config_, disk_, clock_, diag_);
+  if (!store) return std::unexpected(std::move(store.error()));
+  object_store_ = *std::move(store);
+  if (object_store_) object_store_->add_metrics(pages_.metrics());
+  return {};
 }
 
 std::expected<void, std::string> RealBroker::open() {
@@ -109,9 +118,9 @@ void RealBroker::start(const std::string& cluster_id, io::RpcClient& controller,
             .open_files_max = host::share_descriptors().files,
             .secret = host::system_secret(),
             .token_keys = keyring_.token_keys,
-            .set_background_threads =
-                [this](std::int32_t count) { pool_.blocking().allow_threads(threads_for(count)); },
-            .load_source_security = source_security_loader(config_.link_credentials_dir, pool_)},
+            .set_threads = [this](const config::BrokerLayers& layers) { set_threads(layers); },
+            .load_source_security = source_security_loader(config_.link_credentials_dir, pool_),
+            .object_store = object_store_.get()},
       config_);
   progress_timer_.on_fire([this] { log_progress(); });
   pool_[0].timers().set(progress_timer_, pool_[0].now() + kProgressEvery);
@@ -127,6 +136,12 @@ void RealBroker::start(const std::string& cluster_id, io::RpcClient& controller,
         ready(std::move(started));
       },
       std::move(refused));
+}
+
+void RealBroker::set_threads(const config::BrokerLayers& layers) {
+  pool_.blocking().allow_threads(
+      threads_for(config::number<std::int32_t>(layers.value("background.threads").value_or("0"))));
+  if (object_store_) set_bucket_threads(*object_store_, layers);
 }
 
 // Recovery after a crash may take a while, so the log shows that it makes progress.
@@ -153,6 +168,8 @@ void RealBroker::stop(std::function<void()> done) {
 void RealBroker::close() {
   pages_.stop();
   pool_.stop();
+  // The callbacks of unfinished requests are destroyed here, when no reactor uses what they hold.
+  if (object_store_) object_store_->stop();
 }
 
 }  // namespace broker::shell

@@ -18,14 +18,20 @@
 #include "common/host/reactor/reactor_pool.h"
 #include "common/host/system_clock.h"
 
+namespace host {
+class S3Store;
+}
+
 namespace broker::shell {
 
 class RealBroker {
  public:
   // The arguments must outlive this object.
   RealBroker(const config::BrokerConfig& config, base::Diag& diag, host::SystemClock& clock);
+  ~RealBroker();
 
-  // Reads certificates and keys. Call it before open(). The error is a message for the user.
+  // Reads certificates and keys, and tries those of the bucket. Call it before open(). The error is
+  // a message for the user.
   std::expected<void, std::string> load_keys();
   // Binds all listeners and starts the reactors and the pages, so that a port that is in use is
   // reported at once. The error is a message for the user.
@@ -49,6 +55,7 @@ class RealBroker {
   const io::Address& http_address() const { return http_address_; }
 
  private:
+  void set_threads(const config::BrokerLayers& layers);
   void log_progress();
 
   const config::BrokerConfig& config_;
@@ -60,6 +67,7 @@ class RealBroker {
   host::ReactorPool pool_;
   std::list<host::TlsNet> tls_nets_;
   Listening listening_;
+  std::unique_ptr<host::S3Store> object_store_;  // is null if the broker has no bucket
   std::unique_ptr<Broker> broker_;
   AdminPages pages_;
   base::Timer progress_timer_;
