@@ -5,11 +5,27 @@
 #include "common/control/quorum_client.h"
 #include "tests/sim/cluster/clients/leader_client.h"
 #include "tests/sim/cluster/controller_machine.h"
+#include "tests/sim/sim_object_store.h"
 
 namespace sim {
 namespace {
 
 constexpr const char* kMoreLogs = "/data/more";
+
+constexpr std::pair<const char*, const char*> kBucketConfigs[] = {
+    {"moldau.s3.prefix", kBucketPrefix},
+    {"moldau.s3.chunk.bytes", "4096"},
+    {"moldau.s3.read.ahead.bytes", "16384"},
+    {"moldau.s3.cache.bytes", "65536"},
+    {"moldau.s3.delete.delay.ms", "3000"},
+    {"moldau.s3.delete.grace.ms", "1000"},
+    {"moldau.s3.orphan.grace.ms", "1000"},
+    {"moldau.s3.orphan.interval.ms", "2000"},
+    {"moldau.s3.cleanup.interval.ms", "1500"},
+    {"moldau.s3.backup.interval.ms", "5000"},
+    {"remote.log.manager.task.interval.ms", "200"},
+    {"remote.log.manager.task.retry.backoff.ms", "50"},
+    {"remote.log.manager.task.retry.backoff.max.ms", "1000"}};
 
 config::BrokerConfig broker_config(std::int32_t id, const std::vector<std::int32_t>& controllers,
                                    const std::string& rack, const std::string& site,
@@ -50,6 +66,12 @@ BrokerMachine::~BrokerMachine() {
   if (executor_) crash(false);
 }
 
+void BrokerMachine::use_bucket(SimBucket& bucket) {
+  bucket_ = &bucket;
+  given["moldau.s3.bucket"].value = bucket.name();
+  for (const auto& [key, value] : kBucketConfigs) given[key].value = value;
+}
+
 void BrokerMachine::start() {
   const std::string name = host_ + " life " + std::to_string(++life_);
   begin_life(name, host_);
@@ -59,6 +81,7 @@ void BrokerMachine::start() {
   }
   controller_client_ = std::make_unique<control::QuorumClient>(
       *executor_, world_.random(name + " quorum"), std::move(members));
+  if (bucket_ != nullptr) store_ = std::make_unique<SimObjectStore>(*bucket_, host_);
   broker_ = std::make_unique<broker::Broker>(
       broker::Seams{.disk = disk,
                     .clock = clock_,
@@ -66,7 +89,8 @@ void BrokerMachine::start() {
                     .controller = *controller_client_,
                     .random = world_.random(name),
                     .reactors = {{*executor_, *net_}},
-                    .level_max = level_max},
+                    .level_max = level_max,
+                    .object_store = store_.get()},
       broker_config(id_, controllers_, rack_, site_, coordinator_partitions, given));
   broker_->start(
       "", {{"PLAINTEXT", host_, kNodePort}},
@@ -84,6 +108,7 @@ bool BrokerMachine::broken() const { return executor_ && (start_failed_ || out_o
 
 void BrokerMachine::forget() {
   destroy_broker();
+  store_ = nullptr;
   executor_ = nullptr;
   stopping_ = false;
 }

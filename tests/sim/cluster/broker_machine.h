@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -13,6 +14,11 @@
 #include "tests/sim/world.h"
 
 namespace sim {
+
+class SimBucket;
+class SimObjectStore;
+
+inline constexpr const char* kBucketPrefix = "sim/";
 
 class BrokerMachine final : public BrokerProcess {
  public:
@@ -38,6 +44,10 @@ class BrokerMachine final : public BrokerProcess {
   void stop();
   // The same, but also while the broker is still starting.
   void interrupt();
+
+  // Gives its next processes this bucket, with intervals and graces of a few seconds at most. The
+  // bucket must outlive the machine. Values in `given` that are set later replace these.
+  void use_bucket(SimBucket& bucket);
 
   // Its life, and what ran in it so far: equal ones, and nothing has happened in its process.
   std::pair<int, std::uint64_t> progress() const {
@@ -66,6 +76,8 @@ class BrokerMachine final : public BrokerProcess {
   const std::string rack_;  // empty: none
 
   SimDiag diag_;
+  SimBucket* bucket_ = nullptr;
+  std::unique_ptr<SimObjectStore> store_;
 };
 
 }  // namespace sim

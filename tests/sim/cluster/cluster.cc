@@ -59,6 +59,7 @@ Cluster::Cluster(World& at, ClusterOptions options)
     brokers.push_back(std::make_unique<BrokerMachine>(
         world, facts.network, rpc, id, voters,
         at_rack < options.racks.size() ? options.racks[at_rack] : "", options.site));
+    if (options.bucket != nullptr) brokers.back()->use_bucket(*options.bucket);
   }
   looked_at_.resize(brokers.size());
   world.after_each([this] { check_leaders(); });
@@ -156,7 +157,9 @@ void Cluster::check_replicas_equal(const std::string& topic) {
   }
   for (auto& [index, copies] : replicas) {
     base::Offset start{0};
-    for (auto& [machine, copy] : copies) start = std::max(start, copy->bounds().start);
+    for (auto& [machine, copy] : copies) {
+      start = std::max({start, copy->bounds().start, copy->bounds().local_start});
+    }
     const std::string first = bytes_of(*copies.front().second, start);
     for (auto& [machine, copy] : copies) {
       if (bytes_of(*copy, start) == first) continue;

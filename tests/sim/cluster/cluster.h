@@ -26,6 +26,8 @@ struct ClusterOptions {
   // Several clusters in one world share their network, and their hosts begin with their sites.
   Facts* shared_facts = nullptr;
   std::string site;
+  // The brokers use it if it is set. It must outlive the cluster.
+  SimBucket* bucket = nullptr;
 };
 
 class Cluster {

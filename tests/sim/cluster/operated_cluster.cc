@@ -1,6 +1,7 @@
 #include "tests/sim/cluster/operated_cluster.h"
 
 #include <chrono>
+#include <utility>
 
 #include "broker/partition/partition.h"
 
@@ -8,10 +9,10 @@ namespace sim {
 
 using std::chrono::seconds;
 
-OperatedCluster::OperatedCluster(World& at)
+OperatedCluster::OperatedCluster(World& at, ClusterOptions options)
     : world(at),
       random(at.random("operator")),
-      cluster(at, {}),
+      cluster(at, std::move(options)),
       admin(cluster, [this] { return asked != nullptr ? asked->host() : any_broker().host(); }) {}
 
 void OperatedCluster::expect(bool holds, const std::string& otherwise) {

@@ -16,7 +16,7 @@ namespace sim {
 // Every topic of these workloads has one partition.
 class OperatedCluster {
  public:
-  explicit OperatedCluster(World& world);
+  explicit OperatedCluster(World& world, ClusterOptions options = {});
 
   void expect(bool holds, const std::string& otherwise);
   // A new idempotent producer writes for a while. The history checks what is acknowledged.
