@@ -6,5 +6,5 @@ moldau_library(broker_hosting
     stray_replicas.cc tiered_space.cc
   DEPS broker_partition broker_node)
 moldau_test(broker_hosting_test SOURCES directory_watch_test.cc partition_table_test.cc replica_copy_test.cc
-    size_report_test.cc stray_replicas_test.cc pending_replicas_test.cc
+    size_report_test.cc stray_replicas_test.cc pending_replicas_test.cc tiered_space_test.cc
   DEPS broker_hosting sim_world sim_disk)

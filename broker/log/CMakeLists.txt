@@ -16,7 +16,8 @@ moldau_library(broker_log
     segments/segment_export.cc
   DEPS base io record broker_producer)
 moldau_test(broker_log_test PARSES
-  SOURCES aborted_test.cc kafka_files_test.cc log_test.cc lookup_test.cc producers_test.cc compaction/cleaner_test.cc
+  SOURCES aborted_test.cc kafka_files_test.cc log_test.cc log_tiers_test.cc lookup_test.cc producers_test.cc
+    compaction/cleaner_test.cc
     compaction/compact_filter_test.cc compaction/compact_plan_test.cc compaction/key_map_test.cc
     directories/checkpoint_test.cc directories/log_directories_test.cc directories/log_directory_space_test.cc
     directories/log_directory_test.cc durability/flusher_test.cc durability/journal_test.cc

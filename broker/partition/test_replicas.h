@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "broker/log/directories/log_directories.h"
+#include "broker/log/segments/log_base.h"
 #include "broker/partition/log_config.h"
 #include "broker/partition/partition.h"
 #include "common/record/builder.h"
@@ -137,7 +138,7 @@ class Replica {
   std::map<std::int64_t, std::string> content() {
     std::map<std::int64_t, std::string> all;
     partition->with_log([&](Log& log) {
-      base::Offset at = log.start_offset();
+      base::Offset at = log.local_start_offset();
       while (at < log.end_offset()) {
         auto slice = log.read(
             {.from = at, .upper_bound = log.end_offset(), .bytes_max = 1 << 20, .may_block = true});
@@ -278,7 +279,14 @@ class Replicas {
                        .high_watermark = answer.high_watermark,
                        .log_start = answer.log_start};
     taken.out_of_range = answer.error == wire::ErrorCode::kOffsetOutOfRange;
-    if (answer.error != wire::ErrorCode::kNone && !taken.out_of_range) return false;
+    taken.copied = answer.copied;
+    taken.moved_to_tier = answer.error == wire::ErrorCode::kOffsetMovedToTieredStorage;
+    if (taken.moved_to_tier) {
+      taken.log_base = std::make_shared<const LogBase>(
+          at(state.leader).partition->log_base(state.leader_epoch).value());
+    } else if (answer.error != wire::ErrorCode::kNone && !taken.out_of_range) {
+      return false;
+    }
     if (answer.diverging) {
       taken.diverging = EpochEnd{answer.diverging->leader_epoch, answer.diverging->start};
     }

@@ -1,0 +1,86 @@
+// Which segments of a tiered log go as its disk fills, and what a move to another disk keeps.
+#include "broker/hosting/tiered_space.h"
+
+#include <gtest/gtest.h>
+
+#include "broker/hosting/replica_copy.h"
+#include "broker/partition/test_tiers.h"
+
+namespace broker {
+namespace {
+
+using namespace std::chrono_literals;
+using base::Offset;
+using config::WhenFull;
+
+// Goal: only copied segments go, unless the topic chose drop-oldest and its leader has waited.
+// Method: a table of policies and roles. Offsets below 4 of 9 are copied, and the disk stays full.
+TEST(TieredSpace, FreesCopiedSegmentsBeforeItDropsOthers) {
+  struct Case {
+    WhenFull policy;
+    int broker;
+    std::int64_t dropped_below;
+  };
+  for (const Case& each : {Case{WhenFull::kRefuse, 1, 0}, Case{WhenFull::kDropOldest, 2, 0},
+                           Case{WhenFull::kDropOldest, 1, 6}}) {
+    test::TieredReplicas replicas;
+    replicas.config->remote_when_full = each.policy;
+    replicas.commit(9);
+    replicas.set_copied(4);
+    test::Replica& replica = replicas.at(each.broker);
+    TieredSpace space(replica.disk, replica.diag, 30s);
+    const base::WallMs start = replica.clock.wall_ms();
+    // Returns the local start offset and the offset below which records are to be dropped.
+    const auto round = [&](base::WallMs after_ms) {
+      TieredSpace::Replica one{.partition = replica.partition.get()};
+      space.free(*replica.directory, {&one, 1}, start + after_ms);
+      replica.partition->with_log([](Log& log) { (void)log.take_removals(); });
+      return std::pair(replica.partition->bounds().local_start.value(), one.drop_below.value());
+    };
+    using Result = std::pair<std::int64_t, std::int64_t>;
+    EXPECT_EQ(round(0), Result(0, 0));
+    replica.directory->health().note_full();
+    EXPECT_EQ(round(0), Result(2, 0));
+    EXPECT_EQ(round(1), Result(4, 0));
+    EXPECT_EQ(round(59'999), Result(4, 0));
+    EXPECT_EQ(round(60'000), Result(4, each.dropped_below));
+    EXPECT_EQ(space.stats().dropped_records.value(), each.dropped_below);
+    EXPECT_GT(space.stats().freed_early_bytes.value(), 0u);
+  }
+}
+
+// Goal: a replica keeps both starts and its history when it moves. Method: its first segments are
+// freed before the move, and more after each step of the move in turn.
+TEST(TieredSpace, AMoveKeepsTheRemoteRecords) {
+  for (int steps_before = 0; steps_before < 8; ++steps_before) {
+    test::TieredReplicas replicas;
+    test::Replica& two = replicas.at(2);
+    replicas.commit(9);
+    replicas.set_copied(2);
+    replicas.free_copied(two);
+    two.open_other();
+    base::Mutex placement;
+    ReplicaCopy copy(two.partition, *two.store, *two.other,
+                     {two.disk, two.clock, two.diag, placement}, replicas.world.random("copy"));
+    auto step = ReplicaCopy::Step::kMore;
+    for (int i = 0; i < 100 && step != ReplicaCopy::Step::kDone; ++i) {
+      if (i == steps_before) {
+        replicas.set_copied(6);
+        replicas.free_copied(two);
+      }
+      step = copy.step(1);
+    }
+    ASSERT_EQ(step, ReplicaCopy::Step::kDone);
+    const Partition::Bounds bounds = two.partition->bounds();
+    EXPECT_EQ(two.partition->directory(), two.other.get());
+    EXPECT_EQ(bounds.start, Offset(0));
+    EXPECT_EQ(bounds.copied, Offset(6));
+    EXPECT_EQ(two.content().begin()->first, bounds.local_start.value());
+    EXPECT_EQ(two.content().rbegin()->second, "8");
+    EXPECT_EQ(two.partition->with_log([](Log& log) { return log.epochs().epoch_at(Offset(0)); }),
+              base::LeaderEpoch(0));
+  }
+}
+
+}  // namespace
+}  // namespace broker
