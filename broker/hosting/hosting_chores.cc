@@ -237,8 +237,10 @@ void Hosting::write_checkpoints() {
       },
       [this, wants_space] {
         checkpointing_ = false;
-        wants_space_ = *wants_space;
-        if (wants_space_ || is_short_of_space(directories_)) arm(retention_timer_, {});
+        // Retention also has to see that a shortage has ended.
+        const bool wanted_space = std::exchange(wants_space_, *wants_space);
+        if (wanted_space || wants_space_ || is_short_of_space(directories_))
+          arm(retention_timer_, {});
         arm(checkpoint_timer_, debt_due_ ? base::Duration{} : kCheckpointEvery);
       });
 }

@@ -50,6 +50,20 @@ std::uint64_t keep_oldest(std::vector<SpareSegment>& segments, std::uint64_t wan
   return size;
 }
 
+// A segment can be freed only once its indexes and the next snapshot are written, which a full disk
+// otherwise puts off until it has space.
+void seal_with_reserve(LogDirectory& directory, Partition& partition, io::Disk& disk) {
+  const auto sealed = directory.health().with_reserve([&]() -> io::IoResult<void> {
+    std::shared_ptr<Upkeep> upkeep;
+    partition.with_open_log([&](Log& log) { upkeep = log.take_checkpoint(UINT64_MAX); });
+    if (upkeep == nullptr) return {};
+    const auto ran = upkeep->run(disk);
+    if (!ran || upkeep->state != Upkeep::State::kSkipped) return ran;
+    return full_disk_failure(directory.path());
+  });
+  if (!sealed && !is_full_disk(sealed.error())) directory.health().fail(sealed.error());
+}
+
 }  // namespace
 
 TieredSpace::TieredSpace(io::Disk& disk, base::Diag& diag, base::Duration copy_interval)
@@ -137,6 +151,9 @@ void TieredSpace::plan_drops(std::span<Replica> replicas, std::uint64_t wanted, 
 }
 
 void TieredSpace::move_local_start(LogDirectory& directory, const Replica& replica) {
+  if (directory.health().full() && replica.free_below > replica.partition->bounds().local_start) {
+    seal_with_reserve(directory, *replica.partition, disk_);
+  }
   std::shared_ptr<LocalStartWrite> write;
   replica.partition->with_open_log(
       [&](Log& log) { write = log.prepare_local_start(replica.free_below); });

@@ -49,6 +49,30 @@ TEST(TieredSpace, FreesCopiedSegmentsBeforeItDropsOthers) {
   }
 }
 
+// Goal: a disk that is full to the last byte can free a segment that is closed only then. Method: a
+// follower hears that all of its one segment is copied, and has only its reserve to write with.
+TEST(TieredSpace, FreesTheActiveSegmentOfAFullDisk) {
+  test::TieredReplicas replicas;
+  test::Replica& two = replicas.at(2);
+  two.disk.traits.headroom_bytes = 64 << 10;
+  two.crash();
+  two.boot(20);
+  replicas.announce();
+  replicas.commit(2);
+  replicas.set_copied(2);
+  const io::Space before = two.disk.space("/").value();
+  two.disk.faults.capacity_bytes = before.total_bytes - before.free_bytes;
+  two.directory->measure_space();
+  ASSERT_TRUE(two.directory->health().full());
+  two.partition->roll_for_upload(two.clock.wall_ms());
+  replicas.world.run_for(1s);
+  ASSERT_TRUE(two.partition->with_log([](Log& log) { return log.has_unsealed_segment(); }));
+  TieredSpace::Replica one{.partition = two.partition.get()};
+  TieredSpace(two.disk, two.diag, 30s).free(*two.directory, {&one, 1}, two.clock.wall_ms());
+  EXPECT_FALSE(two.partition->with_log([](Log& log) { return log.take_removals().empty(); }));
+  EXPECT_EQ(two.partition->bounds().local_start, Offset(2));
+}
+
 // Goal: a replica keeps both starts and its history when it moves. Method: its first segments are
 // freed before the move, and more after each step of the move in turn.
 TEST(TieredSpace, AMoveKeepsTheRemoteRecords) {

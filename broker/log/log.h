@@ -250,7 +250,7 @@ class Log {
   // Returns when the segment, which is not the active one, was closed, or else opened.
   base::WallMs closed_at(std::size_t index) const { return segments_[index + 1]->created; }
   // Closes the active segment if it is due to be copied or freed, and returns whether it did.
-  bool roll_for_copy(base::WallMs now, bool leads);
+  bool roll_for_copy(base::WallMs now, bool leads, bool wants_space = false);
   // Returns false if no closed segment has records from `from` on and ends at or below the bound.
   // This reads indexes and a snapshot.
   io::IoResult<bool> prepare_export(base::Offset from, base::Offset upper_bound,

@@ -45,11 +45,12 @@ Uncopied Log::uncopied(base::Offset upper_bound) const {
   return result;
 }
 
-bool Log::roll_for_copy(base::WallMs now, bool leads) {
+bool Log::roll_for_copy(base::WallMs now, bool leads, bool wants_space) {
   const Segment& segment = active();
   if (!config_.tiered || segment.size == 0 || !may_append()) return false;
+  const base::Offset done = std::max(start_, copied_.value_or(start_));
   // Another replica has rolled inside this segment, whose first part could otherwise not be freed.
-  const bool is_partly_copied = std::max(start_, copied_.value_or(start_)) > segment.base();
+  const bool is_partly_copied = done > segment.base();
   // Old timestamps alone must not close a segment that is being filled.
   const base::WallMs newest =
       std::max({segment.largest->timestamp, segment.written, segment.created});
@@ -57,7 +58,12 @@ bool Log::roll_for_copy(base::WallMs now, bool leads) {
       config_.local_retention_ms >= 0 && now - newest > config_.local_retention_ms;
   const bool has_waited =
       config_.upload_max_ms >= 0 && now - first_arrival(segment) >= config_.upload_max_ms;
-  if (!is_partly_copied && !(leads && (has_expired || has_waited))) return false;
+  // Active segments alone can fill a disk. They are closed one at a time, and not while they are
+  // small, because the disk may stay short of space for other reasons.
+  constexpr std::uint64_t kEarlyRollShare = 64;
+  const bool makes_room = wants_space && done == segment.base() &&
+                          segment.size >= config_.segment_bytes / kEarlyRollShare;
+  if (!is_partly_copied && !(leads && (has_expired || has_waited || makes_room))) return false;
   roll_for_removal(now);
   return true;
 }

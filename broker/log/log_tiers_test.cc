@@ -160,6 +160,11 @@ TEST_F(TieredLogTest, RollsForTheCopier) {
     EXPECT_EQ(log->roll_for_copy(each.now, each.leads), each.rolls) << each.now;
     EXPECT_FALSE(log->roll_for_copy(each.now, each.leads));
   }
+  fill();
+  log->set_copied(Offset(6));
+  EXPECT_FALSE(log->roll_for_copy(1000, true, /*wants_space=*/true)) << "an upload is pending";
+  log->set_copied(Offset(8));
+  EXPECT_TRUE(log->roll_for_copy(1000, true, /*wants_space=*/true));
 }
 
 // Goal: a crash while segments are freed never looks like a loss. Method: crash at each step.

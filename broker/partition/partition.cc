@@ -224,14 +224,18 @@ ErrorCode Partition::check_reader_locked(const ReadRequest& request, ReadAnswer&
       return ErrorCode::kNone;
     }
   }
+  // A follower below the log start offset is told this too, so that it empties its log only once.
+  if (request.follower && request.from < answer.local_start &&
+      answer.log_start < answer.local_start) {
+    return ErrorCode::kOffsetMovedToTieredStorage;
+  }
   if (request.from < log_->start_offset() || request.from > log_->end_offset()) {
     // Only the leader knows the range: a client that takes this replica for it would lose its
     // place.
     return leading_ ? ErrorCode::kOffsetOutOfRange : ErrorCode::kNotLeaderOrFollower;
   }
-  if (request.from >= answer.local_start) return ErrorCode::kNone;
-  if (request.follower) return ErrorCode::kOffsetMovedToTieredStorage;
-  return leading_ ? ErrorCode::kNone : ErrorCode::kNotLeaderOrFollower;
+  const bool is_served = leading_ || request.from >= answer.local_start;
+  return is_served ? ErrorCode::kNone : ErrorCode::kNotLeaderOrFollower;
 }
 
 ErrorCode Partition::note_progress_locked(const ReadRequest& request) {

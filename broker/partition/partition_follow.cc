@@ -106,7 +106,7 @@ Followed Partition::take_locked(const LeaderAnswer& answer) {
     }
     return failure("");  // it backs off without a warning: the full disk was reported
   }
-  // The leader has found no divergence, so the bucket has all records of this log.
+  // The leader has found no divergence, so each record here is in the bucket or is deleted.
   if (answer.moved_to_tier) return {.kind = Followed::Kind::kNeedsTruncation};
   if (answer.out_of_range) return judge_cut_locked(answer, answer.log_start);
   if (answer.diverging) {

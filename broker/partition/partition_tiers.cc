@@ -21,6 +21,10 @@ namespace {
 // has more. Its first append would discard those.
 constexpr base::Duration kUncleanManifestWait = std::chrono::seconds(10);
 
+bool wants_space(const LogDirectory* directory) {
+  return directory != nullptr && directory->bytes_wanted() > 0;
+}
+
 }  // namespace
 
 TierState Partition::tier_state() {
@@ -29,10 +33,9 @@ TierState Partition::tier_state() {
                   .is_unavailable = cutting_ || closed_ != ErrorCode::kNone,
                   .leader_epoch = leader_epoch_};
   if (state.is_unavailable) return state;
-  const LogDirectory* held_by = directory_;
   state.awaits_manifest = manifest_wait_.role.has_value();
   state.leads = leading_ || state.awaits_manifest;
-  state.is_short_of_space = held_by != nullptr && held_by->bytes_wanted() > 0;
+  state.is_short_of_space = wants_space(directory_);
   state.start = log_->start_offset();
   state.local_start = log_->local_start_offset();
   state.copied = log_->copied_offset();
@@ -66,7 +69,8 @@ void Partition::roll_for_upload(base::WallMs now) {
   base::Lock lock(mutex_);
   if (closed_ != ErrorCode::kNone || cutting_) return;
   const bool copies = leading_ && !config_->remote_copy_disable;
-  if (log_->roll_for_copy(now, copies)) flusher_->request_sync(shared_from_this());
+  if (log_->roll_for_copy(now, copies, wants_space(directory_)))
+    flusher_->request_sync(shared_from_this());
 }
 
 io::IoResult<std::optional<SegmentExport>> Partition::export_segment(base::LeaderEpoch leader_epoch,

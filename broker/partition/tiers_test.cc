@@ -117,6 +117,19 @@ TEST_F(TieredPartition, FollowerSkipsRemoteRecords) {
   EXPECT_TRUE(consume(three, 0).remote);
 }
 
+// Goal: a follower below the log start offset takes both starts at once. Method: one fetch.
+TEST_F(TieredPartition, FollowerBelowTheStartTakesBothStarts) {
+  shrink_isr(3);
+  commit(9);
+  set_copied(6);
+  free_copied(one);
+  one.partition->with_log([](Log& log) { ASSERT_TRUE(log.advance_start(Offset(3))); });
+  fetch(three);
+  three.crash();
+  three.boot(30);
+  EXPECT_EQ(extent_of(three), "3 6 6");
+}
+
 // Goal: a follower whose divergence lies among its remote records keeps the log start offset.
 // Method: an unclean leader with two records gives up waiting and writes others.
 TEST_F(TieredPartition, TruncationBelowTheLocalStartKeepsTheLogStart) {
