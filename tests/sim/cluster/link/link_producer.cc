@@ -34,7 +34,7 @@ client::Try<void> unless_refused(ErrorCode code) {
 
 }  // namespace
 
-LinkProducer::LinkProducer(Site& site, LogWatch& watch, Options options)
+LinkProducer::LinkProducer(Site& site, LogWatch* watch, Options options)
     : site_(site),
       watch_(watch),
       options_(std::move(options)),
@@ -87,7 +87,7 @@ void LinkProducer::take_metadata(client::TopicInfo topic) {
 }
 
 io::Task<bool> LinkProducer::init(std::string topic) {
-  const bool is_promoted = watch_.view(site_, topic, 0).promoted_at >= 0;
+  const bool is_promoted = watch_ != nullptr && watch_->view(site_, topic, 0).promoted_at >= 0;
   wire::InitProducerIdRequest request{.transaction_timeout_ms = kLinkTransactionTimeoutMs};
   if (is_transactional()) request.transactional_id = options_.transactional_id;
   const client::Target target =
@@ -104,8 +104,8 @@ io::Task<bool> LinkProducer::init(std::string topic) {
   site_.world.trace(name() + " has the ID", static_cast<std::uint64_t>(producer_id_));
   // A transactional ID keeps its producer ID, and gets a new epoch.
   if (!is_promoted || producer_epoch_ > 0) co_return true;
-  for (std::int32_t index = 0; watch_.view(site_, topic, index).lineage != nullptr; ++index) {
-    if (watch_.view(site_, topic, index).lineage->tree.has_producer(producer_id_)) {
+  for (std::int32_t index = 0; watch_->view(site_, topic, index).lineage != nullptr; ++index) {
+    if (watch_->view(site_, topic, index).lineage->tree.has_producer(producer_id_)) {
       site_.cluster.facts.wrong(name() + " gets the ID " + std::to_string(producer_id_) +
                                 ", which another producer has used in " + topic);
     }
@@ -153,7 +153,9 @@ io::Task<bool> LinkProducer::write() {
     if (error == ErrorCode::kOutOfOrderSequenceNumber || error == ErrorCode::kUnknownProducerId ||
         error == ErrorCode::kInvalidProducerEpoch) {
       // A resync that skips records also skips their sequence numbers.
-      const auto* lineage = watch_.view(site_, partition_.first, partition_.second).lineage;
+      const auto* lineage = watch_ == nullptr
+                                ? nullptr
+                                : watch_->view(site_, partition_.first, partition_.second).lineage;
       if (is_lossless() && !is_first && lineage != nullptr && !lineage->had_gap) {
         site_.cluster.facts.wrong(name() + " gets " + std::string(wire::name(error)) +
                                   " for the batch after the last acknowledged one");
@@ -226,8 +228,8 @@ void LinkProducer::on_acknowledged(std::int64_t offset) {
     record.offset = offset++;
     if (is_lossless()) acknowledged_.push_back({partition_, std::move(record)});
   }
-  if (is_lossless() &&
-      watch_.view(site_, partition_.first, partition_.second).visible_max < offset) {
+  if (is_lossless() && watch_ != nullptr &&
+      watch_->view(site_, partition_.first, partition_.second).visible_max < offset) {
     site_.cluster.facts.wrong(name() + " gets an acknowledgement for the offsets below " +
                               std::to_string(offset) + " before its cluster has committed them");
   }

@@ -30,8 +30,9 @@ class LinkProducer {
     KnownRecord record;
   };
 
-  // It starts at once. The site's clients must be shut down before it is destroyed.
-  LinkProducer(Site& site, LogWatch& watch, Options options);
+  // It starts at once. The site's clients must be shut down before it is destroyed. Without a
+  // watch, it checks nothing.
+  LinkProducer(Site& site, LogWatch* watch, Options options);
 
   // It makes no new batches while it is paused, and may leave its transaction open.
   void set_paused(bool is_paused) { is_paused_ = is_paused; }
@@ -67,7 +68,7 @@ class LinkProducer {
   bool is_lossless() const { return partition_.first == kOrders || partition_.first == kKeyed; }
 
   Site& site_;
-  LogWatch& watch_;
+  LogWatch* watch_;
   const Options options_;
   client::Client& kafka_;
   base::Random random_;

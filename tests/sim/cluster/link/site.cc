@@ -27,6 +27,12 @@ namespace {
 
 constexpr std::int32_t kSiteAdminTimeoutMs = 1500;
 
+ClusterOptions at_site(ClusterOptions shape, Facts& facts, const std::string& name) {
+  shape.shared_facts = &facts;
+  shape.site = name;
+  return shape;
+}
+
 }  // namespace
 
 struct Site::ClientHost {
@@ -50,13 +56,16 @@ struct Site::ClientHost {
   client::Client kafka;
 };
 
-Site::Site(Facts& facts, const std::string& site_name, const config::GivenValues& broker_settings)
+Site::Site(Facts& facts, const std::string& site_name, const config::GivenValues& broker_settings,
+           ClusterOptions shape)
     : name(site_name),
       world(facts.world),
-      cluster(world, {.shared_facts = &facts, .site = name}),
+      cluster(world, at_site(std::move(shape), facts, name)),
       random_(world.random(name + " admin")),
       admin_(world, facts.network, name + "-admin") {
-  for (const auto& broker : cluster.brokers) broker->given = broker_settings;
+  for (const auto& broker : cluster.brokers) {
+    for (const auto& [key, value] : broker_settings) broker->given[key] = value;
+  }
 }
 
 Site::~Site() = default;

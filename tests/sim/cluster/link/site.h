@@ -1,4 +1,4 @@
-// One of the two clusters of the link workload, and the machines of its clients.
+// One of the clusters of the link and restore workloads, and the machines of its clients.
 #pragma once
 
 #include <cstdint>
@@ -26,7 +26,8 @@ inline constexpr const char* kRecreated = "recreated";
 
 class Site {
  public:
-  Site(Facts& facts, const std::string& site_name, const config::GivenValues& broker_settings);
+  Site(Facts& facts, const std::string& site_name, const config::GivenValues& broker_settings,
+       ClusterOptions shape = {});
   ~Site();
 
   // Returns a Kafka client on a machine of its own, which lives as long as the site.

@@ -55,7 +55,7 @@ milliseconds TwoSites::any_span(std::int64_t longest_ms) {
 }
 
 LinkProducer& TwoSites::add_producer(Site& site, LinkProducer::Options options) {
-  return *producers.emplace_back(std::make_unique<LinkProducer>(site, watch, std::move(options)));
+  return *producers.emplace_back(std::make_unique<LinkProducer>(site, &watch, std::move(options)));
 }
 
 void TwoSites::start_producers(Site& site) {
