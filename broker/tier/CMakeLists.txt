@@ -1,7 +1,7 @@
 # Tiered storage: its formats and rules, and the nodes that use the bucket.
 moldau_library(broker_tier_core
-  SOURCES core/keys.cc core/manifest.cc
-  DEPS base record config)
+  SOURCES core/keys.cc core/manifest.cc core/backup.cc core/owners.cc
+  DEPS base record config meta)
 
 moldau_library(broker_tier
   SOURCES
@@ -11,8 +11,6 @@ moldau_library(broker_tier
 
     # read
 
-    # backup
-
     # cleanup
 
-  DEPS broker_tier_core broker_hosting)
+  DEPS broker_tier_core broker_backup broker_hosting)

@@ -16,7 +16,9 @@ class ObjectStore;
 namespace broker {
 
 namespace tier {
+class Backups;
 class Copier;
+class Ownership;
 }  // namespace tier
 
 class Tiering {
@@ -35,11 +37,14 @@ class Tiering {
   // Any thread may use these.
   tier::ManifestTable& manifests() { return manifests_; }
   const tier::CopyStats& copy_stats() const { return copy_stats_; }
+  tier::Backups& backups() { return *backups_; }
+  const tier::Ownership& ownership() const;
 
  private:
   Node& node_;
   tier::ManifestTable manifests_;
   tier::CopyStats copy_stats_;
+  std::unique_ptr<tier::Backups> backups_;
 };
 
 }  // namespace broker

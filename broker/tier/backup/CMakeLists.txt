@@ -1,5 +1,4 @@
 # The ownership of the prefix, the backup and the restore.
 moldau_library(broker_backup
   SOURCES backup_writer.cc backups.cc bucket_calls.cc prefix_claim.cc prefix_keeper.cc restorer.cc tables.cc
-    ../core/backup.cc ../core/owners.cc
-  DEPS broker_link client admin text)
+  DEPS broker_tier_core broker_link client admin text)

@@ -111,8 +111,10 @@ BackupStatus Backups::status() const {
   return status_;
 }
 
-void Backups::on_change(const meta::Image& after, const meta::Delta& delta) {
+void Backups::on_change(const meta::Delta& delta) {
   if (is_stopped_) return;
+  const meta::ImagePtr image = node_.image();
+  const meta::Image& after = *image;
   if (running_ == nullptr) {
     const meta::Broker* self = after.broker(node_.broker_id);
     if (self == nullptr || self->epoch != node_.registrar->epoch()) return;
@@ -124,7 +126,6 @@ void Backups::on_change(const meta::Image& after, const meta::Delta& delta) {
   }
   const bool has_news = delta.bucket_changed || delta.features_changed;
   if (has_news || node_.restoring) follow_record(after);
-  if (is_stopped_) return;
   if (has_news) running_->keeper_pause.wake();
   if (has_news || !delta.brokers.empty()) running_->work_pause.wake();
 }
@@ -187,6 +188,7 @@ io::Task<void> Backups::restore_and_back_up() {
       running.backup_due.reset();
       const base::Lock lock(mutex_);
       status_.current_at_ms.reset();
+      status_.has_succeeded = false;
       status_.error.clear();
     }
     goes_on = co_await running.work_pause.wait(running.calls.client(), pause);
@@ -201,6 +203,7 @@ io::Task<base::Duration> Backups::restore(meta::Bucket bucket) {
   {
     const base::Lock lock(mutex_);
     status_.restore_progress = good ? "" : good.error().what;
+    status_.is_refused = !good && !good.error().retriable;
   }
   if (good) {
     running.work_failures = 0;
@@ -246,8 +249,12 @@ io::Task<base::Duration> Backups::back_up(meta::Bucket bucket) {
   running.backup_due = began + (outcome && outcome->written_size ? interval : pause);
   const base::Lock lock(mutex_);
   status_.error = good ? "" : good.error().what;
-  if (good) status_.current_at_ms = began_ms;
-  if (!good) ++status_.error_count;
+  if (good) {
+    status_.current_at_ms = began_ms;
+    status_.has_succeeded = true;
+  } else {
+    ++status_.error_count;
+  }
   if (outcome && outcome->written_size) status_.size = *outcome->written_size;
   co_return std::max(*running.backup_due - client.now(), base::Duration::zero());
 }

@@ -23,10 +23,12 @@ struct BackupStatus {
   // The backup was known to be current at this time, or else this broker began to make it then. It
   // is absent on the brokers that do not make the backup.
   std::optional<base::WallMs> current_at_ms;
-  std::string error;  // It is empty after a success.
+  bool has_succeeded = false;  // This broker has completed a backup since it began to make them.
+  std::string error;           // It is empty after a success.
   std::uint64_t error_count = 0;
   std::uint64_t size = 0;        // of the last backup that this broker has written
   std::string restore_progress;  // It says what a restore waits for.
+  bool is_refused = false;
 };
 
 class Backups {
@@ -42,8 +44,8 @@ class Backups {
   using Restored = std::move_only_function<void(std::expected<void, std::string>)>;
   void when_restored(Restored done);
 
-  // The partitions have taken the roles that the image gives them.
-  void on_change(const meta::Image& after, const meta::Delta& delta);
+  // Call this for each change of the metadata, and before the broker begins to serve.
+  void on_change(const meta::Delta& delta);
   // Ends all work at once. It may be called after the executors were killed.
   void stop();
 
