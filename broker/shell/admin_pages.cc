@@ -5,9 +5,11 @@
 
 #include "broker/log/directories/log_directories.h"
 #include "broker/shell/access_metrics.h"
+#include "broker/shell/backup_metrics.h"
 #include "broker/shell/broker_metrics.h"
 #include "broker/shell/link_metrics.h"
 #include "broker/shell/telemetry_metrics.h"
+#include "broker/tier/tiering.h"
 #include "common/host/metrics/metrics_page.h"
 
 namespace broker::shell {
@@ -40,6 +42,11 @@ AdminPages::AdminPages(host::ReactorPool& pool, base::Diag& diag) : pool_(pool),
     const meta::Broker* self = image->broker(broker.node().broker_id);
     return self == nullptr || self->fenced ? "the broker is fenced or not registered" : "";
   });
+  add_ready("restore", [](Broker& broker) -> std::string {
+    if (!broker.node().restoring) return "";
+    const std::string progress = broker.node().tiering->backups().status().restore_progress;
+    return "the cluster is being restored" + (progress.empty() ? "" : ": " + progress);
+  });
 }
 
 void AdminPages::add_ready(std::string name, std::function<std::string(Broker&)> check) {
@@ -53,6 +60,8 @@ void AdminPages::show(Broker& broker, bool kafka_names) {
   add_broker_metrics(metrics_, broker, kafka_names);
   add_access_metrics(metrics_, *broker.node().access_control);
   add_link_metrics(metrics_, *broker.node().links);
+  if (Tiering* tiering = broker.node().tiering)
+    add_backup_metrics(metrics_, tiering->backups(), broker.node().clock);
   add_telemetry_metrics(metrics_, *broker.node().client_metrics);
   broker_.store(&broker, std::memory_order_release);
 }

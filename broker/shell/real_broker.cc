@@ -6,11 +6,14 @@
 
 #include "broker/shell/bucket_access.h"
 #include "broker/shell/source_credentials.h"
+#include "broker/tier/backup/backups.h"
+#include "broker/tier/tiering.h"
 #include "common/config/number.h"
 #include "common/host/allocator.h"
 #include "common/host/descriptor_limit.h"
 #include "common/host/disk/timed_disk.h"
 #include "common/host/entropy.h"
+#include "common/host/node_exit.h"
 #include "common/meta/peer_listener.h"
 
 namespace broker::shell {
@@ -129,11 +132,10 @@ void RealBroker::start(const std::string& cluster_id, io::RpcClient& controller,
       [this, ready = std::move(ready)](io::IoResult<void> started) mutable {
         progress_timer_.cancel();
         if (stopping_) return;
-        if (started) {
-          listening_.open(*broker_, keyring_.offers);
-          pages_.show(*broker_, config_.metrics_kafka_names);
-        }
-        ready(std::move(started));
+        if (!started) return ready(std::move(started));
+        listening_.open(*broker_, keyring_.offers);
+        pages_.show(*broker_, config_.metrics_kafka_names);
+        await_restore(std::move(ready));
       },
       std::move(refused));
 }
@@ -142,6 +144,18 @@ void RealBroker::set_threads(const config::BrokerLayers& layers) {
   pool_.blocking().allow_threads(
       threads_for(config::number<std::int32_t>(layers.value("background.threads").value_or("0"))));
   if (object_store_) set_bucket_threads(*object_store_, layers);
+}
+
+// The listeners are open during a restore, because the brokers need each other for it.
+void RealBroker::await_restore(Broker::Done ready) {
+  Tiering* tiering = broker_->node().tiering;
+  if (tiering == nullptr) return ready({});
+  tiering->backups().when_restored(
+      [this, ready = std::move(ready)](const std::expected<void, std::string>& restored) mutable {
+        if (stopping_) return;
+        if (!restored) return ready(io::io_failure(host::kRefusedConfigErrno, restored.error()));
+        ready({});
+      });
 }
 
 // Recovery after a crash may take a while, so the log shows that it makes progress.

@@ -56,6 +56,7 @@ class RealBroker {
 
  private:
   void set_threads(const config::BrokerLayers& layers);
+  void await_restore(Broker::Done ready);
   void log_progress();
 
   const config::BrokerConfig& config_;

@@ -9,6 +9,9 @@ inline constexpr int kExitBadConfig = 3;
 inline constexpr int kExitDirectoryInUse = 4;
 inline constexpr int kExitDamagedData = 5;
 
+// An error with this code says that the node cannot do what its config asks for.
+inline constexpr int kRefusedConfigErrno = ENOTRECOVERABLE;
+
 // Returns the exit status for the error that prevented the start.
 int exit_code_for(const io::IoError& error);
 
