@@ -10,8 +10,11 @@
 #include "cli/dev/dev_cluster.h"
 #include "cli/dev/dev_gateway.h"
 #include "cli/dev/dev_node.h"
+#include "cli/dev/dev_plan.h"
 #include "cli/dev/dev_texts.h"
 #include "common/host/node_exit.h"
+#include "common/host/system_clock.h"
+#include "common/text/when.h"
 
 namespace cli {
 namespace {
@@ -23,12 +26,35 @@ static_assert(host::kExitDamagedData == static_cast<int>(Exit::kCorrupt));
 struct DevChoice {
   DevOptions node;
   DevShape shape;
+  std::optional<std::string> restore;  // It is empty or `latest`, or else a time.
   bool is_cluster() const { return shape.brokers || shape.controllers; }
 };
+
+// The time is fixed here, so that all brokers agree on one such as `15m`.
+void add_restore_settings(DevChoice& choice) {
+  if (!choice.restore) return;
+  std::string point = "latest";
+  if (!choice.restore->empty() && *choice.restore != point) {
+    const auto time = text::parse_when(*choice.restore, host::SystemClock().wall_ms());
+    if (!time || *time <= 0) {
+      throw Failure(fmt::format("--restore {}: this is not a time", *choice.restore),
+                    "give `latest`, a time such as 2026-03-01T12:00:00Z, or an age such as 15m",
+                    Exit::kUsage);
+    }
+    point = text::format_when(*time);
+  }
+  std::vector<std::string>& sets = choice.node.sets;
+  sets.push_back("moldau.s3.restore=" + point);
+  if (choice.is_cluster()) {
+    sets.insert(sets.begin(),
+                fmt::format("moldau.s3.restore.brokers={}", brokers_wanted(choice.shape, {})));
+  }
+}
 
 int run_choice(DevChoice& choice) {
   DevOptions& options = choice.node;
   check_gateway_port(options);
+  add_restore_settings(choice);
   if (choice.is_cluster()) {
     if (options.data_dir.empty()) options.data_dir = texts::default_cluster_dir();
     options.data_dir = std::filesystem::absolute(options.data_dir).lexically_normal();
@@ -89,6 +115,26 @@ void add_config_options(CLI::App& command, DevOptions& options) {
       ->check(CLI::IsMember({"text", "json"}));
 }
 
+void add_restore_options(CLI::App& command, DevChoice& choice) {
+  const auto set_point = [&choice](const std::vector<std::string>& values) {
+    choice.restore = values.empty() ? "" : values.back();
+  };
+  CLI::Option* restore =
+      command
+          .add_option_function<std::vector<std::string>>(
+              "--restore", set_point,
+              "Restore a lost cluster from the bucket into an empty data directory, as of TIME "
+              "(default: latest)")
+          ->type_name("[TIME]")
+          ->expected(0, 1);
+  command
+      .add_flag_callback(
+          "--restore-force",
+          [&choice] { choice.node.sets.emplace_back("moldau.s3.restore.force=true"); },
+          "Restore even if the old cluster still runs. It then never writes to the bucket again")
+      ->needs(restore);
+}
+
 void add_gateway_options(CLI::App& command, DevGatewayOptions& options) {
   command
       .add_option("--gateway-port", options.port,
@@ -110,6 +156,7 @@ void add_dev_command(CLI::App& root, Context& context) {
   CLI::App* command = root.add_subcommand("dev", "Run a node or a cluster on this machine");
   add_place_options(*command, *choice);
   add_config_options(*command, choice->node);
+  add_restore_options(*command, *choice);
   add_gateway_options(*command, choice->node.gateway);
   command->footer(
       "By default, one process acts as broker and controller. With --brokers or --controllers,\n"
