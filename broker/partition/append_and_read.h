@@ -83,7 +83,7 @@ struct ReadAnswer {
 };
 
 // What Partition::bounds() returns.
-struct PartitionBounds {
+struct ReplicaBounds {
   base::Offset start, visible, last_stable, durable, end;
   base::LeaderEpoch leader_epoch;
   std::uint64_t size_bytes = 0;

@@ -210,7 +210,7 @@ class Partition final : public Flushable, public std::enable_shared_from_this<Pa
   std::map<base::BrokerId, Leadership::Progress> followers();
 
   // Under the lock: everything about the log that the APIs ask for.
-  using Bounds = PartitionBounds;
+  using Bounds = ReplicaBounds;
   Bounds bounds();
   // What clients wrote to and read from this replica since it was opened. Without the lock.
   struct Traffic {
