@@ -8,3 +8,8 @@ moldau_library(broker_hosting
 moldau_test(broker_hosting_test SOURCES directory_watch_test.cc partition_table_test.cc replica_copy_test.cc
     size_report_test.cc stray_replicas_test.cc pending_replicas_test.cc tiered_space_test.cc
   DEPS broker_hosting sim_world sim_disk)
+
+# Tiered logs with seeded defects, for their own tests.
+moldau_mutants(tiered_log_mutants
+  SOURCES tiered_log_mutants.cc tiered_space_test.cc ../log/log_tiers_test.cc ../partition/tiers_test.cc
+  MUTABLE broker_hosting broker_partition broker_log DEPS sim_world sim_disk GTest::gtest)
