@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Two releases side by side: `./dev test upgrade`.
 
-For each earlier release: a cluster of that release, with non-default settings and under the load of `./dev chaos`,
+A cluster of the first release (with --long, of each), with non-default settings and under the load of `./dev chaos`,
 is rolled to this tree's programs in a random order, rolled back, and rolled forward again. If this tree has a newer
 feature version, that is finalized, and old programs are started by mistake. All checks of chaos must hold, the
 settings must stay in force, and no group may read a record twice because of finalizing."""
@@ -163,13 +163,15 @@ def main() -> int:
         prog="./dev test upgrade", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
     )
     parser.add_argument("--bin", default=os.path.join(ROOT, "build/release/bin"), help="the programs of this tree")
-    parser.add_argument("--release", help="a released commit, or a folder with programs (default: each released one)")
+    parser.add_argument("--release", help="a released commit, or a folder with programs (default: the first release)")
+    parser.add_argument("--long", action="store_true", help="upgrade from each released commit")
     parser.add_argument("--seed", type=int, default=int.from_bytes(os.urandom(4), "big"))
     parser.add_argument("--keep", action="store_true", help="keep the folder of the run")
     arguments = parser.parse_args()
     arguments.disk_mb, arguments.longest = 0, 1
     with Suite("upgrade", must_run_all=False) as suite:
-        for release in [arguments.release] if arguments.release else releases.RELEASED:
+        released = releases.RELEASED if arguments.long else releases.RELEASED[:1]
+        for release in [arguments.release] if arguments.release else released:
             suite.run(f"upgrade: from {release}", functools.partial(upgrade_from, release, arguments))
     return suite.finish()
 

@@ -246,7 +246,8 @@ def run_ecosystem(suite, context):
             ours.stop()
     install = context.install
     suite.run_all([
-        with_nodes("ecosystem: Kafka Streams, exactly once, killed", 1, lambda node: streams(node, install, node.folder, lambda: None)),
+        *([with_nodes("ecosystem: Kafka Streams, exactly once, killed", 1,
+                      lambda node: streams(node, install, node.folder, lambda: None))] if context.long else []),
         with_nodes("ecosystem: Connect with file source and sink, killed", 1, lambda node: connect(node, install, node.folder)),
         with_nodes("ecosystem: MirrorMaker 2 between two nodes", 2, lambda a, b: mirror(a, b, install, a.folder)),
         *([("ecosystem: MirrorMaker 2 from Apache Kafka", from_kafka)] if context.long else []),

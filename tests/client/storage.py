@@ -177,6 +177,7 @@ def full_disk(context):
 def run_storage(suite, context):
     if context.against == "kafka":
         return  # the oracle halts on a full disk, and its directories are the material here
-    suite.run("takeover: a partition directory of a Kafka that was stopped", lambda: takeover(context, killed=False))
+    if context.long:
+        suite.run("takeover: a partition directory of a Kafka that was stopped", lambda: takeover(context, killed=False))
     suite.run("takeover: a partition directory of a Kafka that was killed", lambda: takeover(context, killed=True))
     suite.run("full disk: retriable errors, reads go on, service again with space", lambda: full_disk(context))

@@ -58,7 +58,8 @@ KINDS = {
                      options="--only --against --all --install", needs="@client openssl curl", wants="@java"),
     "chaos": Kind("random faults for a minute (long: 30 minutes)", "python3 tests/chaos/run.py --bin {bin}",
                   long="--minutes 30", options="--only --seed --minutes --keep", needs="@chaos", root=True),
-    "upgrade": Kind("rolling upgrades from earlier releases", "python3 tests/chaos/upgrade.py --bin {bin}",
+    "upgrade": Kind("a rolling upgrade from the first release (long: from each)",
+                    "python3 tests/chaos/upgrade.py --bin {bin}", long="--long",
                     options="--release --seed --keep", needs="@chaos zstd", root=True),
     "observe": Kind("dashboards and alerts, with a real Prometheus", "python3 tests/observe/run.py --binaries {bin}",
                     options="--only", needs="@client"),
@@ -72,7 +73,7 @@ KINDS = {
                  wants="@java", long_wants="postgresql", root=True, probe="./dev kube check"),
     "chart": Kind("the Helm chart and the manifests; needs helm", "python3 tests/chart/run.py", options="--only",
                   targets="", needs="python3-yaml"),
-    "sim": Kind("simulator workloads and seeded defects (long: ten times the seeds)",
+    "sim": Kind("simulator workloads and seeded defects (long: twenty times the seeds)",
                 "python3 tests/lint/sim_seeds.py {bin}/sim", long="--long", targets="simulators"),
     # The fuzz preset has both sanitizers and libFuzzer's hooks, so one build serves parsers, fuzz and asan.
     "parsers": Kind("unit tests of parsers, with ASan and UBSan", "tests/driver/unit.sh {build} parsers",

@@ -1,7 +1,7 @@
 """Runs fixed seeds of every workload of the simulator, each seed twice: equal digests are part of the test.
 Each workload is a test. Then the programs with seeded defects beside SIM: each must find all of its own.
 
-usage: sim_seeds.py SIM [SEEDS | --long]     --long runs ten times the usual seeds"""
+usage: sim_seeds.py SIM [SEEDS | --long]     --long runs twenty times the usual seeds"""
 
 import concurrent.futures
 import glob
@@ -11,10 +11,10 @@ import subprocess
 import sys
 import time
 
-SEEDS = 60
+SEEDS = 30
 # A seed of these is a life for each operation of a disk: seconds, not a tenth of one.
-FEWER = {"metadata-each-operation": 30, "node-moves": 10, "node-each-operation": 20, "rot": 25, "metadata": 30,
-         "client": 20, "registry": 20, "link": 14, "share": 8}
+FEWER = {"metadata-each-operation": 15, "node-moves": 5, "node-each-operation": 10, "rot": 13, "metadata": 15,
+         "client": 10, "registry": 10, "link": 7, "share": 4}
 SECONDS_MAX = 600
 
 
@@ -44,7 +44,7 @@ def find_defects(program):
 
 def main():
     sim = sys.argv[1]
-    scale = 10 if sys.argv[2:] == ["--long"] else 1
+    scale = 20 if sys.argv[2:] == ["--long"] else 1
     asked = int(sys.argv[2]) if len(sys.argv) > 2 and scale == 1 else None
     usage = subprocess.run([sim, "--help"], capture_output=True, text=True).stderr
     workloads = re.search(r"workloads:(.*)", usage).group(1).split()
