@@ -1,0 +1,190 @@
+#include "broker/tier/core/manifest_edits.h"
+
+#include <algorithm>
+#include <iterator>
+#include <memory>
+#include <utility>
+
+#include "common/base/mutant.h"
+
+namespace broker::tier {
+namespace {
+
+void fit_epochs(Manifest& manifest) {
+  std::vector<RemoteEpoch>& epochs = manifest.epochs;
+  std::erase_if(epochs, [&](const RemoteEpoch& epoch) { return epoch.start >= manifest.end; });
+  const auto above = std::ranges::upper_bound(epochs, manifest.start, {}, &RemoteEpoch::start);
+  if (above == epochs.begin()) return;
+  epochs.erase(epochs.begin(), std::prev(above));
+  epochs.front().start = manifest.start;
+}
+
+std::optional<base::LeaderEpoch> remote_epoch_at(const std::vector<RemoteEpoch>& epochs,
+                                                 base::Offset offset) {
+  const auto above = std::ranges::upper_bound(epochs, offset, {}, &RemoteEpoch::start);
+  if (above == epochs.begin()) return std::nullopt;
+  return std::prev(above)->leader_epoch;
+}
+
+// Two logs that have the same leader epoch at an offset have the same records up to there.
+base::Offset first_different_offset(const Manifest& manifest, const LeaderLog& log) {
+  base::Offset first = manifest.end;
+  const base::Offset shared_start = std::max(manifest.start, log.start);
+  for (const auto* epochs : {&manifest.epochs, &log.epochs}) {
+    for (const RemoteEpoch& epoch : *epochs) {
+      const base::Offset offset = std::max(epoch.start, shared_start);
+      if (offset >= std::min(first, log.end)) break;
+      const auto remote = remote_epoch_at(manifest.epochs, offset);
+      const auto local = remote_epoch_at(log.epochs, offset);
+      if (remote && local && *remote != *local) first = offset;
+    }
+  }
+  // This also finds the records of a later leader that lie below the manifest's start.
+  const base::LeaderEpoch newest =
+      manifest.epochs.empty() ? manifest.name.leader_epoch : manifest.epochs.back().leader_epoch;
+  const auto later = std::ranges::upper_bound(log.epochs, newest, {}, &RemoteEpoch::leader_epoch);
+  if (later != log.epochs.end() && later->start < log.end) first = std::min(first, later->start);
+  return log.was_truncated ? std::min(first, log.end) : first;
+}
+
+}  // namespace
+
+void trim(Manifest& manifest, base::Offset start) {
+  if (start <= manifest.start) return;
+  if (start >= manifest.end) return clear(manifest, start);
+  manifest.start = start;
+  std::erase_if(manifest.pages, [&](const Page& page) { return page.end <= start; });
+  std::erase_if(manifest.tail, [&](const RemoteSegment& segment) { return segment.end <= start; });
+  fit_epochs(manifest);
+}
+
+void clear(Manifest& manifest, base::Offset start) {
+  manifest.start = manifest.end = start;
+  manifest.epochs.clear();
+  manifest.pages.clear();
+  manifest.tail.clear();
+}
+
+bool append(Manifest& manifest, const RemoteSegment& segment, std::vector<RemoteEpoch> epochs) {
+  if (segment.end <= manifest.end) return false;
+  if (manifest.start == manifest.end) {
+    manifest.start = std::max(manifest.start, segment.start);
+  } else if (segment.start != manifest.end) {
+    if (segment.start < manifest.end || manifest.tail.empty()) return false;
+    manifest.tail.back().end = segment.start;
+  }
+  manifest.tail.push_back(segment);
+  manifest.end = segment.end;
+  manifest.epochs = std::move(epochs);
+  fit_epochs(manifest);
+  return true;
+}
+
+// The last entry always stays in the tail, where append() and cut() can change it.
+bool spill(Manifest& manifest, const base::Uuid& page_id, std::size_t page_entries) {
+  std::vector<RemoteSegment>& tail = manifest.tail;
+  if (tail.size() <= page_entries) return false;
+  const auto end = tail.begin() + static_cast<std::ptrdiff_t>(page_entries);
+  manifest.pages.push_back(
+      {.start = tail.front().start,
+       .end = end->start,
+       .id = page_id,
+       .segments = std::make_shared<const std::vector<RemoteSegment>>(tail.begin(), end)});
+  tail.erase(tail.begin(), end);
+  return true;
+}
+
+void cut(Manifest& manifest, base::Offset end, const std::optional<RemoteSegment>& part) {
+  const RemoteSegment* first_cut = manifest.find(std::max(end, manifest.start));
+  if (first_cut == nullptr) return;
+  const base::Offset whole_end = first_cut->start;
+  while (!manifest.pages.empty() && manifest.pages.back().end >= whole_end) {
+    manifest.tail = *manifest.pages.back().segments;
+    manifest.pages.pop_back();
+  }
+  // The straddling segment may have been in the tail or in a later page, and is gone either way.
+  std::erase_if(manifest.tail, [&](const RemoteSegment& segment) {
+    return segment.end > whole_end || segment.end <= manifest.start;
+  });
+  if (part) manifest.tail.push_back(*part);
+  manifest.end = part ? part->end : whole_end;
+  if (manifest.end <= manifest.start) return clear(manifest, manifest.start);
+  fit_epochs(manifest);
+}
+
+void cut_at_time(Manifest& manifest, base::WallMs time) {
+  base::Offset end = manifest.start;
+  manifest.for_each(manifest.start, [&](const RemoteSegment& segment) {
+    if (segment.copied_ms <= time) end = segment.end;
+    return segment.copied_ms <= time;
+  });
+  cut(manifest, end);
+}
+
+std::vector<std::string> dropped_keys(const Manifest& before, const Manifest& after,
+                                      const PartitionKeys& keys, std::int64_t generation_min) {
+  std::vector<std::string> dropped;
+  const auto may_go = [&](const base::Uuid& id) {
+    const auto stamp = stamp_of(id);
+    return stamp && stamp->generation >= generation_min;
+  };
+  base::Offset seen_end = before.start;
+  const auto drop_unless_kept = [&](const RemoteSegment& segment) {
+    seen_end = segment.end;
+    const RemoteSegment* kept = after.find(std::max(segment.start, after.start));
+    if (kept != nullptr && kept->id == segment.id) return false;
+    if (!may_go(segment.id)) return true;
+    // Aiven's manifest goes first, because for its plugin that says that the segment exists.
+    for (const KeyKind kind : {KeyKind::kSegmentManifest, KeyKind::kIndexes, KeyKind::kLog})
+      dropped.push_back(keys.object(kind, segment.start, segment.id));
+    return true;
+  };
+  // Segments leave only at the two ends, so those in the middle need not be visited.
+  before.for_each(before.start, drop_unless_kept);
+  before.for_each(std::max(seen_end, after.end), [&](const RemoteSegment& segment) {
+    drop_unless_kept(segment);
+    return true;
+  });
+  for (const Page& page : before.pages) {
+    const auto kept = std::ranges::lower_bound(after.pages, page.start, {}, &Page::start);
+    if ((kept == after.pages.end() || kept->id != page.id) && may_go(page.id))
+      dropped.push_back(keys.object(KeyKind::kPage, page.start, page.id));
+  }
+  return dropped;
+}
+
+Lineage compare_lineage(const Manifest& manifest, const LeaderLog& log) {
+  const base::Offset different = first_different_offset(manifest, log);
+  if (different < manifest.end && !MUTANT("tier-keeps-dead-branch"))
+    return {.kind = Lineage::Kind::kDiverged, .offset = different};
+  if (log.end < manifest.end) return {.kind = Lineage::Kind::kBehind};
+  if (std::max(log.start, manifest.end) < log.local_start) return {.kind = Lineage::Kind::kGap};
+  return {};
+}
+
+// These are the rules of broker/log/retention/retention_rules.h, without a copy of all entries.
+base::Offset first_retained_remote(const Manifest& manifest, base::Offset start,
+                                   const TotalRetention& retention) {
+  manifest.for_each(start, [&](const RemoteSegment& segment) {
+    const base::WallMs newest =
+        segment.max_timestamp >= 0 ? segment.max_timestamp : segment.copied_ms;
+    if (retention.ms < 0 || newest >= retention.now - retention.ms) return false;
+    start = segment.end;
+    return true;
+  });
+  if (retention.bytes < 0) return start;
+  std::uint64_t size = retention.uncopied_bytes;
+  manifest.for_each(start, [&](const RemoteSegment& segment) {
+    size += segment.size;
+    return true;
+  });
+  manifest.for_each(start, [&](const RemoteSegment& segment) {
+    size -= segment.size;
+    if (size < static_cast<std::uint64_t>(retention.bytes)) return false;
+    start = segment.end;
+    return true;
+  });
+  return start;
+}
+
+}  // namespace broker::tier
