@@ -1,0 +1,30 @@
+// The bounds of the copier.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+
+#include "common/base/time.h"
+
+namespace broker::tier {
+
+// The copier looks for closed segments this often, unless the task interval is shorter.
+inline constexpr base::Duration kCopyTickMax = std::chrono::seconds(1);
+// It looks at this many partitions before the reactor serves its connections again.
+inline constexpr std::size_t kPartitionsPerTurn = 256;
+// This many partitions read or write manifests at once, which leaves some of the store's small lane
+// to others. As many again may do so because a client waits. The rest wait in a queue.
+inline constexpr std::size_t kManifestStepsMax = 16;
+// One partition reads this many pages at once.
+inline constexpr std::size_t kPageReadsMax = 8;
+// The first listing of a partition's manifests has this many names. More are rarely needed.
+inline constexpr std::size_t kManifestNamesListed = 64;
+// This many keys wait for their deletion. Further ones are left to the cleanup of orphans.
+inline constexpr std::size_t kGarbageKeysMax = 100'000;
+// A leader epoch in the bucket that is further ahead of the metadata is reported and not adopted.
+inline constexpr std::int32_t kBucketEpochsAheadMax = 100'000;
+// An outage fails every partition, so the broker logs only one failure in this time.
+inline constexpr base::Duration kCopyWarningInterval = std::chrono::seconds(10);
+
+}  // namespace broker::tier

@@ -1,0 +1,269 @@
+#include "broker/tier/copy/partition_objects.h"
+
+#include <algorithm>
+#include <variant>
+
+#include "broker/tier/copy/limits.h"
+#include "broker/tier/core/manifest_edits.h"
+
+namespace broker::tier {
+namespace {
+
+std::unexpected<CopyError> from_store(const io::ObjectError& error) {
+  return std::unexpected(
+      CopyError{.message = error.message,
+                .is_missing_object = error.kind == io::ObjectError::Kind::kNoSuchKey});
+}
+
+std::unexpected<CopyError> unreadable_object(const std::string& key, const std::string& why) {
+  return copy_error("The object " + key + " cannot be read because " + why + ".");
+}
+
+// Fills in the pages that `known` has, and returns the others.
+std::vector<Page*> share_pages(Manifest& manifest, const Manifest* known) {
+  std::vector<Page*> missing;
+  for (Page& page : manifest.pages) {
+    if (known != nullptr) {
+      const auto same = std::ranges::lower_bound(known->pages, page.start, {}, &Page::start);
+      if (same != known->pages.end() && same->id == page.id) page.segments = same->segments;
+    }
+    if (page.segments == nullptr) missing.push_back(&page);
+  }
+  return missing;
+}
+
+}  // namespace
+
+std::vector<RemoteEpoch> remote_epochs(const EpochCache& epochs) {
+  std::vector<RemoteEpoch> all;
+  all.reserve(epochs.entries().size());
+  for (const EpochStart& each : epochs.entries()) all.push_back({each.leader_epoch, each.start});
+  return all;
+}
+
+PartitionObjects::PartitionObjects(Services services, const std::string& prefix,
+                                   SegmentOrigin origin)
+    : services_(services),
+      origin_(std::move(origin)),
+      keys_(prefix, origin_.topic, origin_.topic_id, origin_.partition),
+      prefix_(prefix) {}
+
+io::Task<CopyResult<PartitionObjects::Loaded>> PartitionObjects::load(
+    std::vector<meta::BucketAncestor> generations, std::shared_ptr<const Manifest> known) {
+  Loaded loaded;
+  std::optional<ManifestName> found;
+  base::WallMs until_ms = 0;
+  for (std::optional<std::string> next = ""; next && !found;) {
+    auto listed = co_await list_names(
+        *next, next->empty() ? kManifestNamesListed : io::ListObjects::kLimitMax);
+    if (!listed) co_return std::unexpected(listed.error());
+    for (const ManifestName& name : listed->names) {
+      const auto counted =
+          std::ranges::find(generations, name.generation, &meta::BucketAncestor::generation);
+      if (name.is_claim() || counted == generations.end()) continue;
+      found = name;
+      until_ms = counted->until_ms;
+      break;
+    }
+    if (loaded.names.empty()) loaded.names = std::move(listed->names);
+    next = std::move(listed->next);
+  }
+  if (found && known != nullptr && known->name == *found) {
+    loaded.manifest = std::move(known);
+    co_return loaded;
+  }
+  CopyResult<Manifest> manifest =
+      Manifest{.topic_id = origin_.topic_id, .partition = origin_.partition};
+  if (found) manifest = co_await read_manifest(*found);
+  if (!manifest) co_return std::unexpected(manifest.error());
+  const auto read = co_await read_pages(share_pages(*manifest, known.get()));
+  if (!read) co_return std::unexpected(read.error());
+  if (until_ms != 0) cut_at_time(*manifest, until_ms);
+  loaded.manifest = std::make_shared<const Manifest>(std::move(*manifest));
+  co_return loaded;
+}
+
+io::Task<CopyResult<PartitionObjects::Names>> PartitionObjects::list_names(std::string start_after,
+                                                                           std::size_t limit) {
+  io::ListObjects request{.prefix = keys_.manifests_folder(),
+                          .start_after = std::move(start_after),
+                          .limit = limit,
+                          .is_urgent = is_urgent_};
+  auto listed = co_await wait_for<io::ObjectResult<io::ObjectListing>>([&](auto done) {
+    services_.store.list(std::move(request), services_.home, std::move(done));
+  });
+  if (!listed) co_return from_store(listed.error());
+  Names names{.next = std::move(listed->next)};
+  for (const io::ObjectInfo& object : listed->objects) {
+    if (const auto key = parse_key(prefix_, object.key)) names.names.push_back(key->name);
+  }
+  co_return names;
+}
+
+io::Task<CopyResult<std::optional<ManifestName>>> PartitionObjects::newest_name() {
+  // Only keys that someone else has put into the folder make this go on.
+  for (std::optional<std::string> next = ""; next;) {
+    auto listed = co_await list_names(*next, next->empty() ? 1 : io::ListObjects::kLimitMax);
+    if (!listed) co_return std::unexpected(listed.error());
+    if (!listed->names.empty()) co_return listed->names.front();
+    next = std::move(listed->next);
+  }
+  co_return std::nullopt;
+}
+
+io::Task<CopyResult<Manifest>> PartitionObjects::read_manifest(ManifestName name) {
+  const std::string key = keys_.manifest(name);
+  const auto bytes = co_await get({.key = key, .bytes_max = kManifestBytesMax});
+  if (!bytes) co_return std::unexpected(bytes.error());
+  auto manifest = decode_manifest(*bytes);
+  if (!manifest) co_return unreadable_object(key, manifest.error());
+  if (manifest->name != name || manifest->topic_id != origin_.topic_id ||
+      manifest->partition != origin_.partition)
+    co_return unreadable_object(key, "it was written under another key");
+  co_return std::move(*manifest);
+}
+
+io::Task<CopyResult<>> PartitionObjects::read_pages(std::vector<Page*> pages) {
+  struct Answers {
+    std::vector<io::ObjectResult<io::ObjectData>> results;
+    std::size_t left = 0;
+    std::move_only_function<void(bool)> done;
+  };
+  const auto key_of = [&](const Page* page) {
+    return keys_.object(KeyKind::kPage, page->start, page->id);
+  };
+  for (std::size_t first = 0; first < pages.size(); first += kPageReadsMax) {
+    const std::size_t count = std::min(kPageReadsMax, pages.size() - first);
+    const auto answers = std::make_shared<Answers>();
+    answers->results.resize(count);
+    answers->left = count;
+    for (std::size_t i = 0; i < count; ++i) {
+      services_.store.get({.key = key_of(pages[first + i]),
+                           .bytes_max = kManifestBytesMax,
+                           .is_urgent = is_urgent_},
+                          services_.home, [answers, i](io::ObjectResult<io::ObjectData> result) {
+                            answers->results[i] = std::move(result);
+                            if (--answers->left == 0) answers->done(true);
+                          });
+    }
+    co_await wait_for<bool>([&](auto done) { answers->done = std::move(done); });
+    for (std::size_t i = 0; i < count; ++i) {
+      Page* page = pages[first + i];
+      if (!answers->results[i]) co_return from_store(answers->results[i].error());
+      auto segments = decode_page(answers->results[i]->bytes, *page);
+      if (!segments) co_return unreadable_object(key_of(page), segments.error());
+      page->segments = std::make_shared<const std::vector<RemoteSegment>>(std::move(*segments));
+    }
+  }
+  co_return CopyResult<>();
+}
+
+io::Task<CopyResult<>> PartitionObjects::write_claim(ManifestName name) {
+  return put(keys_.manifest(name), std::string());
+}
+
+io::Task<CopyResult<>> PartitionObjects::write_manifest(std::shared_ptr<const Manifest> manifest) {
+  for (const Page& page : manifest->pages) {
+    if (stamp_of(page.id) != manifest->name) continue;
+    auto written =
+        co_await put(keys_.object(KeyKind::kPage, page.start, page.id), encode_page(page));
+    if (!written) co_return written;
+  }
+  co_return co_await put(keys_.manifest(manifest->name), encode_manifest(*manifest));
+}
+
+io::Task<CopyResult<RemoteSegment>> PartitionObjects::upload(
+    std::shared_ptr<const SegmentExport> exported, base::Uuid id, base::WallMs now) {
+  RemoteSegment segment{.start = exported->start,
+                        .end = exported->end,
+                        .id = id,
+                        .size = exported->bytes.length,
+                        .max_timestamp = exported->largest_timestamp,
+                        .copied_ms = now};
+  auto written = co_await put(keys_.log(segment), exported->bytes);
+  if (!written) co_return std::unexpected(written.error());
+
+  base::Bytes aborted;
+  for (const AbortedTxn& txn : exported->aborted) append_aborted_txn(aborted, txn);
+  const std::string epochs = exported->epochs.encode();
+  std::string indexes = join_indexes({.offsets = exported->offset_index,
+                                      .times = exported->time_index,
+                                      .producers = exported->producers,
+                                      .epochs = base::as_bytes(epochs),
+                                      .aborted = aborted},
+                                     segment.indexes);
+  written = co_await put(keys_.indexes(segment), std::move(indexes));
+  if (!written) co_return std::unexpected(written.error());
+
+  SegmentOrigin origin = origin_;
+  origin.epochs = remote_epochs(exported->epochs);
+  written = co_await put(keys_.object(KeyKind::kSegmentManifest, segment.start, id),
+                         encode_segment_manifest(segment, origin));
+  if (!written) co_return std::unexpected(written.error());
+  co_return segment;
+}
+
+io::Task<CopyResult<base::Bytes>> PartitionObjects::read_producers(RemoteSegment segment) {
+  IndexRange range = segment.indexes.producers;
+  if (range.size == 0) co_return base::Bytes();
+  const std::string key = keys_.indexes(segment);
+  const auto bytes = co_await get({.key = key, .start = range.position, .length = range.size});
+  if (!bytes) co_return std::unexpected(bytes.error());
+  range.position = 0;
+  const auto part = index_part(*bytes, range);
+  if (!part) co_return unreadable_object(key, "its producer snapshot is damaged");
+  co_return base::Bytes(part->begin(), part->end());
+}
+
+io::Task<CopyResult<RemoteSegment>> PartitionObjects::first_part(RemoteSegment segment,
+                                                                 base::Offset end) {
+  const auto indexes = co_await get({.key = keys_.indexes(segment)});
+  if (!indexes) co_return std::unexpected(indexes.error());
+  auto plan = plan_segment_cut(segment, end, *indexes);
+  if (!plan) co_return unreadable_object(keys_.indexes(segment), "an index in it is damaged");
+  const std::uint64_t length = plan->search_end - plan->part.size;
+  if (length == 0) co_return plan->part;
+  const auto batches = co_await get(
+      {.key = keys_.log(segment), .start = plan->part.size, .length = length, .bytes_max = length});
+  if (!batches) co_return std::unexpected(batches.error());
+  const auto size = size_below(base::as_bytes(*batches), end);
+  if (!size) co_return unreadable_object(keys_.log(segment), "a batch in it is damaged");
+  plan->part.size += *size;
+  co_return plan->part;
+}
+
+io::Task<CopyResult<std::string>> PartitionObjects::get(io::GetObject request) {
+  request.is_urgent = is_urgent_;
+  auto got = co_await wait_for<io::ObjectResult<io::ObjectData>>(
+      [&](auto done) { services_.store.get(std::move(request), services_.home, std::move(done)); });
+  if (!got) co_return from_store(got.error());
+  co_return std::move(got->bytes);
+}
+
+io::Task<CopyResult<>> PartitionObjects::put(std::string key, io::PutObject::Piece body) {
+  if (!services_.ownership.may_write()) co_return copy_error(services_.ownership.problem());
+  io::PutObject request{.key = std::move(key), .is_urgent = is_urgent_};
+  if (std::holds_alternative<io::FileSlice>(body))
+    request.inspect = [alive = alive_](base::BytesView /*bytes*/) { return alive->load(); };
+  request.body.push_back(std::move(body));
+  const auto written = co_await wait_for<io::ObjectResult<void>>(
+      [&](auto done) { services_.store.put(std::move(request), services_.home, std::move(done)); });
+  if (!written) co_return from_store(written.error());
+  co_return CopyResult<>();
+}
+
+io::Task<void> PartitionObjects::sleep(base::Duration duration) {
+  std::move_only_function<void(bool)> wake;
+  // The task goes on in a turn of its own, so that it may set the timer again.
+  timer_.on_fire([&] { services_.home.post([wake = std::move(wake)]() mutable { wake(true); }); });
+  services_.home.timers().set(timer_, services_.home.now() + duration);
+  co_await wait_for<bool>([&](auto done) { wake = std::move(done); });
+}
+
+io::Task<void> PartitionObjects::run_blocking(io::Executor::Work work) {
+  co_await wait_for<bool>([&](auto done) {
+    services_.home.blocking(std::move(work), [done = std::move(done)]() mutable { done(true); });
+  });
+}
+
+}  // namespace broker::tier

@@ -1,0 +1,113 @@
+// Reads and writes the objects of one partition for one of its leaders. It decides nothing, and
+// lives on the home executor. Once it is destroyed, no task that waits in it is resumed, so its
+// owner may destroy those tasks at any time.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <expected>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "broker/log/segments/segment_export.h"
+#include "broker/tier/backup/ownership.h"
+#include "broker/tier/core/manifest.h"
+#include "broker/tier/core/segment_objects.h"
+#include "common/base/timer_wheel.h"
+#include "common/io/object_store.h"
+#include "common/io/task.h"
+#include "common/meta/bucket.h"
+
+namespace broker::tier {
+
+struct CopyError {
+  std::string message;
+  bool is_missing_object = false;
+};
+template <class T = void>
+using CopyResult = std::expected<T, CopyError>;
+
+inline std::unexpected<CopyError> copy_error(std::string message) {
+  return std::unexpected(CopyError{.message = std::move(message)});
+}
+
+class PartitionObjects {
+ public:
+  struct Services {
+    io::ObjectStore& store;
+    io::Executor& home;
+    const Ownership& ownership;
+  };
+  // `origin` has no epochs.
+  PartitionObjects(Services services, const std::string& prefix, SegmentOrigin origin);
+  ~PartitionObjects() { *alive_ = false; }
+  PartitionObjects(const PartitionObjects&) = delete;
+  PartitionObjects& operator=(const PartitionObjects&) = delete;
+
+  const PartitionKeys& keys() const { return keys_; }
+  // Its small requests go before those of other partitions.
+  void set_urgent(bool is_urgent) { is_urgent_ = is_urgent; }
+
+  struct Loaded {
+    // The name's sequence is 0 if the bucket has no manifest. It is not null.
+    std::shared_ptr<const Manifest> manifest;
+    std::vector<ManifestName> names;  // are the newest manifests and claims, newest first
+  };
+  // Loads the newest manifest of the first of `generations` that has one, and cuts it at that
+  // generation's time. It takes what it can from `known`, which may be null.
+  io::Task<CopyResult<Loaded>> load(std::vector<meta::BucketAncestor> generations,
+                                    std::shared_ptr<const Manifest> known);
+  io::Task<CopyResult<std::optional<ManifestName>>> newest_name();
+  io::Task<CopyResult<>> write_claim(ManifestName name);
+  // Also writes the pages that this manifest is the first to list.
+  io::Task<CopyResult<>> write_manifest(std::shared_ptr<const Manifest> manifest);
+
+  // Writes the three objects. `copied_ms` is left to the caller.
+  io::Task<CopyResult<RemoteSegment>> upload(std::shared_ptr<const SegmentExport> exported,
+                                             base::Uuid id, base::WallMs now);
+  // Returns the producer snapshot at the segment's end.
+  io::Task<CopyResult<base::Bytes>> read_producers(RemoteSegment segment);
+  // Returns the entry for the segment's records below `end`.
+  io::Task<CopyResult<RemoteSegment>> first_part(RemoteSegment segment, base::Offset end);
+
+  // Awaits any callback on the home executor, with the guarantee at the top of this file.
+  template <class T, class Start>
+  io::Callback<T> wait_for(Start start) {
+    using Resume = typename io::Callback<T>::Resume;
+    return io::Callback<T>([alive = alive_, start = std::move(start)](Resume resume) mutable {
+      start([alive, resume = std::move(resume)](T result) mutable {
+        if (*alive) resume(std::move(result));
+      });
+    });
+  }
+  io::Task<void> sleep(base::Duration duration);
+  // `work` runs on another thread and may outlive this object.
+  io::Task<void> run_blocking(io::Executor::Work work);
+
+ private:
+  struct Names {
+    std::vector<ManifestName> names;
+    std::optional<std::string> next;
+  };
+  io::Task<CopyResult<Names>> list_names(std::string start_after, std::size_t limit);
+  io::Task<CopyResult<Manifest>> read_manifest(ManifestName name);
+  io::Task<CopyResult<>> read_pages(std::vector<Page*> pages);
+  io::Task<CopyResult<std::string>> get(io::GetObject request);
+  io::Task<CopyResult<>> put(std::string key, io::PutObject::Piece body);
+
+  const Services services_;
+  const SegmentOrigin origin_;
+  const PartitionKeys keys_;
+  const std::string prefix_;
+  bool is_urgent_ = false;
+  base::Timer timer_;
+  // The store's threads read it too, to give up an upload.
+  const std::shared_ptr<std::atomic<bool>> alive_ = std::make_shared<std::atomic<bool>>(true);
+};
+
+std::vector<RemoteEpoch> remote_epochs(const EpochCache& epochs);
+
+}  // namespace broker::tier
