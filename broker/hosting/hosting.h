@@ -66,6 +66,9 @@ class Hosting {
   using Deleted = std::move_only_function<void(wire::ErrorCode, base::Offset start)>;
   void delete_records(std::shared_ptr<Partition> partition, std::optional<base::Offset> offset,
                       io::Executor& back, Deleted done);
+  // Home. Does the same for many partitions with one write, and reports no errors.
+  using StartMove = std::pair<std::shared_ptr<Partition>, base::Offset>;
+  void move_starts(std::vector<StartMove> moves, io::Executor::Work done);
   // AlterReplicaLogDirs: an answer for each, once it is on its way. `done` on `back`. Any thread.
   struct Alteration {
     PartitionName name;

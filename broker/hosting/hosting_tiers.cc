@@ -7,6 +7,17 @@
 
 namespace broker {
 
+void Hosting::move_starts(std::vector<StartMove> moves, io::Executor::Work done) {
+  auto advances = std::make_shared<std::vector<Advance>>();
+  for (auto& [partition, start] : moves)
+    advances->push_back({.partition = std::move(partition), .to = start, .removal = {}});
+  home_.blocking([this, advances] { advance_all(*advances); },
+                 [this, advances, done = std::move(done)]() mutable {
+                   remove_old_segments(*advances);
+                   done();
+                 });
+}
+
 void Hosting::raise_leader_epoch(const base::Uuid& topic_id, std::int32_t partition,
                                  base::LeaderEpoch at_least) {
   const ReplicaKey key{topic_id, partition};

@@ -1,0 +1,45 @@
+// Deletes objects a grace after they have left a manifest, so that reads under way can finish. It
+// lives on the home executor and keeps nothing across a restart: the cleanup of orphans finds what
+// it forgets.
+#pragma once
+
+#include <chrono>
+#include <deque>
+#include <functional>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "broker/tier/backup/ownership.h"
+#include "broker/tier/copy/manifest_table.h"
+#include "common/base/backoff.h"
+#include "common/io/object_store.h"
+
+namespace broker::tier {
+
+class Garbage {
+ public:
+  Garbage(io::ObjectStore& store, io::Executor& home, const Ownership& ownership, CopyStats& stats)
+      : store_(store), home_(home), ownership_(ownership), stats_(stats) {}
+  ~Garbage() { *alive_ = false; }
+  Garbage(const Garbage&) = delete;
+  Garbage& operator=(const Garbage&) = delete;
+
+  void add(std::vector<std::string> keys, base::Duration grace);
+  // Deletes what is due. After a failure it calls `failed`, and a later call tries again.
+  void collect(std::function<void(const std::string& why)> failed);
+
+ private:
+  io::ObjectStore& store_;
+  io::Executor& home_;
+  const Ownership& ownership_;
+  CopyStats& stats_;
+  std::deque<std::pair<base::Instant, std::string>> waiting_;  // with the time when each is due
+  bool is_deleting_ = false;
+  base::Backoff backoff_{std::chrono::seconds(1), std::chrono::minutes(1)};
+  base::Instant retry_at_ = base::Instant::min();
+  const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+};
+
+}  // namespace broker::tier
