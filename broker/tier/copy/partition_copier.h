@@ -1,0 +1,162 @@
+// Keeps the bucket up to date with one partition, for one leader epoch. Copier owns it on the home
+// executor and runs its steps, one at a time. Destroying it ends the step that is under way.
+//
+//   load ──▶ compare with the log ──▶ claim ──▶ upload, rewrite or cut ──▶ commit ──▶ act
+//
+// Nothing local or remote is deleted because of a manifest until a listing has shown that no newer
+// leader had claimed the partition when it was written (docs/internals/tiered-storage.md).
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "broker/partition/partition.h"
+#include "broker/partition/tier_state.h"
+#include "broker/tier/copy/garbage.h"
+#include "broker/tier/copy/manifest_table.h"
+#include "broker/tier/copy/partition_objects.h"
+#include "broker/tier/core/manifest_edits.h"
+#include "common/base/backoff.h"
+#include "common/config/tier_config.h"
+
+namespace broker::tier {
+
+// What the copiers of all partitions ask of their broker. Everything is called on the home executor
+// and must not call back at once.
+class CopyHost {
+ public:
+  virtual ~CopyHost() = default;
+  // Returns null while the metadata has none.
+  virtual const meta::Bucket* bucket() const = 0;
+  // Makes the new log start offset durable later. It is asked again if that fails.
+  virtual void move_start(std::shared_ptr<Partition> partition, base::Offset start) = 0;
+  virtual void raise_epoch(const Partition& partition, base::LeaderEpoch at_least) = 0;
+  virtual void suspect_damage(const Partition& partition) = 0;
+  // Counts the bytes against the quota and returns zero, or returns when to ask again.
+  virtual base::Duration take_quota(std::uint64_t bytes) = 0;
+  virtual void report_failure(const std::string& partition, const std::string& why) = 0;
+};
+
+struct CopyServices {
+  PartitionObjects::Services objects;
+  CopyHost& host;
+  const config::TierConfig& config;
+  const io::Clock& clock;
+  base::Diag& diag;
+  base::Random& random;
+  ManifestTable& table;
+  Garbage& garbage;
+  CopyStats& stats;
+  base::BrokerId self{0};
+  std::size_t page_entries = kPageEntries;
+};
+
+class PartitionCopier {
+ public:
+  // `earlier` is null, or the manifest of this broker's previous epoch if nobody led in between.
+  PartitionCopier(const CopyServices& services, std::shared_ptr<Partition> partition,
+                  base::LeaderEpoch epoch, bool is_restored,
+                  std::shared_ptr<const Manifest> earlier);
+  ~PartitionCopier();
+  PartitionCopier(const PartitionCopier&) = delete;
+  PartitionCopier& operator=(const PartitionCopier&) = delete;
+
+  enum class Step : std::uint8_t {
+    kNone,
+    kLoad,
+    kClaim,
+    kContinue,  // The log continues at the manifest's end.
+    kCut,       // The manifest loses what is not the log's.
+    kClear,     // The topic has left tiering.
+    kRewrite,   // The manifest gets this leader's name and the log's start.
+    kUpload,
+    kCommit,  // A manifest whose commit failed is written again.
+  };
+  // Looks at the log, does what needs no request, and updates the table. It returns kNone while a
+  // step runs, and during the backoff after a failure.
+  Step next_step();
+  // `done` is called when the step has ended, and must not destroy this object at once.
+  void run(Step step, std::function<void()> done);
+
+  const std::shared_ptr<Partition>& partition() const { return partition_; }
+  base::LeaderEpoch epoch() const { return epoch_; }
+  // Returns the manifest that readers may use, or null.
+  const std::shared_ptr<const Manifest>& manifest() const { return served_; }
+  // Returns the same if it was loaded in this epoch, so that retention may rely on it.
+  std::shared_ptr<const Manifest> current_manifest() const { return agrees_ ? served_ : nullptr; }
+  void set_due_end(base::Offset end) { due_end_ = end; }
+  // A client waits for the manifest. This lasts until it is loaded and agrees with the log.
+  void set_wanted() { is_wanted_ = true; }
+  bool is_wanted() const { return is_wanted_; }
+
+ private:
+  // partition_copier.cc decides.
+  Step choose(const TierState& state);
+  Step reconcile(const TierState& state);
+  Step keep_up(const TierState& state);
+  Step after_claim(Step step) const { return is_claimed_ ? step : Step::kClaim; }
+  void lower_copied(const TierState& state, base::Offset copied);
+  base::Offset due_end(const TierState& state) const;
+  void serve(std::shared_ptr<const Manifest> manifest);
+  void publish(const TierState& state);
+  void note_problem(std::string why);
+  void fail(const std::string& why);
+
+  // partition_copier_steps.cc acts.
+  io::Task<void> run_and_report(Step step, std::function<void()> done);
+  io::Task<CopyResult<>> task_of(Step step);
+  io::Task<CopyResult<>> load();
+  io::Task<CopyResult<>> claim();
+  io::Task<CopyResult<>> continue_log();
+  io::Task<CopyResult<>> cut_manifest();
+  io::Task<CopyResult<>> upload();
+  io::Task<CopyResult<>> rewrite(bool clears);
+  io::Task<CopyResult<>> commit(Manifest next);
+  io::Task<CopyResult<>> write_pending();
+  void discard_superseded(const Manifest& next);
+  void discard(std::vector<std::string> keys);
+  std::unexpected<CopyError> yield_to(const ManifestName& newer);
+  ManifestName name_at(std::uint32_t sequence) const;
+  base::Uuid next_id() const;
+
+  const CopyServices& services_;
+  const std::shared_ptr<Partition> partition_;
+  const base::LeaderEpoch epoch_;
+  const bool is_restored_;
+  std::int64_t generation_ = 0;
+
+  std::shared_ptr<const Manifest> manifest_;  // is the last one loaded or committed, or null
+  std::shared_ptr<const Manifest> served_;
+  std::shared_ptr<const Manifest> pending_;  // may or may not be in the bucket
+  std::vector<ManifestName> names_;          // are in the bucket, newest first
+  std::uint32_t sequence_ = 0;               // of the last commit
+  bool has_sent_claim_ = false;
+  bool is_claimed_ = false;
+  bool is_committed_ = false;  // `manifest_` is this leader's own.
+  bool is_fenced_ = false;
+  bool agrees_ = false;  // with the log, as it was after `truncations_`
+  bool has_agreed_ = false;
+  std::uint64_t truncations_ = 0;
+  base::Offset diverged_at_{0};
+  base::Offset compared_end_{0};  // The log ended here when it was last compared.
+  base::Instant committed_at_ = base::Instant::min();
+
+  base::Offset due_end_{0};
+  base::Offset due_from_{-1};  // The segment with this offset has been due since `due_since_ms_`.
+  base::WallMs due_since_ms_ = 0;
+  bool is_wanted_ = false;
+  bool is_running_ = false;
+  base::Backoff backoff_;
+  base::Instant retry_at_ = base::Instant::min();
+  CopyStatus status_;
+
+  std::optional<io::Task<void>> task_;
+  PartitionObjects objects_;  // It goes first, so that nothing resumes the task.
+};
+
+}  // namespace broker::tier

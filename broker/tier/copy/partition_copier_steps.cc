@@ -1,0 +1,275 @@
+// The steps of a partition's copier, which are all that waits for the bucket.
+#include <algorithm>
+#include <cerrno>
+#include <chrono>
+#include <coroutine>
+#include <utility>
+
+#include "broker/log/segments/log_base.h"
+#include "broker/tier/copy/limits.h"
+#include "broker/tier/copy/partition_copier.h"
+#include "common/base/mutant.h"
+
+namespace broker::tier {
+
+void PartitionCopier::run(Step step, std::function<void()> done) {
+  is_running_ = true;
+  objects_.set_urgent(is_wanted_);
+  // Unlike a spawned task, one that is held here can be destroyed while it waits.
+  task_.emplace(run_and_report(step, std::move(done))).await_suspend(std::noop_coroutine());
+}
+
+io::Task<void> PartitionCopier::run_and_report(Step step, std::function<void()> done) {
+  const CopyResult<> result = co_await task_of(step);
+  if (!result) {
+    fail(result.error().message);
+  } else if (step != Step::kLoad) {
+    // A load may be followed by the same failure again, so next_step() judges it.
+    backoff_.reset();
+    status_.error.clear();
+  }
+  is_running_ = false;
+  done();
+}
+
+io::Task<CopyResult<>> PartitionCopier::task_of(Step step) {
+  switch (step) {
+    case Step::kNone:
+    case Step::kLoad:
+      break;
+    case Step::kClaim:
+      return claim();
+    case Step::kContinue:
+      return continue_log();
+    case Step::kCut:
+      return cut_manifest();
+    case Step::kClear:
+    case Step::kRewrite:
+      return rewrite(step == Step::kClear);
+    case Step::kUpload:
+      return upload();
+    case Step::kCommit:
+      return write_pending();
+  }
+  return load();
+}
+
+io::Task<CopyResult<>> PartitionCopier::load() {
+  const meta::Bucket* bucket = services_.host.bucket();
+  generation_ = services_.objects.ownership.generation();
+  if (bucket == nullptr || bucket->generation != generation_)
+    co_return copy_error("The metadata does not have the cluster's generation yet.");
+  if (generation_ > kGenerationMax) {
+    co_return copy_error("The prefix has had more than " + std::to_string(kGenerationMax) +
+                         " owners. Use another prefix.");
+  }
+  std::vector<meta::BucketAncestor> generations = {{.generation = generation_}};
+  if (is_restored_)
+    generations.insert(generations.end(), bucket->ancestors.begin(), bucket->ancestors.end());
+  auto loaded = co_await objects_.load(std::move(generations), manifest_ ? manifest_ : served_);
+  if (!loaded) co_return std::unexpected(loaded.error());
+  manifest_ = std::move(loaded->manifest);
+  names_ = std::move(loaded->names);
+  agrees_ = false;
+  // A cluster that has lost the prefix may still read, but a leader that is behind must not.
+  const auto own = std::ranges::find(names_, generation_, &ManifestName::generation);
+  if (own != names_.end() && own->leader_epoch > epoch_) co_return yield_to(*own);
+  co_return CopyResult<>();
+}
+
+// Either an older leader sees this claim after its last manifest and does not act on that manifest,
+// or the listing after this claim has that manifest.
+io::Task<CopyResult<>> PartitionCopier::claim() {
+  const ManifestName own = name_at(0);
+  if (MUTANT("tier-no-epoch-in-name")) {
+    sequence_ = manifest_->name.sequence;
+    is_claimed_ = true;
+    co_return CopyResult<>();
+  }
+  // An earlier process has used this epoch, and its late requests would replace our manifests.
+  if (!has_sent_claim_ && !names_.empty() && names_.front() >= own)
+    co_return yield_to(names_.front());
+  has_sent_claim_ = true;
+  auto done = co_await objects_.write_claim(own);
+  if (done && MUTANT("tier-lists-before-claim")) names_.insert(names_.begin(), own);
+  if (done && !MUTANT("tier-lists-before-claim")) done = co_await load();
+  if (!done) co_return done;
+  if (names_.empty() || names_.front() < own)
+    co_return copy_error("The bucket does not list " + objects_.keys().manifest(own) + ".");
+  if (names_.front() > own) co_return yield_to(names_.front());
+  is_claimed_ = true;
+  co_return done;
+}
+
+std::unexpected<CopyError> PartitionCopier::yield_to(const ManifestName& newer) {
+  is_fenced_ = true;
+  const std::string key = objects_.keys().manifest(newer);
+  if (newer.generation > generation_)
+    return copy_error("A cluster that was restored later has written " + key + ".");
+  if (newer.leader_epoch - epoch_ > kBucketEpochsAheadMax)
+    return copy_error("The leader epoch of " + key + " is impossibly far ahead of the metadata.");
+  // This changes nothing if the controller knows that leader, and this broker is merely behind.
+  if (!MUTANT("tier-epoch-not-raised"))
+    services_.host.raise_epoch(*partition_, std::max(newer.leader_epoch, epoch_ + 1));
+  return copy_error("The bucket has leader epoch " + std::to_string(newer.leader_epoch.value()) +
+                    " already, so the leader of epoch " + std::to_string(epoch_.value()) +
+                    " has stopped copying.");
+}
+
+io::Task<CopyResult<>> PartitionCopier::continue_log() {
+  const std::shared_ptr<const Manifest> manifest = manifest_;
+  if (manifest->name.leader_epoch >= epoch_ && manifest->name.generation < generation_)
+    co_return yield_to(manifest->name);
+  LogBase from{.start = manifest->start, .local_start = manifest->end};
+  for (const RemoteEpoch& each : manifest->epochs)
+    from.epochs.assign(each.leader_epoch, each.start);
+  if (const RemoteSegment* last = manifest->find(manifest->end - 1)) {
+    auto producers = co_await objects_.read_producers(*last);
+    if (producers) {
+      from.producers = std::move(*producers);
+    } else if (!producers.error().is_missing_object) {
+      co_return std::unexpected(producers.error());
+    }
+  }
+  // The partition refuses if a record has been appended since the log was compared.
+  const Followed followed = co_await objects_.wait_for<Followed>([&](auto done) {
+    partition_->continue_at(std::move(from), epoch_, compared_end_, services_.objects.home,
+                            std::move(done));
+  });
+  if (followed.kind == Followed::Kind::kFailed)
+    co_return copy_error("The log cannot continue behind the bucket's records: " + followed.why);
+  co_return CopyResult<>();
+}
+
+io::Task<CopyResult<>> PartitionCopier::cut_manifest() {
+  Manifest next = *manifest_;
+  const base::Offset end = diverged_at_;
+  const base::Offset log_start = partition_->tier_state().start;
+  std::optional<RemoteSegment> part;
+  // The local log may start inside this segment, so its first part is needed.
+  if (const RemoteSegment* straddling = next.find(end);
+      straddling != nullptr && straddling->start < end) {
+    auto first = co_await objects_.first_part(*straddling, end);
+    if (!first && !first.error().is_missing_object) co_return std::unexpected(first.error());
+    if (first) part = *first;
+  }
+  cut(next, end, part);
+  if (next.start == next.end) clear(next, std::min(log_start, end));
+  services_.diag.warn("tier", "the bucket has records that the leader lacks, and they are dropped",
+                      {{"partition", partition_->name().to_string()},
+                       {"from_offset", std::to_string(end.value())},
+                       {"end_offset", std::to_string(manifest_->end.value())}});
+  co_return co_await commit(std::move(next));
+}
+
+io::Task<CopyResult<>> PartitionCopier::rewrite(bool clears) {
+  Manifest next = *manifest_;
+  const base::Offset start = partition_->bounds().start;
+  if (clears) clear(next, start);
+  trim(next, start);
+  return commit(std::move(next));
+}
+
+io::Task<CopyResult<>> PartitionCopier::upload() {
+  Manifest next = *manifest_;
+  trim(next, partition_->bounds().start);
+  const auto result = std::make_shared<io::IoResult<std::optional<SegmentExport>>>();
+  co_await objects_.run_blocking([result, partition = partition_, epoch = epoch_, from = next.end] {
+    *result = partition->export_segment(epoch, from);
+  });
+  if (!*result) {
+    if (result->error().code == EBADMSG) services_.host.suspect_damage(*partition_);
+    co_return copy_error("A local segment cannot be copied: " + result->error().what);
+  }
+  if (!**result || partition_->tier_state().local_start > next.end) {
+    // The log has changed, or its closed segments have no more records. The next tick looks again.
+    agrees_ = false;
+    retry_at_ = services_.objects.home.now() + std::chrono::milliseconds(1);
+    co_return CopyResult<>();
+  }
+  const auto exported = std::make_shared<const SegmentExport>(std::move(result->value().value()));
+  while (true) {
+    const base::Duration wait = services_.host.take_quota(exported->bytes.length);
+    if (wait == base::Duration::zero()) break;
+    co_await objects_.sleep(std::min(wait, kCopyTickMax));
+  }
+
+  const base::Uuid id = next_id();
+  auto segment = co_await objects_.upload(exported, id, services_.clock.wall_ms());
+  if (segment) segment->copied_ms = services_.clock.wall_ms();
+  const bool is_current = partition_->tier_state().truncations == exported->truncations;
+  if (!segment || !is_current || !append(next, *segment, remote_epochs(exported->epochs))) {
+    std::vector<std::string> keys;
+    for (const KeyKind kind : {KeyKind::kSegmentManifest, KeyKind::kIndexes, KeyKind::kLog})
+      keys.push_back(objects_.keys().object(kind, exported->start, id));
+    discard(std::move(keys));
+    if (!segment) co_return std::unexpected(segment.error());
+    co_return copy_error("The log was truncated while a segment was being copied.");
+  }
+  if (MUTANT("tier-copied-before-manifest")) partition_->set_copied(epoch_, segment->end);
+  ++services_.stats.copied_segments;
+  services_.stats.copied_bytes += segment->size;
+  spill(next, next_id(), services_.page_entries);
+  co_return co_await commit(std::move(next));
+}
+
+io::Task<CopyResult<>> PartitionCopier::commit(Manifest next) {
+  next.name = name_at(sequence_ + 1);
+  next.written_ms = services_.clock.wall_ms();
+  pending_ = std::make_shared<const Manifest>(std::move(next));
+  return write_pending();
+}
+
+// A write that failed may still take effect, so a name is only ever written with the same bytes.
+io::Task<CopyResult<>> PartitionCopier::write_pending() {
+  const auto written = co_await objects_.write_manifest(pending_);
+  if (!written) co_return written;
+  const ManifestName own = pending_->name;
+  if (!MUTANT("tier-acts-without-listing") && !MUTANT("tier-no-epoch-in-name")) {
+    const auto newest = co_await objects_.newest_name();
+    if (!newest) co_return std::unexpected(newest.error());
+    if (*newest < own)
+      co_return copy_error("The bucket does not list " + objects_.keys().manifest(own) + ".");
+    if (*newest > own) co_return yield_to(**newest);
+  }
+  discard_superseded(*pending_);
+  manifest_ = std::exchange(pending_, nullptr);
+  names_ = {own};
+  sequence_ = own.sequence;
+  is_committed_ = true;
+  committed_at_ = services_.objects.home.now();
+  if (agrees_) serve(manifest_);
+  co_return written;
+}
+
+void PartitionCopier::discard_superseded(const Manifest& next) {
+  // Another restore may still need the objects of earlier generations.
+  const meta::Bucket* bucket = services_.host.bucket();
+  const bool keeps_inherited =
+      bucket == nullptr ||
+      services_.clock.wall_ms() - bucket->restored_ms < services_.config.backup_retention_ms;
+  std::vector<std::string> keys =
+      dropped_keys(*manifest_, next, objects_.keys(), keeps_inherited ? generation_ : 0);
+  for (const ManifestName& name : names_) {
+    if (name.generation == generation_ && name < next.name)
+      keys.push_back(objects_.keys().manifest(name));
+  }
+  discard(std::move(keys));
+}
+
+void PartitionCopier::discard(std::vector<std::string> keys) {
+  services_.garbage.add(std::move(keys),
+                        std::chrono::milliseconds(services_.config.delete_grace_ms));
+}
+
+ManifestName PartitionCopier::name_at(std::uint32_t sequence) const {
+  return {.generation = generation_,
+          .leader_epoch = MUTANT("tier-no-epoch-in-name") ? base::LeaderEpoch(0) : epoch_,
+          .sequence = sequence};
+}
+
+base::Uuid PartitionCopier::next_id() const {
+  return stamped_id(name_at(sequence_ + 1), static_cast<std::uint32_t>(services_.random.next()));
+}
+
+}  // namespace broker::tier
