@@ -41,10 +41,13 @@ class Tiering {
   const tier::Ownership& ownership() const;
 
  private:
+  void make_copier(io::ObjectStore& store, base::Random random);
+
   Node& node_;
   tier::ManifestTable manifests_;
   tier::CopyStats copy_stats_;
   std::unique_ptr<tier::Backups> backups_;
+  std::unique_ptr<tier::Copier> copier_;  // is null after stop()
 };
 
 }  // namespace broker

@@ -1,0 +1,269 @@
+#include "broker/tier/copy/copier.h"
+
+#include <algorithm>
+#include <chrono>
+#include <limits>
+#include <utility>
+#include <vector>
+
+#include "broker/hosting/hosting.h"
+#include "broker/hosting/partition_table.h"
+#include "broker/tier/copy/limits.h"
+#include "broker/tier/copy/log_review.h"
+
+namespace broker::tier {
+
+Copier::Copier(Parts parts, base::Random random)
+    : node_(parts.node),
+      home_(node_.reactors[0]->executor),
+      random_(random),
+      garbage_(parts.store, home_, parts.ownership, parts.stats),
+      services_{.objects = {.store = parts.store, .home = home_, .ownership = parts.ownership},
+                .host = *this,
+                .config = *node_.config.tier,
+                .clock = node_.clock,
+                .diag = node_.diag,
+                .random = random_,
+                .table = parts.table,
+                .garbage = garbage_,
+                .stats = parts.stats,
+                .self = node_.broker_id},
+      limits_(config::TierLimits::resolve({.given = &node_.config.given})),
+      tick_([this] { look_from({}); }) {
+  wake();
+}
+
+Copier::~Copier() { *alive_ = false; }
+
+void Copier::on_change(const meta::Image& image, const meta::Delta& delta) {
+  if (image.bucket() != nullptr) bucket_ = *image.bucket();
+  if (!delta.broker_configs.empty()) {
+    const auto limits =
+        config::TierLimits::resolve({.broker = &image.broker_configs(node_.broker_id),
+                                     .cluster = &image.cluster_configs(),
+                                     .given = &node_.config.given});
+    if (limits.copy_bytes_per_second != limits_.copy_bytes_per_second)
+      quota_free_at_ = base::Instant::min();
+    limits_ = limits;
+  }
+  for (const auto& [id, change] : delta.topics) {
+    // A topic that has left tiering may still have objects to delete.
+    const meta::Topic* topic = change.after.get();
+    if (topic == nullptr || (!topic->is_tiered() && topic->tier.epoch == 0)) {
+      for (auto at = led_.lower_bound({id, 0}); at != led_.end() && at->first.first == id;)
+        at = forget(at);
+    } else if (change.configs_changed || change.before == nullptr) {
+      for (std::size_t index = 0; index < topic->partitions.size(); ++index)
+        follow(*topic, static_cast<std::int32_t>(index));
+    } else {
+      for (const std::int32_t index : change.partitions) follow(*topic, index);
+    }
+  }
+  dispatch();
+}
+
+void Copier::follow(const meta::Topic& topic, std::int32_t index) {
+  const PartitionId id{topic.id, index};
+  const meta::Partition& state = topic.partitions[static_cast<std::size_t>(index)];
+  std::shared_ptr<Partition> partition;
+  if (state.leader == node_.broker_id)
+    partition = node_.partitions->snapshot()->find(topic.id, index);
+  std::shared_ptr<const Manifest> earlier;
+  if (const auto at = led_.find(id); at != led_.end()) {
+    const PartitionCopier& old = *at->second.copier;
+    if (old.partition() == partition && old.epoch() == state.leader_epoch)
+      return consider(id, at->second);
+    if (old.partition() == partition && old.epoch() + 1 == state.leader_epoch)
+      earlier = old.manifest();
+    forget(at);
+  }
+  if (partition == nullptr) return;
+  Led& led = led_[id];
+  led.serial = ++last_serial_;
+  led.copier = std::make_unique<PartitionCopier>(
+      services_, std::move(partition), state.leader_epoch,
+      topic.tier.restored_epoch > base::LeaderEpoch(0), std::move(earlier));
+  if (early_wants_.erase(id) > 0) led.copier->set_wanted();
+  consider(id, led);
+}
+
+Copier::LedById::iterator Copier::forget(LedById::iterator at) {
+  if (at->second.runs_in) --running_[*at->second.runs_in];
+  services_.table.erase(at->first);
+  return led_.erase(at);
+}
+
+void Copier::want(const PartitionId& id) {
+  const auto at = led_.find(id);
+  if (at == led_.end()) {
+    early_wants_.insert(id);
+    return;
+  }
+  at->second.copier->set_wanted();
+  consider(id, at->second);
+  dispatch();
+}
+
+void Copier::wake() {
+  if (!is_looking_) home_.timers().set(tick_, home_.now());
+}
+
+void Copier::look_from(PartitionId first) {
+  is_looking_ = true;
+  const base::WallMs now = node_.clock.wall_ms();
+  auto at = led_.lower_bound(first);
+  for (std::size_t count = 0; at != led_.end() && count < kPartitionsPerTurn; ++at, ++count) {
+    at->second.copier->partition()->roll_for_upload(now);
+    consider(at->first, at->second);
+  }
+  dispatch();
+  if (at != led_.end()) return soon([this, next = at->first] { look_from(next); });
+  is_looking_ = false;
+  std::erase_if(early_wants_, [this](const PartitionId& id) {
+    return node_.partitions->snapshot()->find(id.first, id.second) == nullptr;
+  });
+  review();
+  garbage_.collect([this](const std::string& why) { report_failure("", why); });
+  const base::Duration interval = std::chrono::milliseconds(services_.config.task_interval_ms);
+  home_.timers().set(tick_, home_.now() + std::min(interval, kCopyTickMax));
+}
+
+void Copier::review() {
+  if (is_reviewing_ || home_.now() < review_at_ || led_.empty()) return;
+  struct Reviewed {
+    std::shared_ptr<Partition> partition;
+    std::shared_ptr<const Manifest> manifest;
+    std::uint64_t serial = 0;
+    LogReview review;
+  };
+  const auto all = std::make_shared<std::vector<Reviewed>>();
+  for (const auto& [id, led] : led_)
+    all->push_back({led.copier->partition(), led.copier->current_manifest(), led.serial, {}});
+  is_reviewing_ = true;
+  review_at_ = home_.now() + std::chrono::milliseconds(services_.config.task_interval_ms);
+  home_.blocking(
+      [all, now = node_.clock.wall_ms()] {
+        for (Reviewed& each : *all) {
+          const TierState state = each.partition->tier_state();
+          if (!state.is_tiered || !state.leads || state.awaits_manifest) continue;
+          each.review = review_log(*each.partition, each.manifest.get(), now);
+        }
+      },
+      [this, alive = alive_, all] {
+        if (!*alive) return;
+        is_reviewing_ = false;
+        for (const Reviewed& each : *all) {
+          const auto at = led_.find({each.partition->topic_id(), each.partition->index()});
+          if (at == led_.end() || at->second.serial != each.serial) continue;
+          at->second.copier->set_due_end(each.review.due_end);
+          if (each.review.start > each.partition->bounds().start)
+            move_start(each.partition, each.review.start);
+        }
+      });
+}
+
+Copier::Queue Copier::queue_of(const PartitionCopier& copier, PartitionCopier::Step step) {
+  using enum PartitionCopier::Step;
+  if (step == kUpload) return kUploads;
+  if (copier.is_wanted()) return kWanted;
+  return step == kLoad || step == kContinue ? kLoads : kWrites;
+}
+
+void Copier::consider(const PartitionId& id, Led& led) {
+  const PartitionCopier::Step step = led.copier->next_step();
+  if (step == PartitionCopier::Step::kNone || led.runs_in) return;
+  const Queue queue = queue_of(*led.copier, step);
+  if (std::exchange(led.waits_in, queue) != queue) queues_[queue].push_back(id);
+}
+
+bool Copier::has_room(Queue queue) const {
+  if (queue == kUploads) return std::cmp_less(running_[kUploads], limits_.copier_threads);
+  if (queue == kWanted) return running_[kWanted] < kManifestStepsMax;
+  return running_[kLoads] + running_[kWrites] < kManifestStepsMax;
+}
+
+void Copier::dispatch() {
+  for (const Queue queue : {kWanted, kLoads, kWrites, kUploads}) {
+    while (!queues_[queue].empty() && has_room(queue)) {
+      const PartitionId id = queues_[queue].front();
+      queues_[queue].pop_front();
+      const auto at = led_.find(id);
+      if (at == led_.end() || at->second.waits_in != queue) continue;
+      Led& led = at->second;
+      led.waits_in.reset();
+      // The step may have changed while it waited. The next tick finds one for another queue.
+      const PartitionCopier::Step step = led.copier->next_step();
+      if (step == PartitionCopier::Step::kNone || queue_of(*led.copier, step) != queue) continue;
+      led.runs_in = queue;
+      ++running_[queue];
+      led.copier->run(step, [this, id, serial = led.serial] {
+        soon([this, id, serial] { on_step_done(id, serial); });
+      });
+    }
+  }
+}
+
+void Copier::on_step_done(const PartitionId& id, std::uint64_t serial) {
+  const auto at = led_.find(id);
+  if (at == led_.end() || at->second.serial != serial) return;
+  --running_[*std::exchange(at->second.runs_in, std::nullopt)];
+  consider(id, at->second);
+  dispatch();
+}
+
+void Copier::soon(io::Executor::Work work) {
+  home_.post([alive = alive_, work = std::move(work)]() mutable {
+    if (*alive) work();
+  });
+}
+
+// Each batch costs one write of the checkpoint, so requests wait for the batch that is under way.
+void Copier::move_start(std::shared_ptr<Partition> partition, base::Offset start) {
+  auto& [held, offset] = starts_[{partition->topic_id(), partition->index()}];
+  offset = held == partition ? std::max(offset, start) : start;
+  held = std::move(partition);
+  if (!std::exchange(is_moving_starts_, true)) soon([this] { flush_starts(); });
+}
+
+void Copier::flush_starts() {
+  std::vector<Hosting::StartMove> moves;
+  for (auto& [id, move] : std::exchange(starts_, {})) moves.push_back(std::move(move));
+  is_moving_starts_ = !moves.empty();
+  if (moves.empty()) return;
+  node_.hosting->move_starts(std::move(moves), [this, alive = alive_] {
+    if (*alive) flush_starts();
+  });
+}
+
+void Copier::raise_epoch(const Partition& partition, base::LeaderEpoch at_least) {
+  node_.hosting->raise_leader_epoch(partition.topic_id(), partition.index(), at_least);
+}
+
+void Copier::suspect_damage(const Partition& partition) {
+  node_.hosting->check_for_damage(partition.name());
+}
+
+// As in Kafka, a segment counts as a whole when its upload begins.
+base::Duration Copier::take_quota(std::uint64_t bytes) {
+  if (limits_.copy_bytes_per_second == std::numeric_limits<std::int64_t>::max()) return {};
+  if (quota_free_at_ > home_.now()) return quota_free_at_ - home_.now();
+  const std::chrono::duration<double> cost(static_cast<double>(bytes) /
+                                           static_cast<double>(limits_.copy_bytes_per_second));
+  quota_free_at_ = home_.now() + std::chrono::duration_cast<base::Duration>(cost);
+  return {};
+}
+
+void Copier::report_failure(const std::string& partition, const std::string& why) {
+  ++services_.stats.errors;
+  ++unlogged_failures_;
+  if (home_.now() < warn_at_) return;
+  warn_at_ = home_.now() + kCopyWarningInterval;
+  node_.diag.warn("tier",
+                  partition.empty() ? "expired objects could not be deleted from the bucket"
+                                    : "a partition could not be brought up to date in the bucket",
+                  {{"partition", partition},
+                   {"error", why},
+                   {"failures", std::to_string(std::exchange(unlogged_failures_, 0))}});
+}
+
+}  // namespace broker::tier
