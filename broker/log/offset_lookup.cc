@@ -78,32 +78,37 @@ Answer OffsetLookup::scan(const Part& part, base::WallMs timestamp) const {
   if (!position) return std::unexpected(position.error());
   auto file = part.segment->file();
   if (!file) return std::unexpected(file.error());
-  BatchScanner scanner(**file, *position, part.size);
+  Answer found = search_slice({*file, *position, part.size - *position}, timestamp, start_, end_);
+  if (found) return found;
+  return io::io_failure(found.error().code, part.segment->path(".log") + ": " + found.error().what);
+}
+
+Answer OffsetLookup::search_slice(const io::FileSlice& slice, base::WallMs timestamp,
+                                  base::Offset start, base::Offset end) {
+  BatchScanner scanner(*slice.file, slice.position, slice.position + slice.length);
   while (true) {
     auto item = scanner.next();
     if (!item) return std::unexpected(item.error());
-    if (!*item || (*item)->view.base_offset() >= end_) break;
+    if (!*item || (*item)->view.base_offset() >= end) break;
     const record::BatchView& header = (*item)->view;
-    if (header.max_timestamp() < timestamp || header.last_offset() < start_) continue;
+    if (header.max_timestamp() < timestamp || header.last_offset() < start) continue;
     Answer found;
     if ((*item)->is_whole) {
-      found = search_batch(header, timestamp, start_);
+      found = search_batch(header, timestamp, start);
     } else {
       auto bytes = scanner.read_whole(**item, kBatchBytesMax);
       if (!bytes) return std::unexpected(bytes.error());
-      found = search_batch(*record::BatchView::parse(*bytes), timestamp, start_);
+      found = search_batch(*record::BatchView::parse(*bytes), timestamp, start);
     }
-    if (!found)
-      return io::io_failure(found.error().code, part.segment->path(".log") + " at " +
-                                                    std::to_string((*item)->position) + ": " +
-                                                    found.error().what);
+    if (!found) {
+      return io::io_failure(found.error().code,
+                            "at " + std::to_string((*item)->position) + ": " + found.error().what);
+    }
     if (!*found) continue;
-    if ((*found)->offset >= end_) return std::nullopt;
+    if ((*found)->offset >= end) return std::nullopt;
     return found;
   }
-  if (!scanner.why().empty()) {
-    return io::io_failure(EBADMSG, part.segment->path(".log") + ": " + scanner.why());
-  }
+  if (!scanner.why().empty()) return io::io_failure(EBADMSG, scanner.why());
   return std::nullopt;
 }
 

@@ -11,6 +11,7 @@
 #include "common/base/ids.h"
 #include "common/base/time.h"
 #include "common/io/error.h"
+#include "common/io/net.h"
 
 namespace broker {
 
@@ -30,6 +31,11 @@ class OffsetLookup {
 
   // Nothing: no such record. EBADMSG: the batch that would hold it does not parse.
   io::IoResult<std::optional<TimestampedOffset>> run() const;
+  // Finds the first record in [start, end) at or after `timestamp` among the batches of a slice.
+  static io::IoResult<std::optional<TimestampedOffset>> search_slice(const io::FileSlice& slice,
+                                                                     base::WallMs timestamp,
+                                                                     base::Offset start,
+                                                                     base::Offset end);
   // How many segments it may have to look into.
   std::size_t segments() const { return parts_.size(); }
 
