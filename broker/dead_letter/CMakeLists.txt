@@ -1,1 +1,1 @@
-moldau_library(broker_dead_letter SOURCES dead_letter_batch.cc dead_letter_writer.cc DEPS broker_replication)
+moldau_library(broker_dead_letter SOURCES dead_letter_batch.cc dead_letter_writer.cc DEPS broker_replication broker_tier_read)

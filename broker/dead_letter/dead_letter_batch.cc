@@ -15,7 +15,6 @@
 namespace broker {
 namespace {
 
-constexpr std::uint32_t kOriginalsReadBytes = 256 << 10;
 // A batch takes no further record once it has this size.
 constexpr std::size_t kDeadLetterBatchBytes = 1 << 20;
 // These are upper bounds for the lengths and deltas in a record, and in one of its headers.
@@ -63,8 +62,10 @@ class DeadLetterBuilder {
     }
     add_bare_until(batch.next_offset());
   }
+  void stop() { is_full_ = true; }
   DeadLetterBatch finish() {
     const std::int32_t count = builder_.count();
+    if (count == 0) return {.end = next_};
     return {.bytes = builder_.build(), .count = count, .end = end_};
   }
 
@@ -125,18 +126,24 @@ class DeadLetterBuilder {
 };
 
 // Reads once at the builder's next offset, and adds at least that one unless the batch is full.
-std::expected<void, std::string> add_originals(Partition& source, DeadLetterBuilder& builder) {
+std::expected<void, std::string> add_originals(Partition& source,
+                                               const std::optional<io::FileSlice>& remote,
+                                               DeadLetterBuilder& builder) {
   const base::Offset from = builder.next();
   const ReadAnswer answer = source.read({.from = from,
-                                         .bytes_max = kOriginalsReadBytes,
+                                         .bytes_max = DeadLetterBatch::kOriginalsReadBytes,
                                          .at_least_one_batch = true,
                                          .may_block = true});
   if (answer.error != wire::ErrorCode::kNone &&
       answer.error != wire::ErrorCode::kOffsetOutOfRange) {
     return std::unexpected(std::string(wire::name(answer.error)));
   }
-  if (answer.slice) {
-    const io::FileSlice& slice = answer.slice->bytes;
+  if (answer.remote && !remote) {
+    builder.stop();
+    return {};
+  }
+  if (answer.slice || (answer.remote && remote->length > 0)) {
+    const io::FileSlice& slice = answer.slice ? answer.slice->bytes : *remote;
     base::Bytes bytes(slice.length);
     const auto size = slice.file->read_at(bytes, slice.position);
     if (!size) return std::unexpected(size.error().what);
@@ -160,8 +167,8 @@ std::expected<DeadLetterBatch, std::string> DeadLetterBatch::build(const DeadLet
                                                                    const Options& options) {
   DeadLetterBuilder builder(order, options);
   if (!options.copies) builder.add_bare_until(base::Offset(INT64_MAX));
-  while (!builder.is_done()) {
-    if (const auto added = add_originals(*order.source, builder); !added) {
+  for (auto remote = options.remote; !builder.is_done(); remote.reset()) {
+    if (const auto added = add_originals(*order.source, remote, builder); !added) {
       return std::unexpected("offset " + std::to_string(builder.next().value()) + " of " +
                              order.source->name().to_string() +
                              " cannot be read: " + added.error());

@@ -14,6 +14,7 @@
 #include "broker/membership/topic_defaults.h"
 #include "broker/partition/partition.h"
 #include "broker/replication/broker_peers.h"
+#include "broker/tier/read/remote_reader.h"
 #include "common/base/check.h"
 #include "common/config/share_group_config.h"
 #include "common/config/topic_config.h"
@@ -96,6 +97,7 @@ class DeadLetterWriter::Delivery : public std::enable_shared_from_this<Delivery>
   void on_created(std::expected<proto::CreateTopicsReply, CallError> reply);
   void build(const config::TopicConfig& topic, bool copies);
   void send(Built built);
+  void read_remote();
   void append_here();
   void on_produced(wire::ProduceResponse* response, const io::IoError& error);
   void on_written(wire::Error error);
@@ -118,6 +120,11 @@ class DeadLetterWriter::Delivery : public std::enable_shared_from_this<Delivery>
   std::int32_t partition_ = 0;
   base::BrokerId leader_;
   std::shared_ptr<DeadLetterBatch> batch_;
+
+  // These are for originals that are only in the bucket.
+  std::shared_ptr<tier::RemoteWait> remote_wait_;
+  std::optional<base::Offset> remote_from_;  // is set while it waits for them
+  std::optional<io::FileSlice> remote_;      // is for the next batch
 };
 
 struct DeadLetterWriter::Delivery::Commit final : PartitionListener {
@@ -208,7 +215,8 @@ void DeadLetterWriter::Delivery::build(const config::TopicConfig& topic, bool co
       .now = node_.clock.wall_ms(),
       .copies = copies,
       .bytes_max = static_cast<std::size_t>(std::max(0, bytes_max)),
-      .count_max = count_max_};
+      .count_max = count_max_,
+      .remote = std::exchange(remote_, std::nullopt)};
   const auto built = std::make_shared<Built>();
   reactor_.executor.blocking(
       [built, order = order_, options] { *built = DeadLetterBatch::build(*order, options); },
@@ -219,6 +227,10 @@ void DeadLetterWriter::Delivery::send(Built built) {
   if (!built) return finish({ErrorCode::kKafkaStorageError, std::move(built.error())});
   batch_ = std::make_shared<DeadLetterBatch>(std::move(*built));
   reactor_.executor.timers().set(timeout_, reactor_.executor.now() + kDeadLetterStepTimeout);
+  if (batch_->count == 0) {
+    remote_from_ = batch_->end;
+    return read_remote();
+  }
   if (leader_ == node_.broker_id) return append_here();
   wire::ProduceRequest request{
       .acks = -1, .timeout_ms = static_cast<std::int32_t>(kDeadLetterStepTimeout.count() / 2)};
@@ -232,6 +244,37 @@ void DeadLetterWriter::Delivery::send(Built built) {
                                                               const io::IoError& error) mutable {
         then(response, error);
       });
+}
+
+void DeadLetterWriter::Delivery::read_remote() {
+  if (!remote_from_) return;
+  const auto self = shared_from_this();
+  if (node_.remote_reader == nullptr) {
+    return finish(
+        {ErrorCode::kKafkaStorageError, "the broker has no bucket to read originals from"});
+  }
+  if (remote_wait_ == nullptr) {
+    remote_wait_ = std::make_shared<tier::RemoteWait>(reactor_.executor, [this] { read_remote(); });
+  }
+  const ReadRequest request{.from = *remote_from_,
+                            .bytes_max = DeadLetterBatch::kOriginalsReadBytes,
+                            .at_least_one_batch = true};
+  ReadAnswer answer = order_->source->read(request);
+  if (answer.remote) {
+    const auto read = node_.remote_reader->read(*order_->source, request, answer, *remote_wait_);
+    if (!read && read.error().failure.empty()) return;
+    if (!read) return finish({ErrorCode::kKafkaStorageError, read.error().failure});
+  }
+  if (answer.cold) {
+    return reactor_.executor.blocking(
+        [cold = *answer.cold] { cold.file->prefetch(cold.position, cold.length); },
+        weakly(&Delivery::read_remote));
+  }
+  // An original in a gap of the log has no slice, and gets a dead letter without key and value.
+  if (answer.error == ErrorCode::kNone)
+    remote_ = answer.slice ? answer.slice->bytes : io::FileSlice{};
+  remote_from_.reset();
+  begin_batch();
 }
 
 void DeadLetterWriter::Delivery::append_here() {
@@ -282,6 +325,7 @@ void DeadLetterWriter::Delivery::finish(wire::Error error) {
   const auto self = shared_from_this();
   shared_.deliveries[reactor_.index].erase(self);
   timeout_.cancel();
+  remote_from_.reset();
   if (error.code != ErrorCode::kNone) {
     error.message =
         "the dead-letter topic " + topic_ + " cannot be written: " + std::string(error.text());

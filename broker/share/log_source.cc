@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <chrono>
 #include <string>
 #include <utility>
 
+#include "broker/tier/read/remote_reader.h"
 #include "common/record/batch_view.h"
 
 namespace broker::share {
@@ -92,13 +94,15 @@ std::optional<LogBatch> parse_log_batch(const std::byte* header,
 
 }  // namespace
 
-LogSource::LogSource(std::shared_ptr<Partition> partition, io::Executor& home,
-                     std::function<void()> wake)
+LogSource::LogSource(std::shared_ptr<Partition> partition, tier::RemoteReader* remote,
+                     io::Executor& home, std::function<void()> wake)
     : partition_(std::move(partition)),
+      remote_(remote),
       home_(home),
       wake_(std::move(wake)),
       bounds_(partition_->bounds()),
-      leader_epoch_(bounds_.leader_epoch) {}
+      leader_epoch_(bounds_.leader_epoch),
+      download_patience_([this] { wake_(); }) {}
 
 bool LogSource::refresh(bool read_committed) {
   if (std::exchange(read_committed_, read_committed) != read_committed) stop_listening();
@@ -127,19 +131,27 @@ std::optional<LogSource::EpochLookup> LogSource::look_up_epochs(base::LeaderEpoc
 }
 
 bool LogSource::may_have(base::Offset offset) const {
-  return !is_warming_ && offset < visible_end() && empty_ != Span{offset, visible_end()};
+  return !is_warming_ && offset != downloading_ && offset < visible_end() &&
+         empty_ != Span{offset, visible_end()};
 }
 
 std::expected<LogSource::Found, wire::Error> LogSource::find(Window& window,
                                                              const Allowance& allowance) {
   const base::Offset from = *window.next_offset();
-  ReadAnswer answer = partition_->read({.from = from,
-                                        .bytes_max = static_cast<std::uint32_t>(std::clamp(
-                                            allowance.bytes, kLookBytesMin, kLookBytesMax)),
-                                        .at_least_one_batch = true,
-                                        .read_committed = read_committed_,
-                                        .may_block = warm_ups_ >= kWarmUpsMax,
-                                        .leader_epoch = leader_epoch_});
+  const ReadRequest request{.from = from,
+                            .bytes_max = static_cast<std::uint32_t>(
+                                std::clamp(allowance.bytes, kLookBytesMin, kLookBytesMax)),
+                            .at_least_one_batch = true,
+                            .read_committed = read_committed_,
+                            .may_block = warm_ups_ >= kWarmUpsMax,
+                            .leader_epoch = leader_epoch_};
+  ReadAnswer answer = partition_->read(request);
+  if (answer.remote) {
+    if (auto error = read_remote(request, answer); error.code != ErrorCode::kNone) {
+      return std::unexpected(std::move(error));
+    }
+    if (downloading_ == from) return Found{};
+  }
   if (answer.error == ErrorCode::kOffsetOutOfRange && from < answer.log_start) {
     window.skip({{Span{from, answer.log_start}}});
     return Found{.has_moved = true};
@@ -167,10 +179,32 @@ std::expected<LogSource::Found, wire::Error> LogSource::find(Window& window,
               .is_cut = selection.is_complete() || !answer.slice->ends_at_bound ||
                         answer.slice->end_bound < visible_end(),
               .has_moved = !selection.skipped().empty()};
+  if (answer.remote) remote_->stats().read_bytes += found.batches.length;
   if (found.has_moved) window.skip(selection.skipped());
   // What precedes a damaged batch is delivered first.
   if (error.code == ErrorCode::kNone || !found.records.empty()) return found;
   return std::unexpected(std::move(error));
+}
+
+wire::Error LogSource::read_remote(const ReadRequest& request, ReadAnswer& answer) {
+  if (remote_ == nullptr) return unreadable(request.from, "the broker has no bucket");
+  if (remote_wait_ == nullptr) {
+    remote_wait_ = std::make_shared<tier::RemoteWait>(home_, [this] {
+      download_patience_.cancel();
+      downloading_.reset();
+      wake_();
+    });
+  }
+  const auto read = remote_->read(*partition_, request, answer, *remote_wait_);
+  if (read) return {};
+  if (!read.error().failure.empty()) return {ErrorCode::kKafkaStorageError, read.error().failure};
+  downloading_ = request.from;
+  if (!awaited_ || awaited_->offset != request.from) {
+    const std::chrono::milliseconds patience(remote_->limits().fetch_max_wait_ms);
+    awaited_ = {.offset = request.from, .until = home_.now() + patience};
+  }
+  if (home_.now() < awaited_->until) home_.timers().set(download_patience_, awaited_->until);
+  return {};
 }
 
 wire::Error LogSource::scan(ReadAnswer& answer, Selection& selection) {

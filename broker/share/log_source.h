@@ -12,6 +12,12 @@
 
 #include "broker/partition/partition.h"
 #include "broker/share/core/selection.h"
+#include "common/base/timer_wheel.h"
+
+namespace broker::tier {
+class RemoteReader;
+class RemoteWait;
+}  // namespace broker::tier
 
 namespace broker::share {
 
@@ -32,8 +38,9 @@ class LogSource final : public PartitionListener, public std::enable_shared_from
     base::LeaderEpoch last_record_epoch;  // It is as in share_state::State.
   };
 
-  // `wake` is never called from within a call of the owner.
-  LogSource(std::shared_ptr<Partition> partition, io::Executor& home, std::function<void()> wake);
+  // `wake` is never called from within a call of the owner. `remote` is null without a bucket.
+  LogSource(std::shared_ptr<Partition> partition, tier::RemoteReader* remote, io::Executor& home,
+            std::function<void()> wake);
 
   const std::shared_ptr<Partition>& partition() const { return partition_; }
   base::LeaderEpoch leader_epoch() const { return leader_epoch_; }
@@ -48,8 +55,8 @@ class LogSource final : public PartitionListener, public std::enable_shared_from
 
   // Returns whether find() may have something at `offset`.
   bool may_have(base::Offset offset) const;
-  // The log is being read into the page cache.
-  bool is_warming() const { return is_warming_; }
+  // The log is being read into the page cache, or records from the bucket are expected soon.
+  bool is_warming() const { return is_warming_ || download_patience_.is_set(); }
   // Looks for records that the window can deliver, and archives what it passes on the way.
   std::expected<Found, wire::Error> find(Window& window, const Allowance& allowance);
 
@@ -63,10 +70,12 @@ class LogSource final : public PartitionListener, public std::enable_shared_from
     return read_committed_ ? bounds_.last_stable : bounds_.visible;
   }
   wire::Error scan(ReadAnswer& answer, Selection& selection);
+  wire::Error read_remote(const ReadRequest& request, ReadAnswer& answer);
   void warm(io::FileSlice slice);
   wire::Error unreadable(base::Offset offset, std::string_view why) const;
 
   const std::shared_ptr<Partition> partition_;
+  tier::RemoteReader* const remote_;
   io::Executor& home_;
   const std::function<void()> wake_;
   Partition::Bounds bounds_;
@@ -78,6 +87,16 @@ class LogSource final : public PartitionListener, public std::enable_shared_from
   std::uint32_t warm_ups_ = 0;  // They are counted since the last read that had all it needed.
   // The log has no whole batch here, because compaction removed the last ones.
   std::optional<Span> empty_;
+  std::shared_ptr<tier::RemoteWait> remote_wait_;
+  std::optional<base::Offset> downloading_;  // It waits for this offset from the bucket.
+  // Until this fires, requests that have nothing else wait for the download, however short their
+  // own wait is. It fires once for an offset, so a bucket that is down holds nobody for long.
+  base::Timer download_patience_;
+  struct Awaited {
+    base::Offset offset;
+    base::Instant until;
+  };
+  std::optional<Awaited> awaited_;
 };
 
 }  // namespace broker::share

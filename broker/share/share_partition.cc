@@ -21,7 +21,7 @@ std::shared_ptr<SharePartition> SharePartition::open(Node& node, io::Executor& h
                                                      ConfigPtr config) {
   auto share = std::make_shared<SharePartition>(node, home, stats);
   share_state::Key key{group, partition->topic_id(), partition->index()};
-  share->log_ = std::make_shared<LogSource>(std::move(partition), home,
+  share->log_ = std::make_shared<LogSource>(std::move(partition), node.remote_reader, home,
                                             [wake = share->waker()] { wake(false); });
   share->state_ = std::make_shared<StoredWindow>(node, home, stats, std::move(key), share->log_,
                                                  std::move(config), share->waker());

@@ -1,6 +1,7 @@
 #include "broker/share/stored_window.h"
 
 #include <algorithm>
+#include <chrono>
 #include <iterator>
 #include <string>
 #include <utility>
@@ -8,6 +9,7 @@
 #include "broker/coordination/share_state_client.h"
 #include "broker/log/offset_lookup.h"
 #include "broker/share/request.h"
+#include "broker/tier/read/offset_search.h"
 
 namespace broker::share {
 namespace {
@@ -22,6 +24,8 @@ wire::Error state_was_replaced() {
 wire::Error coordinator_failure(const wire::Error& cause) {
   return {ErrorCode::kCoordinatorNotAvailable, std::string(cause.text())};
 }
+// Requests wait for the first search, so it must end even while the bucket is down.
+constexpr std::chrono::seconds kRemoteSearchTimeout{5};
 
 }  // namespace
 
@@ -250,21 +254,19 @@ void StoredWindow::choose_start() {
   // Records that were acknowledged with acks=1 may lie above the high watermark.
   if (reset.kind == Kind::kLatest) return start_at(bounds.end);
   const base::WallMs since = std::max<base::WallMs>(0, now().wall_ms - reset.duration_ms);
-  const auto lookup = log_->partition()->try_log([&](Log& log) {
-    return std::make_shared<OffsetLookup>(log.prepare_lookup(since, bounds.end));
-  });
-  if (!lookup) return close({ErrorCode::kNotLeaderOrFollower, {}});
   call_ = Call::kSearch;
-  const auto found = std::make_shared<io::IoResult<std::optional<TimestampedOffset>>>();
-  home_.blocking(
-      [lookup = *lookup, found] { *found = lookup->run(); },
-      [weak = weak_from_this(), found, end = bounds.end] {
+  tier::OffsetSearch::start(
+      node_.remote_reader, home_, log_->partition(),
+      {.timestamp = since, .end = bounds.end, .deadline = home_.now() + kRemoteSearchTimeout},
+      [weak = weak_from_this(), end = bounds.end](const tier::OffsetSearch::Result& found) {
         const auto self = weak.lock();
         if (self == nullptr || self->is_closed_) return;
         self->call_ = Call::kNone;
-        if (*found) return self->start_at(**found ? (**found)->offset : end);
+        if (found) return self->start_at(*found ? (*found)->offset : end);
+        if (found.error().code == ErrorCode::kNotLeaderOrFollower)
+          return self->close(found.error());
         self->fail({ErrorCode::kKafkaStorageError,
-                    "The search for share.auto.offset.reset has failed: " + found->error().what});
+                    "The search for share.auto.offset.reset has failed: " + found.error().message});
       });
 }
 
