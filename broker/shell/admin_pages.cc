@@ -8,6 +8,7 @@
 #include "broker/shell/backup_metrics.h"
 #include "broker/shell/broker_metrics.h"
 #include "broker/shell/link_metrics.h"
+#include "broker/shell/remote_read_metrics.h"
 #include "broker/shell/telemetry_metrics.h"
 #include "broker/tier/tiering.h"
 #include "common/host/metrics/metrics_page.h"
@@ -62,6 +63,7 @@ void AdminPages::show(Broker& broker, bool kafka_names) {
   add_link_metrics(metrics_, *broker.node().links);
   if (Tiering* tiering = broker.node().tiering)
     add_backup_metrics(metrics_, tiering->backups(), broker.node().clock);
+  add_remote_read_metrics(metrics_, broker.node());
   add_telemetry_metrics(metrics_, *broker.node().client_metrics);
   broker_.store(&broker, std::memory_order_release);
 }

@@ -10,8 +10,6 @@ moldau_library(broker_tier
     copy/copier.cc copy/garbage.cc copy/log_review.cc copy/manifest_table.cc copy/partition_copier.cc
     copy/partition_copier_steps.cc copy/partition_objects.cc
 
-    # read
-
     # cleanup
 
-  DEPS broker_tier_core broker_backup broker_hosting)
+  DEPS broker_tier_core broker_backup broker_hosting broker_tier_read)

@@ -3,6 +3,7 @@
 #include "broker/hosting/hosting.h"
 #include "broker/tier/backup/backups.h"
 #include "broker/tier/copy/copier.h"
+#include "broker/tier/read/remote_reader.h"
 #include "common/io/object_store.h"
 
 namespace broker {
@@ -10,6 +11,7 @@ namespace broker {
 Tiering::Tiering(Node& node, io::ObjectStore& store, base::Random random)
     : node_(node), backups_(std::make_unique<tier::Backups>(node, store, random.split("backups"))) {
   make_copier(store, random.split("copier"));
+  make_reader(store);
 }
 
 Tiering::~Tiering() = default;
@@ -18,11 +20,13 @@ void Tiering::on_change(const meta::Image& image, const meta::Delta& delta) {
   if (node_.stopping) return;
   backups_->on_change(delta);
   if (copier_) copier_->on_change(image, delta);
+  configure_reader(image, delta);
 }
 
 void Tiering::stop() {
   copier_.reset();
   backups_->stop();
+  reader_->stop();
 }
 
 void Tiering::make_copier(io::ObjectStore& store, base::Random random) {
@@ -43,5 +47,25 @@ void Tiering::make_copier(io::ObjectStore& store, base::Random random) {
 }
 
 const tier::Ownership& Tiering::ownership() const { return backups_->ownership(); }
+
+void Tiering::make_reader(io::ObjectStore& store) {
+  const auto find_manifest = [this](const Partition& partition) {
+    return manifests_.find(partition.topic_id(), partition.index()).manifest;
+  };
+  reader_ = std::make_unique<tier::RemoteReader>(
+      tier::RemoteReader::Services{store, node_.disk, node_.diag, node_.reactors[0]->executor,
+                                   find_manifest},
+      *node_.config.tier, node_.broker_id,
+      config::TierLimits::resolve({.given = &node_.config.given}));
+  node_.remote_reader = reader_.get();
+}
+
+void Tiering::configure_reader(const meta::Image& image, const meta::Delta& delta) {
+  if (reader_->is_started() && delta.broker_configs.empty()) return;
+  reader_->configure(config::TierLimits::resolve({.broker = &image.broker_configs(node_.broker_id),
+                                                  .cluster = &image.cluster_configs(),
+                                                  .given = &node_.config.given}));
+  if (!reader_->is_started()) reader_->start();
+}
 
 }  // namespace broker

@@ -19,6 +19,7 @@ namespace tier {
 class Backups;
 class Copier;
 class Ownership;
+class RemoteReader;
 }  // namespace tier
 
 class Tiering {
@@ -42,12 +43,15 @@ class Tiering {
 
  private:
   void make_copier(io::ObjectStore& store, base::Random random);
+  void make_reader(io::ObjectStore& store);
+  void configure_reader(const meta::Image& image, const meta::Delta& delta);
 
   Node& node_;
   tier::ManifestTable manifests_;
   tier::CopyStats copy_stats_;
   std::unique_ptr<tier::Backups> backups_;
   std::unique_ptr<tier::Copier> copier_;  // is null after stop()
+  std::unique_ptr<tier::RemoteReader> reader_;
 };
 
 }  // namespace broker

@@ -22,9 +22,6 @@ constexpr std::uint64_t kProbedBytes = 64 << 10;
 constexpr std::uint32_t kWarmUpsMax = 4;
 // At least, so that what may be sent is worth an answer.
 constexpr base::Duration kThrottlePause = std::chrono::milliseconds(10);
-// A connection is not read while its fetch waits, so a client that has closed it is noticed only
-// after the response. One that is still there gets an empty response and fetches again.
-constexpr std::int32_t kWaitMsMax = 60'000;
 constexpr base::Duration kLongWait = std::chrono::seconds(10);
 
 bool is_cached(const io::FileSlice& slice) {
@@ -114,9 +111,7 @@ void FetchOperation::start() {
   fold_repeated_partitions();
   timer_.on_fire([this] {
     auto self = shared_from_this();
-    if (reactor_.executor.now() < deadline_) return run();
-    read();
-    finish();
+    run();
   });
   run();
 }
@@ -179,7 +174,7 @@ void FetchOperation::fold_repeated_partitions() {
 void FetchOperation::count_wait() {
   const std::size_t bytes =
       sizeof(*this) + (items_.capacity() * (sizeof(Item) + kFetchTargetBytes));
-  if (bytes < limits::kInFlightStepBytes && deadline_ - reactor_.executor.now() < kLongWait) {
+  if (bytes < limits::kInFlightStepBytes && wait_end() - reactor_.executor.now() < kLongWait) {
     return reply_.hold(bytes);
   }
   reply_.hold(bytes, [weak = weak_from_this()] {
@@ -196,6 +191,7 @@ void FetchOperation::read() {
   if (is_overtaken()) return;
   bytes_ = 0;
   throttled_bytes_ = 0;
+  lacks_remote_ = false;
   const std::int64_t may_send =
       follower_ ? node_.throttles->leader.left(reactor_.executor.now()) : INT64_MAX;
   for (auto& item : items_) {
@@ -227,6 +223,7 @@ void FetchOperation::read() {
       request.follower->log_start = base::Offset(item.target->log_start);
     }
     item.answer = item.partition->read(request);
+    if (item.answer.remote) read_remote(item, request);
     if (!item.answer.slice) continue;
     const auto length = static_cast<std::int64_t>(item.answer.slice->bytes.length);
     bytes_ += length;
@@ -251,6 +248,9 @@ base::Offset FetchOperation::watermark_to_pass(const Item& item) {
 bool FetchOperation::enough() const {
   if (is_overtaken() || items_.empty() || bytes_ >= bytes_min_) return true;
   return std::ranges::any_of(items_, [&](const Item& item) {
+    // The log has more than any remote slice. An error of the bucket is sent only when the wait
+    // ends, because clients repeat the request at once.
+    if (item.answer.remote) return item.answer.slice || item.answer.cold;
     return is_behind(item) || item.answer.cold.has_value() ||
            item.answer.error != ErrorCode::kNone || item.answer.diverging.has_value() ||
            item.answer.read_there.has_value();
@@ -259,7 +259,7 @@ bool FetchOperation::enough() const {
 
 void FetchOperation::run() {
   read();
-  if (!enough() && reactor_.executor.now() < deadline_) {
+  if (!enough() && reactor_.executor.now() < wait_end()) {
     park();
     if (parked_) return count_wait();
     // More became visible between the read and the wait, or was there beyond the limits: what can
@@ -276,7 +276,7 @@ void FetchOperation::finish() {
 
 void FetchOperation::park() {
   parked_ = true;
-  base::Instant wake_at = deadline_;
+  base::Instant wake_at = wait_end();
   for (std::size_t i = 0; i < items_.size(); ++i) {
     Item& item = items_[i];
     if (item.waiting) continue;
@@ -287,8 +287,10 @@ void FetchOperation::park() {
       continue;
     }
     // Behind what was just read; without data, behind the position itself.
-    const base::Offset from =
+    base::Offset from =
         item.answer.slice ? item.answer.slice->end_bound : base::Offset(item.target->fetch_offset);
+    // New records are of no use to a remote read, but the end of the leadership concerns it.
+    if (item.answer.remote) from = base::Offset(INT64_MAX);
     if (follower_
             ? item.partition->await_written(from, watermark_to_pass(item), reactor_.executor,
                                             shared_from_this(), i)
@@ -300,7 +302,9 @@ void FetchOperation::park() {
     }
     item.waiting = true;
   }
-  if (!timer_.is_set()) reactor_.executor.timers().set(timer_, wake_at);
+  if (!timer_.is_set() || wake_at < timer_.deadline()) {
+    reactor_.executor.timers().set(timer_, wake_at);
+  }
   // The partitions that it waits for own the operation. If all are throttled there are none, so the
   // reactor keeps it until its timer has fired.
   if (std::ranges::none_of(items_, &Item::waiting)) {

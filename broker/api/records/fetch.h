@@ -2,6 +2,8 @@
 // divergence, size limits in the order asked for. Records leave as slices of segment files.
 // A follower's fetch says how far it is, reads to the end of the log instead of the high watermark,
 // and is woken by what is written; with v18 also when its high watermark lags (KIP-1166).
+// Records that are only in the bucket come from its cache, and a response that has others never
+// waits for them.
 #pragma once
 
 #include <cstdint>
@@ -19,6 +21,10 @@
 #include "common/wire/msg/fetch_request.h"
 #include "common/wire/msg/fetch_response.h"
 
+namespace broker::tier {
+class RemoteWait;
+}
+
 namespace broker::api {
 
 void fetch(Context& context, const wire::FetchRequest& request, Reply<wire::FetchResponse> reply);
@@ -34,6 +40,10 @@ class FetchOperation final : public PartitionListener,
   void on_partition_event(std::uint64_t tag, wire::ErrorCode error) override;
 
  private:
+  // A connection is not read while its fetch waits, so a client that has closed it is noticed only
+  // after the response. One that is still there gets an empty response and fetches again.
+  static constexpr std::int32_t kWaitMsMax = 60'000;
+
   // One partition as this operation sees it. `target` is the session's, or the plan's own.
   struct Item {
     FetchTarget* target = nullptr;
@@ -49,7 +59,9 @@ class FetchOperation final : public PartitionListener,
   bool is_overtaken() const;
   // Reads all partitions anew within the limits.
   void read();
+  void read_remote(Item& item, const ReadRequest& request);
   bool enough() const;
+  base::Instant wait_end() const;
   void run();
   void finish();
   void park();
@@ -88,6 +100,10 @@ class FetchOperation final : public PartitionListener,
   std::int64_t throttled_bytes_ = 0;  // of bytes_, what counts against the leader's throttle
   std::vector<Item> items_;
   base::Timer timer_;
+  // These are set once a partition has had a remote offset.
+  std::shared_ptr<tier::RemoteWait> remote_wait_;
+  base::Instant remote_deadline_{};
+  bool lacks_remote_ = false;  // The last read has found something missing from the cache.
 };
 
 }  // namespace broker::api

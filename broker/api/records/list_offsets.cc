@@ -1,5 +1,5 @@
 // ListOffsets, versions 1-11: by timestamp, and the special ones -1 latest, -2 earliest, -3 largest
-// timestamp, -4 earliest local, -5 latest tiered, -6 earliest to be tiered. Nothing is tiered here.
+// timestamp, -4 earliest local, -5 latest tiered, -6 earliest to be tiered.
 //
 // A leader that is new, and whose high watermark has not reached what its predecessor may have
 // shown, says OFFSET_NOT_AVAILABLE (KIP-207).
@@ -11,6 +11,9 @@
 #include "broker/api/records/catch_up.h"
 #include "broker/hosting/partition_table.h"
 #include "broker/limits.h"
+#include "broker/partition/tier_state.h"
+#include "broker/tier/read/offset_search.h"
+#include "broker/tier/read/remote_reader.h"
 #include "common/base/timer_wheel.h"
 #include "common/wire/msg/list_offsets_request.h"
 #include "common/wire/msg/list_offsets_response.h"
@@ -45,14 +48,25 @@ std::int16_t since(std::int64_t timestamp) {
   }
 }
 
+std::chrono::milliseconds timeout_of(const Context& context,
+                                     const wire::ListOffsetsRequest& request) {
+  if (context.version >= 10 && request.timeout_ms > 0) {
+    return std::chrono::milliseconds(request.timeout_ms);
+  }
+  const tier::RemoteReader* reader = context.node.remote_reader;
+  const std::int64_t configured =
+      reader == nullptr ? 30'000 : reader->limits().list_offsets_timeout_ms;
+  return std::chrono::milliseconds(std::min<std::int64_t>(configured, INT32_MAX));
+}
+
 class ListOffsetsOperation final : public std::enable_shared_from_this<ListOffsetsOperation> {
  public:
   ListOffsetsOperation(Context& context, const wire::ListOffsetsRequest& request,
                        Reply<wire::ListOffsetsResponse> reply)
       : reactor_(context.reactor),
         read_committed_(request.isolation_level == 1),
-        timeout_(std::chrono::milliseconds(
-            context.version >= 10 && request.timeout_ms > 0 ? request.timeout_ms : 30'000)),
+        remote_reader_(context.node.remote_reader),
+        deadline_(reactor_.executor.now() + timeout_of(context, request)),
         reply_(std::move(reply)) {}
 
   void start(const PartitionTable::Snapshot& table, const wire::ListOffsetsRequest& request) {
@@ -61,9 +75,7 @@ class ListOffsetsOperation final : public std::enable_shared_from_this<ListOffse
     timer_.on_fire([this] { on_timeout(); });
     missing_ = 1;
     for (std::size_t i = 0; i < items_.size(); ++i) begin(i);
-    if (missing_ > 1) {
-      reactor_.executor.timers().set(timer_, reactor_.executor.now() + timeout_);
-    }
+    if (missing_ > 1) reactor_.executor.timers().set(timer_, deadline_);
     one_done();
   }
 
@@ -104,6 +116,7 @@ class ListOffsetsOperation final : public std::enable_shared_from_this<ListOffse
         auto [partition, error] = find_partition(table, topic.name, asked.partition_index);
         if (partition != nullptr) {
           error = check_leader(partition->bounds(), asked.current_leader_epoch);
+          if (error == ErrorCode::kNotLeaderOrFollower) partition->want_manifest();
         }
         if (asked.timestamp < kEarliestPendingUpload || reply_.version() < since(asked.timestamp)) {
           error = ErrorCode::kUnsupportedVersion;
@@ -123,11 +136,12 @@ class ListOffsetsOperation final : public std::enable_shared_from_this<ListOffse
     Item& item = items_[i];
     switch (item.timestamp) {
       case kEarliest:
-      case kEarliestLocal:
         return put(item, item.partition->bounds().start, -1);
+      case kEarliestLocal:
+        return put(item, item.partition->bounds().local_start, -1);
       case kLatestTiered:
       case kEarliestPendingUpload:
-        return;  // -1, -1: there is none
+        return answer_copied(item);
       default:
         item.waiting = true;
         ++missing_;
@@ -164,30 +178,25 @@ class ListOffsetsOperation final : public std::enable_shared_from_this<ListOffse
     const auto bounds = item.partition->bounds();
     if (is_too_early(item, bounds)) return false;
     const base::Offset bound = read_committed_ ? bounds.last_stable : bounds.visible;
-    const auto lookup = item.partition->try_log([&](Log& log) {
-      return std::make_shared<OffsetLookup>(item.timestamp == kMaxTimestamp
-                                                ? log.prepare_max_timestamp(bound)
-                                                : log.prepare_lookup(item.timestamp, bound));
-    });
-    if (!lookup) {  // it follows another leader by now
-      item.out().error_code = ErrorCode::kNotLeaderOrFollower;
-      return false;
-    }
-    using Found = io::IoResult<std::optional<TimestampedOffset>>;
-    auto found = std::make_shared<Found>();
-    reactor_.executor.blocking([lookup = *lookup, found] { *found = lookup->run(); },
-                               [self = shared_from_this(), found, i] { self->found(i, *found); });
+    tier::OffsetSearch::start(
+        remote_reader_, reactor_.executor, item.partition,
+        {.timestamp =
+             item.timestamp == kMaxTimestamp ? std::nullopt : std::optional(item.timestamp),
+         .end = bound,
+         .deadline = deadline_},
+        [self = shared_from_this(), i](const tier::OffsetSearch::Result& result) {
+          self->found(i, result);
+        });
     return true;
   }
 
-  void found(std::size_t i, const io::IoResult<std::optional<TimestampedOffset>>& result) {
+  void found(std::size_t i, const tier::OffsetSearch::Result& result) {
     Item& item = items_[i];
     if (answered_ || !item.waiting) return;
     item.waiting = false;
     auto& out = item.out();
     if (!result) {
-      out.error_code = result.error().code == EBADMSG ? ErrorCode::kCorruptMessage
-                                                      : ErrorCode::kKafkaStorageError;
+      out.error_code = result.error().code;
     } else if (*result) {
       out.offset = (*result)->offset.value();
       out.timestamp = (*result)->timestamp;
@@ -206,6 +215,17 @@ class ListOffsetsOperation final : public std::enable_shared_from_this<ListOffse
     }
     item.out().error_code = error;
     return error != ErrorCode::kNone;
+  }
+
+  // The offset stays -1 if the topic is not tiered, or the leader does not know it yet.
+  void answer_copied(Item& item) {
+    const TierState state = item.partition->tier_state();
+    if (!state.is_tiered) return;
+    if (item.timestamp == kLatestTiered) {
+      if (state.copied && *state.copied > state.start) put(item, *state.copied - 1, -1);
+    } else if (state.copied || state.local_start == state.start) {
+      put(item, std::max(state.copied.value_or(state.start), state.start), -1);
+    }
   }
 
   void answer_latest(Item& item) {
@@ -246,7 +266,8 @@ class ListOffsetsOperation final : public std::enable_shared_from_this<ListOffse
 
   Reactor& reactor_;
   const bool read_committed_;
-  const base::Duration timeout_;
+  tier::RemoteReader* const remote_reader_;
+  const base::Instant deadline_;
   Reply<wire::ListOffsetsResponse> reply_;
   wire::ListOffsetsResponse response_;
   std::vector<Item> items_;
