@@ -27,6 +27,7 @@
 #include "broker/telemetry/client_metrics.h"
 #include "broker/tier/tiering.h"
 #include "common/config/number.h"
+#include "common/config/tier_config.h"
 
 namespace broker {
 
@@ -89,7 +90,8 @@ void Broker::introduce(const std::string& cluster_id, std::vector<meta::Listener
           .heartbeats = !config_.controller_quorum_voters.empty(),
           .heartbeat_every = std::chrono::milliseconds(config_.broker_heartbeat_interval_ms),
           .session_timeout = std::chrono::milliseconds(config_.broker_session_timeout_ms),
-          .level = seams_.level_max});
+          .level = seams_.level_max,
+          .has_bucket = config_.tier->has_bucket()});
   node_.registrar = registrar_.get();
   // A new directory's id is told before it is written: should that fail, the next one is as empty.
   left_ = left;

@@ -209,9 +209,10 @@ cluster::MemberVersions Controller::Core::levels() const {
 cluster::Decision<proto::RegisterBrokerReply> Controller::Core::register_broker(
     const proto::RegisterBrokerRequest& request) {
   auto decision = cluster::register_broker(request, *state_.head(), settings_, sessions());
-  if (!decision.reply.has_error() && request.heartbeats()) {
-    liveness_.registered(base::BrokerId(request.broker_id()));
-  }
+  if (decision.reply.has_error()) return decision;
+  const base::BrokerId id(request.broker_id());
+  if (request.heartbeats()) liveness_.registered(id);
+  settings_.has_bucket[id] = request.has_bucket();
   return decision;
 }
 
@@ -225,6 +226,7 @@ cluster::Decision<proto::HeartbeatReply> Controller::Core::heartbeat(
     liveness_.heard(id, request.metadata_offset(), state_.committed()->offset().value());
     liveness_.told_level(id, meta::level_told(request.level()));
   }
+  settings_.has_bucket[id] = request.has_bucket();
   alerts_.take(request);
   decision.reply.set_sizes_wanted(sizes_.take(request, *state_.head(), seams_.executor.now()));
   if (request.want_shutdown() && !decision.records.empty()) {

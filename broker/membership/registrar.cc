@@ -75,6 +75,7 @@ void Registrar::register_broker() {
   for (base::Uuid id : identity_.directories) meta::to_proto(id, request.add_directory_ids());
   request.set_some_directories_failed(identity_.some_directories_failed);
   request.set_level(options_.level);
+  request.set_has_bucket(options_.has_bucket);
   for (const auto& each : identity_.listeners) {
     auto* listener = request.add_listeners();
     listener->set_name(each.name);
@@ -177,6 +178,7 @@ void Registrar::heartbeat() {
   request.set_metadata_offset(applied_.value());
   request.set_want_shutdown(on_shut_down_ != nullptr);
   request.set_level(options_.level);
+  request.set_has_bucket(options_.has_bucket);
   if (describe_ && !MUTANT("registrar-tells-nothing-of-its-disks")) describe_(request);
   controller_.call(
       proto::methods::kHeartbeat, request,

@@ -51,6 +51,7 @@ class Registrar {
     // Most time that an orderly end may wait for its leaderships to move.
     base::Duration shutdown_most = std::chrono::seconds(20);
     std::int16_t level = base::kLevelMax;  // the newest that this broker knows
+    bool has_bucket = false;
   };
   struct Registered {
     base::BrokerEpoch epoch;

@@ -6,6 +6,7 @@ moldau_library(cluster
     partitions/movement.cc partitions/partition_change.cc partitions/replica_sizes.cc security/audit_calls.cc
     security/callers.cc security/decide_access.cc topics/config_effects.cc topics/decide_alter_configs.cc
     topics/decide_create_partitions.cc topics/decide_create_topics.cc topics/decide_delete_topics.cc
+    topics/tiering_rules.cc
     topics/topic_rules.cc brokers/producer_id_allocator.cc links/decide_alter_link.cc links/decide_describe_links.cc
     links/decide_mirrors.cc links/decide_sync_link.cc links/link_metrics.cc links/link_reports.cc links/link_rules.cc
     links/mirror_states.cc links/accepted_configs.cc tier/decide_alter_bucket.cc
@@ -15,7 +16,7 @@ moldau_test(cluster_test
     random_cluster_test.cc brokers/decide_directories_test.cc brokers/decide_fence_test.cc
     brokers/decide_replicas_test.cc health/decide_health_test.cc health/partition_health_test.cc
     partitions/decide_alter_partition_test.cc partitions/decide_movement_test.cc partitions/replica_sizes_test.cc
-    topics/decide_configs_test.cc topics/decide_topics_test.cc
+    topics/decide_configs_test.cc topics/decide_topics_test.cc topics/tiering_rules_test.cc
   DEPS cluster)
 moldau_test(cluster_access_test
   SOURCES security/audit_calls_test.cc security/callers_test.cc security/decide_access_test.cc

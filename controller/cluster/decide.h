@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -38,6 +39,8 @@ struct Settings {
   bool balance_leaders = true;      // auto.leader.rebalance.enable
   bool balance_new_brokers = true;  // moldau.balance.new.brokers
   ConfigRules config_rules;
+  // Whether each broker has a bucket, as far as the brokers have told this controller.
+  std::map<base::BrokerId, bool> has_bucket;
 };
 
 template <class Reply>

@@ -1,5 +1,6 @@
 // What is there, as values to compare with what is wanted: for the operator.
 #include "common/meta/apply.h"
+#include "common/meta/bucket.h"
 #include "controller/cluster/partitions/movement.h"
 #include "controller/cluster/verdict.h"
 
@@ -92,6 +93,7 @@ Decision<proto::DescribeClusterReply> describe_cluster(const proto::DescribeClus
     told->set_epoch(broker->epoch.value());
   }
   tell(image.cluster_configs(), out.reply);
+  if (image.bucket() != nullptr) *out.reply.mutable_bucket() = meta::record_of(*image.bucket());
   for (const auto& [name, level] : image.features()) {
     auto* feature = out.reply.add_features();
     feature->set_name(name);

@@ -1,6 +1,7 @@
 #include "controller/shell/config_rules.h"
 
 #include "common/config/def.h"
+#include "common/config/tier_config.h"
 
 namespace controller::shell {
 namespace {
@@ -47,6 +48,10 @@ cluster::ConfigRules config_rules(const config::GivenValues& given) {
       if (auto value = layers.set_value(synonym.name)) return *value;
     }
     return std::string(def->default_value.value_or(""));
+  };
+  rules.tiering_refusal = [given](const meta::Configs& before, const meta::Configs& after,
+                                  const meta::Configs& cluster) {
+    return config::tiering_refusal(before, after, {.cluster = &cluster, .given = &given});
   };
   for (const config::Def& def : config::defs(config::Resource::kBroker)) {
     if (def.change != config::Change::kClusterOnly) continue;

@@ -11,6 +11,7 @@
 #include "controller/cluster/brokers/placements.h"
 #include "controller/cluster/decide.h"
 #include "controller/cluster/partitions/partition_change.h"
+#include "controller/cluster/topics/tiering_rules.h"
 #include "controller/cluster/verdict.h"
 
 namespace controller::cluster {
@@ -51,7 +52,7 @@ Verdict<void> check_registration(const proto::RegisterBrokerRequest& request,
                     "Invalid or repeated listener '" + each.name() + "'.");
     }
   }
-  return {};
+  return check_broker_has_bucket(request, image);
 }
 
 // None is named that was not before, and what is not named any more has failed.

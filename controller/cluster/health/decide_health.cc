@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "common/meta/bucket.h"
 #include "controller/cluster/health/partition_health.h"
 #include "controller/cluster/partitions/movement.h"
 #include "controller/cluster/relocation.h"
@@ -287,7 +288,9 @@ Decision<proto::ClusterHealthReply> cluster_health(const proto::ClusterHealthReq
                                                    const meta::Image& image,
                                                    const Settings& settings,
                                                    const CoordinatorLoads& loads) {
-  return {{}, Examination(image, settings, loads).examine()};
+  Decision<proto::ClusterHealthReply> out{{}, Examination(image, settings, loads).examine()};
+  if (image.bucket() != nullptr) *out.reply.mutable_bucket() = meta::record_of(*image.bucket());
+  return out;
 }
 
 }  // namespace controller::cluster

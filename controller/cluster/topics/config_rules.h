@@ -25,6 +25,11 @@ struct ConfigRules {
   std::function<std::string(proto::ConfigResource, std::string_view key)> default_value;
   // The level of moldau.version that this value needs. Unset: the first.
   std::function<int(proto::ConfigResource, std::string_view key, std::string_view value)> level_of;
+  // Returns why a topic's overrides may not change like this, if it is or was tiered. `cluster` has
+  // the dynamic defaults of all brokers. Unset: every change is accepted.
+  std::function<std::optional<std::string>(const meta::Configs& before, const meta::Configs& after,
+                                           const meta::Configs& cluster)>
+      tiering_refusal;
   // Configs of brokers that have one value for the whole cluster, with what this controller was
   // started with (empty: nothing). Brokers are told, and may have none of their own.
   std::map<std::string, std::string, std::less<>> for_all;

@@ -8,6 +8,7 @@
 #include "common/meta/mirror_configs.h"
 #include "controller/cluster/decide.h"
 #include "controller/cluster/topics/config_effects.h"
+#include "controller/cluster/topics/tiering_rules.h"
 #include "controller/cluster/topics/topic_rules.h"
 #include "controller/cluster/verdict.h"
 
@@ -253,6 +254,8 @@ Decision<proto::AlterConfigsReply> alter(const Request& request, const meta::Ima
       auto known = check_config_versions(resource->kind, *configs, image, settings.config_rules);
       if (!known) return known;
       auto allowed = check_mirror_configs(*resource, each.name(), *configs, image);
+      if (allowed && resource->kind == proto::CONFIG_RESOURCE_TOPIC)
+        allowed = check_tiering(each.name(), *configs, image, settings);
       if (allowed) allowed = count_subscription(*resource, *configs, subscription_count);
       if (!allowed) return allowed;
       if (!request.validate_only()) {

@@ -4,6 +4,7 @@
 #include "common/meta/apply.h"
 #include "controller/cluster/decide.h"
 #include "controller/cluster/tier/decide_alter_bucket.h"
+#include "controller/cluster/topics/tiering_rules.h"
 #include "controller/cluster/topics/topic_rules.h"
 #include "controller/cluster/verdict.h"
 
@@ -36,6 +37,7 @@ Verdict<meta::Configs> read_configs(const proto::CreateTopicsRequest::Topic& top
   }
   auto known =
       check_config_versions(proto::CONFIG_RESOURCE_TOPIC, configs, image, settings.config_rules);
+  if (known) known = check_tiering(topic.name(), configs, image, settings);
   if (!known) return std::unexpected(known.error());
   return configs;
 }
