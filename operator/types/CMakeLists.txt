@@ -2,7 +2,7 @@ find_package(nlohmann_json REQUIRED)
 moldau_library(operator_types
   SOURCES check.cc cluster.cc cluster_schema.cc conditions.cc crd.cc gateway_schema.cc json.cc link.cc
     listener_schema.cc schema.cc secret_template.cc security_schema.cc spellings.cc status_schema.cc subject.cc
-    topic.cc topic_grant.cc topic_schema.cc user.cc user_schema.cc yaml.cc
+    tiered_storage.cc topic.cc topic_grant.cc topic_schema.cc user.cc user_schema.cc yaml.cc
     connect/connect.cc connect/plugins.cc
     connect/connector.cc
   DEPS auth base config nlohmann_json::nlohmann_json)

@@ -125,6 +125,7 @@ ClusterSpec spec_of(const Json& from) {
   add_metrics(object_at(from, {"metrics"}), out);
   out.security = security_of(find(from, {"security"}));
   if (const Json* gateway = find(from, {"gateway"})) out.gateway = read_gateway(*gateway, out);
+  out.tiered_storage = read_tiered_storage(from);
   out.network_policy = object_at(from, {"networkPolicy"});
   out.topic_namespaces = list_at(from, {"topicNamespaces"});
   out.ca_secret_template = object_at(from, {"caSecretTemplate"});
@@ -288,6 +289,7 @@ std::expected<ClusterSpec, std::vector<Problem>> cluster_spec(const Json& resour
   }
   ClusterSpec out = spec_of(spec);
   auto problems = contradictions(out, text_at(resource, {"metadata", "name"}));
+  check_tiered_storage(spec, out, problems);
   if (!problems.empty()) return std::unexpected(std::move(problems));
   return out;
 }

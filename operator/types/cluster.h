@@ -83,6 +83,13 @@ struct GatewaySpec {
   Json fields = Json::object();  // These are all fields, as in the spec.
 };
 
+// spec.tieredStorage, together with spec.restore.
+struct TieredStorageSpec {
+  std::map<std::string, std::string> config;   // These broker configs describe the bucket.
+  std::map<std::string, std::string> restore;  // It is empty without spec.restore.
+  Json fields = Json::object();                // These are all fields of spec.tieredStorage.
+};
+
 struct ClusterSpec {
   std::string version;          // empty: not given
   std::string image;            // empty: not given
@@ -100,6 +107,7 @@ struct ClusterSpec {
   bool follows_operator = true;
   SecuritySpec security;
   std::optional<GatewaySpec> gateway;
+  std::optional<TieredStorageSpec> tiered_storage;
   Json network_policy = Json::object();
   Json topic_namespaces = Json::array();     // read by topic_grant.h
   Json ca_secret_template = Json::object();  // labels, annotations

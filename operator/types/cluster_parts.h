@@ -15,9 +15,15 @@ Json resources_schema();
 Json pod_template_schema();
 Json gateway_schema();
 Json gateway_status_schema();
+Json tiered_storage_schema();
+Json restore_schema();
 
 // `fields` is spec.gateway, which has passed its schema. `cluster` is the rest of the spec.
 GatewaySpec read_gateway(const Json& fields, const ClusterSpec& cluster);
 void check_gateway(const GatewaySpec& gateway, bool is_secured, std::vector<Problem>& out);
+
+// The JSON is the whole spec, which has passed its schema.
+std::optional<TieredStorageSpec> read_tiered_storage(const Json& spec);
+void check_tiered_storage(const Json& fields, const ClusterSpec& spec, std::vector<Problem>& out);
 
 }  // namespace kube

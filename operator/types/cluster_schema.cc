@@ -188,6 +188,8 @@ Json spec() {
        {"listeners", listeners_schema()},
        {"security", security_schema()},
        {"gateway", gateway_schema()},
+       {"tieredStorage", tiered_storage_schema()},
+       {"restore", restore_schema()},
        {"networkPolicy", network_policy_schema()},
        {"topicNamespaces", topic_namespaces_schema()},
        {"caSecretTemplate", secret_template_schema("the Secret NAME-cluster-ca-cert")},

@@ -18,6 +18,9 @@ inline constexpr std::string_view kStable = "Stable";
 inline constexpr std::string_view kSecured = "Secured";            // of a Cluster
 inline constexpr std::string_view kLocked = "Locked";              // the older name of Secured
 inline constexpr std::string_view kGatewayReady = "GatewayReady";  // of a Cluster with a gateway
+// A Cluster has these with spec.tieredStorage and with spec.restore.
+inline constexpr std::string_view kBucketReady = "BucketReady";
+inline constexpr std::string_view kRestored = "Restored";
 // A ClusterLink also has these two.
 inline constexpr std::string_view kCaughtUp = "CaughtUp";
 inline constexpr std::string_view kRequestDone = "RequestDone";
@@ -73,6 +76,11 @@ inline constexpr std::string_view kGatewayStarting = "GatewayStarting";
 inline constexpr std::string_view kGatewayFailing = "GatewayFailing";
 inline constexpr std::string_view kGatewayNotInImage = "GatewayNotInImage";
 inline constexpr std::string_view kPermissionMissing = "PermissionMissing";
+inline constexpr std::string_view kWaitingForBucket = "WaitingForBucket";
+inline constexpr std::string_view kBucketChanged = "BucketChanged";
+inline constexpr std::string_view kBucketTaken = "BucketTaken";
+inline constexpr std::string_view kRestoring = "Restoring";
+inline constexpr std::string_view kRestoreIgnored = "RestoreIgnored";
 // Of a Topic.
 inline constexpr std::string_view kClusterNotFound = "ClusterNotFound";
 inline constexpr std::string_view kClusterUnreachable = "ClusterUnreachable";
