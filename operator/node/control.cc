@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/base/level.h"
+#include "common/meta/bucket.h"
 #include "operator/node/control_calls.h"
 #include "proto/methods.h"
 
@@ -18,6 +19,19 @@ constexpr base::Duration kLinger = milliseconds(5);
 constexpr std::size_t kGatherMost = 200;
 constexpr base::Duration kBrokersFresh = seconds(1);
 constexpr int kEvenOutMoves = 1000;  // what the controller would say at most
+
+BucketSeen seen(const proto::BucketRecord& record) {
+  using enum BucketSeen::Restore;
+  const auto is_at = [&](meta::RestoreStage stage) {
+    return record.restore_stage() == std::to_underlying(stage);
+  };
+  return {.location = record.name() + "/" + record.prefix(),
+          .is_owned = record.generation() > 0,
+          .is_superseded = record.superseded(),
+          .restore = is_at(meta::RestoreStage::kNone)   ? kNone
+                     : is_at(meta::RestoreStage::kDone) ? kDone
+                                                        : kUnderWay};
+}
 
 BrokerSeen seen(const proto::DescribeClusterReply::Broker& from) {
   return {from.id(), from.rack(), from.fenced(), from.draining(), from.replicas(), from.leaders()};
@@ -85,6 +99,7 @@ io::Task<std::expected<ControlSeen, std::string>> Control::observe() {
   out.cluster_id = uuid_of(cluster->cluster_id()).to_string();
   for (const auto& each : cluster->brokers()) out.brokers.push_back(seen(each));
   for (const auto& each : cluster->configs()) out.cluster_configs[each.key()] = each.value();
+  if (cluster->has_bucket()) out.bucket = seen(cluster->bucket());
   out.feature_version = feature_version_ = feature_version_of(*cluster);
   if (cluster->has_level_known()) out.supported_feature_version = cluster->level_known();
   brokers_ = out.brokers;

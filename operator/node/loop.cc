@@ -222,6 +222,7 @@ std::vector<Failure> Operator::failures_of(const Key& key) const {
 }
 
 io::Task<void> Operator::reconcile_cluster(Key key, JsonPtr resource) {
+  follow_accounts(*resource);
   follow_gateway(*resource);
   ClusterHave have{.resource = *resource};
   note_unlisted_kinds(have);

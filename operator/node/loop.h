@@ -88,6 +88,7 @@ class Operator {
     return !kind.needs_issuer || config_.settings.issuer != nullptr;
   }
   void follow_routes(const Json& cluster);
+  void follow_accounts(const Json& cluster);
   void follow_gateway(const Json& cluster);
   Listing listing_of(const Kind& kind, const std::string& ns) const;
   void note_unlisted_kinds(ClusterHave& have) const;

@@ -63,6 +63,12 @@ void Operator::follow_routes(const Json& cluster) {
   }
 }
 
+void Operator::follow_accounts(const Json& cluster) {
+  if (find(cluster, {"spec", "tieredStorage", "serviceAccount"}) == nullptr) return;
+  follow(kServiceAccounts, config_.namespaces.empty() ? "" : meta_namespace(cluster),
+         label::kCluster, true);
+}
+
 // Each watch costs a connection, so these begin with the first gateway. The Service is the last
 // object of a gateway to be removed. An operator of an earlier release deletes that Service, but
 // leaves the Deployment and the budget.

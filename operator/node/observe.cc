@@ -33,6 +33,17 @@ Observer::Observer(io::Executor& executor, Api& api, Caches& caches, Secrets& se
       connect_(std::move(connect)),
       settings_(std::move(settings)) {}
 
+std::shared_ptr<Control> Observer::control(const std::string& ns, const std::string& cluster) {
+  const JsonPtr resource = caches_.clusters.find(ns, cluster);
+  return resource && awaits_restore(*resource) ? nullptr : known(ns, cluster).control;
+}
+
+std::string Observer::why_no_control(const std::string& ns, const std::string& cluster) const {
+  const JsonPtr resource = caches_.clusters.find(ns, cluster);
+  return resource && awaits_restore(*resource) ? "the Cluster is being restored"
+                                               : "no controller Pod is running";
+}
+
 void Observer::pods_changed(const std::string& ns, const std::string& cluster) {
   const auto at = known_.find(cluster_index(ns, cluster));
   if (at != known_.end()) at->second.stale = true;

@@ -37,10 +37,9 @@ class Observer {
   // `resource` is in the caches. `have` has it, and what else the caller knows already.
   io::Task<ClusterView> cluster(JsonPtr resource, ClusterHave have);
 
-  // Null: nobody to ask.
-  std::shared_ptr<Control> control(const std::string& ns, const std::string& cluster) {
-    return known(ns, cluster).control;
-  }
+  // It is null if there is nobody to ask, and while the Cluster awaits its restore.
+  std::shared_ptr<Control> control(const std::string& ns, const std::string& cluster);
+  std::string why_no_control(const std::string& ns, const std::string& cluster) const;
 
   // A Pod of that cluster changed: its controllers may answer elsewhere.
   void pods_changed(const std::string& ns, const std::string& cluster);

@@ -62,7 +62,9 @@ io::Task<ControlResult> observe_links(const Sources* sources, std::shared_ptr<Co
 
 io::Task<ControlResult> observe_topic(const Sources* sources, std::shared_ptr<Control> control,
                                       JsonPtr cluster, TopicHave* have) {
-  if (!control) co_return std::unexpected("no controller Pod is running");
+  if (!control)
+    co_return std::unexpected(
+        sources->observer.why_no_control(meta_namespace(*cluster), meta_name(*cluster)));
   auto brokers = co_await control->brokers();
   if (!brokers) co_return std::unexpected(brokers.error());
   have->brokers = std::move(*brokers);

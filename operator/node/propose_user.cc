@@ -47,7 +47,7 @@ io::Task<Proposal> propose_user(const Sources* sources, JsonPtr resource,
     co_await read_user_secrets(&sources->secrets, &have);
     out.control = sources->observer.control(ns, name);
     if (!out.control) {
-      have.control_error = "no controller Pod is running";
+      have.control_error = sources->observer.why_no_control(ns, name);
     } else if (auto told = co_await out.control->user(user_name(*resource)); !told) {
       have.control_error = told.error();
     } else {

@@ -1,5 +1,6 @@
 moldau_library(operator_plan
   SOURCES action.cc names.cc ownership.cc readiness.cc request.cc secret.cc status.cc cluster/change_online.cc
+    cluster/bucket.cc render/render_bucket.cc
     cluster/check_change.cc cluster/cluster.cc cluster/cluster_status.cc cluster/decide_brokers.cc
     cluster/decide_controllers.cc cluster/disruption_budgets.cc cluster/draft.cc cluster/even_out.cc
     cluster/feature_versions.cc cluster/finalize.cc cluster/keep_up.cc cluster/nodes.cc cluster/pod_health.cc
@@ -19,6 +20,7 @@ moldau_library(operator_plan
   DEPS base config operator_types)
 moldau_test(operator_plan_test
   SOURCES ownership_test.cc secret_test.cc cluster/calm_test.cc cluster/check_change_test.cc cluster/cluster_test.cc
+    cluster/bucket_test.cc
     cluster/controls_test.cc cluster/finalize_test.cc cluster/half_deleted_test.cc cluster/killed_test.cc
     cluster/pod_health_test.cc cluster/resource_quota_test.cc cluster/restart_cause_test.cc cluster/roll_test.cc
     cluster/saved_state_test.cc cluster/services_test.cc cluster/volumes_test.cc gateway/gateway_test.cc

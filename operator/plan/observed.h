@@ -79,6 +79,15 @@ struct DrainSeen {
   std::vector<std::string> obstacles;
 };
 
+// What the metadata says about the bucket.
+struct BucketSeen {
+  enum class Restore : std::uint8_t { kNone, kUnderWay, kDone };
+  std::string location;   // It is "BUCKET/PREFIX", which ends with a slash, or it is empty.
+  bool is_owned = false;  // The cluster has claimed the prefix at some time.
+  bool is_superseded = false;
+  Restore restore = Restore::kNone;
+};
+
 struct ControlSeen {
   std::string cluster_id;      // 22 characters of base64
   std::int32_t leader_id = 0;  // the active controller
@@ -89,6 +98,7 @@ struct ControlSeen {
   std::int32_t feature_version = 1;            // of moldau.version, finalized
   std::int32_t supported_feature_version = 1;  // the newest that every member knows; 0: one is away
   std::map<std::string, std::string> cluster_configs;  // dynamic, of all brokers (BROKER, name "")
+  BucketSeen bucket;
   // Answers to ClusterQuestions; what was not asked is absent.
   std::map<std::int32_t, MayRestart> may_restart;
   std::map<std::int32_t, DrainSeen> drains;

@@ -76,15 +76,15 @@ class World {
     for (const auto& [id, broker] : brokers) control.brokers.push_back(broker);
     control.cluster_configs = configs;
     control.healthy = true;
+    control.bucket = bucket;
     control.feature_version = feature_version;
     control.supported_feature_version = base::kLevelMax;
     for (const std::string& name : pods()) {
       control.supported_feature_version = std::min(
           control.supported_feature_version, is_ready(name) ? feature_version_of(*pod(name)) : 0);
     }
-    if (under_replicated) {
+    if (under_replicated)
       control.findings.push_back({FindingSeen::Kind::kUnderReplicated, 1, -1, "1 partition lags."});
-    }
     control.findings.insert(control.findings.end(), findings.begin(), findings.end());
     return control;
   }
@@ -173,6 +173,7 @@ class World {
   std::function<bool(const Json&)> rejects;        // a new Pod
   std::int32_t feature_version = base::kLevelMax;  // images named "first..." know only the first
   std::map<std::string, std::string> node_racks;
+  BucketSeen bucket;
   bool under_replicated = false;
   std::vector<FindingSeen> findings;  // more of them
   bool stuck_drains = false;

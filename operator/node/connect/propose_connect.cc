@@ -130,7 +130,9 @@ io::Task<Proposal> propose_connect(const Sources* sources, JsonPtr resource,
       have.image_volumes = co_await sources->image_volumes.support();
     out.control = sources->observer.control(ns, names.cluster());
     const ControlResult asked = co_await observe_internal_topics(sources, out.control, &have);
-    if (!asked) have.control_error = asked.error();
+    if (!asked)
+      have.control_error =
+          out.control ? asked.error() : sources->observer.why_no_control(ns, names.cluster());
   }
   have.pods = sources->caches.workers.values_of(cluster_index(ns, names.connect()));
   // The Deployment decides which Secrets are read. All objects are looked up again afterwards.

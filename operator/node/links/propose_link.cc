@@ -79,7 +79,7 @@ io::Task<Proposal> propose_link(const Sources* sources, JsonPtr resource,
     if (out.control) {
       co_await observe_link(sources, out.control, &have);
     } else {
-      have.control_error = "no controller Pod is running";
+      have.control_error = sources->observer.why_no_control(ns, name);
     }
     const Names names(*cluster);
     for (const JsonPtr& pod : sources->caches.pods.of(cluster_index(ns, name))) {

@@ -62,6 +62,7 @@ void report_missing_fields(Draft& draft, const std::vector<std::string>& missing
 void decide(Draft& draft) {
   decide_controllers(draft);
   decide_brokers(draft);
+  reconcile_bucket(draft);
   check_change(draft);
   advance_security(draft);
   reconcile_certificates(draft);

@@ -55,4 +55,8 @@ struct ClusterLookups {
 };
 ClusterLookups cluster_lookups(const ClusterHave& have);
 
+// Returns whether the Cluster's restore has yet to finish. Until then the operator creates no
+// topics, users or links in it, because a restore needs an empty cluster.
+bool awaits_restore(const Json& cluster);
+
 }  // namespace kube

@@ -229,6 +229,7 @@ Json status_of(Draft& draft) {
   all.push_back(
       {condition::kSecured, draft.secured.is_true, draft.secured.reason, draft.secured.message});
   if (draft.gateway_ready) all.push_back(*draft.gateway_ready);
+  all.insert(all.end(), draft.bucket_conditions.begin(), draft.bucket_conditions.end());
   if (!draft.problems.empty()) all[0].reason = reason::kInvalidSpec;
   tell(draft, all[2]);
   tell(draft, all[3]);

@@ -117,6 +117,8 @@ std::optional<NodePlan> Draft::node_plan(const DraftNode& node, const ClusterSpe
                &saved,
                settings.assigned_ids};
   if (node.role == Role::kController) return out;
+  out.may_have_bucket = feature_versions.finalized() >= base::kTierLevel;
+  out.may_restore = !ignores_restore(*this);
   std::string waiting;
   auto advertised =
       advertised_listeners(names, other != nullptr ? *other : spec, node, have.objects, waiting);

@@ -83,6 +83,7 @@ struct Draft {
   std::optional<Condition> gateway_ready;
   std::optional<Readiness> gateway_note;
   Json gateway_status;
+  std::vector<Condition> bucket_conditions;
 
   // Questions are asked as if every wait were over.
   bool has_come(base::WallMs time) const { return now == 0 || now >= time; }
@@ -117,9 +118,13 @@ ClusterSpec without_secured_listeners(ClusterSpec spec, const SavedState& saved)
 // Whether restarts may begin at `now`.
 bool is_open(const std::optional<MaintenanceWindow>& window, base::WallMs now);
 
+// Returns whether the cluster was in use without having been restored.
+bool ignores_restore(const Draft& draft);
+
 // The steps, in this order. Each reads what is there and adds to the draft.
 void decide_brokers(Draft& draft);      // who comes, who is to drain, who is retired
 void decide_controllers(Draft& draft);  // who founds, who joins, who leaves
+void reconcile_bucket(Draft& draft);    // what spec.tieredStorage needs, and who waits for it
 void check_change(Draft& draft);        // which Pods run the spec, and whether Kubernetes admits it
 void advance_security(Draft& draft);    // the saved state, and the next security phase
 void reconcile_certificates(Draft& draft);  // the CA, and the Secrets that follow from it

@@ -85,6 +85,8 @@ struct NodePlan {
   std::map<std::string, std::string> config;  // that takes a restart
   const SavedState* saved = nullptr;
   bool assigned_ids = false;
+  bool may_have_bucket = false;  // It is a broker, and the feature version allows a bucket.
+  bool may_restore = false;      // The cluster was not in use before spec.restore was set.
 };
 // Changes when, and only when, a restart is needed.
 std::string revision(const Node& node, const ClusterSpec& spec, const NodePlan& plan);

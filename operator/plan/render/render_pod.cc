@@ -5,6 +5,7 @@
 #include "operator/plan/labels.h"
 #include "operator/plan/links/link_credentials.h"
 #include "operator/plan/render/render.h"
+#include "operator/plan/render/render_bucket.h"
 #include "operator/plan/render/workload.h"
 
 namespace kube {
@@ -130,6 +131,8 @@ std::string revision(const Node& node, const ClusterSpec& spec, const NodePlan& 
     for (const ListenerSpec& each : spec.listeners) from["ports"].push_back(each.port);
   }
   if (const auto more = mounted_volumes(node, *plan.pool); !more.empty()) from["volumes"] = more;
+  if (Json bucket = bucket_revision(spec, plan); !bucket.is_null())
+    from["bucket"] = std::move(bucket);
   if (!spec.node_services) from["nodeServices"] = false;
   if (!spec.rack_topology_key.empty()) from["rack"] = spec.rack_topology_key;
   if (plan.saved->phase == SecurityPhase::kUnsecured) return hash_of(from);
@@ -169,6 +172,7 @@ Json render_pod(const Names& names, const ClusterSpec& spec, const Node& node,
   add_racks(names, spec, node.role, inside);
   if (broker) add_link_credentials(names, inside);
   add_additional_volumes(node, *plan.pool, inside);
+  add_bucket(names, spec, plan, inside);
   out["spec"] = std::move(inside);
   if (plan.saved->phase != SecurityPhase::kUnsecured)
     secure_pod(names, spec, node, *plan.saved, out);

@@ -245,7 +245,7 @@ rules:
   - apiGroups: [networking.k8s.io]
     resources: [networkpolicies]
     verbs: [list, watch, create, patch, delete]
-  # Only a Connect, or a Cluster with spec.gateway, needs the next four rules.
+  # Only a Connect, or a Cluster with spec.gateway or spec.tieredStorage.serviceAccount, needs the next four rules.
   - apiGroups: [apps]
     resources: [deployments]
     verbs: [list, watch, create, patch, delete]

@@ -1,0 +1,139 @@
+// The step for spec.tieredStorage and spec.restore. It keeps the objects that the brokers need for
+// the bucket, holds back Pods that would start with the wrong settings, and sets two conditions.
+#include <algorithm>
+
+#include "operator/plan/cluster/draft.h"
+#include "operator/plan/render/render_bucket.h"
+
+namespace kube {
+namespace {
+
+// The brokers keep the last spec that worked. Those of a new cluster wait.
+void hold_bucket_change(Draft& draft) {
+  for (DraftNode* each : draft.live(Role::kBroker)) {
+    each->is_rejected = true;
+    if (!draft.is_established()) each->awaits_feature_version = true;
+  }
+}
+
+void keep_broker_account(Draft& draft) {
+  const std::string name = draft.names.brokers();
+  // Deleting it would void the tokens of the Pods that still use it.
+  if (std::ranges::any_of(draft.nodes, [&](const DraftNode& each) {
+        return each.pod != nullptr && text_at(*each.pod, {"spec", "serviceAccountName"}) == name;
+      })) {
+    draft.kept.insert("ServiceAccount/" + name);
+  }
+  if (!creates_broker_account(draft.spec)) return;
+  if (draft.have.denied_kinds.contains("ServiceAccount")) {
+    draft.degraded.push_back({reason::kPermissionMissing,
+                              "The operator may not list ServiceAccounts. Apply the RBAC rules of "
+                              "this release, or set spec.tieredStorage.serviceAccount.name."});
+    return hold_bucket_change(draft);
+  }
+  if (!draft.have.unlisted_kinds.contains("ServiceAccount"))
+    draft.keep(render_broker_account(draft.names, *draft.spec.tiered_storage));
+  if (object_called(draft.have.objects, "ServiceAccount", name) != nullptr) return;
+  draft.progress.push_back({reason::kChanging, "ServiceAccount " + name + " is being created."});
+  hold_bucket_change(draft);
+}
+
+// A new broker that started without its bucket would serve clients, and could not restore any more.
+void await_feature_version(Draft& draft) {
+  if (draft.control != nullptr || number_at(draft.have.resource, {"status", "level"}) > 0) return;
+  for (DraftNode* each : draft.live(Role::kBroker)) each->awaits_feature_version = true;
+}
+
+// A broker that cannot use the bucket exits with the reason.
+std::string complaint_of_brokers(Draft& draft) {
+  for (const DraftNode* each : draft.live(Role::kBroker)) {
+    if (phase_of(*each) == PodPhase::kReady) continue;
+    if (const std::string words = complaint_of(*each); !words.empty())
+      return " " + each->pod_name + ": " + words;
+  }
+  return "";
+}
+
+Condition bucket_condition(Draft& draft) {
+  const auto is_not = [](std::vector<Note>& notes, std::string_view why, std::string message) {
+    notes.push_back({why, message});
+    return Condition{condition::kBucketReady, false, why, std::move(message)};
+  };
+  if (draft.control == nullptr) {
+    return {condition::kBucketReady, false, reason::kControllersUnreachable,
+            "No active controller is reachable."};
+  }
+  if (draft.feature_versions.finalized() < base::kTierLevel) {
+    return is_not(draft.blocked, reason::kConfigNeedsLevel,
+                  "spec.tieredStorage is not applied yet, because it requires feature version " +
+                      std::to_string(base::kTierLevel) + ".");
+  }
+  const Json& fields = draft.spec.tiered_storage->fields;
+  std::string wanted = text_at(fields, {"bucket"}) + "/" + text_at(fields, {"prefix"});
+  if (!wanted.ends_with('/')) wanted += '/';
+  const BucketSeen& seen = draft.control->bucket;
+  if (!seen.is_owned) {
+    return is_not(draft.progress, reason::kWaitingForBucket,
+                  "The cluster does not own " + wanted + " yet." + complaint_of_brokers(draft));
+  }
+  if (seen.location != wanted) {
+    hold_bucket_change(draft);
+    return is_not(draft.degraded, reason::kBucketChanged,
+                  "The cluster's objects are in " + seen.location + ", but the spec names " +
+                      wanted + ". The brokers keep their settings.");
+  }
+  if (seen.is_superseded) {
+    return is_not(draft.degraded, reason::kBucketTaken,
+                  "A restored cluster has taken over " + wanted +
+                      ", so this cluster no longer writes to it.");
+  }
+  return {condition::kBucketReady, true, reason::kReady, "The cluster owns " + wanted + "."};
+}
+
+Condition restore_condition(Draft& draft) {
+  if (ignores_restore(draft)) {
+    return {condition::kRestored, false, reason::kRestoreIgnored,
+            "spec.restore is ignored, because the cluster was already in use."};
+  }
+  const bool is_done =
+      draft.control != nullptr
+          ? draft.control->bucket.restore == BucketSeen::Restore::kDone
+          : text_at(condition_of(draft.have.resource, condition::kRestored), {"status"}) == "True";
+  if (is_done) return {condition::kRestored, true, reason::kAsWanted, "The restore is complete."};
+  const std::string message =
+      "The cluster is being restored from the bucket." + complaint_of_brokers(draft);
+  draft.progress.insert(draft.progress.begin(), {reason::kRestoring, message});
+  return {condition::kRestored, false, reason::kRestoring, message};
+}
+
+}  // namespace
+
+bool ignores_restore(const Draft& draft) {
+  if (draft.control == nullptr) {
+    return text_at(condition_of(draft.have.resource, condition::kRestored), {"reason"}) ==
+           reason::kRestoreIgnored;
+  }
+  const auto has_replicas = [](const BrokerSeen& each) { return each.replicas > 0; };
+  return draft.control->bucket.restore == BucketSeen::Restore::kNone &&
+         (draft.control->bucket.is_owned ||
+          std::ranges::any_of(draft.control->brokers, has_replicas));
+}
+
+bool awaits_restore(const Json& cluster) {
+  const Json& restored = condition_of(cluster, condition::kRestored);
+  return find(cluster, {"spec", "restore"}) != nullptr && text_at(restored, {"status"}) != "True" &&
+         text_at(restored, {"reason"}) != reason::kRestoreIgnored;
+}
+
+void reconcile_bucket(Draft& draft) {
+  keep_broker_account(draft);
+  if (!draft.spec.tiered_storage) return;
+  const TieredStorageSpec& storage = *draft.spec.tiered_storage;
+  if (!list_at(storage.fields, {"egressPeers"}).empty())
+    draft.keep(render_egress_policy(draft.names, storage));
+  await_feature_version(draft);
+  draft.bucket_conditions.push_back(bucket_condition(draft));
+  if (!storage.restore.empty()) draft.bucket_conditions.push_back(restore_condition(draft));
+}
+
+}  // namespace kube
