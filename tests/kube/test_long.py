@@ -20,6 +20,7 @@ from kube.test_platforms import PLATFORMS
 from kube.test_safety import SAFETY
 from kube.test_secured import SECURED
 from kube.test_tenants import TENANTS
+from kube.test_tiered import TIERED
 from kube.test_upgrade import upgrade
 from kube.world import IMAGE, NEXT, SYSTEM, Load, Watcher, ready, until, waits_for
 
@@ -231,7 +232,7 @@ LONG = (("scaled", scaled), ("no-such-image", no_such_image), ("never-bound", ne
 
 def run_long(suite, world):
     for name, test in (*LONG[:3], *LIFE, *SECURED, *TENANTS, *GATEWAY, *SAFETY, *PLATFORMS, *NETWORK, ("releases", upgrade), *HELM,
-                       *LINKS, *CONNECT, *CONNECT_PLUGINS, *OBSERVE, *LONG[3:]):
+                       *LINKS, *TIERED, *CONNECT, *CONNECT_PLUGINS, *OBSERVE, *LONG[3:]):
         full = f"kube long: {name}: {test.__doc__.splitlines()[0]}"
         if not suite.wants(full):
             continue

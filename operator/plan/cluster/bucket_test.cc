@@ -1,0 +1,143 @@
+// Tests what spec.tieredStorage and spec.restore do to the brokers, and what the status says.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "common/config/broker_config.h"
+#include "common/config/load/yaml_config.h"
+#include "common/config/tier_config.h"
+#include "operator/plan/test_run.h"
+
+namespace kube {
+namespace {
+
+using testing::HasSubstr;
+using testing::IsEmpty;
+using testing::UnorderedElementsAre;
+
+class PlanBucket : public testing::Test {
+ protected:
+  void want(const char* field, const char* value) {
+    world.restarted.clear();
+    world.cluster["spec"][field] = Json::parse(value);
+    test::run(world);
+  }
+  // Returns what a broker makes of the arguments of this Pod.
+  config::TierConfig config_of(const std::string& pod) {
+    config::LoadInput input;
+    for (const Json& each : (*world.pod(pod))["spec"]["containers"][0]["args"]) {
+      if (const std::string text = each; text.starts_with("--set="))
+        input.sets.push_back(text.substr(6));
+    }
+    const auto given = config::load(input);
+    EXPECT_TRUE(given) << given.error();
+    return *config::BrokerConfig::from(given.value()).value().tier;
+  }
+
+  test::World world;
+};
+
+// Goal: brokers get the bucket at their first start. Method: a new cluster with every field.
+TEST_F(PlanBucket, NewBrokersStartWithIt) {
+  want("tieredStorage", R"({"bucket": "b", "prefix": "p", "endpoint": "https://s3:9000",
+      "pathStyle": false, "credentials": {"secretName": "keys"}, "ca": {"secretName": "ca"},
+      "serviceAccount": {"annotations": {"role": "r"}}, "egressPeers": [{"podSelector": {}}]})");
+  EXPECT_THAT(world.restarted, IsEmpty());
+  const config::TierConfig config = config_of("demo-broker-0");
+  EXPECT_EQ(config.bucket + " " + config.prefix + " " + config.endpoint, "b p/ https://s3:9000");
+  EXPECT_FALSE(config.path_style);
+  EXPECT_EQ(config.secret_key_file, "/run/moldau/bucket-credentials/AWS_SECRET_ACCESS_KEY");
+  EXPECT_EQ(config.ca_file, "/run/moldau/bucket-ca/ca.crt");
+  EXPECT_FALSE(config_of("demo-controller-1").has_bucket());
+  EXPECT_EQ(text_at(*world.pod("demo-broker-0"), {"spec", "serviceAccountName"}), "demo-brokers");
+  EXPECT_EQ((*world.at("ServiceAccount/demo-brokers"))["metadata"]["annotations"]["role"], "r");
+  EXPECT_EQ((*world.at("NetworkPolicy/demo-brokers-egress"))["spec"]["egress"].size(), 3U);
+  EXPECT_EQ(world.condition("BucketReady"), "False WaitingForBucket");
+  world.bucket = {.location = "b/p/", .is_owned = true};
+  test::run(world);
+  EXPECT_EQ(world.condition("BucketReady"), "True Ready");
+  EXPECT_EQ(world.condition("Stable"), "True AsWanted");
+  world.bucket.is_superseded = true;
+  test::run(world);
+  EXPECT_EQ(world.condition("Degraded"), "True BucketTaken");
+}
+
+// Goal: only brokers restart, and their ServiceAccount exists for as long as they use it. Method:
+// add a bucket with an account to a running cluster, and then remove the account.
+TEST_F(PlanBucket, RestartsOnlyBrokers) {
+  test::run(world);
+  world.bucket = {.location = "b/", .is_owned = true};
+  for (const char* fields : {R"({"bucket": "b", "serviceAccount": {}})", R"({"bucket": "b"})"}) {
+    world.restarted.clear();
+    world.cluster["spec"]["tieredStorage"] = Json::parse(fields);
+    test::run(world, {}, [&] {
+      for (const std::string& name : world.pods()) {
+        if ((*world.pod(name))["spec"].contains("serviceAccountName"))
+          EXPECT_NE(world.at("ServiceAccount/demo-brokers"), nullptr);
+      }
+    });
+    EXPECT_THAT(world.restarted,
+                UnorderedElementsAre("demo-broker-0", "demo-broker-1", "demo-broker-2"));
+  }
+  EXPECT_EQ(world.at("ServiceAccount/demo-brokers"), nullptr);
+}
+
+// Goal: brokers never get settings that they would refuse. Method: an old feature version, another
+// prefix, and a restore of a cluster that is in use.
+TEST_F(PlanBucket, HoldsBackWhatBrokersWouldRefuse) {
+  world.feature_version = base::kQueueLevel;
+  want("updatePolicy", R"({"finalize": "Manual"})");
+  want("tieredStorage", R"({"bucket": "b"})");
+  EXPECT_EQ(world.condition("UpgradeBlocked"), "True ConfigNeedsLevel");
+  EXPECT_THAT(world.restarted, IsEmpty());
+  world.feature_version = base::kTierLevel;
+  world.bucket = {.location = "b/", .is_owned = true};
+  test::run(world);
+  want("restore", "{}");
+  EXPECT_EQ(world.condition("Restored"), "False RestoreIgnored");
+  EXPECT_FALSE(awaits_restore(world.cluster));
+  EXPECT_THAT(world.restarted, IsEmpty());
+  want("tieredStorage", R"({"bucket": "b", "prefix": "other"})");
+  EXPECT_EQ(world.condition("Degraded"), "True BucketChanged");
+  EXPECT_THAT(world.restarted, IsEmpty());
+  world.objects.erase("Pod/demo-broker-1");
+  test::run(world);
+  EXPECT_EQ(config_of("demo-broker-1").prefix, "");
+}
+
+// Goal: Topics and Users wait until the restore is done, and its end restarts nothing.
+TEST_F(PlanBucket, Restores) {
+  world.cluster["spec"]["restore"]["time"] = "1970-01-02";
+  EXPECT_TRUE(awaits_restore(world.cluster));
+  world.bucket = {.location = "b/", .is_owned = true, .restore = BucketSeen::Restore::kUnderWay};
+  want("tieredStorage", R"({"bucket": "b"})");
+  EXPECT_EQ(config_of("demo-broker-2").restore, config::RestorePoint{86'400'000});
+  EXPECT_EQ(world.condition("Restored"), "False Restoring");
+  EXPECT_TRUE(awaits_restore(world.cluster));
+  world.bucket.restore = BucketSeen::Restore::kDone;
+  test::run(world);
+  EXPECT_EQ(world.condition("Restored"), "True AsWanted");
+  EXPECT_FALSE(awaits_restore(world.cluster));
+  EXPECT_THAT(world.restarted, IsEmpty());
+}
+
+// Goal: a mistake is reported with its field. Method: a table of specs.
+TEST_F(PlanBucket, NamesMistakes) {
+  constexpr std::pair<const char*, const char*> kCases[] = {
+      {R"({"restore": {}})", "spec.restore: requires spec.tieredStorage"},
+      {R"({"tieredStorage": {}})", "spec.tieredStorage.bucket"},
+      {R"({"tieredStorage": {"bucket": "s3://b"}})", "spec.tieredStorage.bucket"},
+      {R"({"tieredStorage": {"bucket": "b"}, "restore": {"time": "1h"}})", "spec.restore.time"},
+      {R"({"tieredStorage": {"bucket": "b"}, "config": {"moldau.s3.prefix": "p"}})", "together"},
+      {R"({"config": {"remote.log.storage.system.enable": true}})", "use spec.tieredStorage"},
+      {R"({"tieredStorage": {"bucket": "b", "serviceAccount": {"name": "a", "annotations": {}}}})",
+       "together with name"}};
+  for (const auto& [spec, words] : kCases) {
+    world.cluster["spec"] = Json::parse(spec);
+    const auto read = cluster_spec(world.cluster);
+    ASSERT_FALSE(read) << spec;
+    EXPECT_THAT(describe(read.error()), HasSubstr(words));
+  }
+}
+
+}  // namespace
+}  // namespace kube
