@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "cli/import/tiering.h"
 #include "common/config/def.h"
 #include "common/config/load/from_kafka.h"
 #include "common/config/security_config.h"
@@ -126,6 +127,7 @@ SettingChanges changes_for(const KafkaSettings& settings, const Report& report) 
   change_mechanisms(settings, changes, report);
   change_addresses(settings, changes);
   change_inter_broker_listener(settings, changes);
+  change_tiering(settings, changes, report);
   return changes;
 }
 

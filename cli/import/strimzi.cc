@@ -6,6 +6,7 @@
 
 #include "cli/import/node_settings.h"
 #include "cli/import/strimzi_connect.h"
+#include "cli/import/tiering.h"
 #include "common/config/def.h"
 #include "common/config/load/from_kafka.h"
 
@@ -222,6 +223,7 @@ class Strimzi {
     import_strimzi_listeners(kafka, to, report());
     move_fields(kafka, to, {{"rack/topologyKey", "rack/topologyKey"}});
     if (!extract_at(kafka, "metricsConfig").IsNull()) to["metrics"]["kafkaNames"] = true;
+    import_strimzi_tiering(kafka, to, report());
     configs(extract_at(kafka, "config"), config::Resource::kBroker, to);
   }
 
