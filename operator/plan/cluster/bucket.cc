@@ -2,6 +2,7 @@
 // the bucket, holds back Pods that would start with the wrong settings, and sets two conditions.
 #include <algorithm>
 
+#include "common/base/level.h"
 #include "operator/plan/cluster/draft.h"
 #include "operator/plan/render/render_bucket.h"
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/base/level.h"
 #include "operator/plan/labels.h"
 #include "operator/plan/ownership.h"
 #include "operator/types/conditions.h"
