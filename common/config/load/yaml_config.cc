@@ -280,8 +280,8 @@ void Loader::take(Written written) {
   if (foreign == Foreign::kHarmless && parsed.error().kind != ErrorKind::kInvalidValue)
     return out_.ignore(origin, needless);
   // Earlier releases ignored these keys whatever their values, so a node must still start.
-  if (foreign == Foreign::kHarmless && def != nullptr && def->level >= base::kQueueLevel &&
-      !def->default_at_any_level)
+  if (foreign == Foreign::kHarmless && def != nullptr &&
+      (def->level >= base::kQueueLevel || key.starts_with("remote.")) && !def->default_at_any_level)
     return out_.ignore(origin, parsed.error().message + ". The default applies.");
   if (def != nullptr) return fail(origin, parsed.error().message);
   if (foreign == Foreign::kChangesBehaviour) return fail(origin, foreign_error(key, value));
