@@ -1147,6 +1147,19 @@ spec:
                 required:
                 - topologyKey
                 type: object
+              restore:
+                description: "Restores a lost cluster from spec.tieredStorage. It applies once, and only to a new, empty cluster. The condition Restored shows its state."
+                properties:
+                  force:
+                    description: "If true, the restore takes the prefix over although the cluster that owns it is still running. That cluster then stops writing to it."
+                    type: boolean
+                  time:
+                    default: latest
+                    description: "The point to restore: latest, or a time such as 2026-03-01T12:00:00Z."
+                    maxLength: 40
+                    minLength: 1
+                    type: string
+                type: object
               security:
                 description: "Secures the cluster with TLS, authentication and ACLs. Without it, every client that can connect has full access."
                 properties:
@@ -1236,6 +1249,94 @@ spec:
                     x-kubernetes-list-map-keys:
                     - name
                     x-kubernetes-list-type: map
+                type: object
+              tieredStorage:
+                description: "An S3 bucket for the backup of the cluster, and for the older records of topics that have remote.storage.enable=true. A change causes a rolling restart of the brokers."
+                properties:
+                  bucket:
+                    description: "The name of the bucket, which must exist. It cannot change once the cluster has written to it."
+                    maxLength: 255
+                    minLength: 1
+                    type: string
+                  ca:
+                    description: "A Secret with the CA certificates of the endpoint. If unset, the public CAs are trusted."
+                    properties:
+                      key:
+                        default: ca.crt
+                        description: The key with the certificates in PEM.
+                        maxLength: 253
+                        pattern: "^[-._a-zA-Z0-9]+$"
+                        type: string
+                      secretName:
+                        description: The name of the Secret.
+                        maxLength: 253
+                        pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
+                        type: string
+                    required:
+                    - secretName
+                    type: object
+                  credentials:
+                    description: A Secret with an access key. The brokers read a new key without a restart.
+                    properties:
+                      accessKeyIdKey:
+                        default: AWS_ACCESS_KEY_ID
+                        description: The key with the access key ID.
+                        maxLength: 253
+                        pattern: "^[-._a-zA-Z0-9]+$"
+                        type: string
+                      secretAccessKeyKey:
+                        default: AWS_SECRET_ACCESS_KEY
+                        description: The key with the secret access key.
+                        maxLength: 253
+                        pattern: "^[-._a-zA-Z0-9]+$"
+                        type: string
+                      secretName:
+                        description: The name of the Secret.
+                        maxLength: 253
+                        pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
+                        type: string
+                    required:
+                    - secretName
+                    type: object
+                  egressPeers:
+                    description: "The peers that serve the bucket and its credentials, as in `to` of a NetworkPolicy. If set, a policy lets the brokers connect only to them, to the cluster's nodes, to DNS, and to what your own policies allow."
+                    items:
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  endpoint:
+                    description: "The URL of the S3 service. If unset, the bucket is in Amazon S3."
+                    maxLength: 300
+                    type: string
+                  pathStyle:
+                    description: "Whether URLs name the bucket in the path instead of the host. If unset, they do so when endpoint is set."
+                    type: boolean
+                  prefix:
+                    description: "The folder of the bucket that holds this cluster's objects. Each cluster needs its own, and it cannot change either."
+                    maxLength: 512
+                    type: string
+                  region:
+                    description: The region of the bucket.
+                    maxLength: 63
+                    type: string
+                  serviceAccount:
+                    description: "The ServiceAccount of the brokers, for IRSA or EKS Pod Identity. Unless you name an existing one, the operator creates the ServiceAccount NAME-brokers."
+                    properties:
+                      annotations:
+                        additionalProperties:
+                          maxLength: 4096
+                          type: string
+                        description: "The annotations of NAME-brokers, such as eks.amazonaws.com/role-arn."
+                        type: object
+                      name:
+                        description: The name of an existing ServiceAccount.
+                        maxLength: 253
+                        pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
+                        type: string
+                    type: object
+                required:
+                - bucket
                 type: object
               topicNamespaces:
                 description: "Other namespaces whose Topic and Schema resources may refer to this Cluster, and their limits. Removing an entry or lowering a limit changes no topic."
