@@ -83,6 +83,13 @@ bool fill_link(proto::Record::KindCase kind, const std::string& fields, const Im
   return true;
 }
 
+bool fill_partition_change(const std::string& fields, proto::PartitionChangeRecord& out) {
+  parsed(out, fields);
+  to_proto(kTopic, out.mutable_topic_id());
+  out.set_partition(0);
+  return true;
+}
+
 // The configs of these resources can have any name.
 constexpr proto::ConfigResource kNamedResources[] = {proto::CONFIG_RESOURCE_BROKER,
                                                      proto::CONFIG_RESOURCE_GROUP,
@@ -115,10 +122,7 @@ bool fill(proto::Record::KindCase kind, base::Random& random, const Image& image
       out.mutable_partition()->set_partition(static_cast<std::int32_t>(image.partition_count()));
       return true;
     case proto::Record::kPartitionChange:
-      parse(out.mutable_partition_change());
-      to_proto(kTopic, out.mutable_partition_change()->mutable_topic_id());
-      out.mutable_partition_change()->set_partition(0);
-      return true;
+      return fill_partition_change(fields, *out.mutable_partition_change());
     case proto::Record::kConfig:
       parse(out.mutable_config());
       out.mutable_config()->set_resource(kNamedResources[random.below(3)]);
