@@ -46,7 +46,7 @@ def tiered_cluster(namespace: str, brokers: int, **spec: Resource) -> Resource:
 
 def has_uploaded(world: World, namespace: str) -> bool:
     pages = [world.lab.kubectl("get", "--raw", f"/api/v1/namespaces/{namespace}/pods/{name}:9644/proxy/metrics")
-             for name in ("demo-broker-0", "demo-broker-1")]
+             for name in ("demo-broker-1", "demo-broker-2")]
     return any(re.search(r'^moldau_tier_remote_segments\{topic="orders"\} [1-9]', page, re.M) for page in pages)
 
 
@@ -57,7 +57,7 @@ def tiered_restore(world: World, namespace: str) -> str:
     world.api.apply(tiered_cluster(namespace, 2))
     world.await_settled(namespace, "demo", 300)
     equal(cluster_condition(world, namespace, "BucketReady")[0], "True", "BucketReady")
-    equal(steps.get("Pod", "demo-broker-0")["spec"]["serviceAccountName"], "demo-brokers", "the ServiceAccount")
+    equal(steps.get("Pod", "demo-broker-1")["spec"]["serviceAccountName"], "demo-brokers", "the ServiceAccount")
     world.user(namespace, "app")
     world.topic(namespace, "demo", "orders", 2, 1,
                 config={"remote.storage.enable": True, "moldau.remote.upload.max.ms": 2000})

@@ -42,13 +42,13 @@ TEST_F(PlanBucket, NewBrokersStartWithIt) {
       "pathStyle": false, "credentials": {"secretName": "keys"}, "ca": {"secretName": "ca"},
       "serviceAccount": {"annotations": {"role": "r"}}, "egressPeers": [{"podSelector": {}}]})");
   EXPECT_THAT(world.restarted, IsEmpty());
-  const config::TierConfig config = config_of("demo-broker-0");
+  const config::TierConfig config = config_of("demo-broker-1");
   EXPECT_EQ(config.bucket + " " + config.prefix + " " + config.endpoint, "b p/ https://s3:9000");
   EXPECT_FALSE(config.path_style);
   EXPECT_EQ(config.secret_key_file, "/run/moldau/bucket-credentials/AWS_SECRET_ACCESS_KEY");
   EXPECT_EQ(config.ca_file, "/run/moldau/bucket-ca/ca.crt");
   EXPECT_FALSE(config_of("demo-controller-1").has_bucket());
-  EXPECT_EQ(text_at(*world.pod("demo-broker-0"), {"spec", "serviceAccountName"}), "demo-brokers");
+  EXPECT_EQ(text_at(*world.pod("demo-broker-1"), {"spec", "serviceAccountName"}), "demo-brokers");
   EXPECT_EQ((*world.at("ServiceAccount/demo-brokers"))["metadata"]["annotations"]["role"], "r");
   EXPECT_EQ((*world.at("NetworkPolicy/demo-brokers-egress"))["spec"]["egress"].size(), 3U);
   EXPECT_EQ(world.condition("BucketReady"), "False WaitingForBucket");
@@ -76,7 +76,7 @@ TEST_F(PlanBucket, RestartsOnlyBrokers) {
       }
     });
     EXPECT_THAT(world.restarted,
-                UnorderedElementsAre("demo-broker-0", "demo-broker-1", "demo-broker-2"));
+                UnorderedElementsAre("demo-broker-1", "demo-broker-2", "demo-broker-3"));
   }
   EXPECT_EQ(world.at("ServiceAccount/demo-brokers"), nullptr);
 }
