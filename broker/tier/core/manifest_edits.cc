@@ -19,25 +19,22 @@ void fit_epochs(Manifest& manifest) {
   epochs.front().start = manifest.start;
 }
 
-std::optional<base::LeaderEpoch> remote_epoch_at(const std::vector<RemoteEpoch>& epochs,
-                                                 base::Offset offset) {
-  const auto above = std::ranges::upper_bound(epochs, offset, {}, &RemoteEpoch::start);
-  if (above == epochs.begin()) return std::nullopt;
-  return std::prev(above)->leader_epoch;
+const RemoteEpoch* epoch_before(const std::vector<RemoteEpoch>& epochs, base::Offset end) {
+  const auto later = std::ranges::lower_bound(epochs, end, {}, &RemoteEpoch::start);
+  return later == epochs.begin() ? nullptr : &*std::prev(later);
 }
 
-// Two logs that have the same leader epoch at an offset have the same records up to there.
+// Two logs that have the same leader epoch at an offset have the same records up to there. Below
+// such an offset their epochs may still differ, where compaction has removed an epoch's first
+// batch.
 base::Offset first_different_offset(const Manifest& manifest, const LeaderLog& log) {
-  base::Offset first = manifest.end;
   const base::Offset shared_start = std::max(manifest.start, log.start);
-  for (const auto* epochs : {&manifest.epochs, &log.epochs}) {
-    for (const RemoteEpoch& epoch : *epochs) {
-      const base::Offset offset = std::max(epoch.start, shared_start);
-      if (offset >= std::min(first, log.end)) break;
-      const auto remote = remote_epoch_at(manifest.epochs, offset);
-      const auto local = remote_epoch_at(log.epochs, offset);
-      if (remote && local && *remote != *local) first = offset;
-    }
+  base::Offset first = manifest.end;
+  for (base::Offset end = std::min(manifest.end, log.end); end > shared_start; end = first) {
+    const RemoteEpoch* remote = epoch_before(manifest.epochs, end);
+    const RemoteEpoch* local = epoch_before(log.epochs, end);
+    if (remote == nullptr || local == nullptr || remote->leader_epoch == local->leader_epoch) break;
+    first = std::max({shared_start, remote->start, local->start});
   }
   // This also finds the records of a later leader that lie below the manifest's start.
   const base::LeaderEpoch newest =
