@@ -16,6 +16,10 @@ inline constexpr std::size_t kPartitionsPerTurn = 256;
 // This many partitions read or write manifests at once, which leaves some of the store's small lane
 // to others. As many again may do so because a client waits. The rest wait in a queue.
 inline constexpr std::size_t kManifestStepsMax = 16;
+// This many segments are verified at once, so that syncs still find a worker thread. Other uploads
+// ask again after the pause.
+inline constexpr int kExportsMax = 2;
+inline constexpr base::Duration kExportPause = std::chrono::milliseconds(5);
 // One partition reads this many pages at once.
 inline constexpr std::size_t kPageReadsMax = 8;
 // The first listing of a partition's manifests has this many names. More are rarely needed.

@@ -59,6 +59,7 @@ Step PartitionCopier::choose(const TierState& state) {
   if (manifest_ == nullptr) return Step::kLoad;
   if (!state.is_tiered) {
     agrees_ = false;
+    serve(nullptr);
     // The partition gives up its remote offsets by itself, and only then may their objects go.
     const bool has_segments = manifest_->start < manifest_->end;
     if (!has_segments || state.start < state.local_start) return Step::kNone;

@@ -7,6 +7,7 @@
 // leader had claimed the partition when it was written (docs/internals/tiered-storage.md).
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -54,6 +55,8 @@ struct CopyServices {
   CopyStats& stats;
   base::BrokerId self{0};
   std::size_t page_entries = kPageEntries;
+  // This counts the segments that worker threads are verifying, and those may outlive the rest.
+  std::shared_ptr<std::atomic<int>> export_count = std::make_shared<std::atomic<int>>(0);
 };
 
 class PartitionCopier {
@@ -114,11 +117,14 @@ class PartitionCopier {
   io::Task<CopyResult<>> claim();
   io::Task<CopyResult<>> continue_log();
   io::Task<CopyResult<>> cut_manifest();
+  using Exported = io::IoResult<std::optional<SegmentExport>>;
+  io::Task<Exported> export_from(base::Offset from);
   io::Task<CopyResult<>> upload();
   io::Task<CopyResult<>> rewrite(bool clears);
   io::Task<CopyResult<>> commit(Manifest next);
   io::Task<CopyResult<>> write_pending();
   void discard_superseded(const Manifest& next);
+  void pause();
   void discard(std::vector<std::string> keys);
   std::unexpected<CopyError> yield_to(const ManifestName& newer);
   ManifestName name_at(std::uint32_t sequence) const;

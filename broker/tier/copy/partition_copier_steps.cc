@@ -138,6 +138,7 @@ io::Task<CopyResult<>> PartitionCopier::continue_log() {
   });
   if (followed.kind == Followed::Kind::kFailed)
     co_return copy_error("The log cannot continue behind the bucket's records: " + followed.why);
+  if (followed.kind != Followed::Kind::kRepaired) pause();
   co_return CopyResult<>();
 }
 
@@ -170,24 +171,33 @@ io::Task<CopyResult<>> PartitionCopier::rewrite(bool clears) {
   return commit(std::move(next));
 }
 
+io::Task<PartitionCopier::Exported> PartitionCopier::export_from(base::Offset from) {
+  while (*services_.export_count >= kExportsMax) co_await objects_.sleep(kExportPause);
+  ++*services_.export_count;
+  const auto result = std::make_shared<Exported>();
+  co_await objects_.run_blocking(
+      [result, partition = partition_, epoch = epoch_, from, count = services_.export_count] {
+        *result = partition->export_segment(epoch, from);
+        --*count;
+      });
+  co_return std::move(*result);
+}
+
 io::Task<CopyResult<>> PartitionCopier::upload() {
   Manifest next = *manifest_;
   trim(next, partition_->bounds().start);
-  const auto result = std::make_shared<io::IoResult<std::optional<SegmentExport>>>();
-  co_await objects_.run_blocking([result, partition = partition_, epoch = epoch_, from = next.end] {
-    *result = partition->export_segment(epoch, from);
-  });
-  if (!*result) {
-    if (result->error().code == EBADMSG) services_.host.suspect_damage(*partition_);
-    co_return copy_error("A local segment cannot be copied: " + result->error().what);
+  auto range = co_await export_from(next.end);
+  if (!range) {
+    if (range.error().code == EBADMSG) services_.host.suspect_damage(*partition_);
+    co_return copy_error("A local segment cannot be copied: " + range.error().what);
   }
-  if (!**result || partition_->tier_state().local_start > next.end) {
-    // The log has changed, or its closed segments have no more records. The next tick looks again.
+  if (!*range || partition_->tier_state().local_start > next.end) {
+    // The log has changed, or its closed segments have no more records.
     agrees_ = false;
-    retry_at_ = services_.objects.home.now() + std::chrono::milliseconds(1);
+    pause();
     co_return CopyResult<>();
   }
-  const auto exported = std::make_shared<const SegmentExport>(std::move(result->value().value()));
+  const auto exported = std::make_shared<const SegmentExport>(std::move(**range));
   while (true) {
     const base::Duration wait = services_.host.take_quota(exported->bytes.length);
     if (wait == base::Duration::zero()) break;
@@ -255,6 +265,11 @@ void PartitionCopier::discard_superseded(const Manifest& next) {
       keys.push_back(objects_.keys().manifest(name));
   }
   discard(std::move(keys));
+}
+
+// The next step begins with the next tick, and not at once.
+void PartitionCopier::pause() {
+  retry_at_ = services_.objects.home.now() + std::chrono::milliseconds(1);
 }
 
 void PartitionCopier::discard(std::vector<std::string> keys) {
