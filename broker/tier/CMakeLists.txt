@@ -13,3 +13,6 @@ moldau_library(broker_tier
     # cleanup
 
   DEPS broker_tier_core broker_backup broker_hosting broker_tier_read)
+
+moldau_test(broker_tier_copy_test SOURCES core/manifest_test.cc copy/partition_copier_test.cc
+  DEPS broker_tier sim_world sim_disk)
