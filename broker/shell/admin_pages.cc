@@ -10,6 +10,7 @@
 #include "broker/shell/link_metrics.h"
 #include "broker/shell/remote_read_metrics.h"
 #include "broker/shell/telemetry_metrics.h"
+#include "broker/shell/tier_metrics.h"
 #include "broker/tier/tiering.h"
 #include "common/host/metrics/metrics_page.h"
 
@@ -61,8 +62,10 @@ void AdminPages::show(Broker& broker, bool kafka_names) {
   add_broker_metrics(metrics_, broker, kafka_names);
   add_access_metrics(metrics_, *broker.node().access_control);
   add_link_metrics(metrics_, *broker.node().links);
-  if (Tiering* tiering = broker.node().tiering)
+  if (Tiering* tiering = broker.node().tiering) {
+    add_tier_metrics(metrics_, *tiering);
     add_backup_metrics(metrics_, tiering->backups(), broker.node().clock);
+  }
   add_remote_read_metrics(metrics_, broker.node());
   add_telemetry_metrics(metrics_, *broker.node().client_metrics);
   broker_.store(&broker, std::memory_order_release);
