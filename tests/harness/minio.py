@@ -55,7 +55,8 @@ def signed_headers(method: str, host: str, path: str, query: str) -> dict[str, s
     scope, names = f"{now[:8]}/{REGION}/s3/aws4_request", ";".join(headers)
     request = "\n".join([method, path, query, *(f"{k}:{v}" for k, v in headers.items()), "", names, "UNSIGNED-PAYLOAD"])
     key = f"AWS4{SECRET_KEY}".encode()
-    for part in (*scope.split("/"), f"AWS4-HMAC-SHA256\n{now}\n{scope}\n{hashlib.sha256(request.encode()).hexdigest()}"):
+    text = f"AWS4-HMAC-SHA256\n{now}\n{scope}\n{hashlib.sha256(request.encode()).hexdigest()}"
+    for part in (*scope.split("/"), text):
         key = hmac.digest(key, part.encode(), "sha256")
     return {**headers, "authorization":
             f"AWS4-HMAC-SHA256 Credential={ACCESS_KEY}/{scope}, SignedHeaders={names}, Signature={key.hex()}"}
