@@ -64,6 +64,8 @@ void Health::add(Finding finding) {
 
 std::string command_for(const Finding& finding) {
   if (finding.kind == "stray-replicas") return "";  // The broker deletes them by itself.
+  // The causes of these are in the bucket, or in the brokers' settings for it.
+  if (finding.kind == "bucket-not-owned" || finding.kind == "backup-failing") return "";
   const std::map<std::string_view, const char*> by_kind{
       {"offline", "partition list --offline"},
       {"under-min-isr", "partition list --under-replicated"},

@@ -11,10 +11,6 @@
 namespace admin {
 namespace {
 
-base::Instant end_of(const Client& client, base::Duration timeout) {
-  return std::min(client.deadline(), client.now() + timeout);
-}
-
 std::vector<Message> offset_requests(const Client& client, const Leaders& leaders,
                                      std::int64_t timestamp) {
   std::map<std::int32_t, wire::ListOffsetsRequest> requests;
@@ -76,6 +72,10 @@ Try<Disks> disks_in(const Arrival& arrival, std::int32_t broker) {
 }
 
 }  // namespace
+
+base::Instant end_of(const Client& client, base::Duration timeout) {
+  return std::min(client.deadline(), client.now() + timeout);
+}
 
 io::Task<Try<wire::MetadataResponse>> fetch_metadata(Client& client, Client::TopicNames topics,
                                                      base::Duration timeout) {

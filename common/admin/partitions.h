@@ -25,6 +25,9 @@ inline bool is_under_replicated(const PartitionMetadata& partition) {
   return partition.isr_nodes.size() < partition.replica_nodes.size();
 }
 
+// Returns when `timeout` ends, or the client's deadline if that comes first.
+base::Instant end_of(const Client& client, base::Duration timeout);
+
 // Does what Client::metadata() does, but turns to another broker if the first is silent for
 // `timeout`.
 io::Task<Try<wire::MetadataResponse>> fetch_metadata(Client& client, Client::TopicNames topics,

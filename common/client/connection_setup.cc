@@ -19,6 +19,7 @@ namespace {
 // These are the keys from MoldauShareReceive to MoldauShareSubscribe.
 constexpr std::int16_t kFirstQueueApiKey = 20002;
 constexpr std::int16_t kLastQueueApiKey = 20005;
+constexpr std::int16_t kDescribeTiersApiKey = 20007;
 
 const wire::ApiVersionsResponse::ApiVersion* find_api(const wire::ApiVersionsResponse& response,
                                                       std::int16_t api_key) {
@@ -82,11 +83,13 @@ Try<std::int16_t> Connection::choose_version(std::int16_t api_key, Versions ours
   if (api_key == wire::MoldauAdminRequest::kApiKey) return ours.max;
   const bool is_for_queues = api_key >= kFirstQueueApiKey && api_key <= kLastQueueApiKey;
   // The finalized version can rise while the connection lives, so the broker checks that itself.
-  const auto knows_queues = [](const auto& feature) {
-    return feature.name == base::kLevelFeature && feature.max_version >= base::kQueueLevel;
+  const auto supports = [this](std::int16_t level) {
+    return std::ranges::any_of(capabilities_.supported_features, [level](const auto& feature) {
+      return feature.name == base::kLevelFeature && feature.max_version >= level;
+    });
   };
-  if (is_for_queues && std::ranges::any_of(capabilities_.supported_features, knows_queues))
-    return ours.max;
+  if (is_for_queues && supports(base::kQueueLevel)) return ours.max;
+  if (api_key == kDescribeTiersApiKey && supports(base::kTierLevel)) return ours.max;
   const std::string name(wire::name(static_cast<wire::ApiKey>(api_key)));
   std::string what = "broker " + address_.to_string();
   if (is_for_queues) {
