@@ -115,6 +115,22 @@ void add_config_options(CLI::App& command, DevOptions& options) {
       ->check(CLI::IsMember({"text", "json"}));
 }
 
+// Each of these options is short for --set with one key.
+void add_bucket_options(CLI::App& command, DevOptions& options) {
+  const auto add = [&](const std::string& name, const char* type, const char* help) {
+    const auto set = [&options, name](const std::string& value) {
+      options.sets.push_back(fmt::format("moldau.s3.{}={}", name, value));
+    };
+    command.add_option_function<std::string>("--s3-" + name, set, help)->type_name(type);
+  };
+  add("bucket", "NAME",
+      "Enable tiered storage and backups in this bucket. Credentials come from the AWS_* "
+      "variables");
+  add("endpoint", "URL", "The address of an S3 server other than AWS, such as MinIO");
+  add("region", "REGION", "The bucket's region (default: AWS_REGION, or us-east-1)");
+  add("prefix", "PREFIX", "What the keys of this cluster's objects begin with");
+}
+
 void add_restore_options(CLI::App& command, DevChoice& choice) {
   const auto set_point = [&choice](const std::vector<std::string>& values) {
     choice.restore = values.empty() ? "" : values.back();
@@ -156,6 +172,7 @@ void add_dev_command(CLI::App& root, Context& context) {
   CLI::App* command = root.add_subcommand("dev", "Run a node or a cluster on this machine");
   add_place_options(*command, *choice);
   add_config_options(*command, choice->node);
+  add_bucket_options(*command, choice->node);
   add_restore_options(*command, *choice);
   add_gateway_options(*command, choice->node.gateway);
   command->footer(
