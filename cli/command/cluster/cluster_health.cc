@@ -9,6 +9,7 @@
 #include "cli/text/table.h"
 #include "cli/text/wrap.h"
 #include "common/admin/health.h"
+#include "common/admin/tiers.h"
 #include "proto/methods.h"
 
 namespace cli {
@@ -36,6 +37,8 @@ Health examine(Context& context) {
   auto quorum = admin.try_call<proto::DescribeQuorumReply>(
       proto::methods::kDescribeQuorum, proto::DescribeQuorumRequest(), "quorum", kPatience);
   if (quorum) admin::add_quorum(*quorum, health);
+  Cluster& cluster = context.cluster();
+  cluster.run(admin::add_tier_findings(cluster.client(), health, kPatience));
   return health;
 }
 

@@ -12,6 +12,7 @@
 #include "cli/text/shared.h"
 #include "cli/text/table.h"
 #include "common/admin/partitions.h"
+#include "common/admin/tiers.h"
 
 namespace cli {
 namespace {
@@ -19,11 +20,15 @@ namespace {
 using MetadataTopic = wire::MetadataResponse::MetadataResponseTopic;
 using MetadataPartition = wire::MetadataResponse::MetadataResponsePartition;
 
+// When the bucket is down, every partition has nearly the same error.
+constexpr std::size_t kTierErrorsShownMax = 3;
+
 struct PartitionFacts {
   MetadataPartition metadata;
   std::optional<std::int64_t> start;
   std::optional<std::int64_t> end;
   std::optional<std::int64_t> size;  // of the leader's replica
+  std::optional<admin::PartitionTiers> tiers;
 };
 
 struct TopicFacts {
@@ -60,6 +65,17 @@ std::vector<PartitionFacts> gather_partitions(Cluster& cluster, const MetadataTo
   return facts;
 }
 
+void gather_tiers(Cluster& cluster, const std::string& topic,
+                  std::vector<PartitionFacts>& partitions) {
+  admin::Leaders leaders;
+  for (const PartitionFacts& each : partitions)
+    leaders[{topic, each.metadata.partition_index}] = each.metadata.leader_id;
+  const admin::Tiers tiers = cluster.run(admin::describe_tiers(cluster.client(), leaders));
+  for (PartitionFacts& each : partitions) {
+    if (const auto* found = tiers.find({topic, each.metadata.partition_index})) each.tiers = *found;
+  }
+}
+
 TopicFacts gather(const DescribeTopicOptions& options, Cluster& cluster,
                   const MetadataTopic& topic) {
   std::string name = topic.name.value_or("");
@@ -72,6 +88,9 @@ TopicFacts gather(const DescribeTopicOptions& options, Cluster& cluster,
   facts.metadata = topic;
   ConfigResource resource{ConfigResource::Kind::kTopic, name};
   facts.configs = read_configs(cluster, resource, {}, false);
+  const bool is_tiered = std::ranges::any_of(facts.configs, [](const auto& config) {
+    return config.name == "remote.storage.enable" && config.value == "true";
+  });
   if (!options.all_configs) {
     std::erase_if(facts.configs, [&](const auto& config) {
       return !is_own_config(resource, config.config_source);
@@ -82,11 +101,23 @@ TopicFacts gather(const DescribeTopicOptions& options, Cluster& cluster,
     if (options.under_replicated && !admin::is_under_replicated(partition.metadata)) return true;
     return options.unavailable && partition.metadata.leader_id >= 0;
   });
+  if (is_tiered) gather_tiers(cluster, name, facts.partitions);
   return facts;
 }
 
 Json json_of(const std::optional<std::int64_t>& number) {
   return number ? Json(*number) : Json(nullptr);
+}
+
+Json tiers_json(const admin::PartitionTiers& tiers) {
+  return {{"status", tiers.status()},
+          {"local_start_offset", json_of(tiers.local_start_offset)},
+          {"copied_offset", json_of(tiers.copied_offset)},
+          {"remote_bytes", json_of(tiers.remote_bytes)},
+          {"remote_segments", json_of(tiers.remote_segments)},
+          {"uncopied_bytes", json_of(tiers.uncopied_bytes)},
+          {"lag_ms", json_of(tiers.lag_ms)},
+          {"error", tiers.error ? Json(*tiers.error) : Json(nullptr)}};
 }
 
 Json topic_json(const TopicFacts& facts) {
@@ -108,6 +139,7 @@ Json topic_json(const TopicFacts& facts) {
          {"start_offset", json_of(partition.start)},
          {"end_offset", json_of(partition.end)},
          {"size_bytes", json_of(partition.size)}});
+    if (partition.tiers) partitions.back()["tiers"] = tiers_json(*partition.tiers);
   }
   Json json = {{"name", topic.name.value_or("")},
                {"topic_id", topic.topic_id.to_string()},
@@ -124,6 +156,38 @@ Json topic_json(const TopicFacts& facts) {
 
 std::string text_of(const std::optional<std::int64_t>& number) {
   return number ? std::to_string(*number) : "-";
+}
+
+std::string size_text(const std::optional<std::int64_t>& size) {
+  return size ? human_bytes(*size) : "-";
+}
+
+// It is empty unless the leader of some partition has described its tiers.
+std::string tiers_text(const std::vector<PartitionFacts>& partitions, bool color) {
+  if (std::ranges::none_of(partitions, [](const auto& each) { return each.tiers.has_value(); }))
+    return "";
+  Table table({{"PARTITION", true},
+               {"TIERING"},
+               {"LOCAL-START-OFFSET", true},
+               {"COPIED-OFFSET", true},
+               {"REMOTE-SEGMENTS", true},
+               {"REMOTE-SIZE", true},
+               {"NOT-COPIED", true}});
+  std::string errors;
+  std::size_t error_count = 0;
+  for (const PartitionFacts& partition : partitions) {
+    const std::int32_t index = partition.metadata.partition_index;
+    const auto tiers = partition.tiers.value_or(admin::PartitionTiers());
+    table.add({std::to_string(index), std::string(partition.tiers ? tiers.status() : "unknown"),
+               text_of(tiers.local_start_offset), text_of(tiers.copied_offset),
+               text_of(tiers.remote_segments), size_text(tiers.remote_bytes),
+               size_text(tiers.uncopied_bytes)});
+    if (tiers.error && ++error_count <= kTierErrorsShownMax)
+      errors += fmt::format("Partition {}: {}\n", index, escape_control(*tiers.error));
+  }
+  if (error_count > kTierErrorsShownMax)
+    errors += fmt::format("The JSON output has all {} errors.\n", error_count);
+  return "\n" + table.draw(color) + (errors.empty() ? "" : "\n" + errors);
 }
 
 std::string topic_text(const TopicFacts& facts, bool color) {
@@ -157,9 +221,10 @@ std::string topic_text(const TopicFacts& facts, bool color) {
                metadata.leader_id < 0 ? "none" : std::to_string(metadata.leader_id),
                std::to_string(metadata.leader_epoch), joined(metadata.replica_nodes),
                joined(metadata.isr_nodes), text_of(partition.start), text_of(partition.end),
-               partition.size ? human_bytes(*partition.size) : "-"});
+               size_text(partition.size)});
   }
-  return head.draw(color) + (table.empty() ? "" : "\n" + table.draw(color));
+  return head.draw(color) + (table.empty() ? "" : "\n" + table.draw(color)) +
+         tiers_text(facts.partitions, color);
 }
 
 }  // namespace
