@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "common/admin/groups.h"
+#include "common/admin/tiers.h"
 #include "common/text/quantity.h"
 #include "gateway/admin/controller_queries.h"
 
@@ -63,6 +64,7 @@ io::Task<Examination> examine(Context& context, const Cluster& cluster) {
       co_return Examination{co_await health_by_metadata(context, cluster), false};
     }
     result.health = std::move(*told);
+    co_await admin::add_tier_findings(context.reads, result.health, kBrokerTimeout);
   } else {
     result.health = co_await health_by_metadata(context, cluster);
   }

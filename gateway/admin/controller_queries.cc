@@ -183,6 +183,11 @@ std::string_view title_of(std::string_view kind) {
       {"controller-away", "A controller is down"},
       {"controller-not-joining", "A new controller does not answer"},
       {"no-controller", "No controller is active"},
+      {"tier-failing", "Segments cannot be copied to the bucket"},
+      {"tier-behind", "Uploads to the bucket are behind"},
+      {"tier-unknown", "The state of tiered storage is unknown"},
+      {"bucket-not-owned", "The cluster may not write to the bucket"},
+      {"backup-failing", "The backup of the metadata fails"},
   };
   for (const auto& [known, title] : kTitles) {
     if (known == kind) return title;

@@ -2,6 +2,7 @@
 // their offsets, sizes and configs.
 #include <algorithm>
 
+#include "common/admin/tiers.h"
 #include "common/text/quantity.h"
 #include "gateway/admin/routes.h"
 
@@ -18,6 +19,7 @@ struct Details {
   admin::PartitionOffsets ends;
   SizesByBroker sizes;
   TopicConfigs configs;
+  admin::Tiers tiers;
 
   std::optional<std::int64_t> records(const TopicPartition& where) const {
     const auto start = starts.find(where);
@@ -39,7 +41,7 @@ io::Task<Details> fetch_details(Context& context, const wire::MetadataResponse& 
   }
   admin::PartitionSelection selection(std::in_place);
   for (const auto& [where, leader] : leaders) (*selection)[where.first].push_back(where.second);
-  std::vector<std::string> names{"cleanup.policy", "retention.ms"};
+  std::vector<std::string> names{"cleanup.policy", "retention.ms", "remote.storage.enable"};
   Details details;
   std::vector<io::Task<void>> tasks;
   tasks.push_back(admin::store(
@@ -53,9 +55,14 @@ io::Task<Details> fetch_details(Context& context, const wire::MetadataResponse& 
   tasks.push_back(admin::store(
       fetch_topic_configs(context, std::move(configured), std::move(names), "Configs are missing"),
       &details.configs));
+  tasks.push_back(
+      admin::store(admin::describe_tiers(context.reads, leaders, kBrokerTimeout), &details.tiers));
   co_await admin::run_all(std::move(tasks));
   context.warnings.add("Offsets are missing", details.starts.errors);
   context.warnings.add("Offsets are missing", details.ends.errors);
+  // Otherwise the same leaders have been named already.
+  if (details.ends.errors.empty())
+    context.warnings.add("The state of tiered storage is missing", details.tiers.errors);
   co_return details;
 }
 
@@ -119,37 +126,62 @@ SortKey partition_key(const TopicPartition& where, const PartitionMetadata& part
 
 Json topic_json(const TopicMetadata& topic, const Details& details) {
   std::optional<std::int64_t> records = 0;
-  for (const PartitionMetadata& partition : topic.partitions)
-    add_to(records, details.records({name_of(topic), partition.partition_index}));
+  std::optional<std::int64_t> remote_size = 0;
+  std::int64_t failing_count = 0;
+  for (const PartitionMetadata& partition : topic.partitions) {
+    const TopicPartition where{name_of(topic), partition.partition_index};
+    add_to(records, details.records(where));
+    const admin::PartitionTiers* tiers = details.tiers.find(where);
+    add_to(remote_size, tiers != nullptr ? tiers->remote_bytes : std::nullopt);
+    if (tiers != nullptr && tiers->error) ++failing_count;
+  }
   const auto config = [&](const char* name) -> std::optional<std::string> {
     const auto configs = details.configs.find(name_of(topic));
     if (configs == details.configs.end() || !configs->second.contains(name)) return std::nullopt;
     return configs->second.at(name);
   };
-  return {{"name", name_of(topic)},
-          {"internal", is_internal(topic)},
-          {"partitions", topic.partitions.size()},
-          {"replication_factor", replication_factor(topic)},
-          {"under_replicated", std::ranges::count_if(topic.partitions, admin::is_under_replicated)},
-          {"offline", std::ranges::count_if(topic.partitions, admin::is_offline)},
-          {"records", or_null(records)},
-          {"size_bytes", or_null(topic_size(topic, details.sizes))},
-          {"cleanup_policy", or_null(config("cleanup.policy"))},
-          {"retention_ms", or_null(text::parse_integer(config("retention.ms").value_or("")))}};
+  Json json = {
+      {"name", name_of(topic)},
+      {"internal", is_internal(topic)},
+      {"partitions", topic.partitions.size()},
+      {"replication_factor", replication_factor(topic)},
+      {"under_replicated", std::ranges::count_if(topic.partitions, admin::is_under_replicated)},
+      {"offline", std::ranges::count_if(topic.partitions, admin::is_offline)},
+      {"records", or_null(records)},
+      {"size_bytes", or_null(topic_size(topic, details.sizes))},
+      {"cleanup_policy", or_null(config("cleanup.policy"))},
+      {"retention_ms", or_null(text::parse_integer(config("retention.ms").value_or("")))}};
+  if (config("remote.storage.enable") == "true") {
+    append_member(json, "tiers",
+                  Json{{"remote_bytes", or_null(remote_size)}, {"failing", failing_count}});
+  }
+  return json;
+}
+
+Json partition_tiers_json(const admin::PartitionTiers& tiers) {
+  return {{"status", tiers.status()},
+          {"local_start_offset", or_null(tiers.local_start_offset)},
+          {"copied_offset", or_null(tiers.copied_offset)},
+          {"remote_bytes", or_null(tiers.remote_bytes)},
+          {"uncopied_bytes", or_null(tiers.uncopied_bytes)},
+          {"error", or_null(tiers.error)}};
 }
 
 Json partition_json(const TopicPartition& where, const PartitionMetadata& partition,
                     const Details& details) {
-  return {{"partition", partition.partition_index},
-          {"leader", null_if_negative(partition.leader_id)},
-          {"leader_epoch", partition.leader_epoch},
-          {"replicas", partition.replica_nodes},
-          {"isr", partition.isr_nodes},
-          {"offline_replicas", partition.offline_replicas},
-          {"start_offset", or_null(details.starts.find(where))},
-          {"end_offset", or_null(details.ends.find(where))},
-          {"records", or_null(details.records(where))},
-          {"size_bytes", or_null(size_of(details.sizes, where))}};
+  Json json = {{"partition", partition.partition_index},
+               {"leader", null_if_negative(partition.leader_id)},
+               {"leader_epoch", partition.leader_epoch},
+               {"replicas", partition.replica_nodes},
+               {"isr", partition.isr_nodes},
+               {"offline_replicas", partition.offline_replicas},
+               {"start_offset", or_null(details.starts.find(where))},
+               {"end_offset", or_null(details.ends.find(where))},
+               {"records", or_null(details.records(where))},
+               {"size_bytes", or_null(size_of(details.sizes, where))}};
+  if (const admin::PartitionTiers* tiers = details.tiers.find(where))
+    append_member(json, "tiers", partition_tiers_json(*tiers));
+  return json;
 }
 
 }  // namespace

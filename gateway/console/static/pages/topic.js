@@ -1,4 +1,4 @@
-// One topic, with tabs for its records, partitions, consumers and configs.
+// One topic, with tabs for its records, partitions, consumers, configs and tiers.
 
 import { call, path } from "../lib/api.js";
 import { h } from "../lib/dom.js";
@@ -19,7 +19,10 @@ import { retention, topicHealth } from "./topics.js";
 /** @import { Topic } from "./topics.js" */
 /**
  * @typedef {{partition: number, leader: number | null, replicas: number[], isr: number[], offline_replicas: number[],
- *   start_offset: number | null, end_offset: number | null, records: number | null, size_bytes: number | null}} Partition
+ *   start_offset: number | null, end_offset: number | null, records: number | null, size_bytes: number | null,
+ *   tiers?: Tiers}} Partition
+ * @typedef {{status: string, local_start_offset: number | null, copied_offset: number | null,
+ *   remote_bytes: number | null, uncopied_bytes: number | null, error: string | null}} Tiers
  */
 
 const TABS = { records: "Records", partitions: "Partitions", consumers: "Consumers", configs: "Configs" };
@@ -112,8 +115,44 @@ function partitionList(view, topic) {
   });
 }
 
+/** @param {Partition} partition */
+function tierStatus({ tiers }) {
+  if (tiers?.status === "failing") return status("Failing", "bad");
+  if (tiers?.status === "copying") return status("Copying", "good");
+  if (tiers?.status === "read-only") return status("Read-only", "neutral");
+  return status(tiers?.status === "loading" ? "Loading" : "Unknown", "warning");
+}
+
+/** @param {View} view @param {Topic} topic */
+function tierList(view, topic) {
+  /** @type {import("../lib/table.js").Column<Partition>[]} */
+  const columns = [
+    { title: "Partition", sort: "partition", cell: (row) => row.partition },
+    { title: "Status", cell: tierStatus },
+    { title: "Start offset", kind: "number", cell: (row) => number(row.start_offset) },
+    { title: "Local from", kind: "number", cell: (row) => number(row.tiers?.local_start_offset ?? null) },
+    { title: "Copied up to", kind: "number", cell: (row) => number(row.tiers?.copied_offset ?? null) },
+    { title: "Local size", kind: "number", sort: "size", cell: (row) => bytes(row.size_bytes) },
+    { title: "Remote size", kind: "number", cell: (row) => bytes(row.tiers?.remote_bytes ?? null) },
+    { title: "Not copied", kind: "number", cell: (row) => bytes(row.tiers?.uncopied_bytes ?? null) },
+    { title: "Last error", cell: (row) => row.tiers?.error ?? "" },
+  ];
+  return list(view, {
+    label: "Tiers",
+    columns,
+    load: fromServer(view, path`/console/api/topics/${topic.name}/partitions`),
+    nothing: null,
+  });
+}
+
+/** @param {Topic} topic @returns {[string, string][]} */
+function sizes({ size_bytes: local, tiers }) {
+  return tiers ? [["Local size", bytes(local)], ["Remote size", bytes(tiers.remote_bytes)]] : [["Size", bytes(local)]];
+}
+
 /** @param {View} view @param {Topic} topic @param {string} tab */
 async function tabContent(view, topic, tab) {
+  if (tab === "tiers") return tierList(view, topic);
   if (tab === "partitions") return partitionList(view, topic);
   if (tab === "configs") return configList(view, path`/console/api/topics/${topic.name}/configs`);
   if (tab === "records") return recordBrowser(view, topic);
@@ -129,13 +168,14 @@ async function tabContent(view, topic, tab) {
 /** @param {View} view */
 export async function show(view) {
   const [, name, wanted] = view.parts;
-  const tab = Object.hasOwn(TABS, wanted) ? wanted : "records";
   /** @type {Topic & {warnings: string[]}} */
   const topic = await view.get(path`/console/api/topics/${name}`);
+  const labels = topic.tiers ? { ...TABS, tiers: "Tiers" } : TABS;
+  const tab = Object.hasOwn(labels, wanted) ? wanted : "records";
   return [
     pageHead(name, {
       back: ["Topics", ["topics"]],
-      badges: [topicHealth(topic), topic.internal && badge("Internal")],
+      badges: [topicHealth(topic), topic.internal && badge("Internal"), topic.tiers && badge("Tiered")],
       actions: [
         refreshButton(),
         changeButton("Delete records", () => emptyTopic(topic), { kind: "danger" }),
@@ -148,12 +188,12 @@ export async function show(view) {
     warningsOf(topic),
     stats([
       ["Records", number(topic.records)],
-      ["Size", bytes(topic.size_bytes)],
+      ...sizes(topic),
       ["Partitions", number(topic.partitions)],
       ["Replication factor", number(topic.replication_factor)],
       ["Retention", retention(topic)],
     ]),
-    tabs(["topics", name], TABS, tab),
+    tabs(["topics", name], labels, tab),
     later(tabContent(view, topic, tab)),
   ];
 }

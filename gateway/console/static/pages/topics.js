@@ -11,12 +11,13 @@ import { badge, changeButton, empty, link, pageHead, refreshButton, status } fro
 /**
  * @typedef {{name: string, internal: boolean, partitions: number, replication_factor: number, under_replicated: number,
  *   offline: number, records: number | null, size_bytes: number | null, cleanup_policy: string | null,
- *   retention_ms: number | null}} Topic
+ *   retention_ms: number | null, tiers?: {remote_bytes: number | null, failing: number}}} Topic
  */
 
 /** @param {Topic} topic */
-export function topicHealth({ offline, under_replicated: underReplicated }) {
+export function topicHealth({ offline, under_replicated: underReplicated, tiers }) {
   if (offline) return status(`${number(offline)} offline`, "bad");
+  if (tiers?.failing && !underReplicated) return status(`${number(tiers.failing)} not uploading`, "warning");
   return underReplicated ? status(`${number(underReplicated)} under-replicated`, "warning") : status("Healthy", "good");
 }
 
@@ -30,7 +31,8 @@ export function retention({ cleanup_policy: policy, retention_ms: milliseconds }
 /** @type {import("../lib/table.js").Column<Topic>[]} */
 export const topicColumns = [
   { title: "Name", kind: "name", sort: "name",
-    cell: ({ name, internal }) => [link(name, ["topics", name]), internal && [" ", badge("Internal")]] },
+    cell: ({ name, internal, tiers }) => [link(name, ["topics", name]), internal && [" ", badge("Internal")],
+      tiers && [" ", badge("Tiered")]] },
   { title: "Health", sort: "health", cell: topicHealth },
   { title: "Retention", kind: "nowrap", cell: retention },
   { title: "Partitions", kind: "number", sort: "partitions", cell: (topic) => number(topic.partitions) },
