@@ -86,6 +86,7 @@
 // clang-format off
 #define MOLDAU_OWN_HANDLERS(X)                              \
   X(moldau_admin, MoldauAdmin, 0, 0)                        \
+  X(moldau_describe_tiers, MoldauDescribeTiers, 0, 0)       \
   X(moldau_relocate, MoldauRelocate, 0, 0)                  \
   X(moldau_log_base, MoldauLogBase, 0, 0)                   \
   X(moldau_share_receive, MoldauShareReceive, 0, 0)         \

@@ -16,6 +16,7 @@
 #include "common/wire/msg/describe_share_group_offsets_request.h"
 #include "common/wire/msg/describe_transactions_request.h"
 #include "common/wire/msg/metadata_request.h"
+#include "common/wire/msg/moldau_describe_tiers_request.h"
 #include "common/wire/msg/offset_fetch_request.h"
 #include "common/wire/msg/share_group_describe_request.h"
 #include "common/wire/msg/streams_group_describe_request.h"
@@ -129,6 +130,8 @@ void fold_repeats(wire::DeleteShareGroupOffsetsRequest& request) {
 }
 
 void fold_repeats(wire::DescribeProducersRequest& request) { fold_partitions(request.topics); }
+
+void fold_repeats(wire::MoldauDescribeTiersRequest& request) { fold_partitions(request.topics); }
 
 void fold_repeats(wire::DescribeTransactionsRequest& request) {
   fold_equal(request.transactional_ids);

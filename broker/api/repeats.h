@@ -18,6 +18,7 @@ void fold_repeats(wire::DeleteShareGroupOffsetsRequest& request);
 void fold_repeats(wire::OffsetFetchRequest& request);
 void fold_repeats(wire::DescribeProducersRequest& request);
 void fold_repeats(wire::DescribeTransactionsRequest& request);
+void fold_repeats(wire::MoldauDescribeTiersRequest& request);
 
 // In other requests an item's answer is about as long as the item, or the handler folds them.
 template <class Request>

@@ -22,6 +22,8 @@
 #include "common/wire/msg/incremental_alter_configs_response.h"
 #include "common/wire/msg/list_offsets_request.h"
 #include "common/wire/msg/list_offsets_response.h"
+#include "common/wire/msg/moldau_describe_tiers_request.h"
+#include "common/wire/msg/moldau_describe_tiers_response.h"
 #include "common/wire/msg/offset_for_leader_epoch_request.h"
 #include "common/wire/msg/offset_for_leader_epoch_response.h"
 
@@ -97,6 +99,12 @@ bool guard(Context& context, wire::DeleteRecordsRequest& request,
 
 bool guard(Context& context, wire::DescribeProducersRequest& request,
            Reply<wire::DescribeProducersResponse>& reply) {
+  return remove_denied_topics(request, reply, by_name(context.may));
+}
+
+bool guard(Context& context, wire::MoldauDescribeTiersRequest& request,
+           Reply<wire::MoldauDescribeTiersResponse>& reply) {
+  if (request.include_problems && !context.may.cluster()) return deny(reply, kClusterDenied);
   return remove_denied_topics(request, reply, by_name(context.may));
 }
 

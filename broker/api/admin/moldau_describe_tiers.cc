@@ -1,0 +1,125 @@
+// MoldauDescribeTiers, version 0: both tiers of the partitions that this broker leads, and what
+// keeps it from using its bucket.
+#include <fmt/format.h>
+
+#include "broker/api/handlers.h"
+#include "broker/api/lookup.h"
+#include "broker/hosting/partition_table.h"
+#include "broker/tier/backup/backups.h"
+#include "broker/tier/tiering.h"
+#include "common/wire/msg/moldau_describe_tiers_request.h"
+#include "common/wire/msg/moldau_describe_tiers_response.h"
+#include "common/wire/tier_state.h"
+
+namespace broker::api {
+namespace {
+
+using TiersResponse = wire::MoldauDescribeTiersResponse;
+
+// An upload that has been due for this long is a problem, also if no request has failed.
+constexpr std::int64_t kUploadDelayMinutesMax = 5;
+// A problem names this many of its partitions, and counts the others.
+constexpr std::size_t kProblemPartitionsMax = 100;
+
+void describe_partition_tiers(Tiering* tiering, const base::Uuid& topic_id, Partition& partition,
+                              TiersResponse::PartitionResponse& out) {
+  const TierState state = partition.tier_state();
+  if (!state.is_tiered || tiering == nullptr) return;
+  if (!state.leads || state.is_unavailable) {
+    out.error_code = wire::ErrorCode::kNotLeaderOrFollower;
+    return;
+  }
+  out.state = std::to_underlying(wire::TierState::kLoading);
+  if (!state.awaits_manifest) out.local_start_offset = state.local_start.value();
+  const auto status = tiering->manifests().status(topic_id, out.partition_index);
+  if (!status) return;
+  if (!status->error.empty()) out.last_error = status->error;
+  out.lag_ms = status->lag_ms;
+  if (!status->is_loaded) return;
+  out.state =
+      std::to_underlying(partition.config()->remote_copy_disable ? wire::TierState::kReadOnly
+                                                                 : wire::TierState::kCopying);
+  if (state.copied) out.copied_offset = state.copied->value();
+  out.remote_bytes = static_cast<std::int64_t>(status->remote_bytes);
+  out.remote_segments = static_cast<std::int64_t>(status->remote_segments);
+  out.uncopied_bytes = static_cast<std::int64_t>(state.uncopied_bytes);
+}
+
+void count_in_problem(TiersResponse::Problem& problem, const tier::CopyStatus& status) {
+  ++problem.partition_count;
+  if (problem.partitions.size() < kProblemPartitionsMax)
+    problem.partitions.push_back({status.topic, status.partition});
+}
+
+void add_copy_problems(const tier::ManifestTable& manifests, const PartitionTable::Snapshot& table,
+                       std::vector<TiersResponse::Problem>& problems) {
+  TiersResponse::Problem failing{.kind = "tier-failing"};
+  for (const tier::CopyStatus& status : manifests.failing()) {
+    if (failing.message.empty()) {
+      failing.message =
+          "Segments stay on the disks, because they cannot be copied to the bucket. The last "
+          "error was: " +
+          status.error;
+    }
+    count_in_problem(failing, status);
+  }
+  TiersResponse::Problem behind{
+      .kind = "tier-behind",
+      .message = fmt::format("Segments have waited more than {} minutes for their upload. Look for "
+                             "an open transaction, a low quota for copying or a slow bucket.",
+                             kUploadDelayMinutesMax)};
+  const auto is_behind = [](const tier::CopyStatus& status) {
+    return status.lag_ms > kUploadDelayMinutesMax * 60'000;
+  };
+  for (const tier::CopyStatus& worst : manifests.by_topic()) {
+    const TopicPartitions* topic = is_behind(worst) ? table.find(worst.topic_id) : nullptr;
+    for (std::int32_t i = 0; topic != nullptr && i < std::ssize(topic->partitions); ++i) {
+      const auto status = manifests.status(topic->id, i);
+      if (status && status->error.empty() && is_behind(*status)) count_in_problem(behind, *status);
+    }
+  }
+  for (TiersResponse::Problem* each : {&failing, &behind}) {
+    if (each->partition_count > 0) problems.push_back(std::move(*each));
+  }
+}
+
+void add_backup_problems(tier::Backups& backups, std::vector<TiersResponse::Problem>& problems) {
+  if (const std::string why = backups.ownership().problem(); !why.empty()) {
+    problems.push_back(
+        {.kind = "bucket-not-owned", .message = "Nothing is uploaded or backed up. " + why});
+  } else if (const std::string error = backups.status().error; !error.empty()) {
+    problems.push_back(
+        {.kind = "backup-failing",
+         .message = "The backup of topics, users and group offsets is not being updated. The last "
+                    "error was: " +
+                    error});
+  }
+}
+
+}  // namespace
+
+void moldau_describe_tiers(Context& context, const wire::MoldauDescribeTiersRequest& request,
+                           Reply<wire::MoldauDescribeTiersResponse> reply) {
+  Tiering* tiering = context.node.tiering;
+  const auto table = context.node.partitions->snapshot();
+  TiersResponse response{.has_bucket = tiering != nullptr};
+  for (const auto& topic : request.topics) {
+    auto& out_topic = response.topics.emplace_back();
+    out_topic.name = topic.name;
+    for (const std::int32_t index : topic.partition_indexes) {
+      auto& out = out_topic.partitions.emplace_back();
+      out.partition_index = index;
+      const auto [partition, error] = find_partition(*table, topic.name, index);
+      out.error_code = error;
+      if (partition)
+        describe_partition_tiers(tiering, table->find(topic.name)->id, *partition, out);
+    }
+  }
+  if (request.include_problems && tiering != nullptr) {
+    add_backup_problems(tiering->backups(), response.problems);
+    add_copy_problems(tiering->manifests(), *table, response.problems);
+  }
+  reply(response);
+}
+
+}  // namespace broker::api
