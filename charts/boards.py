@@ -7,6 +7,7 @@ from health_row import HEALTH, unhealthy
 from link_board import LINKS
 from panels import NODE, graph, needs_quorum, number, quantile, rate, table
 from queue_rows import QUEUES, STREAMS
+from tier_board import TIERS
 
 # While a group moves, two brokers may report it. max() prefers a figure to NaN, which means unknown; sum() keeps NaN.
 LAG = ('max by (group, topic, partition) (label_replace(moldau_group_lag_records{$S,$G}, "group", "(unreported groups)", '
@@ -237,5 +238,6 @@ BOARDS = {
     "groups": ("Moldau / Consumer groups", "group", GROUPS),
     "gateway": ("Moldau / Gateway", "gateway", GATEWAY),
     "links": ("Moldau / Cluster links", "cluster", LINKS),
+    "tiers": ("Moldau / Tiered storage", "cluster", TIERS),
     "operator": ("Moldau / Operator", "operator", OPERATOR),
 }

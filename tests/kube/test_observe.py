@@ -14,7 +14,7 @@ from kube.test_links import link
 from kube.world import SYSTEM, ready, until
 from observe import screen
 from observe.prometheus import Prometheus
-from observe.rules import NOT_METRICS, OF_CONNECTORS, SELECTOR, rules, write_without_delays
+from observe.rules import NOT_METRICS, OF_CONNECTORS, OF_TIERS, SELECTOR, rules, write_without_delays
 
 
 def discovered(world):
@@ -77,7 +77,7 @@ class Watched:
     def alert_metrics(self):
         return {f"{name} {selector}": selector for name, expression in rules()
                 for selector in SELECTOR.findall(expression)
-                if selector not in NOT_METRICS and not selector.startswith(OF_CONNECTORS)}
+                if selector not in NOT_METRICS and not selector.startswith((OF_CONNECTORS, *OF_TIERS))}
 
     def fires(self, *names):
         until(f"{names} fire", 90, lambda: set(names) <= self.prometheus.firing(), every=1,
@@ -87,6 +87,7 @@ class Watched:
 def boards(watched):
     """All boards and all alerts' metrics."""
     count = watched.ask_all({what: question for name in import_script("charts/dashboards.py").BOARDS
+                             if name != "tiers"  # This cluster has no bucket. tests/observe checks that board.
                              for what, question in watched.panels(name).items()})
     return count, watched.ask_all(watched.alert_metrics())
 

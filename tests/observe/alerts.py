@@ -78,6 +78,16 @@ def connector(metric: str, values: str, state: str = "", name: str = "orders") -
     return operator(f"moldau_operator_connector_{metric}", values, more)
 
 
+def tier(metric: str, values: str) -> tuple[str, str]:
+    return (f"moldau_{metric}{{{NODE}}}", values)
+
+
+def filling(free: int, delay: str) -> list[tuple[str, str]]:
+    """What cannot be freed grows by one byte a second, and the leader that is behind is another broker."""
+    leader = f'moldau_tier_copy_lag_seconds{{{NODE.replace("broker-1", "broker-2")},topic="events"}}'
+    return [tier("log_directory_free_bytes", f"{free}x60"), tier("tier_uncopied_bytes", "0+60x60"), (leader, delay)]
+
+
 FIRES = {
     "MoldauOfflinePartitions": ([ailing("offline", 3)], 1, [ailing("offline", 0)]),
     "MoldauPartitionsUnderMinIsr": ([ailing("under_min_isr", 3)], 2, [ailing("under_min_isr", 0)]),
@@ -139,6 +149,16 @@ FIRES = {
                                [link("groups_age_seconds", 5), link("groups_behind", 7), *link_topics(4, 0)]),
     "MoldauLinkTopicsSkipped": ([link("topics_skipped", 1), link("paused", 0)], 15,
                                 [link("topics_skipped", 0), link("paused", 0)]),
+    "MoldauTierUploadsStalled": ([tier("tier_copy_lag_seconds", "301x60")], 5,
+                                 [tier("tier_copy_lag_seconds", "0 200 400 " * 20)]),
+    "MoldauTierDiskWillFill": (filling(7000, "0+60x60"), 5, filling(7000, "30x60")),
+    "MoldauTierRecordsDropped": ([tier("tier_dropped_records_total", "0 0 9 9x57")], 2,
+                                 [tier("tier_dropped_records_total", "9x60")]),
+    "MoldauTierReadsFailing": ([tier("tier_read_errors_total", "0+2x60")], 11,
+                               [tier("tier_read_errors_total", "0 0 9 9x57")]),
+    "MoldauTierUnknownTopics": ([tier("tier_unknown_topics", "2x60")], 15, [tier("tier_unknown_topics", "0x60")]),
+    "MoldauBucketNotOwned": ([tier("s3_owner", "0x60")], 5, [tier("s3_owner", "0 0 1x58")]),
+    "MoldauBackupStale": ([tier("s3_backup_age_seconds", "901x60")], 5, [tier("s3_backup_age_seconds", "60x60")]),
     "MoldauOperatorDown": ([operator("moldau_operator_leader", "0x60")], 5, [operator("moldau_operator_leader", "1x60")]),
     "MoldauReconcileFailing": ([operator("moldau_operator_reconcile_errors_total", "0+2x60", ',kind="Cluster"')], 17,
                                [operator("moldau_operator_reconcile_errors_total", "7x60", ',kind="Cluster"')]),

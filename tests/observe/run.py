@@ -25,8 +25,8 @@ from harness.process import kill_all, spawn
 from harness.suite import Suite
 from harness.tree import ROOT, import_script
 from harness.wait import until
-from observe import alerts, link, prometheus, queues, screen, test_connect, test_schema, test_status, test_values
-from observe.rules import NOT_METRICS, OF_CONNECTORS, RULES, SELECTOR, rules, write_without_delays
+from observe import alerts, link, prometheus, queues, screen, test_connect, test_schema, test_status, test_values, tiers
+from observe.rules import NOT_METRICS, OF_CONNECTORS, OF_TIERS, RULES, SELECTOR, rules, write_without_delays
 from observe.screen import CLUSTER, NAMESPACE, VARIABLES, Screen, dashboard, labels_of
 
 dashboards = import_script("charts/dashboards.py")
@@ -45,6 +45,7 @@ FAULTS = {
     "gateway": {"MoldauGatewayDown"},
     "queue": {"MoldauDeadLettersBlocked"},
     "source": {"MoldauLinkSourceUnreachable"},
+    "bucket": {"MoldauBucketNotOwned"},
 }
 
 
@@ -126,10 +127,13 @@ class Watched:
         settings = {"moldau.metrics.kafka.names": "true", **queues.SETTINGS}
         self.dev = Dev(folder, os.path.join(binaries, "moldau"), settings, flags=THREE_AND_THREE)
         self.folder, self.binaries, self.more = folder, binaries, more
-        self.gateway = self.load = self.prometheus = self.plain = self.slow = self.source = None
+        self.gateway = self.load = self.prometheus = self.plain = self.slow = self.source = self.bucket = None
 
     def start(self):
+        self.bucket = tiers.start_bucket(self.dev, self.folder)
         self.dev.start()
+        if self.bucket:
+            tiers.fill_topic(self.dev)
         self.load = spawn([deps.python(), os.path.join(HERE, "load.py"), self.dev.all_brokers()], stdin=subprocess.PIPE,
                           stdout=subprocess.PIPE, text=True)
         equal(self.load.stdout.readline(), "under load\n", "the load")
@@ -147,6 +151,9 @@ class Watched:
         # A broker's scrape can wait five seconds for its peers, which Prometheus's default timeout allows.
         self.slow = prometheus.Prometheus(os.path.join(self.folder, "slow"), [], targets, "10s")
         self.slow.start()
+
+    def boards(self) -> list[str]:
+        return [name for name in dashboards.BOARDS if name != "tiers" or self.bucket]
 
     def has_data(self, expression):
         return any(math.isfinite(value) for _, value in self.prometheus.ask(expression))
@@ -190,7 +197,7 @@ def plain_scrape_is_enough(watched):
     plain = copy.copy(watched)
     plain.prometheus = watched.plain
     equal([node_label(watched, NAMESPACE, CLUSTER), node_label(plain, "", "")], ["pod", "instance"], "names of nodes")
-    return ", ".join(panels_have_data(plain, name, screen.PLAIN_VARIABLES) for name in dashboards.BOARDS if name != "operator")
+    return ", ".join(panels_have_data(plain, name, screen.PLAIN_VARIABLES) for name in watched.boards() if name != "operator")
 
 
 def reference_is_whole(watched):
@@ -207,7 +214,7 @@ def alerts_have_data(watched, of_operator):
         for selector in SELECTOR.findall(expression):
             if selector.startswith("moldau_tls_"):
                 continue  # this cluster is unsecured: tests/kube asks a secured one
-            if selector.startswith(OF_CONNECTORS):
+            if selector.startswith(OF_CONNECTORS) or (selector.startswith(OF_TIERS) and not watched.bucket):
                 continue
             if selector not in NOT_METRICS and selector.startswith("moldau_operator") == of_operator:
                 questions[f"{name} {selector}"] = selector
@@ -318,6 +325,11 @@ def the_source_dies(watched: Watched) -> str:
     return watched.until_firing(FAULTS["source"])
 
 
+def the_bucket_dies(watched: Watched) -> str:
+    tiers.lose_bucket(watched.bucket, watched.prometheus)
+    return watched.until_firing(FAULTS["bucket"])
+
+
 def told(watched, test):
     """A failure says what the foreground said: which node died, and when."""
     try:
@@ -333,7 +345,7 @@ def run_cluster(suite, binaries, more):
         try:
             if suite.run("observe: a cluster under load is scraped", watched.start) is not True:
                 return
-            boards = [name for name in dashboards.BOARDS if name != "operator" or "operator" in scraped]
+            boards = [name for name in watched.boards() if name != "operator" or "operator" in scraped]
             for name in boards:
                 suite.run(f"observe: every panel of {name} has data", lambda name=name: panels_have_data(watched, name))
             suite.run("observe: a plain scrape fills the boards", lambda: plain_scrape_is_enough(watched))
@@ -346,6 +358,7 @@ def run_cluster(suite, binaries, more):
                                ("a dead letter is blocked", a_dead_letter_is_blocked),
                                ("a link's source dies", the_source_dies), ("a broker dies", a_broker_dies),
                                ("a broker restarts again and again", a_broker_restarts),
+                               ("the bucket dies", the_bucket_dies),
                                ("a controller dies", a_controller_dies), ("the quorum is lost", the_quorum_is_lost),
                                ("the gateway dies", the_gateway_dies)):
                 suite.run(f"observe: alerts: {name}", lambda test=test: told(watched, test))

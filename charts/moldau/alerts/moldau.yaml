@@ -380,6 +380,74 @@ groups:
           description: "They match its patterns but are not copied, so a failover would lack their records."
           runbook: docs/operations/alerts.md#moldaulinktopicsskipped
           runbook_url: docs/operations/alerts.md#moldaulinktopicsskipped
+  - name: moldau-tiers
+    rules:
+      - alert: MoldauTierUploadsStalled
+        expr: max by (namespace, moldau_cluster, pod) (moldau_tier_copy_lag_seconds) > 300
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Uploads of {{ $labels.pod }} to the bucket are {{ $value | humanizeDuration }} behind"
+          description: "Segments stay on the disks until they are copied. `moldau cluster health` names the cause."
+          runbook: docs/operations/alerts.md#moldautieruploadsstalled
+          runbook_url: docs/operations/alerts.md#moldautieruploadsstalled
+      # A follower's disk fills too, so the delay of any leader in the cluster counts.
+      - alert: MoldauTierDiskWillFill
+        expr: >-
+          min by (namespace, moldau_cluster, pod) (moldau_log_directory_free_bytes)
+          / (max by (namespace, moldau_cluster, pod) (deriv(moldau_tier_uncopied_bytes[10m])) > 0) < 7200
+          and on (namespace, moldau_cluster) max by (namespace, moldau_cluster) (moldau_tier_copy_lag_seconds) > 120
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "The disk of {{ $labels.pod }} is full in {{ $value | humanizeDuration }} unless uploads resume"
+          description: "The broker then refuses writes or drops records. Repair the access to the bucket, or expand the volume."
+          runbook: docs/operations/alerts.md#moldautierdiskwillfill
+          runbook_url: docs/operations/alerts.md#moldautierdiskwillfill
+      - alert: MoldauTierRecordsDropped
+        expr: sum by (namespace, moldau_cluster, pod) (increase(moldau_tier_dropped_records_total[15m])) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.pod }} has dropped records that were not in the bucket"
+          description: "Its disk was full, and the topic has moldau.remote.when.full=drop-oldest. The broker's log names the offsets."
+          runbook: docs/operations/alerts.md#moldautierrecordsdropped
+          runbook_url: docs/operations/alerts.md#moldautierrecordsdropped
+      - alert: MoldauTierReadsFailing
+        expr: sum by (namespace, moldau_cluster, pod) (rate(moldau_tier_read_errors_total[5m])) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.pod }} fails to read from the bucket"
+          description: "Consumers of older records do not advance. The broker's log names the object and the cause."
+          runbook: docs/operations/alerts.md#moldautierreadsfailing
+          runbook_url: docs/operations/alerts.md#moldautierreadsfailing
+      - alert: MoldauTierUnknownTopics
+        expr: max by (namespace, moldau_cluster) (moldau_tier_unknown_topics) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The bucket has {{ $value }} topics that {{ $labels.moldau_cluster }} does not know"
+          description: "Their objects are deleted after moldau.s3.backup.retention.ms."
+          runbook: docs/operations/alerts.md#moldautierunknowntopics
+          runbook_url: docs/operations/alerts.md#moldautierunknowntopics
+      - alert: MoldauBucketNotOwned
+        expr: count by (namespace, moldau_cluster) (moldau_s3_owner == 0) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} brokers of {{ $labels.moldau_cluster }} may not write to the bucket"
+          description: "The bucket is unreachable, or another cluster owns the prefix. Nothing is uploaded or backed up."
+          runbook: docs/operations/alerts.md#moldaubucketnotowned
+          runbook_url: docs/operations/alerts.md#moldaubucketnotowned
+      - alert: MoldauBackupStale
+        expr: max by (namespace, moldau_cluster) (moldau_s3_backup_age_seconds) > 900
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The backup of {{ $labels.moldau_cluster }} is {{ $value | humanizeDuration }} old"
+          description: "A restore would lack the changes of topics, users, ACLs and group offsets in that period."
+          runbook: docs/operations/alerts.md#moldaubackupstale
+          runbook_url: docs/operations/alerts.md#moldaubackupstale
   - name: moldau-operator
     rules:
       - alert: MoldauOperatorDown

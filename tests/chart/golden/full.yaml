@@ -176,6 +176,27 @@ data:
 apiVersion: v1
 kind: ConfigMap
 metadata:
+  name: moldau-dashboard-tiers
+  namespace: monitoring
+  labels:
+    app.kubernetes.io/name: moldau
+    app.kubernetes.io/instance: moldau
+    app.kubernetes.io/component: operator
+    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/part-of: moldau
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: moldau-0.3.0
+    grafana_dashboard: "1"
+  annotations:
+    grafana_folder: Moldau
+data:
+  moldau-tiers.json: |-
+    # charts/moldau/dashboards
+---
+# Source: moldau/templates/dashboards.yaml
+apiVersion: v1
+kind: ConfigMap
+metadata:
   name: moldau-dashboard-topics
   namespace: monitoring
   labels:
