@@ -13,11 +13,12 @@ import * as pages from "./test_pages.mjs";
 import * as queues from "./test_queues.mjs";
 import * as records from "./test_records.mjs";
 import * as safety from "./test_safety.mjs";
+import * as tiers from "./test_tiers.mjs";
 
 const [executablePath, packages, logs] = process.argv.slice(2);
 const require = createRequire(`${packages}/`);
 const groups = { ...pages.groups, ...administration.groups, ...records.groups, ...safety.groups, ...links.groups,
-  ...connect.groups, ...queues.groups };
+  ...connect.groups, ...queues.groups, ...tiers.groups };
 const browser = await require("playwright-core").chromium.launch({
   executablePath,
   args: ["--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking",

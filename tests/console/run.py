@@ -24,6 +24,7 @@ from harness import deps
 from harness.checks import check
 from harness.cluster import Cluster, Commands
 from harness.gateway import Gateway
+from harness.minio import Minio
 from harness.process import spawn
 from harness.suite import Suite
 from harness.wait import until
@@ -153,6 +154,25 @@ def test_queues(browser: Browser, stack: Stack, screenshots: Path | None) -> Non
     node.kill()
 
 
+def test_tiers(browser: Browser, stack: Stack, screenshots: Path | None) -> None:
+    minio = Minio(stack.new_folder(), "old-records")
+    minio.start()
+    node = stack.new_node({**minio.settings(), "remote.log.manager.task.interval.ms": "100"})
+    node.start()
+    commands = Commands(str(stack.binaries), node.bootstrap)
+    commands.run("topic", "create", "events", "-c", "remote.storage.enable=true", "-c", "moldau.remote.upload.max.ms=1000")
+    with running(stack.new_gateway(node.bootstrap)) as gateway:
+        def tiers() -> Any:
+            return gateway.call("GET", "/console/api/topics/events/partitions")["items"][0].get("tiers", {})
+        commands.run("produce", "events", lines="one\ntwo\n")
+        until("the upload", 60, lambda: tiers().get("copied_offset") == 2)
+        minio.kill()
+        commands.run("produce", "events", lines="three\n")
+        until("the error", 60, lambda: tiers().get("error"))
+        browser.run_group("tiers", url=gateway.url, bucket=minio.bucket, screenshots=screenshots and str(screenshots))
+    node.kill()
+
+
 def test_worker(browser: Browser, stack: Stack, screenshots: Path | None) -> None:
     with real_worker(stack) as (worker, gateway):
         visit = functools.partial(browser.run, "worker", url=gateway.url, screenshots=screenshots and str(screenshots))
@@ -187,12 +207,15 @@ def main() -> int:
             if arguments.picture:
                 browser.run("manual", "picture", url=start_shop(stack)[1].url, file=str(arguments.picture))
                 return 0
-            if browser.wants(*set(browser.tests) - {"manual", "secured", "large", "connect", "worker", "queues"}):
+            apart = {"manual", "secured", "large", "connect", "worker", "queues", "tiers"}
+            if browser.wants(*set(browser.tests) - apart):
                 test_shop(browser, stack, arguments.screenshots)
             if browser.wants("secured"):
                 test_secured(browser, stack, arguments.screenshots)
             if browser.wants("queues"):
                 test_queues(browser, stack, arguments.screenshots)
+            if browser.wants("tiers"):
+                test_tiers(browser, stack, arguments.screenshots)
             if browser.wants("connect"):
                 test_connect(browser, stack, arguments.screenshots)
             suite.run("connect: a real worker, alive and killed",
