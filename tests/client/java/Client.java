@@ -9,6 +9,7 @@ import java.util.TreeMap;
 import java.util.concurrent.Future;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.admin.NewTopic;
@@ -162,14 +163,23 @@ public class Client {
         }
     }
 
+    // tests/tiered moves all records to the bucket between the two phases.
+    boolean isTiered(Admin admin) throws Exception {
+        ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, topic);
+        Config configs = admin.describeConfigs(List.of(resource)).all().get().get(resource);
+        return configs.get("remote.storage.enable").value().equals("true");
+    }
+
     void configs(Admin admin) throws Exception {
         ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, topic);
         ConfigEntry before = admin.describeConfigs(List.of(resource)).all().get().get(resource).get("retention.ms");
         check(before.value().equals("3600000"), "retention.ms as created");
         check(before.source() == ConfigEntry.ConfigSource.DYNAMIC_TOPIC_CONFIG, "its source");
-        admin.incrementalAlterConfigs(Map.of(resource, List.of(
-            new AlterConfigOp(new ConfigEntry("retention.ms", "7200000"), AlterConfigOp.OpType.SET),
-            new AlterConfigOp(new ConfigEntry("cleanup.policy", "compact"), AlterConfigOp.OpType.APPEND)))).all().get();
+        List<AlterConfigOp> changes = new ArrayList<>();
+        changes.add(new AlterConfigOp(new ConfigEntry("retention.ms", "7200000"), AlterConfigOp.OpType.SET));
+        boolean compacts = !isTiered(admin);  // A tiered topic cannot be compacted.
+        if (compacts) changes.add(new AlterConfigOp(new ConfigEntry("cleanup.policy", "compact"), AlterConfigOp.OpType.APPEND));
+        admin.incrementalAlterConfigs(Map.of(resource, changes)).all().get();
         var after = admin.describeConfigs(List.of(resource)).all().get().get(resource);
         for (int i = 0; i < 50 && !after.get("retention.ms").value().equals("7200000"); i++) {
             Thread.sleep(100);  // Kafka answers before its brokers have applied a change
@@ -177,7 +187,7 @@ public class Client {
         }
         check(after.get("retention.ms").value().equals("7200000"), "retention.ms as altered");
         List<String> policies = Arrays.asList(after.get("cleanup.policy").value().split(","));
-        check(policies.contains("compact") && policies.contains("delete"), "cleanup.policy is " + policies);
+        check(policies.contains("compact") == compacts && policies.contains("delete"), "cleanup.policy is " + policies);
         admin.incrementalAlterConfigs(Map.of(resource, List.of(
             new AlterConfigOp(new ConfigEntry("cleanup.policy", ""), AlterConfigOp.OpType.DELETE)))).all().get();
         done("configs");
@@ -193,8 +203,9 @@ public class Client {
         check(sum(admin, OffsetSpec.latest()) == total, "ends of the partitions");
         check(sum(admin, OffsetSpec.earliest()) == 0, "starts of the partitions");
         check(sum(admin, OffsetSpec.forTimestamp(1)) == 0, "first offsets after 1970");
-        check(sum(admin, OffsetSpec.earliestLocal()) == 0, "local starts of the partitions");
-        check(sum(admin, OffsetSpec.maxTimestamp()) > 0, "offsets of the latest timestamps");
+        check(sum(admin, OffsetSpec.earliestLocal()) == (isTiered(admin) ? total : 0), "local starts of the partitions");
+        // Kafka searches only local segments for the latest timestamp.
+        check(isTiered(admin) || sum(admin, OffsetSpec.maxTimestamp()) > 0, "offsets of the latest timestamps");
         done("list-offsets");
         TopicPartition zero = new TopicPartition(topic, 0);
         long low = admin.deleteRecords(Map.of(zero, RecordsToDelete.beforeOffset(5))).lowWatermarks().get(zero).get()

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Copies Apache Kafka's jars from Maven Central into a cache, once.
-# Usage: fetch.sh [pom|ecosystem|avro|flink|oldest|debezium]    Prints the folder of jars. KAFKA_LIB overrides that of pom.xml (the default);
+# Usage: fetch.sh [pom|ecosystem|avro|flink|oldest|debezium|tiered]    Prints the folder of jars. KAFKA_LIB overrides that of pom.xml (the default);
 # ecosystem.xml's holds all of pom.xml's jars too.
 set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
@@ -10,7 +10,7 @@ cached=${MOLDAU_TESTS_CACHE:-$HOME/.cache/moldau-tests}/kafka-$version
 case $pom in
   pom) lib=${KAFKA_LIB:-$cached/lib} ;;
   ecosystem) lib=$cached/ecosystem ;;
-  avro | flink | oldest | debezium) lib=$cached/$pom ;;
+  avro | flink | oldest | debezium | tiered) lib=$cached/$pom ;;
   *) echo "fetch.sh: no $pom.xml" >&2; exit 2 ;;
 esac
 if [ ! -e "$lib/.complete" ]; then
