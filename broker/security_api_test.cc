@@ -36,6 +36,8 @@
 #include "common/wire/msg/list_groups_response.h"
 #include "common/wire/msg/moldau_admin_request.h"
 #include "common/wire/msg/moldau_admin_response.h"
+#include "common/wire/msg/moldau_describe_tiers_request.h"
+#include "common/wire/msg/moldau_describe_tiers_response.h"
 #include "common/wire/msg/offset_commit_request.h"
 #include "common/wire/msg/offset_commit_response.h"
 #include "common/wire/msg/offset_fetch_request.h"
@@ -219,6 +221,25 @@ TEST_F(Guards, SeparateReadingFromChangingTheCluster) {
                              proto::methods::kPreviewLink.name, proto::methods::kVerifyLink.name}) {
     EXPECT_EQ(error_of(method), ErrorCode::kClusterAuthorizationFailed) << method;
   }
+}
+
+// Goal: a partition's tiers need Describe on its topic, and a broker's problems, which name any
+// topic, need it on the cluster. Method: ask for both, and repeat a partition.
+TEST_F(Guards, ProtectTheDescriptionOfTiers) {
+  for (const char* name : {"hidden", "visible"}) create_topic(name, 1);
+  allow(Operation::kDescribe, Resource::kTopic, "visible");
+  enforce();
+  wire::MoldauDescribeTiersRequest request{.topics = {{"visible", {0, 0}}, {"hidden", {0}}}};
+  ErrorsByName errors;
+  for (const auto& topic : call<wire::MoldauDescribeTiersResponse>(request, 0).topics) {
+    ASSERT_EQ(topic.partitions.size(), 1U);
+    errors[topic.name] = topic.partitions[0].error_code;
+  }
+  EXPECT_EQ(errors, (ErrorsByName{{"hidden", ErrorCode::kTopicAuthorizationFailed},
+                                  {"visible", ErrorCode::kNone}}));
+  request.include_problems = true;
+  EXPECT_EQ(call<wire::MoldauDescribeTiersResponse>(request, 0).error_code,
+            ErrorCode::kClusterAuthorizationFailed);
 }
 
 class ClientQuotas : public NodeTest {
