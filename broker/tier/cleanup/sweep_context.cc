@@ -1,0 +1,112 @@
+#include "broker/tier/cleanup/sweep_context.h"
+
+#include <type_traits>
+#include <utility>
+
+#include "common/base/timer_wheel.h"
+#include "common/meta/bucket.h"
+
+namespace broker::tier {
+
+SweepContext::SweepContext(CleanupSetup setup, CleanupStats& counters)
+    : CleanupSetup(std::move(setup)), stats(counters) {}
+
+SweepContext::~SweepContext() { *alive_ = false; }
+
+// Two brokers may both believe it for a moment, which does no harm.
+bool SweepContext::is_in_charge() const {
+  const meta::ImagePtr now = image();
+  const meta::Bucket* bucket = now->bucket();
+  if (bucket == nullptr || bucket->generation == 0 || bucket->is_restoring()) return false;
+  for (const auto& [id, broker] : now->brokers()) {
+    if (broker->live()) return id == broker_id && may_write();
+  }
+  return false;
+}
+
+template <class Request, class T>
+io::Task<Swept<T>> SweepContext::send(void (io::ObjectStore::*operation)(Request, io::Executor&,
+                                                                         io::ObjectStore::Done<T>),
+                                      Request request) {
+  if (!is_in_charge()) co_return std::unexpected(SweepFailure::kInterrupted);
+  auto result = co_await io::Callback<io::ObjectResult<T>>([&](auto resume) {
+    (store.*operation)(std::move(request), executor,
+                       [alive = alive_, resume = std::move(resume)](auto answer) mutable {
+                         if (*alive) resume(std::move(answer));
+                       });
+  });
+  if (!result) co_return std::unexpected(on_error(result.error()));
+  is_unavailable_ = false;
+  if constexpr (std::is_void_v<T>) {
+    co_return Swept<>();
+  } else {
+    co_return std::move(*result);
+  }
+}
+
+SweepFailure SweepContext::on_error(const io::ObjectError& error) {
+  // A leader may have replaced the manifest since it was listed.
+  if (error.kind == io::ObjectError::Kind::kNoSuchKey) return SweepFailure::kSkipped;
+  if (error.kind != io::ObjectError::Kind::kUnavailable) return skip(error.message).error();
+  ++stats.errors;
+  if (!std::exchange(is_unavailable_, true)) {
+    diag.warn("tier", "The cleanup waits for the bucket.", {{"error", error.message}});
+  }
+  return SweepFailure::kInterrupted;
+}
+
+std::unexpected<SweepFailure> SweepContext::skip(const std::string& why) {
+  ++stats.errors;
+  diag.warn("tier", "The cleanup skips some objects until its next pass.", {{"error", why}});
+  return std::unexpected(SweepFailure::kSkipped);
+}
+
+io::Task<Swept<io::ObjectListing>> SweepContext::list(io::ListObjects request) {
+  auto listing = co_await send(&io::ObjectStore::list, std::move(request));
+  if (listing) bucket_time_ms_ = listing->store_time_ms.value_or(clock.wall_ms());
+  co_return listing;
+}
+
+io::Task<Swept<std::string>> SweepContext::get(std::string key, std::uint64_t bytes_max) {
+  auto object = co_await send(&io::ObjectStore::get,
+                              io::GetObject{.key = std::move(key), .bytes_max = bytes_max});
+  if (!object) co_return std::unexpected(object.error());
+  co_return std::move(object->bytes);
+}
+
+io::Task<Swept<>> SweepContext::put_empty(std::string key) {
+  return send(&io::ObjectStore::put, io::PutObject{.key = std::move(key)});
+}
+
+io::Task<Swept<>> SweepContext::remove(std::vector<std::string> keys) {
+  const std::size_t count = keys.size();
+  if (count == 0) co_return Swept<>();
+  const auto removed = co_await send(&io::ObjectStore::remove, io::DeleteObjects{std::move(keys)});
+  if (removed) stats.deleted_objects += count;
+  co_return removed;
+}
+
+io::Task<Swept<>> SweepContext::abort_uploads(std::string folder, std::int64_t age_min_ms) {
+  const auto aborted = co_await send(&io::ObjectStore::abort_uploads,
+                                     io::AbortUploads{std::move(folder), span_of(age_min_ms)});
+  if (!aborted) co_return std::unexpected(aborted.error());
+  stats.aborted_uploads += *aborted;
+  co_return Swept<>();
+}
+
+// The timer is in the coroutine's frame, so destroying the coroutine cancels it.
+io::Task<void> SweepContext::sleep_until(base::Instant when) {
+  base::Timer timer;
+  io::Callback<bool>::Resume wake;
+  co_await io::Callback<bool>([&](auto resume) {
+    wake = std::move(resume);
+    timer.on_fire([&] {
+      executor.post([alive = alive_, due = std::move(wake)]() mutable {
+        if (*alive) due(true);
+      });
+    });
+    executor.timers().set(timer, when);
+  });
+}
+
+}  // namespace broker::tier
