@@ -1,0 +1,132 @@
+#include "broker/tier/cleanup/orphan_sweep.h"
+
+#include <algorithm>
+#include <iterator>
+#include <memory>
+#include <utility>
+
+#include "broker/tier/cleanup/limits.h"
+#include "broker/tier/core/orphans.h"
+#include "common/meta/bucket.h"
+
+namespace broker::tier {
+
+io::Task<Swept<>> OrphanSweep::run() {
+  for (bool has_more = true; has_more;) {
+    const auto listing = co_await context_.list(
+        {.prefix = context_.config.prefix, .delimiter = "/", .start_after = start_after_});
+    if (!listing) co_return std::unexpected(listing.error());
+    for (const std::string& folder : listing->folders) {
+      if (const auto done = co_await visit(folder); is_interrupted(done)) co_return done;
+      start_after_ = io::after_folder(folder);
+    }
+    has_more = listing->next.has_value();
+    if (has_more) start_after_ = *listing->next;
+  }
+  if (const auto done = co_await delete_suspects(0); !done) co_return done;
+  start_after_.clear();
+  folder_.clear();
+  co_return Swept<>();
+}
+
+io::Task<Swept<>> OrphanSweep::visit(std::string folder) {
+  const config::TierConfig& config = context_.config;
+  const auto name = parse_topic_folder(config.prefix, folder);
+  const meta::TopicPtr topic = name ? context_.image()->topic_ptr(name->topic_id) : nullptr;
+  if (topic == nullptr) co_return Swept<>();
+  if (std::exchange(folder_, folder) != folder) next_partition_ = 0;
+  for (; std::cmp_less(next_partition_, topic->partitions.size()); ++next_partition_) {
+    if (const auto done = co_await delete_suspects(kWaitingOrphansMax); !done) co_return done;
+    const PartitionKeys partition(config.prefix, name->topic, topic->id, next_partition_);
+    auto keys = co_await find_orphans(partition);
+    if (!keys && keys.error() == SweepFailure::kInterrupted) {
+      co_return std::unexpected(keys.error());
+    }
+    if (!keys || keys->empty()) continue;
+    suspect_count_ += keys->size();
+    const base::Instant due = context_.executor.now() + span_of(config.delete_grace_ms);
+    suspects_.push_back({partition, std::move(*keys), due});
+  }
+  co_return co_await context_.abort_uploads(folder, config.orphan_grace_ms);
+}
+
+io::Task<Swept<>> OrphanSweep::delete_suspects(std::size_t count_max) {
+  while (!suspects_.empty()) {
+    const Suspects& first = suspects_.front();
+    if (first.due > context_.executor.now()) {
+      if (suspect_count_ <= count_max) break;
+      co_await context_.sleep_until(first.due);
+    }
+    const auto again = co_await find_orphans(first.partition);
+    if (!again && again.error() == SweepFailure::kInterrupted) {
+      co_return std::unexpected(again.error());
+    }
+    std::vector<std::string> keys;
+    if (again) std::ranges::set_intersection(first.keys, *again, std::back_inserter(keys));
+    const auto removed = co_await context_.remove(std::move(keys));
+    if (is_interrupted(removed)) co_return removed;
+    suspect_count_ -= first.keys.size();
+    suspects_.pop_front();
+  }
+  co_return Swept<>();
+}
+
+io::Task<Swept<std::vector<std::string>>> OrphanSweep::find_orphans(PartitionKeys partition) {
+  const config::TierConfig& config = context_.config;
+  std::vector<std::string> orphans;
+  const auto top = co_await context_.list({.prefix = partition.manifests_folder(), .limit = 1});
+  if (!top) co_return std::unexpected(top.error());
+  if (top->objects.empty()) co_return orphans;
+  // Below a claim, it is not known yet which manifest the new leader builds on.
+  const auto newest = parse_key(config.prefix, top->objects.front().key);
+  const meta::ImagePtr image = context_.image();
+  const meta::Bucket& bucket = *image->bucket();
+  if (!newest || newest->kind != KeyKind::kManifest ||
+      newest->name.generation != bucket.generation) {
+    co_return orphans;
+  }
+  const auto manifest = co_await read_manifest(partition, newest->name);
+  if (!manifest) co_return std::unexpected(manifest.error());
+  // A restore to a wrong time can be repeated for as long as the backups are kept.
+  const bool keeps_ancestors =
+      !has_passed(config.backup_retention_ms, bucket.restored_ms, context_.bucket_time_ms());
+  const OrphanRule rule(*manifest, keeps_ancestors ? bucket.generation : 0);
+  for (std::optional<std::string> after = ""; after && orphans.size() < kWaitingOrphansMax;) {
+    const auto listing =
+        co_await context_.list({.prefix = partition.folder(), .start_after = *after});
+    if (!listing) co_return std::unexpected(listing.error());
+    for (const io::ObjectInfo& object : listing->objects) {
+      const auto key = parse_key(config.prefix, object.key);
+      if (key && rule.is_orphan(*key) &&
+          has_passed(config.orphan_grace_ms, object.modified_ms, context_.bucket_time_ms())) {
+        orphans.push_back(object.key);
+      }
+    }
+    after = listing->next;
+  }
+  std::ranges::sort(orphans);
+  co_return orphans;
+}
+
+io::Task<Swept<Manifest>> OrphanSweep::read_manifest(PartitionKeys partition, ManifestName name) {
+  const auto unreadable = [this](const std::string& key, const std::string& why) {
+    return context_.skip("The object " + key + " cannot be read because " + why);
+  };
+  const std::string key = partition.manifest(name);
+  const auto bytes = co_await context_.get(key, kManifestBytesMax);
+  if (!bytes) co_return std::unexpected(bytes.error());
+  auto manifest = decode_manifest(*bytes);
+  if (!manifest) co_return unreadable(key, manifest.error());
+  if (manifest->name != name) co_return unreadable(key, "it has the name of another manifest.");
+  for (Page& page : manifest->pages) {
+    const std::string page_key = partition.object(KeyKind::kPage, page.start, page.id);
+    const auto page_bytes = co_await context_.get(page_key, kManifestBytesMax);
+    if (!page_bytes) co_return std::unexpected(page_bytes.error());
+    auto segments = decode_page(*page_bytes, page);
+    if (!segments) co_return unreadable(page_key, segments.error());
+    page.segments = std::make_shared<const std::vector<RemoteSegment>>(std::move(*segments));
+  }
+  co_return std::move(*manifest);
+}
+
+}  // namespace broker::tier
