@@ -65,6 +65,7 @@ void AdminPages::show(Broker& broker, bool kafka_names) {
   if (Tiering* tiering = broker.node().tiering) {
     add_tier_metrics(metrics_, *tiering);
     add_backup_metrics(metrics_, tiering->backups(), broker.node().clock);
+    add_cleanup_metrics(metrics_, tiering->cleanup().stats());
   }
   add_remote_read_metrics(metrics_, broker.node());
   add_telemetry_metrics(metrics_, *broker.node().client_metrics);

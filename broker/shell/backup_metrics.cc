@@ -1,6 +1,8 @@
 #include "broker/shell/backup_metrics.h"
 
 #include <algorithm>
+#include <atomic>
+#include <cstdint>
 
 namespace broker::shell {
 
@@ -22,6 +24,29 @@ void add_backup_metrics(host::Metrics& metrics, tier::Backups& backups, const io
                   [&backups] { return static_cast<double>(backups.status().error_count); });
   metrics.gauge("moldau_backup_bytes", "Size of the last backup that this broker has written.", {},
                 [&backups] { return static_cast<double>(backups.status().size); });
+}
+
+void add_cleanup_metrics(host::Metrics& metrics, const tier::CleanupStats& stats) {
+  const auto value_of = [](const std::atomic<std::uint64_t>& count) {
+    return [&count] { return static_cast<double>(count.load()); };
+  };
+  metrics.counter("moldau_tier_cleanup_deleted_objects_total",
+                  "Orphans and objects of former topics that the cleanup deleted from the bucket.",
+                  {}, value_of(stats.deleted_objects));
+  metrics.counter("moldau_tier_cleanup_aborted_uploads_total",
+                  "Unfinished multipart uploads that the cleanup aborted.", {},
+                  value_of(stats.aborted_uploads));
+  metrics.counter("moldau_tier_cleanup_errors_total",
+                  "Requests of the cleanup that failed, and manifests that it could not read.", {},
+                  value_of(stats.errors));
+  metrics.gauge("moldau_tier_deleted_topics",
+                "Deleted topics whose objects wait for moldau.s3.delete.delay.ms. It is 0 except "
+                "on the broker that runs the cleanup.",
+                {}, value_of(stats.deleted_topics));
+  metrics.gauge("moldau_tier_unknown_topics",
+                "Topics in the bucket that the metadata does not know. Their objects are deleted "
+                "after moldau.s3.backup.retention.ms.",
+                {}, value_of(stats.unknown_topics));
 }
 
 }  // namespace broker::shell

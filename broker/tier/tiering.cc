@@ -2,6 +2,7 @@
 
 #include "broker/hosting/hosting.h"
 #include "broker/tier/backup/backups.h"
+#include "broker/tier/cleanup/cleanup.h"
 #include "broker/tier/copy/copier.h"
 #include "broker/tier/read/remote_reader.h"
 #include "common/io/object_store.h"
@@ -12,6 +13,7 @@ Tiering::Tiering(Node& node, io::ObjectStore& store, base::Random random)
     : node_(node), backups_(std::make_unique<tier::Backups>(node, store, random.split("backups"))) {
   make_copier(store, random.split("copier"));
   make_reader(store);
+  make_cleanup(store);
 }
 
 Tiering::~Tiering() = default;
@@ -27,6 +29,7 @@ void Tiering::stop() {
   copier_.reset();
   backups_->stop();
   reader_->stop();
+  cleanup_->stop();
 }
 
 void Tiering::make_copier(io::ObjectStore& store, base::Random random) {
@@ -47,6 +50,13 @@ void Tiering::make_copier(io::ObjectStore& store, base::Random random) {
 }
 
 const tier::Ownership& Tiering::ownership() const { return backups_->ownership(); }
+
+void Tiering::make_cleanup(io::ObjectStore& store) {
+  cleanup_ = std::make_unique<tier::Cleanup>();
+  cleanup_->start({store, node_.reactors[0]->executor, node_.clock, node_.diag, *node_.config.tier,
+                   node_.broker_id, [this] { return node_.image(); },
+                   [this] { return ownership().may_write(); }});
+}
 
 void Tiering::make_reader(io::ObjectStore& store) {
   const auto find_manifest = [this](const Partition& partition) {

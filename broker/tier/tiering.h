@@ -17,6 +17,7 @@ namespace broker {
 
 namespace tier {
 class Backups;
+class Cleanup;
 class Copier;
 class Ownership;
 class RemoteReader;
@@ -39,10 +40,12 @@ class Tiering {
   tier::ManifestTable& manifests() { return manifests_; }
   const tier::CopyStats& copy_stats() const { return copy_stats_; }
   tier::Backups& backups() { return *backups_; }
+  const tier::Cleanup& cleanup() const { return *cleanup_; }
   const tier::Ownership& ownership() const;
 
  private:
   void make_copier(io::ObjectStore& store, base::Random random);
+  void make_cleanup(io::ObjectStore& store);
   void make_reader(io::ObjectStore& store);
   void configure_reader(const meta::Image& image, const meta::Delta& delta);
 
@@ -52,6 +55,7 @@ class Tiering {
   std::unique_ptr<tier::Backups> backups_;
   std::unique_ptr<tier::Copier> copier_;  // is null after stop()
   std::unique_ptr<tier::RemoteReader> reader_;
+  std::unique_ptr<tier::Cleanup> cleanup_;
 };
 
 }  // namespace broker
