@@ -1,13 +1,11 @@
-"""Tests the S3 client against MinIO, and its signatures and credentials against local servers that use botocore."""
+"""Tests the S3 client against MinIO, its signatures against botocore, and its credentials against local mocks."""
 
 import contextlib
 import http.server
-import importlib
 import json
 import os
 import random
 import subprocess
-import sys
 import threading
 import urllib.parse
 from collections.abc import Iterator, Mapping
@@ -18,7 +16,7 @@ from harness import deps
 from harness.checks import check, equal
 from harness.minio import ACCESS_KEY, REGION, SECRET_KEY, Minio, TieredSites
 from harness.ports import free_port
-from harness.process import spawn
+from harness.process import run, spawn
 from harness.suite import Suite
 from harness.wait import until
 
@@ -149,9 +147,9 @@ def with_tls_and_virtual_hosts(sites: TieredSites) -> None:
 
 
 class MockAws(http.server.BaseHTTPRequestHandler):
-    """Plays STS, the Pod Identity Agent, and a bucket that signs each request again with botocore."""
+    """Plays STS, the Pod Identity Agent, and a bucket that records its requests."""
 
-    seen: list[tuple[str, str]] = []  # The bucket notes the session token and the verdict for each request.
+    seen: list[tuple[str, str, dict[str, str]]] = []  # Each has a method, a target and headers.
 
     def handle_any(self) -> None:
         body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
@@ -166,7 +164,7 @@ class MockAws(http.server.BaseHTTPRequestHandler):
             for tag in ("Credentials", f"{form['Action']}Result", f"{form['Action']}Response"):
                 answer = f"<{tag}>{answer}</{tag}>"
         else:
-            self.seen.append((self.headers.get("x-amz-security-token", ""), self.verdict(body)))
+            self.seen.append((self.command, self.path, {name.lower(): value for name, value in self.headers.items()}))
             answer = "<ListBucketResult/>" if "list-type" in self.path else "<DeleteResult/>"
         self.send_response(200)
         self.send_header("ETag", "1")
@@ -176,31 +174,12 @@ class MockAws(http.server.BaseHTTPRequestHandler):
 
     do_GET = do_PUT = do_POST = do_DELETE = handle_any
 
-    def verdict(self, body: bytes) -> str:
-        auth, requests, credentials = (importlib.import_module(f"botocore.{name}")
-                                       for name in ("auth", "awsrequest", "credentials"))
-        given = self.headers["Authorization"]
-        names = given.split("SignedHeaders=")[1].split(",")[0].split(";")
-        # botocore encodes the path and the query itself, from their decoded values.
-        path, _, query = self.path.partition("?")
-        request = requests.AWSRequest(
-            self.command, f"http://{self.headers['Host']}{urllib.parse.quote(urllib.parse.unquote(path), '/~')}",
-            {name: self.headers[name] for name in names}, body,
-            params=dict(urllib.parse.parse_qsl(query, keep_blank_values=True)))
-        request.context["timestamp"] = self.headers["x-amz-date"]
-        signer = auth.S3SigV4Auth(credentials.Credentials(ACCESS_KEY, SECRET_KEY), "s3", REGION)
-        signature = signer.signature(signer.string_to_sign(request, signer.canonical_request(request)), request)
-        unsigned = [name for name in self.headers if name.lower().startswith("x-amz-") and name.lower() not in names]
-        return "right" if given.endswith(signature) and not unsigned else f"wrong for {self.requestline}"
-
     def log_message(self, *_: object) -> None:
         pass
 
 
 @contextlib.contextmanager
 def mock_aws() -> Iterator[str]:
-    packages = Path(deps.venv(BOTOCORE.replace("==", "-"), BOTOCORE)).glob("lib/*/site-packages")
-    sys.path.extend(map(str, packages))
     MockAws.seen = []
     with http.server.ThreadingHTTPServer(("127.0.0.1", free_port()), MockAws) as server:
         threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
@@ -219,7 +198,12 @@ def signatures(sites: TieredSites) -> None:
                 client.run("get", key, 0, 100, "")
                 client.run("list", key, "/", 7)
             client.run("delete", *ODD_KEYS)
-        equal([verdict for _, verdict in MockAws.seen], ["right"] * 3 * (3 * len(ODD_KEYS) + 1), "the signatures")
+    python = Path(deps.venv(BOTOCORE.replace("==", "-"), BOTOCORE), "bin/python")
+    expected = run([python, Path(__file__).with_name("sign_with_botocore.py")],
+                   stdin=json.dumps([ACCESS_KEY, SECRET_KEY, REGION, MockAws.seen])).out.split()
+    equal(len(expected), 3 * (3 * len(ODD_KEYS) + 1), "the number of requests")
+    for (method, target, headers), signature in zip(MockAws.seen, expected, strict=True):
+        equal(headers["authorization"].rpartition("=")[2], signature, f"the signature of {method} {target}")
 
 
 def temporary_credentials(sites: TieredSites) -> None:
@@ -234,7 +218,8 @@ def temporary_credentials(sites: TieredSites) -> None:
         def use(word: str) -> bool:
             irsa.run("put", "k", "v")
             agent.run("put", "k", "v")
-            return MockAws.seen[-2:] == [(f"for-{word}-as-arn:aws:iam::1:role/r", "right"), (f"for-{word}", "right")]
+            tokens = [headers["x-amz-security-token"] for _, _, headers in MockAws.seen[-2:]]
+            return tokens == [f"for-{word}-as-arn:aws:iam::1:role/r", f"for-{word}"]
 
         check(use("first"), f"the bucket saw {MockAws.seen}")
         token.with_name("next").write_text("second\n")
