@@ -27,6 +27,12 @@ bool is_short_of_space(const LogDirectories& directories) {
   return std::ranges::any_of(directories.all(), &LogDirectory::is_short_of_space);
 }
 
+// A mirror deletes what its source has deleted, and nothing else. A replica of a topic that is no
+// longer tiered keeps its remote records until the leader gives them up.
+bool has_own_retention(const Partition& partition, const Log& log) {
+  return !partition.is_mirror() && log.local_start_offset() == log.start_offset();
+}
+
 // Where the oldest segment in the folder ends, if there is a later one.
 std::optional<base::Offset> second_segment(io::Disk& disk, const std::string& folder) {
   const auto files = disk.list(folder);
@@ -259,11 +265,7 @@ void Hosting::advance_in(LogDirectory& directory, std::vector<Advance>& advances
     if (advance.partition->directory() != &directory) continue;
     const base::Offset visible = advance.partition->bounds().visible;
     const bool is_open = advance.partition->with_open_log([&](Log& log) {
-      // A mirror deletes what its source has deleted, and nothing else.
-      if (!advance.to && advance.partition->is_mirror()) advance.to = base::Offset(0);
-      // Until the leader has left tiering, the remote records stay.
-      if (!advance.to && log.local_start_offset() > log.start_offset())
-        advance.to = base::Offset(0);
+      if (!advance.to && !has_own_retention(*advance.partition, log)) advance.to = base::Offset(0);
       // A follower's start may have moved with its leader's already.
       const base::Offset to = std::max(
           advance.to ? *advance.to : retention_start(log, now, visible), log.start_offset());

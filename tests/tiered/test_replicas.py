@@ -71,7 +71,8 @@ def disk_fills(sites: TieredSites) -> None:
 def write_more_than_fits(sites: TieredSites, disk: LoopDisk) -> None:
     minio = sites.start_minio()
     cluster = sites.new_cluster(brokers=1, settings={
-        **PROMPT_MOLDAU, **minio.settings(), "log.dirs": f"{disk.path}/logs", "moldau.s3.cache.dir": sites.new_folder()})
+        **PROMPT_MOLDAU, **minio.settings(), "log.dirs": f"{disk.path}/logs",
+        "moldau.s3.cache.dir": sites.new_folder()})
     cluster.start()
     broker, commands = cluster.broker(1), sites.commands(cluster.bootstrap)
     commands.run("topic", "create", "events", "-p", "1", *KEPT_LOCALLY)
