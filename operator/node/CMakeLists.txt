@@ -9,7 +9,7 @@ moldau_library(operator_node
 moldau_test(operator_node_test
   SOURCES control_test.cc guest_topics_test.cc informer_test.cc killed_loop_test.cc kube_checks_test.cc lease_test.cc
     loop_test.cc queue_test.cc reports_test.cc schemas_test.cc secrets_test.cc test_cluster.cc test_kube.cc
-    test_world.cc users_test.cc links/links_test.cc
+    test_world.cc users_test.cc restore_test.cc links/links_test.cc
     connect/image_volumes_test.cc
     connect/connectors_test.cc
     connect/connects_test.cc

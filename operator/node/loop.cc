@@ -251,7 +251,9 @@ io::Task<void> Operator::reconcile_cluster(Key key, JsonPtr resource) {
   }
   if (outcome.changes > 0) enqueue_written(plan);
   take_outcome(key, plan, outcome);
-  co_await maintain_dependents(resource, answers);
+  // The status that was just written may say that the restore is done, which wakes the dependents.
+  const JsonPtr written = caches_.clusters.find(key.ns, key.name);
+  co_await maintain_dependents(resource, answers && !(written && awaits_restore(*written)));
 }
 
 io::Task<void> Operator::maintain_dependents(JsonPtr cluster, bool is_reachable) {

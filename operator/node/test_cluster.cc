@@ -28,6 +28,7 @@ struct TestAdmin {
   void operator()(const proto::DescribeClusterRequest&, proto::DescribeClusterReply& out) {
     out.mutable_cluster_id()->set_high(self.id_.high);
     out.mutable_cluster_id()->set_low(self.id_.low);
+    if (!self.bucket_record.empty()) out.mutable_bucket()->ParseFromString(self.bucket_record);
     if (self.feature_version > 0) {
       auto* feature = out.add_features();
       feature->set_name(std::string(base::kLevelFeature));
