@@ -78,8 +78,8 @@ TEST(BatchCheck, NoticesAShortObject) {
   }
 }
 
-// Goal: a damaged index is refused, or names only positions within the segment. Method: change
-// random bytes of each part.
+// Goal: a damaged index is refused. Even with a fitting checksum, it names only positions within
+// the segment. Method: change random bytes of each part.
 TEST(SegmentIndex, AcceptsAnyInput) {
   base::Random random(1);
   TestSegment segment = five_batches();
@@ -91,8 +91,12 @@ TEST(SegmentIndex, AcceptsAnyInput) {
     const IndexRange range = range_of(part, segment.entry);
     std::string bytes = intact.substr(range.position, range.size);
     ASSERT_TRUE(SegmentIndex::parse(part, segment.entry, base::as_bytes(bytes), 1));
-    bytes[random.below(bytes.size())] = static_cast<char>(random.below(256));
-    const auto index = SegmentIndex::parse(part, segment.entry, base::as_bytes(bytes), 1);
+    bytes[random.below(bytes.size())] ^= static_cast<char>(1 + random.below(255));
+    EXPECT_FALSE(SegmentIndex::parse(part, segment.entry, base::as_bytes(bytes), 1));
+    RemoteSegment forged = segment.entry;
+    forged.indexes.offsets.checksum = base::crc32c(base::as_bytes(bytes));
+    forged.indexes.times.checksum = forged.indexes.offsets.checksum;
+    const auto index = SegmentIndex::parse(part, forged, base::as_bytes(bytes), 1);
     refused += index ? 0 : 1;
     if (!index) continue;
     const auto [low, high] = index->positions_of(segment.entry, Offset(105));

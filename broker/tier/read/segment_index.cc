@@ -6,6 +6,7 @@
 
 #include "broker/producer/producer_states.h"
 #include "broker/tier/read/limits.h"
+#include "common/base/crc32c.h"
 
 namespace broker::tier {
 namespace {
@@ -74,6 +75,9 @@ ParsedIndex parse_transactions(const RemoteSegment& segment, base::BytesView byt
   const auto snapshot = index_within(bytes, whole, segment.indexes.producers);
   const auto entries = index_within(bytes, whole, segment.indexes.aborted);
   if (!snapshot || !entries) return std::unexpected("its indexes are not where the manifest says");
+  if (!entries->empty() && base::crc32c(*entries) != segment.indexes.aborted.checksum) {
+    return std::unexpected("its transaction index has a wrong checksum");
+  }
   SegmentIndex index;  // Without a snapshot, any transaction may be open.
   if (!snapshot->empty()) {
     ProducerStates producers({.producers_max = SIZE_MAX});
@@ -110,6 +114,9 @@ ParsedIndex SegmentIndex::parse(IndexPart part, const RemoteSegment& segment, ba
                                 std::uint64_t block_bytes) {
   if (bytes.size() != range_of(part, segment).size) {
     return std::unexpected("it is shorter than the manifest says");
+  }
+  if (part != IndexPart::kTransactions && base::crc32c(bytes) != range_of(part, segment).checksum) {
+    return std::unexpected("an index has a wrong checksum");
   }
   if (part == IndexPart::kOffsets) return parse_offset_index(segment, bytes, block_bytes);
   if (part == IndexPart::kTimes) return parse_time_index(segment, bytes);

@@ -9,6 +9,7 @@
 #include "broker/producer/aborted.h"
 #include "broker/producer/producer_states.h"
 #include "broker/tier/core/manifest.h"
+#include "common/base/crc32c.h"
 #include "common/record/builder.h"
 
 namespace broker::tier::test {
@@ -48,7 +49,8 @@ struct TestSegment {
     const auto append = [&](const base::Bytes& bytes) {
       object += base::as_text(bytes);
       const auto size = static_cast<std::uint32_t>(bytes.size());
-      return IndexRange{static_cast<std::uint32_t>(object.size()) - size, size};
+      return IndexRange{static_cast<std::uint32_t>(object.size()) - size, size,
+                        base::crc32c(bytes)};
     };
     entry.indexes = {append(offsets), append(times), append(producers), append({}),
                      append(aborted)};
