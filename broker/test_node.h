@@ -14,6 +14,7 @@
 #include "common/wire/msg/create_topics_response.h"
 #include "tests/sim/node/node_process.h"
 #include "tests/sim/node/raw_peer.h"
+#include "tests/sim/sim_object_store.h"
 
 namespace broker::test {
 
@@ -142,6 +143,7 @@ class NodeTest : public ::testing::Test {
   sim::World world{32};
   sim::SimNetwork network{world};
   sim::SimRpc rpc{world};
+  sim::SimBucket bucket{world};  // The node uses it only if a test sets `node.bucket`.
   sim::NodeProcess node{world, network, rpc};
 
  private:

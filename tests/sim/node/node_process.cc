@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "controller/shell/config_rules.h"
+#include "tests/sim/sim_object_store.h"
 
 namespace sim {
 namespace {
@@ -53,13 +54,15 @@ void NodeProcess::start() {
 
 void NodeProcess::start_broker() {
   controller_client_ = rpc_.connect(kNodeHost, "controller", *executor_);
+  if (bucket != nullptr) store_ = std::make_unique<SimObjectStore>(*bucket, kNodeHost);
   broker_ = std::make_unique<broker::Broker>(
       broker::Seams{.disk = disk,
                     .clock = clock_,
                     .diag = diag_,
                     .controller = *controller_client_,
                     .random = world_.random("broker " + std::to_string(life_)),
-                    .reactors = {{*executor_, *net_}}},
+                    .reactors = {{*executor_, *net_}},
+                    .object_store = store_.get()},
       node_config(log_dirs, given));
   broker_->start(
       controller_->image()->cluster_id().to_string(), {{"PLAINTEXT", kNodeHost, kNodePort}},
@@ -79,6 +82,7 @@ bool NodeProcess::broken() const {
 
 void NodeProcess::forget() {
   destroy_broker();
+  store_ = nullptr;
   controller_ = nullptr;
   endpoint_ = nullptr;
   executor_ = nullptr;

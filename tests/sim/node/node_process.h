@@ -15,6 +15,9 @@
 
 namespace sim {
 
+class SimBucket;
+class SimObjectStore;
+
 inline constexpr const char* kNodeHost = "node";
 
 class NodeProcess final : public BrokerProcess {
@@ -33,6 +36,8 @@ class NodeProcess final : public BrokerProcess {
 
   // Before start().
   std::vector<std::string> log_dirs = {"/data/logs"};
+  // This must outlive the node. `given` must name it in moldau.s3.bucket.
+  SimBucket* bucket = nullptr;
 
   // What disk.stop_at() comes to: loss of power, or kill -9.
   bool stops_with_power = true;
@@ -48,6 +53,7 @@ class NodeProcess final : public BrokerProcess {
 
   base::SilentDiag diag_;
 
+  std::unique_ptr<SimObjectStore> store_;
   std::unique_ptr<io::RpcServer> endpoint_;
   std::unique_ptr<controller::Controller> controller_;
 };
