@@ -12,5 +12,8 @@ add_executable(bench_load load.cc client.cc consume.cc crowd.cc measure.cc open_
 target_link_libraries(bench_load PRIVATE PkgConfig::rdkafka OpenSSL::SSL CLI11::CLI11
                                          nlohmann_json::nlohmann_json Threads::Threads)
 
+add_executable(bench_manifest manifest.cc)
+target_link_libraries(bench_manifest PRIVATE broker_tier_core)
+
 add_executable(bench_floor floor.cc)
 target_link_libraries(bench_floor PRIVATE record wire Threads::Threads)

@@ -35,7 +35,7 @@ GROWN_PARTITIONS = 10
 # Every record is uploaded and leaves the disk within seconds.
 TIERED = {"remote.storage.enable": "true", "local.retention.ms": "1000", "moldau.remote.upload.max.ms": "1000"}
 PROMPT = {"remote.log.manager.task.interval.ms": "500", "log.retention.check.interval.ms": "500",
-          "log.initial.task.delay.ms": "0", "log.segment.delete.delay.ms": "0", "moldau.s3.backup.interval.ms": "500"}
+          "log.segment.delete.delay.ms": "0", "moldau.s3.backup.interval.ms": "500"}
 COLD_READ = "cold read of one partition, relative to a plain download"
 FIRST_BYTE = "first records of a cold read, round trips"
 HOT_P99 = "p99 of a hot consumer beside a cold one at 50 MB/s, relative to its p99 alone"
