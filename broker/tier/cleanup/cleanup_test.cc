@@ -246,5 +246,22 @@ TEST_F(CleanupTest, KeepsEarlierGenerationsAfterARestore) {
   EXPECT_EQ(count_present(current), current.size());
 }
 
+// Goal: a restore can also be corrected after a restored topic has been deleted.
+TEST_F(CleanupTest, KeepsEarlierGenerationsOfADeletedTopic) {
+  create_topic();
+  set_bucket({.generation = 2,
+              .restore_stage = meta::RestoreStage::kDone,
+              .restored_ms = bucket_.wall_ms()});
+  const auto earlier = put_manifest(name(1, 9, 9));
+  const auto current = put_manifest(name(2, 1, 1));
+  delete_topic();
+  world_.run_for(seconds(100));
+  EXPECT_EQ(count_present(earlier), earlier.size());
+  EXPECT_EQ(count_present(current), 0);
+  EXPECT_EQ(cleanup_.stats().deleted_topics, 1);
+  world_.run_for(seconds(10));
+  EXPECT_TRUE(bucket_.objects.empty());
+}
+
 }  // namespace
 }  // namespace broker::tier

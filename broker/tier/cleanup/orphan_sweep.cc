@@ -87,10 +87,7 @@ io::Task<Swept<std::vector<std::string>>> OrphanSweep::find_orphans(PartitionKey
   }
   const auto manifest = co_await read_manifest(partition, newest->name);
   if (!manifest) co_return std::unexpected(manifest.error());
-  // A restore to a wrong time can be repeated for as long as the backups are kept.
-  const bool keeps_ancestors =
-      !has_passed(config.backup_retention_ms, bucket.restored_ms, context_.bucket_time_ms());
-  const OrphanRule rule(*manifest, keeps_ancestors ? bucket.generation : 0);
+  const OrphanRule rule(*manifest, context_.generation_min());
   for (std::optional<std::string> after = ""; after && orphans.size() < kWaitingOrphansMax;) {
     const auto listing =
         co_await context_.list({.prefix = partition.folder(), .start_after = *after});

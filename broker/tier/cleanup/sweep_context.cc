@@ -3,6 +3,7 @@
 #include <type_traits>
 #include <utility>
 
+#include "broker/tier/core/orphans.h"
 #include "common/base/timer_wheel.h"
 #include "common/meta/bucket.h"
 
@@ -22,6 +23,14 @@ bool SweepContext::is_in_charge() const {
     if (broker->live()) return id == broker_id && may_write();
   }
   return false;
+}
+
+std::int64_t SweepContext::generation_min() const {
+  const meta::ImagePtr now = image();
+  const meta::Bucket& bucket = *now->bucket();
+  const bool has_expired =
+      has_passed(config.backup_retention_ms, bucket.restored_ms, bucket_time_ms_);
+  return has_expired ? 0 : bucket.generation;
 }
 
 template <class Request, class T>

@@ -75,6 +75,10 @@ class SweepContext : public CleanupSetup {
   // Returns the bucket's time at the latest listing. If it tells none, this is the broker's time.
   base::WallMs bucket_time_ms() const { return bucket_time_ms_; }
 
+  // Returns the lowest generation whose objects may be deleted. A restore to a wrong time can be
+  // repeated for as long as the backups are kept, and needs the earlier generations.
+  std::int64_t generation_min() const;
+
   // These fail without a request unless is_in_charge().
   io::Task<Swept<io::ObjectListing>> list(io::ListObjects request);
   io::Task<Swept<std::string>> get(std::string key, std::uint64_t bytes_max);

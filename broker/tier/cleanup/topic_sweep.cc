@@ -14,6 +14,7 @@ io::Task<Swept<>> TopicSweep::run() {
   const std::string& prefix = context_.config.prefix;
   pass_ = {.generation = context_.image()->bucket()->generation};
   if (const auto read = co_await read_markers(); !read) co_return read;
+  if (context_.generation_min() == 0) spared_folders_.clear();
   for (std::optional<std::string> after = ""; after;) {
     const auto listing =
         co_await context_.list({.prefix = prefix, .delimiter = "/", .start_after = *after});
@@ -56,6 +57,7 @@ io::Task<Swept<>> TopicSweep::visit(std::string folder, TopicFolder topic) {
   const meta::ImagePtr image = context_.image();
   if (image->topic(topic.topic_id) != nullptr) {
     foreign_folders_.erase(folder);
+    spared_folders_.erase(folder);
     co_return Swept<>();
   }
   // The metadata forgets old deletions, but their markers stay.
@@ -71,7 +73,10 @@ io::Task<Swept<>> TopicSweep::visit(std::string folder, TopicFolder topic) {
   if (auto found = pass_.markers.extract(marker.key(config.prefix))) {
     ++waiting_count;
     if (!has_passed(wait_ms, found.mapped(), context_.bucket_time_ms())) co_return Swept<>();
-    if (const auto purged = co_await purge(folder, topic.topic_id); !purged) co_return purged;
+    if (spared_folders_.contains(folder)) co_return Swept<>();
+    const auto purged = co_await purge(folder, topic.topic_id);
+    if (!purged) spared_folders_.erase(folder);
+    if (!purged || spared_folders_.contains(folder)) co_return purged;
     context_.diag.info("tier", "The objects of a topic that no longer exists were deleted.",
                        details);
     --waiting_count;
@@ -126,12 +131,18 @@ io::Task<Swept<>> TopicSweep::remove_objects(std::string folder, base::Uuid topi
     if (context_.image()->topic(topic_id) != nullptr) {
       co_return std::unexpected(SweepFailure::kInterrupted);
     }
+    const std::int64_t generation_min = context_.generation_min();
     std::vector<std::string> keys;
     for (const io::ObjectInfo& object : listing->objects) {
       const auto key = parse_key(context_.config.prefix, object.key);
       if (!key || (only_manifests && key->kind != KeyKind::kManifest)) continue;
       const auto origin = origin_of(*key);
-      if (origin && origin->generation <= pass_.generation) keys.push_back(object.key);
+      if (!origin || origin->generation > pass_.generation) continue;
+      if (origin->generation < generation_min) {
+        spared_folders_.insert(folder);
+      } else {
+        keys.push_back(object.key);
+      }
     }
     if (const auto removed = co_await context_.remove(std::move(keys)); !removed) co_return removed;
     after = listing->next;

@@ -37,6 +37,7 @@ class TopicSweep {
   SweepContext& context_;
   Pass pass_;
   std::set<std::string> foreign_folders_;  // Only other programs have written to these.
+  std::set<std::string> spared_folders_;   // These have only what another restore may need.
 };
 
 }  // namespace broker::tier
