@@ -44,7 +44,7 @@ bool OrphanRule::is_orphan(const ParsedKey& key) const {
 }
 
 std::string AbsenceMarker::folder(std::string_view prefix) {
-  return std::string(prefix) + ".moldau/cleanup/";
+  return std::string(prefix) + "moldau/cleanup/";
 }
 
 std::string AbsenceMarker::key(std::string_view prefix) const {
