@@ -23,7 +23,7 @@ moldau_test(cluster_access_test
   DEPS cluster)
 moldau_test(cluster_links_test
   SOURCES links/decide_alter_link_test.cc links/decide_describe_links_test.cc links/decide_mirrors_test.cc
-    links/decide_sync_link_test.cc
+    links/decide_sync_link_test.cc tier/decide_alter_bucket_test.cc
   DEPS cluster)
 find_package(rapidcheck REQUIRED)
 target_link_libraries(cluster_test PRIVATE rapidcheck)
