@@ -108,6 +108,16 @@ TEST_F(AlterBucket, PlacesTopicsOnTheNewBrokersOnce) {
   EXPECT_TRUE(alter_bucket(restoring_two_topics(), *image, random).records.empty());
 }
 
+TEST_F(AlterBucket, StartsLaterPartitionsAtTheRestoredEpoch) {
+  enter(RestoreStage::kMetadata);
+  ASSERT_EQ(send(restoring_two_topics()), ErrorCode::kNone);
+  proto::CreatePartitionsRequest request;
+  request.add_topics()->set_name("tiered");
+  request.mutable_topics(0)->set_count(3);
+  apply(create_partitions(request, *image, random).records);
+  EXPECT_EQ(partition("tiered", 2).leader_epoch, image->topic("tiered")->tier.restored_epoch);
+}
+
 TEST_F(AlterBucket, KeepsThePasswordsOfTheNewCluster) {
   std::vector<proto::Record> first_user(1);
   first_user[0].mutable_credential()->set_user("admin");

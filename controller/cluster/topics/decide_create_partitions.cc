@@ -61,9 +61,11 @@ Verdict<std::vector<proto::Record>> grow(const proto::CreatePartitionsRequest::T
   for (const Replicas& replicas : partitions) {
     records.push_back(new_partition(topic->id, index++, replicas, image));
     // On a promoted topic, the records of earlier leader epochs count as those of a link's source.
-    if (topic->mirror) {
-      records.back().mutable_partition()->set_leader_epoch(topic->mirror->promoted_epoch.value());
-    }
+    // On a restored one, they count as those of the lost cluster.
+    base::LeaderEpoch epoch = topic->tier.restored_epoch;
+    if (topic->mirror && topic->mirror->promoted_epoch > epoch)
+      epoch = topic->mirror->promoted_epoch;
+    records.back().mutable_partition()->set_leader_epoch(epoch.value());
   }
   return records;
 }
