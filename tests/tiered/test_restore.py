@@ -218,6 +218,14 @@ def changed_prefix_is_noticed(sites: TieredSites) -> None:
     node.restart()
     until("the cluster owns its prefix again", link.TIMEOUT, lambda: node.metric("moldau_s3_owner") == 1)
 
+    node.stop()
+    for key in minio.objects("second/moldau/owners/"):
+        minio.delete(key)
+    node.flags.append("--restore")
+    node.start()
+    check("empty --data-dir" in node.log() and "this cluster is not new" in node.log(), node.log())
+    until("the deleted owner object is written again", link.TIMEOUT, lambda: node.metric("moldau_s3_owner") == 1)
+
 
 def damaged_backup_is_skipped(sites: TieredSites) -> None:
     minio = sites.start_minio()
@@ -347,7 +355,7 @@ def run_restore(suite: Suite, sites: TieredSites) -> None:
     sites.run(suite, "restore: everything comes back after all volumes are lost", everything_comes_back)
     for name, test in (("a wrong time is corrected by restoring again", restore_to_a_time_twice),
                        ("the old cluster still runs", old_cluster_still_runs),
-                       ("a changed prefix is noticed", changed_prefix_is_noticed),
+                       ("a changed prefix and a deleted owner are noticed", changed_prefix_is_noticed),
                        ("a damaged backup is skipped", damaged_backup_is_skipped),
                        ("a cluster's restore is interrupted", interrupted_restore_of_a_cluster),
                        ("a secured node becomes two brokers", secured_cluster_of_moldau_dev),

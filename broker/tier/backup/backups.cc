@@ -59,6 +59,23 @@ class ProblemRation {
   std::optional<base::Instant> next_at_;
 };
 
+void warn_of_restore_config(const meta::Image& image, Node& node) {
+  const config::TierConfig& config = *node.config.tier;
+  if (!config.restore) return;
+  const meta::Bucket* bucket = image.bucket();
+  if (!node.restoring &&
+      (bucket == nullptr || bucket->restore_stage != meta::RestoreStage::kDone)) {
+    node.diag.warn("restore", "moldau.s3.restore is ignored, because this cluster is not new",
+                   {{"hint", "a restore needs empty data directories on all nodes"}});
+  }
+  if (config.restore->time_ms || config.restore_force) {
+    node.diag.warn("restore",
+                   "remove the time of moldau.s3.restore and moldau.s3.restore.force once the "
+                   "cluster is restored",
+                   {{"why", "they would apply again to any empty cluster with this config"}});
+  }
+}
+
 }  // namespace
 
 struct Backups::Running {
@@ -119,6 +136,7 @@ void Backups::on_change(const meta::Delta& delta) {
     const meta::Broker* self = after.broker(node_.broker_id);
     if (self == nullptr || self->epoch != node_.registrar->epoch()) return;
     follow_record(after);
+    warn_of_restore_config(after, node_);
     running_ = std::make_unique<Running>(node_, store_, random_, ownership_);
     io::spawn(keep_prefix());
     io::spawn(restore_and_back_up());

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "common/meta/apply.h"
+
 namespace broker::tier {
 namespace {
 
@@ -33,6 +35,27 @@ io::Task<Try<std::int64_t>> PrefixClaim::take(base::Uuid self, Mode mode) {
   co_return owners->own()->name.generation;
 }
 
+io::Task<Try<bool>> PrefixClaim::take_again(base::Uuid self, std::int64_t generation) {
+  const std::string& prefix = calls_.config().prefix;
+  const auto backups = co_await calls_.list_backups(io::ListObjects::kLimitMax);
+  if (!backups) co_return std::unexpected(backups.error());
+  if (backups->empty() || backups->front().generation != generation) co_return false;
+  const auto backup = co_await calls_.read_backup(backup_key(prefix, backups->front()));
+  if (!backup) co_return std::unexpected(backup.error());
+  OwnerName name{generation, calls_.node().image()->cluster_id(), self, true};
+  if (!*backup || meta::from_proto((*backup)->cluster_id()) != name.cluster_id) co_return false;
+  const std::string body = encode_owner_timeout(calls_.owner_timeout());
+  auto written = co_await calls_.put(owner_key(prefix, name), body);
+  if (!written) co_return std::unexpected(written.error());
+  const auto owners = co_await calls_.list_owners(self);
+  if (!owners) co_return std::unexpected(owners.error());
+  if (!owners->has_won(generation)) co_return false;
+  name.is_claim = false;
+  written = co_await calls_.put(owner_key(prefix, name), body);
+  if (!written) co_return std::unexpected(written.error());
+  co_return true;
+}
+
 // Returns a listing in which this cluster is the owner.
 io::Task<Try<Owners>> PrefixClaim::claim(Owners owners, Mode mode) {
   const OwnerObject* former = owners.owner();
@@ -40,9 +63,9 @@ io::Task<Try<Owners>> PrefixClaim::claim(Owners owners, Mode mode) {
   const auto backups = co_await calls_.list_backups(io::ListObjects::kLimitMax);
   if (!backups) co_return std::unexpected(backups.error());
   const std::int64_t floor = backups->empty() ? 0 : backups->front().generation;
-  if (former != nullptr && (mode == Mode::kIfUnused || owners.own() != nullptr)) {
-    if (mode == Mode::kIfUnused)
-      co_return prefix_is_taken(calls_.location(), describe_owner(former->name));
+  if (former != nullptr && mode == Mode::kIfUnused)
+    co_return prefix_is_taken(calls_.location(), describe_owner(former->name));
+  if (former != nullptr && owners.own() != nullptr) {
     co_return give_up("The restore has lost " + calls_.location() + " to " +
                       describe_owner(former->name) + ".");
   }

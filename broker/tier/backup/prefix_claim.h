@@ -24,6 +24,10 @@ class PrefixClaim {
   // retriable error, call it again.
   io::Task<Try<std::int64_t>> take(base::Uuid self, Mode mode);
 
+  // Writes the cluster's owner object again after all of them were deleted. Returns false unless
+  // the newest backup shows that the prefix is still the cluster's.
+  io::Task<Try<bool>> take_again(base::Uuid self, std::int64_t generation);
+
  private:
   io::Task<Try<Owners>> claim(Owners owners, Mode mode);
   io::Task<Try<void>> check_has_stopped(OwnerObject owner);

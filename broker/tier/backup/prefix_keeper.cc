@@ -154,6 +154,11 @@ io::Task<Try<void>> PrefixKeeper::on_not_owner(meta::ImagePtr image, Owners owne
     std::ignore = co_await calls_.replace(*image->bucket(), std::move(next));
     co_return give_up(why);
   }
+  if (owners.owner() == nullptr) {
+    const auto is_taken = co_await claim_.take_again(next.owner_id, next.generation);
+    if (!is_taken) co_return std::unexpected(is_taken.error());
+    if (*is_taken) co_return try_later("Its owner object was missing, and has been written again.");
+  }
   const std::string why = "The cluster's owner object is missing from " + calls_.location() +
                           ". Either moldau.s3.endpoint leads to another bucket than before, or "
                           "the objects were deleted.";

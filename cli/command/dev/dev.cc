@@ -43,6 +43,15 @@ void add_restore_settings(DevChoice& choice) {
     }
     point = text::format_when(*time);
   }
+  std::string directory = choice.node.data_dir;
+  if (directory.empty())
+    directory = choice.is_cluster() ? texts::default_cluster_dir() : texts::default_data_dir();
+  if (std::filesystem::exists(directory + (choice.is_cluster() ? "/dev.json" : "/metadata"))) {
+    fmt::print(stderr,
+               "note: {} has been used before. --restore never replaces a cluster's data; to "
+               "restore anew, give an empty --data-dir\n",
+               directory);
+  }
   std::vector<std::string>& sets = choice.node.sets;
   sets.push_back("moldau.s3.restore=" + point);
   if (choice.is_cluster()) {
