@@ -18,6 +18,7 @@
 
 #include "common/base/mutant.h"
 #include "tests/sim/cluster/link/link_workload.h"
+#include "tests/sim/cluster/restore/restore_workload.h"
 #include "tests/sim/cluster/share/share_workload.h"
 #include "tests/sim/cluster/workloads.h"
 #include "tests/sim/cluster/workloads/registry_workload.h"
@@ -61,6 +62,7 @@ const std::map<std::string, std::function<void(sim::World&)>> kWorkloads = {
     {"registry", sim::run_registry},
     {"share", sim::run_share},
     {"link", sim::run_link},
+    {"tiered-restore", sim::run_tiered_restore},
     {"changing-minimum", sim::run_changing_minimum},
     {"balance", sim::run_balance},
     // A few operations for each seed: forty seeds in a row are all of them.

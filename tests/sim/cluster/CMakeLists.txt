@@ -18,12 +18,13 @@ moldau_library(sim_link
 moldau_library(sim_share
   SOURCES share/share_clients.cc share/share_ledger.cc share/share_workload.cc share/txn_writer.cc
   DEPS sim_cluster)
+moldau_library(sim_restore SOURCES restore/generation.cc restore/restore_workload.cc DEPS sim_link)
 moldau_test(sim_cluster_test SOURCES cluster_test.cc DEPS sim_cluster sim_share)
 moldau_test(sim_dead_directory_test SOURCES dead_directory_test.cc DEPS sim_cluster)
 
 # The same with seeded defects.
 moldau_mutants(sim_cluster_mutants SOURCES cluster_mutants.cc
   MUTABLE broker_api broker_access broker_coordination broker_replication broker_hosting broker_partition broker_log broker_replica
-    broker_share broker_share_core
+    broker_share broker_share_core broker_backup broker_tier_core
     broker_membership broker_group broker_txn broker_link control meta cluster controller_node place raft gateway_schema_store
-  DEPS sim_link sim_registry sim_share sim_cluster)
+  DEPS sim_restore sim_link sim_registry sim_share sim_cluster)

@@ -12,6 +12,7 @@
 
 #include "common/base/mutant.h"
 #include "tests/sim/cluster/link/link_workload.h"
+#include "tests/sim/cluster/restore/restore_workload.h"
 #include "tests/sim/cluster/share/share_workload.h"
 #include "tests/sim/cluster/workloads.h"
 #include "tests/sim/cluster/workloads/registry_workload.h"
@@ -124,6 +125,15 @@ constexpr Defect kDefects[] = {
     {"link-acknowledges-before-mirrored", 1, sim::run_link},
     {"link-does-not-clamp-groups", 2, sim::run_link},
     {"link-rewinds-groups", 4, sim::run_link},
+    // restores from a bucket
+    {"tier-claim-ignores-rival", 1, sim::run_tiered_restore},
+    {"tier-old-owner-goes-on", 1, sim::run_tiered_restore},
+    {"tier-restore-ignores-lease", 1, sim::run_tiered_restore},
+    {"tier-backup-forgets-unread-groups", 1, sim::run_tiered_restore},
+    {"tier-restore-serves-early", 1, sim::run_tiered_restore},
+    {"tier-restore-keeps-offsets-beyond-end", 1, sim::run_tiered_restore},
+    {"tier-restore-reuses-producer-ids", 1, sim::run_tiered_restore},
+    {"tier-restored-topic-is-not-marked", 1, sim::run_tiered_restore},
     // share groups
     {"share-acknowledges-before-write", 1, sim::run_share},
     {"share-delivers-before-write", 1, sim::run_share},
