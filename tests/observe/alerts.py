@@ -158,7 +158,7 @@ FIRES = {
                                [tier("tier_read_errors_total", "0 0 9 9x57")]),
     "MoldauTierUnknownTopics": ([tier("tier_unknown_topics", "2x60")], 15, [tier("tier_unknown_topics", "0x60")]),
     "MoldauBucketNotOwned": ([tier("s3_owner", "0x60")], 5, [tier("s3_owner", "0 0 1x58")]),
-    "MoldauBackupStale": ([tier("s3_backup_age_seconds", "901x60")], 5, [tier("s3_backup_age_seconds", "60x60")]),
+    "MoldauBackupStale": ([tier("backup_age_seconds", "901x60")], 5, [tier("s3_backup_age_seconds", "60x60")]),
     "MoldauOperatorDown": ([operator("moldau_operator_leader", "0x60")], 5, [operator("moldau_operator_leader", "1x60")]),
     "MoldauReconcileFailing": ([operator("moldau_operator_reconcile_errors_total", "0+2x60", ',kind="Cluster"')], 17,
                                [operator("moldau_operator_reconcile_errors_total", "7x60", ',kind="Cluster"')]),

@@ -440,7 +440,7 @@ groups:
           runbook: docs/operations/alerts.md#moldaubucketnotowned
           runbook_url: docs/operations/alerts.md#moldaubucketnotowned
       - alert: MoldauBackupStale
-        expr: max by (namespace, moldau_cluster) (moldau_s3_backup_age_seconds) > 900
+        expr: max by (namespace, moldau_cluster) (moldau_backup_age_seconds) > 900
         for: 5m
         labels: {severity: warning}
         annotations:
