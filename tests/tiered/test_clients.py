@@ -7,11 +7,15 @@ import functools
 from collections.abc import Callable
 
 from client import clients
+from harness.checks import equal
 from harness.minio import TieredSites
 from harness.node import Node
 from harness.suite import Suite
 from tiered.prompt_nodes import start_kafka, start_moldau
 from tiered.raw_topic import RawTopic
+
+# These programs use AlterConfigs, which replaces all configs of a topic and so would ask to end its tiering.
+REPLACING_CONFIGS = {"librdkafka", "aiokafka", "kafkajs"}
 
 
 def all_clients(suite: Suite, kind: str, start: Callable[[TieredSites], Node], sites: TieredSites) -> None:
@@ -22,10 +26,15 @@ def all_clients(suite: Suite, kind: str, start: Callable[[TieredSites], Node], s
         client = make()
         clients.begin(client, node)
         RawTopic(node, client.topic).move_to_bucket()
+        client.command = ["env", "TIERED=1", *client.command]
+        if name in REPLACING_CONFIGS:
+            client.rest = [step for step in client.rest if step != "configs"]
         begun[name] = client
 
     suite.run_all([(f"{kind}: {name} writes", functools.partial(write, name, make))
                    for name, make in clients.all_clients(True)], at_once=2)
+    # The Java program writes a record of 1970 there, which the default retention would delete at once.
+    equal(RawTopic(node, "client.java.tombstones").create({"retention.ms": "-1"}), 0, "creating a topic")
     node.kill()
     node.start()
     suite.run_all([(f"{kind}: {name} reads the bucket", functools.partial(clients.end, client, node))

@@ -328,7 +328,7 @@ int main(int argc, char** argv) {
   } else {
     read_through_group(total - total / 2);
     describe(admin);
-    configs(admin, queue);
+    if (!getenv("TIERED")) configs(admin, queue);
     list_offsets(admin, total);
     groups(admin, queue);
     delete_records(admin, queue);

@@ -153,7 +153,8 @@ func franzOffsets(ctx context.Context, admin *kadm.Client, j job, total int64) {
 	after.Each(func(o kadm.ListedOffset) { check(o.Offset == 0, "first offset after 1970 is %d", o.Offset) })
 	maximum, err := admin.ListMaxTimestampOffsets(ctx, j.topic)
 	must(err, "listing the latest timestamps")
-	maximum.Each(func(o kadm.ListedOffset) { check(o.Err == nil && o.Timestamp > 0, "latest timestamp %v", o) })
+	// Kafka searches only local segments for the latest timestamp.
+	maximum.Each(func(o kadm.ListedOffset) { check(o.Err == nil && (o.Timestamp > 0 || tiered), "latest timestamp %v", o) })
 	done("list-offsets")
 
 	_, err = admin.DeleteRecords(ctx, kadm.Offsets{j.topic: {0: {Topic: j.topic, Partition: 0, At: 5, LeaderEpoch: -1}}})
@@ -169,7 +170,7 @@ func franzOffsets(ctx context.Context, admin *kadm.Client, j job, total int64) {
 	found := false
 	logs.Each(func(dir kadm.DescribedLogDir) {
 		must(dir.Err, "describing "+dir.Dir)
-		dir.Topics.Each(func(p kadm.DescribedLogDirPartition) { found = found || p.Topic == j.topic && p.Size > 0 })
+		dir.Topics.Each(func(p kadm.DescribedLogDirPartition) { found = found || p.Topic == j.topic && (p.Size > 0 || tiered) })
 	})
 	check(found, "no log directory holds the topic")
 	done("log-dirs")

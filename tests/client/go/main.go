@@ -17,6 +17,9 @@ type job struct {
 	count        int // records per codec
 }
 
+// All records of the topic are in the bucket.
+var tiered = os.Getenv("TIERED") != ""
+
 // One record of the suite: everything follows from its codec and number.
 func key(codec string, i int) string { return fmt.Sprintf("%s-%d", codec, i) }
 

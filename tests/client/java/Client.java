@@ -234,7 +234,7 @@ public class Client {
             .allDescriptions().get().values().stream().flatMap(d -> d.values().stream())
             .flatMap(d -> d.replicaInfos().entrySet().stream()).filter(e -> e.getKey().topic().equals(topic))
             .mapToLong(e -> e.getValue().size()).sum();
-        check(size > 0, "the log directory holds " + size + " bytes");
+        check(isTiered(admin) ? size == 0 : size > 0, "the log directory holds " + size + " bytes");
         done("log-dirs");
         var features = admin.describeFeatures().featureMetadata().get();
         check(features.finalizedFeatures().containsKey("metadata.version"), "features " + features);

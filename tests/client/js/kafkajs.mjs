@@ -94,9 +94,11 @@ async function rest (job) {
       return found.resources[0].configEntries[0].configValue
     }
     check(await retention() === '3600000', 'retention.ms as created')
-    await admin.alterConfigs({ validateOnly: false, resources: [{ ...resource, configEntries: [{ name: 'retention.ms', value: '7200000' }] }] })
-    await eventually(retention, '7200000', 'retention.ms as altered')
-    done('configs')
+    if (!process.env.TIERED) {
+      await admin.alterConfigs({ validateOnly: false, resources: [{ ...resource, configEntries: [{ name: 'retention.ms', value: '7200000' }] }] })
+      await eventually(retention, '7200000', 'retention.ms as altered')
+      done('configs')
+    }
     const offsets = await admin.fetchTopicOffsets(job.topic)
     check(offsets.reduce((sum, o) => sum + Number(o.high), 0) === total, `ends ${JSON.stringify(offsets)}`)
     const byTime = await admin.fetchTopicOffsetsByTimestamp(job.topic, 1)

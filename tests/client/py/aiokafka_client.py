@@ -6,7 +6,7 @@ from aiokafka import AIOKafkaConsumer, AIOKafkaProducer, TopicPartition
 from aiokafka.admin import AIOKafkaAdminClient, NewPartitions, NewTopic, RecordsToDelete
 from aiokafka.admin.config_resource import ConfigResource, ConfigResourceType
 
-from common import CODECS, REPLICAS, check, check_brokers, committed, done, headers, job, key, read, value
+from common import CODECS, REPLICAS, TIERED, check, check_brokers, committed, done, headers, job, key, read, value
 from aiokafka.abc import AbstractTokenProvider
 from login import for_python
 
@@ -59,7 +59,8 @@ async def rest(job):
     described = await admin.describe_topics([job.topic])
     check(len(described[0]["partitions"]) == 3, "three partitions")
     done("describe-topic")
-    await configs(admin, job)
+    if not TIERED:
+        await configs(admin, job)
     held = await admin.list_consumer_group_offsets(job.group)
     check(sum(o.offset for o in held.values()) == total, "everything is committed")
     check((job.group, "consumer") in [g[:2] for g in await admin.list_consumer_groups()], "the group is listed")

@@ -8,6 +8,7 @@ from collections import namedtuple
 Job = namedtuple("Job", "bootstrap topic group count")
 CODECS = ["none", "gzip", "snappy", "lz4", "zstd"]
 REPLICAS = int(os.environ.get("REPLICAS", "1"))  # of a new topic; there are as many brokers
+TIERED = "TIERED" in os.environ
 
 
 def key(codec, i):
