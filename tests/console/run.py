@@ -160,7 +160,8 @@ def test_tiers(browser: Browser, stack: Stack, screenshots: Path | None) -> None
     node = stack.new_node({**minio.settings(), "remote.log.manager.task.interval.ms": "100"})
     node.start()
     commands = Commands(str(stack.binaries), node.bootstrap)
-    commands.run("topic", "create", "events", "-c", "remote.storage.enable=true", "-c", "moldau.remote.upload.max.ms=1000")
+    commands.run("topic", "create", "events", "-c", "remote.storage.enable=true",
+                 "-c", "moldau.remote.upload.max.ms=1000")
     with running(stack.new_gateway(node.bootstrap)) as gateway:
         def tiers() -> Any:
             return gateway.call("GET", "/console/api/topics/events/partitions")["items"][0].get("tiers", {})

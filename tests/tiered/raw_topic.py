@@ -1,5 +1,6 @@
 """Sends single requests about one topic to a node, which may be Moldau or Apache Kafka."""
 
+import functools
 from typing import Any
 
 from client.compare import batches, messages
@@ -82,7 +83,7 @@ class RawTopic:
         equal(self.alter({"remote.storage.enable": "true", "local.retention.ms": "1"}), 0, f"tiering {self.name}")
         for partition in range(len(self.describe()["Partitions"])):
             until_equal(f"the local start of {self.name}-{partition}", WAIT,
-                        lambda at=partition: self.offset(EARLIEST_LOCAL, partition=at),
+                        functools.partial(self.offset, EARLIEST_LOCAL, partition=partition),
                         self.offset(LATEST, partition=partition))
 
 

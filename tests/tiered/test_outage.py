@@ -68,7 +68,8 @@ class Reader:
 
 
 def findings(commands: Commands) -> dict[str, dict[str, Any]]:
-    return {each["kind"]: each for each in json.loads(commands.run("cluster", "health", "--json", code=None))["findings"]}
+    health = json.loads(commands.run("cluster", "health", "--json", code=None))
+    return {each["kind"]: each for each in health["findings"]}
 
 
 def bucket_is_killed(sites: TieredSites) -> None:
