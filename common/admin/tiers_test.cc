@@ -21,7 +21,7 @@ class AdminTiers : public client::TestCluster {
   using Response = wire::MoldauDescribeTiersResponse;
 
   // A client without a name asks for ApiVersions 0, which has no features.
-  AdminTiers() { options.software_name = "test"; }
+  AdminTiers() { options.connection.software_name = "test"; }
 
   // Like a real broker, it does not list the API, and shows only its feature version.
   void answer(client::TestBroker& broker, const Response& response) {

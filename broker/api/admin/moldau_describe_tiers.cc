@@ -1,10 +1,13 @@
 // MoldauDescribeTiers, version 0: both tiers of the partitions that this broker leads, and what
 // keeps it from using its bucket.
-#include <fmt/format.h>
+#include <string>
+#include <utility>
+#include <vector>
 
 #include "broker/api/handlers.h"
 #include "broker/api/lookup.h"
 #include "broker/hosting/partition_table.h"
+#include "broker/partition/tier_state.h"
 #include "broker/tier/backup/backups.h"
 #include "broker/tier/tiering.h"
 #include "common/wire/msg/moldau_describe_tiers_request.h"
@@ -65,9 +68,9 @@ void add_copy_problems(const tier::ManifestTable& manifests, const PartitionTabl
   }
   TiersResponse::Problem behind{
       .kind = "tier-behind",
-      .message = fmt::format("Segments have waited more than {} minutes for their upload. Look for "
-                             "an open transaction, a low quota for copying or a slow bucket.",
-                             kUploadDelayMinutesMax)};
+      .message = "Segments have waited more than " + std::to_string(kUploadDelayMinutesMax) +
+                 " minutes for their upload. Look for an open transaction, a low quota for copying "
+                 "or a slow bucket."};
   const auto is_behind = [](const tier::CopyStatus& status) {
     return status.lag_ms > kUploadDelayMinutesMax * 60'000;
   };
