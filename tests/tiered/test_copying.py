@@ -33,7 +33,8 @@ def life_of_a_topic(sites: TieredSites) -> None:
     until_equal("the segments that the quota allows", WAIT, lambda: len(keys(".log")), 1)
     until("the next segment is late", WAIT, lambda: node.metric("moldau_tier_copy_lag_seconds") > 0.3)
     equal(len(keys(".log")), 1, "the segments while the quota is used up")
-    resource = {"ResourceType": BROKER_RESOURCE, "ResourceName": "", "Configs": [{"Name": QUOTA, "Value": str(1 << 30)}]}
+    resource = {"ResourceType": BROKER_RESOURCE, "ResourceName": "",
+                "Configs": [{"Name": QUOTA, "Value": str(1 << 30)}]}
     equal(topic.peer.ask("IncrementalAlterConfigs", 1, Resources=[resource])["Responses"][0]["ErrorCode"], 0, QUOTA)
     until_equal("the local start", WAIT, lambda: topic.offset(EARLIEST_LOCAL), 4)
     equal(node.metric("moldau_tier_remote_segments"), 4, "the remote segments")

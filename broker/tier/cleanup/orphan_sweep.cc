@@ -87,6 +87,9 @@ io::Task<Swept<std::vector<std::string>>> OrphanSweep::find_orphans(PartitionKey
   }
   const auto manifest = co_await read_manifest(partition, newest->name);
   if (!manifest) co_return std::unexpected(manifest.error());
+  if (manifest->cut_ms != 0 &&
+      !has_passed(config.backup_retention_ms, manifest->cut_ms, context_.bucket_time_ms()))
+    co_return orphans;
   const OrphanRule rule(*manifest, context_.generation_min());
   for (std::optional<std::string> after = ""; after && orphans.size() < kWaitingOrphansMax;) {
     const auto listing =

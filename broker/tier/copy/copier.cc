@@ -68,13 +68,12 @@ void Copier::follow(const meta::Topic& topic, std::int32_t index) {
   std::shared_ptr<Partition> partition;
   if (state.leader == node_.broker_id)
     partition = node_.partitions->snapshot()->find(topic.id, index);
-  std::shared_ptr<const Manifest> earlier;
+  PartitionCopier::Handover earlier;
   if (const auto at = led_.find(id); at != led_.end()) {
     const PartitionCopier& old = *at->second.copier;
     if (old.partition() == partition && old.epoch() == state.leader_epoch)
       return consider(id, at->second);
-    if (old.partition() == partition && old.epoch() + 1 == state.leader_epoch)
-      earlier = old.manifest();
+    if (old.partition() == partition) earlier = old.hand_over(state.leader_epoch);
     forget(at);
   }
   if (partition == nullptr) return;

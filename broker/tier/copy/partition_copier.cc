@@ -12,8 +12,7 @@ namespace broker::tier {
 using Step = PartitionCopier::Step;
 
 PartitionCopier::PartitionCopier(const CopyServices& services, std::shared_ptr<Partition> partition,
-                                 base::LeaderEpoch epoch, bool is_restored,
-                                 std::shared_ptr<const Manifest> earlier)
+                                 base::LeaderEpoch epoch, bool is_restored, Handover earlier)
     : services_(services),
       partition_(std::move(partition)),
       epoch_(epoch),
@@ -28,10 +27,17 @@ PartitionCopier::PartitionCopier(const CopyServices& services, std::shared_ptr<P
                 .topic_id = status_.topic_id,
                 .partition = status_.partition,
                 .broker = services.self}) {
-  serve(std::move(earlier));
+  serve(std::move(earlier.manifest));
+  reused_epoch_start_ = earlier.reused_epoch_start;
 }
 
 PartitionCopier::~PartitionCopier() = default;
+
+PartitionCopier::Handover PartitionCopier::hand_over(base::LeaderEpoch next_epoch) const {
+  // If epochs were skipped, another broker may have led in between.
+  return {.manifest = next_epoch == epoch_ + 1 ? served_ : nullptr,
+          .reused_epoch_start = reused_epoch_start_};
+}
 
 Step PartitionCopier::next_step() {
   const TierState state = partition_->tier_state();
@@ -80,7 +86,8 @@ Step PartitionCopier::reconcile(const TierState& state) {
     return LeaderLog{.start = own.start_offset(),
                      .local_start = own.local_start_offset(),
                      .end = own.end_offset(),
-                     .epochs = remote_epochs(own.epochs())};
+                     .epochs = remote_epochs(own.epochs()),
+                     .reused_epoch_start = reused_epoch_start_};
   });
   if (!log) return Step::kNone;
   compared_end_ = log->end;
@@ -91,10 +98,7 @@ Step PartitionCopier::reconcile(const TierState& state) {
   if (lineage.kind != Lineage::Kind::kBehind) partition_->end_manifest_wait(epoch_);
   switch (lineage.kind) {
     case Lineage::Kind::kAgrees:
-      agrees_ = has_agreed_ = true;
-      is_wanted_ = false;
-      serve(manifest_);
-      return Step::kNone;
+      break;
     case Lineage::Kind::kBehind:
       // The cluster of an earlier generation has stopped for good, so a restore need not wait for
       // a claim.
@@ -107,10 +111,20 @@ Step PartitionCopier::reconcile(const TierState& state) {
       diverged_at_ = lineage.offset;
       return after_claim(Step::kCut);
     case Lineage::Kind::kGap:
+      if (const auto step = bridge_gap(state)) return *step;
       break;
   }
+  agrees_ = has_agreed_ = true;
+  reused_epoch_start_.reset();
+  is_wanted_ = false;
+  serve(manifest_);
+  return Step::kNone;
+}
+
+// Returns nothing if copying goes on behind the gap.
+std::optional<Step> PartitionCopier::bridge_gap(const TierState& state) {
   lower_copied(state, manifest_->end);
-  const std::string local_start = std::to_string(log->local_start.value());
+  const std::string local_start = std::to_string(state.local_start.value());
   if (manifest_->name.sequence == 0) {
     // Someone may still bring the objects back, so only a person may give them up.
     serve(nullptr);
@@ -121,10 +135,18 @@ Step PartitionCopier::reconcile(const TierState& state) {
     return Step::kNone;
   }
   if (!is_claimed_) return Step::kClaim;
-  fail("The manifest ends at offset " + std::to_string(manifest_->end.value()) +
-       " and the local log starts at offset " + local_start +
-       ". The records between are lost, so the log start offset moves to the local one.");
-  services_.host.move_start(partition_, log->local_start);
+  if (std::exchange(gap_end_, state.local_start) != state.local_start) {
+    ++services_.stats.errors;
+    services_.diag.error(
+        "tier",
+        "records are neither in the bucket nor on the leader's disk, so consumers skip them",
+        {{"partition", partition_->name().to_string()},
+         {"from_offset", std::to_string(manifest_->end.value())},
+         {"end_offset", local_start}});
+  }
+  // The segments before the gap stay, and the next one is appended to them.
+  if (std::max(state.start, manifest_->start) < manifest_->end) return std::nullopt;
+  services_.host.move_start(partition_, state.local_start);
   return Step::kNone;
 }
 
@@ -143,7 +165,8 @@ Step PartitionCopier::keep_up(const TierState& state) {
   const bool is_stored = manifest.name.sequence > 0;
   if (!is_committed_ && (is_untold || (is_stored && manifest.name.generation < generation_)))
     return after_claim(Step::kRewrite);
-  if (std::min(state.copyable_end, due_end(state)) > std::max(manifest.end, state.start))
+  if (std::min(state.copyable_end, due_end(state)) >
+      std::max({manifest.end, state.start, gap_end_}))
     return after_claim(Step::kUpload);
   // The cleanup of orphans leaves a partition alone while its newest name is a claim.
   const bool has_open_claim = !is_committed_ && !names_.empty() && names_.front().is_claim();

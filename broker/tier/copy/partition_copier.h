@@ -61,10 +61,13 @@ struct CopyServices {
 
 class PartitionCopier {
  public:
-  // `earlier` is null, or the manifest of this broker's previous epoch if nobody led in between.
+  // What a copier passes on to that of the next epoch, if its broker goes on leading.
+  struct Handover {
+    std::shared_ptr<const Manifest> manifest;
+    std::optional<base::Offset> reused_epoch_start;
+  };
   PartitionCopier(const CopyServices& services, std::shared_ptr<Partition> partition,
-                  base::LeaderEpoch epoch, bool is_restored,
-                  std::shared_ptr<const Manifest> earlier);
+                  base::LeaderEpoch epoch, bool is_restored, Handover earlier);
   ~PartitionCopier();
   PartitionCopier(const PartitionCopier&) = delete;
   PartitionCopier& operator=(const PartitionCopier&) = delete;
@@ -92,6 +95,7 @@ class PartitionCopier {
   const std::shared_ptr<const Manifest>& manifest() const { return served_; }
   // Returns the same if it was loaded in this epoch, so that retention may rely on it.
   std::shared_ptr<const Manifest> current_manifest() const { return agrees_ ? served_ : nullptr; }
+  Handover hand_over(base::LeaderEpoch next_epoch) const;
   void set_due_end(base::Offset end) { due_end_ = end; }
   // A client waits for the manifest. This lasts until it is loaded and agrees with the log.
   void set_wanted() { is_wanted_ = true; }
@@ -101,6 +105,7 @@ class PartitionCopier {
   // partition_copier.cc decides.
   Step choose(const TierState& state);
   Step reconcile(const TierState& state);
+  std::optional<Step> bridge_gap(const TierState& state);
   Step keep_up(const TierState& state);
   Step after_claim(Step step) const { return is_claimed_ ? step : Step::kClaim; }
   void lower_copied(const TierState& state, base::Offset copied);
@@ -149,6 +154,10 @@ class PartitionCopier {
   bool has_agreed_ = false;
   std::uint64_t truncations_ = 0;
   base::Offset diverged_at_{0};
+  // The bucket had seen the epoch in which this broker appended from here on, so the metadata was
+  // rolled back.
+  std::optional<base::Offset> reused_epoch_start_;
+  base::Offset gap_end_{0};  // The records between the manifest's end and this offset are lost.
   base::Offset compared_end_{0};  // The log ended here when it was last compared.
   base::Instant committed_at_ = base::Instant::min();
 

@@ -68,12 +68,19 @@ io::Task<CopyResult<>> PartitionCopier::load() {
     generations.insert(generations.end(), bucket->ancestors.begin(), bucket->ancestors.end());
   auto loaded = co_await objects_.load(std::move(generations), manifest_ ? manifest_ : served_);
   if (!loaded) co_return std::unexpected(loaded.error());
-  manifest_ = std::move(loaded->manifest);
+  const bool is_first = std::exchange(manifest_, std::move(loaded->manifest)) == nullptr;
   names_ = std::move(loaded->names);
   agrees_ = false;
   // A cluster that has lost the prefix may still read, but a leader that is behind must not.
   const auto own = std::ranges::find(names_, generation_, &ManifestName::generation);
-  if (own != names_.end() && own->leader_epoch > epoch_) co_return yield_to(*own);
+  if (own == names_.end() || own->leader_epoch < epoch_) co_return CopyResult<>();
+  // This leader has copied nothing yet, so dropping what the bucket has from the start of its epoch
+  // costs at most a second upload. A mirror's records do not depend on who wrote them.
+  const Partition::Bounds bounds = partition_->bounds();
+  if (is_first && !has_sent_claim_ && !reused_epoch_start_ && !partition_->is_mirror() &&
+      bounds.is_leader && bounds.leader_epoch == epoch_ && bounds.local_start <= bounds.epoch_start)
+    reused_epoch_start_ = bounds.epoch_start;
+  if (own->leader_epoch > epoch_) co_return yield_to(*own);
   co_return CopyResult<>();
 }
 
@@ -138,7 +145,11 @@ io::Task<CopyResult<>> PartitionCopier::continue_log() {
   });
   if (followed.kind == Followed::Kind::kFailed)
     co_return copy_error("The log cannot continue behind the bucket's records: " + followed.why);
-  if (followed.kind != Followed::Kind::kRepaired) pause();
+  if (followed.kind == Followed::Kind::kRepaired) {
+    reused_epoch_start_.reset();
+  } else {
+    pause();
+  }
   co_return CopyResult<>();
 }
 
@@ -155,9 +166,14 @@ io::Task<CopyResult<>> PartitionCopier::cut_manifest() {
     if (first) part = *first;
   }
   cut(next, end, part);
+  next.cut_ms = services_.clock.wall_ms();
   if (next.start == next.end) clear(next, std::min(log_start, end));
-  services_.diag.warn("tier", "the bucket has records that the leader lacks, and they are dropped",
+  services_.diag.warn("tier",
+                      "the bucket has records that the leader lacks; they leave the log, and their "
+                      "objects stay for moldau.s3.backup.retention.ms",
                       {{"partition", partition_->name().to_string()},
+                       {"folder", objects_.keys().folder()},
+                       {"last_manifest", objects_.keys().manifest(manifest_->name)},
                        {"from_offset", std::to_string(end.value())},
                        {"end_offset", std::to_string(manifest_->end.value())}});
   co_return co_await commit(std::move(next));
@@ -172,7 +188,7 @@ io::Task<CopyResult<>> PartitionCopier::rewrite(bool clears) {
 }
 
 io::Task<PartitionCopier::Exported> PartitionCopier::export_from(base::Offset from) {
-  while (*services_.export_count >= kExportsMax) co_await objects_.sleep(kExportPause);
+  while (*services_.export_count >= kExportsMax) co_await objects_.wait_out(kExportPause);
   ++*services_.export_count;
   const auto result = std::make_shared<Exported>();
   co_await objects_.run_blocking(
@@ -186,12 +202,13 @@ io::Task<PartitionCopier::Exported> PartitionCopier::export_from(base::Offset fr
 io::Task<CopyResult<>> PartitionCopier::upload() {
   Manifest next = *manifest_;
   trim(next, partition_->bounds().start);
-  auto range = co_await export_from(next.end);
+  const base::Offset from = std::max(next.end, gap_end_);
+  auto range = co_await export_from(from);
   if (!range) {
     if (range.error().code == EBADMSG) services_.host.suspect_damage(*partition_);
     co_return copy_error("A local segment cannot be copied: " + range.error().what);
   }
-  if (!*range || partition_->tier_state().local_start > next.end) {
+  if (!*range || partition_->tier_state().local_start > from) {
     // The log has changed, or its closed segments have no more records.
     agrees_ = false;
     pause();
@@ -201,7 +218,7 @@ io::Task<CopyResult<>> PartitionCopier::upload() {
   while (true) {
     const base::Duration wait = services_.host.take_quota(exported->bytes.length);
     if (wait == base::Duration::zero()) break;
-    co_await objects_.sleep(std::min(wait, kCopyTickMax));
+    co_await objects_.wait_out(std::min(wait, kCopyTickMax));
   }
 
   const base::Uuid id = next_id();
@@ -247,12 +264,15 @@ io::Task<CopyResult<>> PartitionCopier::write_pending() {
   names_ = {own};
   sequence_ = own.sequence;
   is_committed_ = true;
+  reused_epoch_start_.reset();
   committed_at_ = services_.objects.home.now();
   if (agrees_) serve(manifest_);
   co_return written;
 }
 
 void PartitionCopier::discard_superseded(const Manifest& next) {
+  // The cleanup of orphans deletes what a cut has dropped, and the manifest that lists it.
+  if (next.cut_ms != manifest_->cut_ms) return;
   // Another restore may still need the objects of earlier generations.
   const meta::Bucket* bucket = services_.host.bucket();
   const bool keeps_inherited =

@@ -248,7 +248,52 @@ TEST_F(Copying, AnUncleanLeaderThatHasDivergedKeepsOnlyTheSharedPart) {
   expected.insert({{5, "x"}, {6, "y"}, {7, "z"}});
   EXPECT_EQ(remote_records(copier), expected);
   EXPECT_EQ(copier.copier.manifest()->find(Offset(4))->size, test::one_record("4").size());
-  EXPECT_EQ(count_keys(".log"), 5U);
+  EXPECT_EQ(count_keys(".log"), 7U) << "The two segments that were dropped stay in the bucket.";
+  EXPECT_NE(copier.copier.manifest()->cut_ms, 0);
+}
+
+TEST_F(Copying, RecordsOfAnEpochThatWasUsedTwiceAreNotTakenForTheBuckets) {
+  commit(4);
+  elect(1);
+  shrink_isr(3);
+  copy_first(7);
+  copiers.clear();
+  // Replica 3 and the metadata are as they were before the second epoch.
+  role.leader = base::BrokerId(3);
+  role.set.isr = {role.leader};
+  ++role.set.partition_epoch;
+  tell(leader());
+  for (const char* value : {"x", "y", "z"}) append(leader(), value);
+  replicate();
+  TestCopier& first = start_copier();
+  run(first);
+  ASSERT_EQ(first.raised_to, 2);
+  elect(3);
+  tell(leader());
+  TestCopier& second = start_copier(first.copier.hand_over(role.set.leader_epoch));
+  run(second);
+  auto expected = numbered(0, 4);
+  expected.insert({{4, "x"}, {5, "y"}});
+  EXPECT_EQ(remote_records(second), expected);
+  EXPECT_EQ(extent(), "0 0 7");
+}
+
+TEST_F(Copying, TheSegmentsBeforeAGapStay) {
+  TestCopier& first = copy_first(5);
+  const auto objects = bucket.objects;
+  commit(4);
+  run(first);
+  replicate();
+  free_copied(at(2));
+  bucket.objects = objects;
+  TestCopier& copier = elect_and_start(2);
+  commit(2);
+  run(copier);
+  auto expected = numbered(0, 4);
+  expected.merge(numbered(8, 10));
+  EXPECT_EQ(remote_records(copier), expected);
+  EXPECT_EQ(extent(), "0 8 11");
+  EXPECT_EQ(copier.stats.errors, 1U);
 }
 
 TEST_F(Copying, ARestoreContinuesAtTheChosenTimeAndKeepsTheOldObjects) {

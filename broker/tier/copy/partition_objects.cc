@@ -252,7 +252,7 @@ io::Task<CopyResult<>> PartitionObjects::put(std::string key, io::PutObject::Pie
   co_return CopyResult<>();
 }
 
-io::Task<void> PartitionObjects::sleep(base::Duration duration) {
+io::Task<void> PartitionObjects::wait_out(base::Duration duration) {
   std::move_only_function<void(bool)> wake;
   // The task goes on in a turn of its own, so that it may set the timer again.
   timer_.on_fire([&] { services_.home.post([wake = std::move(wake)]() mutable { wake(true); }); });

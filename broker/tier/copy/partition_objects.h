@@ -83,7 +83,7 @@ class PartitionObjects {
       });
     });
   }
-  io::Task<void> sleep(base::Duration duration);
+  io::Task<void> wait_out(base::Duration duration);
   // `work` runs on another thread and may outlive this object.
   io::Task<void> run_blocking(io::Executor::Work work);
 

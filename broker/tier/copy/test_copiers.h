@@ -17,7 +17,7 @@ namespace broker::test {
 class TestCopier final : public tier::CopyHost {
  public:
   TestCopier(sim::SimBucket& objects, Replica& replica, const meta::Bucket& owned,
-             base::LeaderEpoch epoch)
+             base::LeaderEpoch epoch, tier::PartitionCopier::Handover earlier)
       : replica(replica),
         ownership(replica.clock),
         owned_(owned),
@@ -33,7 +33,7 @@ class TestCopier final : public tier::CopyHost {
                   .garbage = garbage,
                   .stats = stats,
                   .page_entries = 2},
-        copier(services_, replica.partition, epoch, !owned.ancestors.empty(), nullptr) {
+        copier(services_, replica.partition, epoch, !owned.ancestors.empty(), std::move(earlier)) {
     ownership.locate(owned.generation);
     ownership.grant(base::Instant::max());
   }
@@ -89,8 +89,8 @@ class TestCopier final : public tier::CopyHost {
 
 class CopiedReplicas : public TieredReplicas {
  public:
-  TestCopier& start_copier() {
-    return copiers.emplace_back(bucket, leader(), owned, role.set.leader_epoch);
+  TestCopier& start_copier(tier::PartitionCopier::Handover earlier = {}) {
+    return copiers.emplace_back(bucket, leader(), owned, role.set.leader_epoch, std::move(earlier));
   }
   // Runs one copier for this long. The steps that others have begun go on too.
   void run(TestCopier& copier, base::Duration duration = 3s) {

@@ -222,6 +222,7 @@ std::string encode_manifest(const Manifest& manifest) {
   writer.id(manifest.topic_id);
   writer.number(manifest.partition);
   writer.number(manifest.written_ms);
+  writer.number(manifest.cut_ms);
   writer.number(manifest.start.value());
   writer.number(manifest.end.value());
   writer.count(manifest.epochs.size());
@@ -249,6 +250,7 @@ std::expected<Manifest, std::string> decode_manifest(std::string_view bytes) {
   manifest.topic_id = reader->id();
   manifest.partition = reader->small();
   manifest.written_ms = reader->time();
+  manifest.cut_ms = reader->time();
   manifest.start = reader->offset();
   manifest.end = reader->offset();
   for (std::int64_t left = reader->count(); left > 0 && reader->is_valid(); --left)

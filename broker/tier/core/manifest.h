@@ -76,6 +76,9 @@ struct Manifest {
   base::Uuid topic_id;
   std::int32_t partition = 0;
   base::WallMs written_ms = 0;
+  // A leader last dropped records that its log lacked at this time, or it is 0. They may be the
+  // only copy, so their objects stay for the backup retention.
+  base::WallMs cut_ms = 0;
   base::Offset start{0};            // is the log start offset
   base::Offset end{0};              // is the copied offset
   std::vector<RemoteEpoch> epochs;  // are those of the records in [start, end)

@@ -41,6 +41,8 @@ base::Offset first_different_offset(const Manifest& manifest, const LeaderLog& l
       manifest.epochs.empty() ? manifest.name.leader_epoch : manifest.epochs.back().leader_epoch;
   const auto later = std::ranges::upper_bound(log.epochs, newest, {}, &RemoteEpoch::leader_epoch);
   if (later != log.epochs.end() && later->start < log.end) first = std::min(first, later->start);
+  if (log.reused_epoch_start && *log.reused_epoch_start < log.end)
+    first = std::min(first, *log.reused_epoch_start);
   return log.was_truncated ? std::min(first, log.end) : first;
 }
 

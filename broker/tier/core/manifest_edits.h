@@ -41,6 +41,8 @@ struct LeaderLog {
   std::vector<RemoteEpoch> epochs;  // Those that start at `end` have no records, and are ignored.
   // The log has lost its end on purpose, so what only the bucket has must go too.
   bool was_truncated = false;
+  // The log's records from this offset on are not the bucket's, even if they have the same epochs.
+  std::optional<base::Offset> reused_epoch_start;
 };
 struct Lineage {
   enum class Kind : std::uint8_t {
