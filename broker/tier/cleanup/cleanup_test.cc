@@ -231,6 +231,18 @@ TEST_F(CleanupTest, LeavesAPartitionWhoseManifestIsInDoubt) {
   EXPECT_FALSE(bucket_.objects.contains(orphan));
 }
 
+// Goal: what a leader has dropped after an unclean election stays for the backup retention.
+TEST_F(CleanupTest, KeepsOrphansAfterACut) {
+  create_topic();
+  const auto dropped = put_manifest(name(2, 1, 1));
+  const Manifest cut{.name = name(2, 2, 1), .topic_id = kId, .cut_ms = bucket_.wall_ms()};
+  put(keys_.manifest(cut.name), encode_manifest(cut));
+  world_.run_for(seconds(100));
+  EXPECT_EQ(count_present(dropped), dropped.size());
+  world_.run_for(seconds(60));
+  EXPECT_EQ(count_present(dropped), 0);
+}
+
 // Goal: what a restore has cut off stays for the backup retention.
 TEST_F(CleanupTest, KeepsEarlierGenerationsAfterARestore) {
   create_topic();
