@@ -22,6 +22,8 @@ inline constexpr int kExportsMax = 2;
 inline constexpr base::Duration kExportPause = std::chrono::milliseconds(5);
 // One partition reads this many pages at once.
 inline constexpr std::size_t kPageReadsMax = 8;
+// A segment without a producer snapshot is read in pieces of this size, unless a batch is larger.
+inline constexpr std::uint64_t kReplayBytes = 8 << 20;
 // The first listing of a partition's manifests has this many names. More are rarely needed.
 inline constexpr std::size_t kManifestNamesListed = 64;
 // This many keys wait for their deletion. Further ones are left to the cleanup of orphans.

@@ -130,14 +130,10 @@ io::Task<CopyResult<>> PartitionCopier::continue_log() {
   LogBase from{.start = manifest->start, .local_start = manifest->end};
   for (const RemoteEpoch& each : manifest->epochs)
     from.epochs.assign(each.leader_epoch, each.start);
-  if (const RemoteSegment* last = manifest->find(manifest->end - 1)) {
-    auto producers = co_await objects_.read_producers(*last);
-    if (producers) {
-      from.producers = std::move(*producers);
-    } else if (!producers.error().is_missing_object) {
-      co_return std::unexpected(producers.error());
-    }
-  }
+  auto producers = co_await objects_.producers_at_end(manifest);
+  if (!producers && !producers.error().is_missing_object)
+    co_return std::unexpected(producers.error());
+  if (producers) from.producers = std::move(*producers);
   // The partition refuses if a record has been appended since the log was compared.
   const Followed followed = co_await objects_.wait_for<Followed>([&](auto done) {
     partition_->continue_at(std::move(from), epoch_, compared_end_, services_.objects.home,

@@ -316,6 +316,28 @@ TEST_F(Copying, ARestoreContinuesAtTheChosenTimeAndKeepsTheOldObjects) {
   for (const auto& [key, object] : before) EXPECT_TRUE(bucket.objects.contains(key)) << key;
 }
 
+TEST_F(Copying, ATransactionThatIsOpenInACutSegmentIsAbortedByARestore) {
+  shrink_isr(3);
+  Manifest manifest = *copy_first(3).copier.manifest();
+  record::BatchBuilder builder({.transactional = true,
+                                .producer_id = base::ProducerId(9),
+                                .producer_epoch = base::ProducerEpoch(0),
+                                .base_sequence = 0});
+  builder.add(1000, std::nullopt, base::as_bytes("t"));
+  base::Bytes batch = builder.build();
+  record::set_base_offset(batch, Offset(2));
+  const RemoteSegment part{.start = Offset(2), .end = Offset(3), .size = batch.size()};
+  bucket.objects[keys.log(part)].bytes = std::string(base::as_text(batch)) + "the dropped part";
+  ASSERT_TRUE(tier::append(manifest, part, manifest.epochs));
+  bucket.objects[keys.manifest(manifest.name)].bytes = encode_manifest(manifest);
+  run(restore(1000, 0));
+  ASSERT_EQ(extent(), "0 3 4");
+  const auto aborted = leader().partition->with_log(
+      [](Log& log) { return log.aborted_transactions(Offset(2), Offset(4)).value(); });
+  ASSERT_EQ(aborted.size(), 1U);
+  EXPECT_EQ(aborted[0].first_offset, Offset(2));
+}
+
 TEST_F(Copying, ARestoreRaisesTheEpochAboveTheManifests) {
   shrink_isr(3);
   role.set.leader_epoch = base::LeaderEpoch(7);

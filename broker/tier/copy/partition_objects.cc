@@ -19,6 +19,17 @@ std::unexpected<CopyError> unreadable_object(const std::string& key, const std::
   return copy_error("The object " + key + " cannot be read because " + why + ".");
 }
 
+// Returns the size of the batches that are complete, or nothing if one is damaged.
+std::optional<std::uint64_t> apply_whole_batches(base::BytesView bytes, ProducerStates& producers) {
+  record::BatchReader reader(bytes);
+  while (const auto batch = reader.next()) {
+    if (!batch->crc_ok() || batch->base_offset() < producers.end_offset()) return std::nullopt;
+    producers.apply(*batch, 0);
+  }
+  if (reader.error() && reader.error() != record::ParseError::kIncomplete) return std::nullopt;
+  return reader.position();
+}
+
 // Fills in the pages that `known` has, and returns the others.
 std::vector<Page*> share_pages(Manifest& manifest, const Manifest* known) {
   std::vector<Page*> missing;
@@ -203,9 +214,51 @@ io::Task<CopyResult<RemoteSegment>> PartitionObjects::upload(
   co_return segment;
 }
 
+io::Task<CopyResult<base::Bytes>> PartitionObjects::producers_at_end(
+    std::shared_ptr<const Manifest> manifest) {
+  std::vector<RemoteSegment> cut_ones;  // The newest comes first.
+  const RemoteSegment* whole = manifest->find(manifest->end - 1);
+  for (; whole != nullptr && whole->indexes.producers.size == 0;
+       whole = manifest->find(whole->start - 1))
+    cut_ones.push_back(*whole);
+  CopyResult<base::Bytes> snapshot;
+  if (whole != nullptr) snapshot = co_await read_producers(*whole);
+  if (!snapshot || cut_ones.empty()) co_return snapshot;
+
+  const auto producers = std::make_shared<ProducerStates>(ProducerStates::Options{});
+  if (whole != nullptr) {
+    const auto loaded = producers->load_snapshot(*snapshot, whole->end, 0);
+    if (!loaded) co_return unreadable_object(keys_.indexes(*whole), loaded.error());
+  }
+  for (; !cut_ones.empty(); cut_ones.pop_back()) {
+    const auto replayed = co_await replay(cut_ones.back(), producers);
+    if (!replayed) co_return std::unexpected(replayed.error());
+  }
+  co_return producers->encode_snapshot();
+}
+
+io::Task<CopyResult<>> PartitionObjects::replay(RemoteSegment segment,
+                                                std::shared_ptr<ProducerStates> producers) {
+  std::uint64_t window = kReplayBytes;
+  for (std::uint64_t position = 0; position < segment.size;) {
+    const std::uint64_t length = std::min(window, segment.size - position);
+    auto bytes = co_await get(
+        {.key = keys_.log(segment), .start = position, .length = length, .bytes_max = length});
+    if (!bytes) co_return std::unexpected(bytes.error());
+    const auto applied = std::make_shared<std::optional<std::uint64_t>>();
+    co_await run_blocking([applied, producers, batches = std::move(*bytes)] {
+      *applied = apply_whole_batches(base::as_bytes(batches), *producers);
+    });
+    if (!*applied || (**applied == 0 && position + length == segment.size))
+      co_return unreadable_object(keys_.log(segment), "a batch in it is damaged");
+    position += **applied;
+    window = **applied == 0 ? 2 * window : kReplayBytes;
+  }
+  co_return CopyResult<>();
+}
+
 io::Task<CopyResult<base::Bytes>> PartitionObjects::read_producers(RemoteSegment segment) {
   IndexRange range = segment.indexes.producers;
-  if (range.size == 0) co_return base::Bytes();
   const std::string key = keys_.indexes(segment);
   const auto bytes = co_await get({.key = key, .start = range.position, .length = range.size});
   if (!bytes) co_return std::unexpected(bytes.error());

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "broker/log/segments/segment_export.h"
+#include "broker/producer/producer_states.h"
 #include "broker/tier/backup/ownership.h"
 #include "broker/tier/core/manifest.h"
 #include "broker/tier/core/segment_objects.h"
@@ -68,8 +69,9 @@ class PartitionObjects {
   // Writes the three objects. `copied_ms` is left to the caller.
   io::Task<CopyResult<RemoteSegment>> upload(std::shared_ptr<const SegmentExport> exported,
                                              base::Uuid id, base::WallMs now);
-  // Returns the producer snapshot at the segment's end.
-  io::Task<CopyResult<base::Bytes>> read_producers(RemoteSegment segment);
+  // Returns the producer snapshot at the manifest's end. Segments that were cut have none, so their
+  // batches are read.
+  io::Task<CopyResult<base::Bytes>> producers_at_end(std::shared_ptr<const Manifest> manifest);
   // Returns the entry for the segment's records below `end`.
   io::Task<CopyResult<RemoteSegment>> first_part(RemoteSegment segment, base::Offset end);
 
@@ -95,6 +97,8 @@ class PartitionObjects {
   io::Task<CopyResult<Names>> list_names(std::string start_after, std::size_t limit);
   io::Task<CopyResult<Manifest>> read_manifest(ManifestName name);
   io::Task<CopyResult<>> read_pages(std::vector<Page*> pages);
+  io::Task<CopyResult<base::Bytes>> read_producers(RemoteSegment segment);
+  io::Task<CopyResult<>> replay(RemoteSegment segment, std::shared_ptr<ProducerStates> producers);
   io::Task<CopyResult<std::string>> get(io::GetObject request);
   io::Task<CopyResult<>> put(std::string key, io::PutObject::Piece body);
 
