@@ -166,7 +166,8 @@ PartitionRole Hosting::role_of(const meta::Topic& topic, std::int32_t index) con
       .protected_from = is_guarded ? std::optional(state.unclean_leader_epoch) : std::nullopt,
       .is_mirror = topic.is_mirror(),
       .promoted_epoch = is_promoted ? std::optional(topic.mirror->promoted_epoch) : std::nullopt,
-      .restored_epoch = is_restored ? std::optional(topic.tier.restored_epoch) : std::nullopt};
+      .restored_epoch = is_restored ? std::optional(topic.tier.restored_epoch) : std::nullopt,
+      .has_left_tiering = topic.tier.epoch > 0};
 }
 
 // Before any role of the same change: who may join an ISR now.

@@ -368,6 +368,8 @@ class Partition final : public Flushable, public std::enable_shared_from_this<Pa
   std::optional<base::Offset> other_start_ MOLDAU_GUARDED_BY(mutex_);
   std::optional<base::LeaderEpoch> protected_from_ MOLDAU_GUARDED_BY(mutex_);
   ManifestWait manifest_wait_ MOLDAU_GUARDED_BY(mutex_);
+  bool has_left_tiering_ MOLDAU_GUARDED_BY(mutex_) = false;
+  bool has_reported_untiered_ MOLDAU_GUARDED_BY(mutex_) = false;
   // The epoch of a promotion or a restore, until this leader has aborted the transactions from
   // before it.
   std::optional<base::LeaderEpoch> aborts_before_ MOLDAU_GUARDED_BY(mutex_);

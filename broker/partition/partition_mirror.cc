@@ -126,7 +126,8 @@ Partition::Woken Partition::suspend_leadership_locked() {
                                         .set = leading_->set(),
                                         .live = leading_->live(),
                                         .protected_from = protected_from_,
-                                        .is_mirror = is_mirror()},
+                                        .is_mirror = is_mirror(),
+                                        .has_left_tiering = has_left_tiering_},
                           services_.clock->now());
   high_watermark_ = visible_locked();
   leading_.reset();

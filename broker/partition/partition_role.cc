@@ -28,6 +28,7 @@ void Partition::become_locked(const PartitionRole& role, base::Instant now, Woke
   if (role.set.leader_epoch < leader_epoch_) return;
   const bool is_new_epoch = role.set.leader_epoch > leader_epoch_;
   in_sync_ = std::ranges::find(role.set.isr, services_.self) != role.set.isr.end();
+  has_left_tiering_ = role.has_left_tiering;
   // An unclean leader may take records out of the manifest.
   if (std::exchange(protected_from_, role.protected_from) != role.protected_from) {
     log_->set_copied(std::nullopt);

@@ -98,12 +98,25 @@ std::expected<LogBase, ErrorCode> Partition::log_base(base::LeaderEpoch leader_e
   return std::move(*found);
 }
 
-// Only the leader gives up the remote records. Its followers take its log start offset.
+// Only the leader gives up the remote records. Its followers take its log start offset. Metadata
+// from a backup may be older than the topic's tiering, and then nobody has asked for a deletion.
 void Partition::leave_tiering() {
   {
     base::Lock lock(mutex_);
+    if (config_->remote_storage_enable) has_reported_untiered_ = false;
     if (!leading_ || closed_ != ErrorCode::kNone || config_->remote_storage_enable) return;
     if (log_->local_start_offset() == log_->start_offset()) return;
+    if (!has_left_tiering_) {
+      if (std::exchange(has_reported_untiered_, true)) return;
+      services_.diag->error(
+          "replica",
+          "the older records are only in the bucket, but the metadata says that the topic was "
+          "never tiered; they cannot be read, and retention is suspended, until you set "
+          "remote.storage.enable=true again or delete the records below the local start offset",
+          {{"partition", name().to_string()},
+           {"local_start_offset", std::to_string(log_->local_start_offset().value())}});
+      return;
+    }
     (void)log_->advance_start(log_->local_start_offset());
     leading_->require_start(log_->start_offset());
   }
@@ -112,7 +125,8 @@ void Partition::leave_tiering() {
 
 // ---- waiting for the manifest
 
-// A leader that was elected cleanly has every record that the bucket has, and never waits.
+// After an unclean election, every leader may lack records of the bucket until one of them has
+// appended. From then on the log's lineage wins, and a cleanly elected leader never waits.
 bool Partition::awaits_manifest_locked(const PartitionRole& role, base::Instant now) {
   ManifestWait& wait = manifest_wait_;
   const base::LeaderEpoch epoch = role.set.leader_epoch;
@@ -121,14 +135,14 @@ bool Partition::awaits_manifest_locked(const PartitionRole& role, base::Instant 
       (leading_ && epoch == leader_epoch_) || MUTANT("tier-leads-without-manifest")) {
     return false;
   }
-  const bool was_unclean = role.protected_from > base::LeaderEpoch(0);
-  const bool is_empty = log_->end_offset() == base::Offset(0);
-  const bool is_unclean = was_unclean && role.protected_from == epoch;
-  if (!is_unclean && !(is_empty && (was_unclean || role.restored_epoch))) return false;
+  const base::Offset end = log_->end_offset();
+  const bool is_unclean = role.protected_from > base::LeaderEpoch(0) &&
+                          log_->epochs().epoch_at(end - 1) < role.protected_from;
+  if (!is_unclean && !(role.restored_epoch && end == base::Offset(0))) return false;
   wait.role = role;
   if (was_waiting) return true;
   wait.is_wanted = false;
-  wait.until = is_empty ? std::nullopt : std::optional(now + kUncleanManifestWait);
+  wait.until = log_->size_bytes() == 0 ? std::nullopt : std::optional(now + kUncleanManifestWait);
   return true;
 }
 

@@ -31,6 +31,8 @@ struct PartitionRole {
   std::optional<base::LeaderEpoch> promoted_epoch;
   // The topic was restored from the bucket with this leader epoch, and the same holds.
   std::optional<base::LeaderEpoch> restored_epoch;
+  // The metadata records that tiering was turned off for this topic at least once.
+  bool has_left_tiering = false;
 };
 
 // The state of a leader that may lack records of the bucket, and so does not lead yet.

@@ -216,6 +216,9 @@ TEST_F(TieredPartition, LeavingTieringMovesTheStart) {
   commit(9);
   set_copied(4);
   free_copied(one);
+  role.has_left_tiering = true;
+  announce();
+  EXPECT_EQ(extent_of(one), "0 4 9");
   config->remote_storage_enable = false;
   apply_config();
   replicate();
@@ -223,6 +226,79 @@ TEST_F(TieredPartition, LeavingTieringMovesTheStart) {
   EXPECT_EQ(extent_of(two), "4 4 9");
   EXPECT_EQ(consume(one, 3).error, ErrorCode::kOffsetOutOfRange);
   EXPECT_EQ(two.partition->bounds().copied, std::nullopt);
+}
+
+// Goal: metadata from before the topic was tiered deletes nothing. Method: the config is off, but
+// the role does not say that it was turned off. It is then turned on again.
+TEST_F(TieredPartition, OldMetadataKeepsTheRemoteRecords) {
+  commit(9);
+  set_copied(4);
+  free_copied(one);
+  config->remote_storage_enable = false;
+  apply_config();
+  announce();
+  one.partition->check_isr(world.now());
+  replicate();
+  EXPECT_EQ(extent_of(one), "0 4 9");
+  EXPECT_EQ(extent_of(two), "0 0 9");
+  config->remote_storage_enable = true;
+  apply_config();
+  EXPECT_TRUE(consume(one, 0).remote);
+}
+
+// Goal: the wait after an unclean election lasts until a leader has appended. Method: restart and
+// elect the leader again, before and after its first record.
+TEST_F(TieredPartition, WaitsAgainUntilAnUncleanLeaderHasAppended) {
+  commit(2);
+  shrink_isr(3);
+  commit(4);
+  elect_uncleanly(3);
+  const auto waits_after_restart = [&](std::int64_t broker_epoch) {
+    three.crash();
+    three.boot(broker_epoch);
+    elect(3);
+    announce();
+    return three.partition->tier_state().awaits_manifest;
+  };
+  EXPECT_TRUE(waits_after_restart(30));
+  world.run_for(10s);
+  three.partition->check_isr(world.now());
+  EXPECT_TRUE(three.partition->bounds().is_leader);
+  EXPECT_TRUE(waits_after_restart(31));
+  three.partition->end_manifest_wait(role.set.leader_epoch);
+  commit(1);
+  EXPECT_FALSE(waits_after_restart(32));
+}
+
+// Goal: an unclean leader without local records waits without a limit, wherever its log ends.
+// Method: it has skipped to the leader's local start and has fetched nothing since.
+TEST_F(TieredPartition, EmptyLeaderWaitsAtAnyOffset) {
+  shrink_isr(3);
+  commit(9);
+  set_copied(6);
+  free_copied(one);
+  fetch(three);
+  ASSERT_EQ(extent_of(three), "0 6 6");
+  elect_uncleanly(3);
+  world.run_for(1min);
+  three.partition->check_isr(world.now());
+  EXPECT_TRUE(three.partition->tier_state().awaits_manifest);
+}
+
+// Goal: freeing all segments does not make later leaders wait for the bucket. Method: the records
+// of an unclean leader are copied and freed, and it is elected again.
+TEST_F(TieredPartition, RemoteRecordsOfTheUncleanEpochEndTheWaits) {
+  elect_uncleanly(3);
+  three.partition->end_manifest_wait(role.set.leader_epoch);
+  commit(2);
+  set_copied(2);
+  three.partition->roll_for_upload(three.clock.wall_ms());
+  replicate();
+  free_copied(three);
+  ASSERT_EQ(extent_of(three), "0 2 2");
+  elect(3);
+  announce();
+  EXPECT_TRUE(three.partition->bounds().is_leader);
 }
 
 }  // namespace
