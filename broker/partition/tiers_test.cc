@@ -301,5 +301,69 @@ TEST_F(TieredPartition, RemoteRecordsOfTheUncleanEpochEndTheWaits) {
   EXPECT_TRUE(three.partition->bounds().is_leader);
 }
 
+// The source wrote offsets 0 to 3 in its epoch 3, and 4 to 8 in its epoch 5. The leader has freed
+// the offsets below 6. Broker 3 has nothing.
+class TieredMirror : public TieredPartition {
+ protected:
+  TieredMirror() {
+    role.is_mirror = true;
+    role.protected_from = base::LeaderEpoch(0);
+    role.set.leader_epoch = base::LeaderEpoch(100);
+    shrink_isr(3);
+    for (int offset = 0; offset < 9; ++offset) mirror(offset, offset < 4 ? 3 : 5);
+    replicate();
+    manifest = manifest_of(one, 6);
+    set_copied(6);
+    free_copied(one);
+  }
+  Followed::Kind mirror(std::int64_t offset, std::int32_t epoch, std::int64_t source_start = 0) {
+    record::BatchBuilder builder(
+        {.base_offset = Offset(offset), .leader_epoch = base::LeaderEpoch(epoch)});
+    builder.add(1000, std::nullopt, base::as_bytes("m"));
+    const base::Bytes bytes = builder.build();
+    const LeaderAnswer answer{
+        .leader_epoch = role.set.leader_epoch, .records = bytes, .log_start = Offset(source_start)};
+    return leader().partition->take_from_source(answer).kind;
+  }
+
+  LogBase manifest;
+};
+
+// Goal: the bucket and new replicas get the source's epochs. Method: a follower skips the remote
+// records and is elected.
+TEST_F(TieredMirror, KeepsTheEpochsOfTheSource) {
+  EXPECT_EQ(manifest.epochs.encode(), "0\n2\n3 0\n5 4\n");
+  EXPECT_TRUE(consume(one, 0).remote);
+  catch_up(three);
+  elect(3);
+  announce();
+  EXPECT_EQ(extent_of(three), "0 6 9");
+  EXPECT_EQ(three.partition->end_of_epoch(base::LeaderEpoch(3))->start, Offset(4));
+  EXPECT_EQ(three.partition->mirror_state().last_fetched_epoch, base::LeaderEpoch(5));
+}
+
+// Goal: the start follows the source through both tiers. Method: the source deletes twice.
+TEST_F(TieredMirror, FollowsTheStartOfTheSource) {
+  mirror(9, 5, 3);
+  replicate();
+  EXPECT_EQ(extent_of(one), "3 6 10");
+  EXPECT_EQ(extent_of(two), "3 3 10");
+  mirror(10, 5, 7);
+  EXPECT_EQ(extent_of(one), "7 7 11");
+}
+
+// Goal: an empty leader fetches nothing from the source that the bucket has. Method: an unclean
+// election.
+TEST_F(TieredMirror, EmptyLeaderContinuesAtTheManifest) {
+  elect_uncleanly(3);
+  EXPECT_FALSE(three.partition->mirror_state().following);
+  EXPECT_EQ(mirror(0, 3), Followed::Kind::kStale);
+  ASSERT_EQ(continue_at(manifest, 0), Followed::Kind::kRepaired);
+  const FollowState state = three.partition->mirror_state();
+  EXPECT_EQ(state.fetch_offset, Offset(6));
+  EXPECT_EQ(state.last_fetched_epoch, base::LeaderEpoch(5));
+  EXPECT_EQ(mirror(6, 5), Followed::Kind::kAppended);
+}
+
 }  // namespace
 }  // namespace broker
