@@ -255,5 +255,39 @@ TEST_F(TieredLogTest, StartMovesThroughBothTiers) {
   }
 }
 
+// Goal: the loss of a file never moves the start past the records in the bucket. Method: remove the
+// file with the local start offset, and open the log after a clean end and after a crash.
+TEST_F(TieredLogTest, KeepsItsStartWithoutTheLocalStartFile) {
+  for (const bool is_clean : {true, false}) {
+    fill();
+    log->set_copied(Offset(4));
+    ASSERT_TRUE(free_below(4));
+    if (is_clean) ASSERT_TRUE(log->close());
+    log.reset();
+    ASSERT_TRUE(disk.remove(directory + "/.moldau-local-start"));
+    const OpenHints known{
+        .recovery_point = Offset(9), .clean_shutdown = is_clean, .log_start = Offset(1)};
+    EXPECT_NE(open(known).gap, std::nullopt);
+    EXPECT_EQ(log->start_offset(), Offset(1));
+    EXPECT_EQ(log->local_start_offset(), Offset(4));
+    EXPECT_EQ(log->end_offset(), Offset(9));
+    EXPECT_EQ(log->epochs().epoch_at(Offset(1)), base::LeaderEpoch(0));
+    EXPECT_NE(log->producers().find(base::ProducerId(7)), nullptr);
+  }
+}
+
+// Goal: a log that was emptied to start later claims no remote records. Method: crash before the
+// checkpoint has its new start.
+TEST_F(TieredLogTest, AnEmptiedLogHasNoRemoteRecords) {
+  ASSERT_TRUE(log->truncate_fully_and_start_at(Offset(20), 0));
+  append({{}});
+  flush();
+  log.reset();
+  disk.crash();
+  open({.recovery_point = Offset(21)});
+  EXPECT_EQ(log->start_offset(), Offset(20));
+  EXPECT_EQ(log->end_offset(), Offset(21));
+}
+
 }  // namespace
 }  // namespace broker

@@ -46,6 +46,7 @@ io::IoResult<RecoveryReport> Recovery::run() {
   if (log_.end_ < log_.start_) {
     if (auto done = restart_at(log_.start_); !done) return std::unexpected(done.error());
   }
+  if (!remote_start_) remote_start_ = start_below_first_segment();
   if (remote_start_) {
     log_.local_start_ = log_.start_;
     log_.start_ = *remote_start_;

@@ -48,6 +48,7 @@ class Recovery {
   io::IoResult<bool> read_clean_end();
 
   io::IoResult<base::Offset> start_of_copied_log() const;
+  std::optional<base::Offset> start_below_first_segment() const;
   std::optional<std::string> find_missing_segment(base::Offset known_start) const;
 
   io::IoResult<void> scan();

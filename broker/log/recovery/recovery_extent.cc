@@ -54,6 +54,17 @@ io::IoResult<base::Offset> Recovery::start_of_copied_log() const {
   return start;
 }
 
+// A tiered log that has lost .moldau-local-start or its first segments keeps its start offset,
+// because a later one would delete the records in the bucket. A log that was emptied to start later
+// has no leader epochs below its first segment. The gap is still reported, and no file is written,
+// because only the manifest can tell whether those segments were copied.
+std::optional<base::Offset> Recovery::start_below_first_segment() const {
+  const auto& epochs = log_.epochs_.entries();
+  if (!log_.config_.tiered || !log_.topic_id_ || epochs.empty()) return std::nullopt;
+  const base::Offset start = std::max(hints_.log_start, epochs.front().start);
+  return start < log_.start_ ? std::optional(start) : std::nullopt;
+}
+
 // Each segment that Moldau wrote ends where the next one begins, also after compaction. A segment
 // that cannot be read is left to the scrubber.
 std::optional<std::string> Recovery::find_missing_segment(base::Offset known_start) const {
