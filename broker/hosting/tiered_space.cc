@@ -64,6 +64,16 @@ void seal_with_reserve(LogDirectory& directory, Partition& partition, io::Disk& 
   if (!sealed && !is_full_disk(sealed.error())) directory.health().fail(sealed.error());
 }
 
+// Moving the log start offset also deletes the records that are only in the bucket. That is no
+// price to pay for segments that are kept on purpose, or that may turn out to be copied.
+const char* why_not_to_drop(const config::TopicConfig& config, const Partition::Bounds& bounds) {
+  if (config.remote_copy_disable) return "remote.log.copy.disable is true";
+  if (!bounds.copied && bounds.local_start > bounds.start) {
+    return "the leader does not know what is copied until the bucket answers";
+  }
+  return nullptr;
+}
+
 }  // namespace
 
 TieredSpace::TieredSpace(io::Disk& disk, base::Diag& diag, base::Duration copy_interval)
@@ -80,14 +90,14 @@ void TieredSpace::free(LogDirectory& directory, std::span<Replica> replicas, bas
   if (freed < wanted) freed += plan_early(replicas, wanted - freed);
   for (const Replica& replica : replicas) move_local_start(directory, replica);
   if (wanted == 0) {
-    short_since_.erase(directory.id());
+    shortages_.erase(directory.id());
     return;
   }
-  const base::WallMs since = short_since_.try_emplace(directory.id(), now).first->second;
+  Shortage& shortage = shortages_.try_emplace(directory.id(), Shortage{.since = now}).first->second;
   // Half of what is wanted is enough to leave the nearly full state, and no more is dropped.
   const std::uint64_t needed = (wanted + 1) / 2;
-  if (freed < needed && directory.is_short_of_space() && now - since >= patience_ms_) {
-    plan_drops(replicas, needed - freed, now);
+  if (freed < needed && directory.is_short_of_space() && now - shortage.since >= patience_ms_) {
+    plan_drops(replicas, needed - freed, now, shortage);
   }
 }
 
@@ -121,7 +131,8 @@ std::uint64_t TieredSpace::plan_early(std::span<Replica> replicas, std::uint64_t
 
 // A follower never drops by itself. If it led later, its start would delete records that the bucket
 // has received since.
-void TieredSpace::plan_drops(std::span<Replica> replicas, std::uint64_t wanted, base::WallMs now) {
+void TieredSpace::plan_drops(std::span<Replica> replicas, std::uint64_t wanted, base::WallMs now,
+                             Shortage& shortage) {
   std::vector<SpareSegment> segments;
   for (Replica& replica : replicas) {
     const auto config = replica.partition->config();
@@ -129,6 +140,14 @@ void TieredSpace::plan_drops(std::span<Replica> replicas, std::uint64_t wanted, 
     const bool may_drop = config->remote_when_full == config::WhenFull::kDropOldest ||
                           MUTANT("tier-drops-although-it-must-refuse");
     if (!may_drop || !bounds.is_leader) continue;
+    if (const char* why = why_not_to_drop(*config, bounds)) {
+      const std::string name = replica.partition->name().to_string();
+      if (shortage.reported.insert(name).second) {
+        diag_.warn("log", "the disk is filling, but drop-oldest does not apply to this partition",
+                   {{"partition", name}, {"why", why}});
+      }
+      continue;
+    }
     const base::Offset from = std::max(bounds.local_start, bounds.copied.value_or(bounds.start));
     replica.partition->with_open_log([&](Log& log) {
       add_spare_segments(log, replica, from, bounds.visible, now - patience_ms_, segments);

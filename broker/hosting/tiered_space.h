@@ -7,7 +7,9 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <span>
+#include <string>
 
 #include "common/base/diag.h"
 #include "common/base/histogram.h"
@@ -43,15 +45,21 @@ class TieredSpace {
   const Stats& stats() const { return stats_; }
 
  private:
+  struct Shortage {
+    base::WallMs since = 0;
+    std::set<std::string> reported;  // These partitions could not drop records.
+  };
+
   std::uint64_t plan_retention(Replica& replica, base::WallMs now);
   std::uint64_t plan_early(std::span<Replica> replicas, std::uint64_t wanted);
-  void plan_drops(std::span<Replica> replicas, std::uint64_t wanted, base::WallMs now);
+  void plan_drops(std::span<Replica> replicas, std::uint64_t wanted, base::WallMs now,
+                  Shortage& shortage);
   void move_local_start(LogDirectory& directory, const Replica& replica);
 
   io::Disk& disk_;
   base::Diag& diag_;
   const std::int64_t patience_ms_;
-  std::map<base::Uuid, base::WallMs> short_since_;  // by directory, while it wants space
+  std::map<base::Uuid, Shortage> shortages_;  // by directory, while it wants space
   Stats stats_;
 };
 

@@ -106,5 +106,40 @@ TEST(TieredSpace, AMoveKeepsTheRemoteRecords) {
   }
 }
 
+// Goal: drop-oldest deletes no archive because of segments that are not waiting for an upload.
+// Method: a table of leaders on a full disk, which have restarted or must not copy.
+TEST(TieredSpace, KeepsTheArchiveUnlessUploadsAreBehind) {
+  struct Case {
+    bool has_archive, restarts, is_copy_disabled, drops;
+  };
+  for (const Case& each : {Case{true, false, false, true}, Case{true, true, false, false},
+                           Case{true, false, true, false}, Case{false, true, false, true}}) {
+    test::TieredReplicas replicas;
+    test::Replica& one = replicas.at(1);
+    replicas.config->remote_when_full = WhenFull::kDropOldest;
+    replicas.config->remote_copy_disable = each.is_copy_disabled;
+    replicas.commit(9);
+    if (each.has_archive) {
+      replicas.set_copied(4);
+      replicas.free_copied(one);
+    }
+    if (each.restarts) {
+      one.crash();
+      one.boot(10);
+      replicas.elect(1);
+      replicas.announce();
+      replicas.replicate();
+    }
+    ASSERT_EQ(one.partition->bounds().visible, Offset(9));
+    TieredSpace space(one.disk, one.diag, 30s);
+    one.directory->health().note_full();
+    TieredSpace::Replica replica{.partition = one.partition.get()};
+    for (const base::WallMs after_ms : {0, 60'000}) {
+      space.free(*one.directory, {&replica, 1}, one.clock.wall_ms() + after_ms);
+    }
+    EXPECT_EQ(replica.drop_below > Offset(0), each.drops) << each.restarts << each.has_archive;
+  }
+}
+
 }  // namespace
 }  // namespace broker
