@@ -114,6 +114,8 @@ io::IoResult<bool> Log::prepare_export(base::Offset from, base::Offset upper_bou
     out.truncations = truncations_;
     exporter.segment_ = segments_[i];
     exporter.files_ = &services_.files;
+    exporter.disk_ = &services_.disk;
+    exporter.diag_ = &services_.diag;
     exporter.index_interval_bytes_ = config_.index_interval_bytes;
     return true;
   }

@@ -6,6 +6,8 @@
 #include <utility>
 #include <vector>
 
+#include "broker/log/recovery/known_damage.h"
+#include "broker/log/segments/batch_scanner.h"
 #include "common/record/batch_view.h"
 
 namespace broker {
@@ -78,6 +80,25 @@ void DamageRepair::begin_offer() {
   }
   offered_.clear();
   wanted_ = damage_start_.min_offset;
+}
+
+io::IoResult<void> DamageRepair::note_as_lost() {
+  BatchScanner scanner(*file_, cursor_.next.position, view_.facts.size);
+  const auto item = scanner.next();
+  if (!item) return std::unexpected(item.error());
+  if (!*item) return {};
+  const std::string path = known_damage_path(view_.segment->directory(), (*item)->view);
+  const auto is_intact = scanner.checksum_ok(**item);
+  if (!is_intact) return std::unexpected(is_intact.error());
+  io::Disk* disk = nullptr;
+  LogHealth* health = nullptr;
+  log_->with_log([&](Log& log) {
+    disk = &log.services().disk;
+    health = &log.services().health;
+  });
+  if (*is_intact || disk == nullptr || disk->exists(path)) return {};
+  // The uploads that this batch holds up may have filled the disk.
+  return health->with_reserve([&] { return disk->replace_file(path, ""); });
 }
 
 // After a header that cannot be parsed, the position of the next batch is unknown.

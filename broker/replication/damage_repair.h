@@ -51,6 +51,9 @@ class DamageRepair {
   // damage, or replaces a header that does not lead to the next batch. An error means that a sync
   // failed.
   io::IoResult<Outcome> restore(bool may_reframe);
+  // Notes that no replica has the batch intact (known_damage.h), if its header can be parsed and
+  // its checksum is wrong. This blocks.
+  io::IoResult<void> note_as_lost();
   // Leaves this damage as it is.
   void skip();
 

@@ -4,6 +4,8 @@
 
 #include "broker/hosting/damage_probe.h"
 #include "broker/log/directories/test_directory.h"
+#include "broker/log/segments/segment_export.h"
+#include "broker/replication/replica_read.h"
 
 namespace broker {
 namespace {
@@ -235,6 +237,45 @@ TEST_F(DamageRepairTest, WritesNothingAfterATruncation) {
   const std::string after = disk.read_file(kOurs).value();
   EXPECT_EQ(offer(repair), RepairOutcome::kChanged);
   EXPECT_EQ(disk.read_file(kOurs), after);
+}
+
+// Goal: a batch that nobody can repair stops uploads only until the repair gives up, and excuses no
+// other batch. Method: overwrite the ends of two batches, and give up on one after the other.
+TEST_F(DamageRepairTest, ALostBatchIsExportedAsItIs) {
+  const auto file = disk.open(kOurs, io::OpenMode::kReadWrite).value();
+  for (const std::size_t end : {batch_bytes, 2 * batch_bytes}) {
+    ASSERT_TRUE(file->write_at(base::as_bytes("????"), end - 4));
+  }
+  const auto exported = [&] {
+    SegmentExporter exporter;
+    EXPECT_TRUE(ours->log->prepare_export(base::Offset(0), base::Offset(40), exporter).value());
+    return std::move(exporter).run();
+  };
+  DamageRepair repair = whole_log();
+  for (int i = 0; i < 2; ++i) {
+    ASSERT_EQ(scan(repair), RepairScan::kDamaged);
+    ASSERT_EQ(repair.restore(true).value(), RepairOutcome::kDamagedToo);
+    ASSERT_FALSE(exported());
+    ASSERT_TRUE(repair.note_as_lost());
+    repair.skip();
+  }
+  EXPECT_EQ(exported().value().bytes.length, intact.size());
+}
+
+// Goal: a batch counts as lost only if no replica can still offer it. Method: a table of answers.
+TEST(ReplicaRead, OnlyADefiniteAnswerRulesAReplicaOut) {
+  using Kind = ReplicaRead::Kind;
+  struct Case {
+    Kind kind;
+    bool cannot_read, is_in_sync, may_have;
+  };
+  for (const Case& each :
+       {Case{Kind::kNoAnswer, false, false, true}, Case{Kind::kAtEnd, false, true, true},
+        Case{Kind::kAtEnd, false, false, false}, Case{Kind::kRefused, false, true, true},
+        Case{Kind::kRefused, true, true, false}}) {
+    const ReplicaRead read{.kind = each.kind, .cannot_read = each.cannot_read};
+    EXPECT_EQ(read.may_have_records(each.is_in_sync), each.may_have);
+  }
 }
 
 }  // namespace

@@ -28,6 +28,11 @@ struct ReplicaRead {
   base::Offset high_watermark{-1};
   std::vector<AbortedStart> aborted;  // is set by read_replica_committed()
   std::string why;                    // tells operators why there are no records
+
+  // Returns whether a replica that gave no committed records may have them all the same.
+  bool may_have_records(bool is_in_sync) const {
+    return kind == Kind::kNoAnswer || (is_in_sync && !cannot_read);
+  }
 };
 
 // This must be called on the home executor, where `done` is called too.

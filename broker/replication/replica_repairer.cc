@@ -46,6 +46,7 @@ struct ReplicaRepairer::Run {
   std::string answers;             // what the brokers answered about the current damage
   std::optional<std::string> why;  // the first damage that stays
   bool differs = false;
+  bool may_be_intact_elsewhere = false;  // This is about the current damage.
   bool has_verified_some = false;
 };
 
@@ -142,6 +143,9 @@ void ReplicaRepairer::on_scanned() {
   if (!run.scanned || *run.scanned != DamageRepair::Scan::kDamaged) return scan();
   run.brokers = other_replicas(node_, *run.partition);
   run.answers = run.brokers.empty() ? "; no other replica is online" : "";
+  const auto image = node_.image();
+  const meta::Partition* state = state_of(*run.partition, *image);
+  run.may_be_intact_elsewhere = state == nullptr || run.brokers.size() + 1 < state->replicas.size();
   ask_next();
 }
 
@@ -151,10 +155,20 @@ void ReplicaRepairer::ask_next() {
     run.repair->begin_offer();
     return read(run.brokers.back(), run.repair->wanted(), &ReplicaRepairer::on_offer);
   }
-  // Only followers depend on a way past the damage.
-  const bool is_followed = !run.partition->followers().empty();
-  blocking([is_followed](Run& it) { it.outcome = it.repair->restore(is_followed); },
-           &ReplicaRepairer::on_restored);
+  // Only followers and uploads depend on a way past the damage. An upload lets the other replicas
+  // free their segments, so it waits until none of them can have the batch intact.
+  const bool uploads = run.partition->config()->remote_storage_enable &&
+                       run.partition->bounds().is_leader && !run.may_be_intact_elsewhere;
+  const bool may_reframe = uploads || !run.partition->followers().empty();
+  blocking(
+      [may_reframe, uploads](Run& it) {
+        it.outcome = it.repair->restore(may_reframe);
+        if (!uploads || it.outcome != DamageRepair::Outcome::kDamagedToo) return;
+        if (const auto noted = it.repair->note_as_lost(); !noted) {
+          it.answers += "; it cannot be released for upload: " + noted.error().what;
+        }
+      },
+      &ReplicaRepairer::on_restored);
 }
 
 void ReplicaRepairer::on_restored() {
@@ -192,6 +206,11 @@ void ReplicaRepairer::skip_broker(base::BrokerId broker, const std::string& why)
 
 void ReplicaRepairer::on_offer() {
   if (run_->read.kind != ReplicaRead::Kind::kRecords) {
+    const auto image = node_.image();
+    const meta::Partition* state = state_of(*run_->partition, *image);
+    const bool is_in_sync =
+        state == nullptr || std::ranges::count(state->isr, run_->brokers.back()) > 0;
+    if (run_->read.may_have_records(is_in_sync)) run_->may_be_intact_elsewhere = true;
     return skip_broker(run_->brokers.back(), run_->read.why);
   }
   blocking([](Run& it) { it.outcome = it.repair->offer(it.read.records); },
@@ -220,7 +239,7 @@ void ReplicaRepairer::on_offer_applied() {
     case DamageRepair::Outcome::kReframed:
       return skip_broker(broker, "its copy is damaged too");
     case DamageRepair::Outcome::kDiffers:
-      run.differs = true;
+      run.differs = run.may_be_intact_elsewhere = true;
       return skip_broker(broker, "its batches do not fit in place");
   }
 }

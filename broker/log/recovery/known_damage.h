@@ -1,6 +1,7 @@
 // A follower may store a committed batch that is damaged on every replica. An empty file beside the
 // log, written before the batch, tells recovery that the wrong checksum is not a torn write and
-// that the acknowledged records after it must stay.
+// that the acknowledged records after it must stay. The leader of a tiered log writes the same file
+// when its repair has given up, and then copies the batch to the bucket as it is.
 #pragma once
 
 #include <string>

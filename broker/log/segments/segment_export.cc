@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "broker/log/recovery/known_damage.h"
 #include "broker/log/segments/batch_scanner.h"
 #include "common/base/mutant.h"
 
@@ -45,9 +46,13 @@ io::IoResult<SegmentExport> SegmentExporter::run() && {
     indexed.add_batch(batch, (*item)->size, interval);
     const auto is_intact = scanner.checksum_ok(**item);
     if (!is_intact) return std::unexpected(is_intact.error());
-    if (!*is_intact && !MUTANT("tier-exports-damaged-batches")) {
+    if (*is_intact || MUTANT("tier-exports-damaged-batches")) continue;
+    if (!disk_->exists(known_damage_path(segment_->directory(), batch))) {
       return damaged((*item)->position, "the batch has a wrong checksum");
     }
+    diag_->error("log", "no replica has a damaged batch intact, so it goes to the bucket as it is",
+                 {{"path", segment_->path(".log")},
+                  {"offset", std::to_string(batch.base_offset().value())}});
   }
   if (indexed.size != bytes.length) return damaged(bytes.position + indexed.size, scanner.why());
   indexed.add_final_time_entry();

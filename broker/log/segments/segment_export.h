@@ -11,6 +11,7 @@
 #include "broker/log/segments/segment.h"
 #include "broker/producer/aborted.h"
 #include "common/base/bytes.h"
+#include "common/base/diag.h"
 #include "common/base/ids.h"
 #include "common/base/time.h"
 #include "common/io/disk.h"
@@ -40,7 +41,7 @@ struct SegmentExport {
 class SegmentExporter {
  public:
   // Reads the range, verifies every checksum and builds the indexes. It blocks, and fails with
-  // EBADMSG at a damaged batch.
+  // EBADMSG at a damaged batch, unless no replica has that intact (recovery/known_damage.h).
   io::IoResult<SegmentExport> run() &&;
 
  private:
@@ -48,6 +49,8 @@ class SegmentExporter {
   SegmentExport export_;  // The log sets all but the indexes.
   std::shared_ptr<const Segment> segment_;
   FileCache* files_ = nullptr;
+  io::Disk* disk_ = nullptr;
+  base::Diag* diag_ = nullptr;
   std::uint32_t index_interval_bytes_ = 0;
 };
 
