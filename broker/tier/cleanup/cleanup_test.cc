@@ -48,10 +48,11 @@ class CleanupTest : public testing::Test {
     *batch.add_records()->mutable_bucket() = meta::record_of(bucket);
     apply(batch);
   }
-  void create_topic() {
+  void create_topic(std::int32_t restored_epoch = 0) {
     proto::RecordBatch batch;
     auto& topic = *batch.add_records()->mutable_topic();
     topic.set_name("t");
+    topic.set_restored_epoch(restored_epoch);
     meta::to_proto(kId, topic.mutable_topic_id());
     auto& partition = *batch.add_records()->mutable_partition();
     meta::to_proto(kId, partition.mutable_topic_id());
@@ -273,6 +274,29 @@ TEST_F(CleanupTest, KeepsEarlierGenerationsOfADeletedTopic) {
   EXPECT_EQ(cleanup_.stats().deleted_topics, 1);
   world_.run_for(seconds(10));
   EXPECT_TRUE(bucket_.objects.empty());
+}
+
+// Goal: what a restore has not brought back goes after the backup retention. Method: the topic was
+// restored with one partition of two, and then as a topic that is not tiered.
+TEST_F(CleanupTest, DeletesWhatWasNotRestored) {
+  for (const bool is_tiered : {true, false}) {
+    create_topic(is_tiered ? 1000 : 0);
+    set_bucket({.generation = 2,
+                .restore_stage = meta::RestoreStage::kDone,
+                .restored_ms = bucket_.wall_ms(),
+                .ancestors = {{.generation = 1}}});
+    const auto first = put_manifest(name(1, 9, 9));
+    const PartitionKeys second("p/", "t", kId, 1);
+    const std::string earlier = put(second.manifest(name(1, 0, 1)));
+    const std::string current = put(second.manifest(name(2, 0, 1)));
+    world_.run_for(seconds(100));
+    EXPECT_EQ(bucket_.objects.size(), first.size() + 2);
+    world_.run_for(seconds(10));
+    EXPECT_EQ(count_present(first), is_tiered ? first.size() : 0);
+    EXPECT_FALSE(bucket_.objects.contains(earlier));
+    EXPECT_TRUE(bucket_.objects.contains(current));
+    delete_topic();
+  }
 }
 
 }  // namespace

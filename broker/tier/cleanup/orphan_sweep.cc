@@ -1,6 +1,7 @@
 #include "broker/tier/cleanup/orphan_sweep.h"
 
 #include <algorithm>
+#include <charconv>
 #include <iterator>
 #include <memory>
 #include <utility>
@@ -47,7 +48,57 @@ io::Task<Swept<>> OrphanSweep::visit(std::string folder) {
     const base::Instant due = context_.executor.now() + span_of(config.delete_grace_ms);
     suspects_.push_back({partition, std::move(*keys), due});
   }
+  if (const auto done = co_await delete_unrestored(folder, topic); is_interrupted(done))
+    co_return done;
   co_return co_await context_.abort_uploads(folder, config.orphan_grace_ms);
+}
+
+// The backup may be older than some partitions, or than the topic's tiering.
+io::Task<Swept<>> OrphanSweep::delete_unrestored(std::string folder, meta::TopicPtr topic) {
+  const meta::ImagePtr image = context_.image();
+  if (image->bucket()->ancestors.empty() || context_.generation_min() > 0) co_return Swept<>();
+  const std::int64_t generation = image->bucket()->generation;
+  if (topic->tier.restored_epoch == base::LeaderEpoch(0)) {
+    co_return co_await delete_earlier_generations(folder, generation);
+  }
+  for (std::optional<std::string> after = ""; after;) {
+    const auto listing =
+        co_await context_.list({.prefix = folder, .delimiter = "/", .start_after = *after});
+    if (!listing) co_return std::unexpected(listing.error());
+    const meta::TopicPtr now = context_.image()->topic_ptr(topic->id);
+    for (const std::string& partition : listing->folders) {
+      std::size_t index = 0;
+      std::from_chars(partition.data() + folder.size(), partition.data() + partition.size(), index);
+      if (now == nullptr || index < now->partitions.size()) continue;
+      const auto done = co_await delete_earlier_generations(partition, generation);
+      if (!done) co_return done;
+    }
+    after = listing->next;
+  }
+  co_return Swept<>();
+}
+
+io::Task<Swept<>> OrphanSweep::delete_earlier_generations(std::string folder,
+                                                          std::int64_t generation) {
+  std::size_t count = 0;
+  for (std::optional<std::string> after = ""; after;) {
+    const auto listing = co_await context_.list({.prefix = folder, .start_after = *after});
+    if (!listing) co_return std::unexpected(listing.error());
+    std::vector<std::string> keys;
+    for (const io::ObjectInfo& object : listing->objects) {
+      const auto key = parse_key(context_.config.prefix, object.key);
+      const auto origin = key ? origin_of(*key) : std::nullopt;
+      if (origin && origin->generation < generation) keys.push_back(object.key);
+    }
+    count += keys.size();
+    if (const auto removed = co_await context_.remove(std::move(keys)); !removed) co_return removed;
+    after = listing->next;
+  }
+  if (count > 0) {
+    context_.diag.warn("tier", "Objects that the last restore did not bring back were deleted.",
+                       {{"folder", folder}, {"objects", std::to_string(count)}});
+  }
+  co_return Swept<>();
 }
 
 io::Task<Swept<>> OrphanSweep::delete_suspects(std::size_t count_max) {

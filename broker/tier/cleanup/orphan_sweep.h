@@ -30,6 +30,9 @@ class OrphanSweep {
     base::Instant due;
   };
   io::Task<Swept<>> visit(std::string folder);
+  // Deletes the earlier generations of the partitions that a restore has not brought back.
+  io::Task<Swept<>> delete_unrestored(std::string folder, meta::TopicPtr topic);
+  io::Task<Swept<>> delete_earlier_generations(std::string folder, std::int64_t generation);
   // Deletes the orphans that are due, and waits for more of them until `count_max` are left.
   io::Task<Swept<>> delete_suspects(std::size_t count_max);
   // Returns sorted keys, and stops listing once it has kWaitingOrphansMax.
