@@ -12,6 +12,22 @@
 #include "broker/tier/copy/log_review.h"
 
 namespace broker::tier {
+namespace {
+
+// Restored controllers may not have given out the producer IDs that a log takes from the bucket.
+void report_inherited_producers(Node& node, Partition& partition) {
+  const std::int64_t next = node.image()->next_producer_id();
+  const std::int64_t range = meta::producer_id_range(next);
+  const base::ProducerId range_end(std::max(range + 1, meta::kFirstOwnProducerIdRange)
+                                   << meta::kProducerIdRangeBits);
+  partition.try_log([&](const Log& log) {
+    const auto largest = log.producers().largest_id_below(range_end);
+    if (largest && largest->value() >= next) node.hosting->found_producer(*largest);
+    return true;
+  });
+}
+
+}  // namespace
 
 Copier::Copier(Parts parts, base::Random random)
     : node_(parts.node),
@@ -195,7 +211,9 @@ void Copier::dispatch() {
       if (step == PartitionCopier::Step::kNone || queue_of(*led.copier, step) != queue) continue;
       led.runs_in = queue;
       ++running_[queue];
-      led.copier->run(step, [this, id, serial = led.serial] {
+      auto continued = step == PartitionCopier::Step::kContinue ? led.copier->partition() : nullptr;
+      led.copier->run(step, [this, id, serial = led.serial, continued = std::move(continued)] {
+        if (continued) report_inherited_producers(node_, *continued);
         soon([this, id, serial] { on_step_done(id, serial); });
       });
     }
