@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <charconv>
 
-#include "common/base/mutant.h"
-
 namespace broker::tier {
 namespace {
 
@@ -39,7 +37,7 @@ bool OrphanRule::is_orphan(const ParsedKey& key) const {
   const std::optional<ManifestName> origin = origin_of(key);
   if (!origin || origin->generation < generation_min_) return false;
   if (key.kind == KeyKind::kManifest || key.kind == KeyKind::kClaim) return *origin < newest_;
-  if (*origin > newest_ && !MUTANT("tier-cleanup-takes-uploads")) return false;
+  if (*origin > newest_) return false;
   return !std::ranges::binary_search(named_, key.id);
 }
 
