@@ -35,6 +35,9 @@ struct Facts {
 
   // The mean time between two operations of a client, as a multiple of that of the busiest.
   std::int64_t slowness = 1;
+  // A batch that is sent again keeps its timestamp, as with Kafka's clients. A broker relies on
+  // that to recognize the retry of a batch that is no longer on its disk.
+  bool retries_keep_timestamps = false;
 
   World& world;
   SimNetwork network;

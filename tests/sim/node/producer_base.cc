@@ -1,9 +1,9 @@
 #include "tests/sim/node/producer_base.h"
 
 #include <algorithm>
-#include <chrono>
 
 #include "common/base/check.h"
+#include "tests/sim/sim_clock.h"
 
 namespace sim {
 
@@ -34,6 +34,7 @@ ProducerBase::Batch& ProducerBase::add_batch(std::int64_t value_count) {
   Batch& batch = queue_.emplace_back();
   batch.number = ++batch_count_;
   batch.sequence = next_sequence_;
+  batch.created_ms = SimClock(facts_.world).wall_ms();
   for (; value_count > 0; --value_count) {
     batch.values.push_back(facts_.new_value());
     history_.sent(batch.values.back());
@@ -53,9 +54,9 @@ base::Bytes ProducerBase::encode(const Batch& batch) const {
     identity = {
         .producer_id = producer_id_, .producer_epoch = producer_epoch_, .sequence = batch.sequence};
   }
-  const auto now =
-      1'700'000'000'000 + facts_.world.now().time_since_epoch() / std::chrono::milliseconds(1);
-  return make_value_batch(batch.values, now, *batch.padding, identity);
+  const base::WallMs timestamp =
+      facts_.retries_keep_timestamps ? batch.created_ms : SimClock(facts_.world).wall_ms();
+  return make_value_batch(batch.values, timestamp, *batch.padding, identity);
 }
 
 wire::ProduceRequest ProducerBase::request_with(const base::Bytes& bytes) const {

@@ -40,6 +40,7 @@ class ProducerBase {
   struct Batch {
     std::uint64_t number = 0;
     std::int32_t sequence = 0;
+    base::WallMs created_ms = 0;
     std::vector<Value> values;
     std::optional<std::size_t>
         padding;  // The subclass sets it once, so a retry has the same records.

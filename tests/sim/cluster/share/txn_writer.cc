@@ -75,7 +75,7 @@ void TxnWriter::produce() {
     std::int64_t offset = result.base_offset;
     for (const Value value : values) written_[offset++] = value;
     sequence_ += static_cast<std::int32_t>(values.size());
-    if (!random_.chance(1, 12)) return go_on();
+    if (!deletes_records || !random_.chance(1, 12)) return go_on();
     // The new start may lie in the open transaction, in the group's window or below it.
     delete_records(std::max<std::int64_t>(offset - random_.between(1, 40), 0));
   });

@@ -23,6 +23,8 @@ class TxnWriter : public Keeper {
   void finish() { is_finishing_ = true; }
   bool is_done() const { return is_done_; }
 
+  bool deletes_records = true;
+
  private:
   void ask() override;
   void init();
