@@ -1,0 +1,107 @@
+#include "tests/sim/cluster/tier/tiered_cluster.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "broker/partition/partition.h"
+#include "common/wire/msg/incremental_alter_configs_request.h"
+#include "common/wire/msg/incremental_alter_configs_response.h"
+
+namespace sim {
+namespace {
+
+ClusterOptions with_bucket(ClusterOptions options, SimBucket& bucket) {
+  options.bucket = &bucket;
+  return options;
+}
+
+}  // namespace
+
+TieredCluster::TieredCluster(World& at, ClusterOptions options)
+    : OwnedBucket{SimBucket(at)},
+      OperatedCluster(at, with_bucket(std::move(options), bucket)),
+      watch(cluster, bucket) {
+  cluster.facts.retries_keep_timestamps = true;
+}
+
+bool TieredCluster::create_tiered(const std::string& topic, Configs configs) {
+  watch.watch(topic);
+  configs.insert({{"remote.storage.enable", "true"},
+                  {"retention.ms", "-1"},
+                  {"local.retention.ms", "100"},
+                  {"moldau.remote.upload.max.ms", "1000"},
+                  {"internal.segment.bytes", std::to_string(random.between(2'000, 16'000))}});
+  return admin.create({.name = topic, .configs = std::move(configs)});
+}
+
+bool TieredCluster::alter(const std::string& topic, const Configs& configs) {
+  constexpr std::int8_t kTopicResource = 2;
+  wire::IncrementalAlterConfigsRequest request;
+  request.resources.push_back({.resource_type = kTopicResource, .resource_name = topic});
+  for (const auto& [key, value] : configs) {
+    request.resources.back().configs.push_back({.name = key, .value = value});
+  }
+  const bool is_altered =
+      admin.insist<wire::IncrementalAlterConfigsResponse>(request, 1, [](const auto& response) {
+        return response.responses.at(0).error_code == wire::ErrorCode::kNone;
+      });
+  if (!is_altered) cluster.facts.no_progress("the configs of " + topic + " cannot be altered");
+  return is_altered;
+}
+
+bool TieredCluster::await(const std::string& what, const std::function<bool()>& is_done) {
+  // Some of the conditions are expensive, so they are not tested after every event.
+  const base::Instant limit = world.now() + std::chrono::minutes(1);
+  while (!world.failed() && !is_done()) {
+    if (world.now() > limit) cluster.facts.no_progress("a minute has passed without " + what);
+    world.run_for(std::chrono::milliseconds(50));
+  }
+  return !world.failed();
+}
+
+bool TieredCluster::await_remote(const std::string& topic) {
+  const bool is_remote = await("all of " + topic + " moving to the bucket", [&] {
+    return leader_of(topic) != nullptr &&
+           std::ranges::all_of(cluster.brokers, [&](const auto& broker) {
+             const auto replica = replica_on(*broker, topic);
+             if (replica == nullptr) return true;
+             const auto bounds = replica->bounds();
+             return std::max(bounds.start, bounds.local_start) >= bounds.end;
+           });
+  });
+  if (!is_remote) cluster.describe(topic);
+  return is_remote;
+}
+
+void TieredCluster::await_no_garbage() {
+  const base::Instant limit = world.now() + std::chrono::minutes(1);
+  while (const auto garbage = watch.find_garbage()) {
+    if (world.now() > limit) cluster.facts.no_progress("nobody deletes " + *garbage);
+    if (world.failed()) return;
+    world.run_for(std::chrono::milliseconds(500));
+  }
+}
+
+RoamingReader& TieredCluster::add_reader(const std::string& topic, RoamingReader::Options options) {
+  return *readers_.emplace_back(
+      std::make_unique<RoamingReader>(cluster.facts, "reader" + std::to_string(readers_.size()),
+                                      cluster.broker_hosts(), watch.watch(topic), options));
+}
+
+std::int64_t TieredCluster::read_all(const std::string& topic, bool is_read_committed) {
+  const PartitionHistory& history = cluster.facts.history(topic, 0);
+  const std::int64_t end = std::max(history.bounds().high_watermark, watch.watch(topic).end());
+  RoamingReader& reader = add_reader(topic, {.is_read_committed = is_read_committed});
+  const bool has_read = await("a consumer reading " + topic + " up to " + std::to_string(end),
+                              [&] { return reader.position() >= end; });
+  reader.stop();
+  for (const auto& [offset, value] : history.by_offset()) {
+    if (!has_read || offset < reader.log_start() || offset >= end) continue;
+    expect(reader.values().contains(offset),
+           "offset " + std::to_string(offset) + " of " + topic + " is lost");
+  }
+  return reader.log_start();
+}
+
+}  // namespace sim

@@ -1,0 +1,23 @@
+// The workloads of tiered storage. In all of them, bucket_watch.h checks the bucket after every
+// event, what was acknowledged and is within retention reads back byte for byte, and garbage goes.
+#pragma once
+
+#include "tests/sim/world.h"
+
+namespace sim {
+
+// The faults of mischief.h meet a bucket that is slow, fails in every way and is sometimes down.
+// One topic keeps everything, one has transactions and DeleteRecords, one has a size limit, and
+// one is deleted.
+void run_tiered(World& world);
+
+// One thing goes wrong at one request to the bucket: the request fails in one of five ways, its
+// broker dies, or its broker is replaced as leader and continues without knowing it. A seed tries
+// each fault at one request, and 61 seeds in a row try all of them.
+void run_tiered_each_operation(World& world);
+
+// An operator elects leaders uncleanly, replaces disks, restores the controllers, turns tiering off
+// and on, and lets disks fill while the bucket is down.
+void run_tiered_operations(World& world);
+
+}  // namespace sim
