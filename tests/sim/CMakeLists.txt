@@ -5,7 +5,8 @@ set(workloads workload/metadata.cc workload/raft.cc workload/raft_member.cc)
 set_source_files_properties(workload/raft_member.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 add_executable(sim main.cc ${workloads})
 target_link_libraries(sim PRIVATE
-  sim_world sim_disk sim_groups sim_node sim_cluster sim_link sim_restore sim_registry sim_share controller broker_membership)
+  sim_world sim_disk sim_groups sim_node sim_cluster sim_link sim_restore sim_registry sim_share sim_tier
+  controller broker_membership)
 # An eighth faster than with the C library's: a seed is many short lives of small objects.
 target_link_libraries(sim PRIVATE host_allocator)
 add_dependencies(simulators sim)

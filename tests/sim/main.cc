@@ -20,6 +20,7 @@
 #include "tests/sim/cluster/link/link_workload.h"
 #include "tests/sim/cluster/restore/restore_workload.h"
 #include "tests/sim/cluster/share/share_workload.h"
+#include "tests/sim/cluster/tier/tiered_workloads.h"
 #include "tests/sim/cluster/workloads.h"
 #include "tests/sim/cluster/workloads/registry_workload.h"
 #include "tests/sim/groups/groups.h"
@@ -65,6 +66,9 @@ const std::map<std::string, std::function<void(sim::World&)>> kWorkloads = {
     {"tiered-restore", sim::run_tiered_restore},
     {"changing-minimum", sim::run_changing_minimum},
     {"balance", sim::run_balance},
+    {"tiered", sim::run_tiered},
+    {"tiered-each-operation", sim::run_tiered_each_operation},
+    {"tiered-operations", sim::run_tiered_operations},
     // A few operations for each seed: forty seeds in a row are all of them.
     {"node-moves", [](sim::World& world) { sim::run_node_moves(world, 40); }},
     {"node-each-operation", [](sim::World& world) { sim::run_node_each_operation(world, 40); }},

@@ -20,6 +20,10 @@ moldau_library(sim_share
   DEPS sim_cluster)
 moldau_library(sim_restore SOURCES restore/generation.cc restore/restore_workload.cc DEPS sim_link)
 moldau_test(sim_cluster_test SOURCES cluster_test.cc DEPS sim_cluster sim_share)
+moldau_library(sim_tier
+  SOURCES tier/batch_ledger.cc tier/bucket_watch.cc tier/one_bucket_fault.cc tier/roaming_reader.cc
+    tier/tiered_cluster.cc tier/tiered_operations.cc tier/tiered_workload.cc
+  DEPS sim_cluster sim_share)
 moldau_test(sim_dead_directory_test SOURCES dead_directory_test.cc DEPS sim_cluster)
 
 # The same with seeded defects.
@@ -27,4 +31,5 @@ moldau_mutants(sim_cluster_mutants SOURCES cluster_mutants.cc
   MUTABLE broker_api broker_access broker_coordination broker_replication broker_hosting broker_partition broker_log broker_replica
     broker_share broker_share_core broker_backup broker_tier_core
     broker_membership broker_group broker_txn broker_link control meta cluster controller_node place raft gateway_schema_store
-  DEPS sim_restore sim_link sim_registry sim_share sim_cluster)
+    broker_tier broker_tier_cleanup broker_tier_read
+  DEPS sim_tier sim_restore sim_link sim_registry sim_share sim_cluster)

@@ -14,6 +14,7 @@
 #include "tests/sim/cluster/link/link_workload.h"
 #include "tests/sim/cluster/restore/restore_workload.h"
 #include "tests/sim/cluster/share/share_workload.h"
+#include "tests/sim/cluster/tier/tiered_workloads.h"
 #include "tests/sim/cluster/workloads.h"
 #include "tests/sim/cluster/workloads/registry_workload.h"
 #include "tests/sim/mutant_child.h"
@@ -143,6 +144,15 @@ constexpr Defect kDefects[] = {
     {"share-archives-without-copy", 1, sim::run_share},
     {"share-group-leaves-its-state", 1, sim::run_share},
     {"share-group-keeps-the-dead", 1, sim::run_share},
+    // tiered storage
+    {"tier-copied-before-manifest", 1, sim::run_tiered_each_operation},
+    {"tier-lists-before-claim", 1, sim::run_tiered_each_operation},
+    {"tier-acts-without-listing", 5, sim::run_tiered_each_operation},
+    {"tier-no-epoch-in-name", 1, sim::run_tiered_each_operation},
+    {"tier-keeps-dead-branch", 1, sim::run_tiered_operations},
+    {"tier-epoch-not-raised", 12, sim::run_tiered_operations},
+    {"tier-cleanup-trusts-old-metadata", 4, sim::run_tiered_operations},
+    {"tier-read-misses-later-markers", 1, sim::run_tiered},
     // throttles
     {"throttle-holds-those-in-sync", 1, sim::run_throttled},
 };
