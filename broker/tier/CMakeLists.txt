@@ -4,6 +4,8 @@ moldau_library(broker_tier_core
     core/orphans.cc
   DEPS base record config meta)
 
+moldau_test(broker_backup_test SOURCES core/backup_test.cc core/owners_test.cc DEPS broker_tier_core)
+
 moldau_library(broker_tier
   SOURCES
     tiering.cc
