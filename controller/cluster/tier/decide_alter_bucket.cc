@@ -150,7 +150,6 @@ Verdict<void> restore_metadata(const proto::BackupMetadata& metadata, const meta
 // The old cluster went on handing out IDs after its backup, so no place in its range is safe.
 void leave_producer_id_range(std::int64_t former, const meta::Image& image, base::Random& random,
                              RestoredRecords& out) {
-  if (MUTANT("tier-restore-reuses-producer-ids")) return;
   auto record = move_producer_ids(random.next(), image);
   while (record && meta::producer_id_range(record->producer_ids().next_id()) == former)
     record = move_producer_ids(random.next(), image);

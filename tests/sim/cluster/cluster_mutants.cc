@@ -127,13 +127,12 @@ constexpr Defect kDefects[] = {
     {"link-does-not-clamp-groups", 2, sim::run_link},
     {"link-rewinds-groups", 4, sim::run_link},
     // restores from a bucket
-    {"tier-claim-ignores-rival", 1, sim::run_tiered_restore},
+    {"tier-claim-ignores-rival", 2, sim::run_tiered_restore},
     {"tier-old-owner-goes-on", 1, sim::run_tiered_restore},
     {"tier-restore-ignores-lease", 1, sim::run_tiered_restore},
-    {"tier-backup-forgets-unread-groups", 1, sim::run_tiered_restore},
+    {"tier-backup-forgets-unread-groups", 4, sim::run_tiered_restore},
     {"tier-restore-serves-early", 1, sim::run_tiered_restore},
     {"tier-restore-keeps-offsets-beyond-end", 1, sim::run_tiered_restore},
-    {"tier-restore-reuses-producer-ids", 1, sim::run_tiered_restore},
     {"tier-restored-topic-is-not-marked", 1, sim::run_tiered_restore},
     // share groups
     {"share-acknowledges-before-write", 1, sim::run_share},

@@ -137,13 +137,18 @@ class RestoreRun {
     return world_.failed() ? nullptr : next;
   }
 
-  // The last backups are made while the group cannot be read.
+  // The last backup is made while the group cannot be read.
   void lose_coordinator_first(Generation& owner) {
     const auto& brokers = owner.site.cluster.brokers;
     if (brokers.size() < 3) return;
-    const std::size_t count = random_.chance(1, 2) ? 1 : 2;
-    for (std::size_t i = 1; i <= count; ++i) brokers[i]->freeze();
-    world_.run_for(milliseconds(random_.between(5000, 12'000)));
+    const auto error_count = [&] {
+      return Generation::status_of(*brokers.front())
+          .value_or(broker::tier::BackupStatus())
+          .error_count;
+    };
+    const std::uint64_t before = error_count();
+    for (std::size_t i = 1; i < brokers.size(); ++i) brokers[i]->freeze();
+    world_.run_until([&] { return error_count() > before; }, std::chrono::seconds(30));
   }
 
   void expect_refusal(Generation& owner, const config::GivenValues& settings) {
