@@ -5,6 +5,7 @@
 
 #include "common/base/level.h"
 #include "common/meta/bucket.h"
+#include "common/meta/image.h"
 #include "operator/node/control_calls.h"
 #include "proto/methods.h"
 
@@ -19,6 +20,15 @@ constexpr base::Duration kLinger = milliseconds(5);
 constexpr std::size_t kGatherMost = 200;
 constexpr base::Duration kBrokersFresh = seconds(1);
 constexpr int kEvenOutMoves = 1000;  // what the controller would say at most
+
+bool has_tiered_topic(const proto::DescribeTopicsReply& reply) {
+  for (const auto& topic : reply.topics()) {
+    meta::Configs configs;
+    for (const auto& each : topic.configs()) configs.emplace(each.key(), each.value());
+    if (meta::enables_tiering(configs)) return true;
+  }
+  return false;
+}
 
 BucketSeen seen(const proto::BucketRecord& record) {
   using enum BucketSeen::Restore;
@@ -156,6 +166,14 @@ io::Task<void> Control::answer(ClusterQuestions questions, ControlSeen& seen) {
                        reply->leaders_left(),
                        reply->moving(),
                        {reply->obstacles().begin(), reply->obstacles().end()}};
+  }
+  if (questions.tiered_topics) {
+    proto::DescribeTopicsRequest all;
+    all.set_all(true);
+    const auto reply =
+        co_await ask<proto::DescribeTopicsReply>(proto::methods::kDescribeTopics, all, kAskTimeout);
+    seen.bucket.has_no_tiered_topics =
+        reply && verdict(reply->error()) && !has_tiered_topic(*reply);
   }
   if (!questions.even_out) co_return;
   proto::RebalanceRequest request;

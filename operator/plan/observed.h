@@ -86,6 +86,7 @@ struct BucketSeen {
   bool is_owned = false;  // The cluster has claimed the prefix at some time.
   bool is_superseded = false;
   Restore restore = Restore::kNone;
+  bool has_no_tiered_topics = false;  // It is false unless ClusterQuestions has asked.
 };
 
 struct ControlSeen {
@@ -110,6 +111,7 @@ struct ClusterQuestions {
   std::set<std::int32_t> may_restart;  // Admin/MayRestart of each
   std::set<std::int32_t> drains;       // Admin/DrainBroker of each: it drains already
   bool even_out = false;               // Admin/Rebalance without execute
+  bool tiered_topics = false;          // Admin/DescribeTopics of all
   // These two are for the API server.
   std::vector<Json> new_objects;  // is the name of each free?
   std::vector<Json> new_pods;     // does each pass a dry run?

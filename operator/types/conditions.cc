@@ -12,7 +12,7 @@ constexpr ReasonMeaning kMeanings[] = {
      "Put a new CA certificate and key into its Secret."},
     {reason::kBucketChanged, "Cluster",
      "The spec names another bucket or prefix than the one that has the cluster's objects.",
-     "Change spec.tieredStorage back."},
+     "Change spec.tieredStorage back, or turn tiering off for all topics."},
     {reason::kBucketTaken, "Cluster",
      "A restored cluster has taken over the prefix, so this one no longer uploads or makes "
      "backups.",

@@ -59,11 +59,11 @@ Json tiered_storage_schema() {
   return object(
       "An S3 bucket for the backup of the cluster, and for the older records of topics that have "
       "remote.storage.enable=true. A change causes a rolling restart of the brokers.",
-      {{"bucket", text("The name of the bucket, which must exist. It cannot change once the "
-                       "cluster has written to it.",
-                       {{"minLength", 1}, {"maxLength", 255}})},
+      {{"bucket",
+        text("The name of the bucket, which must exist. It cannot change while a topic is tiered.",
+             {{"minLength", 1}, {"maxLength", 255}})},
        {"prefix", text("The folder of the bucket that holds this cluster's objects. Each cluster "
-                       "needs its own, and it cannot change either.",
+                       "needs its own. It cannot change while a topic is tiered.",
                        {{"maxLength", 512}})},
        {"endpoint", text("The URL of the S3 service. If unset, the bucket is in Amazon S3.",
                          {{"maxLength", 300}})},

@@ -9,6 +9,9 @@
 namespace kube {
 namespace {
 
+// Brokers claim a free prefix within seconds of their start.
+constexpr base::WallMs kClaimTimeoutMs = 60'000;
+
 // The brokers keep the last spec that worked. Those of a new cluster wait.
 void hold_bucket_change(Draft& draft) {
   for (DraftNode* each : draft.live(Role::kBroker)) {
@@ -55,6 +58,25 @@ std::string complaint_of_brokers(Draft& draft) {
   return "";
 }
 
+bool is_claim_overdue(Draft& draft) {
+  const std::vector<DraftNode*> brokers = draft.live(Role::kBroker);
+  return !brokers.empty() && std::ranges::all_of(brokers, [&](const DraftNode* each) {
+    if (phase_of(*each) != PodPhase::kReady) return false;
+    const Json& ready = condition_of(*each->pod, condition::kReady);
+    const auto since = parse_timestamp(text_at(ready, {"lastTransitionTime"}));
+    return since && draft.has_come(*since + kClaimTimeoutMs);
+  });
+}
+
+// The brokers accept another bucket or prefix while nothing depends on the present one.
+bool may_change_bucket(Draft& draft) {
+  const BucketSeen& seen = draft.control->bucket;
+  if (seen.restore == BucketSeen::Restore::kUnderWay) return false;
+  draft.questions.tiered_topics = true;
+  // The other questions are asked as if the answer were yes.
+  return draft.now == 0 || seen.has_no_tiered_topics;
+}
+
 Condition bucket_condition(Draft& draft) {
   const auto is_not = [](std::vector<Note>& notes, std::string_view why, std::string message) {
     notes.push_back({why, message});
@@ -73,15 +95,26 @@ Condition bucket_condition(Draft& draft) {
   std::string wanted = text_at(fields, {"bucket"}) + "/" + text_at(fields, {"prefix"});
   if (!wanted.ends_with('/')) wanted += '/';
   const BucketSeen& seen = draft.control->bucket;
+  if (!seen.is_owned && seen.location == wanted && is_claim_overdue(draft)) {
+    return is_not(draft.degraded, reason::kWaitingForBucket,
+                  "The brokers cannot claim " + wanted +
+                      ", so nothing is uploaded or backed up. Either they cannot reach the bucket, "
+                      "or another cluster owns the prefix; their logs say which. Choose another "
+                      "prefix, or restore that cluster into a new Cluster with spec.restore.");
+  }
   if (!seen.is_owned) {
     return is_not(draft.progress, reason::kWaitingForBucket,
                   "The cluster does not own " + wanted + " yet." + complaint_of_brokers(draft));
+  }
+  if (seen.location != wanted && may_change_bucket(draft)) {
+    return is_not(draft.progress, reason::kWaitingForBucket,
+                  "The cluster is changing from " + seen.location + " to " + wanted + ".");
   }
   if (seen.location != wanted) {
     hold_bucket_change(draft);
     return is_not(draft.degraded, reason::kBucketChanged,
                   "The cluster's objects are in " + seen.location + ", but the spec names " +
-                      wanted + ". The brokers keep their settings.");
+                      wanted + ". The brokers keep their settings while a topic is tiered.");
   }
   if (seen.is_superseded) {
     return is_not(draft.degraded, reason::kBucketTaken,
@@ -100,7 +133,15 @@ Condition restore_condition(Draft& draft) {
       draft.control != nullptr
           ? draft.control->bucket.restore == BucketSeen::Restore::kDone
           : text_at(condition_of(draft.have.resource, condition::kRestored), {"status"}) == "True";
-  if (is_done) return {condition::kRestored, true, reason::kAsWanted, "The restore is complete."};
+  if (is_done) {
+    const Json& restore = object_at(draft.fields, {"restore"});
+    const bool may_stay =
+        text_at(restore, {"time"}, "latest") == "latest" && !flag_at(restore, {"force"});
+    return {condition::kRestored, true, reason::kAsWanted,
+            may_stay ? "The restore is complete."
+                     : "The restore is complete. Remove spec.restore now, because its time and "
+                       "force would apply again to any new Cluster from this manifest."};
+  }
   const std::string message =
       "The cluster is being restored from the bucket." + complaint_of_brokers(draft);
   draft.progress.insert(draft.progress.begin(), {reason::kRestoring, message});

@@ -52,7 +52,11 @@ TEST_F(PlanBucket, NewBrokersStartWithIt) {
   EXPECT_EQ((*world.at("ServiceAccount/demo-brokers"))["metadata"]["annotations"]["role"], "r");
   EXPECT_EQ((*world.at("NetworkPolicy/demo-brokers-egress"))["spec"]["egress"].size(), 3U);
   EXPECT_EQ(world.condition("BucketReady"), "False WaitingForBucket");
-  world.bucket = {.location = "b/p/", .is_owned = true};
+  world.bucket = {.location = "b/p/"};
+  world.now += 60'000;
+  test::run(world);
+  EXPECT_EQ(world.condition("Degraded"), "True WaitingForBucket");
+  world.bucket.is_owned = true;
   test::run(world);
   EXPECT_EQ(world.condition("BucketReady"), "True Ready");
   EXPECT_EQ(world.condition("Stable"), "True AsWanted");
@@ -102,6 +106,9 @@ TEST_F(PlanBucket, HoldsBackWhatBrokersWouldRefuse) {
   world.objects.erase("Pod/demo-broker-1");
   test::run(world);
   EXPECT_EQ(config_of("demo-broker-1").prefix, "");
+  world.bucket.has_no_tiered_topics = true;
+  test::run(world);
+  EXPECT_EQ(config_of("demo-broker-1").prefix, "other/");
 }
 
 // Goal: Topics and Users wait until the restore is done, and its end restarts nothing.
@@ -116,6 +123,7 @@ TEST_F(PlanBucket, Restores) {
   world.bucket.restore = BucketSeen::Restore::kDone;
   test::run(world);
   EXPECT_EQ(world.condition("Restored"), "True AsWanted");
+  EXPECT_THAT(world.cluster["status"].dump(), HasSubstr("Remove spec.restore now"));
   EXPECT_FALSE(awaits_restore(world.cluster));
   EXPECT_THAT(world.restarted, IsEmpty());
 }

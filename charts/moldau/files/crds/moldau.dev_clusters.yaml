@@ -1254,7 +1254,7 @@ spec:
                 description: "An S3 bucket for the backup of the cluster, and for the older records of topics that have remote.storage.enable=true. A change causes a rolling restart of the brokers."
                 properties:
                   bucket:
-                    description: "The name of the bucket, which must exist. It cannot change once the cluster has written to it."
+                    description: "The name of the bucket, which must exist. It cannot change while a topic is tiered."
                     maxLength: 255
                     minLength: 1
                     type: string
@@ -1313,7 +1313,7 @@ spec:
                     description: "Whether URLs name the bucket in the path instead of the host. If unset, they do so when endpoint is set."
                     type: boolean
                   prefix:
-                    description: "The folder of the bucket that holds this cluster's objects. Each cluster needs its own, and it cannot change either."
+                    description: The folder of the bucket that holds this cluster's objects. Each cluster needs its own. It cannot change while a topic is tiered.
                     maxLength: 512
                     type: string
                   region:
