@@ -28,7 +28,7 @@ class Cleanup::Sweeps {
   io::Task<void> repeat(std::function<io::Task<Swept<>>()> sweep, std::int64_t interval_ms) {
     const std::int64_t retry_ms = std::min(interval_ms, context_.config.retry_backoff_max_ms);
     for (std::int64_t pause_ms = retry_ms;;) {
-      co_await context_.sleep_until(context_.executor.now() + span_of(pause_ms));
+      co_await context_.wait_until(context_.executor.now() + span_of(pause_ms));
       if (context_.is_in_charge()) {
         pause_ms = is_interrupted(co_await sweep()) ? retry_ms : interval_ms;
       } else {

@@ -104,7 +104,7 @@ io::Task<Swept<>> SweepContext::abort_uploads(std::string folder, std::int64_t a
 }
 
 // The timer is in the coroutine's frame, so destroying the coroutine cancels it.
-io::Task<void> SweepContext::sleep_until(base::Instant when) {
+io::Task<void> SweepContext::wait_until(base::Instant when) {
   base::Timer timer;
   io::Callback<bool>::Resume wake;
   co_await io::Callback<bool>([&](auto resume) {

@@ -86,7 +86,7 @@ class SweepContext : public CleanupSetup {
   io::Task<Swept<>> remove(std::vector<std::string> keys);
   io::Task<Swept<>> abort_uploads(std::string folder, std::int64_t age_min_ms);
 
-  io::Task<void> sleep_until(base::Instant when);
+  io::Task<void> wait_until(base::Instant when);
   // Logs and counts a failure that concerns one topic or partition.
   std::unexpected<SweepFailure> skip(const std::string& why);
 
