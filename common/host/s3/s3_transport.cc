@@ -38,12 +38,14 @@ S3Transport::S3Transport(const S3Options& options, s3::BucketAddress address,
       random_(system_seed()) {}
 
 S3Result<io::HttpResponse> S3Transport::call(const S3Call& call) {
-  const base::Instant deadline = clock_.now() + options_.request_timeout;
+  base::Instant deadline;
   for (unsigned failures = 0;; ++failures) {
     const auto credentials = credentials_.get();
     S3Result<io::HttpResponse> result =
         credentials ? attempt(call, *credentials, failures) : std::unexpected(credentials.error());
     if (result) return result;
+    // The time for retries begins now, because an attempt that has stalled has used as much.
+    if (failures == 0) deadline = clock_.now() + options_.request_timeout;
     const bool is_key_refused = result.error().kind == io::ObjectError::Kind::kWrongKey;
     const bool may_retry =
         !call.is_probe && failures + 1 < kS3AttemptsMax && clock_.now() < deadline &&
