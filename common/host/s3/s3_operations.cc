@@ -252,7 +252,10 @@ S3Result<std::size_t> s3_abort_uploads(S3Transport& transport, const io::AbortUp
                                        base::WallMs now) {
   const auto counts = abort_listed_uploads(transport, request, request.prefix, now);
   if (!counts) return std::unexpected(counts.error());
-  if (counts->listed > 0 || request.prefix.empty()) return counts->aborted;
+  const std::string& server = transport.address().authority;
+  const bool is_amazon =
+      server.ends_with(".amazonaws.com") || server.ends_with(".amazonaws.com.cn");
+  if (counts->listed > 0 || request.prefix.empty() || is_amazon) return counts->aborted;
   // MinIO takes the prefix for a whole key, and lists other uploads only if there is no prefix. A
   // policy may allow only the listing with the prefix.
   const auto all = abort_listed_uploads(transport, request, "", now);
