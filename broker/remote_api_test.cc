@@ -166,6 +166,23 @@ TEST_F(RemoteApi, ReportsOnlyLastingFailures) {
   EXPECT_EQ(receive(1), "0-2x1");
 }
 
+// Goal: a damaged manifest is an error for clients, and not an empty partition. Method: restart
+// with it, and then repair it.
+TEST_F(RemoteApi, ReportsADamagedManifest) {
+  produce(3);
+  offload();
+  const auto flip = [&] {
+    for (auto& [key, object] : bucket.objects) {
+      if (key.ends_with(".manifest")) object.bytes.back() ^= 1;
+    }
+  };
+  flip();
+  restart_cold();
+  EXPECT_EQ(fetch_from({"t"}, {}).partitions, Texts{"KAFKA_STORAGE_ERROR"});
+  flip();
+  EXPECT_EQ(fetch_from({"t"}, {.max_wait_ms = 60'000}).partitions, Texts{"0"});
+}
+
 // Goal: read_committed learns of an abort whose marker is in a later segment, local or remote.
 // Method: close a segment within a transaction, and fetch before and after the next one leaves.
 TEST_F(RemoteApi, TellsLaterAborts) {

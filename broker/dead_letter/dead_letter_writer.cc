@@ -123,6 +123,7 @@ class DeadLetterWriter::Delivery : public std::enable_shared_from_this<Delivery>
 
   // These are for originals that are only in the bucket.
   std::shared_ptr<tier::RemoteWait> remote_wait_;
+  std::uint32_t warm_ups_ = 0;
   std::optional<base::Offset> remote_from_;  // is set while it waits for them
   std::optional<io::FileSlice> remote_;      // is for the next batch
 };
@@ -258,13 +259,15 @@ void DeadLetterWriter::Delivery::read_remote() {
   }
   const ReadRequest request{.from = *remote_from_,
                             .bytes_max = DeadLetterBatch::kOriginalsReadBytes,
-                            .at_least_one_batch = true};
+                            .at_least_one_batch = true,
+                            .may_block = warm_ups_ >= tier::RemoteReader::kWarmUpsMax};
   ReadAnswer answer = order_->source->read(request);
   if (answer.remote) {
     const auto read = node_.remote_reader->read(*order_->source, request, answer, *remote_wait_);
     if (!read && read.error().failure.empty()) return;
     if (!read) return finish({ErrorCode::kKafkaStorageError, read.error().failure});
   }
+  warm_ups_ = answer.cold ? warm_ups_ + 1 : 0;
   if (answer.cold) {
     return reactor_.executor.blocking(
         [cold = *answer.cold] { cold.file->prefetch(cold.position, cold.length); },

@@ -1,6 +1,7 @@
 #include "broker/tier/tiering.h"
 
 #include "broker/hosting/hosting.h"
+#include "broker/log/directories/log_directories.h"
 #include "broker/tier/backup/backups.h"
 #include "broker/tier/cleanup/cleanup.h"
 #include "broker/tier/copy/copier.h"
@@ -59,14 +60,23 @@ void Tiering::make_cleanup(io::ObjectStore& store) {
 }
 
 void Tiering::make_reader(io::ObjectStore& store) {
-  const auto find_manifest = [this](const Partition& partition) {
-    return manifests_.find(partition.topic_id(), partition.index()).manifest;
+  const auto find_manifest =
+      [this](const Partition& partition) -> tier::Remote<std::shared_ptr<const tier::Manifest>> {
+    auto found = manifests_.find(partition.topic_id(), partition.index());
+    if (found.is_unreadable) return std::unexpected(tier::Missing{std::move(found.error)});
+    return std::move(found.manifest);
   };
+  tier::RemoteReader::CacheLocation location{.name = node_.cluster_id + "." +
+                                                     std::to_string(node_.broker_id.value())};
+  if (node_.config.tier->cache_dir == node_.config.log_dirs.front() + "/remote-log-index-cache") {
+    for (const auto& directory : node_.directories->all()) {
+      if (!directory->failed()) location.log_directories.push_back(directory->path());
+    }
+  }
   reader_ = std::make_unique<tier::RemoteReader>(
       tier::RemoteReader::Services{store, node_.disk, node_.diag, node_.reactors[0]->executor,
                                    find_manifest},
-      *node_.config.tier, node_.broker_id,
-      config::TierLimits::resolve({.given = &node_.config.given}));
+      *node_.config.tier, location, config::TierLimits::resolve({.given = &node_.config.given}));
   node_.remote_reader = reader_.get();
 }
 

@@ -14,6 +14,7 @@ ManifestTable::Found ManifestTable::find(const base::Uuid& topic_id, std::int32_
     Entry& entry = at->second;
     if (entry.manifest != nullptr) return {.manifest = entry.manifest};
     found.error = entry.status.error;
+    found.is_unreadable = entry.status.is_unreadable && !found.error.empty();
     if (std::exchange(entry.is_wanted, true)) return found;
   }
   if (wanted_) wanted_(id);

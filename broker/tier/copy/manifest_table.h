@@ -28,6 +28,7 @@ struct CopyStatus {
   base::Uuid topic_id;
   std::int32_t partition = 0;
   bool is_loaded = false;
+  bool is_unreadable = false;  // The last load has failed, and not because of an outage.
   std::uint64_t remote_bytes = 0;
   std::uint64_t remote_segments = 0;
   std::uint64_t lag_bytes = 0;  // are in the local segments that are not copied yet
@@ -60,6 +61,7 @@ class ManifestTable {
   struct Found {
     std::shared_ptr<const Manifest> manifest;  // is null until it is loaded
     std::string error;                         // says why it could not be loaded so far
+    bool is_unreadable = false;                // The error is likely to last.
   };
   // A manifest that is missing is then loaded before those that nobody has asked for.
   Found find(const base::Uuid& topic_id, std::int32_t partition);

@@ -21,6 +21,7 @@ void PartitionCopier::run(Step step, std::function<void()> done) {
 
 io::Task<void> PartitionCopier::run_and_report(Step step, std::function<void()> done) {
   const CopyResult<> result = co_await task_of(step);
+  status_.is_unreadable = step == Step::kLoad && !result && !result.error().is_passing;
   if (!result) {
     fail(result.error().message);
   } else if (step != Step::kLoad) {
@@ -57,8 +58,10 @@ io::Task<CopyResult<>> PartitionCopier::task_of(Step step) {
 io::Task<CopyResult<>> PartitionCopier::load() {
   const meta::Bucket* bucket = services_.host.bucket();
   generation_ = services_.objects.ownership.generation();
-  if (bucket == nullptr || bucket->generation != generation_)
-    co_return copy_error("The metadata does not have the cluster's generation yet.");
+  if (bucket == nullptr || bucket->generation != generation_) {
+    co_return std::unexpected(CopyError{
+        .message = "The metadata does not have the cluster's generation yet.", .is_passing = true});
+  }
   if (generation_ > kGenerationMax) {
     co_return copy_error("The prefix has had more than " + std::to_string(kGenerationMax) +
                          " owners. Use another prefix.");

@@ -12,7 +12,8 @@ namespace {
 std::unexpected<CopyError> from_store(const io::ObjectError& error) {
   return std::unexpected(
       CopyError{.message = error.message,
-                .is_missing_object = error.kind == io::ObjectError::Kind::kNoSuchKey});
+                .is_missing_object = error.kind == io::ObjectError::Kind::kNoSuchKey,
+                .is_passing = error.kind == io::ObjectError::Kind::kUnavailable});
 }
 
 std::unexpected<CopyError> unreadable_object(const std::string& key, const std::string& why) {

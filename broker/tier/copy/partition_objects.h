@@ -27,6 +27,7 @@ namespace broker::tier {
 struct CopyError {
   std::string message;
   bool is_missing_object = false;
+  bool is_passing = false;  // It ends by itself, as an outage of the bucket does.
 };
 template <class T = void>
 using CopyResult = std::expected<T, CopyError>;

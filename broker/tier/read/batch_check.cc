@@ -12,7 +12,8 @@ BatchCheck::BatchCheck(const Range& range)
       run_{.start = range.start, .end = range.start},
       position_(range.start),
       batch_start_(range.start),
-      previous_end_(range.start) {}
+      previous_end_(range.start),
+      damage_start_(range.start) {}
 
 void BatchCheck::add(base::BytesView bytes) {
   while (!bytes.empty() && !is_stopped_) {
@@ -71,6 +72,7 @@ void BatchCheck::end_batch() {
     return accept(first, first + (delta + 1));
   }
   is_stopped_ = run_.size() > 0 && run_.end_offset > range_.wanted;
+  if (run_.size() > 0) damage_start_ = run_.end;
   if (!is_stopped_) run_ = {.start = batch_end_, .end = batch_end_};
   batch_start_ = batch_end_;
 }
@@ -79,7 +81,10 @@ void BatchCheck::accept(base::Offset first, base::Offset next) {
   if (run_.size() == 0) {
     // A batch that was skipped may have held the wanted offset.
     is_stopped_ = !damage_.empty() && first > range_.wanted;
-    if (is_stopped_) return;
+    if (is_stopped_) {
+      damaged_run_ = {.start = damage_start_, .end = run_.start, .end_offset = first};
+      return;
+    }
     run_.start_offset = first;
     run_.end_offset = first;
   }

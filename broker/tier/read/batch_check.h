@@ -4,6 +4,7 @@
 
 #include <array>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -56,6 +57,9 @@ class BatchCheck {
   const BatchRun& run() const { return run_; }
   // Describes the last damage, and is empty if there was none.
   const std::string& damage() const { return damage_; }
+  // If the wanted offset is in damaged batches that an intact one follows, this has their
+  // positions, and its `end_offset` is where the intact one starts.
+  const std::optional<BatchRun>& damaged_run() const { return damaged_run_; }
 
  private:
   void begin_batch();
@@ -75,6 +79,8 @@ class BatchCheck {
   base::Offset previous_end_offset_{0};
   bool is_stopped_ = false;
   std::string damage_;
+  std::uint64_t damage_start_;
+  std::optional<BatchRun> damaged_run_;
 };
 
 }  // namespace broker::tier

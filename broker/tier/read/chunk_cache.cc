@@ -20,7 +20,7 @@ struct ChunkCache::Download {
   std::vector<ChunkPtr> evicted;  // Their files are deleted before this one is created.
   std::uint64_t room_needed = 0;
 
-  std::optional<std::int64_t> room;
+  std::optional<CacheRoom> room;
   io::IoResult<std::shared_ptr<ChunkWriter>> writer;  // is null if there is no room
   const BatchCheck* check = nullptr;
 
@@ -31,7 +31,7 @@ struct ChunkCache::Download {
     const auto measured = folder.room();
     if (!measured) return std::unexpected(measured.error());
     room = *measured;
-    if (std::cmp_less(*measured, room_needed)) return nullptr;
+    if (std::cmp_less(measured->usable, room_needed)) return nullptr;
     auto file = folder.create(chunk->file);
     if (!file) return std::unexpected(file.error());
     return std::make_shared<ChunkWriter>(std::move(*file), range);
@@ -40,7 +40,7 @@ struct ChunkCache::Download {
 
 ChunkCache::ChunkCache(io::Disk& disk, std::shared_ptr<Downloads> downloads,
                        std::shared_ptr<IndexCache> indexes, const Options& options)
-    : folder_(std::make_shared<ChunkFolder>(disk, options.folder)),
+    : folder_(std::make_shared<ChunkFolder>(disk, options.places)),
       downloads_(std::move(downloads)),
       indexes_(std::move(indexes)),
       chunk_bytes_(options.chunk_bytes),
@@ -102,7 +102,8 @@ ChunkCache::ChunkPtr ChunkCache::find_locked(const SegmentAsk& ask, const Segmen
   ChunkPtr chunk = first_from_locked(key, position, ask.now());
   for (ChunkPtr each = chunk; each != nullptr && each->run.start <= std::max(high, position);
        each = first_from_locked(key, each->run.end, ask.now())) {
-    if (!each->is_ready() || each->run.start_offset > spec.from) continue;
+    const bool is_known = each->is_ready() || each->is_damage_below(spec.from);
+    if (!is_known || each->run.start_offset > spec.from) continue;
     if (each->run.end_offset > spec.from) {
       position = each->run.start;
       chunk = each;
@@ -272,7 +273,9 @@ void ChunkCache::finish(const Download& download, Remote<BatchRun> run) {
   if (run) {
     table_.set_ready(download.chunk, std::move(*run), download.home.now());
   } else {
-    table_.set_failed(download.chunk, std::move(run.error()), download.home.now());
+    table_.set_failed(download.chunk, std::move(run.error()),
+                      download.check == nullptr ? std::nullopt : download.check->damaged_run(),
+                      download.home.now());
   }
   download.chunk->waiters.wake();
 }
@@ -286,7 +289,7 @@ void ChunkCache::sweep(io::Executor& here) {
     measures = table_.ready_bytes() > 0 && !std::exchange(is_measuring_, true);
   }
   if (!measures) return delete_evicted(here);
-  const auto room = std::make_shared<io::IoResult<std::int64_t>>();
+  const auto room = std::make_shared<io::IoResult<CacheRoom>>();
   here.blocking([room, folder = folder_] { *room = folder->room(); },
                 [weak = weak_from_this(), room, &here] {
                   const auto self = weak.lock();

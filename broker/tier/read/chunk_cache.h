@@ -7,6 +7,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "broker/tier/read/chunk_table.h"
 #include "broker/tier/read/downloads.h"
@@ -18,7 +19,7 @@ namespace broker::tier {
 class ChunkCache final : public std::enable_shared_from_this<ChunkCache> {
  public:
   struct Options {
-    std::string folder;
+    std::vector<ChunkFolder::Place> places;
     std::uint64_t bytes_max = 0;
     std::uint64_t chunk_bytes = 0;
   };

@@ -98,36 +98,60 @@ io::IoResult<LogSlice> slice_of_run(const BatchRun& run, std::shared_ptr<const i
   return slice;
 }
 
-ChunkFolder::ChunkFolder(io::Disk& disk, std::string path)
-    : disk_(disk), path_(std::move(path)), open_files_(disk, read_limits::kOpenChunksMax) {}
+ChunkFolder::ChunkFolder(io::Disk& disk, std::vector<Place> places)
+    : disk_(disk), places_(std::move(places)), open_files_(disk, read_limits::kOpenChunksMax) {}
 
 std::string ChunkFolder::path_of(std::uint64_t number) const {
-  return path_ + "/" + std::to_string(number) + ".chunk";
+  return places_[current_].path + "/" + std::to_string(number) + ".chunk";
+}
+
+void ChunkFolder::leave(std::size_t place) {
+  current_.compare_exchange_strong(place, (place + 1) % places_.size());
 }
 
 void ChunkFolder::clear_once() {
   const base::Lock lock(mutex_);
+  if (std::exchange(is_cleared_, true)) return;
   // Files that stay after a failure are replaced when their numbers are used again.
-  if (!std::exchange(is_cleared_, true) && disk_.exists(path_)) (void)disk_.remove_all(path_);
+  for (const Place& place : places_) {
+    if (disk_.exists(place.path)) (void)disk_.remove_all(place.path);
+  }
 }
 
-io::IoResult<std::int64_t> ChunkFolder::room() {
+io::IoResult<CacheRoom> ChunkFolder::room() {
   clear_once();
+  const std::size_t place = current_;
+  auto found = room_in(places_[place]);
+  if (!found) leave(place);
+  return found;
+}
+
+io::IoResult<CacheRoom> ChunkFolder::room_in(const Place& place) {
   // An operator may delete the folder at any time.
-  if (!disk_.exists(path_)) {
-    if (auto made = disk_.make_directories(path_); !made) return std::unexpected(made.error());
+  if (!disk_.exists(place.path)) {
+    if (!place.log_directory.empty() && !disk_.exists(place.log_directory)) {
+      return io::io_failure(ENOENT, "the log directory " + place.log_directory + " is gone");
+    }
+    if (auto made = disk_.make_directories(place.path); !made) return std::unexpected(made.error());
   }
-  const auto space = disk_.space(path_);
+  const auto space = disk_.space(place.path);
   if (!space) return std::unexpected(space.error());
-  const std::uint64_t kept =
-      std::min(read_limits::kFreeBytes, space->total_bytes / 100 * read_limits::kFreePercent);
-  return static_cast<std::int64_t>(std::min<std::uint64_t>(space->free_bytes, INT64_MAX / 2)) -
-         static_cast<std::int64_t>(kept);
+  const auto part = [&](std::uint64_t percent, std::uint64_t bytes_max) {
+    return static_cast<std::int64_t>(std::min(bytes_max, space->total_bytes / 100 * percent));
+  };
+  const auto free =
+      static_cast<std::int64_t>(std::min<std::uint64_t>(space->free_bytes, INT64_MAX / 2));
+  return CacheRoom{
+      .spare = free - part(read_limits::kSparePercent, INT64_MAX / 2),
+      .usable = free - part(read_limits::kFreePercent, read_limits::kFreeBytes),
+      .cache_bytes_min = part(read_limits::kCachePercentMin, read_limits::kCacheBytesMin)};
 }
 
 io::IoResult<std::shared_ptr<io::File>> ChunkFolder::create(CachedFile& file) {
+  const std::size_t place = current_;
   auto created = disk_.open(file.path(), io::OpenMode::kCreateEmpty);
   if (created) file.put(*created);
+  if (!created && file.path().starts_with(places_[place].path)) leave(place);
   return created;
 }
 

@@ -2,10 +2,13 @@
 // batches of a download that are intact, and slice_of_run() finds records in it.
 #pragma once
 
+#include <atomic>
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "broker/log/log.h"
 #include "broker/log/segments/file_cache.h"
@@ -15,25 +18,40 @@
 
 namespace broker::tier {
 
+// These say how many more bytes the cache may take, and are negative if it must shrink.
+struct CacheRoom {
+  std::int64_t spare = 0;   // This is what nothing else needs soon.
+  std::int64_t usable = 0;  // The cache takes this only to have `cache_bytes_min`.
+  std::int64_t cache_bytes_min = 0;
+};
+
 // Any thread may use it, and its calls block. Nothing in the folder is ever synced, and what an
 // earlier process left there is deleted.
 class ChunkFolder {
  public:
-  ChunkFolder(io::Disk& disk, std::string path);
+  struct Place {
+    std::string path;
+    std::string log_directory;  // If the path is in one, that is never created here.
+  };
+  // It uses the first place, and goes on to the next whenever one fails. There is at least one.
+  ChunkFolder(io::Disk& disk, std::vector<Place> places);
 
   std::string path_of(std::uint64_t number) const;
   FileCache& open_files() { return open_files_; }
 
   // Deletes what an earlier process left. Only the first call does anything.
   void clear_once();
-  // Returns how many more bytes the folder may take. It is negative if the folder should shrink.
-  io::IoResult<std::int64_t> room();
+  io::IoResult<CacheRoom> room();
   io::IoResult<std::shared_ptr<io::File>> create(CachedFile& file);
   void remove(CachedFile& file);
 
  private:
+  io::IoResult<CacheRoom> room_in(const Place& place);
+  void leave(std::size_t place);
+
   io::Disk& disk_;
-  const std::string path_;
+  const std::vector<Place> places_;
+  std::atomic<std::size_t> current_{0};
   FileCache open_files_;
   base::Mutex mutex_;
   bool is_cleared_ MOLDAU_GUARDED_BY(mutex_) = false;

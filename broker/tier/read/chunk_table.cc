@@ -41,20 +41,26 @@ void ChunkTable::add(const ChunkPtr& chunk) {
   by_end_.emplace(std::pair<std::string_view, std::uint64_t>(chunk->key, chunk->run.end), chunk);
 }
 
-void ChunkTable::set_ready(const ChunkPtr& chunk, BatchRun run, base::Instant now) {
-  loading_bytes_ -= chunk->run.size();
+void ChunkTable::narrow(const ChunkPtr& chunk, BatchRun run) {
   auto node = by_end_.extract({chunk->key, chunk->run.end});
   node.key().second = run.end;
   by_end_.insert(std::move(node));
   chunk->run = std::move(run);
+}
+
+void ChunkTable::set_ready(const ChunkPtr& chunk, BatchRun run, base::Instant now) {
+  loading_bytes_ -= chunk->run.size();
+  narrow(chunk, std::move(run));
   chunk->used_at = now;
   ready_bytes_ += chunk->run.size();
   stats_.cache_bytes = ready_bytes_;
   move_to(chunk, Chunk::State::kActive);
 }
 
-void ChunkTable::set_failed(const ChunkPtr& chunk, Missing missing, base::Instant now) {
+void ChunkTable::set_failed(const ChunkPtr& chunk, Missing missing,
+                            const std::optional<BatchRun>& part, base::Instant now) {
   loading_bytes_ -= chunk->run.size();
+  if (part) narrow(chunk, *part);
   chunk->missing = std::move(missing);
   chunk->used_at = now;
   move_to(chunk, Chunk::State::kFailed);
@@ -84,9 +90,11 @@ void ChunkTable::evict(ChunkPtr chunk) {
   evicted_.push_back(std::move(chunk));
 }
 
-void ChunkTable::set_room(std::int64_t room) {
+void ChunkTable::set_room(const CacheRoom& room) {
   knows_room_ = true;
-  const auto possible = std::max<std::int64_t>(0, static_cast<std::int64_t>(ready_bytes_) + room);
+  const auto ready = static_cast<std::int64_t>(ready_bytes_);
+  const std::int64_t possible = std::max(
+      {std::int64_t{0}, ready + room.spare, std::min(room.cache_bytes_min, ready + room.usable)});
   bytes_max_ = std::min(configured_bytes_, static_cast<std::uint64_t>(possible));
   while (ready_bytes_ > static_cast<std::uint64_t>(possible)) {
     evict(spent_.empty() ? active_.front() : spent_.front());

@@ -10,6 +10,7 @@
 #include <list>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -32,6 +33,11 @@ struct Chunk {
         key(std::move(object)) {}
 
   bool is_ready() const { return state == State::kActive || state == State::kSpent; }
+
+  // Returns whether a reader at `offset` can pass it, although it has failed.
+  bool is_damage_below(base::Offset offset) const {
+    return state == State::kFailed && run.end_offset.value() > 0 && run.end_offset <= offset;
+  }
 
   // Once the chunk is ready, any thread may use these without the lock.
   const std::shared_ptr<ChunkFolder> folder;
@@ -64,15 +70,17 @@ class ChunkTable {
   void add(const ChunkPtr& chunk);
   // `run` lies within the positions that were asked for.
   void set_ready(const ChunkPtr& chunk, BatchRun run, base::Instant now);
-  void set_failed(const ChunkPtr& chunk, Missing missing, base::Instant now);
+  // If only a part has failed, `part` names it, and others may download the rest.
+  void set_failed(const ChunkPtr& chunk, Missing missing, const std::optional<BatchRun>& part,
+                  base::Instant now);
   // These do nothing unless the chunk is ready.
   void touch(const ChunkPtr& chunk, base::Instant now);
   void set_spent(const ChunkPtr& chunk);
   // This does nothing unless the chunk is ready or has failed.
   void evict(ChunkPtr chunk);
 
-  // The file system has so much more room for the cache, which shrinks if that is negative.
-  void set_room(std::int64_t room);
+  // Shrinks or grows the cache to what its file system has room for.
+  void set_room(const CacheRoom& room);
   // Returns the room that the file system must have for a chunk that was just added. Until the room
   // has been measured once, nothing else bounds the chunks that are loading.
   std::uint64_t room_needed(std::uint64_t size) const {
@@ -90,6 +98,7 @@ class ChunkTable {
 
   std::uint64_t charge_for(std::uint64_t size) const;
   Chunks& list_of(Chunk::State state);
+  void narrow(const ChunkPtr& chunk, BatchRun run);
   void move_to(const ChunkPtr& chunk, Chunk::State state);
 
   const std::uint64_t configured_bytes_;

@@ -20,7 +20,12 @@ inline constexpr std::uint64_t kMarkSpacingBytes = 16 << 10;
 inline constexpr std::uint64_t kChunksMax = 65'536;
 // Any further file of the cache is opened again when it is needed.
 inline constexpr std::size_t kOpenChunksMax = 256;
-// The file system of the cache keeps the smaller of these free. The cache shrinks to leave it.
+// With less of its file system free, the cache shrinks to the smaller of the next two sizes. So it
+// gives way before a log directory on the same file system is short of space, which is at 10 %.
+inline constexpr std::uint64_t kSparePercent = 12;
+inline constexpr std::uint64_t kCacheBytesMin = 64 << 20;
+inline constexpr std::uint64_t kCachePercentMin = 1;
+// With less free than the smaller of these, the cache is emptied and nothing is downloaded.
 inline constexpr std::uint64_t kFreeBytes = 1 << 30;
 inline constexpr std::uint64_t kFreePercent = 5;
 

@@ -41,6 +41,10 @@ bool OffsetSearch::search_remote(const Partition::Bounds& bounds) {
     on_missing({"The broker has no bucket."});
     return false;
   }
+  if (home_.now() >= query_.deadline) {
+    on_missing({});
+    return false;
+  }
   if (wait_ == nullptr) wait_ = std::make_shared<RemoteWait>(home_, [this] { advance(); });
   if (!query_.timestamp && !largest_) {
     const auto largest = reader_->largest_timestamp(*partition_, next_, *wait_);
@@ -52,7 +56,8 @@ bool OffsetSearch::search_remote(const Partition::Bounds& bounds) {
   }
   const base::WallMs timestamp = query_.timestamp ? *query_.timestamp : *largest_;
   const base::Offset end = std::min(bounds.local_start, query_.end);
-  auto slice = reader_->read_for_search(*partition_, timestamp, next_, end, *wait_);
+  auto slice = reader_->read_for_search(*partition_, timestamp, next_, end,
+                                        warm_ups_ >= RemoteReader::kWarmUpsMax, *wait_);
   if (!slice) {
     on_missing(slice.error());
     return false;
@@ -62,6 +67,7 @@ bool OffsetSearch::search_remote(const Partition::Bounds& bounds) {
     return true;
   }
   const base::Offset start = next_;
+  warm_ups_ = slice->cold ? warm_ups_ + 1 : 0;
   if (!slice->cold) next_ = slice->end_bound;
   run_blocking(
       [slice = std::move(*slice), timestamp, start, end = query_.end]() -> Found {

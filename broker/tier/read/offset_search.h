@@ -25,7 +25,7 @@ class OffsetSearch final : public PartitionListener,
     // has the largest timestamp.
     std::optional<base::WallMs> timestamp;
     base::Offset end;        // Only the records below it count.
-    base::Instant deadline;  // After it, the search no longer waits for the bucket.
+    base::Instant deadline;  // After it, the search no longer reads the bucket.
   };
   using Result = std::expected<std::optional<TimestampedOffset>, wire::Error>;
   using Done = std::move_only_function<void(Result)>;
@@ -60,6 +60,7 @@ class OffsetSearch final : public PartitionListener,
   std::shared_ptr<RemoteWait> wait_;
   bool is_blocking_ = false;
   bool is_listening_ = false;
+  std::uint32_t warm_ups_ = 0;
   base::Offset next_{0};  // The remote records below it have been searched.
   // A search for the largest timestamp looks for this one in the bucket, and has found that record.
   std::optional<base::WallMs> largest_;

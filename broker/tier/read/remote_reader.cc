@@ -18,6 +18,18 @@ std::uint64_t chunk_bytes_of(const config::TierConfig& config) {
       1, std::min<std::int64_t>(config.chunk_bytes, config.cache_bytes / 16)));
 }
 
+// Brokers may share the configured folder, and only the subfolder is ever deleted.
+std::vector<ChunkFolder::Place> cache_places(const config::TierConfig& config,
+                                             const RemoteReader::CacheLocation& location) {
+  const std::string subfolder = "/" + location.name + ".chunks";
+  std::vector<ChunkFolder::Place> places;
+  for (const std::string& directory : location.log_directories) {
+    places.push_back({directory + "/remote-log-index-cache" + subfolder, directory});
+  }
+  if (places.empty()) places.push_back({.path = config.cache_dir + subfolder});
+  return places;
+}
+
 std::unexpected<Missing> ask_again_soon(RemoteWait& wait, Missing missing = {}) {
   wait.retry_at(wait.home().now() + read_limits::kBusyPause);
   return std::unexpected(std::move(missing));
@@ -38,7 +50,7 @@ struct RemoteReader::Source {
 };
 
 RemoteReader::RemoteReader(Services services, const config::TierConfig& config,
-                           base::BrokerId broker, const config::TierLimits& limits)
+                           const CacheLocation& location, const config::TierLimits& limits)
     : home_(services.home),
       find_manifest_(std::move(services.find_manifest)),
       prefix_(config.prefix),
@@ -48,13 +60,11 @@ RemoteReader::RemoteReader(Services services, const config::TierConfig& config,
                              chunk_bytes_ * read_limits::kChunksAheadMax})),
       downloads_(std::make_shared<Downloads>(services.store, services.diag)),
       indexes_(std::make_shared<IndexCache>(downloads_, chunk_bytes_)),
-      // Brokers may share the configured folder, and only this subfolder is ever deleted.
       chunks_(std::make_shared<ChunkCache>(
           services.disk, downloads_, indexes_,
-          ChunkCache::Options{
-              .folder = config.cache_dir + "/broker" + std::to_string(broker.value()) + ".chunks",
-              .bytes_max = static_cast<std::uint64_t>(config.cache_bytes),
-              .chunk_bytes = chunk_bytes_})),
+          ChunkCache::Options{.places = cache_places(config, location),
+                              .bytes_max = static_cast<std::uint64_t>(config.cache_bytes),
+                              .chunk_bytes = chunk_bytes_})),
       sweep_timer_([this] { sweep(); }) {
   configure(limits);
 }
@@ -80,9 +90,13 @@ ReadStats& RemoteReader::stats() const { return downloads_->stats(); }
 Remote<RemoteReader::Source> RemoteReader::source_of(const Partition& partition,
                                                      base::Offset offset, RemoteWait& wait) {
   auto manifest = find_manifest_(partition);
-  if (manifest == nullptr || manifest->find(offset) == nullptr) return ask_again_soon(wait);
+  if (!manifest) {
+    wait.retry_at(wait.home().now() + read_limits::kFailurePause);
+    return std::unexpected(std::move(manifest.error()));
+  }
+  if (*manifest == nullptr || (*manifest)->find(offset) == nullptr) return ask_again_soon(wait);
   return Source{
-      .manifest = std::move(manifest),
+      .manifest = std::move(*manifest),
       .keys = PartitionKeys(prefix_, partition.topic(), partition.topic_id(), partition.index()),
       .wait = wait};
 }
@@ -207,7 +221,7 @@ Remote<base::WallMs> RemoteReader::largest_timestamp(const Partition& partition,
 }
 
 Remote<LogSlice> RemoteReader::read_for_search(const Partition& partition, base::WallMs timestamp,
-                                               base::Offset from, base::Offset end,
+                                               base::Offset from, base::Offset end, bool may_block,
                                                RemoteWait& wait) {
   const auto source = source_of(partition, from, wait);
   if (!source) return std::unexpected(source.error());
@@ -221,7 +235,10 @@ Remote<LogSlice> RemoteReader::read_for_search(const Partition& partition, base:
   from = std::max(from, (*times)->offset_before(*segment, timestamp));
   if (from >= end) return LogSlice{};
   return read_slice(*source,
-                    {.from = from, .upper_bound = source->manifest->end, .bytes_max = UINT32_MAX},
+                    {.from = from,
+                     .upper_bound = source->manifest->end,
+                     .bytes_max = UINT32_MAX,
+                     .may_block = may_block},
                     base::Offset(0));
 }
 

@@ -31,8 +31,13 @@ struct RemoteSegment;
 
 class RemoteReader {
  public:
-  // Returns null while the manifest is not loaded. Any thread calls it.
-  using FindManifest = std::function<std::shared_ptr<const Manifest>(const Partition&)>;
+  // Returns null while the manifest is not loaded, or why that will last. Any thread calls it.
+  using FindManifest = std::function<Remote<std::shared_ptr<const Manifest>>(const Partition&)>;
+  struct CacheLocation {
+    std::string name;  // No other broker of any cluster has the same.
+    // If there are any, the cache is in one of these, and not in the config's `cache_dir`.
+    std::vector<std::string> log_directories;
+  };
   struct Services {
     io::ObjectStore& store;
     io::Disk& disk;
@@ -40,11 +45,15 @@ class RemoteReader {
     io::Executor& home;  // starts and stops the reader
     FindManifest find_manifest;
   };
-  RemoteReader(Services services, const config::TierConfig& config, base::BrokerId broker,
+  RemoteReader(Services services, const config::TierConfig& config, const CacheLocation& location,
                const config::TierLimits& limits);
   ~RemoteReader();
   RemoteReader(const RemoteReader&) = delete;
   RemoteReader& operator=(const RemoteReader&) = delete;
+
+  // Pages may leave the page cache again before they are read, and some file systems never say
+  // that they have them. After so many cold answers in a row, a caller lets its read block.
+  static constexpr std::uint32_t kWarmUpsMax = 4;
 
   void start();
   bool is_started() const { return sweep_timer_.is_set(); }
@@ -64,7 +73,8 @@ class RemoteReader {
   // Returns the next batches in [from, end) that may have a record at or after `timestamp`. The
   // slice is empty if there are none. Otherwise the search goes on at its `end_bound`.
   Remote<LogSlice> read_for_search(const Partition& partition, base::WallMs timestamp,
-                                   base::Offset from, base::Offset end, RemoteWait& wait);
+                                   base::Offset from, base::Offset end, bool may_block,
+                                   RemoteWait& wait);
 
  private:
   struct Source;

@@ -46,8 +46,10 @@ class RemoteReads : public ::testing::Test {
     }
     manifest = loaded;
     reader = std::make_unique<RemoteReader>(
-        RemoteReader::Services{store, disk, diag, home, [this](const auto&) { return manifest; }},
-        config, base::BrokerId(1), limits);
+        RemoteReader::Services{
+            store, disk, diag, home,
+            [this](const auto&) { return Remote<std::shared_ptr<const Manifest>>(manifest); }},
+        config, location, limits);
     reader->start();
   }
 
@@ -122,6 +124,7 @@ class RemoteReads : public ::testing::Test {
   sim::SimBucket bucket{world};
   sim::SimObjectStore store{bucket, "broker"};
   const PartitionKeys keys{"", "t", {1, 1}, 0};
+  RemoteReader::CacheLocation location{.name = "broker1"};
   const std::string folder = "/cache/broker1.chunks";
   config::TierConfig config{.cache_dir = "/cache",
                             .cache_bytes = 16 * kChunk,
@@ -207,6 +210,34 @@ TEST_F(RemoteReads, ServesAroundDamage) {
   expect_all();
 }
 
+// Goal: a consumer that is stuck at a damaged batch does not keep others from its neighbours.
+// Method: ask for them directly after its failure.
+TEST_F(RemoteReads, FailsOnlyTheDamagedBatch) {
+  const TestBatch damaged = add_segment(10'000).batches[5];
+  segments[0].log[damaged.position + 62] ^= 1;
+  start();
+  EXPECT_FALSE(read(damaged.start));
+  EXPECT_EQ(expect_read(damaged.end), manifest->end);
+  EXPECT_EQ(expect_read(Offset(0)), damaged.start);
+}
+
+// Goal: the cache moves on when its log directory fails, and does not create that again. Method:
+// one of three is gone, and another dies.
+TEST_F(RemoteReads, LeavesAFailedLogDirectory) {
+  location.log_directories = {"/gone", "/dying", "/good"};
+  ASSERT_TRUE(disk.make_directories("/dying") && disk.make_directories("/good"));
+  add_segment(1'000);
+  start();
+  for (const std::string directory : {"/dying", "/good"}) {
+    // A chunk that was there fails once, and so does the next download.
+    for (int attempt = 0; attempt < 2 && !read(Offset(0)); ++attempt) world.run_for(1s);
+    expect_read(Offset(0));
+    EXPECT_EQ(disk.list(directory + "/remote-log-index-cache/broker1.chunks").value().size(), 1U);
+    disk.faults.dead = {"/dying"};
+  }
+  EXPECT_FALSE(disk.exists("/gone"));
+}
+
 // Goal: an outage is waited out at a bounded rate, and other failures are named. Method: fail the
 // bucket in both ways, and withhold the manifest.
 TEST_F(RemoteReads, TellsOutagesFromFailures) {
@@ -251,8 +282,8 @@ TEST_F(RemoteReads, SearchesByTime) {
     Remote<LogSlice> slice;
     ASSERT_TRUE(world.run_until(
         [&] {
-          slice =
-              reader->read_for_search(*replica.partition, time, Offset(0), manifest->end, *wait);
+          slice = reader->read_for_search(*replica.partition, time, Offset(0), manifest->end, false,
+                                          *wait);
           return slice.has_value();
         },
         10s));
@@ -281,11 +312,13 @@ TEST_F(RemoteReads, YieldsItsDisk) {
   add_segment(800'000);
   start();
   expect_all();
-  EXPECT_GE(disk.space("/cache")->free_bytes, 20'000U);
+  world.run_for(2s);
+  EXPECT_GE(disk.space("/cache")->free_bytes, 48'000U);
   const auto other = *disk.open("/other", io::OpenMode::kCreate);
   for (std::uint64_t size = 0; size < 390'000; size += 10'000) {
     ASSERT_TRUE(other->write_at(base::Bytes(10'000), size));
     world.run_for(2s);
+    EXPECT_TRUE(disk.space("/cache")->free_bytes >= 48'000 || cached_bytes() <= 4'000) << size;
   }
   EXPECT_EQ(cached_bytes(), 0U);
   EXPECT_TRUE(read(Offset(0)).error().failure.contains("almost full"));

@@ -112,7 +112,7 @@ constexpr Def kBrokerTierDefs[] = {
      .level = 9,
      .store = to<&TierConfig::cache_dir>,
      .documentation = "The directory of that cache, whose files are disposable. If it is unset, it "
-                      "is remote-log-index-cache in the first log directory."},
+                      "is remote-log-index-cache in a working log directory."},
     {.name = "moldau.s3.chunk.bytes",
      .type = Type::kInt,
      .default_value = "4194304",
