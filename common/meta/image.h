@@ -106,7 +106,7 @@ struct TopicTier {
   // A restore created this tiered topic, and its partitions began with this leader epoch. It is 0
   // for all other topics.
   base::LeaderEpoch restored_epoch{0};
-  // This rises each time that tiering is turned off, which makes the earlier manifests void.
+  // This rises each time that tiering is turned off. Only then are remote records given up.
   std::int32_t epoch = 0;
   friend bool operator==(const TopicTier&, const TopicTier&) = default;
 };
