@@ -49,7 +49,7 @@ void add_restore_settings(DevChoice& choice) {
   if (std::filesystem::exists(directory + (choice.is_cluster() ? "/dev.json" : "/metadata"))) {
     fmt::print(stderr,
                "note: {} has been used before. --restore never replaces a cluster's data; to "
-               "restore anew, give an empty --data-dir\n",
+               "restore again, give an empty --data-dir\n",
                directory);
   }
   std::vector<std::string>& sets = choice.node.sets;
