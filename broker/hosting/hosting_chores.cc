@@ -206,8 +206,9 @@ void Hosting::write_checkpoints() {
   const bool pays = std::exchange(debt_due_, false) || (waited && owes);
   if (pays) debt_paid_ = home_.now();
   auto wants_space = std::make_shared<bool>(false);
+  auto has_tiered = std::make_shared<bool>(false);
   home_.blocking(
-      [this, pays, wants_space] {
+      [this, pays, wants_space, has_tiered] {
         base::Lock lock(placement_);
         for (const auto& directory : directories_.all()) {
           if (pays) pay_recovery_debt(*directory);
@@ -225,6 +226,7 @@ void Hosting::write_checkpoints() {
             is_tiered = log.config().tiered;
           });
           if (!is_tiered) continue;
+          *has_tiered = true;
           partition->roll_for_upload(now);
           *wants_space = *wants_space || partition->directory()->bytes_wanted() > 0;
         }
@@ -241,11 +243,13 @@ void Hosting::write_checkpoints() {
           }
         }
       },
-      [this, wants_space] {
+      [this, wants_space, has_tiered] {
         checkpointing_ = false;
         // Retention also has to see that a shortage has ended.
         const bool wanted_space = std::exchange(wants_space_, *wants_space);
-        if (wanted_space || wants_space_ || is_short_of_space(directories_))
+        const bool may_have_full_followers = *has_tiered && !unwritable_.empty();
+        if (wanted_space || wants_space_ || may_have_full_followers ||
+            is_short_of_space(directories_))
           arm(retention_timer_, {});
         arm(checkpoint_timer_, debt_due_ ? base::Duration{} : kCheckpointEvery);
       });

@@ -4,8 +4,35 @@
 
 #include "broker/hosting/hosting.h"
 #include "broker/membership/registrar.h"
+#include "common/base/min_in_sync.h"
 
 namespace broker {
+namespace {
+
+// Returns the followers with a full disk, if writes need them and would go on with them.
+std::vector<base::BrokerId> needed_full_followers(Partition& partition, const meta::Image& image) {
+  const meta::Partition* state =
+      find_replica_state({partition.topic_id(), partition.index()}, image);
+  if (state == nullptr) return {};
+  std::vector<base::BrokerId> full;
+  std::size_t writable = 0;
+  for (const base::BrokerId id : state->replicas) {
+    const auto* broker = image.broker(id);
+    if (broker == nullptr || !broker->live()) continue;
+    const meta::Storage storage = meta::storage_of(*broker, state->directories);
+    if (storage == meta::Storage::kGood || id == state->leader) {
+      ++writable;
+    } else if (storage == meta::Storage::kFull) {
+      full.push_back(id);
+    }
+  }
+  const std::size_t needed = base::min_in_sync(partition.config()->min_insync_replicas,
+                                               state->replicas.size(), state->adding.size());
+  if (writable >= needed || writable + full.size() < needed) return {};
+  return full;
+}
+
+}  // namespace
 
 void Hosting::move_starts(std::vector<StartMove> moves, io::Executor::Work done) {
   auto advances = std::make_shared<std::vector<Advance>>();
@@ -36,11 +63,13 @@ void Hosting::raise_leader_epoch(const base::Uuid& topic_id, std::int32_t partit
 bool Hosting::free_tiered(LogDirectory& directory, std::vector<Advance>& advances) {
   std::vector<Advance*> tiered;
   std::vector<TieredSpace::Replica> replicas;
+  const auto image = node_.image();
   for (Advance& advance : advances) {
     if (advance.to || advance.partition->directory() != &directory) continue;
     if (!advance.partition->config()->remote_storage_enable) continue;
     tiered.push_back(&advance);
-    replicas.push_back({.partition = advance.partition.get()});
+    replicas.push_back({.partition = advance.partition.get(),
+                        .full_followers = needed_full_followers(*advance.partition, *image)});
   }
   if (replicas.empty()) return false;
   tiered_space_.free(directory, replicas, node_.clock.wall_ms());

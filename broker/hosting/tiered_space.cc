@@ -6,6 +6,7 @@
 #include <memory>
 #include <string>
 #include <tuple>
+#include <utility>
 #include <vector>
 
 #include "broker/log/directories/log_directory.h"
@@ -13,10 +14,18 @@
 #include "broker/log/retention/retention.h"
 #include "broker/log/segments/local_start.h"
 #include "broker/partition/partition.h"
+#include "broker/partition/tier_state.h"
 #include "common/base/mutant.h"
 
 namespace broker {
 namespace {
+
+// A full broker looks for space at least every 10 seconds, and then has to tell the controller.
+constexpr std::int64_t kDropSettlesMs = 15'000;
+// Hosting looks at a stall every 5 seconds, so writes probably went on during a longer pause.
+constexpr std::int64_t kStallStepMaxMs = 10'000;
+// A follower that is full again within this time does not have to wait for the copier again.
+constexpr std::int64_t kStallMemoryMs = 300'000;
 
 struct SpareSegment {
   base::WallMs newest = 0;  // It never falls within a log, so that a log's segments go in order.
@@ -74,6 +83,32 @@ const char* why_not_to_drop(const config::TopicConfig& config, const Partition::
   return nullptr;
 }
 
+struct FullFollowers {
+  base::Offset end{0};       // None of them has records from here on.
+  bool is_deleting = false;  // One has not yet confirmed the leader's log start offset.
+};
+
+FullFollowers look_at_full_followers(const TieredSpace::Replica& replica, base::Offset start) {
+  FullFollowers result;
+  for (const auto& [id, progress] : replica.partition->followers()) {
+    if (std::ranges::find(replica.full_followers, id) == replica.full_followers.end()) continue;
+    if (!progress.offset || *progress.offset <= start) continue;
+    result.end = std::max(result.end, *progress.offset);
+    result.is_deleting = result.is_deleting || progress.log_start < start;
+  }
+  return result;
+}
+
+// The leader does not know how much a follower needs. It begins with the least that a full disk
+// must have free to accept records again. Then it doubles what it has dropped, by at most the
+// twentieth of the disk that it would free for itself.
+std::uint64_t next_drop_bytes(LogDirectory& directory, std::uint64_t dropped, io::Disk& disk) {
+  const std::uint64_t least =
+      std::clamp<std::uint64_t>(directory.sync_scope().file_system().headroom_bytes, 1, 1 << 20);
+  const auto space = disk.space(directory.path());
+  return std::max(least, std::min(dropped, space ? space->total_bytes / 20 : 0));
+}
+
 }  // namespace
 
 TieredSpace::TieredSpace(io::Disk& disk, base::Diag& diag, base::Duration copy_interval)
@@ -91,7 +126,7 @@ void TieredSpace::free(LogDirectory& directory, std::span<Replica> replicas, bas
   for (const Replica& replica : replicas) move_local_start(directory, replica);
   if (wanted == 0) {
     shortages_.erase(directory.id());
-    return;
+    return plan_drops_for_followers(directory, replicas, now);
   }
   Shortage& shortage = shortages_.try_emplace(directory.id(), Shortage{.since = now}).first->second;
   // Half of what is wanted is enough to leave the nearly full state, and no more is dropped.
@@ -99,6 +134,9 @@ void TieredSpace::free(LogDirectory& directory, std::span<Replica> replicas, bas
   if (freed < needed && directory.is_short_of_space() && now - shortage.since >= patience_ms_) {
     plan_drops(replicas, needed - freed, now, shortage);
   }
+  // What a leader drops for itself also frees its followers.
+  const auto drops = [](const Replica& it) { return it.drop_below > base::Offset(0); };
+  if (std::ranges::none_of(replicas, drops)) plan_drops_for_followers(directory, replicas, now);
 }
 
 // Returns the size of the segments that are to go.
@@ -155,14 +193,66 @@ void TieredSpace::plan_drops(std::span<Replica> replicas, std::uint64_t wanted, 
   }
   keep_oldest(segments, wanted);
   for (const SpareSegment& segment : segments) segment.replica->drop_below = segment.end;
+  report_drops(replicas,
+               "the disk is filling with records that are not in the bucket, so the oldest "
+               "records are dropped, as moldau.remote.when.full=drop-oldest asks");
+}
+
+// Only segments that could have been uploaded count, and a stalled leader ignores the copy lag. So
+// nothing is dropped while the bucket works, whatever fills the follower.
+void TieredSpace::plan_drops_for_followers(LogDirectory& directory, std::span<Replica> replicas,
+                                           base::WallMs now) {
+  FollowerShortage& shortage = follower_shortages_[directory.id()];
+  std::erase_if(shortage.stalls,
+                [&](const auto& it) { return now - it.second.seen_at > kStallMemoryMs; });
+  if (shortage.stalls.empty()) shortage.dropped_bytes = 0;
+  std::vector<SpareSegment> segments;
+  std::vector<Stall*> stalled;
+  for (Replica& replica : replicas) {
+    Partition& partition = *replica.partition;
+    if (replica.full_followers.empty() || partition.can_commit()) continue;
+    const auto config = partition.config();
+    const Partition::Bounds bounds = partition.bounds();
+    if (config->remote_when_full != config::WhenFull::kDropOldest || !bounds.is_leader) continue;
+    if (why_not_to_drop(*config, bounds) != nullptr) continue;
+    const base::Offset from = std::max(bounds.local_start, bounds.copied.value_or(bounds.start));
+    const base::Offset copyable_end = partition.tier_state().copyable_end;
+    const Stall fresh{.copied = bounds.copied, .visible = bounds.visible, .seen_at = now};
+    Stall& stall =
+        shortage.stalls.try_emplace({partition.topic_id(), partition.index()}, fresh).first->second;
+    if (stall.copied != bounds.copied) stall = fresh;
+    const std::int64_t passed = now - std::exchange(stall.seen_at, now);
+    if (copyable_end > from)
+      stall.overdue_ms += std::clamp<std::int64_t>(passed, 0, kStallStepMaxMs);
+    // Records were committed, so the last drop has helped and the follower is full again.
+    if (std::exchange(stall.visible, bounds.visible) != bounds.visible) stall.settles_at = 0;
+    if (stall.overdue_ms < patience_ms_) continue;
+    const FullFollowers followers = look_at_full_followers(replica, bounds.start);
+    if (followers.is_deleting) stall.settles_at = now + kDropSettlesMs;
+    stalled.push_back(&stall);
+    partition.with_open_log([&](Log& log) {
+      add_spare_segments(log, replica, from, std::min(copyable_end, followers.end),
+                         now - patience_ms_, segments);
+    });
+  }
+  const auto settles = [&](const Stall* it) { return now < it->settles_at; };
+  if (segments.empty() || std::ranges::any_of(stalled, settles)) return;
+  shortage.dropped_bytes +=
+      keep_oldest(segments, next_drop_bytes(directory, shortage.dropped_bytes, disk_));
+  for (const SpareSegment& segment : segments) segment.replica->drop_below = segment.end;
+  for (Stall* stall : stalled) stall->settles_at = now + kDropSettlesMs;
+  report_drops(replicas,
+               "a follower's disk is full and the uploads are overdue, so the oldest records are "
+               "dropped, as moldau.remote.when.full=drop-oldest asks");
+}
+
+void TieredSpace::report_drops(std::span<const Replica> replicas, const char* message) {
   for (const Replica& replica : replicas) {
     if (replica.drop_below == base::Offset(0)) continue;
     const base::Offset start = replica.partition->bounds().start;
     if (replica.drop_below <= start) continue;
     stats_.dropped_records.add(static_cast<std::uint64_t>(replica.drop_below - start));
-    diag_.error("log",
-                "the disk is filling with records that are not in the bucket, so the oldest "
-                "records are dropped, as moldau.remote.when.full=drop-oldest asks",
+    diag_.error("log", message,
                 {{"partition", replica.partition->name().to_string()},
                  {"first_offset", std::to_string(start.value())},
                  {"last_offset", std::to_string(replica.drop_below.value() - 1)}});
@@ -177,10 +267,10 @@ void TieredSpace::move_local_start(LogDirectory& directory, const Replica& repli
   replica.partition->with_open_log(
       [&](Log& log) { write = log.prepare_local_start(replica.free_below); });
   if (write == nullptr) return;
-  const auto wrote = directory.health().with_reserve([&] { return write->run(disk_); });
+  auto wrote = directory.health().with_reserve([&] { return write->run(disk_); });
   if (wrote || wrote.error().code == ENOENT) return;
   diag_.error(
-      "log", "the local start offset could not be written, so no segments are removed",
+      "log", "the local start offset could not be written, so no more segments are removed",
       {{"partition", replica.partition->name().to_string()}, {"error", wrote.error().what}});
   if (!is_full_disk(wrote.error())) directory.health().fail(wrote.error());
 }

@@ -5,6 +5,7 @@
 
 #include "broker/hosting/replica_copy.h"
 #include "broker/partition/test_tiers.h"
+#include "broker/partition/tier_state.h"
 
 namespace broker {
 namespace {
@@ -71,6 +72,76 @@ TEST(TieredSpace, FreesTheActiveSegmentOfAFullDisk) {
   TieredSpace(two.disk, two.diag, 30s).free(*two.directory, {&one, 1}, two.clock.wall_ms());
   EXPECT_FALSE(two.partition->with_log([](Log& log) { return log.take_removals().empty(); }));
   EXPECT_EQ(two.partition->bounds().local_start, Offset(2));
+}
+
+// The leader has space and 13 records. Its followers have left the ISR, and it needs one of them.
+class StalledLeader : public test::TieredReplicas {
+ public:
+  StalledLeader() {
+    config->remote_when_full = WhenFull::kDropOldest;
+    commit(13);
+    config = std::make_shared<config::TopicConfig>(*config);
+    config->min_insync_replicas = 2;
+    apply_config();
+    shrink_isr(2);
+    shrink_isr(3);
+  }
+  // Hosting looks every 5 seconds. Returns the leader's log start offset afterwards.
+  std::int64_t start_after(int seconds) {
+    test::Replica& one = at(1);
+    for (int i = 0; i < seconds; i += 5) {
+      TieredSpace::Replica replica{.partition = one.partition.get(), .full_followers = full};
+      space_.free(*one.directory, {&replica, 1}, one.clock.wall_ms() + (passed_ms_ += 5'000));
+      one.partition->with_log(
+          [&](Log& log) { ASSERT_TRUE(log.advance_start(replica.drop_below)); });
+      for (int fetches = 0; follower_fetches && fetches < 2; ++fetches) fetch(at(2));
+    }
+    return one.partition->bounds().start.value();
+  }
+
+  std::vector<base::BrokerId> full{base::BrokerId(2)};
+  bool follower_fetches = true;
+
+ private:
+  TieredSpace space_{at(1).disk, at(1).diag, 30s};
+  base::WallMs passed_ms_ = 0;
+};
+
+// Goal: a leader drops for a full follower in steps, and waits to see whether each has helped.
+TEST(TieredSpace, DropsForAFullFollowerUntilItHasSpace) {
+  StalledLeader leader;
+  EXPECT_TRUE(leader.at(1).partition->tier_state().is_short_of_space);
+  leader.follower_fetches = false;
+  EXPECT_EQ(leader.start_after(60), 0);
+  EXPECT_EQ(leader.start_after(5), 2);
+  EXPECT_EQ(leader.start_after(100), 2);
+  leader.follower_fetches = true;
+  EXPECT_EQ(leader.start_after(15), 2);
+  EXPECT_EQ(leader.start_after(5), 4);
+  EXPECT_EQ(leader.start_after(15), 8);
+  leader.full.clear();
+  EXPECT_EQ(leader.start_after(100), 8);
+}
+
+// Goal: a full follower causes no drop while uploads go on or are done, or if the topic refuses.
+TEST(TieredSpace, KeepsRecordsThatAFullFollowerIsNoReasonToDrop) {
+  StalledLeader uploading;
+  for (std::int64_t copied = 2; copied <= 12; copied += 2) {
+    ASSERT_TRUE(
+        uploading.at(1).partition->set_copied(uploading.role.set.leader_epoch, Offset(copied)));
+    EXPECT_EQ(uploading.start_after(50), 0);
+  }
+  EXPECT_EQ(uploading.start_after(200), 0);
+
+  StalledLeader refusing;
+  refusing.config->remote_when_full = WhenFull::kRefuse;
+  EXPECT_EQ(refusing.start_after(200), 0);
+
+  StalledLeader committing;
+  committing.config = std::make_shared<config::TopicConfig>(*committing.config);
+  committing.config->min_insync_replicas = 1;
+  committing.apply_config();
+  EXPECT_EQ(committing.start_after(200), 0);
 }
 
 // Goal: a replica keeps both starts and its history when it moves. Method: its first segments are

@@ -35,7 +35,8 @@ TierState Partition::tier_state() {
   if (state.is_unavailable) return state;
   state.awaits_manifest = manifest_wait_.role.has_value();
   state.leads = leading_ || state.awaits_manifest;
-  state.is_short_of_space = wants_space(directory_);
+  state.is_short_of_space =
+      wants_space(directory_) || (leading_ && !leading_->has_enough_in_sync());
   state.start = log_->start_offset();
   state.local_start = log_->local_start_offset();
   state.copied = log_->copied_offset();

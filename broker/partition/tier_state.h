@@ -17,7 +17,9 @@ struct TierState {
   bool awaits_manifest = false;
   // The log is being truncated or is closed. Only `is_tiered` and the leader epoch are set then.
   bool is_unavailable = false;
-  bool is_short_of_space = false;  // Its log directory wants copied segments to be freed.
+  // Its log directory wants copied segments to be freed, or it leads with too few replicas in
+  // sync, whose disks may be full.
+  bool is_short_of_space = false;
   base::LeaderEpoch leader_epoch{-1};
   base::Offset start{0};
   base::Offset local_start{0};
