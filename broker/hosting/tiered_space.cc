@@ -109,6 +109,55 @@ std::uint64_t next_drop_bytes(LogDirectory& directory, std::uint64_t dropped, io
   return std::max(least, std::min(dropped, space ? space->total_bytes / 20 : 0));
 }
 
+// Returns the write that frees the fewest segments below `until`.
+std::shared_ptr<LocalStartWrite> prepare_least(Log& log, base::Offset until) {
+  for (std::size_t i = 0; i + 1 < log.segment_count(); ++i) {
+    const base::Offset end = log.segment_facts(i).end;
+    if (end > until) break;
+    if (auto write = log.prepare_local_start(end)) return write;
+  }
+  return nullptr;
+}
+
+// The oldest segment goes first and each goes durably, so that a crash leaves no gap.
+io::IoResult<void> remove_in_order(const Removal& removal, io::Disk& disk) {
+  for (const auto& [path, unused_name] : removal.renames) {
+    if (auto removed = disk.remove(path); !removed && removed.error().code != ENOENT) {
+      return removed;
+    }
+    if (!path.ends_with(".log")) continue;
+    if (auto synced = disk.sync_directory(removal.directory); !synced) return synced;
+  }
+  return {};
+}
+
+// The last resort of a full disk whose reserve is gone: copied segments are removed before the
+// local start offset is written. Recovery keeps the start of a tiered log that lacks its first
+// segments, so a crash in between loses nothing.
+io::IoResult<void> free_without_reserve(Partition& partition, base::Offset until, io::Disk& disk) {
+  io::IoResult<void> done = full_disk_failure(partition.directory()->path());
+  while (!done && is_full_disk(done.error())) {
+    Removal removal;
+    base::Offset local_start{0};
+    partition.with_open_log([&](Log& log) {
+      const auto write = prepare_least(log, until);
+      if (write == nullptr) return;
+      write->skip();
+      removal = log.take_removals();
+      local_start = log.local_start_offset();
+    });
+    if (removal.empty()) break;
+    if (auto removed = remove_in_order(removal, disk); !removed) return removed;
+    done = {};
+    // The lock keeps a truncation from writing the file at the same time.
+    partition.with_open_log([&](Log& log) {
+      if (log.local_start_offset() != local_start) return;
+      done = write_local_start(disk, removal.directory, {log.durable_start(), local_start});
+    });
+  }
+  return done;
+}
+
 }  // namespace
 
 TieredSpace::TieredSpace(io::Disk& disk, base::Diag& diag, base::Duration copy_interval)
@@ -268,6 +317,10 @@ void TieredSpace::move_local_start(LogDirectory& directory, const Replica& repli
       [&](Log& log) { write = log.prepare_local_start(replica.free_below); });
   if (write == nullptr) return;
   auto wrote = directory.health().with_reserve([&] { return write->run(disk_); });
+  const bool uses_reserve = directory.sync_scope().file_system().headroom_bytes > 0;
+  if (!wrote && is_full_disk(wrote.error()) && uses_reserve) {
+    wrote = free_without_reserve(*replica.partition, replica.free_below, disk_);
+  }
   if (wrote || wrote.error().code == ENOENT) return;
   diag_.error(
       "log", "the local start offset could not be written, so no more segments are removed",

@@ -74,6 +74,40 @@ TEST(TieredSpace, FreesTheActiveSegmentOfAFullDisk) {
   EXPECT_EQ(two.partition->bounds().local_start, Offset(2));
 }
 
+// Goal: copied segments are freed on a full disk that has no reserve, and a crash keeps both
+// starts.
+TEST(TieredSpace, FreesCopiedSegmentsWithoutAReserve) {
+  test::TieredReplicas replicas;
+  test::Replica& two = replicas.at(2);
+  two.disk.traits.headroom_bytes = 64 << 10;
+  two.crash();
+  two.boot(20);
+  replicas.announce();
+  replicas.commit(9);
+  replicas.set_copied(4);
+  const auto fill = [&] {
+    const io::Space space = two.disk.space("/").value();
+    two.disk.faults.capacity_bytes = space.total_bytes - space.free_bytes;
+  };
+  // Another process takes each piece of the reserve that is released.
+  (void)two.directory->health().with_reserve([&] {
+    fill();
+    return two.disk.replace_file("/other", "x");
+  });
+  ASSERT_EQ(two.disk.read_file("/data/.moldau-reserve").value_or(""), "");
+  two.directory->health().note_full();
+  TieredSpace::Replica one{.partition = two.partition.get()};
+  TieredSpace(two.disk, two.diag, 30s).free(*two.directory, {&one, 1}, two.clock.wall_ms());
+  EXPECT_EQ(two.partition->bounds().local_start, Offset(2));
+  EXPECT_FALSE(two.disk.exists("/data/t-0/00000000000000000000.log"));
+  EXPECT_EQ(read_local_start(two.disk, "/data/t-0").value().local_start, Offset(2));
+  two.disk.faults.capacity_bytes.reset();
+  two.crash();
+  two.boot(21);
+  EXPECT_EQ(two.partition->bounds().start, Offset(0));
+  EXPECT_EQ(two.partition->bounds().local_start, Offset(2));
+}
+
 // The leader has space and 13 records. Its followers have left the ISR, and it needs one of them.
 class StalledLeader : public test::TieredReplicas {
  public:

@@ -1,6 +1,6 @@
 // The file .moldau-local-start of a partition says that the records below an offset are missing
 // here on purpose, because a copy is elsewhere. It is durable before their segments are removed, so
-// recovery can tell them from lost ones.
+// recovery can tell them from lost ones. Only a full disk without a reserve writes it afterwards.
 #pragma once
 
 #include <atomic>
@@ -37,6 +37,8 @@ class LocalStartWrite {
 
   // This blocks. It does nothing after cancel().
   io::IoResult<void> run(io::Disk& disk);
+  // Lets the log give up the segments although the file is not written. The caller writes it later.
+  void skip() { is_written_ = true; }
   // Waits for a run that is under way.
   void cancel();
   // Returns the local start offset once it is durable. This does not wait.
