@@ -216,9 +216,8 @@ class TieredOperations : private TieredCluster {
   // The disks fill while the bucket is down. Writes go on only if the oldest records are dropped.
   void fill_disks() {
     const bool drops = random.chance(1, 2);
-    // Only a leader drops records, so followers that fill before it leave the ISR.
     alter(topic_, {{"moldau.remote.when.full", drops ? "drop-oldest" : "refuse"},
-                   {"min.insync.replicas", drops ? "1" : "2"}});
+                   {"min.insync.replicas", "2"}});
     if (drops) history().may_expire();
     bucket.faults.error = io::ObjectError::Kind::kUnavailable;
     for (int i = 0; i < 8; ++i) write(topic_);
@@ -242,7 +241,6 @@ class TieredOperations : private TieredCluster {
     producer.finish();
     await("the producer finishing", [&] { return producer.done(); });
     for (const auto& broker : cluster.brokers) broker->disk.faults.capacity_bytes.reset();
-    alter(topic_, {{"min.insync.replicas", "2"}});
   }
 
   const std::string topic_ = "operated";
