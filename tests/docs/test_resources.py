@@ -79,7 +79,8 @@ def has_field(schema, names):
 
 def unknown_names(page):
     """Finds code spans that look like one of our fields, config keys or metrics, but are not."""
-    foreign = {"spec.claimRef", "spec.volumeName", "spec.kafka.config", "status.hostIP",  # Kubernetes' and Strimzi's
+    foreign = {"spec.claimRef", "spec.volumeName", "spec.kafka.config", "spec.kafka.tieredStorage",
+               "status.hostIP",  # Kubernetes' and Strimzi's
                "moldau.version", "moldau.controllers", "moldau.yaml", "moldau.properties"}  # not config keys
     problems = []
     for at, span in page.spans():
