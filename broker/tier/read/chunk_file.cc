@@ -75,6 +75,15 @@ void limit_slice(const BatchRun& run, const BatchPlace& first, const ReadSpec& s
   slice.end_bound = std::min(slice.end_bound, run.start_offset + std::int64_t{bound->offset});
 }
 
+// Starts writing the steps that the bytes in [from, to) have completed. If the cache stayed dirty,
+// the next sync of its file system would write all of it, and producers would wait for that.
+void write_back(io::File& file, std::uint64_t from, std::uint64_t to) {
+  constexpr std::uint64_t kStep = 256 << 10;
+  const std::uint64_t first = from / kStep * kStep;
+  const std::uint64_t end = to / kStep * kStep;
+  if (end > first) file.start_write_back(first, end - first);
+}
+
 }  // namespace
 
 io::IoResult<LogSlice> slice_of_run(const BatchRun& run, std::shared_ptr<const io::File> file,
@@ -179,8 +188,10 @@ io::IoResult<void> ChunkWriter::write_at(std::span<const base::BytesView> parts,
     check_.add(part);
     const std::uint64_t skipped = std::max(start, check_.run().start) - start;
     if (skipped == part.size()) continue;
-    auto wrote = file_->write_at(part.subspan(skipped), start + skipped - check_.run().start);
+    const std::uint64_t from = start + skipped - check_.run().start;
+    auto wrote = file_->write_at(part.subspan(skipped), from);
     if (!wrote) return wrote;
+    write_back(*file_, from, from + part.size() - skipped);
   }
   return {};
 }
