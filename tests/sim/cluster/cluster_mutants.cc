@@ -34,7 +34,7 @@ constexpr Defect kDefects[] = {
     {"elr-outlives-its-reason", 1},
     {"elects-unclean", 1},
     {"connections-keep-their-rights", 1, sim::run_access},
-    {"keep-elr-over-config", 126, sim::run_changing_minimum},
+    {"keep-elr-over-config", 136, sim::run_changing_minimum},
     {"synced-tail-counts-as-lost", 1},
     // leaders
     {"node-acks-before-sync", 1},
@@ -86,9 +86,9 @@ constexpr Defect kDefects[] = {
     {"relocation-takes-one-page", 41, sim::run_upgrade},
     {"relocation-clears-nothing", 1, sim::run_upgrade},
     // between brokers and controllers
-    {"registrar-beats-until-a-failure", 8},
-    {"registrar-asks-once", 257},
-    {"registrar-tells-nothing-of-its-disks", 493},
+    {"registrar-beats-until-a-failure", 2, sim::run_frozen_controller},
+    {"registrar-asks-once", 1, sim::run_frozen_controller},
+    {"registrar-tells-nothing-of-its-disks", 1, sim::run_restores},
     {"isr-rests-for-ever", 15},
     {"isr-names-its-own-epoch-for-all", 1},
     {"isr-takes-refusals-for-outdated", 15},
@@ -96,7 +96,7 @@ constexpr Defect kDefects[] = {
     {"isr-takes-silence-for-consent", 15},
     {"follower-asks-too-far", 2},
     {"follower-follows-once", 2},
-    {"follower-passes-over-entries", 10},
+    {"follower-passes-over-entries", 11},
     {"follower-tells-nobody-of-leaders", 1},
     {"client-believes-for-ever", 2},
     {"client-waits-for-ever", 1},
@@ -120,7 +120,7 @@ constexpr Defect kDefects[] = {
     {"link-skips-gaps", 9, sim::run_link},
     {"link-ignores-divergence", 1, sim::run_link},
     {"link-promotes-before-the-end", 1, sim::run_link},
-    {"link-ignores-direct-writes", 9, sim::run_link},
+    {"link-ignores-direct-writes", 10, sim::run_link},
     {"link-acknowledges-before-mirrored", 1, sim::run_link},
     {"link-does-not-clamp-groups", 2, sim::run_link},
     {"link-rewinds-groups", 4, sim::run_link},
@@ -192,11 +192,12 @@ int main(int argc, char** argv) {
       only = argv[i];
     }
   }
-  int missed = 0;
+  std::string missed;
   for (const Defect& defect : kDefects) {
     if (!only.empty() && only != defect.name) continue;
     const bool found = (!find_anew && fails(defect, defect.seed)) || find(defect);
-    missed += found ? 0 : 1;
+    if (!found) missed += std::string(" ") + defect.name;
   }
-  return missed == 0 ? 0 : 1;
+  if (!missed.empty()) std::printf("These defects were missed:%s\n", missed.c_str());
+  return missed.empty() ? 0 : 1;
 }

@@ -1,4 +1,5 @@
-// The only controller is frozen for longer than a session, while its brokers keep running.
+// The only controller is frozen for longer than a session, while its brokers keep running. Then a
+// broker restarts while the controller is frozen.
 #include "tests/sim/cluster/clients/insistent_admin.h"
 #include "tests/sim/cluster/clients/load.h"
 #include "tests/sim/cluster/cluster.h"
@@ -27,6 +28,12 @@ void run_frozen_controller(World& world) {
   }
   if (only.controller()->stats().brokers_fenced > 0)
     return cluster.facts.wrong("a broker was fenced for the controller's own pause");
+  // This broker's first attempts to register time out.
+  only.freeze();
+  cluster.brokers.back()->crash(/*power=*/false);
+  cluster.brokers.back()->start();
+  world.run_for(milliseconds(random.between(3000, 8000)));
+  only.thaw();
   load.finish();
 }
 
