@@ -146,7 +146,7 @@ def main():
     parser.add_argument("--compact-gb", type=float, help="to compact (default 2)")
     parser.add_argument("--keys", type=int, help="in what is compacted (default 1,000,000)")
     parser.add_argument("--kills", type=int, help="of a coordinator (default 9)")
-    parser.add_argument("--queue-records", type=int, help="to read from a queue (default 1,000,000)")
+    parser.add_argument("--queue-records", type=int, help="to read from a queue, for up to 15 s (default 1,000,000)")
     parser.add_argument("--dir", default=os.path.join(ROOT, "build/bench"), help="data directories are made here, and deleted")
     args = parser.parse_args()
     full = {"commits": 50_000, "live": 1_000_000, "seconds": 20, "compact_gb": 2, "keys": 1_000_000, "kills": 9,
