@@ -214,6 +214,11 @@ TEST_F(Copying, LeavingTieringDeletesEverySegment) {
   config->remote_storage_enable = false;
   apply_config();
   run(copier);
+  // Nothing is deleted until the metadata also records that tiering was turned off.
+  EXPECT_EQ(extent(), "0 6 7");
+  role.has_left_tiering = true;
+  announce();
+  run(copier);
   EXPECT_EQ(extent(), "6 6 7");
   EXPECT_EQ(bucket.objects.size(), 1U);
   EXPECT_FALSE(copier.table.status({1, 1}, 0));
