@@ -15,5 +15,5 @@ target_link_libraries(bench_load PRIVATE PkgConfig::rdkafka OpenSSL::SSL CLI11::
 add_executable(bench_manifest manifest.cc)
 target_link_libraries(bench_manifest PRIVATE broker_tier_core)
 
-add_executable(bench_floor floor.cc)
-target_link_libraries(bench_floor PRIVATE record wire Threads::Threads)
+add_executable(bench_floor floor.cc floor_stream.cc)
+target_link_libraries(bench_floor PRIVATE record wire OpenSSL::SSL Threads::Threads)

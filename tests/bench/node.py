@@ -116,12 +116,12 @@ class Floor(Measured):
 
     name = "floor"
 
-    def __init__(self, folder, control, binary):
-        super().__init__(folder)
-        self.binary, self.group = binary, control.group(self.name)
+    def __init__(self, folder, control, binary, port=None, more=()):
+        super().__init__(folder, port)
+        self.binary, self.group, self.more = binary, control.group(self.name), more
 
     def command(self):
-        return [self.binary, str(self.port), self.folder]
+        return [self.binary, str(self.port), self.folder, *map(str, self.more)]
 
 
 class Kafka(Measured, nodes.Kafka):
