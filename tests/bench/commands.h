@@ -12,6 +12,7 @@ namespace bench {
 struct ProduceOptions {
   std::uint64_t warm_records = 0;  // as fast as they go, before the measurement
   std::uint64_t records = 0;
+  double seconds_max = 0;  // If this is set, sending ends then, even if records are left.
   std::uint64_t rate = 0;  // records/s offered while measuring; 0: as fast as they go
   std::uint32_t record_size = 1024;
   bool text = false;
@@ -48,6 +49,7 @@ nlohmann::json open_loop(const ClientOptions& client, const OpenLoopOptions& opt
 struct LagOptions {
   OpenLoopOptions load;
   std::string copy;  // These are the bootstrap servers of the cluster that copies the topic.
+  std::vector<std::string> copy_settings;  // These are the consumer's "key=value".
   std::int32_t partitions = 1;
 };
 

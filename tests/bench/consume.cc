@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <array>
 
 #include "tests/bench/commands.h"
@@ -20,8 +21,9 @@ class Consumer {
     std::uint64_t bytes = 0;
     for (std::uint64_t seen = 0; seen < count;) {
       std::array<rd_kafka_message_t*, 1000> messages;
-      const auto got =
-          rd_kafka_consume_batch_queue(queue, kWaitMs, messages.data(), messages.size());
+      // The call waits until it has as many records as it is asked for.
+      const auto wanted = std::min<std::uint64_t>(messages.size(), count - seen);
+      const auto got = rd_kafka_consume_batch_queue(queue, kWaitMs, messages.data(), wanted);
       if (got <= 0) fail("no record in half a minute, " + std::to_string(seen) + " read");
       for (std::size_t i = 0; i < static_cast<std::size_t>(got); ++i) {
         if (messages[i]->err != RD_KAFKA_RESP_ERR_NO_ERROR) {

@@ -16,6 +16,7 @@ void add_client_options(CLI::App* app, bench::ClientOptions& client) {
 
 void add_produce_options(CLI::App* app, bench::ProduceOptions& options) {
   app->add_option("--records", options.records)->required();
+  app->add_option("--seconds", options.seconds_max, "stop sending after this time");
   app->add_option("--warm", options.warm_records, "records before the measurement");
   app->add_option("--rate", options.rate, "records/s offered (default: as fast as they go)");
   app->add_option("--size", options.record_size, "bytes of a record's value");
@@ -69,6 +70,7 @@ int main(int argc, char** argv) {
   bench::LagOptions lag_options;
   auto* lag = app.add_subcommand("lag", "how long records take to another cluster");
   lag->add_option("--copy", lag_options.copy, "HOST:PORT of the other cluster")->required();
+  lag->add_option("--copy-set", lag_options.copy_settings, "the consumer's KEY=VALUE");
   lag->add_option("--partitions", lag_options.partitions);
   add_open_loop_options(lag, lag_options.load);
   for (auto* each : {produce, consume, open_loop, transact, crowd, lag})

@@ -98,7 +98,8 @@ void note_acknowledgement(rd_kafka_t* /*handle*/, const rd_kafka_message_t* mess
 }
 
 Handle consume_from_the_end(const ClientOptions& client, const LagOptions& options) {
-  Handle handle = make_consumer({.bootstrap = options.copy, .topic = client.topic, .settings = {}});
+  Handle handle = make_consumer(
+      {.bootstrap = options.copy, .topic = client.topic, .settings = options.copy_settings});
   auto* list = rd_kafka_topic_partition_list_new(options.partitions);
   for (std::int32_t partition = 0; partition < options.partitions; ++partition) {
     auto* entry = rd_kafka_topic_partition_list_add(list, client.topic.c_str(), partition);
@@ -145,9 +146,11 @@ nlohmann::json lag(const ClientOptions& client, const LagOptions& options) {
     while (!sent || rd_kafka_outq_len(producer.get()) > 0) rd_kafka_poll(producer.get(), 100);
   });
   const Schedule schedule{.began_ns = monotonic_ns(), .interval_ns = kNsPerSecond / rate};
+  // At high rates, waking for each record would cost more CPU time than what is measured.
+  const std::int64_t slack_ns = schedule.interval_ns < kTickNs ? kTickNs : 0;
   for (std::size_t number = 0; number < count; ++number) {
-    // Waking for each record would cost more CPU time than the copying that is measured.
-    if (monotonic_ns() < schedule.due_ns(number)) sleep_until_ns(schedule.due_ns(number) + kTickNs);
+    if (monotonic_ns() < schedule.due_ns(number))
+      sleep_until_ns(schedule.due_ns(number) + slack_ns);
     std::string value(payload.next());
     value.replace(0, sizeof number, reinterpret_cast<const char*>(&number), sizeof number);
     if (rd_kafka_produce(topic.get(), RD_KAFKA_PARTITION_UA, RD_KAFKA_MSG_F_COPY, value.data(),

@@ -9,6 +9,7 @@ namespace bench {
 namespace {
 
 constexpr std::int64_t kTickNs = 1'000'000;
+constexpr std::uint64_t kRecordsPerClockRead = 100;
 
 class Producer {
  public:
@@ -21,12 +22,14 @@ class Producer {
         pick_key_(options.seed) {}
 
   // Sends `count` records, `rate` of them a second (0: as fast as they go); returns when the last
-  // one is acknowledged.
-  void send(std::uint64_t count, std::uint64_t rate) {
+  // one is acknowledged. With `seconds_max`, it may send fewer. Returns how many it has sent.
+  std::uint64_t send(std::uint64_t count, std::uint64_t rate, double seconds_max = 0) {
     const std::int64_t began = monotonic_ns();
+    const auto ends = began + static_cast<std::int64_t>(seconds_max * 1e9);
     std::uint64_t sent = 0;
     for (std::int64_t tick = 1; sent < count; ++tick) {
-      std::uint64_t due = count;
+      if (seconds_max > 0 && monotonic_ns() > ends) break;
+      std::uint64_t due = seconds_max > 0 ? std::min(count, sent + kRecordsPerClockRead) : count;
       if (rate != 0) {
         due = std::min(count, static_cast<std::uint64_t>(tick) * rate / 1000);
       }
@@ -35,6 +38,7 @@ class Producer {
       if (rate != 0) sleep_until_ns(began + tick * kTickNs);
     }
     flush(handle_);
+    return sent;
   }
 
  private:
@@ -67,10 +71,11 @@ nlohmann::json produce(const ClientOptions& client, const ProduceOptions& option
   // One second at the measured rate: the broker leaves the state that the warm-up put it in.
   if (options.rate != 0) producer.send(options.rate, options.rate);
   const Measurement measurement(client.broker_pid);
-  producer.send(options.records, options.rate);
+  const std::uint64_t sent = producer.send(options.records, options.rate, options.seconds_max);
   auto result = measurement.stop();
-  result["records"] = options.records;
-  result["bytes"] = options.records * options.record_size;
+  result["records"] = sent;
+  result["bytes"] = sent * options.record_size;
+  result["librdkafka"] = rd_kafka_version_str();
   return result;
 }
 
