@@ -52,14 +52,15 @@ def say(text):
 
 
 class KafkaCluster:
-    def __init__(self, folder, lib, control):
+    def __init__(self, folder, lib, control, settings_of=lambda port, controller_port: {}):
         ports = [[free_port(), free_port()] for _ in range(3)]
         voters = ",".join(f"{i + 1}@127.0.0.1:{each[1]}" for i, each in enumerate(ports))
         identity, self.members = new_cluster_id(), []
         for i, each in enumerate(ports):
             more = {"node.id": str(i + 1), "controller.quorum.voters": voters, "default.replication.factor": "3",
                     "min.insync.replicas": "2", "offsets.topic.replication.factor": "3",
-                    "transaction.state.log.replication.factor": "3", "transaction.state.log.min.isr": "2"}
+                    "transaction.state.log.replication.factor": "3", "transaction.state.log.min.isr": "2",
+                    **settings_of(*each)}
             self.members.append(Kafka(os.path.join(folder, f"kafka-{i + 1}"), control, lib, more, port=each[0],
                                       controller_port=each[1], cluster_id=identity))
         self.bootstrap = ",".join(f"127.0.0.1:{each[0]}" for each in ports)

@@ -23,8 +23,9 @@ def row(workload, metric, sides):
     ratio = {"median": median(ratios), "min": min(ratios), "max": max(ratios)} if ratios else None
     reached = None
     if ratio and metric.target is not None:
-        reached = ratio["median"] <= metric.target
+        reached = ratio["median"] >= metric.target if metric.more_is_better else ratio["median"] <= metric.target
     return {"workload": workload.name, "title": workload.title, "metric": metric.title, "unit": metric.unit,
+            "more_is_better": metric.more_is_better,
             "target": metric.target, "ratio": ratio, "reached": reached, "to_floor": median(to_floor) if to_floor else None,
             **{side: {"median": median(values) if values else None, "values": values} for side, values in known.items()}}
 
@@ -47,7 +48,7 @@ def cells(each):
     return (each["title"], f"{each['metric']} ({each['unit']})", number(each["kafka"]["median"]),
             number(each["moldau"]["median"]), number(each["floor"]["median"]), number(each["to_floor"]),
             number(ratio["median"]) if ratio else "-", spread,
-            f"<= {each['target']:g}" if each["target"] is not None else "", verdict)
+            f"{'>=' if each['more_is_better'] else '<='} {each['target']:g}" if each["target"] is not None else "", verdict)
 
 
 def table(rows):

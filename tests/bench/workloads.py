@@ -16,7 +16,7 @@ class Metric:
     key: str                 # in what the workload returns
     unit: str
     title: str
-    target: float | None = None  # ours / Kafka's, at most
+    target: float | None = None  # ours / Kafka's: at most this, or at least this if more is better
     more_is_better: bool = False
 
 

@@ -1,0 +1,147 @@
+"""The three clusters that `./dev bench production` compares. All traffic of clients and between nodes uses TLS.
+
+Each broker also accepts plaintext on one port, which only readiness probes and CreateTopics use."""
+
+import os
+import time
+from pathlib import Path
+
+from bench import node as nodes, pages, replicated
+from harness import deps, wire
+from harness.checks import equal
+from harness.ports import free_port
+from harness.wait import until
+from security import keys
+
+REPLICAS = 3
+
+
+class Certificates:
+    def __init__(self, folder: Path) -> None:
+        self.folder = folder
+        self.ca = keys.certificate(folder / "ca", "/CN=authority")
+        self.server = keys.certificate(folder / "server", "/CN=server", self.ca, "DNS:localhost,IP:127.0.0.1")
+
+    def of_node(self, name: str) -> Path:
+        return keys.certificate(self.folder / name, "/CN=node", self.ca, f"URI:moldau://c/{name.replace(' ', '/')}")
+
+
+class Cluster:
+    """A subclass sets `tls_ports` and `plaintext`, the brokers whose `port` accepts plaintext."""
+
+    tls_ports: list[int]
+    plaintext: list[nodes.Measured]
+
+    def __init__(self, folder: Path) -> None:
+        self.folder = folder
+
+    @property
+    def bootstrap(self) -> str:
+        return ",".join(f"127.0.0.1:{port}" for port in self.tls_ports)
+
+    def start(self) -> None:
+        raise NotImplementedError
+
+    def pids(self) -> list[int]:
+        raise NotImplementedError
+
+    def end(self) -> None:
+        raise NotImplementedError
+
+    def cpu_seconds(self) -> float:
+        """Reads the processes' CPU clocks, whose resolution is finer than that of /proc."""
+        return sum(time.clock_gettime((~pid << 3) | 2) for pid in self.pids())
+
+    def create(self, topic: str, partitions: int) -> None:
+        with wire.Connection(self.plaintext[0], timeout=120) as connection:
+            error = wire.create_topic(connection, topic, partitions, {"min.insync.replicas": "2"}, REPLICAS)
+        equal(error, 0, f"the error of CreateTopics for {topic}")
+        until(f"{topic} has leaders", 120, lambda: all(nodes.Measured.serves(b, topic) for b in self.plaintext))
+
+    def evict(self, topic: str) -> None:
+        """Writes the topic's segments to the disk, and removes them from the page cache."""
+        for path in self.folder.glob(f"**/{topic}-[0-9]*/*.log"):
+            with path.open("rb") as file:
+                os.fdatasync(file)
+                os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+
+
+class Kafka(Cluster):
+    def __init__(self, folder: Path, control: pages.Control, certificates: Certificates) -> None:
+        super().__init__(folder)
+        self.tls_ports = []
+
+        def settings_of(port: int, controller_port: int) -> dict[str, object]:
+            self.tls_ports.append(free_port())
+            advertised = (f"PLAINTEXT://127.0.0.1:{port},SSL://127.0.0.1:{self.tls_ports[-1]},"
+                          f"INTERNAL://127.0.0.1:{free_port()}")
+            return {
+                "listeners": f"{advertised},CONTROLLER://127.0.0.1:{controller_port}",
+                "advertised.listeners": advertised,
+                "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,SSL:SSL,INTERNAL:SSL,CONTROLLER:SSL",
+                "inter.broker.listener.name": "INTERNAL",
+                "listener.name.internal.ssl.client.auth": "required",
+                "listener.name.controller.ssl.client.auth": "required",
+                "ssl.keystore.type": "PEM",
+                "ssl.keystore.location": certificates.server / "both.pem",
+                "ssl.truststore.type": "PEM",
+                "ssl.truststore.location": certificates.ca / "ca.crt",
+            }
+
+        self.inner = replicated.KafkaCluster(str(folder), deps.kafka_lib(False), control, settings_of)
+        self.plaintext = self.inner.members
+
+    def start(self) -> None:
+        self.inner.start()
+
+    def pids(self) -> list[int]:
+        return list(self.inner.pids())
+
+    def end(self) -> None:
+        self.inner.end()
+
+
+class Moldau(Cluster):
+    def __init__(self, folder: Path, control: pages.Control, certificates: Certificates, binaries: Path) -> None:
+        super().__init__(folder)
+        self.inner = replicated.MoldauCluster(str(folder), binaries, control)
+        self.plaintext = self.inner.cluster.brokers
+        self.tls_ports = [free_port() for _ in self.plaintext]
+        for member in self.inner.cluster.members():
+            member.settings["moldau.node.tls.location"] = certificates.of_node(member.name)
+        for broker, port in zip(self.inner.cluster.brokers, self.tls_ports, strict=True):
+            broker.settings["listeners"] += f",SSL://127.0.0.1:{port}"
+            broker.settings["ssl.keystore.location"] = certificates.server
+
+    def start(self) -> None:
+        self.inner.start()
+
+    def pids(self) -> list[int]:
+        return list(self.inner.pids())
+
+    def end(self) -> None:
+        self.inner.end()
+
+
+class Floor(Cluster):
+    def __init__(self, folder: Path, control: pages.Control, certificates: Certificates, binaries: Path) -> None:
+        super().__init__(folder)
+        self.tls_ports = [free_port() for _ in range(REPLICAS)]
+        more = [certificates.server, *self.tls_ports]
+        self.plaintext = [nodes.Floor(str(folder / str(port)), control, str(binaries / "bench_floor"), port, more)
+                          for port in self.tls_ports]
+
+    def start(self) -> None:
+        for node in self.plaintext:
+            node.start()
+
+    def create(self, topic: str, partitions: int) -> None:
+        for node in self.plaintext:
+            node.create_topic(topic, partitions)
+
+    def pids(self) -> list[int]:
+        return [node.process.pid for node in self.plaintext]
+
+    def end(self) -> None:
+        for node in self.plaintext:
+            node.remove()
