@@ -1,5 +1,7 @@
 #include "common/host/reactor/tcp_connection.h"
 
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <sys/epoll.h>
 #include <sys/socket.h>
 
@@ -257,7 +259,15 @@ void TcpConnection::hand_over() {
            std::to_string(reactor_.receive_pool.held_bytes()) +
            " bytes are held by incomplete frames");
   }
+  if (input_.size() > 0 && input_.size() < wanted_) acknowledge_now();
   await_rest();
+}
+
+// A peer with Nagle's algorithm holds the rest of a frame back until its beginning is acknowledged.
+// The kernel would delay that by 40 ms, hoping to send the acknowledgement with a response.
+void TcpConnection::acknowledge_now() {
+  const int on = 1;
+  setsockopt(socket_.get(), IPPROTO_TCP, TCP_QUICKACK, &on, sizeof on);
 }
 
 // A long frame comes in many pieces, and none is worth a wake before the last.

@@ -69,6 +69,7 @@ class TcpConnection final : public io::Connection, public EventSource {
   void handshake();
   TlsStream::Read read(base::MutableBytes to);
   void hand_over();
+  void acknowledge_now();
   void await_rest();
   void write_queue();
   bool ended() const { return state_ == State::kEnding || state_ == State::kClosed; }

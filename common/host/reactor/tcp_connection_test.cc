@@ -2,12 +2,15 @@
 #include "common/host/reactor/tcp_connection.h"
 
 #include <gtest/gtest.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include <array>
 
 #include "common/host/reactor/reactor.h"
+#include "common/host/reactor/socket_client_test.h"
 #include "common/host/system_clock.h"
 #include "common/host/tls/ca.h"
 #include "common/host/tls/tls_context.h"
@@ -115,6 +118,37 @@ TEST(TcpConnection, LeavesEpollAlthoughItsSocketHasACopy) {
     reactor.run_once();
     EXPECT_EQ(reactor.connection_count(), 0U);
   }
+  reactor.stop();
+  reactor.run();
+}
+
+// Goal: a client with Nagle's algorithm does not wait for a delayed acknowledgement within a frame.
+// Method: make the socket delay acknowledgements, and read that option after each part arrives.
+TEST(TcpConnection, AcknowledgesAnIncompleteFrameAtOnce) {
+  const Descriptor listener(socket(AF_INET, SOCK_STREAM, 0));
+  sockaddr_in address{.sin_family = AF_INET, .sin_addr = {htonl(INADDR_LOOPBACK)}};
+  socklen_t length = sizeof address;
+  ASSERT_EQ(bind(listener.get(), reinterpret_cast<sockaddr*>(&address), length), 0);
+  ASSERT_EQ(listen(listener.get(), 1), 0);
+  ASSERT_EQ(getsockname(listener.get(), reinterpret_cast<sockaddr*>(&address), &length), 0);
+  SocketClient client({"127.0.0.1", ntohs(address.sin_port)});
+  const int server = accept4(listener.get(), nullptr, nullptr, SOCK_NONBLOCK);
+  BlockingPool pool;
+  Reactor reactor(pool);
+  reactor.adopt(server, frames(echo));
+  reactor.run_once();
+  const auto acknowledges_at_once = [&](std::string_view part) {
+    int value = 0;
+    socklen_t size = sizeof value;
+    EXPECT_EQ(setsockopt(server, IPPROTO_TCP, TCP_QUICKACK, &value, size), 0);
+    EXPECT_TRUE(client.send(part));
+    reactor.run_once();
+    EXPECT_EQ(getsockopt(server, IPPROTO_TCP, TCP_QUICKACK, &value, &size), 0);
+    return value != 0;
+  };
+  const std::string whole = frame("a request");
+  EXPECT_FALSE(acknowledges_at_once(whole));
+  EXPECT_TRUE(acknowledges_at_once(std::string_view(whole).substr(0, 6)));
   reactor.stop();
   reactor.run();
 }
