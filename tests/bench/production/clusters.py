@@ -4,7 +4,9 @@ Each broker also accepts plaintext on one port, which only readiness probes and 
 
 import os
 import time
+from collections.abc import Sequence
 from pathlib import Path
+from typing import Any
 
 from bench import node as nodes, pages, replicated
 from harness import deps, wire
@@ -30,7 +32,7 @@ class Cluster:
     """A subclass sets `tls_ports` and `plaintext`, the brokers whose `port` accepts plaintext."""
 
     tls_ports: list[int]
-    plaintext: list[nodes.Measured]
+    plaintext: Sequence[Any]
 
     def __init__(self, folder: Path) -> None:
         self.folder = folder
