@@ -168,6 +168,15 @@ bool Leadership::may_join(base::BrokerId id, const Progress& follower) const {
          *follower.offset >= epoch_start_ && is_live(id, follower.epoch) && is_caught_up(follower);
 }
 
+bool Leadership::may_stay(base::BrokerId id) const {
+  if (id == options_.self) return true;
+  const auto found = followers_.find(id);
+  if (found == followers_.end()) return false;
+  const Progress& follower = found->second;
+  const bool holds_all = follower.offset && *follower.offset >= end_;
+  return holds_all || is_caught_up(follower);
+}
+
 std::vector<IsrMember> Leadership::wanted_isr() const {
   const auto member = [&](base::BrokerId id, base::BrokerEpoch epoch) {
     const auto live = live_->find(id);
@@ -176,15 +185,9 @@ std::vector<IsrMember> Leadership::wanted_isr() const {
   };
   std::vector<IsrMember> wanted;
   for (const base::BrokerId id : set_.isr) {
-    if (id == options_.self) {
-      wanted.push_back(member(id, base::BrokerEpoch(-1)));
-      continue;
-    }
-    const auto found = followers_.find(id);
-    if (found == followers_.end()) continue;
-    const Progress& follower = found->second;
-    const bool holds_all = follower.offset && *follower.offset >= end_;
-    if (holds_all || is_caught_up(follower)) wanted.push_back(member(id, follower.epoch));
+    if (!may_stay(id)) continue;
+    const bool is_self = id == options_.self;
+    wanted.push_back(member(id, is_self ? base::BrokerEpoch(-1) : followers_.at(id).epoch));
   }
   for (const auto& [id, follower] : followers_) {
     if (!contains(set_.isr, id) && may_join(id, follower)) {
@@ -197,10 +200,12 @@ std::vector<IsrMember> Leadership::wanted_isr() const {
 bool Leadership::wants_change() const {
   if (under_way_) return to_send_;
   if (now_ < not_before_) return false;
-  const auto wanted = wanted_isr();
-  return wanted.size() != set_.isr.size() ||
-         !std::ranges::all_of(wanted,
-                              [&](const IsrMember& each) { return contains(set_.isr, each.id); });
+  // Every fetch of a follower asks this for each partition, so the wanted set is not built here.
+  const auto stays = [&](base::BrokerId id) { return may_stay(id); };
+  const auto joins = [&](const auto& each) {
+    return !contains(set_.isr, each.first) && may_join(each.first, each.second);
+  };
+  return !std::ranges::all_of(set_.isr, stays) || std::ranges::any_of(followers_, joins);
 }
 
 std::optional<IsrProposal> Leadership::propose() {
@@ -260,7 +265,8 @@ std::vector<base::BrokerId> Leadership::maximal_isr() const {
 
 std::optional<base::BrokerId> Leadership::reader_among(std::span<const base::BrokerId> nearby,
                                                        base::Offset from) const {
-  if (std::ranges::find(nearby, options_.self) != nearby.end()) return std::nullopt;
+  if (nearby.empty() || std::ranges::find(nearby, options_.self) != nearby.end())
+    return std::nullopt;
   std::optional<base::BrokerId> best;
   base::Offset furthest(-1);
   for (base::BrokerId id : set_.replicas) {

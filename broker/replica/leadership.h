@@ -158,6 +158,7 @@ class Leadership {
   bool counts(base::BrokerId id, const Progress& follower) const;
   bool is_live(base::BrokerId id, base::BrokerEpoch epoch) const;
   bool is_caught_up(const Progress& follower) const;
+  bool may_stay(base::BrokerId id) const;
   bool may_join(base::BrokerId id, const Progress& follower) const;
   std::vector<IsrMember> wanted_isr() const;
 
