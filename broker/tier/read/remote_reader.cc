@@ -23,6 +23,7 @@ std::vector<ChunkFolder::Place> cache_places(const config::TierConfig& config,
                                              const RemoteReader::CacheLocation& location) {
   const std::string subfolder = "/" + location.name + ".chunks";
   std::vector<ChunkFolder::Place> places;
+  places.reserve(location.log_directories.size());
   for (const std::string& directory : location.log_directories) {
     places.push_back({directory + "/remote-log-index-cache" + subfolder, directory});
   }
