@@ -68,7 +68,22 @@ class Cluster:
                 os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
 
 
-class Kafka(Cluster):
+class Replicated(Cluster):
+    """A subclass sets `inner` to a cluster of `./dev bench replicated`, to which it adds TLS."""
+
+    inner: Any
+
+    def start(self) -> None:
+        self.inner.start()
+
+    def pids(self) -> list[int]:
+        return list(self.inner.pids())
+
+    def end(self) -> None:
+        self.inner.end()
+
+
+class Kafka(Replicated):
     def __init__(self, folder: Path, control: pages.Control, certificates: Certificates) -> None:
         super().__init__(folder)
         self.tls_ports = []
@@ -93,17 +108,8 @@ class Kafka(Cluster):
         self.inner = replicated.KafkaCluster(str(folder), deps.kafka_lib(False), control, settings_of)
         self.plaintext = self.inner.members
 
-    def start(self) -> None:
-        self.inner.start()
 
-    def pids(self) -> list[int]:
-        return list(self.inner.pids())
-
-    def end(self) -> None:
-        self.inner.end()
-
-
-class Moldau(Cluster):
+class Moldau(Replicated):
     def __init__(self, folder: Path, control: pages.Control, certificates: Certificates, binaries: Path) -> None:
         super().__init__(folder)
         self.inner = replicated.MoldauCluster(str(folder), binaries, control)
@@ -114,15 +120,6 @@ class Moldau(Cluster):
         for broker, port in zip(self.inner.cluster.brokers, self.tls_ports, strict=True):
             broker.settings["listeners"] += f",SSL://127.0.0.1:{port}"
             broker.settings["ssl.keystore.location"] = certificates.server
-
-    def start(self) -> None:
-        self.inner.start()
-
-    def pids(self) -> list[int]:
-        return list(self.inner.pids())
-
-    def end(self) -> None:
-        self.inner.end()
 
 
 class Floor(Cluster):
