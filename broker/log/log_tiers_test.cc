@@ -180,6 +180,25 @@ TEST_F(TieredLogTest, SurvivesACrashWhileFreeing) {
            });
 }
 
+// The disk need not make the renames of freed segments durable in their order.
+TEST_F(TieredLogTest, KeepsItsEpochsIfOnlyAnOldSegmentComesBack) {
+  const std::string first = segment_path(directory, Offset(0), ".log");
+  const std::string content = disk.read_file(first).value();
+  log->roll_for_removal(0);
+  flush();
+  log->set_copied(Offset(9));
+  ASSERT_TRUE(free_below(9));
+  ASSERT_EQ(log->local_start_offset(), Offset(9));
+  for (const std::string& file : disk.files()) {
+    if (file.ends_with(".log")) ASSERT_TRUE(disk.remove(file));
+  }
+  ASSERT_TRUE(disk.replace_file(first, content));
+  crash_and_open(9);
+  EXPECT_EQ(std::pair(log->local_start_offset(), log->end_offset()),
+            std::pair(Offset(9), Offset(9)));
+  expect_history_is_known();
+}
+
 // Goal: a log is empty or has its whole base after a crash. Method: crash at each step of emptying
 // a log that has remote records, and of starting it again at a base.
 TEST_F(TieredLogTest, SurvivesACrashWhileStartingAtABase) {

@@ -84,7 +84,12 @@ io::IoResult<void> Recovery::scan() {
   floor_ = log_.index_of(trusted_ - 1);
   if (auto done = prepare_floor(*segments[floor_], trusted_); !done) return done;
   // What the file says of later epochs may be of a log that was truncated: the batches tell anew.
-  if (log_.epochs_.truncate_end(log_.end_)) ++log_.epochs_version_;
+  // Below the local start offset the file is right, and a loss of power may have brought back an
+  // old segment without those behind it.
+  const base::Offset kept_epochs_end = MUTANT("tier-recovery-drops-remote-epochs")
+                                           ? log_.end_
+                                           : std::max(log_.end_, log_.local_start_);
+  if (log_.epochs_.truncate_end(kept_epochs_end)) ++log_.epochs_version_;
   for (std::size_t i = floor_; i < segments.size(); ++i) {
     Segment& segment = *segments[i];
     if (i > floor_) {
