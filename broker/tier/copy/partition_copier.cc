@@ -156,7 +156,8 @@ Step PartitionCopier::keep_up(const TierState& state) {
   if (manifest.start > state.start) services_.host.move_start(partition_, manifest.start);
   lower_copied(state, manifest.end);
   const bool is_untold = manifest.end > std::max(state.start, state.copied.value_or(state.start));
-  if (is_untold && is_committed_) {
+  // A new leader's high watermark may lag behind what an earlier leader has copied.
+  if (is_untold && is_committed_ && manifest.end <= state.last_stable) {
     // Readers must have the manifest before the log frees anything because of it.
     services_.table.put(status_, served_);
     partition_->set_copied(epoch_, manifest.end);

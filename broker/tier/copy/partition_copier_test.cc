@@ -81,6 +81,25 @@ TEST_F(Copying, AnIdleLeaderWritesNothingAndABusyOneContinues) {
   EXPECT_EQ(count_keys(".log"), 7U);
 }
 
+TEST_F(Copying, ANewLeaderFreesNothingAboveItsHighWatermark) {
+  for (int i = 0; i < 3; ++i) append(leader(), std::to_string(i));
+  flush(leader());
+  // The followers acknowledge the records, and 2 does not hear that they are committed.
+  for (const int id : {2, 3}) catch_up(at(id));
+  TestCopier& old = start_copier();
+  run(old);
+  ASSERT_EQ(copied(leader()), 2);
+  elect(2);
+  announce();
+  ASSERT_LT(leader().partition->bounds().visible.value(), 2);
+  TestCopier& next = start_copier();
+  run(next);
+  EXPECT_EQ(copied(leader()), -1);
+  replicate();
+  run(next);
+  EXPECT_EQ(copied(leader()), 2);
+}
+
 TEST_F(Copying, ADeposedLeaderDoesNotActOnItsLateManifest) {
   TestCopier& old = copy_first(3);
   commit(4);
