@@ -5,6 +5,7 @@
 
 #include "broker/log/full_disk.h"
 #include "broker/log/log.h"
+#include "broker/producer/log_snapshot.h"
 #include "common/base/check.h"
 #include "common/base/random.h"
 
@@ -168,7 +169,7 @@ void Log::take_in(Append& append, base::WallMs now) {
       ++share;
       Segment& rolled = *append.shares[share - 1].segment;
       rolled.add_final_time_entry();
-      append.shares[share].segment->snapshot = producers_.encode_snapshot();
+      append.shares[share].segment->snapshot = encode_log_snapshot(producers_, config_.tiered);
       position = 0;
       recent_.clear();
     }

@@ -7,6 +7,7 @@
 
 #include "broker/log/log.h"
 #include "broker/log/segments/batch_scanner.h"
+#include "broker/producer/log_snapshot.h"
 #include "common/base/check.h"
 #include "common/base/mutant.h"
 
@@ -122,7 +123,7 @@ io::IoResult<void> Log::replay(std::size_t index, base::Offset from, base::Offse
                     std::ranges::find(snapshots_, segment.base()) == snapshots_.end();
   if (owes) {
     producers_.advance_end_offset(segment.base());
-    segment.snapshot = producers_.encode_snapshot();
+    segment.snapshot = encode_log_snapshot(producers_, config_.tiered);
   }
   if (segment.size == 0 || end_of(index) <= from) return {};
   auto found = locate(segment, segment.size, from, Wait::kMayBlock);

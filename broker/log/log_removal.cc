@@ -3,6 +3,7 @@
 #include <cerrno>
 
 #include "broker/log/log.h"
+#include "broker/producer/log_snapshot.h"
 
 namespace broker {
 
@@ -33,7 +34,7 @@ void Log::roll_for_removal(base::WallMs now) {
   if (active().size == 0) return;
   active().add_final_time_entry();
   auto next = make_segment(end_, now);
-  next->snapshot = producers_.encode_snapshot();
+  next->snapshot = encode_log_snapshot(producers_, config_.tiered);
   segments_.push_back(std::move(next));
   recent_.clear();
 }

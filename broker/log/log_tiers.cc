@@ -8,6 +8,7 @@
 #include "broker/log/segments/local_start.h"
 #include "broker/log/segments/log_base.h"
 #include "broker/log/segments/segment_export.h"
+#include "broker/producer/log_snapshot.h"
 #include "common/base/check.h"
 #include "common/base/mutant.h"
 
@@ -194,7 +195,8 @@ io::IoResult<void> Log::start_at(const LogBase& from, base::WallMs now) {
   ++epochs_version_;
   if (auto removed = remove_snapshots_above(base::Offset(-1)); !removed) return truncated(removed);
   const std::vector<Upkeep::SideFile> snapshot{
-      {.path = active().path(".snapshot"), .content = producers_.encode_snapshot()}};
+      {.path = active().path(".snapshot"),
+       .content = encode_log_snapshot(producers_, config_.tiered)}};
   auto done = write_epochs();
   if (done) {
     done = services_.health.with_reserve(

@@ -1,9 +1,11 @@
 // The content of .snapshot files: Kafka's ProducerSnapshot, version 1. See producer_states.h.
 #include <algorithm>
 #include <limits>
+#include <ranges>
 #include <utility>
 #include <vector>
 
+#include "broker/producer/log_snapshot.h"
 #include "broker/producer/producer_states.h"
 #include "common/base/crc32c.h"
 
@@ -40,6 +42,27 @@ void store_entry(std::byte* at, const ProducerEntry& entry) {
                  entry.current_txn_first_offset.value_or(base::Offset(-1)).value());
 }
 
+void store_earlier_batch(std::byte* at, const ProducerEntry& entry, const ProducerBatch& batch) {
+  ProducerEntry earlier;
+  earlier.producer_id = entry.producer_id;
+  earlier.producer_epoch = entry.producer_epoch;
+  earlier.last_timestamp = batch.timestamp;
+  earlier.add_batch(batch);
+  store_entry(at, earlier);
+}
+
+// Gives `entry` the batches of the entry before it, if that holds its producer's earlier ones.
+bool take_earlier_batches(ProducerEntry& entry, const ProducerEntry& before) {
+  if (before.producer_id != entry.producer_id || before.producer_epoch != entry.producer_epoch ||
+      before.current_txn_first_offset || before.batches().empty() || entry.batches().empty() ||
+      before.last_data_offset() >= entry.batches().front().first_offset()) {
+    return false;
+  }
+  for (const ProducerBatch& batch : std::views::reverse(before.batches()))
+    entry.recall_batch(batch);
+  return true;
+}
+
 ProducerEntry load_entry(const std::byte* at) {
   ProducerEntry entry;
   entry.producer_id = base::ProducerId(base::load_be<std::int64_t>(at + kProducerId));
@@ -74,30 +97,39 @@ std::expected<std::vector<ProducerEntry>, std::string> parse(base::BytesView con
   std::vector<ProducerEntry> entries;
   entries.reserve(static_cast<std::size_t>(count));
   for (std::size_t at = kEntries; at < content.size(); at += kEntrySize) {
-    entries.push_back(load_entry(content.data() + at));
-    const ProducerEntry& entry = entries.back();
+    ProducerEntry entry = load_entry(content.data() + at);
     if (entry.last_data_offset() >= end ||
         entry.current_txn_first_offset.value_or(base::Offset(-1)) >= end)
       return std::unexpected("the snapshot has offsets beyond its own end offset " +
                              std::to_string(end.value()));
+    if (!entries.empty() && take_earlier_batches(entry, entries.back())) entries.pop_back();
+    entries.push_back(entry);
   }
   return entries;
 }
 
 }  // namespace
 
-base::Bytes ProducerStates::encode_snapshot() const {
-  base::Bytes content(kEntries + producers_.size() * kEntrySize);
+base::Bytes encode_log_snapshot(const ProducerStates& producers, bool is_tiered) {
+  base::Bytes content(kEntries);
+  content.reserve(kEntries + (producers.size() * kEntrySize));
+  const auto add_entry = [&] {
+    content.resize(content.size() + kEntrySize);
+    return content.data() + content.size() - kEntrySize;
+  };
+  producers.for_each([&](const ProducerEntry& entry) {
+    for (std::size_t i = 0; is_tiered && i + 1 < entry.batches().size(); ++i)
+      store_earlier_batch(add_entry(), entry, entry.batches()[i]);
+    store_entry(add_entry(), entry);
+  });
+  const std::size_t count = (content.size() - kEntries) / kEntrySize;
   base::store_be(content.data(), kVersion);
-  base::store_be(content.data() + kCount, static_cast<std::int32_t>(producers_.size()));
-  std::byte* at = content.data() + kEntries;
-  for (const auto& [id, slot] : producers_) {
-    store_entry(at, slot.entry);
-    at += kEntrySize;
-  }
+  base::store_be(content.data() + kCount, static_cast<std::int32_t>(count));
   base::store_be(content.data() + kCrc, base::crc32c(base::BytesView(content).subspan(kCount)));
   return content;
 }
+
+base::Bytes ProducerStates::encode_snapshot() const { return encode_log_snapshot(*this, false); }
 
 std::expected<void, std::string> ProducerStates::load_snapshot(base::BytesView content,
                                                                base::Offset end, base::WallMs now) {

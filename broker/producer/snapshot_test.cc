@@ -1,5 +1,6 @@
 #include <gtest/gtest.h>
 
+#include "broker/producer/log_snapshot.h"
 #include "broker/producer/producer_states.h"
 #include "broker/producer/test_support.h"
 #include "common/base/crc32c.h"
@@ -104,6 +105,23 @@ TEST(ProducerSnapshot, RefusesDamage) {
     base::Bytes absurd = content;
     base::store_be(&absurd[6], count);
     EXPECT_TRUE(refused(sealed(absurd))) << count;
+  }
+}
+
+TEST(ProducerSnapshot, OfATieredLogRecognizesRetriesOfTheLastFiveBatches) {
+  const auto batch = [](int i) {
+    return batch_bytes({.producer_id = 900, .sequence = i, .base_offset = i, .timestamp = 70 + i});
+  };
+  ProducerStates before({});
+  for (int i = 0; i < 7; ++i) before.apply(test::view(batch(i)), 0);
+  ProducerStates after({});
+  ASSERT_TRUE(after.load_snapshot(encode_log_snapshot(before, true), Offset(7), 0));
+  after.check_invariants();
+  EXPECT_EQ(after.encode_snapshot(), before.encode_snapshot());
+  for (int i = 2; i < 7; ++i) {
+    const ProducerVerdict verdict = after.check(test::view(batch(i)), AppendOrigin::kClient);
+    ASSERT_EQ(verdict.kind, ProducerVerdict::Kind::kDuplicate) << i;
+    EXPECT_EQ(verdict.duplicate, (ProducerBatch{i, Offset(i), 0, 70 + i}));
   }
 }
 

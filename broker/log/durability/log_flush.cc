@@ -3,6 +3,7 @@
 
 #include "broker/log/durability/journal.h"
 #include "broker/log/log.h"
+#include "broker/producer/log_snapshot.h"
 #include "common/base/check.h"
 
 namespace broker {
@@ -157,8 +158,8 @@ std::shared_ptr<Upkeep> Log::make_upkeep(ActiveIndexes active_indexes) {
     const bool there =
         std::ranges::find(upkeep->snapshot_offsets, end_) != upkeep->snapshot_offsets.end();
     if (!there) {
-      upkeep->snapshots.push_back(
-          {segment_path(directory_, end_, ".snapshot"), producers_.encode_snapshot()});
+      upkeep->snapshots.push_back({segment_path(directory_, end_, ".snapshot"),
+                                   encode_log_snapshot(producers_, config_.tiered)});
       upkeep->snapshot_offsets.push_back(end_);
     }
     // A snapshot that is not the base of a segment was an earlier one of this kind.

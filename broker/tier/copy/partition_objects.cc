@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <variant>
 
+#include "broker/producer/log_snapshot.h"
 #include "broker/tier/copy/limits.h"
 #include "broker/tier/core/manifest_edits.h"
 
@@ -235,7 +236,7 @@ io::Task<CopyResult<base::Bytes>> PartitionObjects::producers_at_end(
     const auto replayed = co_await replay(cut_ones.back(), producers);
     if (!replayed) co_return std::unexpected(replayed.error());
   }
-  co_return producers->encode_snapshot();
+  co_return encode_log_snapshot(*producers, true);
 }
 
 io::Task<CopyResult<>> PartitionObjects::replay(RemoteSegment segment,
