@@ -59,6 +59,9 @@ void BatchCheck::end_batch() {
   if (static_cast<std::uint32_t>(crc) != crc_ ||
       header_[Layout::kMagic] != std::byte{record::kMagicV2}) {
     note_damage("has a wrong checksum");
+  } else if (base::load_be<std::int32_t>(header_.data() + Layout::kLeaderEpoch) >
+             range_.leader_epoch_max.value()) {
+    note_damage("has a leader epoch that the manifest contradicts");
   } else if (delta < 0 || first < range_.offset_min || first >= range_.end_offset_max - delta ||
              (batch_start_ == range_.start && first > range_.first_offset_max)) {
     note_damage("has offsets that the index contradicts");

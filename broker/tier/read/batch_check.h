@@ -41,6 +41,7 @@ class BatchCheck {
     base::Offset offset_min{0};
     base::Offset first_offset_max{0};  // The first batch does not start above it.
     base::Offset end_offset_max{0};
+    base::LeaderEpoch leader_epoch_max{INT32_MAX};  // The checksum does not cover that either.
     // Damaged batches below this offset are skipped. Any other damage ends the run.
     base::Offset wanted{0};
   };

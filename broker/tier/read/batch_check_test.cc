@@ -26,6 +26,7 @@ TestSegment five_batches() {
 std::string checked_run(const TestSegment& segment, std::int64_t wanted, std::size_t piece) {
   BatchCheck::Range range = SegmentIndex().range(segment.entry, 0, segment.entry.size);
   range.wanted = Offset(wanted);
+  range.leader_epoch_max = base::LeaderEpoch(9);
   BatchCheck check(range);
   for (std::size_t at = 0; at < segment.log.size(); at += piece) {
     check.add(base::as_bytes(std::string_view(segment.log).substr(at, piece)));
@@ -53,6 +54,7 @@ TEST(BatchCheck, KeepsOnlyIntactBatches) {
                            {70, 1, 105, "!"},
                            {70, 1, 106, "106-110!"},
                            {Layout::kMagic, 1, 100, "100-104!"},
+                           {Layout::kLeaderEpoch + 3, 0x10, 100, "100-104!"},
                            {Layout::kLength, 1, 100, "100-104!"},
                            {Layout::kLength, '\x80', 100, "100-104!"},
                            {Layout::kBaseOffset, 1, 106, "106-110!"},

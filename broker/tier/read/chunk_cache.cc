@@ -178,7 +178,8 @@ bool ChunkCache::read_ahead(const SegmentAsk& ask, const SegmentIndex& index, st
 // Returns null if the download cannot start now. The next download or sweep then deletes the files
 // of what was evicted for it.
 ChunkCache::DownloadPtr ChunkCache::plan_locked(const SegmentAsk& ask, const std::string& key,
-                                                const BatchCheck::Range& range) {
+                                                BatchCheck::Range range) {
+  range.leader_epoch_max = ask.leader_epoch_max;
   const std::uint64_t size = range.end - range.start;
   const auto later = table_.make_room(size, ask.is_ahead, ask.now())
                          ? downloads_->begin(size, !ask.is_ahead, ask.now())

@@ -52,8 +52,8 @@ class ChunkCache final : public std::enable_shared_from_this<ChunkCache> {
       MOLDAU_REQUIRES(mutex_);
   ChunkPtr find_locked(const SegmentAsk& ask, const SegmentIndex& index, const ReadSpec& spec,
                        Read& read, DownloadPtr& download) MOLDAU_REQUIRES(mutex_);
-  DownloadPtr plan_locked(const SegmentAsk& ask, const std::string& key,
-                          const BatchCheck::Range& range) MOLDAU_REQUIRES(mutex_);
+  DownloadPtr plan_locked(const SegmentAsk& ask, const std::string& key, BatchCheck::Range range)
+      MOLDAU_REQUIRES(mutex_);
   void start(const DownloadPtr& download);
   void on_created(const DownloadPtr& download);
   void on_downloaded(const DownloadPtr& download, io::ObjectResult<io::ObjectData> data);

@@ -23,6 +23,7 @@ struct SegmentAsk {
   const RemoteSegment& segment;
   RemoteWait& wait;
   bool is_ahead = false;
+  base::LeaderEpoch leader_epoch_max{INT32_MAX};  // No batch of the segment has a later one.
 
   base::Instant now() const { return wait.home().now(); }
   std::unexpected<Missing> retry_at(base::Instant time, Missing missing = {}) const;

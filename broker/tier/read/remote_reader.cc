@@ -46,7 +46,13 @@ struct RemoteReader::Source {
   bool read_committed = false;
 
   SegmentAsk ask(const RemoteSegment& segment, bool is_ahead = false) const {
-    return {.keys = keys, .segment = segment, .wait = wait, .is_ahead = is_ahead};
+    base::LeaderEpoch epoch = manifest->name.leader_epoch;
+    if (!manifest->epochs.empty()) epoch = std::max(epoch, manifest->epochs.back().leader_epoch);
+    return {.keys = keys,
+            .segment = segment,
+            .wait = wait,
+            .is_ahead = is_ahead,
+            .leader_epoch_max = epoch};
   }
 };
 
