@@ -197,8 +197,9 @@ void SimObjectStore::put(io::PutObject request, io::Executor& executor, Done<voi
   auto body = std::make_shared<io::ObjectResult<std::string>>(read_object_body(request, bucket()));
   const auto effect = [&bucket = bucket_, client = client_, key = request.key, body](bool is_half) {
     if (!*body) return;
-    if (is_half) return bucket.unfinished_uploads.push_back({key, bucket.world_.now()});
-    bucket.write(client, key, **body);
+    if (!is_half) return bucket.write(client, key, **body);
+    // An empty object has no part that could stay behind.
+    if (!(*body)->empty()) bucket.unfinished_uploads.push_back({key, bucket.world_.now()});
   };
   auto answer = [body, done = std::move(done)](std::optional<io::ObjectError> error) mutable {
     if (!*body) error = body->error();

@@ -96,7 +96,8 @@ class TieredRun : private TieredCluster {
   void delete_topic() {
     watch.on_deleted(deleted_);
     const meta::ImagePtr image = cluster.image();
-    if (image && image->topic(deleted_) == nullptr) return;
+    // A controller that has just been elected may not have applied the creation of the topics yet.
+    if (image && image->topic(limited_) != nullptr && image->topic(deleted_) == nullptr) return;
     world.after(milliseconds(500), [this] { delete_topic(); });
     deleter_.aim(any_broker().host());
     deleter_.call<wire::DeleteTopicsResponse>(
