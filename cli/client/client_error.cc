@@ -66,7 +66,8 @@ std::string_view hint_of(const ClientError& error) {
       return hint_for(wire::ErrorCode::kRequestTimedOut);
     case kMayNeedTls:
       return "the listener may require TLS (pass --profile; see `moldau profile --help`), or the "
-             "broker has reached max.connections or max.connections.per.ip";
+             "broker is starting, is stopping, or has reached max.connections or "
+             "max.connections.per.ip";
     case kMayNotUseTls:
       return "the listener may not use TLS (see security.protocol in `moldau profile --help`), or "
              "the broker has reached max.connections or max.connections.per.ip";
