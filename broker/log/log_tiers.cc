@@ -178,8 +178,10 @@ io::IoResult<void> Log::start_at(const LogBase& from, base::WallMs now) {
   if (upkeep_) upkeep_->finish();
   collect_upkeep();
   ++truncations_;
-  if (active().exists) {
-    if (auto removed = remove_newest_segment(); !removed) return truncated(removed);
+  if (auto removed = active().exists ? remove_newest_segment() : io::IoResult<void>(); !removed) {
+    // Even a log that has failed is asked for its bounds, so it keeps a segment.
+    if (segments_.empty()) segments_.push_back(make_segment(end_, now));
+    return truncated(removed);
   }
   segments_.assign(1, make_segment(from.local_start, now));
   start_ = durable_start_ = from.start;

@@ -71,6 +71,7 @@ class TieredLogTest : public LogTest {
       log->set_copied(Offset(8));
       disk.stop_at(disk.operations() + step);
       const bool is_done = work().has_value();
+      ASSERT_GE(log->segment_count(), 1u);
       crash_and_open(0);
       disk.stop_at(std::nullopt);
       check(is_done);
