@@ -132,7 +132,9 @@ TEST_F(PosixDiskTest, CachedReadSaysWhenItIsNot) {
   EXPECT_EQ(cold.error().code, EAGAIN);
   ASSERT_TRUE((*file)->read_at(out, 500'000).has_value());
   EXPECT_TRUE((*file)->read_cached_at(out, 500'000).has_value());
-  (*file)->prefetch(0, 4'096);
+  posix_fadvise((*file)->native_handle(), 0, 0, POSIX_FADV_DONTNEED);
+  (*file)->prefetch(0, 504'096);
+  EXPECT_TRUE((*file)->read_cached_at(out, 500'000).has_value()) << "prefetch() has not waited";
 }
 
 // Goal: one process at a time per directory, and the refusal names the holder. Method: a child
