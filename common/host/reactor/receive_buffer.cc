@@ -98,6 +98,9 @@ ReceiveBuffer::Kept ReceiveBuffer::stow(ReceivePool& pool, const std::byte* from
     size_ = left;
     return Kept::kYes;
   }
+  if (trusts_frame_lengths_ && wanted_ > left) {
+    return stow_allocated(pool, from, left, Kind::kLong, need);
+  }
   // Longer than a chunk: no more than twice what has arrived, so that a frame that is only
   // announced costs little.
   const std::size_t capacity = std::min(need, std::max(2 * left, 2 * ReceivePool::kChunkBytes));

@@ -58,6 +58,8 @@ class ReceiveBuffer {
   ReceiveBuffer& operator=(const ReceiveBuffer&) = delete;
 
   std::size_t size() const { return size_; }
+  // A long frame then gets all its memory at once, so that it is not copied while it grows.
+  void trust_frame_lengths() { trusts_frame_lengths_ = true; }
 
   // Makes the bytes contiguous with room behind them. Until keep() no other buffer of the pool may
   // be opened.
@@ -87,6 +89,7 @@ class ReceiveBuffer {
   std::size_t capacity_ = 0;
   std::size_t wanted_ = 0;
   Kind kind_ = Kind::kNothing;
+  bool trusts_frame_lengths_ = false;
 };
 
 }  // namespace host

@@ -29,5 +29,21 @@ TEST(ReceiveBuffer, TakesWhatFramesNeedWhenManyAreIncomplete) {
   EXPECT_EQ(pool.held_bytes(), 0u);
 }
 
+TEST(ReceiveBuffer, ReservesALongFrameAtOnceOnlyForATrustedPeer) {
+  constexpr std::size_t kFrameBytes = 10 << 20;
+  for (const bool is_trusted : {false, true}) {
+    ReceivePool pool(80 << 20);
+    ReceiveBuffer buffer;
+    if (is_trusted) buffer.trust_frame_lengths();
+    buffer.open(pool);
+    buffer.room()[0] = std::byte{7};
+    buffer.received(1);
+    ASSERT_EQ(buffer.keep(pool, 0, kFrameBytes), ReceiveBuffer::Kept::kYes);
+    EXPECT_EQ(pool.held_bytes(), is_trusted ? kFrameBytes : 2 * ReceivePool::kChunkBytes);
+    EXPECT_EQ(buffer.bytes()[0], std::byte{7});
+    buffer.drop(pool);
+  }
+}
+
 }  // namespace
 }  // namespace host

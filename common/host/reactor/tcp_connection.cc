@@ -202,6 +202,7 @@ TlsStream::Read TcpConnection::read(base::MutableBytes to) {
 void TcpConnection::begin_tls(const TlsContext& context, const std::string& server) {
   tls_ = std::make_unique<TlsStream>(socket_.get(), context, server);
   is_tls_client_ = true;
+  input_.trust_frame_lengths();  // The peer is a server that this process has chosen.
   handshake();
 }
 
