@@ -94,6 +94,9 @@ def tail(client: Client) -> Figures:
 
 
 def catch_up(client: Client) -> Figures:
+    """The first pass is not measured, because it reads into pages that the virtual machine has not touched yet."""
+    client.cluster.evict("warm")
+    consume(client, "warm", pages.CYCLE // SIZE, 1)
     client.cluster.evict("warm")
     with client.measuring("catch-up") as figures:
         figures |= consume(client, "warm", pages.CYCLE // SIZE, 1)
