@@ -1,6 +1,7 @@
 #include "broker/fetch/fetch_session.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace broker {
 namespace {
@@ -79,6 +80,7 @@ void FetchSession::put(FetchTarget target) {
     return;
   }
   FetchTarget& kept = *found->second;
+  if (kept.is_quiet) wake(kept.key);
   kept.fetch_offset = target.fetch_offset;
   kept.leader_epoch = target.leader_epoch;
   kept.last_fetched_epoch = target.last_fetched_epoch;
@@ -91,7 +93,7 @@ void FetchSession::forget(const FetchKey& key) {
   auto found = index_.find(key);
   if (found == index_.end()) return;
   target_bytes_ -= bytes_of(key);
-  targets_.erase(found->second);
+  (found->second->is_quiet ? quiet_ : targets_).erase(found->second);
   index_.erase(found);
 }
 
@@ -102,7 +104,26 @@ std::size_t FetchSession::size_bytes() const {
 
 void FetchSession::move_to_back(const FetchKey& key) {
   auto found = index_.find(key);
-  if (found != index_.end()) targets_.splice(targets_.end(), targets_, found->second);
+  if (found == index_.end() || found->second->is_quiet) return;
+  targets_.splice(targets_.end(), targets_, found->second);
+}
+
+void FetchSession::make_quiet(const FetchKey& key) {
+  auto found = index_.find(key);
+  if (found == index_.end() || std::exchange(found->second->is_quiet, true)) return;
+  quiet_.splice(quiet_.end(), targets_, found->second);
+}
+
+FetchTarget* FetchSession::wake(const FetchKey& key) {
+  auto found = index_.find(key);
+  if (found == index_.end() || !std::exchange(found->second->is_quiet, false)) return nullptr;
+  targets_.splice(targets_.end(), quiet_, found->second);
+  return &*found->second;
+}
+
+void FetchSession::wake_all() {
+  for (FetchTarget& target : quiet_) target.is_quiet = false;
+  targets_.splice(targets_.end(), quiet_);
 }
 
 FetchPlan FetchSessions::begin(const wire::FetchRequest& request, std::int16_t version,

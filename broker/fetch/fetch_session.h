@@ -19,6 +19,8 @@
 
 namespace broker {
 
+class PartitionListener;
+
 // A topic's name, which all of its partitions in a request share.
 class FetchName {
  public:
@@ -55,6 +57,8 @@ struct FetchTarget {
   // A follower's (v18, KIP-1166); the largest value from those that do not say.
   std::int64_t known_high_watermark = INT64_MAX;
 
+  bool is_quiet = false;  // See FetchSession::make_quiet().
+
   bool told = false;  // has ever been in an answer of this session
   std::int64_t told_high_watermark = -1;
   std::int64_t told_last_stable = -1;
@@ -73,10 +77,19 @@ class FetchSession {
   std::int32_t id() const { return id_; }
   // Grows with each request: an operation that sees another value was overtaken.
   std::int32_t epoch() const { return next_epoch_; }
-  // In the order of fetching. Pointers stay valid until the target is forgotten.
+  // Returns those that are not quiet, in the order of fetching. Pointers stay valid until the
+  // target is forgotten.
   std::list<FetchTarget>& targets() { return targets_; }
   // A partition that was served goes to the end, so that all get their turn.
   void move_to_back(const FetchKey& key);
+  // Takes a target out of targets() until it is woken, or until a request names it.
+  void make_quiet(const FetchKey& key);
+  bool has_quiet() const { return !quiet_.empty(); }
+  // Returns null unless the target was quiet.
+  FetchTarget* wake(const FetchKey& key);
+  void wake_all();
+
+  std::weak_ptr<PartitionListener> listener;  // It waits for the partitions of the quiet targets.
 
  private:
   friend class FetchSessions;
@@ -93,6 +106,7 @@ class FetchSession {
   bool is_follower_ = false;
   std::size_t target_bytes_ = 0;
   std::list<FetchTarget> targets_;
+  std::list<FetchTarget> quiet_;
   std::unordered_map<FetchKey, std::list<FetchTarget>::iterator, KeyHash> index_;
   std::list<std::int32_t>::iterator recency_;
   base::Instant used_at_{};

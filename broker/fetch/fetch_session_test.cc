@@ -51,6 +51,30 @@ TEST(FetchSessions, RemembersUpdatesAndForgets) {
   EXPECT_EQ(targets_of(*plan.session), (Targets{{"c", 7}, {"b", 5}}));
 }
 
+TEST(FetchSessions, LeavesOutQuietTargetsUntilTheyAreWokenOrNamed) {
+  FetchSessions sessions(10, base::Random(1));
+  const auto key = [](const char* topic) { return FetchKey{{}, FetchName(topic), 0}; };
+  const auto session =
+      sessions.begin(request_for(0, 0, {{"a", 1}, {"b", 2}, {"c", 3}, {"d", 4}}), 12, kNow).session;
+  for (const char* topic : {"a", "b", "c", "d", "d", "unknown"}) session->make_quiet(key(topic));
+  session->move_to_back(key("a"));
+  EXPECT_EQ(targets_of(*session), Targets{});
+
+  EXPECT_EQ(session->wake(key("c"))->fetch_offset, 3);
+  EXPECT_EQ(session->wake(key("c")), nullptr);
+  auto next = request_for(session->id(), 1, {{"b", 5}});
+  next.forgotten_topics_data.push_back({.topic = "a", .partitions = {0}});
+  sessions.begin(next, 12, kNow);
+  EXPECT_EQ(targets_of(*session), (Targets{{"c", 3}, {"b", 5}}));
+  EXPECT_EQ(session->wake(key("a")), nullptr);
+  EXPECT_TRUE(session->has_quiet());
+
+  session->wake_all();
+  EXPECT_EQ(targets_of(*session), (Targets{{"c", 3}, {"b", 5}, {"d", 4}}));
+  EXPECT_EQ(session->wake(key("d")), nullptr);
+  EXPECT_FALSE(session->has_quiet());
+}
+
 // Goal: each misuse has its own error. Method: one request per rule of KIP-227.
 TEST(FetchSessions, RefusesWrongIdsEpochsAndForms) {
   FetchSessions sessions(10, base::Random(1));

@@ -78,8 +78,9 @@ struct ReadAnswer {
   std::optional<EpochStart> diverging;  // `start` is that epoch's end
   // Set instead of `slice`: this follower in the consumer's rack has what it asks for (KIP-392).
   std::optional<base::BrokerId> read_there;
-  bool throttled = false;  // what this follower copies counts against the leader's throttle
-  bool held_back = false;  // so that nothing was read
+  bool throttled = false;   // what this follower copies counts against the leader's throttle
+  bool held_back = false;   // so that nothing was read
+  bool is_in_sync = false;  // The follower has reported its progress, and is in the ISR.
 };
 
 // What Partition::bounds() returns.

@@ -270,6 +270,8 @@ ReadAnswer Partition::read(const ReadRequest& request) {
       answer.error = note_progress_locked(request);
       woken = after_change_locked();
       wants_change = leading_->wants_change();
+      const auto& isr = leading_->set().isr;
+      answer.is_in_sync = std::ranges::find(isr, request.follower->id) != isr.end();
     }
     if (closed_ == ErrorCode::kNone && (leading_ || answer.error == ErrorCode::kNone)) {
       answer.high_watermark = visible_locked();

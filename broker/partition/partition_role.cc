@@ -39,6 +39,8 @@ void Partition::become_locked(const PartitionRole& role, base::Instant now, Woke
   if (!is_new_epoch && leads == leading_.has_value()) {
     leader_ = role.leader;
     if (!leading_) return;
+    // A follower that has left the ISR joins again only when its fetches read the partition.
+    if (role.set.isr != leading_->set().isr) waiters_.take_followers(woken);
     leading_->on_metadata(role.set);
     leading_->on_live(role.live);
   } else {

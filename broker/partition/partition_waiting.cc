@@ -96,6 +96,9 @@ bool Partition::await_start(base::Offset start, io::Executor& home,
   leading_->require_start(std::min(start, log_->start_offset()));
   if (Waiters::is_satisfied(waiter, ends_locked())) return true;
   waiters_.add(std::move(waiter));
+  Woken followers;
+  if (!MUTANT("deletion-wakes-no-follower")) waiters_.take_followers(followers);
+  Waiters::tell(std::move(followers));
   return false;
 }
 

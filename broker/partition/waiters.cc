@@ -62,6 +62,11 @@ void Waiters::take(Woken& woken, ErrorCode error, bool (*which)(const Waiter&)) 
   std::erase_if(others_, take);
 }
 
+void Waiters::take_followers(Woken& woken) {
+  take(woken, ErrorCode::kNone,
+       [](const Waiter& waiter) { return waiter.wanted == Wanted::kWritten; });
+}
+
 void Waiters::forget(const PartitionListener* listener) {
   const auto is_its = [&](const Waiter& waiter) { return waiter.listener.get() == listener; };
   std::erase_if(commits_, is_its);

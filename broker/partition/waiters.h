@@ -59,6 +59,8 @@ class Waiters {
   Woken take_satisfied(const Ends& ends);
   // Moves the waiters for which `which` returns true to `woken`, and sets their error.
   void take(Woken& woken, wire::ErrorCode error, bool (*which)(const Waiter&));
+  // Moves the waiters for kWritten to `woken`, so that the followers' fetches read again.
+  void take_followers(Woken& woken);
   void forget(const PartitionListener* listener);
   // Returns whether a consumer waits for records.
   bool has_consumer() const;

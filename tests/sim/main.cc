@@ -58,6 +58,7 @@ const std::map<std::string, std::function<void(sim::World&)>> kWorkloads = {
     {"deletions", sim::run_deletions},
     {"sick-controllers", sim::run_sick_controllers},
     {"lookups", sim::run_lookups},
+    {"quiet", sim::run_quiet},
     {"access", sim::run_access},
     {"client", sim::run_client},
     {"registry", sim::run_registry},

@@ -6,6 +6,7 @@
 #include <string_view>
 #include <utility>
 
+#include "broker/api/records/quiet_partitions.h"
 #include "broker/hosting/partition_table.h"
 #include "broker/limits.h"
 #include "broker/partition/replication_throttle.h"
@@ -22,6 +23,8 @@ constexpr std::uint64_t kProbedBytes = 64 << 10;
 constexpr std::uint32_t kWarmUpsMax = 4;
 // At least, so that what may be sent is worth an answer.
 constexpr base::Duration kThrottlePause = std::chrono::milliseconds(10);
+// A follower reports its progress in quiet partitions this many times in replica.lag.time.max.ms.
+constexpr std::int64_t kReportsPerLagTime = 10;
 constexpr base::Duration kLongWait = std::chrono::seconds(10);
 
 bool is_cached(const io::FileSlice& slice) {
@@ -97,6 +100,12 @@ FetchOperation::FetchOperation(Context& context, const wire::FetchRequest& reque
   }
   // As Kafka does: more than fits can never come.
   bytes_min_ = std::min<std::int64_t>(request.min_bytes, bytes_max_);
+  if (follower_ && !is_impostor_ && plan_.incremental) {
+    const base::Duration lag_max = std::chrono::milliseconds(node_.config.replica_lag_time_max_ms);
+    const auto quiet = QuietPartitions::of(plan_.session, reactor_, lag_max / kReportsPerLagTime);
+    quiet->begin_fetch(*follower_);
+    quiet_ = quiet;
+  }
   auto& targets = plan_.session ? plan_.session->targets() : plan_.targets;
   items_.reserve(targets.size());
   for (auto& target : targets) items_.emplace_back().target = &target;
@@ -113,7 +122,20 @@ void FetchOperation::start() {
     auto self = shared_from_this();
     run();
   });
-  run();
+  read();
+  leave_out_quiet_partitions();
+  wait_or_finish();
+}
+
+// Once all records are committed, only an append moves the high watermark.
+void FetchOperation::leave_out_quiet_partitions() {
+  const auto quiet = quiet_.lock();
+  if (quiet == nullptr) return;
+  std::erase_if(items_, [&](const Item& item) {
+    return item.answer.is_in_sync && !is_in_response(item) && !is_behind(item) &&
+           item.answer.high_watermark.value() == item.target->fetch_offset &&
+           quiet->add(*item.target, item.partition);
+  });
 }
 
 // Each topic is looked up and authorized once for a run of its partitions, and is denied only once.
@@ -246,7 +268,8 @@ base::Offset FetchOperation::watermark_to_pass(const Item& item) {
 }
 
 bool FetchOperation::enough() const {
-  if (is_overtaken() || items_.empty() || bytes_ >= bytes_min_) return true;
+  if (is_overtaken() || bytes_ >= bytes_min_) return true;
+  if (items_.empty()) return !has_quiet_partitions();
   return std::ranges::any_of(items_, [&](const Item& item) {
     // The log has more than any remote slice. An error of the bucket is sent only when the wait
     // ends, because clients repeat the request at once.
@@ -259,6 +282,10 @@ bool FetchOperation::enough() const {
 
 void FetchOperation::run() {
   read();
+  wait_or_finish();
+}
+
+void FetchOperation::wait_or_finish() {
   if (!enough() && reactor_.executor.now() < wait_end()) {
     park();
     if (parked_) return count_wait();
@@ -305,6 +332,9 @@ void FetchOperation::park() {
   if (!timer_.is_set() || wake_at < timer_.deadline()) {
     reactor_.executor.timers().set(timer_, wake_at);
   }
+  if (const auto quiet = quiet_.lock(); quiet && has_quiet_partitions()) {
+    return quiet->wait(shared_from_this());
+  }
   // The partitions that it waits for own the operation. If all are throttled there are none, so the
   // reactor keeps it until its timer has fired.
   if (std::ranges::none_of(items_, &Item::waiting)) {
@@ -316,8 +346,25 @@ void FetchOperation::park() {
 void FetchOperation::on_partition_event(std::uint64_t tag, ErrorCode) {
   items_[tag].waiting = false;
   if (answered_ || !parked_) return;
+  if (has_quiet_partitions()) return run_soon();
   parked_ = false;
   run();
+}
+
+void FetchOperation::include(FetchTarget& target, std::shared_ptr<Partition> partition) {
+  Item& item = items_.emplace_back();
+  item.target = &target;
+  item.partition = std::move(partition);
+  if (item.partition == nullptr) item.error = ErrorCode::kNotLeaderOrFollower;
+  run_soon();
+}
+
+void FetchOperation::run_soon() {
+  if (std::exchange(is_run_posted_, true)) return;
+  reactor_.executor.post([self = shared_from_this()] {
+    self->is_run_posted_ = false;
+    if (!self->answered_ && std::exchange(self->parked_, false)) self->run();
+  });
 }
 
 void FetchOperation::stop_waiting() {
@@ -327,6 +374,7 @@ void FetchOperation::stop_waiting() {
     if (item.waiting) item.partition->stop_waiting(this);
     item.waiting = false;
   }
+  if (const auto quiet = quiet_.lock()) quiet->stop_waiting(*this);
 }
 
 bool FetchOperation::warm_up() {

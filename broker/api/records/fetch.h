@@ -27,6 +27,8 @@ class RemoteWait;
 
 namespace broker::api {
 
+class QuietPartitions;
+
 void fetch(Context& context, const wire::FetchRequest& request, Reply<wire::FetchResponse> reply);
 
 // One Fetch from its arrival to its answer: reads, and if that is too little, waits for more until
@@ -38,6 +40,10 @@ class FetchOperation final : public PartitionListener,
                  Reply<wire::FetchResponse> reply);
   void start();
   void on_partition_event(std::uint64_t tag, wire::ErrorCode error) override;
+  // QuietPartitions calls these while the operation waits. The partition is null if it is gone.
+  void include(FetchTarget& target, std::shared_ptr<Partition> partition);
+  // Reads again after the events that have already been posted, so that one response has them all.
+  void run_soon();
 
  private:
   // A connection is not read while its fetch waits, so a client that has closed it is noticed only
@@ -55,6 +61,8 @@ class FetchOperation final : public PartitionListener,
 
   void resolve(const PartitionTable::Snapshot& table);
   void fold_repeated_partitions();
+  void leave_out_quiet_partitions();
+  bool has_quiet_partitions() const { return plan_.session && plan_.session->has_quiet(); }
   void count_wait();
   bool is_overtaken() const;
   // Reads all partitions anew within the limits.
@@ -63,6 +71,7 @@ class FetchOperation final : public PartitionListener,
   bool enough() const;
   base::Instant wait_end() const;
   void run();
+  void wait_or_finish();
   void finish();
   void park();
   void stop_waiting();
@@ -95,6 +104,8 @@ class FetchOperation final : public PartitionListener,
   const Quota quota_;
   bool answered_ = false;
   bool parked_ = false;
+  bool is_run_posted_ = false;
+  std::weak_ptr<QuietPartitions> quiet_;  // Only a follower's incremental fetch has one.
   std::uint32_t warm_ups_ = 0;
   std::int64_t bytes_ = 0;
   std::int64_t throttled_bytes_ = 0;  // of bytes_, what counts against the leader's throttle

@@ -39,7 +39,7 @@ config::BrokerConfig broker_config(std::int32_t id, const std::vector<std::int32
   config.offsets_topic_num_partitions = coordinator_partitions;
   config.transaction_log_num_partitions = coordinator_partitions;
   config.log_retention_check_interval_ms = 700;
-  config.replica_lag_time_max_ms = 4000;
+  if (!given.contains("replica.lag.time.max.ms")) config.replica_lag_time_max_ms = 4000;
   config.scrub_interval_ms = 3000;
   config.journal_bytes = 16 << 10;
   config.replica_fetch_response_max_bytes = 100'000;  // a frame must fit into SimNet's window

@@ -71,6 +71,9 @@ constexpr Defect kDefects[] = {
     {"follower-stalls-at-damage", 2, sim::run_rot},
     {"repl-keeps-what-it-gave-up", 3, sim::run_balance},
     {"repl-fetches-before-flush", 1},
+    {"quiet-partitions-wake-no-fetch", 1, sim::run_quiet},
+    {"quiet-partitions-are-never-read", 1, sim::run_quiet},
+    {"deletion-wakes-no-follower", 1, sim::run_quiet},
     // clients
     {"metadata-names-lost-leaders", 1, sim::run_lost_leader},
     {"clients-wait-for-the-silent", 1, sim::run_silent_leader},
@@ -152,6 +155,7 @@ constexpr Defect kDefects[] = {
     {"tier-epoch-not-raised", 12, sim::run_tiered_operations},
     {"tier-cleanup-trusts-old-metadata", 4, sim::run_tiered_operations},
     {"tier-read-misses-later-markers", 1, sim::run_tiered},
+    {"tier-recovery-drops-remote-epochs", 16, sim::run_tiered},
     // throttles
     {"throttle-holds-those-in-sync", 1, sim::run_throttled},
 };

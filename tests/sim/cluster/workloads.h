@@ -60,6 +60,9 @@ void run_changing_minimum(World& world);
 // Lookups and deletions see what was just acknowledged; a timeout outlasts a jump of the clocks.
 void run_lookups(World& world);
 
+// Idle partitions get a record or a deletion, or lose a replica. Their followers learn it at once.
+void run_quiet(World& world);
+
 // ACLs and a password change while controllers and brokers die.
 void run_access(World& world);
 
