@@ -47,6 +47,13 @@ bool has_jumped(const record::BatchView& batch, base::Offset due, const io::File
          base::load_be<std::int64_t>(next.data()) == due.value() + batch.last_offset_delta() + 1;
 }
 
+// Returns up to where the file's leader epochs are kept. Below the local start offset they are
+// right, and a loss of power may have brought back an old segment without those behind it.
+base::Offset kept_end(base::Offset scan_start, base::Offset local_start) {
+  if (MUTANT("tier-recovery-drops-remote-epochs")) return scan_start;
+  return std::max(scan_start, local_start);
+}
+
 }  // namespace
 
 io::IoError Recovery::damaged() const {
@@ -84,12 +91,7 @@ io::IoResult<void> Recovery::scan() {
   floor_ = log_.index_of(trusted_ - 1);
   if (auto done = prepare_floor(*segments[floor_], trusted_); !done) return done;
   // What the file says of later epochs may be of a log that was truncated: the batches tell anew.
-  // Below the local start offset the file is right, and a loss of power may have brought back an
-  // old segment without those behind it.
-  const base::Offset kept_epochs_end = MUTANT("tier-recovery-drops-remote-epochs")
-                                           ? log_.end_
-                                           : std::max(log_.end_, log_.local_start_);
-  if (log_.epochs_.truncate_end(kept_epochs_end)) ++log_.epochs_version_;
+  if (log_.epochs_.truncate_end(kept_end(log_.end_, log_.local_start_))) ++log_.epochs_version_;
   for (std::size_t i = floor_; i < segments.size(); ++i) {
     Segment& segment = *segments[i];
     if (i > floor_) {
