@@ -86,6 +86,8 @@ class TieredOperations : private TieredCluster {
 
   // It has records that were never committed, and they replace those in the bucket.
   void elect_diverged_replica() {
+    // A leader below min.insync.replicas shows records only up to its checkpointed high watermark.
+    world.run_for(std::chrono::seconds(6));
     BrokerMachine* diverged = leader_of(topic_);
     if (diverged == nullptr) return;
     const base::Offset common_end = leader_bounds().end;
