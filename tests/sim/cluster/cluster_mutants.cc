@@ -36,7 +36,7 @@ constexpr Defect kDefects[] = {
     {"elr-outlives-its-reason", 1},
     {"elects-unclean", 1},
     {"connections-keep-their-rights", 1, sim::run_access},
-    {"keep-elr-over-config", 136, sim::run_changing_minimum},
+    {"keep-elr-over-config", 126, sim::run_changing_minimum},
     {"synced-tail-counts-as-lost", 1},
     // leaders
     {"node-acks-before-sync", 1},
@@ -71,8 +71,8 @@ constexpr Defect kDefects[] = {
     {"follower-stalls-at-damage", 2, sim::run_rot},
     {"repl-keeps-what-it-gave-up", 3, sim::run_balance},
     {"repl-fetches-before-flush", 1},
-    {"quiet-partitions-wake-no-fetch", 1, sim::run_quiet},
-    {"quiet-partitions-are-never-read", 1, sim::run_quiet},
+    {"quiet-partitions-wake-no-fetch", 2, sim::run_quiet},
+    {"quiet-partitions-are-never-read", 2, sim::run_quiet},
     {"deletion-wakes-no-follower", 1, sim::run_quiet},
     // clients
     {"metadata-names-lost-leaders", 1, sim::run_lost_leader},
@@ -155,7 +155,7 @@ constexpr Defect kDefects[] = {
     {"tier-epoch-not-raised", 12, sim::run_tiered_operations},
     {"tier-cleanup-trusts-old-metadata", 4, sim::run_tiered_operations},
     {"tier-read-misses-later-markers", 1, sim::run_tiered},
-    {"tier-recovery-drops-remote-epochs", 16, sim::run_tiered},
+    {"tier-recovery-drops-remote-epochs", 35, sim::run_tiered},
     // throttles
     {"throttle-holds-those-in-sync", 1, sim::run_throttled},
 };
