@@ -63,7 +63,8 @@ io::IoResult<void> Log::rebuild_producers(base::Offset missing_from, base::WallM
   return {};
 }
 
-// A snapshot holds the last batch of each producer; a retry may be of the four before it.
+// Unless the log is tiered, a snapshot holds only the last batch of each producer, and a retry may
+// be of the four before it.
 io::IoResult<void> Log::recall_batches(base::Offset before) {
   if (producers_.size() == 0 || MUTANT("log-forgets-batches-before-snapshot")) return {};
   std::uint64_t left = kRecalledBytes;

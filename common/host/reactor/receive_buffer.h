@@ -6,7 +6,8 @@
 //   - in an exact small allocation, when the rest of the frame is short: copied back next time;
 //   - in a whole chunk, when the frame is long but fits into one: the rest is received into place
 //     (or in memory of the frame's size, once the pool holds many chunks);
-//   - in a buffer that doubles with what has really arrived, when the frame is longer than a chunk.
+//   - in a buffer that doubles with what has really arrived, when the frame is longer than a chunk
+//     (or in memory of the frame's size, after trust_frame_lengths()).
 #pragma once
 
 #include <cstddef>
