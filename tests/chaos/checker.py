@@ -48,7 +48,7 @@ def check_partition(partition, mine, acked):
         last[name] = number
         at[name, number] = offset
     for _, _, name, number, offset, _ in acked:
-        # A producer that sent a batch again is told that it is there, and where only if it is one of the last five.
+        # librdkafka reports no offset for a record that a later batch acknowledges (harness/implicit_acks.py).
         there = at.get((name, int(number)))
         if there is None or (offset != "None" and there != int(offset)):
             raise Wrong(f"partition {partition}: {name}'s record {number}, acknowledged at offset {offset}, is at {there}")

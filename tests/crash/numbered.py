@@ -7,6 +7,7 @@ from pathlib import Path
 
 from harness import deps
 from harness.checks import check, equal
+from harness.implicit_acks import with_all_offsets
 from harness.process import run, spawn
 
 WORKER = str(Path(__file__).with_name("worker.py"))
@@ -37,10 +38,10 @@ class Writer:
             lines = [line.rstrip("\n").split("\t") for line in self.out]
         failed = [line for line in lines if line[0] != "acked"]
         equal(failed[:5], [], f"{len(failed)} records the producer could not deliver")
-        acked: Acknowledged = [{} for _ in range(PARTITIONS)]
+        reported: list[dict[int, int | None]] = [{} for _ in range(PARTITIONS)]
         for _, partition, number, offset in lines:
-            acked[int(partition)][int(number)] = int(offset)
-        return acked
+            reported[int(partition)][int(number)] = None if offset == "None" else int(offset)
+        return [with_all_offsets(each) for each in reported]
 
 
 def check_all_there(bootstrap: str, acked: Acknowledged) -> str:

@@ -6,6 +6,7 @@ import re
 import socket
 
 from harness.checks import Failed, check, equal
+from harness.implicit_acks import with_all_offsets
 from harness.ports import Allocator, free_port
 from harness.process import Process, StartFailed, has_exited, kill_all
 from harness.suite import Suite
@@ -41,6 +42,14 @@ def test_a_wait_returns_the_first_true_value(_):
     equal(until("a value", 120, iter([None, [], "found", "late"]).__next__, every=0), "found", "the value")
     equal(until("a value", 0, lambda: 7), 7, "a value that is there when the time is already up")
     equal(retry_while({14, 15}, iter([15, 14, 3, 0]).__next__, every=0), 3, "the first other error code")
+
+
+def test_a_record_without_an_offset_belongs_directly_before_the_next(_):
+    equal(with_all_offsets({0: 0, 3: 3, 1: None, 2: None, 4: None, 5: 5}), {n: n for n in range(6)}, "the offsets")
+    # If the broker has lost record 1, two records claim offset 0, and the comparison with the log fails.
+    equal(with_all_offsets({0: 0, 1: None, 2: 1}), {0: 0, 1: 0, 2: 1}, "the offsets after a loss")
+    equal(message_of(ValueError, lambda: with_all_offsets({0: 0, 1: None})),
+          "record 1 was acknowledged without an offset, and no later record explains it", "the message")
 
 
 def test_a_timeout_says_what_was_seen(_):

@@ -18,6 +18,7 @@ import threading
 import time
 
 from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
+from harness.implicit_acks import with_all_offsets
 
 EVERY = 0.02  # seconds between two records of a partition
 LEADER_CHANGES = ("NOT_LEADER_FOR_PARTITION", "LEADER_NOT_AVAILABLE", "OFFSET_NOT_AVAILABLE")
@@ -141,7 +142,7 @@ def judge(acked, records):
     for partition, numbers in enumerate(acked):
         there = [number for _, number in records[partition]]
         at = {offset: number for offset, number in records[partition]}
-        lost += sum(at.get(offset) != number for number, offset in numbers.items())
+        lost += sum(at.get(offset) != number for number, offset in with_all_offsets(numbers).items())
         doubled += len(there) - len(set(there))
         disordered += sum(a > b for a, b in zip(there, there[1:]))
     return {"acked": sum(map(len, acked)), "lost": lost, "doubled": doubled, "disordered": disordered}
