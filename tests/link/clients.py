@@ -98,7 +98,8 @@ class Writer(Client):
     def __init__(self, name: str, bootstrap: str, topics: Sequence[str],
                  settings: dict[str, Any] | None = None) -> None:
         super().__init__(name)
-        self.topics, self.numbers = topics, itertools.count()
+        self.bootstrap, self.topics, self.numbers = bootstrap, topics, itertools.count()
+        self.without_offset: list[tuple[list[Record], int]] = []
         self.producer = Producer({"bootstrap.servers": bootstrap, "enable.idempotence": True, **QUICK,
                                   **(settings or {})})
 
@@ -107,6 +108,8 @@ class Writer(Client):
             if error:
                 self.errors.append(error)
             else:
+                if message.offset() is None:
+                    self.without_offset.append((into, len(into)))
                 into.append(record_of(message))
 
         for topic in self.topics:
@@ -121,6 +124,18 @@ class Writer(Client):
 
     def finish(self) -> None:
         equal(self.producer.flush(TIMEOUT), 0, f"the records of {self.name} without an acknowledgement")
+        if self.without_offset:
+            self.find_missing_offsets()
+
+    def find_missing_offsets(self) -> None:
+        """See harness/implicit_acks.py. Other writers share the partitions, so only the log has these offsets."""
+        stored = {record._replace(offset=-1): record
+                  for record in read_all(self.bootstrap, self.topics, "read_uncommitted")}
+        while self.without_offset:
+            records, index = self.without_offset.pop()
+            wanted = records[index]._replace(offset=-1)
+            check(wanted in stored, f"{wanted} was acknowledged and is not stored")
+            records[index] = stored[wanted]
 
     def write(self, count: int) -> list[Record]:
         """Writes to each topic without a thread."""
@@ -185,10 +200,11 @@ class Reader(Client):
         self.consumer.close()
 
 
-def read_all(bootstrap: str, topics: Iterable[str]) -> list[Record]:
-    """Returns the committed records of topics, up to their last stable offsets."""
+def read_all(bootstrap: str, topics: Iterable[str], isolation: str = "read_committed") -> list[Record]:
+    """Returns the records of topics: by default the committed ones, up to their last stable offsets."""
     consumer = Consumer({"bootstrap.servers": bootstrap, "group.id": "unused", "enable.auto.commit": False,
-                         "enable.partition.eof": True, "auto.offset.reset": "earliest", **READING})
+                         "enable.partition.eof": True, "auto.offset.reset": "earliest", "isolation.level": isolation,
+                         **READING})
     left = {(topic, index) for topic in topics for index in range(len(end_offsets(bootstrap, topic)))}
     consumer.assign([TopicPartition(topic, index, -2) for topic, index in left])
     found = []
