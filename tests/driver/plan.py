@@ -50,7 +50,7 @@ def listing() -> str:
     lines = []
     for run, budgets in BUDGETS.items():
         lines.append(f"kinds in `{titles[run]}` (about {round(sum(budgets.values()) / 60)} minutes on two cores):")
-        lines += [f"  {name:<10}{KINDS[name].about}{'; needs root' if KINDS[name].root else ''}"
+        lines += [f"  {name:<14}{KINDS[name].about}{'; needs root' if KINDS[name].root else ''}"
                   for name in budgets if name != "build"]
         lines.append("")
     return "\n".join([*lines, *(f"`{alias}` stands for {' and '.join(names)}." for alias, names in ALIASES.items())])
