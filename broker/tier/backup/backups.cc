@@ -161,7 +161,7 @@ void Backups::follow_record(const meta::Image& image) {
       (bucket != nullptr && bucket->is_restoring()) || should_begin_restore(image, config);
   if (node_.restoring.exchange(is_restoring) == is_restoring) return;
   if (is_restoring) {
-    return node_.diag.info("restore", "clients are not served until the cluster is restored");
+    return node_.diag.info("restore", "clients are not served during the restore");
   }
   if (bucket != nullptr && bucket->restore_stage == meta::RestoreStage::kDone) {
     node_.diag.info("restore", "the cluster is restored",
