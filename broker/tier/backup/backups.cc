@@ -71,7 +71,7 @@ void warn_of_restore_config(const meta::Image& image, Node& node) {
   if (config.restore->time_ms || config.restore_force) {
     node.diag.warn("restore",
                    "remove the time of moldau.s3.restore and moldau.s3.restore.force once the "
-                   "cluster is restored",
+                   "restore has finished",
                    {{"why", "they would apply again to any empty cluster with this config"}});
   }
 }
