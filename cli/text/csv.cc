@@ -45,6 +45,14 @@ bool is_empty_cell(std::string_view cell) {
   return cell.find_first_not_of(" \t") == std::string_view::npos;
 }
 
+std::optional<std::string> repeated_name(const std::vector<std::string>& names) {
+  std::set<std::string_view> seen;
+  for (const std::string& name : names) {
+    if (!name.empty() && !seen.insert(name).second) return name;
+  }
+  return std::nullopt;
+}
+
 void append_json_string(std::string_view text, std::string& out) {
   constexpr std::string_view kSpecial = "\"\\\b\f\n\r\t";
   constexpr std::string_view kLetters = "\"\\bfnrt";
@@ -107,45 +115,54 @@ std::expected<void, std::string> CsvReader::split(std::string_view line) {
 }
 
 std::expected<void, std::string> CsvReader::take_header() {
-  std::set<std::string> seen;
-  for (std::size_t i = 0; i < cells_.size(); ++i) {
-    std::string& name = cells_[i];
+  std::vector<std::string> names = cells_;
+  for (std::string& name : names)
     name.erase(name.find_last_not_of(" \t") + 1).erase(0, name.find_first_not_of(" \t"));
-    if (name.empty()) continue;
-    if (!seen.insert(name).second)
-      return std::unexpected("the header has two columns named " + quoted_names({name}));
-    named_end_ = i + 1;
+  // Names that differ only in their spaces keep them.
+  if (is_raw_ || repeated_name(names)) names = cells_;
+  if (const auto name = repeated_name(names))
+    return std::unexpected("the header has two columns named " + quoted_names({*name}));
+  for (std::size_t i = 0; i < names.size(); ++i) {
+    if (!names[i].empty()) named_end_ = i + 1;
   }
-  names_ = cells_;
+  unnamed_count_ = static_cast<std::size_t>(std::ranges::count(names, ""));
+  names_ = std::move(names);
   return {};
 }
 
-std::expected<void, std::string> CsvReader::check_row(std::string_view line) const {
+std::expected<void, std::string> CsvReader::check_row() const {
   const std::string_view advice = named_end_ <= 1 ? kTitleAdvice : "";
   if (cells_.size() < named_end_ || cells_.size() > names_.size()) {
     return std::unexpected(fmt::format("the header has {} column{}, but this row has {}{}",
                                        names_.size(), names_.size() == 1 ? "" : "s", cells_.size(),
                                        advice));
   }
-  // A title without delimiters above a table with semicolons would make each row one cell.
-  if (names_.size() == 1 && !cells_[0].contains('\n') && delimiter_of(line) != '\0' &&
-      is_first_row_) {
-    return std::unexpected(
-        fmt::format("the header has 1 column, but this row seems to have more; if it is one value, "
-                    "put it in quotes{}",
-                    advice));
-  }
-  for (std::size_t i = 0; i < cells_.size(); ++i) {
+  for (std::size_t i = 0; i < cells_.size() && unnamed_count_ > 1; ++i) {
     if (names_[i].empty() && !is_empty_cell(cells_[i])) {
-      return std::unexpected(
-          fmt::format("column {} has a value, but the header gives it no name{}", i + 1, advice));
+      return std::unexpected(fmt::format(
+          "column {} has a value, but it is one of {} columns to which the header gives no name{}",
+          i + 1, unnamed_count_, advice));
     }
   }
   return {};
 }
 
+// A title above a table reads as a header with one name. A table with one named column can look the
+// same, so this is no reason to refuse the row.
+bool CsvReader::is_wider_than_one_name(std::string_view line) const {
+  if (named_end_ != 1) return false;
+  if (cells_.size() > 1) return !is_empty_cell(cells_[1]);
+  return !cells_[0].contains('\n') && delimiter_of(line) != '\0';
+}
+
 std::expected<bool, std::string> CsvReader::add(std::string_view line) {
-  if (!is_quoted_ && line.find_first_not_of(" ,;\t") == std::string_view::npos) return false;
+  suspects_title_ = false;
+  const bool is_filler =
+      !is_quoted_ && (is_raw_ ? line.empty() : line.find_first_not_of(" ,;\t") == line.npos);
+  // A row of the header's width has values, even if they are other delimiters.
+  if (is_filler && (is_empty_cell(line) ||
+                    std::cmp_not_equal(std::ranges::count(line, delimiter_) + 1, names_.size())))
+    return false;
   if (delimiter_ == 0 && line.starts_with("sep=") && line.size() == 5 &&
       is_utf8(line)) {  // Excel writes such a line.
     delimiter_ = line.back();
@@ -156,7 +173,7 @@ std::expected<bool, std::string> CsvReader::add(std::string_view line) {
       return std::unexpected(R"(the lines end with CR alone; convert them with `tr '\r' '\n'`)");
     if (delimiter_ == 0) delimiter_ = delimiter_of(line);
     if (delimiter_ == 0) delimiter_ = ',';
-    is_padded_ = has_padding(line, delimiter_);
+    is_padded_ = !is_raw_ && has_padding(line, delimiter_);
   }
   if (const auto parted = split(line); !parted) return std::unexpected(parted.error());
   if (is_quoted_) return false;
@@ -165,9 +182,11 @@ std::expected<bool, std::string> CsvReader::add(std::string_view line) {
   if (is_one_line ? !is_utf8(line) : !std::ranges::all_of(cells_, is_utf8))
     return std::unexpected(std::string(kNotUtf8));
   // A single empty value is written as "", and is a row.
-  if (cells_.size() > 1 && std::ranges::all_of(cells_, is_empty_cell)) return false;
+  if (!is_raw_ && cells_.size() > 1 && std::ranges::all_of(cells_, is_empty_cell)) return false;
   const bool is_header = names_.empty();
-  const auto checked = is_header ? take_header() : check_row(line);
+  const auto checked = is_header ? take_header() : check_row();
+  suspects_title_ =
+      !is_header && checked && is_first_row_ && !is_raw_ && is_wider_than_one_name(line);
   is_first_row_ = is_header;
   if (!checked) return std::unexpected(checked.error());
   return !is_header;
@@ -175,8 +194,8 @@ std::expected<bool, std::string> CsvReader::add(std::string_view line) {
 
 std::string CsvReader::object() const {
   std::string out = "{";
-  for (std::size_t i = 0; i < named_end_; ++i) {
-    if (names_[i].empty()) continue;
+  for (std::size_t i = 0; i < cells_.size(); ++i) {
+    if (names_[i].empty() && is_empty_cell(cells_[i]) && (!is_raw_ || unnamed_count_ > 1)) continue;
     if (out.size() > 1) out += ',';
     append_json_string(names_[i], out);
     out += ':';

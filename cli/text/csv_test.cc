@@ -25,6 +25,25 @@ TEST(CsvReader, LimitsTheColumns) {
   EXPECT_FALSE(CsvReader().add("a" + std::string(kCsvColumnsMax, ',')).has_value());
 }
 
+// Goal: a header that may be a title is reported once, at the first row. Method: titles that read
+// as a header, and headers of narrow tables.
+TEST(CsvReader, SuspectsATitleAtTheFirstRow) {
+  const auto suspicions = [](std::string_view text) {
+    CsvReader reader;
+    std::string marks;
+    for (const std::string_view line : base::split(text, '\n')) {
+      EXPECT_TRUE(reader.add(line).has_value()) << text;
+      marks += reader.suspects_title() ? '!' : '.';
+    }
+    return marks;
+  };
+  EXPECT_EQ(suspicions("Orders\nid;a\n1;x"), ".!.");
+  EXPECT_EQ(suspicions("Orders,\nid,a\n1,x"), ".!.");
+  EXPECT_EQ(suspicions(",name\n0,x\n1,y"), "...");
+  EXPECT_EQ(suspicions("name,\nx,\ny,"), "...");
+  EXPECT_EQ(suspicions("tags\n\"a;b\"\nc;d"), "...");
+}
+
 // Goal: the first record decides the columns, and a later field causes one warning.
 TEST(CsvWriter, TakesItsColumnsFromTheFirstRecord) {
   CsvWriter writer({});

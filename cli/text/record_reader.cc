@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "cli/text/table.h"
+#include "common/base/text.h"
 
 namespace cli {
 
@@ -30,7 +31,10 @@ std::expected<std::optional<Outgoing>, std::string> RecordReader::add_csv(std::s
   const std::string& key = options_.format.key_field;
   if (std::vector names = had_header ? std::vector<std::string>() : csv_.names();
       !names.empty() && !key.empty()) {
-    const auto column = std::ranges::find(names, key);
+    auto column = std::ranges::find(names, key);
+    // The key may be named with the spaces that the header has around it.
+    if (column == names.end() && !base::trim(key).empty())
+      column = std::ranges::find(names, base::trim(key));
     if (column == names.end()) {
       std::erase(names, "");
       return std::unexpected(fmt::format("the header has no column \"{}\"; its columns are {}{}",

@@ -17,11 +17,13 @@ class RecordReader {
   struct Options {
     LineFormat format;
     bool csv = false;
+    bool is_csv_raw = false;
     std::uint64_t skip_lines = 0;  // These lines are ignored, and none of them is a header.
     // Records that begin before this line are not returned, nor are their errors.
     std::uint64_t first_line = 1;
   };
-  explicit RecordReader(Options options) : options_(std::move(options)) {}
+  explicit RecordReader(Options options)
+      : options_(std::move(options)), csv_(options_.is_csv_raw) {}
 
   // Whether the format can have invalid lines.
   bool is_structured() const {
@@ -32,6 +34,8 @@ class RecordReader {
   // Takes the next line. Returns nothing if it ends no record, as with a blank line of structured
   // input.
   std::expected<std::optional<Outgoing>, std::string> add(std::string_view line);
+  // Whether the last record suggests that the header of CSV is a title.
+  bool suspects_title() const { return csv_.suspects_title(); }
   // Checks that the input did not end within a record.
   std::expected<void, std::string> finish() const;
   // Returns the line, counted from 1, at which the last record or error begins.

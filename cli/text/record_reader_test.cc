@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <map>
 #include <nlohmann/json.hpp>
 #include <sstream>
 
@@ -50,16 +51,42 @@ TEST(RecordReader, SaysWhatIsWrongWithCsv) {
   EXPECT_EQ(records_of("ID,name\n1,a"),
             R"(1: the header has no column "id"; its columns are "ID", "name")");
   EXPECT_EQ(records_of("id,a,a"), R"(1: the header has two columns named "a")");
-  EXPECT_EQ(records_of("id,,b\n1,x,y"), "2: column 2 has a value, but the header gives it no name");
+  EXPECT_EQ(
+      records_of("id,,b,\n1,x,y,"),
+      "2: column 2 has a value, but it is one of 2 columns to which the header gives no name");
   EXPECT_EQ(records_of("id,a\n1,\"x\ny"), "2: a quote that opens in this row is never closed");
-  EXPECT_EQ(records_of("id,a\n" + std::string(1 << 16, ',') + "x"),
-            "2: the row has more than 16384 columns");
+  EXPECT_EQ(records_of("id,a\n" + std::string(kCsvColumnsMax, ',') + "x"),
+            "2: the row has more than 1048576 columns");
   for (const char* title : {"Orders,,\nid,a\n1,x", "Orders\nid,a\n1,x", "Orders\nid;a\n1;x"}) {
     EXPECT_TRUE(records_of(title).ends_with(kTitleAdvice)) << title;
-    EXPECT_TRUE(records_of(title, {.csv = true}).ends_with(kTitleAdvice)) << title;
     EXPECT_EQ(records_of(title, {.csv = true, .skip_lines = 1}),
               "3 - {\"id\":\"1\",\"a\":\"x\"}\n");
   }
+}
+
+// Goal: a table is not refused or shortened for looking like a mistake. Method: the index column of
+// pandas, values that are delimiters, names that differ in a space, and a key named with its space.
+TEST(RecordReader, KeepsUnusualTables) {
+  for (const auto& [text, value] :
+       std::map<std::string, std::string>{{",name\n0,x", R"({"":"0","name":"x"})"},
+                                          {"name,\nx,0", R"({"name":"x","":"0"})"},
+                                          {"tags\na;b", R"({"tags":"a;b"})"},
+                                          {"sign\n;", R"({"sign":";"})"},
+                                          {"a,b\n;,;", R"({"a":";","b":";"})"},
+                                          {"a,a \n1,2", R"({"a":"1","a ":"2"})"}}) {
+    EXPECT_EQ(records_of(text, {.csv = true}), "2 - " + value + "\n");
+  }
+  EXPECT_EQ(records_of("a, id\nx, 1", {.format = {.key_field = " id"}, .csv = true}),
+            "2 1 {\"a\":\"x\",\"id\":\"1\"}\n");
+}
+
+// Goal: raw CSV keeps spaces, empty rows and an empty column. Method: a table with all three.
+TEST(RecordReader, ConvertsNothingInRawCsv) {
+  EXPECT_EQ(records_of("a, b,\n1, 2,\n\n,,", {.csv = true, .is_csv_raw = true}),
+            R"(2 - {"a":"1"," b":" 2","":""})"
+            "\n"
+            R"(4 - {"a":""," b":"","":""})"
+            "\n");
 }
 
 // Goal: resuming keeps the header and ignores what came before, errors too. Method: a wrong row and

@@ -150,19 +150,18 @@ void tell_of_new_topic(const ProduceOptions& options, Context& context) {
 }
 
 ProduceInput input_of(const ProduceOptions& options) {
-  if (options.raw && options.format == "csv")
-    throw usage_failure("--raw cannot be combined with --format csv");
   const auto resume = ResumePoint::parse(options.resume);
   if (!resume)
     throw usage_failure(fmt::format("--resume {} is not a position", options.resume),
                         "use a line number, or the position that the failed command printed");
   using enum LineInput::Form;
-  const auto form = options.format == "whole"                ? kWhole
-                    : options.raw || options.format == "raw" ? kBytes
-                                                             : kText;
+  const bool is_csv = options.format == "csv";  // Its values are JSON, which must be UTF-8.
+  const auto form = options.format == "whole"                             ? kWhole
+                    : (options.raw && !is_csv) || options.format == "raw" ? kBytes
+                                                                          : kText;
   return {options.file,
           form,
-          {line_format_of(options), options.format == "csv", options.skip_lines},
+          {line_format_of(options), is_csv, options.raw, options.skip_lines},
           *resume};
 }
 
@@ -209,7 +208,8 @@ void add_input_options(CLI::App& command, ProduceOptions& options) {
       ->check(CLI::IsMember({"text", "raw", "json", "csv", "whole"}));
   command.add_flag("--raw", options.raw,
                    "Convert nothing: keep a byte order mark, UTF-16 and the CR of CRLF, take "
-                   "--key-delimiter literally, and read every numeric timestamp as milliseconds");
+                   "--key-delimiter literally, and read every numeric timestamp as milliseconds. "
+                   "CSV is still decoded, but keeps its spaces and empty rows");
   command
       .add_option("--skip-lines", options.skip_lines,
                   "Ignore the first N lines, such as a title above a CSV header")

@@ -138,6 +138,11 @@ void ProduceInput::pump(RecordReader& reader, Producer& producer, Context& conte
       send_batch(producer);
       throw stop_at(reader.line(), record.error(), producer);
     } else if (*record) {
+      if (reader.suspects_title()) {
+        context.remark(
+            fmt::format("warning: the header names one column, but line {} seems to have more{}",
+                        reader.line(), kTitleAdvice));
+      }
       if (hold(std::move(**record), reader)) send_batch(producer);
     } else if (batch_.empty()) {
       next_line_ = reader.next_line();
