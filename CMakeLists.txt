@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(moldau VERSION 0.3.0 LANGUAGES C CXX)
+project(moldau VERSION 0.4.0 LANGUAGES C CXX)
 
 list(APPEND CMAKE_MODULE_PATH ${CMAKE_SOURCE_DIR}/cmake)
 include(moldau)
