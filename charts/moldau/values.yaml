@@ -18,7 +18,7 @@ image:
   pullPolicy: IfNotPresent
   pullSecrets: []
 
-# The image of brokers and controllers whose Cluster names none, such as registry.example.com/moldau:0.3.0. If it is
+# The image of brokers and controllers whose Cluster names none, such as registry.example.com/moldau:0.4.0. If it is
 # empty, the operator's image is used.
 nodeImage: ""
 

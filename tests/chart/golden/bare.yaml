@@ -8,10 +8,10 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: moldau
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: moldau-0.3.0
+    helm.sh/chart: moldau-0.4.0
 spec:
   type: ClusterIP
   selector:
@@ -31,10 +31,10 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: moldau
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: moldau-0.3.0
+    helm.sh/chart: moldau-0.4.0
 spec:
   replicas: 1
   selector:
@@ -51,10 +51,10 @@ spec:
         app.kubernetes.io/name: moldau
         app.kubernetes.io/instance: moldau
         app.kubernetes.io/component: operator
-        app.kubernetes.io/version: "0.3.0"
+        app.kubernetes.io/version: "0.4.0"
         app.kubernetes.io/part-of: moldau
         app.kubernetes.io/managed-by: Helm
-        helm.sh/chart: moldau-0.3.0
+        helm.sh/chart: moldau-0.4.0
       annotations:
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp
     spec:
@@ -121,10 +121,10 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: moldau
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: moldau-0.3.0
+    helm.sh/chart: moldau-0.4.0
 spec:
   selector:
     matchLabels:

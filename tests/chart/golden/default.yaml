@@ -8,10 +8,10 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: moldau
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: moldau-0.3.0
+    helm.sh/chart: moldau-0.4.0
 spec:
   podSelector:
     matchLabels:
@@ -33,10 +33,10 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: moldau
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: moldau-0.3.0
+    helm.sh/chart: moldau-0.4.0
 automountServiceAccountToken: false
 ---
 # CustomResourceDefinition/clusterlinks.moldau.dev: manifests/crds
@@ -62,10 +62,10 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: moldau
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: moldau-0.3.0
+    helm.sh/chart: moldau-0.4.0
 rules:
   - apiGroups: [moldau.dev]
     resources: [clusters, topics, users, schemas, clusterlinks, connects, connectors]
@@ -130,10 +130,10 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: moldau
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: moldau-0.3.0
+    helm.sh/chart: moldau-0.4.0
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
   - apiGroups: [moldau.dev]
@@ -149,10 +149,10 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: moldau
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: moldau-0.3.0
+    helm.sh/chart: moldau-0.4.0
     rbac.authorization.k8s.io/aggregate-to-edit: "true"
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
@@ -172,10 +172,10 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: moldau
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: moldau-0.3.0
+    helm.sh/chart: moldau-0.4.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -196,10 +196,10 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: moldau
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: moldau-0.3.0
+    helm.sh/chart: moldau-0.4.0
 rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
@@ -219,10 +219,10 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: moldau
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: moldau-0.3.0
+    helm.sh/chart: moldau-0.4.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -242,10 +242,10 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: moldau
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: moldau-0.3.0
+    helm.sh/chart: moldau-0.4.0
 spec:
   replicas: 1
   selector:
@@ -262,10 +262,10 @@ spec:
         app.kubernetes.io/name: moldau
         app.kubernetes.io/instance: moldau
         app.kubernetes.io/component: operator
-        app.kubernetes.io/version: "0.3.0"
+        app.kubernetes.io/version: "0.4.0"
         app.kubernetes.io/part-of: moldau
         app.kubernetes.io/managed-by: Helm
-        helm.sh/chart: moldau-0.3.0
+        helm.sh/chart: moldau-0.4.0
       annotations:
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp
     spec:
@@ -331,10 +331,10 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: moldau
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: moldau-0.3.0
+    helm.sh/chart: moldau-0.4.0
   annotations:
     helm.sh/resource-policy: keep
 spec:
@@ -391,10 +391,10 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: moldau
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: moldau-0.3.0
+    helm.sh/chart: moldau-0.4.0
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -422,10 +422,10 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: moldau
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: moldau-0.3.0
+    helm.sh/chart: moldau-0.4.0
   annotations:
     helm.sh/resource-policy: keep
 spec:
@@ -441,10 +441,10 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: moldau
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: moldau-0.3.0
+    helm.sh/chart: moldau-0.4.0
 spec:
   policyName: moldau.moldau-system
   validationActions: [Deny]

@@ -8,10 +8,10 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: moldau
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: moldau-0.3.0
+    helm.sh/chart: moldau-0.4.0
 spec:
   podSelector:
     matchLabels:
@@ -37,10 +37,10 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: moldau
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: moldau-0.3.0
+    helm.sh/chart: moldau-0.4.0
 spec:
   maxUnavailable: 1
   selector:
@@ -59,10 +59,10 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: moldau
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: moldau-0.3.0
+    helm.sh/chart: moldau-0.4.0
   annotations:
     team: data
 automountServiceAccountToken: false
@@ -77,10 +77,10 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: moldau
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: moldau-0.3.0
+    helm.sh/chart: moldau-0.4.0
     grafana_dashboard: "1"
   annotations:
     grafana_folder: Moldau
@@ -98,10 +98,10 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: moldau
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: moldau-0.3.0
+    helm.sh/chart: moldau-0.4.0
     grafana_dashboard: "1"
   annotations:
     grafana_folder: Moldau
@@ -119,10 +119,10 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: moldau
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: moldau-0.3.0
+    helm.sh/chart: moldau-0.4.0
     grafana_dashboard: "1"
   annotations:
     grafana_folder: Moldau
@@ -140,10 +140,10 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: moldau
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: moldau-0.3.0
+    helm.sh/chart: moldau-0.4.0
     grafana_dashboard: "1"
   annotations:
     grafana_folder: Moldau
@@ -161,10 +161,10 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: moldau
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: moldau-0.3.0
+    helm.sh/chart: moldau-0.4.0
     grafana_dashboard: "1"
   annotations:
     grafana_folder: Moldau
@@ -182,10 +182,10 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: moldau
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: moldau-0.3.0
+    helm.sh/chart: moldau-0.4.0
     grafana_dashboard: "1"
   annotations:
     grafana_folder: Moldau
@@ -203,10 +203,10 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: moldau
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: moldau-0.3.0
+    helm.sh/chart: moldau-0.4.0
     grafana_dashboard: "1"
   annotations:
     grafana_folder: Moldau
@@ -237,10 +237,10 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: moldau
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: moldau-0.3.0
+    helm.sh/chart: moldau-0.4.0
 rules:
   - apiGroups: [moldau.dev]
     resources: [clusters, topics, users, schemas, clusterlinks, connects, connectors]
@@ -305,10 +305,10 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: moldau
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: moldau-0.3.0
+    helm.sh/chart: moldau-0.4.0
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
   - apiGroups: [moldau.dev]
@@ -324,10 +324,10 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: moldau
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: moldau-0.3.0
+    helm.sh/chart: moldau-0.4.0
     rbac.authorization.k8s.io/aggregate-to-edit: "true"
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
@@ -347,10 +347,10 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: moldau
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: moldau-0.3.0
+    helm.sh/chart: moldau-0.4.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -371,10 +371,10 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: moldau
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: moldau-0.3.0
+    helm.sh/chart: moldau-0.4.0
 rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
@@ -394,10 +394,10 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: moldau
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: moldau-0.3.0
+    helm.sh/chart: moldau-0.4.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -417,10 +417,10 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: moldau
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: moldau-0.3.0
+    helm.sh/chart: moldau-0.4.0
 spec:
   replicas: 3
   selector:
@@ -437,10 +437,10 @@ spec:
         app.kubernetes.io/name: moldau
         app.kubernetes.io/instance: moldau
         app.kubernetes.io/component: operator
-        app.kubernetes.io/version: "0.3.0"
+        app.kubernetes.io/version: "0.4.0"
         app.kubernetes.io/part-of: moldau
         app.kubernetes.io/managed-by: Helm
-        helm.sh/chart: moldau-0.3.0
+        helm.sh/chart: moldau-0.4.0
         team: data
       annotations:
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp
@@ -536,10 +536,10 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: moldau
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: moldau-0.3.0
+    helm.sh/chart: moldau-0.4.0
     release: prometheus
 spec:
   selector:
@@ -564,10 +564,10 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: moldau
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: moldau-0.3.0
+    helm.sh/chart: moldau-0.4.0
     release: prometheus
 spec:
   namespaceSelector:
@@ -597,10 +597,10 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: moldau
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: moldau-0.3.0
+    helm.sh/chart: moldau-0.4.0
     release: prometheus
 spec:
   namespaceSelector:
@@ -637,10 +637,10 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: moldau
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: moldau-0.3.0
+    helm.sh/chart: moldau-0.4.0
     release: prometheus
 spec:  # charts/moldau/alerts
 ---
@@ -653,10 +653,10 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: moldau
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: moldau-0.3.0
+    helm.sh/chart: moldau-0.4.0
   annotations:
     helm.sh/resource-policy: keep
 spec:
@@ -713,10 +713,10 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: moldau
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: moldau-0.3.0
+    helm.sh/chart: moldau-0.4.0
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -744,10 +744,10 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: moldau
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: moldau-0.3.0
+    helm.sh/chart: moldau-0.4.0
   annotations:
     helm.sh/resource-policy: keep
 spec:
@@ -763,10 +763,10 @@ metadata:
     app.kubernetes.io/name: moldau
     app.kubernetes.io/instance: moldau
     app.kubernetes.io/component: operator
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: moldau
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: moldau-0.3.0
+    helm.sh/chart: moldau-0.4.0
 spec:
   policyName: moldau.moldau-system
   validationActions: [Deny]
