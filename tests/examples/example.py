@@ -17,7 +17,7 @@ from harness.wait import until
 
 EXAMPLES = ROOT / "examples"
 UV = "uv==0.13.15"
-TIMEOUT = 900  # Seconds. The first run of a command downloads and compiles its dependencies.
+TIMEOUT = 900  # Seconds. The first run of a command compiles its dependencies.
 
 
 def commands() -> dict[str, str]:
@@ -32,6 +32,19 @@ def folder_of(tool: str, install: bool) -> str:
     if tool == "mvn":
         deps.require_java()
     return os.path.dirname(shutil.which(deps.go_tool(install) if tool == "go" else tool) or "")
+
+
+def download_dependencies(words: list[str], folder: Path, environment: dict[str, str]) -> None:
+    """Downloads with retries, once for each version of the dependencies. The example then finds them in the cache."""
+    if words[0] == "uv":
+        manifest, command = words[2], ["uv", "sync", "--script", words[2]]
+    elif words[0] == "go":
+        manifest, command = f"{words[2]}/go.sum", [*words[:3], "mod", "download"]
+    else:
+        manifest, command = f"{words[3]}/pom.xml", [*words, "-Dexec.skip"]
+    with deps.once(os.path.join(deps.CACHE, "example-" + deps.digest(folder / manifest))) as fill:
+        if fill:
+            deps.download(*command, cwd=folder, env=environment)
 
 
 class Example:
@@ -52,6 +65,7 @@ class Example:
         }
         if not (folder / "examples").exists():
             shutil.copytree(EXAMPLES, folder / "examples", ignore=shutil.ignore_patterns("target"))
+        download_dependencies(words, folder, environment)
         self.out, self.err = (folder / f"{name}.{stream}" for stream in ("out", "err"))
         with open(self.out, "w") as out, open(self.err, "w") as err:
             self.process = spawn(words, cwd=folder, env=environment, stdout=out, stderr=err)

@@ -37,7 +37,6 @@ def sources():
 
 def build():
     """The folder with the programs, helm and pause.tar."""
-    os.makedirs(CACHE, exist_ok=True)
     folder = os.path.join(CACHE, "bin-" + deps.digest(*sources()))
     with deps.once(folder) as fill:
         if fill:
@@ -52,19 +51,13 @@ def build():
 
 def install(folder):
     """The programs as conda-forge has them. False where that cannot be."""
-    tool = next(filter(shutil.which, ("micromamba", "mamba", "conda")), None)
-    if not tool:
+    if not deps.conda_tool():
         return False
-    with tempfile.TemporaryDirectory(dir=folder) as scratch:  # most of it is not needed, nor a cache of packages
-        result = subprocess.run([tool, "create", "--yes", "--quiet", "--prefix", f"{scratch}/all", "--override-channels",
-                                 "--channel", "conda-forge", "--file", os.path.join(SOURCES, "packages.txt")],
-                                env={**os.environ, "CONDA_PKGS_DIRS": f"{scratch}/packages"}, stdin=subprocess.DEVNULL,
-                                capture_output=True, text=True, timeout=600)
-        if result.returncode:
-            print(f"kube: {tool} cannot install it: {result.stdout[-1000:]}{result.stderr[-1000:]}", file=sys.stderr, flush=True)
-            return False
-        for name in (*PROGRAMS, "helm"):
-            os.rename(f"{scratch}/all/bin/{name}", f"{folder}/{name}")
+    try:
+        deps.conda_programs(folder, (*PROGRAMS, "helm"), "--file", os.path.join(SOURCES, "packages.txt"))
+    except RuntimeError as error:
+        print(f"kube: conda-forge's packages cannot be installed: {str(error)[-2000:]}", file=sys.stderr, flush=True)
+        return False
     return True
 
 
@@ -90,10 +83,7 @@ def go_build(tool, folder, out, package, version=""):
                    "GOGC": "400"}
     command = [tool, "build", "-mod=readonly", "-buildvcs=false", "-gcflags=all=-dwarf=false", "-o",
                os.path.join(folder, out), f"-ldflags=-s -w {version}", package]
-    result = subprocess.run(command, cwd=os.path.join(folder, "source"), env=environment, stdin=subprocess.DEVNULL, capture_output=True,
-                            text=True, timeout=3400)
-    if result.returncode:
-        raise RuntimeError(f"go build {package}:\n{result.stderr[-3000:]}")
+    deps.download(*command, cwd=os.path.join(folder, "source"), env=environment, timeout=3400)
 
 
 def pause_image(folder):

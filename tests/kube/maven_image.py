@@ -56,5 +56,5 @@ def central() -> Path:
         if fill:
             Path(folder, "pom.xml").write_text("<project><modelVersion>4.0.0</modelVersion><groupId>test</groupId>"
                                                "<artifactId>empty</artifactId><version>1</version></project>")
-            deps.call("mvn", "-B", "-q", f"-Dmaven.repo.local={folder}/repository", GOAL, cwd=folder)
+            deps.download("mvn", "-B", "-q", f"-Dmaven.repo.local={folder}/repository", GOAL, cwd=folder)
     return Path(folder, "repository")

@@ -28,7 +28,7 @@ def programs():
         if fill:
             try:
                 # As root apt would hand the download to a user who may not write here, and complain.
-                deps.call("apt-get", "-o", "APT::Sandbox::User=root", "download", "prometheus", cwd=folder)
+                deps.download("apt-get", "-o", "APT::Sandbox::User=root", "download", "prometheus", cwd=folder)
             except RuntimeError as error:
                 raise deps.Missing(f"prometheus could not be fetched: {str(error)[-300:]}") from error
             deps.call("dpkg-deb", "-x", *glob.glob(os.path.join(folder, "*.deb")), folder)

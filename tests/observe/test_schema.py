@@ -16,18 +16,9 @@ MISTAKES = (('"graphTooltip"', '"graphToolTip"'), ('"colorMode"', '"colourMode"'
             ('"legendFormat"', '"legend"'), ('"lineWidth": 1', '"lineWidth": "1"'), ('"w": 16', '"w": 25'))
 
 
-def checker():
-    folder = os.path.join(deps.CACHE, "dashboard-schema-" + deps.digest(*sorted(glob.glob(SOURCE + "/*"))))
-    tool = deps.go_tool(bool(os.environ.get("CI")))
-    with deps.once(folder) as fill:
-        if fill:
-            deps.call(tool, "build", "-o", os.path.join(folder, "schema"), ".", cwd=SOURCE,
-                      env={**os.environ, "GOFLAGS": "-mod=readonly", "GOTOOLCHAIN": "local", "CGO_ENABLED": "0"})
-    return os.path.join(folder, "schema")
-
-
 def dashboards_fit_the_schema():
-    program, paths = checker(), sorted(glob.glob(screen.DASHBOARDS + "/*.json"))
+    program = deps.go_program("dashboard-schema", SOURCE, bool(os.environ.get("CI")))
+    paths = sorted(glob.glob(screen.DASHBOARDS + "/*.json"))
     result = subprocess.run([program, *paths], capture_output=True, text=True, timeout=60)
     check(result.returncode == 0, result.stdout + result.stderr)
     text = json.dumps(screen.dashboard("cluster"))

@@ -41,14 +41,13 @@ def run(*words, within=120):
 
 
 def bare_root(release, root):
-    kept = Path(deps.CACHE) / "roots" / f"{release}.tar"
-    if not kept.exists():
-        kept.parent.mkdir(parents=True, exist_ok=True)
-        is_ubuntu = release not in RELEASES and platform.freedesktop_os_release()["ID"] == "ubuntu"
-        components = "--components=main" + ",universe" * is_ubuntu
-        run("mmdebstrap", "--variant=apt", components, release, f"{kept}.new.tar", within=600)
-        os.rename(f"{kept}.new.tar", kept)
-    run("tar", "-xf", kept, "-C", root)
+    kept = os.path.join(deps.CACHE, f"root-{release}")
+    with deps.once(kept) as fill:
+        if fill:
+            is_ubuntu = release not in RELEASES and platform.freedesktop_os_release()["ID"] == "ubuntu"
+            components = "--components=main" + ",universe" * is_ubuntu
+            deps.download("mmdebstrap", "--variant=apt", components, release, f"{kept}/root.tar")
+    run("tar", "-xf", f"{kept}/root.tar", "-C", root)
     (root / "etc/hosts").write_text("127.0.0.1 localhost\n")
 
 
@@ -88,7 +87,7 @@ def deb(folder):
     install = (
         "apt-get update; apt-get -o Dpkg::Options::=--force-unsafe-io install -y --no-install-recommends /moldau.deb"
     )
-    run("env", "-u", "TMPDIR", "DEBIAN_FRONTEND=noninteractive", "chroot", folder, "sh", "-ec", install, within=600)
+    deps.download("env", "-u", "TMPDIR", "DEBIAN_FRONTEND=noninteractive", "chroot", str(folder), "sh", "-ec", install)
     for services in (["moldau"], ["moldau-controller", "moldau-broker"]):
         started = "".join(as_its_unit_says(folder, name) for name in [*services, "moldau-gateway"])
         equal(inside(folder, started + FLOWS + SCHEMA), "flows\n", services)

@@ -15,9 +15,10 @@ case $pom in
 esac
 if [ ! -e "$lib/.complete" ]; then
   mkdir -p "$lib"
+  # An interrupted run may have left half a jar, so every one is copied again.
   mvn -B -q -f "$here/$pom.xml" \
     org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies \
-    -DoutputDirectory="$lib" -DincludeScope=runtime >&2
+    -DoutputDirectory="$lib" -DincludeScope=runtime -DoverWriteReleases=true >&2
   touch "$lib/.complete"
 fi
 echo "$lib"
