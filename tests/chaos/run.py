@@ -22,6 +22,7 @@ from chaos.nodes import Cluster, Unled
 from harness import deps, machines
 from harness.checks import Failed
 from harness.process import die_with_parent, spawn
+from harness.seed import default_seed
 from harness.suite import Suite, exit_on_sigterm
 from harness.tree import ROOT
 
@@ -176,7 +177,7 @@ def options():
                         help="size of each broker's own file system (default: what the minutes fill, at least 512); 0: no full disks")
     parser.add_argument("--only", default="", metavar="FAULT,...", help="only these faults (a part of the name will do)")
     parser.add_argument("--once", action="store_true", help="inject each fault once, however long that takes")
-    parser.add_argument("--seed", type=int, default=int.from_bytes(os.urandom(4), "big"),
+    parser.add_argument("--seed", type=int, default=default_seed(),
                         help="chooses the faults, their order and their length, but not the timing of the processes")
     parser.add_argument("--keep", action="store_true", help="keep the folder of the run")
     arguments = parser.parse_args()

@@ -7,6 +7,7 @@ import time
 
 from harness import wire
 from harness.checks import Failed, check, equal
+from harness.sanitizer import check_memory
 from harness.suite import run_on_a_node
 from harness.wait import poll, retry_while
 from harness.wire import Connection, array, string
@@ -118,10 +119,10 @@ def read_committed(c, partition):
 
 def all_ended(node, count, within=60):
     """Until none of the first partitions has an open transaction. {partition: (bytes, aborted)}"""
-    end, found = time.monotonic() + within, {}
+    found = {}
     with Connection(node, 30) as c:
         for partition in range(count):
-            stable, high, data, aborted = poll(end - time.monotonic(), lambda: read_committed(c, partition),
+            stable, high, data, aborted = poll(within, lambda: read_committed(c, partition),
                                                lambda read: read[0] == read[1], every=0.05)
             check(stable == high, f"partition {partition} has an open transaction at {stable} of {high}")
             found[partition] = data, aborted
@@ -172,7 +173,7 @@ class BadTransactions:
             producer.c.socket.close()
         grown = self.node.memory() - before
         if self.node.name == "moldau":
-            check(grown < 50 * MIB, f"memory grew by {grown // MIB} MiB for 200 transactions")
+            check_memory(grown, 50 * MIB, "the growth of memory for 200 transactions")
         return f"memory grew by {grown // 1024} KiB"
 
     def two_of_one_id(self):

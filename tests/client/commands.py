@@ -8,6 +8,7 @@ import urllib.request
 from harness import deps
 from harness.checks import check, equal
 from harness.process import run
+from harness.sanitizer import scaled
 from harness.wire import Connection, batch, create_topic, produce
 
 
@@ -20,7 +21,7 @@ def asked(node, *arguments):
 
 
 def metrics(node):
-    with urllib.request.urlopen(f"http://127.0.0.1:{node.http_port}/metrics", timeout=10) as answer:
+    with urllib.request.urlopen(f"http://127.0.0.1:{node.http_port}/metrics", timeout=scaled(10)) as answer:
         return answer.read().decode().splitlines()
 
 

@@ -12,6 +12,7 @@ from harness.checks import check, equal
 from harness.jvm import java_command
 from harness.kafka_tools import Tools
 from harness.process import spawn
+from harness.sanitizer import scaled
 from harness.wait import until_equal
 
 PARTITIONS, RECORDS = 6, 600
@@ -38,7 +39,7 @@ class Member:
     def end(self, how):
         Member.alive.remove(self)
         self.process.send_signal(how)
-        self.process.wait(30)
+        self.process.wait(scaled(30))
         return self
 
 

@@ -15,6 +15,7 @@ from harness.checks import check, equal
 from harness.jvm import java_command
 from harness.ports import free_port
 from harness.process import Process, run, spawn
+from harness.sanitizer import scaled
 from harness.wait import until
 from harness.wire import Connection, create_topic
 
@@ -83,7 +84,7 @@ def streams(node, install, folder, disturb, replicas=1):
     before = len(lines_of(node, prefix + ".joined"))
     disturb()
     app.launch()
-    equal(feeder.wait(60), 0, "the feeder's status")
+    equal(feeder.wait(scaled(60)), 0, "the feeder's status")
     want_joined, want_counts = model()
     began = time.monotonic()
     app.until("all orders joined", 60, lambda: len(lines_of(node, prefix + ".joined")) >= ORDERS)
@@ -126,7 +127,7 @@ class Worker(Program):
                                          data=json.dumps(body).encode() if body else None,
                                          headers={"Content-Type": "application/json"})
         try:
-            with urllib.request.urlopen(request, timeout=20) as answer:
+            with urllib.request.urlopen(request, timeout=scaled(20)) as answer:
                 return json.loads(answer.read() or b"null")
         except (OSError, urllib.error.URLError):
             return None

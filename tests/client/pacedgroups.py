@@ -7,6 +7,7 @@ import time
 from client import group_requests
 from harness import wire
 from harness.checks import check, equal
+from harness.sanitizer import scaled
 from harness.suite import run_on_a_node
 from harness.wire import Connection, array, string
 
@@ -83,7 +84,7 @@ class PacedGroups:
             equal(group_requests.when_ready(join), 0, "the first member joins")
             equal(sorted(first.owned), list(range(PARTITIONS)), "its first assignment, which waits for nothing")
             equal(second.beat(), 0, "the second member joins")
-            end = time.monotonic() + 60
+            end = time.monotonic() + scaled(60)
             while len(first.owned) == PARTITIONS:
                 check(time.monotonic() < end, "the second member is never given anything")
                 for member in (second, first):

@@ -33,6 +33,7 @@ from client.compare import live, recorded
 from harness import deps, node as nodes
 from harness.dev import MoldauCluster
 from harness.process import kill_all
+from harness.seed import default_seed
 from harness.suite import Suite, exit_on_sigterm
 
 
@@ -114,7 +115,8 @@ def main():
         elif arguments.compare and arguments.record:
             live.record(suite, context, arguments.seed or 1)
         elif arguments.compare:
-            live.compare(suite, context, arguments.seed or 1, arguments.seeds or (1 if arguments.seed else 10))
+            count = arguments.seeds or (1 if arguments.seed else 10)
+            live.compare(suite, context, arguments.seed or default_seed(), count)
         else:
             run_suite(suite, context, arguments.install)
     finally:
@@ -123,7 +125,7 @@ def main():
             print(f"kept {folder}")
         else:
             shutil.rmtree(folder, ignore_errors=True)
-    return suite.finish(must_pass_one=True)
+    return suite.finish()
 
 
 if __name__ == "__main__":

@@ -10,6 +10,7 @@ from harness.checks import Failed, check, equal
 from harness.deps import Missing
 from harness.kafka_tools import Tools
 from harness.process import run
+from harness.sanitizer import scaled
 from harness.wait import until
 from harness.wire import Connection
 
@@ -154,7 +155,7 @@ def full_disk(context):
             if error == 0:
                 break
             check(error in RETRIABLE, f"error {error} after space was freed")
-            check(time.monotonic() - began < 20, f"no service 20 s after space was freed: error {error}")
+            check(time.monotonic() - began < scaled(20), f"no service after space was freed: error {error}")
             time.sleep(0.1)
         waited = time.monotonic() - began
         kept.append(offset)

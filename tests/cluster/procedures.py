@@ -15,6 +15,7 @@ from typing import Any
 
 from cluster.recovery_cluster import WAIT, RecoveryCluster
 from harness.checks import check, equal
+from harness.sanitizer import sanitizer_variables, scaled
 from harness.tree import ROOT
 
 PAGE = os.path.join(ROOT, "docs/operations/recovery.md")
@@ -81,6 +82,7 @@ class Procedure:
             "DATA": node.settings["log.dirs"],
             "BACKUP": backup_of(node),
             "SERVICES": str(theirs.fileno()),
+            **sanitizer_variables(),
             **variables,
         }
         with ours, tempfile.TemporaryFile("w+") as output:
@@ -89,7 +91,7 @@ class Procedure:
                     ["bash", "-euc", SYSTEMCTL + block], env=environment, cwd=node.folder, pass_fds=[theirs.fileno()],
                     stdin=subprocess.DEVNULL, stdout=output, stderr=output, start_new_session=True,
                 )
-            limit = threading.Timer(2 * WAIT, os.killpg, (shell.pid, signal.SIGKILL))
+            limit = threading.Timer(scaled(2 * WAIT), os.killpg, (shell.pid, signal.SIGKILL))
             limit.start()
             try:
                 serve_systemctl(ours, node)

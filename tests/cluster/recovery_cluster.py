@@ -14,6 +14,7 @@ from typing import Any
 from harness import deps
 from harness.checks import Failed, equal
 from harness.cluster import Cluster
+from harness.sanitizer import scaled
 from harness.wait import until
 
 HERE = os.path.dirname(os.path.abspath(__file__))
@@ -97,7 +98,7 @@ class RecoveryCluster(Cluster):
     def attempt(self, *words: str, lines: Iterable[str] = ()) -> "subprocess.CompletedProcess[str]":
         command = [os.path.join(self.binaries, "moldau"), *words, "--brokers", self.reachable()]
         text = "".join(line + "\n" for line in lines)
-        return subprocess.run(command, input=text, capture_output=True, text=True, timeout=2 * WAIT)
+        return subprocess.run(command, input=text, capture_output=True, text=True, timeout=scaled(2 * WAIT))
 
     def moldau(self, *words: str, lines: Iterable[str] = ()) -> str:
         result = self.attempt(*words, lines=lines)
@@ -106,7 +107,8 @@ class RecoveryCluster(Cluster):
 
     def client(self, what: str, *words: str) -> str:
         command = [deps.python(), os.path.join(HERE, "recovery_client.py"), what, self.reachable(), *words]
-        result = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=3 * WAIT)
+        result = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True,
+                                timeout=scaled(3 * WAIT))
         equal(result.returncode, 0, f"{what}: {result.stderr[-2000:]}")
         return result.stdout.strip()
 

@@ -20,6 +20,7 @@ from crash.numbered import PARTITIONS, Writer, check_all_there
 from harness.checks import check, equal
 from harness.cluster import Cluster
 from harness.process import kill_all
+from harness.seed import default_seed
 from harness.suite import Suite
 from harness.tree import ROOT
 from harness.wait import seconds_until, until
@@ -133,7 +134,7 @@ def main():
     parser = argparse.ArgumentParser()
     parser.add_argument("--binaries", default="build/release/bin")
     parser.add_argument("--only", default="")
-    parser.add_argument("--seed", type=int, default=int.from_bytes(os.urandom(4), "big"))
+    parser.add_argument("--seed", type=int, default=default_seed())
     arguments = parser.parse_args()
     binaries = os.path.abspath(arguments.binaries)
     print(f"seed {arguments.seed}", flush=True)

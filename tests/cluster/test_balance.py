@@ -8,6 +8,7 @@ import subprocess
 from harness.checks import check, equal
 from harness.cluster import Broker, Cluster, Commands
 from harness.process import spawn
+from harness.sanitizer import scaled
 from harness.wait import until
 
 
@@ -37,7 +38,7 @@ def add_a_broker(folder, binaries):
 
     until("the new broker has its share", 60, done)
     producer.stdin.close()
-    equal(producer.wait(30), 0, "the producer's end")
+    equal(producer.wait(scaled(30)), 0, "the producer's end")
     equal(sorted(replicas()), [1] * 8 + [2] * 8 + [3] * 8, "replicas")
     leaders = [each["leader"] for each in json.loads(commands.run("partition", "list", "t", "--json"))]
     check(3 in leaders, f"the new broker leads nothing: {leaders}")

@@ -15,6 +15,7 @@ from harness.checks import Failed, check, equal
 from harness.dev import THREE_AND_THREE, Dev
 from harness.kafka_tools import REASSIGN, kafka_tool
 from harness.process import has_exited, stat_fields
+from harness.sanitizer import scaled
 from harness.wait import until, until_equal
 
 
@@ -218,7 +219,7 @@ def outlive_nobody(dev):
     pids = [each["pid"] for each in dev.members()]
     began = time.monotonic()
     dev.process.send_signal(signal.SIGINT)
-    equal(dev.process.wait(60), 0, "exit code after Ctrl-C:\n" + dev.log()[-2000:])
+    equal(dev.process.wait(scaled(60)), 0, "exit code after Ctrl-C:\n" + dev.log()[-2000:])
     check(not any(map(alive, pids)), "somebody is left")
     check("killed" not in dev.log(), dev.log()[-2000:])
     equal([each["pid"] for each in dev.members()], [None] * 6, "dev.json at the end")

@@ -9,6 +9,7 @@ from cluster.failing_disk import FailingDisk
 from harness.checks import check, equal
 from harness.cluster import Cluster, Commands
 from harness.node import Moldau
+from harness.sanitizer import scaled
 from harness.wait import seconds_until, until
 
 
@@ -139,7 +140,7 @@ class Alone(Moldau):
 
     def run(self, *words, text=None):
         return subprocess.run([self.binary, *words, "--brokers", f"127.0.0.1:{self.port}"], input=text, capture_output=True,
-                              text=True, timeout=60)
+                              text=True, timeout=scaled(60))
 
     def held(self, name):
         return {word[:-2] for word in os.listdir(self.directories[name]) if word.startswith("t") and word.endswith("-0")}

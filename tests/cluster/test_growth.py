@@ -5,6 +5,7 @@ import struct
 
 from harness import node as nodes, wire
 from harness.checks import check, equal
+from harness.sanitizer import check_memory
 from harness.wait import until
 from harness.wire import array, string
 
@@ -41,7 +42,7 @@ def answer_repeats_once(binaries, folder):
         before = node.memory("VmHWM")
         equal(commit(connection, "g" * 30_000, 2000), INVALID_COMMIT_OFFSET_SIZE, "a commit that is too large")
         grown = node.memory("VmHWM") - before
-        check(grown < 20 << 20, f"the refused commit took {grown >> 20} MiB")
+        check_memory(grown, 20 << 20, "the memory that the refused commit took")
     node.stop()
 
 

@@ -9,6 +9,7 @@ from harness import deps
 from harness.checks import check, equal
 from harness.cluster import Cluster, Commands
 from harness.process import spawn
+from harness.sanitizer import scaled
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 SELECTOR = "org.apache.kafka.common.replica.RackAwareReplicaSelector"
@@ -55,7 +56,7 @@ def read_nearby(folder, binaries):
     near.kill()
     commands.run("produce", "t", lines="\n".join(values) + "\n")
     equal(lines_of(reader, len(values)), values, "what the reader got after the replica in its rack died")
-    equal([each.wait(30) for each in (reader, local)], [0, 0], "how the readers ended")
+    equal([each.wait(scaled(30)) for each in (reader, local)], [0, 0], "how the readers ended")
     near.start()
     cluster.stop_cleanly()
 

@@ -8,6 +8,7 @@ import time
 from harness.checks import check
 from harness.cluster import Cluster, Commands
 from harness.kafka_tools import REASSIGN, kafka_tool
+from harness.sanitizer import scaled
 from harness.wait import until, until_equal
 
 LINES, SIZE, RATE = 12_000, 1000, 2_000_000
@@ -37,7 +38,7 @@ def move_slowly(folder, binaries):
     slowest = 0.0
     while set(partition()["replicas"]) != {first, third} or len(partition()["in_sync"]) != 2:
         asked = time.monotonic()
-        check(asked - began < 150, f"the move does not end: {partition()}")
+        check(asked - began < scaled(150), f"the move does not end: {partition()}")
         commands.run("produce", "t", "--acks", "all", lines="more\n")
         slowest = max(slowest, time.monotonic() - asked)
         time.sleep(0.2)

@@ -8,7 +8,6 @@ a moment drawn from the seed, some of them while it starts. At the end every ack
 at the offset that was acknowledged, and the numbers of each partition have to rise without a repetition."""
 
 import argparse
-import os
 import pathlib
 import random
 import subprocess
@@ -21,6 +20,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from crash.numbered import PARTITIONS, TOPIC, Writer, check_all_there
 from harness import deps, node as nodes, wire
 from harness.checks import check, equal
+from harness.seed import default_seed
 from harness.suite import Suite
 from harness.wait import until
 
@@ -104,7 +104,7 @@ def main():
     parser.add_argument("--moldau", default="build/release/bin/moldau")
     parser.add_argument("--against", choices=["moldau", "kafka"], default="moldau")
     parser.add_argument("--rounds", type=int, default=20)
-    parser.add_argument("--seed", type=int, default=int.from_bytes(os.urandom(4), "big"))
+    parser.add_argument("--seed", type=int, default=default_seed())
     arguments = parser.parse_args()
     with tempfile.TemporaryDirectory(prefix="moldau-crash-") as folder, Suite("crash") as suite:
         if arguments.against == "kafka":

@@ -155,7 +155,7 @@ def main() -> int:
         for name, test in tests.items():
             suite.run(f"examples: {name}",
                       functools.partial(on_a_node, test, arguments.binaries.resolve(), arguments.install))
-    return suite.finish(must_pass_one=not suite.skipped)
+    return suite.finish()
 
 
 if __name__ == "__main__":

@@ -30,7 +30,7 @@ def main() -> int:
             suite.only = None
             if gateways := stack.shared_gateways():
                 suite.run("the shared gateways stop cleanly", lambda: stop_cleanly(*gateways))
-    return suite.finish(must_pass_one=True)
+    return suite.finish()
 
 
 if __name__ == "__main__":

@@ -13,6 +13,7 @@ from typing import Any
 from gateway.stack import Stack, running
 from harness.checks import check, equal
 from harness.ports import free_port
+from harness.sanitizer import sanitizer_variables, scaled
 from harness.suite import Suite
 from harness.wait import until
 from security.secured_node import PASSWORD
@@ -43,11 +44,11 @@ class Shell:
     def __init__(self, stack: Stack, url: str | None = None, **variables: str) -> None:
         self.program = str(stack.binaries / "moldau")
         self.variables = {"HOME": stack.new_folder(), "MOLDAU_BROKERS": stack.node.bootstrap,
-                          "MOLDAU_REGISTRY": url or stack.gateway.url, **variables}
+                          "MOLDAU_REGISTRY": url or stack.gateway.url, **sanitizer_variables(), **variables}
 
     def run(self, words: str, lines: str = "", code: int | None = 0) -> subprocess.CompletedProcess[str]:
         done = subprocess.run([self.program, *words.split()], input=lines, env=self.variables, capture_output=True,
-                              text=True, errors="replace", timeout=120)
+                              text=True, errors="replace", timeout=scaled(120))
         check(code in (None, done.returncode), f"moldau {words} exits with {done.returncode}: {done.stderr}")
         return done
 

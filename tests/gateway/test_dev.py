@@ -6,15 +6,15 @@ import os
 import re
 import signal
 import socket
-import subprocess
 from collections.abc import Iterator
 from pathlib import Path
 
 from gateway.stack import Stack
-from harness.checks import check, equal
+from harness.checks import Failed, check, equal
 from harness.gateway import HttpClient, basic
 from harness.node import Moldau
-from harness.process import has_exited
+from harness.ports import free_port
+from harness.process import has_exited, run
 from harness.suite import Suite
 from harness.wait import until
 
@@ -48,22 +48,36 @@ def dev(stack: Stack, *flags: str) -> Iterator[DevWithGateway]:
         node.kill()
 
 
+@contextlib.contextmanager
+def dev_without_default_port(stack: Stack) -> Iterator[DevWithGateway]:
+    """Another program's socket on port 8081 serves as well as ours, unless it is closed before the node looks."""
+    for _ in range(5):
+        with socket.socket() as holder:
+            holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+            is_ours = False
+            with contextlib.suppress(OSError):
+                holder.bind(("127.0.0.1", 8081))
+                holder.listen()
+                is_ours = True
+            with dev(stack) as node:
+                if is_ours or "http://127.0.0.1:8081" not in node.log():
+                    yield node
+                    return
+    raise Failed("other programs keep opening and closing port 8081")
+
+
 def taken_default_port(stack: Stack) -> None:
-    with socket.socket() as holder:
-        holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-        with contextlib.suppress(OSError):  # Another program's socket serves as well.
-            holder.bind(("127.0.0.1", 8081))
-            holder.listen()
-        with dev(stack) as node:
-            check("port 8081 is in use" in node.log(), node.log())
-            equal(node.client().call("GET", "/subjects"), [], "the subjects")
-            equal(Path(node.data, "gateway.url").read_text(), f"{node.bootstrap} {node.client().url}\n", "its address")
-            pid = node.gateway_pid()
-            equal(node.stop().status, 0, node.log())
-            check(has_exited(pid), "the gateway outlived moldau dev")
-        refused = subprocess.run([*node.command(), "--gateway-port", "8081"], capture_output=True, text=True,
-                                 timeout=60)
-        check(refused.returncode == 1 and "--gateway-port 8081: the port is in use" in refused.stderr, refused)
+    with dev_without_default_port(stack) as node:
+        check("port 8081 is in use" in node.log(), node.log())
+        equal(node.client().call("GET", "/subjects"), [], "the subjects")
+        equal(Path(node.data, "gateway.url").read_text(), f"{node.bootstrap} {node.client().url}\n", "its address")
+        pid = node.gateway_pid()
+        equal(node.stop().status, 0, node.log())
+        check(has_exited(pid), "the gateway outlived moldau dev")
+    port = free_port()
+    with socket.create_server(("127.0.0.1", port)):
+        refused = run([*node.command(), "--gateway-port", port], ok=False)
+    check(refused.status == 1 and f"--gateway-port {port}: the port is in use" in refused.err, refused.text())
 
 
 def death_of_either(stack: Stack) -> None:

@@ -13,6 +13,7 @@ from collections.abc import Callable, Iterator
 from harness.checks import check, equal
 from harness.cluster import Cluster, Commands
 from harness.process import Process
+from harness.sanitizer import check_memory
 from harness.suite import Suite
 from harness.wait import until, until_equal
 
@@ -149,7 +150,7 @@ def many_streams(stack: Stack) -> str:
                 topic.add(*batch)
                 equal(len(eager.take(len(batch))), len(batch), "the events of a client that reads")
         peak = gateway.memory("VmHWM")
-        check(peak < 100_000_000, f"the gateway has used {peak} bytes")
+        check_memory(peak, 100_000_000, "the gateway's peak memory")
     return f"{count} streams in {peak // 1_000_000} MB"
 
 

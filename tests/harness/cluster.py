@@ -9,6 +9,7 @@ from harness.checks import equal
 from harness.node import MoldauNode, Settings
 from harness.ports import free_port
 from harness.process import start_together
+from harness.sanitizer import scaled
 
 
 class Member(MoldauNode):
@@ -89,7 +90,7 @@ class Commands:
     def run(self, *words: str, code: int | None = 0, lines: str = "") -> str:
         """Returns standard output and then standard error. A `code` of None accepts any exit status."""
         result = subprocess.run([self.program, *words, "--brokers", self.bootstrap], input=lines,
-                                capture_output=True, text=True, timeout=60)
+                                capture_output=True, text=True, timeout=scaled(60))
         if code is not None:
             equal(result.returncode, code, f"moldau {' '.join(words)}: {result.stdout}{result.stderr}")
         return result.stdout + result.stderr

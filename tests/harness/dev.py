@@ -8,6 +8,7 @@ from typing import Any
 
 from harness.checks import equal
 from harness.node import FAST_GROUPS, Moldau, Settings
+from harness.sanitizer import scaled
 from harness.wait import until
 
 THREE_AND_THREE = ("--brokers", "3", "--controllers", "3")
@@ -39,7 +40,7 @@ class Dev(Moldau):
 
     def attempt(self, *words: str, lines: str = "") -> "subprocess.CompletedProcess[str]":
         return subprocess.run([self.binary, *words, "--brokers", self.all_brokers()], input=lines, capture_output=True,
-                              text=True, timeout=self.command_timeout)
+                              text=True, timeout=scaled(self.command_timeout))
 
     def run(self, *words: str, code: int | None = 0, lines: str = "") -> str:
         """Runs a `moldau` command and returns its standard output. A `code` of None accepts any exit status."""
@@ -51,7 +52,7 @@ class Dev(Moldau):
     def dev(self, *words: str) -> str:
         """Runs a command such as `moldau dev kill broker 2`."""
         result = subprocess.run([self.binary, "dev", *words, "--data-dir", self.data], stdin=subprocess.DEVNULL,
-                                capture_output=True, text=True, timeout=self.command_timeout)
+                                capture_output=True, text=True, timeout=scaled(self.command_timeout))
         equal(result.returncode, 0, f"moldau dev {' '.join(words)}: {result.stdout}{result.stderr}")
         return result.stdout
 

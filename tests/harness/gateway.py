@@ -13,6 +13,7 @@ from harness.checks import equal
 from harness.node import Settings
 from harness.ports import free_port
 from harness.process import Process
+from harness.sanitizer import scaled
 
 Headers = Mapping[str, str]
 
@@ -50,9 +51,9 @@ class HttpClient:
 
     def connect(self, timeout: float = 90) -> http.client.HTTPConnection:
         if not self.ca:
-            return http.client.HTTPConnection("127.0.0.1", self.port, timeout=timeout)
+            return http.client.HTTPConnection("127.0.0.1", self.port, timeout=scaled(timeout))
         context = ssl.create_default_context(cafile=self.ca)
-        return http.client.HTTPSConnection("127.0.0.1", self.port, timeout=timeout, context=context)
+        return http.client.HTTPSConnection("127.0.0.1", self.port, timeout=scaled(timeout), context=context)
 
     def open(self, method: str, path: str, body: Any = None,
              headers: Headers | None = None) -> http.client.HTTPResponse:

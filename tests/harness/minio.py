@@ -9,7 +9,6 @@ import http.client
 import os
 import shutil
 import ssl
-import tempfile
 import urllib.parse
 from collections.abc import Mapping
 from pathlib import Path
@@ -21,6 +20,7 @@ from harness.link import Sites
 from harness.ports import free_port
 from harness.process import Process, run
 from harness.s3_proxy import FaultProxy
+from harness.sanitizer import scaled
 
 VERSION = "2025.01.20.14.49.07"
 ACCESS_KEY, SECRET_KEY, REGION = "testkey", "testsecret123", "us-east-1"
@@ -31,20 +31,17 @@ def minio_program() -> str:
     if named := os.environ.get("MOLDAU_MINIO"):
         return named
     folder = os.path.join(deps.CACHE, f"minio-{VERSION}")
-    tool = next(filter(shutil.which, ("micromamba", "mamba", "conda")), None)
+    tool = deps.conda_tool()
     if not tool and (installed := shutil.which("minio")):
         return installed
     with deps.once(folder) as fill:
         if fill:
             if not tool:
                 raise deps.Missing("MinIO is not installed. Put minio or micromamba on the PATH, or set MOLDAU_MINIO.")
-            with tempfile.TemporaryDirectory(dir=folder) as scratch:
-                result = run([tool, "create", "--yes", "--quiet", "--prefix", f"{scratch}/all", "--override-channels",
-                              "--channel", "conda-forge", f"minio-server={VERSION}"], timeout=600, ok=False,
-                             env={"CONDA_PKGS_DIRS": f"{scratch}/packages"})
-                if result.status:
-                    raise deps.Missing(f"{tool} cannot install MinIO from conda-forge: {result.err[-500:]}")
-                os.rename(f"{scratch}/all/bin/minio", f"{folder}/minio")
+            try:
+                deps.conda_programs(folder, ["minio"], f"minio-server={VERSION}")
+            except RuntimeError as error:
+                raise deps.Missing(f"{tool} cannot install MinIO from conda-forge: {str(error)[-500:]}") from error
     return f"{folder}/minio"
 
 
@@ -111,10 +108,10 @@ class Minio(Process):
                 headers: Mapping[str, str] | None = None) -> tuple[int, bytes]:
         host, path = f"127.0.0.1:{self.port}", urllib.parse.quote(f"/{self.bucket}/{key}")
         encoded = urllib.parse.urlencode(sorted((query or {}).items()), quote_via=urllib.parse.quote)
-        connection = http.client.HTTPConnection(host, timeout=90)
+        connection = http.client.HTTPConnection(host, timeout=scaled(90))
         if self.ca_file:
             context = ssl.create_default_context(cafile=self.ca_file)
-            connection = http.client.HTTPSConnection(host, timeout=90, context=context)
+            connection = http.client.HTTPSConnection(host, timeout=scaled(90), context=context)
         try:
             connection.request(method, f"{path}?{encoded}".rstrip("?"), body,
                                {**signed_headers(method, host, path, encoded), **(headers or {})})

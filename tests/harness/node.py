@@ -12,6 +12,7 @@ from typing import Any
 from harness.deps import CLIENTS
 from harness.ports import free_port
 from harness.process import Process, kill_sessions, run
+from harness.sanitizer import scaled
 
 Settings = Mapping[str, Any]
 
@@ -58,7 +59,7 @@ class MoldauNode(Node):
         self.http_port = http_port or free_port()
 
     def get(self, path: str, timeout: float = 5) -> str:
-        with urllib.request.urlopen(f"http://127.0.0.1:{self.http_port}{path}", timeout=timeout) as response:
+        with urllib.request.urlopen(f"http://127.0.0.1:{self.http_port}{path}", timeout=scaled(timeout)) as response:
             return response.read().decode()
 
     def metric(self, name: str, label: str = "") -> float:

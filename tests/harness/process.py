@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from harness.checks import Failed
+from harness.sanitizer import TIMEOUT_FACTOR, scaled
 from harness.wait import poll, until
 
 _LIBC = ctypes.CDLL(None)
@@ -59,11 +60,12 @@ def run(
         stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, errors="replace", cwd=cwd, start_new_session=True,
         env={**os.environ, **(env or {})})
     try:
-        out, err = process.communicate(stdin, timeout=timeout)
+        out, err = process.communicate(stdin, timeout=scaled(timeout))
     except subprocess.TimeoutExpired:
         os.killpg(process.pid, signal.SIGKILL)
         out, err = process.communicate()
-        raise Failed(f"it did not exit in {timeout} s\n" + Result(command, "killed", out, err).text()) from None
+        killed = Result(command, "killed", out, err)
+        raise Failed(f"it did not exit in {scaled(timeout):g} s\n{killed.text()}") from None
     result = Result(command, process.returncode, out, err)
     if ok and process.returncode:
         raise CommandFailed("failed\n" + result.text())
@@ -120,7 +122,7 @@ def kill_sessions(leaders: Iterable["subprocess.Popen[Any]"]) -> None:
 
     until("the killed processes exit", 30, lambda: not kill_members(), every=0.01)
     for leader in living.values():
-        leader.wait(30)
+        leader.wait(scaled(30))
 
 
 def kill_all() -> None:
@@ -187,9 +189,10 @@ class Process:
             return is_ready
 
         spent = 0 if self.was_ready else time.monotonic() - self.launched_at
-        if not poll(self.ready_within - spent, probe, bool, lambda waited: self.pause_between_probes(spent + waited)):
+        left = self.ready_within - spent / TIMEOUT_FACTOR  # poll scales it.
+        if not poll(left, probe, bool, lambda waited: self.pause_between_probes(spent + waited)):
             self.kill()
-            raise StartFailed(f"{self.name} was not ready in {self.ready_within} s:\n{self.log()[-3000:]}")
+            raise StartFailed(f"{self.name} was not ready in {scaled(self.ready_within):g} s:\n{self.log()[-3000:]}")
         self.was_ready = True
         return time.monotonic() - self.launched_at
 
@@ -204,7 +207,7 @@ class Process:
         self.process.terminate()
         status: int | str
         try:
-            status = self.process.wait(within)
+            status = self.process.wait(scaled(within))
         except subprocess.TimeoutExpired:
             self.kill()
             status = "killed: it did not exit"
@@ -213,7 +216,7 @@ class Process:
     def kill(self) -> None:
         if self.alive():
             self.process.kill()
-            self.process.wait(30)
+            self.process.wait(scaled(30))
 
     def restart(self) -> float:
         self.stop()

@@ -8,6 +8,7 @@ import time
 
 from harness.checks import check
 from harness.process import run
+from harness.sanitizer import scaled
 from harness.wait import seconds_until
 
 PAUSE = 3  # seconds until the next one's turn: a group that moves with each restart would never come to rest
@@ -30,7 +31,7 @@ class Rolling:
 
     def __exit__(self, *_):
         self.ended.set()
-        self.thread.join(3 * TIMEOUT)
+        self.thread.join(scaled(3 * TIMEOUT))
 
     def await_end(self):
         """Ends the restarts when every broker had its turn, with all of them up and in sync."""

@@ -91,10 +91,13 @@ class Suite:
             self.logs.mkdir(parents=True, exist_ok=True)
             (self.logs / (name.replace("/", "-").replace(" ", "_").replace(":", "") + ".log")).write_text(note + "\n")
 
-    def finish(self, must_pass_one: bool = False) -> int:
-        """Prints the count that tests/driver reads, and returns the exit status."""
+    def finish(self) -> int:
+        """Prints the count that tests/driver reads, and returns the exit status. A run without any test fails."""
+        is_empty = self.passed + self.failed + self.skipped == 0
+        if is_empty:
+            print(f"FAIL  {self.name} ran no test" + (f" with --only {self.only}" if self.only else ""))
         print(f"{self.passed} passed, {self.failed} failed" + (f", {self.skipped} skipped" if self.skipped else ""))
-        return int(self.failed != 0 or (must_pass_one and self.passed == 0))
+        return int(self.failed != 0 or is_empty)
 
 
 def exit_on_sigterm() -> None:

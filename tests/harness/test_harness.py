@@ -1,14 +1,17 @@
 """Tests of the harness, with shell scripts in place of nodes. `./dev test driver` runs them, each in a new folder."""
 
+import concurrent.futures
 import contextlib
 import io
 import re
 import socket
+import sys
 
+from harness import deps
 from harness.checks import Failed, check, equal
 from harness.implicit_acks import with_all_offsets
 from harness.ports import Allocator, free_port
-from harness.process import Process, StartFailed, has_exited, kill_all
+from harness.process import Process, StartFailed, has_exited, kill_all, run
 from harness.suite import Suite
 from harness.tree import ROOT
 from harness.wait import TimedOut, retry_while, until, until_equal
@@ -119,6 +122,46 @@ def test_a_suite_counts_and_cleans_up(folder):
     equal(out.getvalue().splitlines()[-1], "1 passed, 1 failed", "the count")
     equal((folder / "bad.log").read_text(), "one: got 1, want 2\n", "the report")
     check(not script.alive(), "the process has outlived its test")
+
+
+def test_a_suite_without_a_test_fails(_):
+    suite = Suite("harness", only="mistyped")
+    with contextlib.redirect_stdout(io.StringIO()) as out:
+        equal([suite.run("good", lambda: None), suite.finish()], [None, 1], "the result and the exit status")
+    equal(out.getvalue(), "FAIL  harness ran no test with --only mistyped\n0 passed, 0 failed\n", "the output")
+
+
+def test_a_download_is_repeated_a_few_times(folder):
+    def succeed_at(attempt):
+        script = f"echo >> {attempt}; test $(wc -l < {attempt}) = {attempt} && echo done"
+        return deps.retried(lambda: deps.call("sh", "-c", script, cwd=folder), pauses=(0, 0))
+
+    with contextlib.redirect_stderr(io.StringIO()):
+        equal(succeed_at(3), "done\n", "the output of the last attempt")
+        message_of(RuntimeError, lambda: succeed_at(4))
+
+
+def test_a_cached_folder_is_filled_once_and_never_by_half(folder):
+    def fill(name):
+        with deps.once(str(folder / "cached")) as is_empty:
+            if is_empty:
+                (folder / "cached" / name).touch()
+                check(name != "half", "interrupted")
+        return [path.name for path in (folder / "cached").glob("[!.]*")]
+
+    message_of(Failed, lambda: fill("half"))
+    with concurrent.futures.ThreadPoolExecutor(8) as pool:
+        seen = list(pool.map(fill, "abcdefgh"))
+    check(len(seen[0]) == 1 and seen == [seen[0]] * 8, f"the callers saw {seen}")
+
+
+def test_the_environment_sets_the_seed_and_the_timeouts(_):
+    script = "from harness import sanitizer, seed; print(seed.default_seed(), sanitizer.scaled(2));"
+    script += "sanitizer.check_memory(2, 1, 'the memory')"
+    for name, want in ("", ("7 2\n", 1)), ("tsan", ("7 10\n", 0)):
+        result = run([sys.executable, "-c", script], ok=False, cwd=ROOT / "tests",
+                     env={"MOLDAU_SEED": "7", "MOLDAU_SANITIZER": name})
+        equal((result.out, result.status), want, f"the output and the status with the sanitizer {name!r}")
 
 
 def test_only_scripts_set_the_import_path(_):

@@ -1,10 +1,13 @@
-"""Waits for a condition. Most tests need only `until`. Every function here is built on the one loop in `poll`."""
+"""Waits for a condition. Most tests need only `until`. Every function here is built on the one loop in `poll`.
+
+Under a sanitizer, every wait gets a multiple of its time."""
 
 import time
 from collections.abc import Callable, Container
 from typing import Any, TypeVar
 
 from harness.checks import Failed, equal
+from harness.sanitizer import scaled
 
 T = TypeVar("T")
 # A pause is a number of seconds, or a function that computes them from the seconds that have passed.
@@ -39,7 +42,7 @@ def until(
 
     if result := poll(within, attempt, bool, every):
         return result
-    raise TimedOut(f"{what}: not within {within:g} s{last_error}" + (f"\n{explain()}" if explain else ""))
+    raise TimedOut(f"{what}: not within {scaled(within):g} s{last_error}" + (f"\n{explain()}" if explain else ""))
 
 
 def seconds_until(what: str, within: float, condition: Callable[[], object], **options: Any) -> float:
@@ -64,6 +67,6 @@ def poll(within: float, read: Callable[[], T], is_final: Callable[[T], object], 
     began = time.monotonic()
     while True:
         value = read()
-        if is_final(value) or (elapsed := time.monotonic() - began) >= within:
+        if is_final(value) or (elapsed := time.monotonic() - began) >= scaled(within):
             return value
         time.sleep(every(elapsed) if callable(every) else every)

@@ -6,6 +6,8 @@ import struct
 import time
 import zlib
 
+from harness.sanitizer import scaled
+
 
 class Closed(Exception):
     """The node closed the connection."""
@@ -33,7 +35,7 @@ def frame(key, version, body, correlation=1, client="wire"):
 
 class Connection:
     def __init__(self, node, timeout=20):
-        self.socket = socket.create_connection(("127.0.0.1", node.port), timeout)
+        self.socket = socket.create_connection(("127.0.0.1", node.port), scaled(timeout))
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self.port = self.socket.getsockname()[1]
         self.correlation = 0
@@ -78,7 +80,7 @@ class Connection:
 
     def closed_within(self, seconds):
         """True if the node closes the connection, and sends nothing before that."""
-        self.socket.settimeout(seconds)
+        self.socket.settimeout(scaled(seconds))
         try:
             return self.socket.recv(1) == b""
         except ConnectionError:

@@ -36,7 +36,7 @@ def main() -> int:
                 ]
                 tests += [(f"{path.stem[5:]}: {name}", functools.partial(test, world)) for name, test in found]
         suite.run_all(tests, at_once=2)
-    return suite.finish(must_pass_one=True)
+    return suite.finish()
 
 
 if __name__ == "__main__":

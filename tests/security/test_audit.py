@@ -12,6 +12,7 @@ import urllib.request
 from harness.checks import check, equal
 from harness.cluster import Cluster
 from harness.process import run
+from harness.sanitizer import scaled
 from harness.wait import until
 from security import keys
 from security.peer import Peer, disconnects, records, tls
@@ -320,6 +321,6 @@ def test_no_name_breaks_the_metrics_the_log_or_a_terminal(world):
 
 def page(node):
     with urllib.request.urlopen(
-        f"http://127.0.0.1:{node.node.http_port}/metrics", timeout=10
+        f"http://127.0.0.1:{node.node.http_port}/metrics", timeout=scaled(10)
     ) as answer:
         return answer.read().decode()

@@ -13,6 +13,7 @@ from harness.dev import MoldauCluster
 from harness.kafka_tools import Tools
 from harness.ports import free_port
 from harness.process import run
+from harness.sanitizer import scaled
 from security.peer import Peer, disconnects, tls
 
 
@@ -102,7 +103,7 @@ def test_one_node_with_our_commands(world):
 
 def status_of(url):
     try:
-        with urllib.request.urlopen(url, timeout=10) as answer:
+        with urllib.request.urlopen(url, timeout=scaled(10)) as answer:
             return answer.status
     except urllib.error.HTTPError as error:
         return error.code

@@ -11,6 +11,7 @@ from harness.checks import check, equal
 from harness.cluster import Cluster
 from harness.kafka_tools import Tools
 from harness.process import run
+from harness.sanitizer import scaled
 from harness.wait import until
 from security import keys
 from security.peer import Peer, disconnects, tls
@@ -24,10 +25,10 @@ def get(connection, path, headers=None):
 
 
 def check_http_port(world, port):
-    with contextlib.closing(http.client.HTTPConnection("127.0.0.1", port, timeout=30)) as plain:
+    with contextlib.closing(http.client.HTTPConnection("127.0.0.1", port, timeout=scaled(30))) as plain:
         for path, status in ("/livez", 200), ("/readyz", 200), ("/security", 200), ("/metrics", 400):
             equal(get(plain, path, {"OVER_TLS": "true", "Connection": "close"})[0], status, f"{path} without TLS")
-    secured = http.client.HTTPSConnection("127.0.0.1", port, timeout=30, context=tls(world.ca))
+    secured = http.client.HTTPSConnection("127.0.0.1", port, timeout=scaled(30), context=tls(world.ca))
     with contextlib.closing(secured):
         equal(get(secured, "/readyz"), (200, "ok\n"), "/readyz over TLS")
         check('certificate="HTTP port"' in get(secured, "/metrics")[1], "the metrics lack the certificate")

@@ -41,7 +41,7 @@ def main() -> int:
         for path in sorted(Path(__file__).parent.glob("test_*.py")):
             module = importlib.import_module(f"tiered.{path.stem}")
             getattr(module, path.stem.replace("test_", "run_", 1))(suite, sites)
-    return suite.finish(must_pass_one=True)
+    return suite.finish()
 
 
 if __name__ == "__main__":

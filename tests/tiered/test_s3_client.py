@@ -17,6 +17,7 @@ from harness.checks import check, equal
 from harness.minio import ACCESS_KEY, REGION, SECRET_KEY, Minio, TieredSites
 from harness.ports import free_port
 from harness.process import run, spawn
+from harness.sanitizer import sanitizer_variables
 from harness.suite import Suite
 from harness.wait import until
 
@@ -32,7 +33,8 @@ class Client:
     def __init__(self, sites: TieredSites, endpoint: str, variables: Mapping[str, str] = KEYS, **options: Any) -> None:
         options = {"bucket": "moldau", "endpoint": endpoint, **options}
         self.process = spawn([sites.binaries / "s3-client", *(f"{name}={value}" for name, value in options.items())],
-                             stdin=subprocess.PIPE, stdout=subprocess.PIPE, encoding="utf-8", env=dict(variables))
+                             stdin=subprocess.PIPE, stdout=subprocess.PIPE, encoding="utf-8",
+                             env={**sanitizer_variables(), **variables})
 
     def attempt(self, *words: object) -> list[str]:
         assert self.process.stdin and self.process.stdout
