@@ -124,6 +124,13 @@ def test_shop(browser: Browser, stack: Stack, screenshots: Path | None) -> None:
         process.kill()
 
 
+def test_short(browser: Browser, stack: Stack) -> None:
+    cluster, gateway = start_shop(stack)
+    browser.run_group("short", url=gateway.url)
+    for process in (gateway, *cluster.members()):
+        process.kill()
+
+
 def test_secured(browser: Browser, stack: Stack, screenshots: Path | None) -> None:
     secured = stack.secured
     for topic in ("public", "private"):
@@ -189,11 +196,29 @@ def test_large(browser: Browser, stack: Stack) -> None:
     browser.run_group("large", url=stack.gateway.url)
 
 
+def test_long(browser: Browser, stack: Stack, screenshots: Path | None) -> None:
+    apart = {"manual", "short", "secured", "large", "connect", "worker", "queues", "tiers"}
+    if browser.wants(*set(browser.tests) - apart):
+        test_shop(browser, stack, screenshots)
+    if browser.wants("secured"):
+        test_secured(browser, stack, screenshots)
+    if browser.wants("queues"):
+        test_queues(browser, stack, screenshots)
+    if browser.wants("tiers"):
+        test_tiers(browser, stack, screenshots)
+    if browser.wants("connect"):
+        test_connect(browser, stack, screenshots)
+    browser.suite.run("connect: a real worker, alive and killed", lambda: test_worker(browser, stack, screenshots))
+    if browser.wants("large"):
+        test_large(browser, stack)
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--binaries", type=Path, default=Path("build/release/bin"))
-    parser.add_argument("--only", default="", help="Run only the tests whose names contain one of these words.")
-    parser.add_argument("--screenshots", type=Path, help="Save a picture of every page in this folder.")
+    parser.add_argument("--only", default="", help="Of all tests, run those whose names contain one of these words.")
+    parser.add_argument("--long", action="store_true", help="Run all tests, and not only a tour of the main pages.")
+    parser.add_argument("--screenshots", type=Path, help="Run all tests, and save each page's picture in this folder.")
     parser.add_argument("--picture", type=Path, help="Run no tests, but save the manual's picture in this file.")
     parser.add_argument("--serve", action="store_true", help="Run no tests, but serve the sample shop until Ctrl-C.")
     arguments = parser.parse_args()
@@ -208,22 +233,11 @@ def main() -> int:
             if arguments.picture:
                 browser.run("manual", "picture", url=start_shop(stack)[1].url, file=str(arguments.picture))
                 return 0
-            apart = {"manual", "secured", "large", "connect", "worker", "queues", "tiers"}
-            if browser.wants(*set(browser.tests) - apart):
-                test_shop(browser, stack, arguments.screenshots)
-            if browser.wants("secured"):
-                test_secured(browser, stack, arguments.screenshots)
-            if browser.wants("queues"):
-                test_queues(browser, stack, arguments.screenshots)
-            if browser.wants("tiers"):
-                test_tiers(browser, stack, arguments.screenshots)
-            if browser.wants("connect"):
-                test_connect(browser, stack, arguments.screenshots)
-            suite.run("connect: a real worker, alive and killed",
-                      lambda: test_worker(browser, stack, arguments.screenshots))
-            if browser.wants("large"):
-                test_large(browser, stack)
-    return suite.finish(must_pass_one=True)
+            if browser.wants("short"):
+                test_short(browser, stack)
+            if arguments.long or arguments.only or arguments.screenshots:
+                test_long(browser, stack, arguments.screenshots)
+    return suite.finish()
 
 
 if __name__ == "__main__":

@@ -42,14 +42,38 @@ export const TOUR = {
   unknown: ["nowhere", "no page with this address"],
 };
 
+async function visit(tab, name) {
+  const [route, text, ...buttons] = TOUR[name];
+  await tab.open(route);
+  for (const button of buttons) await tab.press(button);
+  await tab.sees(text);
+}
+
 async function tour(tab) {
-  for (const [name, [route, text, ...buttons]] of Object.entries(TOUR)) {
-    await tab.open(route);
-    for (const button of buttons) await tab.press(button);
-    await tab.sees(text);
+  for (const name of Object.keys(TOUR)) {
+    await visit(tab, name);
     await tab.audit(name);
   }
 }
+
+const MAIN_PAGES = ["overview", "brokers", "reassignments", "no_links", "topics", "record", "partitions", "configs",
+  "groups", "group", "schemas", "subject", "no_connect", "users", "acls"];
+
+const short = {
+  async "the main pages show the shop"(tab) {
+    for (const name of MAIN_PAGES) await visit(tab, name);
+  },
+
+  async "a topic is created, written and read"(tab) {
+    await tab.open("topics");
+    await tab.act("Create topic", { Name: "toured" }, "Create");
+    await tab.open("topics/toured");
+    await tab.act("Produce", { Key: "greeting", Value: "hello" }, "Produce");
+    await tab.open("topics/toured");
+    await tab.hasColumn("Records", "Key", ["greeting"]);
+    await tab.audit("toured");
+  },
+};
 
 const pages = {
   "every page is accessible in both themes": tour,
@@ -183,4 +207,4 @@ const manual = {
   },
 };
 
-export const groups = { pages, degraded, large, manual };
+export const groups = { short, pages, degraded, large, manual };
