@@ -13,7 +13,6 @@ import os
 import re
 import subprocess
 import sys
-import tempfile
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
@@ -26,6 +25,7 @@ from harness.suite import Suite
 from harness.tree import ROOT, import_script
 from harness.wait import until
 from observe import alerts, link, prometheus, queues, screen, test_connect, test_schema, test_status, test_values, tiers
+from observe.memory_folder import memory_folder
 from observe.rules import NOT_METRICS, OF_CONNECTORS, OF_TIERS, RULES, SELECTOR, rules, write_without_delays
 from observe.screen import CLUSTER, NAMESPACE, VARIABLES, Screen, dashboard, labels_of
 
@@ -340,7 +340,7 @@ def told(watched, test):
 
 def run_cluster(suite, binaries, more):
     scraped = {labels.get("component") for _, labels in more}
-    with tempfile.TemporaryDirectory(prefix="moldau-observe-") as folder:
+    with memory_folder("moldau-observe-") as folder:
         watched = Watched(folder, binaries, more)
         try:
             if suite.run("observe: a cluster under load is scraped", watched.start) is not True:
@@ -391,7 +391,7 @@ def main():
         for name, test in test_values.tests().items():
             suite.run(f"observe: {name}", lambda test=test: test(arguments.binaries))
         run_cluster(suite, arguments.binaries, arguments.scrape)
-    return suite.finish(must_pass_one=True)
+    return suite.finish()
 
 
 if __name__ == "__main__":

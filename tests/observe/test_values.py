@@ -12,6 +12,7 @@ from harness.checks import equal
 from harness.dev import Dev
 from harness.wait import until, until_equal
 from observe import prometheus, screen
+from observe.memory_folder import memory_folder
 from observe.screen import Screen
 
 GROUPS = ("a", "b", "c", "d", "e", "f")
@@ -60,7 +61,7 @@ class Scraped(Dev):
 
 @contextlib.contextmanager
 def running(binaries, *shape):
-    with tempfile.TemporaryDirectory(prefix="moldau-truth-") as folder:
+    with memory_folder("moldau-truth-") as folder:
         settings = {"moldau.reactors": 1, "offsets.topic.num.partitions": 10}
         dev = Scraped(folder, os.path.join(binaries, "moldau"), settings, flags=shape)
         try:
