@@ -199,15 +199,20 @@ def version_is_the_release():
 
 def rights_are_least(chart):
     """No Secrets but past the guard, no wildcards, nothing executed in Pods; and in the namespaced mode nothing beyond the namespaces."""
+    roles = secret_rules = 0
     for case in CASES:
         for name, document in documents(chart.case(case)).items():
             if "Role/" not in name:
                 continue
+            roles += 1
             for word in ('"*"', "'*'", "[*]", "pods/exec", "pods/attach", "escalate", "impersonate", "bind,"):
                 check(word not in document, f"{case}: {name} has {word}")
             for verbs in re.findall(r"resources: .*secrets.*\n +verbs: (.*)", document):
                 equal((name.split("/")[1], verbs), ("moldau", "[create, patch, delete]"), f"{case}: rights to Secrets")
+                secret_rules += 1
+    check(roles and secret_rules, f"{roles} roles and {secret_rules} rules for Secrets were found")
     namespaced = documents(chart.case("namespaced"))
+    check(any(name.startswith("Role/") for name in namespaced), "no Role in the namespaced mode")
     check(not any(name.startswith("ClusterRole") for name in namespaced), "a ClusterRole in the namespaced mode")
 
 
@@ -247,12 +252,15 @@ def connect_images(chart: Chart) -> None:
 
 def boards_and_rules_arrive(chart):
     text = documents(chart.case("full"))
-    for path in glob.glob(os.path.join(CHART, "dashboards/*.json")):
+    dashboards = glob.glob(os.path.join(CHART, "dashboards/*.json"))
+    check(dashboards, "the chart has no dashboard")
+    for path in dashboards:
         name = os.path.basename(path)[:-5]
         document = text[f"ConfigMap/moldau-dashboard-{name}"]
         body = document.split(f"moldau-{name}.json: |-\n", 1)[1]
         equal(json.loads(body), json.loads(read(path)), f"dashboard {name} in its ConfigMap")
     alerts = re.findall(r"alert: (\w+)", read(os.path.join(CHART, "alerts/moldau.yaml")))
+    check(alerts, "the chart has no alert")
     equal(sorted(re.findall(r"alert: (\w+)", text["PrometheusRule/moldau"])), sorted(alerts), "alerts of the PrometheusRule")
     check("{{ $labels.pod }}" in text["PrometheusRule/moldau"], "Helm ate Prometheus' templates")
     without_base = chart.render("--set", "metrics.prometheusRule.enabled=true")
@@ -279,9 +287,12 @@ def reference_is_current():
 
 def samples_are_named():
     """What NOTES and the documentation tell people to apply is there."""
+    count = 0
     for path in (os.path.join(CHART, "templates/NOTES.txt"), os.path.join(ROOT, "docs/operations/kubernetes.md"), os.path.join(ROOT, "README.md")):
         for named in re.findall(r"manifests/[\w./-]*\w", read(path)):
             check(os.path.exists(os.path.join(ROOT, named)), f"{os.path.relpath(path, ROOT)} names {named}, which is not there")
+            count += 1
+    check(count, "no sample is named")
 
 
 def main():
@@ -302,7 +313,7 @@ def main():
               ("install.yaml is current", lambda: install_is_current(chart))]
     for name, test in tests:
         suite.run(f"chart: {name}", test)
-    return suite.finish(must_pass_one=True)
+    return suite.finish()
 
 
 if __name__ == "__main__":

@@ -39,6 +39,19 @@ def check_pages(pages, problems_of, mistakes):
     no_problems([problem for page in pages for problem in problems_of(page)])
 
 
+def check_selection(pages, files):
+    """A check of the pages would also pass if they had nothing of what it looks for."""
+    check("README.md" in files, "the files of the repository were not found")
+    for what, find in [("links", test_links.targets), ("command lines", test_commands.command_lines),
+                       ("resources", test_resources.documents), ("inline code", Page.spans)]:
+        check(any(list(find(page)) for page in pages), f"no page has {what}")
+    check(local_pages(pages), "no page has steps to run")
+
+
+def local_pages(pages):
+    return [page for page in pages if page.steps() and page.name != "docs/guide/tutorial.md"]
+
+
 def check_source(files):
     check(test_links.missing_pages("a.cc", "see docs/gone.md"), "a missing page is not noticed")
     no_problems([problem for name in files
@@ -46,6 +59,7 @@ def check_source(files):
 
 
 def check_help(moldau):
+    check(test_commands.help_of(moldau, ()).commands, "the help lists no command")
     no_problems([problem for path, known in test_commands.all_helps(moldau)
                  for problem in test_words.private_words(Page(" ".join(["moldau", *path, "--help"]), known.text))])
 
@@ -58,12 +72,12 @@ def check_output_matching():
 
 def run_all(suite, binaries):
     moldau, pages, files = os.path.join(binaries, "moldau"), all_pages(), test_links.tracked_files()
+    suite.run("docs: the checks have something to check", lambda: check_selection(pages, files))
     for name, problems_of, mistakes in page_checks(moldau, files):
         suite.run(f"docs: {name}", functools.partial(check_pages, pages, problems_of, mistakes))
     suite.run("docs: every page can be reached from the README", lambda: no_problems(test_links.unreachable(pages)))
     suite.run("docs: pages that the source names", lambda: check_source(files))
     suite.run("docs: vocabulary of the help", lambda: check_help(moldau))
     suite.run("docs: comparing output", check_output_matching)
-    for page in pages:
-        if page.steps() and page.name != "docs/guide/tutorial.md":
-            suite.run(f"docs: steps of {page.name}", functools.partial(test_steps.run_steps, page, binaries))
+    for page in local_pages(pages):
+        suite.run(f"docs: steps of {page.name}", functools.partial(test_steps.run_steps, page, binaries))
