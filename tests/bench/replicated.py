@@ -24,7 +24,7 @@ from harness.checks import Failed, check
 from harness.cluster import Cluster
 from harness.node import new_cluster_id
 from harness.ports import free_port
-from harness.process import cpu_seconds, kill_all
+from harness.process import cpu_seconds, kill_sessions
 from harness.suite import exit_on_sigterm
 from harness.tree import ROOT
 from harness.wait import until
@@ -108,10 +108,11 @@ class MoldauCluster:
         return pages.probe(self.groups[0], self.folder)
 
     def end(self):
-        kill_all()
+        kill_sessions(member.popen for member in self.cluster.members() if member.popen)
         for group in self.groups:
             if group:
                 group.remove()
+        self.groups = []
 
 
 def cpu_s(pids):

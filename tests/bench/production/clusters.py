@@ -1,8 +1,9 @@
 """The three clusters that `./dev bench production` compares. All traffic of clients and between nodes uses TLS.
 
-Each broker also accepts plaintext on one port, which only readiness probes and CreateTopics use."""
+Each broker also accepts plaintext on one port, which only readiness probes, CreateTopics and DeleteTopics use."""
 
 import os
+import struct
 import time
 from collections.abc import Sequence
 from pathlib import Path
@@ -16,6 +17,9 @@ from harness.wait import until
 from security import keys
 
 REPLICAS = 3
+DELETE_TOPICS = 20
+# By default, the files of a deleted topic would stay for a minute, and be removed during another measurement.
+PROMPT_DELETION = {"log.segment.delete.delay.ms": 1000}
 
 
 class Certificates:
@@ -60,6 +64,15 @@ class Cluster:
         equal(error, 0, f"the error of CreateTopics for {topic}")
         until(f"{topic} has leaders", 120, lambda: all(nodes.Measured.serves(b, topic) for b in self.plaintext))
 
+    def delete(self, topic: str) -> None:
+        """Returns when the topic's directories are gone."""
+        request = wire.array([wire.string(topic)]) + struct.pack(">i", 60_000)
+        with wire.Connection(self.plaintext[0], timeout=120) as connection:
+            error, = struct.unpack(">h", connection.ask(DELETE_TOPICS, 1, request)[-2:])
+        equal(error, 0, f"the error of DeleteTopics for {topic}")
+        until(f"the files of {topic} are gone", 120, lambda: not any(
+            name.startswith(f"{topic}-") for node in self.plaintext for name in os.listdir(node.logs)))
+
     def evict(self, topic: str) -> None:
         """Writes the topic's segments to the disk, and removes them from the page cache."""
         for path in self.folder.glob(f"**/{topic}-[0-9]*/*.log"):
@@ -103,6 +116,7 @@ class Kafka(Replicated):
                 "ssl.keystore.location": certificates.server / "both.pem",
                 "ssl.truststore.type": "PEM",
                 "ssl.truststore.location": certificates.ca / "ca.crt",
+                **PROMPT_DELETION,
             }
 
         self.inner = replicated.KafkaCluster(str(folder), deps.kafka_lib(False), control, settings_of)
@@ -119,7 +133,7 @@ class Moldau(Replicated):
             member.settings["moldau.node.tls.location"] = certificates.of_node(member.name)
         for broker, port in zip(self.inner.cluster.brokers, self.tls_ports, strict=True):
             broker.settings["listeners"] += f",SSL://127.0.0.1:{port}"
-            broker.settings["ssl.keystore.location"] = certificates.server
+            broker.settings |= {"ssl.keystore.location": certificates.server, **PROMPT_DELETION}
 
 
 class Floor(Cluster):
@@ -129,14 +143,22 @@ class Floor(Cluster):
         more = [certificates.server, *self.tls_ports]
         self.plaintext = [nodes.Floor(str(folder / str(port)), control, str(binaries / "bench_floor"), port, more)
                           for port in self.tls_ports]
+        self.files: dict[str, set[Path]] = {}
 
     def start(self) -> None:
         for node in self.plaintext:
             node.start()
 
     def create(self, topic: str, partitions: int) -> None:
+        before = set(self.folder.glob("*/*.log"))
         for node in self.plaintext:
             node.create_topic(topic, partitions)
+        self.files[topic] = set(self.folder.glob("*/*.log")) - before
+
+    def delete(self, topic: str) -> None:
+        """The program cannot delete topics and keeps their files open, so only truncating them frees the disk."""
+        for path in self.files.pop(topic):
+            os.truncate(path, 0)
 
     def pids(self) -> list[int]:
         return [node.process.pid for node in self.plaintext]

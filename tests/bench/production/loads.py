@@ -2,11 +2,12 @@
 
 import contextlib
 import json
+import os
 import signal
 import subprocess
 import time
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
@@ -22,6 +23,9 @@ SIZE = 1024
 BULK_PARTITIONS, SMALL_PARTITIONS, IDLE_PARTITIONS = 30, 100, 10_000
 BULK_RECORDS = 600_000
 TAIL_RECORDS = 200_000  # These fit into the page cache of a broker's cgroup.
+TAIL_PASSES = 6
+BACKLOG_RECORDS = pages.CYCLE // SIZE
+FIRST_RECORDS = 1000
 DURABLE = ("acks=all", "enable.idempotence=true")
 # Memory that a virtual machine touches for the first time is expensive, so the producer's queue is short.
 BULK = (*DURABLE, "queue.buffering.max.kbytes=65536")
@@ -38,7 +42,25 @@ class Client:
     binaries: Path
     certificates: Certificates
     seconds: float
-    profiles: Path | None
+    profiles: Path | None = None
+    created: int = 0
+    topics: dict[str, list[str]] = field(default_factory=dict)  # By workload, the newest last.
+
+    def new_topic(self, workload: str, partitions: int) -> str:
+        self.created += 1
+        topic = f"{workload}-{self.created}"
+        self.cluster.create(topic, partitions)
+        self.topics.setdefault(workload, []).append(topic)
+        return topic
+
+    def settle(self, kept: int = 1) -> None:
+        """Frees the disk, and leaves no dirty pages for the kernel to write during the next load.
+
+        Each workload keeps its newest topic, so that the next load reuses that topic's pages in the broker's cgroup."""
+        for topics in self.topics.values():
+            while len(topics) > kept:
+                self.cluster.delete(topics.pop(0))
+        os.sync()
 
     def tls(self) -> tuple[str, str]:
         return "security.protocol=ssl", f"ssl.ca.location={self.certificates.ca}/ca.crt"
@@ -66,16 +88,12 @@ class Client:
             figures["rate"] = figures["records"] / figures["seconds"]
 
 
-def warm_up(client: Client) -> None:
-    """Afterwards the brokers reuse the pages of their cgroups, and the JVMs have compiled the path of a record."""
-    client.cluster.create("warm", BULK_PARTITIONS)
-    client.load("produce", "warm", BULK, "--records", pages.CYCLE // SIZE)
-
-
 def bulk(client: Client) -> Figures:
-    client.cluster.create("bulk", BULK_PARTITIONS)
+    topic = client.new_topic("bulk", BULK_PARTITIONS)
+    # Once every partition has acknowledged a record, all followers are fetching the new topic.
+    client.load("produce", topic, DURABLE, "--records", FIRST_RECORDS, "--keys", FIRST_RECORDS)
     with client.measuring("bulk") as figures:
-        figures |= client.load("produce", "bulk", BULK, "--records", BULK_RECORDS)
+        figures |= client.load("produce", topic, BULK, "--warm", FIRST_RECORDS, "--records", BULK_RECORDS)
     return figures
 
 
@@ -85,30 +103,32 @@ def consume(client: Client, topic: str, records: int, passes: int) -> Figures:
 
 
 def tail(client: Client) -> Figures:
-    client.cluster.create("tail", BULK_PARTITIONS)
-    consume(client, "warm", pages.CYCLE // SIZE, 1)  # The JVMs compile the path of a fetch.
-    client.load("produce", "tail", BULK, "--records", TAIL_RECORDS)
+    topic = client.new_topic("tail", BULK_PARTITIONS)
+    client.load("produce", topic, BULK, "--records", TAIL_RECORDS)
     with client.measuring("tail") as figures:
-        figures |= consume(client, "tail", TAIL_RECORDS, 3)
+        figures |= consume(client, topic, TAIL_RECORDS, TAIL_PASSES)
     return figures
 
 
 def catch_up(client: Client) -> Figures:
     """The first pass is not measured, because it reads into pages that the virtual machine has not touched yet."""
-    client.cluster.evict("warm")
-    consume(client, "warm", pages.CYCLE // SIZE, 1)
-    client.cluster.evict("warm")
+    if "catch-up" not in client.topics:
+        client.load("produce", client.new_topic("catch-up", BULK_PARTITIONS), BULK, "--records", BACKLOG_RECORDS)
+    topic, = client.topics["catch-up"]
+    client.cluster.evict(topic)
+    consume(client, topic, BACKLOG_RECORDS, 1)
+    client.cluster.evict(topic)
     with client.measuring("catch-up") as figures:
-        figures |= consume(client, "warm", pages.CYCLE // SIZE, 1)
+        figures |= consume(client, topic, BACKLOG_RECORDS, 1)
     return figures
 
 
 def small(client: Client, name: str, nagle_disabled: str, preload: str = "") -> Figures:
-    client.cluster.create(name, SMALL_PARTITIONS)
+    topic = client.new_topic(name, SMALL_PARTITIONS)
     settings = (*SMALL, f"socket.nagle.disable={nagle_disabled}")
     more = ("--keys", 100_000, "--warm", 1000, "--records", 10**9, "--seconds", client.seconds)
     with client.measuring(name) as figures:
-        figures |= client.load("produce", name, settings, *more, preload=preload)
+        figures |= client.load("produce", topic, settings, *more, preload=preload)
     return figures
 
 
@@ -124,9 +144,9 @@ def small_current(client: Client) -> Figures:
 
 
 def small_java(client: Client) -> Figures:
-    client.cluster.create("small-java", SMALL_PARTITIONS)
+    topic = client.new_topic("small-java", SMALL_PARTITIONS)
     class_path = deps.compiled(deps.kafka_lib(False), "bench-production", str(Path(__file__).parent))
-    command = ["java", "-cp", class_path, "SmallBatches", client.cluster.bootstrap, "small-java",
+    command = ["java", "-cp", class_path, "SmallBatches", client.cluster.bootstrap, topic,
                client.certificates.ca / "ca.crt", client.seconds]
     with client.measuring("small-java") as figures:
         figures |= json.loads(run(command, timeout=300).out.splitlines()[-1])
@@ -134,19 +154,23 @@ def small_java(client: Client) -> Figures:
 
 
 def latency(client: Client) -> Figures:
-    client.cluster.create("latency", BULK_PARTITIONS)
+    topic = client.new_topic("latency", BULK_PARTITIONS)
     more = ["--copy", client.cluster.bootstrap, *(f"--copy-set={each}" for each in client.tls()), "--partitions",
             BULK_PARTITIONS, "--rate", 1000, "--size", SIZE, "--warm-seconds", client.seconds, "--seconds",
             client.seconds]
     with client.measuring("latency") as figures:
-        seen = client.load("lag", "latency", (*DURABLE, "linger.ms=0"), *more)["whole_way"]
+        seen = client.load("lag", topic, (*DURABLE, "linger.ms=0"), *more)["whole_way"]
     return figures | {"p50_ms": seen["p50_us"] / 1e3, "p99_ms": seen["p99_us"] / 1e3}
+
+
+def create_idle_partitions(client: Client) -> None:
+    client.settle(kept=0)
+    for number in range(10):
+        client.cluster.create(f"idle-{number}", IDLE_PARTITIONS // 10)
 
 
 def idle(client: Client) -> Figures:
     """The result is the quietest of six intervals, so that the work after the creation is not counted."""
-    for number in range(10):
-        client.cluster.create(f"idle-{number}", IDLE_PARTITIONS // 10)
     shares = []
     for _ in range(6):
         with client.measuring("idle") as figures:
@@ -163,14 +187,15 @@ def rate(target: float) -> Metric:
     return Metric("rate", "1/s", "records", target, more_is_better=True)
 
 
+IDLE = Workload("idle", "10,000 idle partitions", "", (Metric("cores_percent", "% of a core", "CPU", 0.1),), idle)
 WORKLOADS = (
     Workload("bulk", "produce 1 KiB, 30 partitions", "", (cpu(0.25), rate(2)), bulk),
-    Workload("tail", "consume what was just written", "", (cpu(0.25),), tail),
+    Workload("tail", "consume from the page cache", "", (cpu(0.25),), tail),
     Workload("catch-up", "consume from the disk", "", (cpu(0.25),), catch_up),
     Workload("small-old", "small keyed batches, old librdkafka", "", (rate(3),), small_old),
     Workload("small-current", "small keyed batches, current librdkafka", "", (rate(3),), small_current),
     Workload("small-java", "small keyed batches, Java", "", (rate(3),), small_java),
     Workload("latency", "1,000 records/s with a consumer", "",
              (Metric("p50_ms", "ms", "end-to-end p50", 1), Metric("p99_ms", "ms", "end-to-end p99", 0.3)), latency),
-    Workload("idle", "10,000 idle partitions", "", (Metric("cores_percent", "% of a core", "CPU", 0.1),), idle),
+    IDLE,
 )
