@@ -31,8 +31,8 @@ TopicPlan skip_topic(std::string reason) { return {TopicAction::kSkip, std::move
 TopicPlan plan_mirror(const meta::Topic& here, const ListedTopic& source) {
   if (!is_same_topic(*here.mirror, source.id)) {
     return skip_topic(
-        "The source has deleted the topic and created it again. Delete the mirror to copy the new "
-        "topic.");
+        "The source has deleted the topic and created it again. Run `moldau link failover` "
+        "to keep the old records, or delete the mirror to lose them and copy the new topic.");
   }
   return {TopicAction::kFollow};
 }

@@ -249,8 +249,9 @@ Verdict<void> MirrorUpdates::follow(const meta::Topic& topic, const SourceTopic&
   if (mirror.source_topic_id.is_zero()) mirror.source_topic_id = source_id;
   if (!source_id.is_zero() && source_id != mirror.source_topic_id) {
     return refuse(ErrorCode::kInconsistentTopicId,
-                  "The source has deleted the topic and created it again. Delete the mirror topic "
-                  "to copy the new one.");
+                  "The source has deleted the topic and created it again. Run `moldau link "
+                  "failover` to keep the old records, or delete the mirror to lose them and copy "
+                  "the new topic.");
   }
   if (auto added = add_partitions(topic, source, epoch_above(source), mirror); !added) return added;
   replace_configs(topic.configs, source);
