@@ -1,52 +1,58 @@
 """Compiles files alone, because a batch hides an include that one of its sources lacks.
 
-The files are those that changed last, and the headers that no source includes first. A header that its own source
-includes first is compiled alone whenever that source is."""
+The files are the sources that were edited since the baseline, and the headers that changed or include one that did.
+A source that relied on an include which a header has dropped is found only when everything is checked."""
 
-import os
 import shutil
 import subprocess
 from collections.abc import Iterator
-from pathlib import Path
 
-from compiling import INCLUDE, Passes, Sources, in_parallel, newest_build
-from history import History
+import precompiling
+from baseline import Baseline
+from compiling import Passes, Sources, cpp_files, in_parallel, newest_build
+from result import Result
 
+NAME = "alone: sources and headers compile alone"
 TOOL = "clang++-19"
 WARNINGS = ["-Wall", "-Wextra", "-Werror", "-Wno-missing-field-initializers"]
-# Each file takes about three seconds. `run.py --compiling --all` has no limit.
-CHANGED_MAX = 48
 
 
-def is_included_first(root: str, header: str, files: set[str]) -> bool:
-    stem = header.removesuffix(".h")
-    sources = files & {stem + ".cc", stem + "_test.cc"}
-    return any(INCLUDE.findall(Path(root, source).read_text(encoding="utf-8"))[:1] == [header] for source in sources)
+def problems_of(sources: Sources, passes: Passes, paths: list[str]) -> list[str]:
+    options = [*sources.options, *WARNINGS]
 
-
-def problems_of(sources: Sources, paths: set[str]) -> list[str]:
-    passes = Passes(sources, TOOL, *WARNINGS)
-
-    def compile_alone(path: str) -> list[str]:
-        command = [TOOL, *sources.options, *WARNINGS, "-fsyntax-only", "-xc++", "-"]
+    def first_error(path: str, shared: list[str]) -> str | None:
+        command = [TOOL, *options, *shared, "-fsyntax-only", "-xc++", "-"]
         result = subprocess.run(command, input=f'#include "{path}"\n', capture_output=True, text=True, cwd=sources.root)
-        if result.returncode == 0:
-            passes.add(path)
-            return []
         errors = [line for line in result.stderr.splitlines() if "error:" in line] or [result.stderr.strip()[:200]]
-        return [f"{path}: {errors[0]}"]
+        return errors[0] if result.returncode else None
 
-    return in_parallel(compile_alone, passes.unchecked(paths))
+    def check_file(path: str, shared: list[str]) -> list[str]:
+        error = first_error(path, shared)
+        if error is not None and shared:  # The precompiled header may be at fault, as after an upgrade of a package.
+            error = first_error(path, [])
+        if error is not None:
+            return [f"{path}: {error}"]
+        passes.add(path)
+        return []
+
+    def check_group(group: tuple[frozenset[str], list[str]]) -> list[str]:
+        with precompiling.precompiled(TOOL, options, group[0]) as shared:
+            return [problem for path in group[1] for problem in check_file(path, shared)]
+
+    includes = precompiling.Includes(sources)
+    return sorted(in_parallel(check_group, precompiling.plan({path: includes.of(path) for path in paths})))
 
 
-def check(root: str, files: list[str], everything: bool = False) -> Iterator[tuple[str, list[str] | None]]:
-    """Yields the name of the check and its problems, or None if it cannot run."""
-    name = f"alone: {'all' if everything else 'changed'} sources and headers compile alone"
+def check(root: str, files: list[str], baseline: Baseline) -> Iterator[Result]:
     build = newest_build(root)
     if not shutil.which(TOOL) or build is None:
-        yield name, [f"{TOOL} or a build folder is missing"] if os.environ.get("CI") else None
+        yield Result(NAME, missing=f"it needs {TOOL} and a build")
         return
-    history = History(root, files)
-    paths = {path for path in history.code if path.endswith(".h") and not is_included_first(root, path, history.code)}
-    paths |= {path for path in history.code if path.endswith(".cc")} if everything else set()
-    yield name, problems_of(Sources(root, build), paths | set(history.changed_last(CHANGED_MAX)))
+    sources, covered = Sources(root, build), cpp_files(files)
+    paths = covered
+    if baseline.has_settings("tests/lint/alone.py", WARNINGS):
+        paths = {path for path in covered if not baseline.is_same([path])}
+        paths |= sources.affected({path for path in covered if path.endswith(".h")}, baseline)
+    passes = Passes(sources, TOOL, *WARNINGS)
+    unchecked = passes.unchecked(paths)
+    yield Result(NAME, problems_of(sources, passes, unchecked), len(covered), len(unchecked))

@@ -12,8 +12,27 @@ from collections.abc import Callable, Iterable
 from pathlib import Path
 from typing import TypeVar
 
+from baseline import Baseline
+
 INCLUDE = re.compile(r'^\s*#\s*include\s*"([^"]+)"', re.M)
 Item = TypeVar("Item")
+
+
+def cpp_files(files: list[str]) -> set[str]:
+    return {path for path in files if path.endswith((".cc", ".h")) and "testdata/" not in path}
+
+
+def generator_inputs(root: str, header: str) -> list[str]:
+    """Returns patterns for the files from which the build makes a header. If it is not known here, all files match."""
+    if header == "proto/levels.pb.h":
+        return ["proto/levels.py", "proto/records.proto"]
+    if header.endswith(".pb.h"):
+        return [header.removesuffix(".pb.h") + ".proto"]
+    if header.startswith("common/wire/"):
+        name = re.sub(r"_(request|response|key|value)$", "", Path(header).stem)
+        schemas = glob.glob(f"common/wire/schema/*/*{name}.txt", root_dir=root)
+        return ["common/wire/*.py", *(schemas or ["common/wire/schema/*"])]
+    return ["*"]
 
 
 def newest_build(root: str) -> str | None:
@@ -43,11 +62,14 @@ class Sources:
         self.macros = sorted(word for word in words if word.startswith("-D") and "FORTIFY" not in word)
         self.options = ["-std=c++23", *self.macros, *sorted(w for w in words if w.startswith(("-I", "-isystem")))]
 
+    def text(self, path: str) -> str:
+        found = [file for folder in self.folders if (file := Path(folder, path)).is_file()]
+        return found[0].read_text(encoding="utf-8") if found else ""
+
     def parse(self, path: str) -> tuple[str, list[str]]:
         """Returns the hash of a file and the project's headers that it includes."""
         if path not in self.parsed:
-            found = [file for folder in self.folders if (file := Path(folder, path)).is_file()]
-            text = found[0].read_text(encoding="utf-8") if found else ""
+            text = self.text(path)
             self.parsed[path] = hashlib.sha256(text.encode()).hexdigest(), INCLUDE.findall(text)
         return self.parsed[path]
 
@@ -58,6 +80,13 @@ class Sources:
                 seen.add(path)
                 waiting += self.parse(path)[1]
         return seen
+
+    def affected(self, paths: set[str], baseline: Baseline) -> set[str]:
+        """Returns the files that differ from the baseline, or include a header that does."""
+        generated = {path for path in self.with_includes(paths) if Path(self.folders[1], path).is_file()}
+        regenerated = {path for path in generated if not baseline.is_same_matching(*generator_inputs(self.root, path))}
+        return {path for path in paths
+                if not baseline.is_same(included := self.with_includes([path])) or included & regenerated}
 
 
 class Passes:

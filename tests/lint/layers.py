@@ -5,6 +5,8 @@ import os
 import re
 from collections import namedtuple
 
+from result import Result
+
 Layer = namedtuple("Layer", "folder kind may third_party")
 INCLUDE = re.compile(r'^\s*#\s*include\s*([<"])([^>"]+)[>"]')
 STANDARD = re.compile(r"^[a-z_0-9]+$")  # <vector>, <cstdint>
@@ -103,17 +105,16 @@ def check_file(path, text, layers):
 
 
 def check(root, files):
-    """Yields (name of the check, problems)."""
     layers = read_layers(os.path.join(root, "tests/lint/layers.txt"))
     cycle = find_cycle(layers)
-    yield "layers: the allow-list has no cycle", [" -> ".join(cycle)] if cycle else []
+    yield Result("layers: the allow-list has no cycle", [" -> ".join(cycle)] if cycle else [], len(layers), unit="folder")
     known = {l.folder for l in layers} | set(files)
-    yield "layers: the allow-list names folders it knows", [
+    yield Result("layers: the allow-list names folders it knows", [
         f"layers.txt: {l.folder} lists {m}, which has no line" for l in layers for m in l.may
-        if m != "*" and m not in known]
+        if m != "*" and m not in known], len(layers), unit="folder")
     problems = []
-    for path in files:
-        if path.endswith((".h", ".cc", ".c")):
-            with open(os.path.join(root, path), encoding="utf-8") as file:
-                problems += check_file(path, file.read(), layers)
-    yield "layers: every #include is allowed", problems
+    code = [path for path in files if path.endswith((".h", ".cc", ".c"))]
+    for path in code:
+        with open(os.path.join(root, path), encoding="utf-8") as file:
+            problems += check_file(path, file.read(), layers)
+    yield Result("layers: every #include is allowed", problems, len(code))

@@ -6,10 +6,13 @@ import tempfile
 import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-import alone  # noqa: E402
+sys.path.append(os.path.dirname(sys.path[0]))
 import layers  # noqa: E402
 import tidy  # noqa: E402
+from baseline_test import Changes, Generated  # noqa: E402,F401
 from functions import functions  # noqa: E402
+from precompiling_test import Plan  # noqa: E402,F401
+from run_test import Passes, Verdicts  # noqa: E402,F401
 from vocabulary_test import Vocabulary  # noqa: E402,F401
 
 ALLOW = [layers.Layer("common/base", "core", [], ["isa-l"]), layers.Layer("common/io", "seam", ["common/base"], []),
@@ -113,9 +116,6 @@ class Tidy(unittest.TestCase):
     def test_headers(self):
         self.assertEqual(len(tidy.check_headers_speak(*self.tree({"a.h": "#pragma once"}))), 1)
         self.assertEqual(len(tidy.check_headers_speak(*self.tree({"a.h": "// What.\n#pragma once"}))), 0)
-        root, files = self.tree({"a.h": "", "a.cc": '#include "a.h"\n', "b.h": "", "b.cc": '#include "a.h"\n'})
-        self.assertTrue(alone.is_included_first(root, "a.h", set(files)))
-        self.assertFalse(alone.is_included_first(root, "b.h", set(files)))
 
     def test_one_definition(self):
         files = {"a/x.h": "namespace sim {\nclass Cluster {\n};\n}  // namespace sim\n",

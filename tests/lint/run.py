@@ -1,11 +1,14 @@
 """All lint checks. Each check is a test: prints its name, then what is wrong, and counts as passed or failed.
 
-usage: run.py [WORD]        only the checks whose name contains WORD
-       run.py --compiling   only the checks that compile C++, which take minutes; with --all, every file is compiled alone
-       run.py --quick       all the others"""
+usage: run.py [WORD] [--all]        only the checks whose name contains WORD
+       run.py --compiling [--all]   only the checks that compile C++, which take minutes
+       run.py --quick [--all]       all the others
+
+The slow checks leave out what has not changed since the last release, unless --all is given."""
 
 import functools
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -18,21 +21,23 @@ import layers  # noqa: E402
 import python_checks  # noqa: E402
 import tidy  # noqa: E402
 import vocabulary  # noqa: E402
+from baseline import Baseline  # noqa: E402
+from harness import releases  # noqa: E402
+from result import Result  # noqa: E402
 from tree import ROOT, tracked  # noqa: E402
 
 SHOWN = 30
-COMPILING = ("analysis", "clang", "alone")
-WHY_SKIPPED = {"format": "clang-format-19 is not installed", "python": "ruff and mypy cannot be installed",
-               "javascript": "oxlint and tsc cannot be installed", "analysis": "it needs clang-tidy-19",
-               "clang": "it needs clang-tidy-19 and a build", "alone": "it needs clang++-19 and a build"}
+COMPILING = {"analysis": "analysis: its checks catch what they should", "clang": clang_tidy.NAME, "alone": alone.NAME}
 
 
-def check_format(root, files):
+def check_format(root, files, baseline):
     name = "format: clang-format agrees"
     if not shutil.which("clang-format-19"):
-        yield name, None
+        yield Result(name, missing="clang-format-19 is not installed")
         return
-    code = [f for f in files if f.endswith((".h", ".cc", ".c"))]
+    covered = [f for f in files if f.endswith((".h", ".cc", ".c"))]
+    has_same_style = baseline.is_same_matching("*.clang-format*")
+    code = [f for f in covered if not (has_same_style and baseline.is_same([f]))]
     problems = []
     for start in range(0, len(code), 200):
         result = subprocess.run(["clang-format-19", "--dry-run", "-Werror", *code[start:start + 200]],
@@ -41,13 +46,14 @@ def check_format(root, files):
         problems += [f"{path}: run ./dev fmt" for path in sorted(wrong)]
         if result.returncode and not wrong:
             problems.append(result.stderr.strip()[:500])
-    yield name, problems
+    yield Result(name, problems, len(covered), len(code))
 
 
 def check_scripts(root, files):
-    problems = []
+    problems, covered = [], 0
     for path in files:
         if path.endswith(".py"):
+            covered += 1
             with open(os.path.join(root, path), encoding="utf-8") as file:
                 text = file.read()
             try:
@@ -58,59 +64,78 @@ def check_scripts(root, files):
             with open(os.path.join(root, path), encoding="utf-8") as file:
                 if "bash" not in file.readline():
                     continue
+            covered += 1
             result = subprocess.run(["bash", "-n", path], cwd=root, capture_output=True, text=True)
             if result.returncode:
                 problems.append(result.stderr.strip())
-    yield "scripts: Python and bash parse", problems
+    yield Result("scripts: Python and bash parse", problems, covered)
+
+
+def run_unit_tests(name, script):
+    result = subprocess.run([sys.executable, script], capture_output=True, text=True)
+    ran = re.search(r"^Ran (\d+) test", result.stderr, re.M)
+    return Result(name, result.stderr.splitlines() if result.returncode else [], int(ran[1]) if ran else 0, unit="test")
 
 
 def check_self(root, files):
-    result = subprocess.run([sys.executable, os.path.join(root, "tests/lint/lint_test.py")], capture_output=True, text=True)
-    yield "lint: its rules catch what they should", result.stderr.splitlines() if result.returncode else []
+    yield run_unit_tests("lint: its rules catch what they should", os.path.join(root, "tests/lint/lint_test.py"))
 
 
 def check_self_compiling(root, files):
-    name = "analysis: its checks catch what they should"
-    if not shutil.which(clang_tidy.TOOL) or not shutil.which(alone.TOOL):
-        yield name, None
-        return
-    result = subprocess.run([sys.executable, os.path.join(root, "tests/lint/compiling_test.py")], capture_output=True, text=True)
-    yield name, result.stderr.splitlines() if result.returncode else []
+    if shutil.which(clang_tidy.TOOL) and shutil.which(alone.TOOL):
+        yield run_unit_tests(COMPILING["analysis"], os.path.join(root, "tests/lint/compiling_test.py"))
+    else:
+        yield Result(COMPILING["analysis"], missing=f"it needs {clang_tidy.TOOL} and {alone.TOOL}")
+
+
+def results_of(word, root, files, baseline):
+    def with_baseline(check):
+        return functools.partial(check, baseline=baseline)
+
+    kinds = {"lint": check_self, "layers": layers.check, "tidy": with_baseline(tidy.check),
+             "format": with_baseline(check_format), "scripts": check_scripts, "vocabulary": vocabulary.check,
+             "python": with_baseline(python_checks.check), "javascript": with_baseline(javascript_checks.check),
+             "analysis": check_self_compiling, "clang": with_baseline(clang_tidy.check),
+             "alone": with_baseline(alone.check)}
+    word = {"headers": "alone"}.get(word, word)
+    if word in ("--quick", "--compiling"):
+        wanted, word = [kind for kind in kinds if (kind in COMPILING) == (word == "--compiling")], ""
+    else:
+        wanted = [word] if word in kinds else [kind for kind in kinds if kind not in COMPILING or word in COMPILING[kind]]
+    return (result for kind in wanted for result in kinds[kind](root, files) if word in result.name)
+
+
+def show(result):
+    """Prints a result and returns its verdict. In CI, a check that cannot run fails."""
+    if result.missing:
+        verdict = "FAIL" if os.environ.get("CI") else "skip"
+        print(f"{verdict}  {result.name}: {result.missing}", flush=True)
+        return verdict
+    problems = result.problems or ([] if result.covered else [f"It selected no {result.unit}."])
+    verdict = "FAIL" if problems else "ok"
+    more = [f"... and {len(problems) - SHOWN} more"] if len(problems) > SHOWN else []
+    print(f"{verdict:4}  {result.name} ({result.extent()})", *problems[:SHOWN], *more, sep="\n      ", flush=True)
+    return verdict
+
+
+def report(results):
+    """Prints the results and their count, and returns the exit status."""
+    verdicts = [show(result) for result in results]
+    if not verdicts:
+        print("FAIL  No check has such a name.")
+        verdicts = ["FAIL"]
+    passed, failed, skipped = map(verdicts.count, ("ok", "FAIL", "skip"))
+    print(f"{passed} passed, {failed} failed" + (f", {skipped} skipped" if skipped else ""))
+    return int(failed > 0 or passed == 0)
 
 
 def main():
-    files, word = tracked(), sys.argv[1] if len(sys.argv) > 1 else ""
-    passed = failed = skipped = 0
-    kinds = {"lint": check_self, "layers": layers.check, "tidy": tidy.check, "format": check_format,
-             "scripts": check_scripts, "vocabulary": vocabulary.check, "python": python_checks.check,
-             "javascript": javascript_checks.check,
-             "analysis": check_self_compiling, "clang": clang_tidy.check,
-             "alone": functools.partial(alone.check, everything="--all" in sys.argv)}
-    if word in ("--quick", "--compiling"):
-        kinds = {kind: check for kind, check in kinds.items() if (kind in COMPILING) == (word == "--compiling")}
-        word = ""
-    word = {"headers": "alone"}.get(word, word)
-    for kind, check in kinds.items():
-        if word in kinds and word != kind:
-            continue
-        for name, problems in check(ROOT, files):
-            if word not in name:
-                continue
-            if problems is None:
-                skipped += 1
-                print(f"skip  {name}: {WHY_SKIPPED[kind]}")
-            elif problems:
-                failed += 1
-                print(f"FAIL  {name}")
-                for problem in problems[:SHOWN]:
-                    print(f"      {problem}")
-                if len(problems) > SHOWN:
-                    print(f"      ... and {len(problems) - SHOWN} more")
-            else:
-                passed += 1
-                print(f"ok    {name}")
-    print(f"{passed} passed, {failed} failed" + (f", {skipped} skipped" if skipped else ""))
-    sys.exit(failed != 0)
+    word = next((word for word in sys.argv[1:] if word != "--all"), "")
+    # A merge base would not do: in CI, origin/main is the commit under test.
+    baseline = Baseline(ROOT, releases.LAST, everything="--all" in sys.argv)
+    if not baseline.commit:
+        print(f"Git lacks the last release, {releases.LAST}, so every file is checked. `git fetch --unshallow` gets it.")
+    sys.exit(report(results_of(word, ROOT, tracked(), baseline)))
 
 
 if __name__ == "__main__":

@@ -8,12 +8,14 @@ import sys
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from functions import blank, functions  # noqa: E402
+from result import Result  # noqa: E402
 
 FILE_LINES = 400      # "most under 400" (docs/internals/style.md)
 FUNCTION_LINES = 60   # one screen
 FOLDER_MODULES = 25   # a header and its source are one module, and tests do not count
 BYTES = 1 << 20       # a file among sources
 RATCHET = "tests/lint/ratchet.txt"
+RULES = ("tests/lint/tidy.py", "tests/lint/functions.py")  # after an edit to these, every file is checked again
 
 # The world is reached only through seams: clocks, threads, sleeps and entropy live in shells.
 SHELLS = ("common/host/", "broker/shell/", "controller/shell/", "gateway/shell/", "operator/shell/", "cli/",
@@ -133,12 +135,14 @@ def cmake_lists_for(path, files):
         folder = os.path.dirname(folder)
 
 
+def is_test(path):
+    return path.endswith(("_test.cc", "_fuzz.cc")) or bool(re.match(r"tests/fuzz/fuzz_\w+\.cc", path))
+
+
 def check_built(root, files):
     """A test or fuzz target that no CMakeLists.txt names would pass by never running."""
     problems, known = [], set(files)
-    for path in files:
-        if not path.endswith(("_test.cc", "_fuzz.cc")) and not re.match(r"tests/fuzz/fuzz_\w+\.cc", path):
-            continue
+    for path in filter(is_test, files):
         lists = cmake_lists_for(path, known)
         relative = os.path.relpath(path, os.path.dirname(lists) or ".") if lists else path
         text = read(root, lists) if lists else ""
@@ -234,19 +238,29 @@ def check_sizes(root, files):
             for path in files if os.path.getsize(os.path.join(root, path)) > BYTES]
 
 
-def check(root, files):
-    """Yields (name of the check, problems)."""
-    yield "tidy: nothing grew over its mark", check_ratchet(root, files)
-    yield "tidy: the ratchet is up to date", check_stale_ratchet(root, files)
-    yield "tidy: docs/internals/architecture.md is a true map", check_architecture(root, files)
-    yield "tidy: every test is built", check_built(root, files)
-    yield "tidy: clocks, threads, sleeps, entropy and locks in their places", check_world(root, files)
-    yield "tidy: no paths out of the tree, no work left undone", check_words(root, files)
-    yield "tidy: every header says what it is", check_headers_speak(root, files)
-    yield "tidy: no two headers define one name", check_one_definition(root, files)
-    yield "tidy: files are named after their job", check_names(root, files)
-    yield "tidy: no folder has too many modules", check_folder_sizes(root, files)
-    yield "tidy: no big files", check_sizes(root, files)
+def check(root, files, baseline):
+    def on_all(name, find, covered):
+        return Result(f"tidy: {name}", find(root, files), len(covered))
+
+    def on_changed(name, find, covered, *settings):
+        """This is for the slow rules, which look at one file at a time."""
+        paths = [path for path in covered if not baseline.is_same([path, *RULES, *settings])]
+        return Result(f"tidy: {name}", find(root, paths), len(covered), len(paths))
+
+    code = list(filter(is_code, files))
+    headers = [path for path in code if path.endswith(".h")]
+    listed = {where.split(":")[0] for _, where in read_ratchet(root)}
+    yield on_changed("nothing grew over its mark", check_ratchet, code, RATCHET)
+    yield Result("tidy: the ratchet is up to date", check_stale_ratchet(root, listed & set(code)), len(code), len(listed))
+    yield on_all("docs/internals/architecture.md is a true map", check_architecture, code)
+    yield on_all("every test is built", check_built, list(filter(is_test, files)))
+    yield on_changed("clocks, threads, sleeps, entropy and locks in their places", check_world, code)
+    yield on_changed("no paths out of the tree, no work left undone", check_words, files)
+    yield on_all("every header says what it is", check_headers_speak, headers)
+    yield on_all("no two headers define one name", check_one_definition, headers)
+    yield on_all("files are named after their job", check_names, files)
+    yield on_all("no folder has too many modules", check_folder_sizes, code)
+    yield on_all("no big files", check_sizes, files)
 
 
 def main():

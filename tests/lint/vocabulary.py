@@ -7,6 +7,8 @@ import os
 import re
 from collections.abc import Iterator
 
+from result import Result
+
 PRODUCT = ("broker/", "cli/", "common/", "controller/", "operator/")
 NOT_PRODUCT = re.compile(r"_test\.cc$|_fuzz\.cc$|/test_[^/]*$|/random_cluster[^/]*$")
 
@@ -71,11 +73,11 @@ def problems_in(path: str, source: str) -> Iterator[str]:
                 yield f'{path}:{line}: "{found[0]}" is a private word; write: {usual}'
 
 
-def check(root: str, files: list[str]) -> Iterator[tuple[str, list[str]]]:
-    """As every check of run.py: its name and what is wrong."""
+def check(root: str, files: list[str]) -> Iterator[Result]:
+    paths = [path for path in files
+             if path.startswith(PRODUCT) and path.endswith((".h", ".cc")) and not NOT_PRODUCT.search(path)]
     problems: list[str] = []
-    for path in files:
-        if path.startswith(PRODUCT) and path.endswith((".h", ".cc")) and not NOT_PRODUCT.search(path):
-            with open(os.path.join(root, path), encoding="utf-8", errors="replace") as file:
-                problems += problems_in(path, file.read())
-    yield "vocabulary: messages use the words of Kafka and Kubernetes", problems
+    for path in paths:
+        with open(os.path.join(root, path), encoding="utf-8", errors="replace") as file:
+            problems += problems_in(path, file.read())
+    yield Result("vocabulary: messages use the words of Kafka and Kubernetes", problems, len(paths))
