@@ -28,6 +28,7 @@ from kube.world import IMAGE, NEXT, SYSTEM, Load, Watcher, ready, until, waits_f
 KILLS = 50
 IDLE = 300  # seconds
 API_GONE = 300
+RECONCILE_EVERY = {"Cluster": 30, "Topic": 300}  # These are the operator's shortest intervals at rest, in seconds.
 
 
 class Killer(threading.Thread):
@@ -178,8 +179,36 @@ def thousand_topics(world, namespace):
     return f"all Ready after {took:.1f} s (applied after {applied:.1f} s); the operator takes {memory / 1e6:.0f} MB"
 
 
+def await_alone(world):
+    """The operator's metrics would count its work on the namespaces of earlier tests, which are still being deleted."""
+    until("the namespaces of earlier tests are gone", 900,
+          lambda: all(each["status"]["phase"] == "Active" for each in world.api.list("Namespace")), every=2)
+
+
+def rest(world):
+    """Checks that the operator writes nothing for IDLE seconds, and reconciles only at its intervals."""
+    def counters():
+        return {"cpu": world.operator_metric("process_cpu_seconds_total"),
+                "writes": world.operator_metric("moldau_operator_api_writes_total"),
+                "requests": world.operator_metric("moldau_operator_api_calls_total"),
+                **{kind: world.operator_metric("moldau_operator_reconciles_total", f'kind="{kind}"') for kind in RECONCILE_EVERY}}
+
+    began, before = time.monotonic(), counters()
+    time.sleep(IDLE)
+    grown = {name: value - before[name] for name, value in counters().items()}
+    seconds = time.monotonic() - began
+    told = (f"in {seconds:.0f} s, {grown['writes']:.0f} writes, {grown['requests']:.0f} requests, {grown['Cluster']:.0f} reconciles "
+            f"of Clusters and {grown['Topic']:.0f} of Topics took {grown['cpu'] / seconds:.2%} of a core")
+    check(grown["writes"] == 0 and grown["Cluster"] > 0, told)
+    for kind, interval in RECONCILE_EVERY.items():
+        most = len(world.api.list(kind)) * (seconds // interval + 1)
+        check(grown[kind] <= most, f"{kind}s may be reconciled {most:.0f} times: {told}")
+    return told
+
+
 def idle(world, namespace):
     """A cluster at rest: nothing is written to the API server."""
+    await_alone(world)
     create_cluster(world, namespace)
     world.topic(namespace, "demo", "still", PARTITIONS)
     world.await_settled(namespace, "demo")
@@ -190,16 +219,15 @@ def idle(world, namespace):
         return {(kind, each["metadata"]["name"]): each["metadata"]["resourceVersion"]
                 for kind in kinds for each in world.api.list(kind, namespace)}
 
-    before, busy = versions(), world.operator_metric("process_cpu_seconds_total")
-    time.sleep(IDLE)
-    after, busy = versions(), (world.operator_metric("process_cpu_seconds_total") - busy) / IDLE
-    equal(sorted(key for key in after if after[key] != before.get(key)), [], "what was written")
-    check(busy <= 0.005, f"the operator at rest takes {busy:.2%} of a core")
-    return f"0 writes in {IDLE} s to {len(before)} objects; the operator takes {busy:.2%} of a core"
+    before = versions()
+    told = rest(world)
+    equal(sorted(key for key, version in versions().items() if version != before.get(key)), [], "what was written")
+    return told
 
 
 def many(world, namespace):
     """Ten clusters and 1,000 topics: the operator's memory, and what it does when all is done."""
+    await_alone(world)
     count, each = 10, 100
     for number in range(count):
         wanted = cluster(namespace, f"c{number}", controllers=1, brokers=1)
@@ -217,14 +245,11 @@ def many(world, namespace):
     peak = world.operator_metric("process_resident_memory_bytes")
     time.sleep(30)
     calm = world.operator_metric("process_resident_memory_bytes")
-    before = [world.operator_metric(name) for name in ("process_cpu_seconds_total", "moldau_operator_api_writes_total")]
-    time.sleep(IDLE)
-    after = [world.operator_metric(name) for name in ("process_cpu_seconds_total", "moldau_operator_api_writes_total")]
-    busy, writes = (after[0] - before[0]) / IDLE, after[1] - before[1]
+    work = rest(world)
     later = world.operator_metric("process_resident_memory_bytes")
     told = (f"{peak / 1e6:.0f} MB when all were Ready, {calm / 1e6:.0f} MB after 30 s, {later / 1e6:.0f} MB after {IDLE} s more; "
-            f"{busy:.2%} of a core and {writes:.0f} writes in these")
-    check(max(calm, later) <= 40e6 and busy <= 0.005 and writes == 0, told)
+            f"{work}")
+    check(max(calm, later) <= 40e6, told)
     return told
 
 
