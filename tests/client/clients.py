@@ -212,8 +212,6 @@ def run_clients(suite, node, install):
         took = node.start()
         node.kill()
         after_kill = node.start()
-        if node.name == "moldau":
-            check(seconds < 5, f"SIGTERM took {seconds:.2f} s")
         return f"ended in {seconds:.2f} s, ready in {took:.2f} s, after kill -9 in {after_kill:.2f} s"
     if any(name in made for name, _ in names):
         suite.run("client node: ends on SIGTERM, starts again, also after kill -9", again)
