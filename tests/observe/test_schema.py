@@ -17,7 +17,7 @@ MISTAKES = (('"graphTooltip"', '"graphToolTip"'), ('"colorMode"', '"colourMode"'
 
 
 def dashboards_fit_the_schema():
-    program = deps.go_program("dashboard-schema", SOURCE, bool(os.environ.get("CI")))
+    program = deps.go_program("grafana-schema", SOURCE, bool(os.environ.get("CI")))
     paths = sorted(glob.glob(screen.DASHBOARDS + "/*.json"))
     result = subprocess.run([program, *paths], capture_output=True, text=True, timeout=60)
     check(result.returncode == 0, result.stdout + result.stderr)
