@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
 """Two releases side by side: `./dev test upgrade`.
 
-A cluster of the first release (with --long, of each), with non-default settings and under the load of `./dev chaos`,
+A cluster of the last release (with --long, of each), with non-default settings and under the load of `./dev chaos`,
 is rolled to this tree's programs in a random order, rolled back, and rolled forward again. If this tree has a newer
 feature version, that is finalized, and old programs are started by mistake. All checks of chaos must hold, the
-settings must stay in force, and no group may read a record twice because of finalizing."""
+settings must stay in force, and no group may read a record twice because of finalizing. While the last
+release has this tree's feature version, the first release is upgraded too, so that finalizing is always tested."""
 
 import argparse
 import functools
@@ -158,19 +159,25 @@ def upgrade_from(release: str, arguments: argparse.Namespace) -> None:
     run.test(arguments, arguments.release, roll, f"test upgrade --release {release}", SETTINGS)
 
 
+def usual_releases() -> list[str]:
+    """Returns the last release. If that leaves nothing to finalize, the first release is added."""
+    names = pathlib.Path(ROOT, f"tests/compat/released/{releases.LAST}.txt").read_text(encoding="utf-8")
+    return [releases.LAST, *(releases.RELEASED[:1] if names.startswith(f"level {NEWEST}\n") else [])]
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(
         prog="./dev test upgrade", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
     )
     parser.add_argument("--bin", default=os.path.join(ROOT, "build/release/bin"), help="the programs of this tree")
-    parser.add_argument("--release", help="a released commit, or a folder with programs (default: the first release)")
+    parser.add_argument("--release", help="upgrade only from this released commit, or folder with programs")
     parser.add_argument("--long", action="store_true", help="upgrade from each released commit")
     parser.add_argument("--seed", type=int, default=int.from_bytes(os.urandom(4), "big"))
     parser.add_argument("--keep", action="store_true", help="keep the folder of the run")
     arguments = parser.parse_args()
     arguments.disk_mb, arguments.longest = 0, 1
     with Suite("upgrade", must_run_all=False) as suite:
-        released = releases.RELEASED if arguments.long else releases.RELEASED[:1]
+        released = releases.RELEASED if arguments.long else usual_releases()
         for release in [arguments.release] if arguments.release else released:
             suite.run(f"upgrade: from {release}", functools.partial(upgrade_from, release, arguments))
     return suite.finish()

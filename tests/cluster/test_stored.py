@@ -29,6 +29,7 @@ STORED = os.path.join(HERE, "stored")
 SETTINGS = {"offsets.retention.minutes": "2147483647", "transactional.id.expiration.ms": "2147483647"}
 SIZES = {"one": 1, "three": 3}
 FIRST = "50d14e5"  # This release has no users or quotas.
+SHARE_LEVEL = 8  # This feature version enables share groups and Streams groups.
 # These settings are only in the brokers' files. Topics inherit the configs below from them.
 NOT_DEFAULT = {"min.insync.replicas": "3", "log.retention.ms": "0", "log.segment.bytes": "2097152"}
 INHERITED = {"min.insync.replicas": "3", "retention.ms": "0", "segment.bytes": "2097152"}
@@ -88,9 +89,9 @@ def open_again(binaries: str, archive: str, finalize: bool, folder: str) -> None
             status = json.loads(commands.run("cluster", "upgrade", "status", "--json"))
             return bool(status["level"] == status["newest"])
         until("the feature version is finalized", 30, is_finalized)
-    features = json.loads(commands.run("cluster", "upgrade", "status", "--json"))["kafka_features"]
-    equal([features["share.version"], features["streams.version"]], [2, 1] if finalize else [0, 0],
-          "the versions that finalizing enables")
+    status = json.loads(commands.run("cluster", "upgrade", "status", "--json"))
+    equal([status["kafka_features"][name] for name in ("share.version", "streams.version")],
+          [2, 1] if finalize or status["level"] >= SHARE_LEVEL else [0, 0], "the versions that finalizing enables")
     shown = json.loads(commands.run("config", "get", "topic", "compacted", *INHERITED, "--json"))
     equal({each["name"]: each["value"] for each in shown}, INHERITED, "what a topic inherits from the brokers' files")
     equal("log.retention.ms" in cluster.broker(1).log(), True, "whether the broker warns of a retention of 0")

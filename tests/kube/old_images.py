@@ -1,4 +1,5 @@
-"""Builds the image of a release with an older feature version, under two names."""
+"""Builds the image of the first release under two names. Unlike the last one, it is sure to have an older feature
+version than this tree."""
 
 import os
 

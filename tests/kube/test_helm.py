@@ -33,8 +33,8 @@ def remove_operator(world, namespace):
 
 
 def install_released(world):
-    """Revision 1 is the chart of the first release, and revision 2 that of the second."""
-    for commit in releases.RELEASED:
+    """Revisions 1 and 2 are the charts of the first two releases, whose brokers have no Services of their own."""
+    for commit in releases.RELEASED[:2]:
         with tempfile.TemporaryDirectory() as folder:
             image.build(releases.programs_of(commit), f"{folder}/{commit}.tar", f"localhost/moldau:r{commit}")
             world.lab.load(f"{folder}/{commit}.tar")
@@ -116,7 +116,7 @@ def back_and_forth(world, namespace):
     kept, certificate = schemas(world), world.secret(namespace, "demo-broker-3-tls")["tls.crt"]
     helm(world, "rollback", "moldau", "2", "--wait")
     expect_kept(world, kept)
-    expect(await_image(world, namespace, f"localhost/moldau:r{releases.LAST}"), "demo-broker-1.demo-brokers.")
+    expect(await_image(world, namespace, f"localhost/moldau:r{releases.RELEASED[1]}"), "demo-broker-1.demo-brokers.")
     equal(world.secret(namespace, "demo-broker-3-tls")["tls.crt"], certificate, "the certificate")
     check(world.api.get("Service", "demo-controller-1", namespace), "the earlier operator deleted a node's Service")
     patch(world, namespace, {"updatePolicy": {"paused": True}})  # A third rolling restart would show nothing new.
@@ -129,7 +129,7 @@ def back_and_forth(world, namespace):
 
 
 def charts(world, namespace):
-    """A secured cluster under load follows the last chart to this one and back. The CRDs and all fields stay."""
+    """A secured cluster under load follows the second chart to this one and back. The CRDs and all fields stay."""
     remove_operator(world, namespace)
     try:
         install_released(world)

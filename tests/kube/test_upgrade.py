@@ -8,7 +8,7 @@ from kube.world import IMAGE, Load, ready, until
 
 
 def upgrade(world, namespace):
-    """The last release is rolled forward, back and forward under load, finalized by itself, and then kept out."""
+    """The first release is rolled forward, back and forward under load, finalized by itself, and then kept out."""
     def wait(what, question):
         until(what, 300, question, explain=lambda: world.told(namespace))
 

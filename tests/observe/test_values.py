@@ -2,6 +2,7 @@
 it, and compares what the panels show."""
 
 import contextlib
+import functools
 import os
 import shutil
 import subprocess
@@ -16,6 +17,7 @@ from observe.memory_folder import memory_folder
 from observe.screen import Screen
 
 GROUPS = ("a", "b", "c", "d", "e", "f")
+WITHOUT_LAG = "f734dc8"  # Beside the coordinators of this release, the total lag is unknown.
 PARTITIONS = 5
 WAIT = 90  # A state has this many seconds to reach Prometheus.
 # Partition p of the topic `orders` holds 10 * (p + 1) records, and each group has committed offset 3 in all of them.
@@ -141,13 +143,9 @@ def a_single_node(binaries):
                                      ("warning", "Node cannot be scraped", f"127.0.0.1:{dev.http_port}", 1)}})
 
 
-def has_the_last_release():
-    return os.path.exists(os.path.join(releases.STORED, releases.LAST + ".tar.zst"))
-
-
-def beside_the_last_release(binaries):
-    """Broker 1 is upgraded, and asks brokers of the last release. `moldau dev` starts the programs beside itself."""
-    old = releases.programs_of(releases.LAST)
+def beside_a_release(commit, binaries):
+    """Broker 1 is upgraded, and asks brokers of a release. `moldau dev` starts the programs beside itself."""
+    old = releases.programs_of(commit)
     with tempfile.TemporaryDirectory(prefix="moldau-programs-") as mixed:
         shutil.copy(os.path.join(old, "moldau"), mixed)
         for name in "moldau-broker", "moldau-controller":
@@ -164,7 +162,10 @@ def beside_the_last_release(binaries):
                 lag = dev.lag('node_id="1"')
                 return lag if not lag or lag != whole_lag({group for group, _ in lag}) else None
             until_equal("the lag at the upgraded broker", WAIT, wrong, None)
-            equal(Screen(dev.prometheus, "groups").shown("Total lag"), "Unknown", "the total beside older coordinators")
+            if commit == WITHOUT_LAG:
+                equal(Screen(dev.prometheus, "groups").shown("Total lag"), "Unknown", "the total beside that release")
+            else:
+                until_equal("the lag at all brokers", WAIT, dev.lag, whole_lag(GROUPS))
             dev.dev("kill", "broker", "3")
             Screen(dev.prometheus, "cluster").expect({"Status": "Partitions offline", "Brokers down": 1})
 
@@ -172,6 +173,7 @@ def beside_the_last_release(binaries):
 def tests():
     found = {"lag is complete on five secured brokers, and unknown when one dies": five_secured_brokers,
              "lag needs no topic ACLs": brokers_without_topic_acls, "a single node shows its state": a_single_node}
-    if has_the_last_release():
-        found["lag is complete beside the last release"] = beside_the_last_release
+    for commit in WITHOUT_LAG, releases.LAST:
+        if os.path.exists(os.path.join(releases.STORED, commit + ".tar.zst")):
+            found[f"lag is complete beside release {commit}"] = functools.partial(beside_a_release, commit)
     return found
