@@ -1,0 +1,77 @@
+"""A release fills a bucket and is killed. This tree's programs go on with its data, or restore from its backup."""
+
+import functools
+from pathlib import Path
+
+from harness import link, releases
+from harness.checks import equal
+from harness.cluster import Commands
+from harness.gateway import Gateway
+from harness.wait import until
+from tiered.backups import TIERED, await_bucket, consume, lines, lose, new_node, output
+
+
+def first_local_offset(node):
+    return min(int(path.stem) for path in Path(node.partition_folder("orders", 0)).glob("*.log"))
+
+
+def fill(old, sites, minio):
+    """Returns a killed node whose first records are only in the bucket, and the ID of a schema."""
+    node = new_node(sites, minio)
+    node.binary = str(old / "moldau")
+    node.start()
+    commands, gateway = Commands(str(old), node.bootstrap), Gateway(sites.new_folder(), old, node.bootstrap)
+    gateway.start()
+    commands.run("topic", "create", "orders", *TIERED, "-c", "local.retention.ms=1", "-c", "segment.ms=1")
+    for start in range(0, 30, 10):
+        commands.run("produce", "orders", "-z", "zstd", lines=lines(start, start + 10))
+        await_bucket([node])
+    until("the first segments are only in the bucket", link.TIMEOUT, lambda: first_local_offset(node) >= 20,
+          retry_on=(ValueError,))
+    commands.run("group", "seek", "billing", "--topic", "orders", "--to", "5", "--execute")
+    schema_id = gateway.call("POST", "/subjects/orders-value/versions", {"schema": '"long"'})["id"]
+    await_bucket([node])
+    gateway.kill()
+    node.kill()
+    return node, schema_id
+
+
+def check_application(sites, node, schema_id, end, committed):
+    """The records up to `end` are there, and ten more can be added."""
+    commands, gateway = sites.commands(node.bootstrap), Gateway(sites.new_folder(), sites.binaries, node.bootstrap)
+    gateway.start()
+    equal(gateway.call("GET", f"/schemas/ids/{schema_id}")["schema"], '"long"', "the schema")
+    gateway.stop()
+    commands.run("produce", "orders", lines=lines(end, end + 10))
+    equal(consume(commands, "orders"), lines(0, end + 10), "the records")
+    equal(output(commands, "consume", "orders", "-g", "billing", "-e"), lines(committed, end + 10),
+          "what the group reads")
+
+
+def goes_on(old, sites):
+    minio = sites.start_minio()
+    node, schema_id = fill(old, sites, minio)
+    node.binary = str(sites.binaries / "moldau")
+    node.start()
+    check_application(sites, node, schema_id, end=30, committed=5)
+    # The bucket now has objects of both releases.
+    await_bucket([node])
+    lose(node)
+    restored = new_node(sites, minio, "--restore")
+    restored.start()
+    check_application(sites, restored, schema_id, end=40, committed=40)
+
+
+def is_restored(old, sites):
+    minio = sites.start_minio()
+    node, schema_id = fill(old, sites, minio)
+    lose(node)
+    restored = new_node(sites, minio, "--restore")
+    restored.start()
+    check_application(sites, restored, schema_id, end=30, committed=5)
+
+
+def run_released(suite, sites):
+    for title, test in (("a bucket of {} goes on", goes_on), ("a backup of {} is restored", is_restored)):
+        for name, old in releases.at_hand(suite, f"released: {title}", releases.WITH_GATEWAY, sites.long):
+            sites.run(suite, name, functools.partial(test, old))
