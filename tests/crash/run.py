@@ -24,16 +24,11 @@ from harness.seed import default_seed
 from harness.suite import Suite
 from harness.wait import until
 
-SECONDS = 60  # no new round after these
-
 
 def kill_in_rounds(node, rounds, dice):
     """Returns the seconds from each start to readiness."""
-    began = time.monotonic()
     took = []
     for _ in range(rounds):
-        if time.monotonic() - began > SECONDS:
-            break
         time.sleep(dice.uniform(0.05, 1.2))
         check(node.alive(), "the node died by itself:\n" + node.log()[-3000:])
         node.kill()
@@ -51,6 +46,7 @@ def crash(node, rounds, seed):
     with wire.Connection(node) as c:
         equal(wire.create_topic(c, TOPIC, PARTITIONS, {"segment.bytes": str(1 << 20)}), 0, "creating the topic")
     writer = Writer(node.bootstrap)
+    until("the producer writes", 60, lambda: any(path.stat().st_size for path in Path(node.logs).glob(f"{TOPIC}-*/*.log")))
     took = kill_in_rounds(node, rounds, dice)
     acked = writer.end()
     node.kill()
