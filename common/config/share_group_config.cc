@@ -68,9 +68,9 @@ std::optional<std::int64_t> parse_iso_duration_ms(std::string_view written) {
 std::optional<ShareOffsetReset> ShareOffsetReset::parse(std::string_view text) {
   if (text == "latest") return ShareOffsetReset{Kind::kLatest};
   if (text == "earliest") return ShareOffsetReset{Kind::kEarliest};
-  constexpr std::string_view kPrefix = "by_duration:";
-  if (!text.starts_with(kPrefix)) return std::nullopt;
-  const auto duration_ms = parse_iso_duration_ms(text.substr(kPrefix.size()));
+  constexpr std::string_view kByDuration = "by_duration:";
+  if (!text.starts_with(kByDuration)) return std::nullopt;
+  const auto duration_ms = parse_iso_duration_ms(text.substr(kByDuration.size()));
   if (!duration_ms) return std::nullopt;
   return ShareOffsetReset{Kind::kByDuration, *duration_ms};
 }

@@ -153,8 +153,7 @@ CompactWorkload::Step CompactWorkload::append(base::Bytes batch,
   record::set_leader_epoch(view, base::LeaderEpoch(0));
   const auto given = *record::BatchView::parse(batch);
   const std::int64_t at = given.base_offset().value();
-  using Fate = CompactModel::Fate;
-  model_.fates[at] = producer ? Fate::kOpen : Fate::kPlain;
+  model_.fates[at] = producer ? CompactModel::Fate::kOpen : CompactModel::Fate::kPlain;
   if (producer) model_.open[*producer].push_back(at);
   model_.end = given.next_offset().value();
   if (!given.is_control()) {
