@@ -20,26 +20,11 @@ set(moldau_folders
   operator/types operator/plan operator/node operator/shell operator/copy_plugin packaging/services
   tests/support tests/sim/disk tests/sim tests/sim/groups tests/sim/node tests/sim/cluster tests/fuzz
   tests/fuzz/gateway tests/bench tests/tiered)
-if(MOLDAU_BATCHES)
-  find_package(Python3 3.9 REQUIRED COMPONENTS Interpreter)
-  file(GLOB_RECURSE sources broker/*.cc cli/*.cc common/*.cc controller/*.cc gateway/*.cc operator/*.cc tests/*.cc)
-  execute_process(COMMAND ${Python3_EXECUTABLE} -B cmake/batches.py ${sources} WORKING_DIRECTORY ${CMAKE_SOURCE_DIR}
-    OUTPUT_FILE ${CMAKE_BINARY_DIR}/batches.cmake COMMAND_ERROR_IS_FATAL ANY)
-  include(${CMAKE_BINARY_DIR}/batches.cmake)
-  # A new name in one of them may need other batches.
-  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS cmake/batches.py ${sources})
-endif()
 foreach(folder IN LISTS moldau_folders)
   if(EXISTS ${CMAKE_SOURCE_DIR}/${folder}/CMakeLists.txt)
     add_subdirectory(${folder})
   endif()
 endforeach()
-moldau_small(s3 admin cli_import gateway_admin operator_types operator_plan operator_node operator_shell operator_plan_test
-  operator_node_test)
-
-# The checks record which files passed. As a target, they use the time in which `./dev test` waits for other kinds, and
-# the kind `analysis` then repeats only what failed.
-find_package(Python3 3.9 REQUIRED COMPONENTS Interpreter)
-add_custom_target(analysis COMMAND ${Python3_EXECUTABLE} -B tests/lint/run.py --compiling || true
-  WORKING_DIRECTORY ${CMAKE_SOURCE_DIR} COMMENT "Running clang-tidy on the files that have not passed it yet")
-add_dependencies(analysis proto wire_generated)
+if(MOLDAU_BATCHES)
+  moldau_plan_batches()
+endif()

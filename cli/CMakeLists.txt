@@ -35,8 +35,7 @@ moldau_library(cli
   DEPS cli_text cli_client cli_dev cli_dev_node cli_dump cli_import meta CLI11::CLI11 fmt::fmt
     nlohmann_json::nlohmann_json client_share)
 
-add_executable(moldau main.cc)
-target_link_libraries(moldau PRIVATE cli host_allocator)
+moldau_program(moldau SOURCES main.cc DEPS cli host_allocator FIRST ${moldau_data_path})
 
 moldau_test(cli_test
   SOURCES command/completion_test.cc command/output_test.cc command/progress_test.cc

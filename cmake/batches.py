@@ -1,19 +1,30 @@
-"""Decides which sources are compiled together. A batch holds sources of one CMakeLists.txt, no two of which define the
-same private name. Prints lines of CMake: `set(moldau_batch_PATH NAME)`. A source without a line is compiled alone.
-A source with seeded defects also gets `set(moldau_defects_PATH ON)`, because its batch is compiled a second time.
+"""Decides which sources are compiled together, and with which options. A batch holds sources of one target that have
+the same options, no two of which define the same private name. Writes the batches, and prints lines of CMake.
 
-usage: batches.py SOURCE..."""
+usage: batches.py BUILD_FOLDER COLD_OPTIONS TEST_OPTIONS <TARGETS
 
+Each line of TARGETS has a target, its build folder, the name of its copy with seeded defects if it has one, and its
+sources, with semicolons between them. TEST_OPTIONS are for sources that use GoogleTest, and COLD_OPTIONS for the others
+that are not on the data path."""
+
+import fnmatch
 import functools
 import os
 import re
 import sys
+from pathlib import Path
 
+ROOT = Path(__file__).resolve().parents[1]
 # Larger batches make a first build faster, and smaller ones a build after an edit.
-SIZE = 16
-PROGRAM_SIZE = 32  # This is for what `./dev up` builds.
+SIZE = 32
 # Sources with seeded defects get their own batch if that keeps at least so many others from being compiled twice.
-SEPARATED_MIN = 8
+SEPARATED_MIN = 12
+# A batch gets a section of precompiled.h if it includes one of these headers.
+SECTIONS = {"MOLDAU_PRECOMPILE_TESTS": {"gtest/gtest.h", "gmock/gmock.h"},
+            "MOLDAU_PRECOMPILE_CLUSTER": {"proto/records.pb.h", "proto/controller.pb.h", "common/client/client.h",
+                                          "broker/partition/partition.h"},
+            "MOLDAU_PRECOMPILE_BROKER": {"broker/partition/partition.h"}}
+INCLUDE = re.compile(r'^#include [<"]([^">]+)', re.M)
 # clang-format puts no comment after a namespace of one line.
 PRIVATE = re.compile(r"^namespace \{$(\n[^\n]*\n(?=\}$)|.*?(?=^\}  // namespace$))", re.S | re.M)
 # What begins a line there defines: a type, an alias, a constant or a function.
@@ -43,6 +54,18 @@ def has_defects(path: str) -> bool:
     return "MUTANT(" in read(path) or '_impl.h"' in read(path)
 
 
+@functools.cache
+def includes(path: str) -> frozenset[str]:
+    """Returns what the file includes, directly or through the headers of the tree."""
+    direct = INCLUDE.findall(read(path)) if os.path.isfile(path) else []
+    return frozenset(direct).union(*(includes(str(ROOT / header)) for header in direct))
+
+
+def sections_of(paths: list[str]) -> list[str]:
+    return [name for name, headers in SECTIONS.items() if any(headers & includes(path) for path in paths)]
+
+
+@functools.cache
 def names_of_headers(folder: str) -> set[str]:
     found: set[str] = set()
     for name in os.listdir(folder):
@@ -75,36 +98,74 @@ def owner_of(path: str) -> str:
     return folder
 
 
-def plan(paths: list[str], size: int, program_size: int | None = None) -> list[list[str]]:
+def plan(paths: list[str], size: int) -> list[list[str]]:
     """Returns batches that hold each source once. Tests and other sources do not share a batch."""
-    folders: dict[str, list[str]] = {}
+    folders: dict[tuple[str, bool], list[str]] = {}
     for path in sorted(paths):
-        folders.setdefault(owner_of(path), []).append(path)
+        folders.setdefault((owner_of(path), path.endswith("_test.cc")), []).append(path)
     made = []
-    for folder, sources in folders.items():
+    for (folder, _), sources in folders.items():
         public = set().union(*map(names_of_headers, {folder, *map(os.path.dirname, sources)}))
         names_of = {path: own for path in sources if not (own := own_names(path)) & public}
-        tests = {path: own for path, own in names_of.items() if path.endswith("_test.cc")}
-        rest = {path: own for path, own in names_of.items() if path not in tests}
-        is_program = not os.path.relpath(folder).startswith(("tests", "operator"))
-        twice = {path: own for path, own in rest.items() if program_size and is_program and has_defects(path)}
-        if len(rest) - len(twice) >= SEPARATED_MIN:
-            made += batches(twice, PROGRAM_SIZE)
-            rest = {path: own for path, own in rest.items() if path not in twice}
-        made += batches(rest, program_size if is_program and program_size else size) + batches(tests, size)
-        made += [[path] for path in sources if path not in names_of]
+        made += batches(names_of, size) + [[path] for path in sources if path not in names_of]
     return made
 
 
-def main() -> None:
-    # A batch is named after its first source, so that a change in one folder renames no batch of another.
-    for members in plan(sys.argv[1:], SIZE, PROGRAM_SIZE):
-        name = os.path.relpath(members[0], owner_of(members[0])).removesuffix(".cc").replace("/", "_")
-        for path in members if len(members) > 1 else []:
-            print(f"set(moldau_batch_{path} {name})")
-        for path in filter(has_defects, members):
-            print(f"set(moldau_defects_{path} ON)")
+class Planner:
+    def __init__(self, build: str, cold_options: str, test_options: str) -> None:
+        self.build, self.cold_options, self.test_options = build, cold_options, test_options
+        lines = read(str(ROOT / "cmake/data_path.txt")).splitlines()
+        self.data_path = [line for line in lines if line and not line.startswith("#")]
+
+    def is_generated(self, path: str) -> bool:
+        return path.startswith(self.build + "/")
+
+    def options_of(self, path: str) -> str:
+        if "MOLDAU_PRECOMPILE_TESTS" in sections_of([path]):
+            return self.test_options
+        name = os.path.relpath(path, self.build if self.is_generated(path) else ROOT)
+        return "" if any(fnmatch.fnmatchcase(name, pattern) for pattern in self.data_path) else self.cold_options
+
+    def batches_of(self, sources: list[str], has_twin: bool) -> list[tuple[list[str], str]]:
+        """Returns each batch with its options. The data path comes first."""
+        made = []
+        for options in sorted(set(map(self.options_of, sources))):
+            alike = [path for path in sources if self.options_of(path) == options]
+            twice = [path for path in alike if has_twin and has_defects(path)]
+            groups = [twice, sorted(set(alike) - set(twice))] if len(alike) - len(twice) >= SEPARATED_MIN else [alike]
+            made += [(members, options) for group in groups for members in plan(group, SIZE)]
+        return made
+
+    def print_target(self, target: str, folder: str, twin: str, *sources: str) -> None:
+        generated = [path for path in sources if self.is_generated(path)]
+        planned = self.batches_of([os.path.normpath(path) for path in sources if path not in generated], bool(twin))
+        units = [(write_batch(folder, target, members), options, sections_of(members)) for members, options in planned]
+        print_units(target, units + [(path, self.options_of(path), []) for path in generated])
+        if twin:
+            print_units(twin, [(write_batch(folder, twin, members), self.cold_options, sections_of(members))
+                               for members, _ in planned if any(map(has_defects, members))])
+
+
+def write_batch(folder: str, target: str, members: list[str]) -> str:
+    """The batch is named after its first source, so that a change renames few others. It names its sources by relative
+    paths, unlike CMake's UNITY_BUILD, so that ccache can share the object between clones."""
+    name = os.path.relpath(members[0], owner_of(members[0])).replace("/", "_")
+    path = Path(folder, "batches", target, name)
+    text = "".join(f'#include "{os.path.relpath(member, ROOT)}"\n' for member in members)
+    if not path.exists() or path.read_text() != text:
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_text(text)
+    return str(path)
+
+
+def print_units(target: str, units: list[tuple[str, str, list[str]]]) -> None:
+    print(f"set_property(TARGET {target} PROPERTY SOURCES", *(f'"{path}"' for path, _, _ in units), ")")
+    for path, options, sections in units:
+        print(f'set_property(SOURCE "{path}" TARGET_DIRECTORY {target} PROPERTY COMPILE_OPTIONS', options,
+              *(f"-D{name}" for name in sections), ")")
 
 
 if __name__ == "__main__":
-    main()
+    planner = Planner(*sys.argv[1:])
+    for line in sys.stdin.read().splitlines():
+        planner.print_target(*line.split(";"))

@@ -5,7 +5,6 @@ set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
-set(CMAKE_POSITION_INDEPENDENT_CODE ON)
 
 option(MOLDAU_FUZZ "Build the libFuzzer targets" OFF)
 # Three quarters of a source's compile time go into headers. In batches they are read once for several sources; what is
@@ -14,6 +13,8 @@ option(MOLDAU_BATCHES "Compile sources in batches" OFF)
 
 add_compile_options(-Wall -Wextra -Wconversion -Wshadow -Wthread-safety -Werror -Werror=switch
                     -Wno-missing-field-initializers -fno-omit-frame-pointer)
+# Every source gets these two, so that libraries and programs can share precompiled headers.
+add_compile_options(-fPIE -pthread)
 add_link_options(-fuse-ld=lld -Wl,--as-needed)
 if(NOT CMAKE_CXX_FLAGS MATCHES "fsanitize")
   add_link_options(-Wl,--gc-sections,--icf=safe)  # for the size of the image
@@ -27,60 +28,59 @@ if(ccache_program)
 endif()
 
 find_package(PkgConfig REQUIRED)
+find_package(Python3 3.9 REQUIRED COMPONENTS Interpreter)
 find_package(GTest REQUIRED)
 find_package(Threads REQUIRED)
 
-# moldau_batch_source(VARIABLE NAME SOURCE...): writes a source that includes the others. CMake's UNITY_BUILD would name
-# them by absolute paths, and then ccache could not share the object between clones.
+# The generated headers, which precompiled.h and the static checks need.
+add_custom_target(generated)
+
+# moldau_batch_source(VARIABLE NAME SOURCE...): writes a source that includes generated ones. Every preset compiles these
+# in batches, or most of the time would go into the same headers.
 function(moldau_batch_source variable name)
   set(text "")
   foreach(source IN LISTS ARGN)
     string(REPLACE "${CMAKE_BINARY_DIR}/gen/" "" source ${source})
-    string(REPLACE "${CMAKE_SOURCE_DIR}/" "" source ${source})
     string(APPEND text "#include \"${source}\"\n")
   endforeach()
   file(CONFIGURE OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/batches/${name}.cc CONTENT "${text}" @ONLY)
   set(${variable} ${CMAKE_CURRENT_BINARY_DIR}/batches/${name}.cc PARENT_SCOPE)
 endfunction()
 
-# moldau_batches(TARGET): compiles its sources in the batches that cmake/batches.py has chosen for their folder. A source
-# stays alone if it already has the property SKIP_UNITY_BUILD_INCLUSION.
+# moldau_batches(TARGET): has the target's sources compiled in batches, if the preset asks for that.
 function(moldau_batches target)
-  if(NOT MOLDAU_BATCHES)
-    return()
+  set_property(GLOBAL APPEND PROPERTY MOLDAU_BATCHED ${target})
+  add_dependencies(${target} generated)
+endfunction()
+
+# moldau_plan_batches(): replaces the sources of those targets with the batches that cmake/batches.py makes of them. It
+# is called once, after all folders.
+function(moldau_plan_batches)
+  if(CMAKE_CXX_FLAGS MATCHES "-O2")
+    set(cold_options "-Oz -g0")
+    set(test_options "-O0 -g0 -U_FORTIFY_SOURCE")  # Optimizing assertions takes longer than running them.
+  elseif(CMAKE_CXX_FLAGS MATCHES "-O1")
+    set(cold_options -O0)
+    set(test_options -O0)
   endif()
-  get_target_property(sources ${target} SOURCES)
-  get_target_property(folder ${target} SOURCE_DIR)
-  set(batches)
-  set(alone)
-  set(with_defects)
-  foreach(source IN LISTS sources)
-    cmake_path(ABSOLUTE_PATH source BASE_DIRECTORY ${folder} NORMALIZE OUTPUT_VARIABLE path)
-    get_source_file_property(is_excluded ${path} SKIP_UNITY_BUILD_INCLUSION)
-    if(DEFINED "moldau_batch_${path}" AND NOT is_excluded)
-      list(APPEND batches ${moldau_batch_${path}})
-      list(APPEND members_${moldau_batch_${path}} ${path})
-      if(DEFINED "moldau_defects_${path}")
-        set(has_defects_${moldau_batch_${path}} ON)
-      endif()
-    else()
-      list(APPEND alone ${source})
-      if(DEFINED "moldau_defects_${path}")
-        list(APPEND with_defects ${path})
-      endif()
-    endif()
+  get_property(targets GLOBAL PROPERTY MOLDAU_BATCHED)
+  set(lines "")
+  foreach(target IN LISTS targets)
+    get_target_property(folder ${target} SOURCE_DIR)
+    get_target_property(sources ${target} SOURCES)
+    list(TRANSFORM sources PREPEND ${folder}/ REGEX "^[^/]")
+    get_target_property(build_folder ${target} BINARY_DIR)
+    get_property(twin TARGET ${target} PROPERTY MOLDAU_TWIN)
+    string(APPEND lines "${target};${build_folder};${twin};${sources}\n")
   endforeach()
-  list(REMOVE_DUPLICATES batches)
-  set(compiled)
-  foreach(batch IN LISTS batches)
-    moldau_batch_source(batch_source ${target}/${batch} ${members_${batch}})
-    list(APPEND compiled ${batch_source})
-    if(has_defects_${batch})
-      list(APPEND with_defects ${batch_source})
-    endif()
-  endforeach()
-  set_property(TARGET ${target} PROPERTY MOLDAU_WITH_DEFECTS ${with_defects})
-  set_property(TARGET ${target} PROPERTY SOURCES ${compiled} ${alone})
+  # A new name in a source may need other batches.
+  file(GLOB_RECURSE sources broker/*.cc cli/*.cc common/*.cc controller/*.cc gateway/*.cc operator/*.cc tests/*.cc)
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS cmake/batches.py cmake/data_path.txt ${sources})
+  file(WRITE ${CMAKE_BINARY_DIR}/batches.txt "${lines}")
+  execute_process(COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_SOURCE_DIR}/cmake/batches.py ${CMAKE_BINARY_DIR}
+    "${cold_options}" "${test_options}" INPUT_FILE ${CMAKE_BINARY_DIR}/batches.txt
+    OUTPUT_FILE ${CMAKE_BINARY_DIR}/batches.cmake COMMAND_ERROR_IS_FATAL ANY)
+  include(${CMAKE_BINARY_DIR}/batches.cmake)
 endfunction()
 
 # moldau_library(NAME SOURCES a.cc ... DEPS other ...): a static library of one folder. DEPS are
@@ -97,17 +97,22 @@ function(moldau_library name)
   endif()
 endfunction()
 
-# moldau_small(TARGET...): optimizes code that handles no records for size. It compiles a quarter faster, and takes a
-# third less room in the image.
-function(moldau_small)
-  if(CMAKE_CXX_FLAGS MATCHES "-O2")
-    foreach(target IN LISTS ARGN)
-      target_compile_options(${target} PRIVATE -Oz)
-    endforeach()
+# moldau_program(NAME SOURCES a.cc ... DEPS library ... [FIRST library ...]): a program in bin/. The linker keeps the first
+# copy of each template, so the libraries FIRST, whose copies are optimized for speed, come before everything else.
+function(moldau_program name)
+  cmake_parse_arguments(arg "" "" "SOURCES;DEPS;FIRST" ${ARGN})
+  add_executable(${name} ${arg_SOURCES})
+  moldau_batches(${name})
+  target_link_libraries(${name} PRIVATE ${arg_DEPS})
+  if(arg_FIRST AND CMAKE_CXX_FLAGS MATCHES "-O2")
+    list(TRANSFORM arg_FIRST REPLACE ".+" "$<TARGET_FILE:\\0>")
+    target_link_options(${name} PRIVATE LINKER:--whole-archive ${arg_FIRST} LINKER:--no-whole-archive)
   endif()
 endfunction()
+set(moldau_data_path base io record broker_producer broker_replica broker_fetch broker_log broker_partition broker_access
+  broker_node broker_share_core broker_share broker_replication broker_api)
 
-# What the kinds of `./dev test` run: `unit` and `asan`, `parsers`, `fuzz`, `sim`.
+# What the kinds of `./dev test` run: `unit`, `parsers`, `fuzz`, `sim`.
 add_custom_target(tests)
 add_custom_target(parsers)
 add_custom_target(fuzzers)
@@ -117,20 +122,14 @@ add_custom_target(simulators)
 # TESTDATA is the folder's own testdata/ (working directory of the run). PARSES: of what reads bytes from outside.
 function(moldau_test name)
   cmake_parse_arguments(arg "PARSES" "TIMEOUT" "SOURCES;DEPS" ${ARGN})
-  add_executable(${name} ${arg_SOURCES})
-  moldau_batches(${name})
-  target_link_libraries(${name} PRIVATE ${arg_DEPS} GTest::gtest GTest::gmock GTest::gtest_main)
-  # Optimizing assertions takes longer than running them. Programs that simulate, or that have workloads or fixtures
-  # among their sources, keep the preset's level. So do the operator's, which run whole reconciles, and all libraries.
-  set(not_assertions ${arg_SOURCES})
-  list(FILTER not_assertions EXCLUDE REGEX "_test\\.cc$")
-  if(CMAKE_CXX_FLAGS MATCHES "-O2" AND NOT not_assertions AND NOT "${arg_DEPS}" MATCHES "(^|;)(sim_|operator_(plan|node|shell))")
-    target_compile_options(${name} PRIVATE -O0 -U_FORTIFY_SOURCE)
-  endif()
+  moldau_program(${name} SOURCES ${arg_SOURCES} DEPS ${arg_DEPS} GTest::gtest GTest::gmock GTest::gtest_main)
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/test)
   add_test(NAME ${name} COMMAND ${name} WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
   if(NOT arg_TIMEOUT)
     set(arg_TIMEOUT 300)
+  endif()
+  if(CMAKE_CXX_FLAGS MATCHES "fsanitize")
+    math(EXPR arg_TIMEOUT "${arg_TIMEOUT} * 6")
   endif()
   set_tests_properties(${name} PROPERTIES TIMEOUT ${arg_TIMEOUT} LABELS unit)
   add_dependencies(tests ${name})
@@ -148,17 +147,11 @@ function(moldau_with_defects twins)
   foreach(library IN LISTS ARGN)
     set(twin ${library}_with_defects)
     if(NOT TARGET ${twin})
-      get_target_property(listed ${library} MOLDAU_WITH_DEFECTS)
-      if(NOT listed)
-        get_target_property(listed ${library} SOURCES)
-      endif()
+      set_property(TARGET ${library} PROPERTY MOLDAU_TWIN ${twin})
+      get_target_property(sources ${library} SOURCES)
       get_target_property(folder ${library} SOURCE_DIR)
       get_target_property(dependencies ${library} LINK_LIBRARIES)
-      set(sources)
-      foreach(source IN LISTS listed)
-        cmake_path(ABSOLUTE_PATH source BASE_DIRECTORY ${folder})
-        list(APPEND sources ${source})
-      endforeach()
+      list(TRANSFORM sources PREPEND ${folder}/ REGEX "^[^/]")
       add_library(${twin} STATIC ${sources})
       target_compile_definitions(${twin} PRIVATE MOLDAU_MUTANTS)
       target_link_libraries(${twin} PRIVATE ${library} ${dependencies})
@@ -169,14 +162,16 @@ function(moldau_with_defects twins)
 endfunction()
 
 # moldau_mutants(NAME SOURCES a_mutants.cc ... MUTABLE library ... DEPS library ...): a program that proves that the
-# seeded defects of the libraries MUTABLE are found; it ends with 0 when all are.
+# seeded defects of the libraries MUTABLE are found; it ends with 0 when all are. The sanitizers have nothing to find
+# in it.
 function(moldau_mutants name)
+  if(CMAKE_CXX_FLAGS MATCHES "fsanitize")
+    return()
+  endif()
   cmake_parse_arguments(arg "" "" "SOURCES;DEPS;MUTABLE" ${ARGN})
   moldau_with_defects(twins ${arg_MUTABLE})
-  add_executable(${name} ${arg_SOURCES})
-  moldau_batches(${name})
+  moldau_program(${name} SOURCES ${arg_SOURCES} DEPS ${twins} ${arg_DEPS})
   target_compile_definitions(${name} PRIVATE MOLDAU_MUTANTS)
-  target_link_libraries(${name} PRIVATE ${twins} ${arg_DEPS})
   add_test(NAME ${name} COMMAND ${name})
   set_tests_properties(${name} PROPERTIES LABELS sim TIMEOUT 600)
   add_dependencies(simulators ${name})
@@ -188,9 +183,7 @@ function(moldau_fuzz name)
   if(NOT MOLDAU_FUZZ)
     return()
   endif()
-  add_executable(${name} ${arg_SOURCES})
-  moldau_batches(${name})
-  target_link_libraries(${name} PRIVATE ${arg_DEPS})
+  moldau_program(${name} SOURCES ${arg_SOURCES} DEPS ${arg_DEPS})
   target_link_options(${name} PRIVATE -fsanitize=fuzzer)
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/fuzz)
   add_dependencies(fuzzers ${name})

@@ -1,5 +1,5 @@
-// The headers that precompiled.sh compiles once. None of them may add a static initializer to the
-// product, as <iostream> would. A source still includes what it uses.
+// The headers that precompiled.sh compiles once. batches.py chooses the sections for each batch. A
+// source still includes what it uses.
 #pragma once
 
 #include <algorithm>
@@ -33,8 +33,22 @@
 #include <variant>
 #include <vector>
 
-#ifdef GTEST_HAS_PTHREAD
+#ifdef MOLDAU_PRECOMPILE_TESTS
 #include <gmock/gmock.h>
+#endif
+
+#ifdef MOLDAU_PRECOMPILE_CLUSTER
+#include "common/client/client.h"
+#include "common/config/broker_config.h"
+#include "common/meta/image.h"
+#include "proto/methods.h"
+#endif
+
+#ifdef MOLDAU_PRECOMPILE_BROKER
+#include "broker/hosting/hosting.h"
+#include "broker/membership/controller_client.h"
+#include "broker/node/node.h"
+#include "broker/partition/partition.h"
 #endif
 
 // This function is never called. It makes the compiler instantiate the most common templates once.

@@ -1,35 +1,40 @@
 #!/usr/bin/env bash
-# Runs a compiler's command with the headers of precompiled.h, which saves about two seconds for each file.
+# Runs a compiler's command with the headers of precompiled.h, which saves two to five seconds for each batch.
 #
 # ./dev makes this ccache's prefix command, so it runs in the build directory and only after a cache miss. Neither
 # ccache nor clang-tidy sees the precompiled header. Clones therefore share their objects, and the checks still find a
 # missing #include.
 set -euo pipefail
-packages=/var/lib/dpkg/status
-source=${BASH_SOURCE[0]%/*}/precompiled.h
+[[ $1 == *clang++* && -e build.ninja ]] || exec "$@"
+root=$(realpath --relative-to=. "${BASH_SOURCE[0]%/*}/..")
+export GLIBC_TUNABLES=glibc.malloc.hugetlb=1  # Huge pages save the compiler a few percent.
 
-# Clang accepts a precompiled header only with the options that it was made with. Programs have too few sources of
-# their own to pay for another one.
-options=() is_worth_it=
+# Clang accepts a precompiled header only with the options that it was made with.
+options=() optimization=
 for word in "$@"; do
   case $word in
-    -fPIC | -DGTEST_*) options+=("$word") is_worth_it=yes ;;
-    -O* | -f* | -std=* | -pthread | -[DU]_FORTIFY_SOURCE*) options+=("$word") ;;
+    -O*) optimization=$word ;;
+    -fno-sanitize=*) exec "$@" ;;
+    -DMOLDAU_PRECOMPILE_TESTS) options+=("$word" -DGTEST_HAS_PTHREAD=1) ;;
+    -f* | -std=* | -W[a-z][a-z]* | -[DU]_FORTIFY_SOURCE* | -D_GLIBCXX_* | -DMOLDAU_PRECOMPILE_*) options+=("$word") ;;
   esac
 done
-[[ $1 == *clang++* && -n $is_worth_it && -e $packages && -e build.ninja ]] || exec "$@"
+read -r name _ < <(cksum <<<"$1 $optimization ${options[*]}")
+header=precompiled/$name.pch
+mkdir -p precompiled
+{
+  flock 9
+  [ -e "$header" ] || "$1" $optimization "${options[@]}" -pthread -I"$root" -isystem gen -fpch-instantiate-templates \
+    -x c++-header "$root/cmake/precompiled.h" -o "$header" 2>/dev/null || exec "$@" 9>&-
+} 9>"$header.lock"
 
-read -r name _ < <(cksum <<<"$1 ${options[*]}")
-header=$PWD/precompiled/$name.pch
-is_current() { [[ $header -nt $source && $header -nt $packages ]]; }
-if ! is_current; then
-  mkdir -p precompiled
-  {
-    flock 9
-    if ! is_current; then
-      "$1" "${options[@]}" -fpch-instantiate-templates -x c++-header "$source" -o "$header.new"
-      mv "$header.new" "$header"
-    fi
-  } 9>"$header.lock"
+# Clang refuses the header when one of its inputs has changed, by an edit or by a package upgrade. The next command
+# makes it again.
+status=0
+errors=$("$@" -include-pch "$header" -Xclang -fmodules-validate-system-headers 2>&1) || status=$?
+if ((status != 0)) && [[ $errors =~ precompiled\ header|PCH\ file|AST\ file ]]; then
+  rm -f "$header"
+  exec "$@"
 fi
-exec "$@" -include-pch "$header"
+[ -z "$errors" ] || printf '%s\n' "$errors" >&2
+exit "$status"

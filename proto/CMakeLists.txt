@@ -15,15 +15,17 @@ foreach(name IN ITEMS records controller quorum traffic link link_check otlp tie
   list(APPEND proto_generated ${stem}.cc)
 endforeach()
 
-find_package(Python3 3.9 REQUIRED COMPONENTS Interpreter)
 set(levels ${CMAKE_BINARY_DIR}/gen/proto/levels.pb.h)
 add_custom_command(OUTPUT ${levels}
   COMMAND ${Python3_EXECUTABLE} -B levels.py records.proto ${levels}
   DEPENDS levels.py records.proto WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
 
-add_library(proto STATIC ${proto_generated} ${levels})
+add_custom_target(proto_generated DEPENDS ${proto_generated} ${levels})
+add_dependencies(generated proto_generated)
+
+moldau_batch_source(messages messages ${proto_generated})
+moldau_library(proto SOURCES ${messages} DEPS PkgConfig::protobuf_lite)
 target_include_directories(proto SYSTEM PUBLIC ${CMAKE_BINARY_DIR}/gen)
-target_link_libraries(proto PUBLIC PkgConfig::protobuf_lite)
 target_compile_options(proto PRIVATE -w)
 # What protoc wrote is not what the sanitizers are here for, and it takes them minutes.
 if(CMAKE_CXX_FLAGS MATCHES "fsanitize=.*address")

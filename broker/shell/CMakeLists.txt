@@ -8,8 +8,7 @@ moldau_library(broker_shell
 # Apart, as it needs gRPC: `moldau dev` with one process links none.
 moldau_library(broker_process SOURCES broker_process.cc DEPS broker_shell control host_grpc)
 
-add_executable(moldau-broker main.cc)
-target_link_libraries(moldau-broker PRIVATE broker_process host_node_main host_allocator)
+moldau_program(moldau-broker SOURCES main.cc DEPS broker_process host_node_main host_allocator FIRST ${moldau_data_path})
 
 moldau_test(broker_shell_test
   SOURCES awaited_test.cc key_set_download_test.cc lag_series_test.cc source_credentials_test.cc

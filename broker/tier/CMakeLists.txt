@@ -4,7 +4,6 @@ moldau_library(broker_tier_core
     core/orphans.cc
   DEPS base record config meta)
 
-moldau_test(broker_backup_test SOURCES core/backup_test.cc core/owners_test.cc DEPS broker_tier_core)
 
 moldau_library(broker_tier
   SOURCES
@@ -15,10 +14,11 @@ moldau_library(broker_tier
 
   DEPS broker_tier_core broker_backup broker_hosting broker_tier_read broker_tier_cleanup)
 
-moldau_test(broker_tier_copy_test SOURCES core/manifest_test.cc copy/partition_copier_test.cc
-  DEPS broker_tier sim_world sim_disk)
+moldau_test(broker_tier_test
+  SOURCES cleanup/cleanup_test.cc copy/partition_copier_test.cc core/backup_test.cc core/manifest_test.cc
+    core/owners_test.cc
+  DEPS broker_tier sim_world sim_disk broker_tier_core broker_tier_cleanup)
 
 moldau_library(broker_tier_cleanup
   SOURCES cleanup/cleanup.cc cleanup/orphan_sweep.cc cleanup/sweep_context.cc cleanup/topic_sweep.cc
   DEPS broker_tier_core io)
-moldau_test(broker_tier_cleanup_test SOURCES cleanup/cleanup_test.cc DEPS broker_tier_cleanup sim_world)

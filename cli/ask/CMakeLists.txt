@@ -1,2 +1,1 @@
-add_executable(moldau-ask main.cc)
-target_link_libraries(moldau-ask PRIVATE base control host host_grpc)
+moldau_program(moldau-ask SOURCES main.cc DEPS base control host host_grpc)

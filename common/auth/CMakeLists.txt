@@ -7,6 +7,5 @@ moldau_library(auth
 target_link_libraries(auth PRIVATE OpenSSL::Crypto PkgConfig::re2 nlohmann_json::nlohmann_json)
 moldau_test(auth_test PARSES
   SOURCES acl_test.cc crypto_test.cc jaas_file_test.cc login_test.cc permissions_test.cc quota_test.cc
-  DEPS auth)
-moldau_test(token_test PARSES SOURCES token_test.cc DEPS auth OpenSSL::Crypto)
-moldau_test(sasl_server_test PARSES SOURCES sasl_server_test.cc DEPS auth)
+    sasl_server_test.cc token_test.cc
+  DEPS auth OpenSSL::Crypto)

@@ -9,9 +9,8 @@ moldau_library(client_share
   SOURCES share/acquired_records.cc share/queue_calls.cc share/share_consumer.cc share/share_member.cc
     share/share_session.cc
   DEPS client)
-moldau_test(client_share_test SOURCES share/acquired_records_test.cc share/share_consumer_test.cc
-  DEPS client_share sim_world)
 moldau_test(client_test
   SOURCES address_test.cc batch_walk_test.cc client_test.cc connection_test.cc fetcher_test.cc group_member_test.cc
-    partitioner_test.cc producer_test.cc range_assignor_test.cc
-  DEPS client sim_world)
+    partitioner_test.cc producer_test.cc range_assignor_test.cc share/acquired_records_test.cc
+    share/share_consumer_test.cc
+  DEPS client sim_world client_share)

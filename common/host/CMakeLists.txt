@@ -59,16 +59,13 @@ if(MOLDAU_JEMALLOC AND NOT CMAKE_CXX_FLAGS MATCHES "-fsanitize")
 endif()
 
 moldau_test(host_test PARSES
-  SOURCES console_diag_test.cc crash_report_test.cc descriptor_limit_test.cc utf8_test.cc disk/posix_disk_test.cc
+  SOURCES console_diag_test.cc crash_report_test.cc descriptor_limit_test.cc disk/posix_disk_test.cc
     disk/timed_disk_test.cc http/http_admin_test.cc reactor/reactor_test.cc reactor/reactor_work_test.cc
-    reactor/shared_port_test.cc reactor/tcp_connection_test.cc rpc/local_rpc_test.cc tls/tls_watch_test.cc
-  DEPS host)
-moldau_test(host_tls_test PARSES
-  SOURCES secret_file_test.cc tls/ca_test.cc tls/certificate_test.cc tls/key_store_test.cc tls/tls_context_test.cc
-    tls/tls_stream_test.cc
-  DEPS host_tls)
+    reactor/shared_port_test.cc reactor/tcp_connection_test.cc rpc/local_rpc_test.cc s3/credential_cache_test.cc
+    s3/s3_store_test.cc secret_file_test.cc tls/ca_test.cc tls/certificate_test.cc tls/key_store_test.cc
+    tls/tls_context_test.cc tls/tls_stream_test.cc tls/tls_watch_test.cc utf8_test.cc
+  DEPS host host_tls host_s3)
 moldau_test(host_http_client_test PARSES SOURCES http/http_client_test.cc http/http_client_tls_test.cc
   DEPS host PkgConfig::cpp_httplib)
-moldau_test(host_s3_test PARSES SOURCES s3/credential_cache_test.cc s3/s3_store_test.cc DEPS host_s3)
 moldau_test(host_receive_buffer_test PARSES SOURCES reactor/receive_buffer_test.cc DEPS host)
 moldau_test(host_grpc_test SOURCES rpc/grpc_rpc_test.cc DEPS host_grpc)

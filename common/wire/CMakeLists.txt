@@ -1,7 +1,5 @@
 # The messages are generated at build time from schema/: one Python run writes all of them and
 # touches only what changed.
-find_package(Python3 3.9 REQUIRED COMPONENTS Interpreter)
-
 set(gen_dir ${CMAKE_BINARY_DIR}/gen)
 set(generator ${CMAKE_CURRENT_SOURCE_DIR}/generate.py)
 file(GLOB schemas CONFIGURE_DEPENDS schema/*/*.txt)
@@ -27,28 +25,23 @@ add_custom_command(OUTPUT ${messages} ${codecs} ${headers}
   COMMAND ${Python3_EXECUTABLE} -B ${generator} --out ${gen_dir}
   DEPENDS ${generator_inputs} COMMENT "Generating the wire messages")
 add_custom_target(wire_generated DEPENDS ${headers})
+add_dependencies(generated wire_generated)
 
-# The messages are many tiny sources. Every preset compiles them in batches, or most of the time
-# would go into the same headers.
-set(batch_size 128)
-set(message_batches)
-list(LENGTH messages count)
-math(EXPR last "${count} - 1")
-foreach(start RANGE 0 ${last} ${batch_size})
-  list(SUBLIST messages ${start} ${batch_size} members)
-  moldau_batch_source(batch_source messages_${start} ${members})
-  list(APPEND message_batches ${batch_source})
-endforeach()
-moldau_library(wire SOURCES api_key.cc error_code.cc frame.cc reader.cc writer.cc ${message_batches}
+set(on_data_path "/msg/((produce|fetch|share_fetch|share_acknowledge)_(request|response)|(request|response)_header)\\.cc$")
+set(others ${messages})
+list(FILTER messages INCLUDE REGEX ${on_data_path})
+list(FILTER others EXCLUDE REGEX ${on_data_path})
+moldau_batch_source(data_path data_path ${messages})
+moldau_batch_source(others others ${others})
+moldau_library(wire SOURCES api_key.cc error_code.cc frame.cc reader.cc writer.cc ${data_path} ${others}
   DEPS base)
-add_dependencies(wire wire_generated)
 
 # Every message behind one interface, for tests and fuzzing.
 moldau_library(wire_codecs SOURCES ${codecs} DEPS wire)
 moldau_library(wire_oracle SOURCES schema_oracle.cc DEPS base)
-moldau_test(wire_messages_test PARSES SOURCES messages_test.cc DEPS wire_codecs wire_oracle)
-moldau_test(wire_captured_frames_test PARSES SOURCES captured_frames_test.cc DEPS wire_codecs)
 if(NOT CMAKE_CXX_FLAGS MATCHES "fsanitize=thread")  # which has an operator new of its own
   moldau_test(wire_allocation_test PARSES SOURCES allocation_test.cc DEPS wire_codecs wire_oracle)
 endif()
-moldau_test(wire_test PARSES SOURCES frame_test.cc golden_test.cc reader_writer_test.cc DEPS wire)
+moldau_test(wire_test PARSES
+  SOURCES captured_frames_test.cc frame_test.cc golden_test.cc messages_test.cc reader_writer_test.cc
+  DEPS wire wire_codecs wire_oracle)

@@ -12,18 +12,14 @@ moldau_library(cluster
     links/mirror_states.cc links/accepted_configs.cc tier/decide_alter_bucket.cc
   DEPS base config wire meta place proto)
 moldau_test(cluster_test
-  SOURCES decide_describe_test.cc feature_versions_test.cc random_cluster.cc random_cluster_directories.cc
-    random_cluster_test.cc brokers/decide_directories_test.cc brokers/decide_fence_test.cc
-    brokers/decide_replicas_test.cc health/decide_health_test.cc health/partition_health_test.cc
-    partitions/decide_alter_partition_test.cc partitions/decide_movement_test.cc partitions/replica_sizes_test.cc
-    topics/decide_configs_test.cc topics/decide_topics_test.cc topics/tiering_rules_test.cc
-  DEPS cluster)
-moldau_test(cluster_access_test
-  SOURCES security/audit_calls_test.cc security/callers_test.cc security/decide_access_test.cc
-  DEPS cluster)
-moldau_test(cluster_links_test
-  SOURCES links/decide_alter_link_test.cc links/decide_describe_links_test.cc links/decide_mirrors_test.cc
-    links/decide_sync_link_test.cc tier/decide_alter_bucket_test.cc
+  SOURCES brokers/decide_directories_test.cc brokers/decide_fence_test.cc brokers/decide_replicas_test.cc
+    decide_describe_test.cc feature_versions_test.cc health/decide_health_test.cc health/partition_health_test.cc
+    links/decide_alter_link_test.cc links/decide_describe_links_test.cc links/decide_mirrors_test.cc
+    links/decide_sync_link_test.cc partitions/decide_alter_partition_test.cc partitions/decide_movement_test.cc
+    partitions/replica_sizes_test.cc random_cluster.cc random_cluster_directories.cc random_cluster_test.cc
+    security/audit_calls_test.cc security/callers_test.cc security/decide_access_test.cc
+    tier/decide_alter_bucket_test.cc topics/decide_configs_test.cc topics/decide_topics_test.cc
+    topics/tiering_rules_test.cc
   DEPS cluster)
 find_package(rapidcheck REQUIRED)
 target_link_libraries(cluster_test PRIVATE rapidcheck)

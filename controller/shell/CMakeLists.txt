@@ -5,5 +5,4 @@ moldau_library(controller_process SOURCES controller_pages.cc controller_process
   audit.cc
   DEPS control controller_metrics controller_rules controller host host_grpc config)
 
-add_executable(moldau-controller main.cc)
-target_link_libraries(moldau-controller PRIVATE controller_process host_node_main host_allocator)
+moldau_program(moldau-controller SOURCES main.cc DEPS controller_process host_node_main host_allocator)

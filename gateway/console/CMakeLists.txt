@@ -1,4 +1,3 @@
-find_package(Python3 3.9 REQUIRED COMPONENTS Interpreter)
 file(GLOB_RECURSE static_files CONFIGURE_DEPENDS static/*)
 set(embedded ${CMAKE_BINARY_DIR}/gen/gateway/console/files.cc)
 add_custom_command(OUTPUT ${embedded}

@@ -1,12 +1,12 @@
 moldau_library(gateway_shell SOURCES gateway_config.cc gateway_process.cc DEPS gateway config host)
 
-add_executable(moldau-gateway main.cc)
-target_link_libraries(moldau-gateway PRIVATE gateway_shell gateway_command)
+moldau_program(moldau-gateway SOURCES main.cc DEPS gateway_shell gateway_command FIRST gateway_http gateway_json)
 
-moldau_test(gateway_shell_test SOURCES gateway_config_test.cc DEPS gateway_shell)
 
 moldau_library(gateway_command
   SOURCES command/registry_address.cc command/registry_client.cc command/session.cc command/subject_commands.cc
     command/transcoder.cc
   DEPS schema gateway_http cli_text text host)
-moldau_test(gateway_command_test SOURCES command/registry_address_test.cc command/session_test.cc DEPS gateway_command)
+moldau_test(gateway_shell_test
+  SOURCES command/registry_address_test.cc command/session_test.cc gateway_config_test.cc
+  DEPS gateway_command gateway_shell)

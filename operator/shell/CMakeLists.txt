@@ -9,8 +9,7 @@ moldau_library(operator_shell
   DEPS operator_node host host_grpc control config)
 target_link_libraries(operator_shell PRIVATE OpenSSL::Crypto yaml-cpp)
 
-add_executable(moldau-operator main.cc)
-target_link_libraries(moldau-operator PRIVATE operator_shell operator_types CLI11::CLI11 host_allocator)
+moldau_program(moldau-operator SOURCES main.cc DEPS operator_shell operator_types CLI11::CLI11 host_allocator)
 
 moldau_test(operator_shell_test SOURCES access_test.cc kube_http_test.cc secured_test.cc DEPS operator_shell)
 target_link_libraries(operator_shell_test PRIVATE PkgConfig::cpp_httplib OpenSSL::SSL OpenSSL::Crypto)

@@ -1,7 +1,6 @@
 # Links the object files of five programs into one, so nothing is compiled twice.
 find_package(CLI11 REQUIRED)
-add_executable(moldau-services main.cc)
-# The broker comes first, because the linker keeps the first copy of a template, and others are optimized for size.
+moldau_program(moldau-services SOURCES main.cc FIRST ${moldau_data_path})
 foreach(program moldau-broker moldau-controller moldau moldau-ask moldau-operator)
   string(REPLACE "-" "_" name ${program})
   set(object ${CMAKE_CURRENT_BINARY_DIR}/${name}_main.o)

@@ -1,3 +1,2 @@
 # tests/tiered/test_s3_client.py drives the S3 client through this program.
-add_executable(s3-client s3_client.cc)
-target_link_libraries(s3-client PRIVATE host_s3)
+moldau_program(s3-client SOURCES s3_client.cc DEPS host_s3)

@@ -2,8 +2,6 @@ moldau_library(sim_disk SOURCES sim_disk.cc sim_state.cc DEPS base io)
 moldau_test(sim_disk_test
   SOURCES crash_test.cc log_check.cc log_workload.cc log_workload_upkeep.cc sim_disk_test.cc
   DEPS sim_disk broker_log)
-# A local name in it is another source's alias.
-set_source_files_properties(compact_workload.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 moldau_test(sim_compact_test
   SOURCES compact_check.cc compact_crash_test.cc compact_workload.cc
   DEPS sim_disk broker_log)

@@ -4,11 +4,10 @@ moldau_library(sim_node
     move_script.cc node_process.cc node_script.cc node_workload.cc one_fault.cc producer.cc producer_base.cc
     scripted_life.cc topics.cc txn_producer.cc txn_workload.cc
   DEPS sim_world sim_disk controller controller_rules broker)
-moldau_test(sim_node_test SOURCES node_test.cc DEPS sim_node)
-moldau_test(sim_leftovers_test SOURCES leftovers_test.cc DEPS sim_node)
-moldau_test(sim_txn_test SOURCES txn_test.cc DEPS sim_node)
-moldau_test(sim_pipelined_txn_test SOURCES pipelined_txn_test.cc DEPS sim_node)
-moldau_test(sim_session_test SOURCES made_topics_test.cc session_test.cc recalled_session_test.cc DEPS sim_node)
+moldau_test(sim_node_test
+  SOURCES leftovers_test.cc made_topics_test.cc node_test.cc pipelined_txn_test.cc recalled_session_test.cc
+    session_test.cc txn_test.cc
+  DEPS sim_node)
 
 # The same with seeded defects.
 moldau_mutants(sim_node_mutants SOURCES node_mutants.cc MUTABLE broker_hosting broker_partition broker_log DEPS sim_node)
