@@ -1,64 +1,62 @@
-"""Which kinds of tests each run contains, in their order, and how many seconds each is expected to take.
+"""Which kinds of tests each run contains, and how many seconds each is expected to take beside the others.
 
-The budgets are for two idle cores and empty caches. Exceeding one is reported, but is never a failure. `build` is the
-time that the run spends waiting for the compiler. Tests of real processes come first, because they mostly wait while
-the later kinds compile. The default run must stay within four times the first build of `./dev up`."""
+The budgets are for two cores and empty caches. Exceeding one is reported, but is never a failure. Kinds start in this
+order as soon as they are built, so the longest of those that need the same build comes first. KIND@PRESET is the short
+form of a kind on the programs of that preset."""
 
-BUDGETS = {
-    # ./dev test
-    "default": {
-        "build": 800,
-        "compat": 5,
-        "cli": 20,
-        "docs": 15,
-        "protocol": 30,
-        "crash": 30,
-        "examples": 120,
-        "driver": 10,
-        "style": 60,
-        "unit": 90,
-    },
-    # ./dev test --extended, which .ci/run runs after the default run
-    "extended": {
-        "build": 120,
-        "client": 360,
-        "gateway": 60,
-        "link": 60,
-        "tiered": 50,
-        "cluster": 420,
-        "security": 70,
-        "chaos": 110,
-        "upgrade": 120,
-        "observe": 140,
-        "package": 100,
-        "kube": 335,
-        "chart": 10,
-        "sim": 180,
-        "parsers": 30,
-        "fuzz": 80,
-        "analysis": 20,
-    },
-    # ./dev test --long. A kind that is also listed above runs in its long form here.
-    "long": {
-        "build": 900,
-        "examples": 240,
-        "client": 700,
-        "gateway": 300,
-        "link": 600,
-        "tiered": 600,
-        "console": 240,
-        "rolling": 120,
-        "compare": 900,
-        "crash": 420,
-        "security": 400,
-        "chaos": 2000,
-        "upgrade": 230,
-        "recovery": 240,
-        "kube": 4300,
-        "sim": 1800,
-        "analysis": 1500,
-        "gateway-fuzz": 80,
-        "asan": 600,
-        "tsan": 600,
-    },
+# ./dev test
+DEFAULT = {
+    "examples": 120,
+    "protocol": 30,
+    "crash": 30,
+    "cli": 20,
+    "docs": 15,
+    "compat": 30,
+    "driver": 10,
+    "style": 60,
+    "unit": 90,
+}
+
+# ./dev test --extended, which .ci/run runs after the default run
+EXTENDED = {
+    "cluster": 420,
+    "kube": 335,
+    "client": 360,
+    "observe": 140,
+    "upgrade": 240,
+    "chaos": 110,
+    "package": 100,
+    "security": 70,
+    "gateway": 60,
+    "link": 60,
+    "tiered": 50,
+    "console": 30,
+    "chart": 10,
+    "sim": 180,
+    "parsers": 30,
+    "fuzz": 80,
+    "analysis": 20,
+}
+
+
+def real_processes(preset: str) -> dict[str, int]:
+    budgets = {"cluster": 900, "client": 700, "operator": 500, "queue": 400, "security": 200, "gateway": 200,
+               "link": 200, "tiered": 200, "queue-http": 100}
+    return {f"{name}@{preset}": seconds for name, seconds in budgets.items()}
+
+
+# ./dev test --long runs these parts in turn, each in at most 45 minutes. Their kinds run in the long form.
+PARTS = {
+    "asan": real_processes("asan"),
+    "tsan": real_processes("tsan"),
+    "asan-unit": {"unit@asan": 600, "sim@asan": 600, "gateway-fuzz": 80},
+    "clients": {"compare": 900, "client": 700, "crash": 600, "security": 400, "examples": 240, "rolling": 120},
+    "features": {"link": 600, "tiered": 600, "gateway": 300, "console": 240, "compat": 60},
+    "faults": {"chaos": 2000, "recovery": 240, "upgrade": 350},
+    "kube-lifecycle": {"kube-lifecycle": 1800},
+    "kube-integrations": {"kube-integrations": 1800},
+    "kube-endurance": {"kube-endurance": 1200},
+    "sim": {"sim": 1800},
+    "clang-tidy": {"style": 120, "clang-tidy": 900},
+    "alone": {"alone": 1600},
 }

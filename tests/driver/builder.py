@@ -6,11 +6,11 @@ import shutil
 import signal
 import subprocess
 import threading
+import time
 from pathlib import Path
 
 from plan import Build
-
-PROGRESS_SECONDS = 15
+from running import wait_for_cpu_seconds
 
 
 class Builder:
@@ -18,14 +18,16 @@ class Builder:
 
     def __init__(self, builds: list[Build], logs: Path) -> None:
         self.done = {build: threading.Event() for build in builds}
-        self.logs = {build: logs / f"build-{build[0]}-{build[1]}.log" for build in builds}
+        self.logs = {build: logs / f"build-{build[0]}-{build[-1]}.log" for build in builds}
+        self.seconds = self.cpu_seconds = 0.0
         self.succeeded: set[Build] = set()
         self.lock = threading.Lock()  # Guards the next two.
         self.process: subprocess.Popen[bytes] | None = None
         self.stopped = False
         for log in self.logs.values():
             log.write_text("")
-        threading.Thread(target=self.build_all, daemon=True).start()
+        self.thread = threading.Thread(target=self.build_all, daemon=True)
+        self.thread.start()
 
     def build_all(self) -> None:
         priority: list[str] = []
@@ -43,24 +45,27 @@ class Builder:
             if self.stopped:
                 return False
             self.process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=out, stderr=out, process_group=0)
-        return self.process.wait() == 0
+        began = time.monotonic()
+        self.cpu_seconds += wait_for_cpu_seconds(self.process)
+        self.seconds += time.monotonic() - began
+        return self.process.returncode == 0
 
-    def wait_for(self, build: Build) -> bool:
-        """Shows progress until the build is done, and the compiler's errors if it failed."""
-        log = self.logs[build]
-        while not self.done[build].wait(PROGRESS_SECONDS):
-            print("compiling:", *log.read_text(errors="replace").splitlines()[-1:], flush=True)
-        if build not in self.succeeded:
-            print(*log.read_text(errors="replace").splitlines()[-60:], f"The build failed; see {log}.", sep="\n")
-        return build in self.succeeded
+    def progress(self) -> list[str]:
+        """Returns the last line of the running build, if there is one."""
+        logs = [self.logs[build] for build, done in self.done.items() if not done.is_set()]
+        return logs[0].read_text(errors="replace").splitlines()[-1:] if logs else []
+
+    def errors(self, build: Build) -> str:
+        lines = self.logs[build].read_text(errors="replace").splitlines()[-60:]
+        return "\n".join([*lines, f"The build failed; see {self.logs[build]}."])
 
     def stop(self) -> None:
         with self.lock:
             self.stopped = True
-            if self.process and self.process.poll() is None:
+            if self.process and self.process.returncode is None:
                 with contextlib.suppress(ProcessLookupError):
                     os.killpg(self.process.pid, signal.SIGTERM)
-                self.process.wait()
+        self.thread.join()
 
 
 def lowest_priority() -> list[str]:

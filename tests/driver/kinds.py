@@ -1,9 +1,9 @@
 """The kinds of tests: what each one needs, and the command that runs it. budgets.py assigns them to runs."""
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
-IMAGE_ONLY = " moldau-operator moldau-services moldau-copy-plugin"
-PROGRAMS = "moldau moldau-broker moldau-controller moldau-ask moldau-gateway" + IMAGE_ONLY
+PROGRAMS = "moldau moldau-broker moldau-controller moldau-ask moldau-gateway"
+IMAGE_PROGRAMS = PROGRAMS + " moldau-operator moldau-services moldau-copy-plugin"
 IMAGE = "python3 operator/image/image.py --binaries {bin}"
 CLIENT = "python3 tests/client/run.py --moldau {bin}/moldau"
 CLIENT_OPTIONS = "--only --against --cluster --compare --seed --seeds --record --install --keep"
@@ -25,14 +25,16 @@ class Kind:
     long_wants: str = ""  # What `--long` adds to `wants`.
     root: bool = False  # Whether all its tests need root.
     probe: str = ""  # If this command fails, the kind cannot run on this machine, and its output says why.
+    computes: bool = False  # Whether it keeps all cores busy. Such kinds run one at a time, with a low priority.
+    uses_image: bool = False  # Whether it writes build/image. Such kinds run one at a time.
 
 
 KINDS = {
-    "compat": Kind("names and formats of earlier releases", "python3 tests/compat/run.py --binaries {bin}",
-                   needs="python3-yaml"),
+    "compat": Kind("names, commands and HTTP calls of earlier releases", "python3 tests/compat/run.py --binaries {bin}",
+                   long="--long", options="--only", targets=PROGRAMS + " moldau-operator", needs="python3-yaml"),
     "cli": Kind("transcripts of commands", "python3 tests/cli/test_transcripts.py --binaries {bin}", options="--only"),
     "docs": Kind("links, paths and commands in the manual", "python3 tests/docs/run.py --binaries {bin}",
-                 options="--only", needs="python3-yaml"),
+                 options="--only", targets=PROGRAMS + " moldau-operator", needs="python3-yaml"),
     "protocol": Kind("malformed requests, and Apache Kafka's recorded responses",
                      CLIENT + " --only 'bad input,compare'", wants="@client"),
     "crash": Kind("kill -9 under load", "python3 tests/crash/run.py --moldau {bin}/moldau", long="--rounds 200",
@@ -41,9 +43,10 @@ KINDS = {
                      long="--long", options="--only --install", wants="python3-venv @java"),
     "driver": Kind("./dev test itself, and the test harness", "python3 tests/driver/test_driver.py", targets=""),
     "style": Kind("layers, file sizes, formatting, vocabulary, ruff, mypy, oxlint and tsc",
-                  "python3 tests/lint/run.py --quick", targets="",
+                  "python3 tests/lint/run.py --quick", long="--all", targets="",
                   wants="clang-format-19 python3-venv"),
-    "unit": Kind("unit tests, with a few simulator seeds", "tests/driver/unit.sh {build} unit", targets="tests"),
+    "unit": Kind("unit tests, with a few simulator seeds", "tests/driver/unit.sh {build} unit", targets="tests",
+                 computes=True),
     "client": Kind("client libraries, Kafka's tools, Streams and Connect", CLIENT, long="--long",
                    options=CLIENT_OPTIONS, wants="@client @java"),
     "gateway": Kind("the gateway (long: more clients and load)", "python3 tests/gateway/run.py --binaries {bin}",
@@ -62,34 +65,35 @@ KINDS = {
                      options="--only --against --all --install", needs="@client openssl curl", wants="@java"),
     "chaos": Kind("random faults for a minute (long: 30 minutes)", "python3 tests/chaos/run.py --bin {bin}",
                   long="--minutes 30", options="--only --seed --minutes --keep", needs="@chaos", root=True),
-    "upgrade": Kind("a rolling upgrade from the first release (long: from each)",
+    "upgrade": Kind("a rolling upgrade from the last release (long: from each)",
                     "python3 tests/chaos/upgrade.py --bin {bin}", long="--long",
                     options="--release --seed --keep", needs="@chaos zstd", root=True),
     "observe": Kind("dashboards and alerts, with a real Prometheus", "python3 tests/observe/run.py --binaries {bin}",
                     options="--only", needs="@client"),
     "package": Kind("the .deb, the archive and the compose files", "python3 tests/package/test_packages.py",
-                    options="--only", preset="release", root=True,
+                    options="--only", targets=IMAGE_PROGRAMS, preset="release", root=True, uses_image=True,
                     before=("rm -rf build/package", "python3 packaging/package.py", IMAGE),
                     needs="dpkg-dev ca-certificates mmdebstrap debian-archive-keyring iproute2 socat python3-yaml"),
     "kube": Kind("the operator on a real Kubernetes (long: all scenarios)",
                  "python3 tests/kube/run.py --binaries {bin}", long="--all",
-                 options="--only --all --dir --keep", preset="release", before=(IMAGE,), needs="@kube",
-                 wants="@java", long_wants="postgresql", root=True, probe="./dev kube check"),
+                 options="--only --all --dir --keep", targets=IMAGE_PROGRAMS, preset="release", before=(IMAGE,),
+                 needs="@kube", wants="@java", long_wants="postgresql", root=True, probe="./dev kube check",
+                 uses_image=True),
     "chart": Kind("the Helm chart and the manifests; needs helm", "python3 tests/chart/run.py", options="--only",
                   targets="", needs="python3-yaml"),
     "sim": Kind("simulator workloads and seeded defects (long: twenty times the seeds)",
-                "python3 tests/lint/sim_seeds.py {bin}/sim", long="--long", targets="simulators"),
-    # The fuzz preset has both sanitizers and libFuzzer's hooks, so one build serves parsers, fuzz and asan.
+                "python3 tests/lint/sim_seeds.py {bin}/sim", long="--long", targets="simulators", computes=True),
+    # The fuzz preset has both sanitizers and libFuzzer's hooks, so one build serves both kinds.
     "parsers": Kind("unit tests of parsers, with ASan and UBSan", "tests/driver/unit.sh {build} parsers",
-                    targets="parsers", preset="fuzz"),
+                    targets="parsers", preset="fuzz", computes=True),
     "fuzz": Kind("every fuzz target, for a few seconds", "python3 tests/lint/fuzz_smoke.py {build}", targets="fuzzers",
-                 preset="fuzz"),
+                 preset="fuzz", computes=True),
     "analysis": Kind("clang-tidy, and that changed files compile alone (long: all files)",
-                     "python3 tests/lint/run.py --compiling", long="--all", targets="analysis", preset="release",
-                     wants="clang-tidy-22,clang-tidy-19"),
-    "console": Kind("the web console, in headless Chromium", "python3 tests/console/run.py --binaries {bin}",
-                    options="--only", targets="moldau moldau-broker moldau-controller moldau-gateway",
-                    needs="chromium openssl @client", wants="@java"),
+                     "python3 tests/lint/run.py --compiling", long="--all", targets="generated", preset="release",
+                     wants="clang-tidy-22,clang-tidy-19", computes=True),
+    "console": Kind("a tour of the web console in Chromium (long: every page and action)",
+                    "python3 tests/console/run.py --binaries {bin}", long="--long", options="--only",
+                    needs="chromium openssl @client", long_wants="@java"),
     "rolling": Kind("all clients while brokers restart", CLIENT + " --cluster", options="--only --install --keep",
                     wants="@client @java"),
     "compare": Kind("random requests to Moldau and to Apache Kafka", CLIENT + " --compare --seeds 100",
@@ -97,12 +101,27 @@ KINDS = {
     "recovery": Kind("every operator mistake of the chaos suite, once",
                      "python3 tests/chaos/run.py --bin {bin} --only operator --once", options="--seed --keep",
                      needs="@chaos", root=True),
+    "clang-tidy": Kind("clang-tidy on all files", "python3 tests/lint/run.py clang --all", targets="generated",
+                       preset="release", wants="clang-tidy-22,clang-tidy-19", computes=True),
+    "alone": Kind("that all files compile alone", "python3 tests/lint/run.py alone --all", targets="generated",
+                  preset="release", computes=True),
+    "queue": Kind("all tests of share groups", CLIENT + " --long --only 'share groups'",
+                  options="--only --install --keep", wants="@client @java"),
+    "queue-http": Kind("all tests of the gateway's queues",
+                       "python3 tests/gateway/run.py --binaries {bin} --long --only queues", options="--only",
+                       needs="@client openssl curl", wants="@java"),
+    "operator": Kind("the short Kubernetes scenarios, with the operator of the preset",
+                     "python3 tests/kube/run.py --binaries build/release/bin --operator {bin}/moldau-operator",
+                     options="--only --dir --keep", targets="moldau-operator", before=("./dev image",), needs="@kube",
+                     wants="@java", root=True, probe="./dev kube check", uses_image=True),
     "gateway-fuzz": Kind("the gateway's fuzz targets", "python3 tests/lint/fuzz_smoke.py {build}/gateway",
-                         targets="fuzz_gateway", preset="fuzz"),
-    "asan": Kind("all unit tests, with ASan and UBSan", "tests/driver/unit.sh {build} unit", targets="tests",
-                 preset="fuzz"),
-    "tsan": Kind("real clients, with ThreadSanitizer", "tests/driver/tsan.sh {bin}", options=CLIENT_OPTIONS,
-                 targets=PROGRAMS.removesuffix(IMAGE_ONLY), preset="tsan",
-                 wants="@client @java"),
+                         targets="fuzz_gateway", preset="fuzz", computes=True),
 }
+KUBE_PARTS = {"kube-lifecycle": "scaling, failures, networks and upgrades",
+              "kube-integrations": "security, the gateway, links, buckets and Kafka Connect",
+              "kube-endurance": "many resources, and an operator at rest"}
+KINDS |= {name: replace(KINDS["kube"], about=f"the long Kubernetes scenarios of {subjects}", long="",
+                        command=f"{KINDS['kube'].command} --part {name.removeprefix('kube-')}",
+                        options="--only --dir --keep", wants="@java postgresql")
+          for name, subjects in KUBE_PARTS.items()}
 ALIASES = {"lint": ["style", "analysis"]}

@@ -26,11 +26,13 @@ class Count:
 
 def count_of(output: str, status: int) -> Count:
     """The last count in a suite's output. A suite that fails without counting a failure counts as one, unless
-    it skipped everything: some suites exit with status 1 whenever no test passed."""
+    it skipped everything: some suites exit with status 1 whenever no test passed. So does one that found no test."""
     found = COUNT.findall(output)
     if not found:
         return Count(failed=1, note=f"it exited with status {status} and printed no count")
     passed, failed, skipped = (int(number or 0) for number in found[-1])
+    if passed + failed + skipped == 0:
+        return Count(failed=1, note="it ran no test")
     if status != 0 and failed == 0 and (passed or not skipped):
         return Count(passed, 1, skipped, f"it exited with status {status}")
     return Count(passed, failed, skipped)
@@ -49,19 +51,22 @@ def failures_in(output: str) -> list[str]:
 class Row:
     name: str
     seconds: float
-    budget: int
+    cpu_seconds: float
+    budget: int = 0  # A row without a budget has 0.
     count: Count | None = None
 
     def __str__(self) -> str:
-        over = "(over budget)" if round(self.seconds) > self.budget else ""
+        over = "(over budget)" if 0 < self.budget < round(self.seconds) else ""
         result = f"{self.count or ''} {over}".strip()
-        return f"{self.name:<10}{self.seconds:>8.0f}{self.budget:>8}  {result}".rstrip()
+        return f"{self.name:<18}{self.seconds:>8.0f}{self.cpu_seconds:>8.0f}{self.budget or '':>8}  {result}".rstrip()
 
 
 def total_of(rows: list[Row]) -> Count:
     return sum((row.count for row in rows if row.count), Count())
 
 
-def table(rows: list[Row]) -> str:
-    total = Row("total", sum(row.seconds for row in rows), sum(row.budget for row in rows))
-    return "\n".join(map(str, [f"{'kind':<10}{'seconds':>8}{'budget':>8}  result", *rows, total, total_of(rows)]))
+def table(rows: list[Row], seconds: float) -> str:
+    """The rows overlap in time, so the whole run's `seconds` are less than their sum."""
+    total = Row("total", seconds, sum(row.cpu_seconds for row in rows))
+    head = f"{'kind':<18}{'seconds':>8}{'CPU':>8}{'budget':>8}  result"
+    return "\n".join(map(str, [head, *rows, total, total_of(rows)]))

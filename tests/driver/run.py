@@ -1,25 +1,29 @@
 #!/usr/bin/env python3
-"""`./dev test`: installs packages, builds, runs each kind of tests and adds up the results.
+"""`./dev test`: installs packages, builds, runs the kinds of tests side by side and adds up the results.
 It must be started in the root of the tree."""
 
 import os
+import random
 import shlex
 import signal
 import subprocess
 import sys
 import time
+from dataclasses import replace
 from pathlib import Path
 
 from builder import Builder
 from plan import Plan, Step, plan_of
-from report import Count, Row, count_of, failures_in, table, total_of
+from report import Count, Row, failures_in, table, total_of
+from running import Running, say, stop_all
 
 LOGS = Path("build/test-logs")
 PREREQUISITES = "packaging/prerequisites.sh"
+PROGRESS_SECONDS = 15
 
 
 def announce(text: str) -> None:
-    print(f"\033[1mdev: {text}\033[0m" if sys.stdout.isatty() else f"dev: {text}", flush=True)
+    say(f"\033[1mdev: {text}\033[0m" if sys.stdout.isatty() else f"dev: {text}")
 
 
 def ask(*command: str) -> subprocess.CompletedProcess[str]:
@@ -43,38 +47,6 @@ def prepare(steps: list[Step]) -> dict[str, str]:
     return reasons
 
 
-def execute(command: list[str], log: Path) -> int:
-    """Runs the command, shows its output as it comes, and appends it to the log."""
-    with open(log, "ab") as kept, subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-                                                   stderr=subprocess.STDOUT) as process:
-        def copy_output() -> None:
-            while process.stdout and (chunk := os.read(process.stdout.fileno(), 65536)):
-                for out in (sys.stdout.buffer, kept):
-                    out.write(chunk)
-                    out.flush()
-        try:
-            copy_output()
-        except KeyboardInterrupt:
-            # A signal to the process group has reached the suite too, and a second one would interrupt its cleanup.
-            try:
-                process.wait(20)
-            except subprocess.TimeoutExpired:
-                process.terminate()
-            copy_output()
-            raise
-        return process.wait()
-
-
-def run_step(step: Step) -> Count:
-    log = LOGS / f"{step.name}.log"
-    log.write_text("")
-    for command in step.commands[:-1]:
-        if status := execute(command, log):
-            return Count(failed=1, note=f"{shlex.join(command)} exited with status {status}")
-    status = execute(step.commands[-1], log)
-    return count_of(log.read_text(errors="replace"), status)
-
-
 def not_run(reason: str) -> Count:
     """CI that runs as root must run everything."""
     if os.environ.get("CI") and os.geteuid() == 0:
@@ -82,30 +54,80 @@ def not_run(reason: str) -> Count:
     return Count(skipped=1, note=reason)
 
 
-def run_plan(plan: Plan, rows: list[Row]) -> None:
-    """Appends a row for each kind when it finishes, so that an interrupted run has a report too."""
-    reasons = prepare(plan.steps)
-    LOGS.mkdir(parents=True, exist_ok=True)
-    builds = [step.build for step in plan.steps if step.build and step.name not in reasons]
-    builder = Builder(builds, LOGS)
-    waited = 0.0
-    try:
-        for step in plan.steps:
+def judged(row: Row) -> Row:
+    """A kind that skipped all its tests has not run."""
+    if row.count and not row.count.passed and not row.count.failed:
+        return replace(row, count=not_run("all its tests were skipped"))
+    return row
+
+
+def may_start(step: Step, running: list[Running], at_once: int) -> bool:
+    kinds = [each.step.kind for each in running]
+    if step.kind.uses_image and any(kind.uses_image for kind in kinds):
+        return False
+    alike = sum(kind.computes == step.kind.computes for kind in kinds)
+    return alike < (1 if step.kind.computes else at_once)
+
+
+class Scheduler:
+    """Starts each step when its build is done and there is room for it. `rows` has the results, also of a run that
+    was interrupted."""
+
+    def __init__(self, plan: Plan, reasons: dict[str, str]) -> None:
+        self.plan, self.reasons = plan, reasons
+        self.builder = Builder([step.build for step in plan.steps if step.build and step.name not in reasons], LOGS)
+        self.running: list[Running] = []
+        self.rows: dict[str, Row] = {}
+
+    def run(self) -> None:
+        try:
+            for part in self.plan.parts:
+                self.run_part(list(part))
+        except KeyboardInterrupt:
+            stop_all(self.running)
+            for step in self.plan.steps:
+                self.rows.setdefault(step.name, Row(step.name, 0, 0, 0, Count(failed=1, note="it was interrupted")))
+        finally:
+            self.builder.stop()
+
+    def run_part(self, waiting: list[Step]) -> None:
+        progress_at = time.monotonic() + PROGRESS_SECONDS
+        while waiting or self.running:
+            for each in [each for each in self.running if not each.is_alive()]:
+                self.running.remove(each)
+                self.rows[each.step.name] = judged(each.row)
+            waiting = [step for step in waiting if not self.try_to_start(step)]
+            if time.monotonic() >= progress_at:
+                progress_at = time.monotonic() + PROGRESS_SECONDS
+                for line in self.builder.progress() if not self.running else []:
+                    say(f"compiling: {line}")
+            time.sleep(0.02)
+
+    def try_to_start(self, step: Step) -> bool:
+        """Returns whether the step has stopped waiting, which it also does if it cannot run."""
+        if step.name in self.reasons:
+            say(f"{step.name} cannot run here: {self.reasons[step.name]}")
+            self.rows[step.name] = Row(step.name, 0, 0, step.budget, not_run(self.reasons[step.name]))
+        elif step.build and not self.builder.done[step.build].is_set():
+            return False
+        elif step.build and step.build not in self.builder.succeeded:
+            say(self.builder.errors(step.build))
+            self.rows[step.name] = Row(step.name, 0, 0, step.budget, Count(failed=1, note="the build failed"))
+        elif may_start(step, self.running, self.plan.at_once):
             announce(f"test {step.name}: {step.kind.about}")
-            began = time.monotonic()
-            built = step.name in reasons or not step.build or builder.wait_for(step.build)
-            waited += time.monotonic() - began
-            began = time.monotonic()
-            if step.name in reasons:
-                print(f"{step.name} cannot run here: {reasons[step.name]}", flush=True)
-                count = not_run(reasons[step.name])
-            else:
-                count = run_step(step) if built else Count(failed=1, note="the build failed")
-            rows.append(Row(step.name, time.monotonic() - began, step.budget, count))
-    finally:
-        builder.stop()
-        if builds:
-            rows.insert(0, Row("build", waited, plan.build_budget))
+            self.running.append(Running(step, LOGS, prefix=f"[{step.name}] " if len(self.plan.steps) > 1 else ""))
+        else:
+            return False
+        return True
+
+
+def choose_seed(is_long: bool) -> str:
+    """A change must not fail by chance, so only the long run explores new seeds."""
+    seed = os.environ.setdefault("MOLDAU_SEED", str(random.randrange(1, 10**9)) if is_long else "1")
+    if not seed.isdecimal():
+        sys.exit(f"dev: MOLDAU_SEED must be a number, not '{seed}'.")
+    os.environ.setdefault("RC_PARAMS", f"seed={seed}")  # RapidCheck reads this variable.
+    return seed
 
 
 def repeat_failures(rows: list[Row]) -> None:
@@ -119,19 +141,23 @@ def repeat_failures(rows: list[Row]) -> None:
 def main(plan: Plan) -> int:
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     os.environ["PYTHONUNBUFFERED"] = "1"
-    rows: list[Row] = []
-    began = time.monotonic()
+    began, seed = time.monotonic(), choose_seed(plan.is_long)
     try:
-        run_plan(plan, rows)
+        reasons = prepare(plan.steps)
+        LOGS.mkdir(parents=True, exist_ok=True)
+        scheduler = Scheduler(plan, reasons)
+        scheduler.run()
     except KeyboardInterrupt:
-        finished = {row.name for row in rows}
-        for step in (step for step in plan.steps if step.name not in finished):
-            uncounted = time.monotonic() - began - sum(row.seconds for row in rows)  # All of it goes to the first.
-            rows.append(Row(step.name, uncounted, step.budget, Count(failed=1, note="the run was interrupted")))
+        sys.exit("dev: The run was interrupted.")
     except OSError as error:
         sys.exit(f"dev: {error}")
+    rows = [scheduler.rows[step.name] for step in plan.steps]
     repeat_failures(rows)
-    print("\n" + table(rows))
+    if plan.is_long:
+        print(f"\nMOLDAU_SEED={seed} repeats this run.")
+    if scheduler.builder.done:
+        rows.insert(0, Row("build", scheduler.builder.seconds, scheduler.builder.cpu_seconds))
+    print("\n" + table(rows, time.monotonic() - began))
     total = total_of(rows)
     return int(total.failed > 0 or total.passed + total.skipped == 0)
 

@@ -10,16 +10,19 @@ import subprocess
 import sys
 import time
 from pathlib import Path
+from types import SimpleNamespace
+from unittest import mock
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
-from budgets import BUDGETS
+from budgets import DEFAULT, EXTENDED, PARTS
 from harness import test_harness
 from harness.checks import check, equal
 from harness.suite import Suite
 from harness.tree import ROOT
-from kinds import KINDS
+from kinds import KINDS, KUBE_PARTS
 from plan import plan_of
 from report import Count, Row, count_of, failures_in, table
+from run import judged, may_start
 
 PASSES = "print('2 passed, 0 failed')"
 
@@ -48,9 +51,11 @@ def commands(line):
 
 
 def test_every_kind_has_a_budget_and_its_scripts(tree):
-    equal({name for budgets in BUDGETS.values() for name in budgets}, {"build", *KINDS}, "kinds with a budget")
+    long = {name for part in PARTS.values() for name in part}
+    equal({name.partition("@")[0] for name in [*DEFAULT, *EXTENDED, *long]}, set(KINDS), "kinds with a budget")
     for name, kind in KINDS.items():
-        check(not kind.long or name in BUDGETS["long"], f"--long does not run the long form of {name}")
+        parts = {"kube": KUBE_PARTS, "analysis": ["clang-tidy", "alone"]}.get(name, [name])
+        check(not kind.long or long.issuperset(parts), f"--long does not run the long form of {name}")
         for word in " ".join([*kind.before, kind.command]).split():
             check(not word.endswith((".py", ".sh")) or (ROOT / word).exists(), f"{name} runs {word}, which is missing")
 
@@ -60,16 +65,63 @@ def test_the_default_run_uses_only_the_release_build(tree):
 
 
 def test_options_reach_the_suites_that_take_them(tree):
-    equal(commands("compat --only tls security --long"),
-          ["python3 tests/compat/run.py --binaries build/release/bin",
+    equal(commands("crash --only tls security --long"),
+          ["python3 tests/crash/run.py --moldau build/release/bin/moldau --rounds 200",
            "python3 tests/security/run.py --binaries build/release/bin --all --only tls"], "commands")
     equal(commands("--build-ahead unit --preset dev"), ["tests/driver/unit.sh build/dev unit"], "another preset")
     equal([step.name for step in plan_of(["lint"]).steps], ["style", "analysis"], "lint")
     equal(plan_of("client --against kafka".split()).steps[0].build, None, "the build for a run against Kafka")
-    for wrong in ("uint", "--lnog"):
+    for wrong in ("uint", "--lnog", "unit@tsna"):
         with contextlib.redirect_stderr(io.StringIO()) as said, contextlib.suppress(SystemExit):
             plan_of([wrong])
-        check(wrong in said.getvalue().rpartition("error:")[2], f"{wrong} was accepted")
+        check(wrong.rpartition("@")[2] in said.getvalue().rpartition("error:")[2], f"{wrong} was accepted")
+
+
+def test_the_long_run_begins_with_the_sanitizers_on_every_feature(tree):
+    asan, tsan, *_ = plan_of(["--long"]).parts
+    for preset, part in {"asan": asan, "tsan": tsan}.items():
+        equal({step.build[0] for step in part}, {preset}, "presets")
+        equal([step.name for step in plan_of([preset]).steps], [step.name for step in part], "the part by its name")
+        for feature in "client", "cluster", "security", "link", "tiered", "queue", "gateway", "operator":
+            check(f"{feature}@{preset}" in [step.name for step in part], f"{preset} leaves out {feature}")
+    equal(commands("--long link link@tsan"), ["python3 tests/link/run.py --binaries build/release/bin --long",
+                                              "python3 tests/link/run.py --binaries build/tsan/bin"], "commands")
+
+
+def test_a_sanitizer_report_fails_a_suite_that_passed(tree):
+    reports = ("import os, re\npath = re.search(\"log_path='(.*?)'\", os.environ['TSAN_OPTIONS'])[1]\n"
+               "open(path + '.7', 'w').write('SUMMARY: ThreadSanitizer: data race')\n")
+    result, output = outcome(start(tree, {"tests/compat/run.py": reports + PASSES}, "compat@tsan"))
+    equal(result, (1, "2 passed, 1 failed"), "the result")
+    check("data race" in output, output)
+    equal(outcome(start(tree, {"tests/compat/run.py": PASSES}, "compat@tsan"))[0], (0, "2 passed, 0 failed"), "again")
+
+
+def test_only_the_long_run_draws_seeds(tree):
+    files = {"tests/compat/run.py": "import os\nprint(os.environ['MOLDAU_SEED'], file=open('seeds', 'a'))\n" + PASSES}
+    outputs = [outcome(start(tree, files, "compat", *words))[1] for words in ([], [], ["--long"], ["--long"])]
+    seeds = (tree / "seeds").read_text().split()
+    equal((seeds[:2], len(set(seeds))), (["1", "1"], 3), "the fixed seeds, and the number of different ones")
+    check(f"MOLDAU_SEED={seeds[-1]} repeats" in outputs[-1], outputs[-1])
+
+
+def test_suites_run_side_by_side(tree):
+    """Each suite finishes only after the other has begun."""
+    def meeting(own, other):
+        return f"import os, time\nopen('{own}', 'w')\nwhile not os.path.exists('{other}'): time.sleep(0.02)\n" + PASSES
+    files = {"tests/compat/run.py": meeting("a", "b"), "tests/crash/run.py": meeting("b", "a")}
+    result, output = outcome(start(tree, files, "compat", "crash"))
+    equal(result, (0, "4 passed, 0 failed"), "the result")
+    check("[crash] 2 passed" in output, output)
+
+
+def test_kinds_that_would_disturb_each_other_take_turns(tree):
+    steps = {step.name: step for step in plan_of("link cli docs unit sim kube package".split()).steps}
+
+    def may(name, *running):
+        return may_start(steps[name], [SimpleNamespace(step=steps[each]) for each in running], at_once=2)
+    equal([may("link", "cli", "unit"), may("link", "cli", "docs"), may("sim", "cli", "docs"), may("sim", "unit"),
+           may("package", "kube")], [True, False, True, False, False], "which may start")
 
 
 def test_only_a_long_form_installs_its_packages(tree):
@@ -81,6 +133,7 @@ def test_a_suite_that_dies_is_a_failure(tree):
     equal(count_of("1 passed, 9 failed\n3 passed, 0 failed, 1 skipped\n", 0), Count(3, 0, 1), "the last count")
     equal(count_of("3 passed, 0 failed\nTraceback\n", 1).failed, 1, "failures after a bad exit status")
     equal(count_of("ok\n", 0).failed, 1, "failures without a count")
+    equal(count_of("0 passed, 0 failed\n", 0).failed, 1, "failures of a suite that found no test")
     equal(count_of("0 passed, 0 failed, 4 skipped\n", 1), Count(skipped=4), "a suite that skipped everything")
 
 
@@ -90,18 +143,18 @@ def test_failures_are_repeated_with_their_cause(tree):
 
 
 def test_over_budget_is_only_reported(tree):
-    lines = table([Row("cli", 50.2, 40, Count(3)), Row("unit", 10, 90, Count(4))]).splitlines()
+    lines = table([Row("cli", 50.2, 5, 40, Count(3)), Row("unit", 10, 19, 90, Count(4))], 51).splitlines()
     equal([" ".join(line.split()) for line in lines[1:]],
-          ["cli 50 40 3 passed, 0 failed (over budget)", "unit 10 90 4 passed, 0 failed", "total 60 130",
+          ["cli 50 5 40 3 passed, 0 failed (over budget)", "unit 10 19 90 4 passed, 0 failed", "total 51 24",
            "7 passed, 0 failed"], "the table")
 
 
 def test_later_kinds_compile_while_earlier_ones_run(tree):
     """The suite finishes only after the second build has begun. Kinds that need the same build share it."""
     waits = "import time\nwhile 'tests' not in open('builds').read(): time.sleep(0.05)\n" + PASSES
-    files = {"tests/compat/run.py": waits, "tests/crash/run.py": PASSES,
+    files = {"tests/cli/test_transcripts.py": waits, "tests/crash/run.py": PASSES,
              "tests/driver/unit.sh": "echo '1 passed, 0 failed'"}
-    equal(outcome(start(tree, files, "compat", "crash", "unit"))[0], (0, "5 passed, 0 failed"), "the result")
+    equal(outcome(start(tree, files, "cli", "crash", "unit"))[0], (0, "5 passed, 0 failed"), "the result")
     equal([line.split()[2] for line in (tree / "builds").read_text().splitlines()], ["moldau", "tests"], "the builds")
 
 
@@ -118,6 +171,13 @@ def test_what_cannot_run_is_skipped_with_the_reason(tree):
     result, output = outcome(start(tree, files, "security", "kube", "compat"))
     equal(result, (0, "2 passed, 0 failed, 2 skipped"), "the result")
     check("not installed: curl" in output and "skipped: it needs root" in output, output)
+
+
+def test_ci_fails_a_kind_that_skipped_everything(tree):
+    skipped = Row("cli", 1, 1, 1, Count(skipped=3))
+    equal(judged(skipped).count.failed, 0, "failures outside CI")
+    with mock.patch.dict(os.environ, CI="true"), mock.patch("os.geteuid", return_value=0):
+        equal(judged(skipped).count.failed, 1, "failures in CI")
 
 
 def test_an_interrupted_run_fails_and_stops_its_build(tree):
@@ -140,7 +200,7 @@ def test_ci_adds_up_both_runs(tree):
 
 
 def main():
-    for name in ("CI", "MOLDAU_PRESET"):
+    for name in ("CI", "MOLDAU_PRESET", "MOLDAU_SEED"):
         os.environ.pop(name, None)
     with Suite("driver") as suite:
         for kind, names in {"driver": globals(), "harness": vars(test_harness)}.items():

@@ -21,7 +21,7 @@ def run(program, seconds, artifacts):
     os.makedirs(work, exist_ok=True)
     # The first folder is where libFuzzer writes what it finds: never the seeds in the tree.
     command = [program, f"-max_total_time={seconds}", "-timeout=10", "-rss_limit_mb=1024", "-max_len=65536",
-               "-print_final_stats=1", f"-artifact_prefix={work}/crash-", work]
+               f"-seed={os.environ.get('MOLDAU_SEED', 1)}", "-print_final_stats=1", f"-artifact_prefix={work}/crash-", work]
     command += [folder for folder in dict.fromkeys(seeds) if os.path.isdir(folder)]
     began = time.monotonic()
     try:

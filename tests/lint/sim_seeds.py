@@ -1,7 +1,9 @@
-"""Runs fixed seeds of every workload of the simulator, each seed twice: equal digests are part of the test.
+"""Runs seeds of every workload of the simulator, from MOLDAU_SEED on, each twice: equal digests are part of the test.
 Each workload is a test. Then the programs with seeded defects beside SIM: each must find all of its own.
 
-usage: sim_seeds.py SIM [SEEDS | --long]     --long runs twenty times the usual seeds"""
+usage: sim_seeds.py SIM [SEEDS | --long]     --long runs twenty times the usual seeds
+
+With MOLDAU_SANITIZER, each workload runs a tenth of its seeds once, and no program has seeded defects."""
 
 import concurrent.futures
 import glob
@@ -16,13 +18,15 @@ SEEDS = 30
 FEWER = {"metadata-each-operation": 15, "node-moves": 5, "node-each-operation": 10, "rot": 13, "metadata": 15,
          "client": 10, "registry": 10, "link": 7, "share": 4, "tiered-restore": 3, "tiered": 4,
          "tiered-each-operation": 2, "tiered-operations": 8}
-SECONDS_MAX = 600
+SECONDS_MAX = 1200
+IS_SANITIZED = bool(os.environ.get("MOLDAU_SANITIZER"))
 
 
 def run(sim, workload, seeds, timeout):
     began = time.monotonic()
     try:
-        result = subprocess.run([sim, "--workload", workload, "--seed", "1", "--seeds", str(seeds), "--twice"],
+        result = subprocess.run([sim, "--workload", workload, "--seed", os.environ.get("MOLDAU_SEED", "1"), "--seeds",
+                                 *([str(max(1, seeds // 10))] if IS_SANITIZED else [str(seeds), "--twice"])],
                                 stdin=subprocess.DEVNULL, capture_output=True, text=True, errors="replace",
                                 timeout=timeout)
         ok, said = result.returncode == 0, (result.stdout + result.stderr).strip()
@@ -51,6 +55,9 @@ def main():
     workloads = re.search(r"workloads:(.*)", usage).group(1).split()
     passed = failed = 0
     programs = sorted(glob.glob(os.path.join(os.path.dirname(sim), "*_mutants")))
+    if not programs and not IS_SANITIZED:
+        print("FAIL  seeded defects: no program *_mutants is beside the simulator")
+        failed += 1
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
         defects = pool.map(find_defects, programs)  # These take longest, so they start first.
         for workload, ok, said, seconds in pool.map(
@@ -59,7 +66,7 @@ def main():
             passed += ok
             failed += not ok
             if not ok:
-                print("\n".join("      " + line for line in said.splitlines()[-30:]))
+                print("\n".join("      " + line for line in said.splitlines()[-(200 if IS_SANITIZED else 30):]))
     for program, (ok, said, seconds) in zip(programs, defects):
         print(f"{'ok   ' if ok else 'FAIL '} seeded defects: {os.path.basename(program)} ({seconds:.1f} s)")
         passed += ok
