@@ -121,7 +121,7 @@ class Planner:
         return path.startswith(self.build + "/")
 
     def options_of(self, path: str) -> str:
-        if "MOLDAU_PRECOMPILE_TESTS" in sections_of([path]):
+        if not self.is_generated(path) and "MOLDAU_PRECOMPILE_TESTS" in sections_of([path]):
             return self.test_options
         name = os.path.relpath(path, self.build if self.is_generated(path) else ROOT)
         return "" if any(fnmatch.fnmatchcase(name, pattern) for pattern in self.data_path) else self.cold_options

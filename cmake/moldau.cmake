@@ -98,7 +98,7 @@ function(moldau_library name)
 endfunction()
 
 # moldau_program(NAME SOURCES a.cc ... DEPS library ... [FIRST library ...]): a program in bin/. The linker keeps the first
-# copy of each template, so the libraries FIRST, whose copies are optimized for speed, come before everything else.
+# copy of each template, so the libraries FIRST, whose copies are the fastest, come before everything else.
 function(moldau_program name)
   cmake_parse_arguments(arg "" "" "SOURCES;DEPS;FIRST" ${ARGN})
   add_executable(${name} ${arg_SOURCES})
@@ -120,9 +120,11 @@ add_custom_target(simulators)
 
 # moldau_test(NAME [PARSES] SOURCES a_test.cc ... DEPS library ...): one GoogleTest program, run by ctest.
 # TESTDATA is the folder's own testdata/ (working directory of the run). PARSES: of what reads bytes from outside.
+# Tests are not optimized, so one that computes for long names its libraries in FIRST, as moldau_program explains.
 function(moldau_test name)
-  cmake_parse_arguments(arg "PARSES" "TIMEOUT" "SOURCES;DEPS" ${ARGN})
-  moldau_program(${name} SOURCES ${arg_SOURCES} DEPS ${arg_DEPS} GTest::gtest GTest::gmock GTest::gtest_main)
+  cmake_parse_arguments(arg "PARSES" "TIMEOUT" "SOURCES;DEPS;FIRST" ${ARGN})
+  moldau_program(${name} SOURCES ${arg_SOURCES} DEPS ${arg_DEPS} GTest::gtest GTest::gmock GTest::gtest_main
+    FIRST ${arg_FIRST})
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/test)
   add_test(NAME ${name} COMMAND ${name} WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
   if(NOT arg_TIMEOUT)

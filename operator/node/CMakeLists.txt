@@ -13,4 +13,5 @@ moldau_test(operator_node_test
     connect/image_volumes_test.cc
     connect/connectors_test.cc
     connect/connects_test.cc
-  DEPS operator_node sim_world host_allocator)
+  DEPS operator_node sim_world host_allocator
+  FIRST operator_types operator_plan operator_node)

@@ -5,4 +5,5 @@ moldau_library(sim_groups
   DEPS sim_world broker_group)
 moldau_test(sim_groups_test
   SOURCES groups_test.cc shard_test.cc
-  DEPS sim_groups sim_world sim_disk broker_coordination)
+  DEPS sim_groups sim_world sim_disk broker_coordination
+  FIRST sim_world broker_group sim_groups)
