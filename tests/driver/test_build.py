@@ -1,0 +1,68 @@
+"""Tests of the scripts in cmake/. `./dev test driver` runs them, each in a new folder."""
+
+import fnmatch
+import os
+import shutil
+import subprocess
+
+from harness.checks import check, equal
+from harness.deps import Missing
+from harness.tree import ROOT, import_script
+
+batches, progress = import_script("cmake/batches.py"), import_script("cmake/progress.py")
+
+
+def test_every_pattern_of_the_data_path_matches_a_source(tree):
+    """A renamed source would otherwise lose its optimization without notice."""
+    sources = subprocess.run(["git", "-c", f"safe.directory={ROOT}", "ls-files", "--cached", "--others",
+                              "--exclude-standard", "*.cc"], cwd=ROOT, check=True, capture_output=True, text=True)
+    names = [*sources.stdout.split(), "common/wire/batches/data_path.cc"]
+    patterns = batches.Planner(str(tree), "", "").data_path
+    equal([pattern for pattern in patterns if not fnmatch.filter(names, pattern)], [], "patterns without a source")
+
+
+def test_only_the_data_path_keeps_the_options_of_the_preset(tree):
+    hot, cold, test = (str(ROOT / "broker/api" / name) for name in ("records/produce.cc", "admin/quorum.cc",
+                                                                    "table_test.cc"))
+    equal(batches.Planner(str(tree), "-Oz", "-O0").batches_of([test, cold, hot], has_twin=False),
+          [([hot], ""), ([test], "-O0"), ([cold], "-Oz")], "the batches")
+
+
+def test_sources_with_the_same_private_name_are_kept_apart(tree):
+    (tree / "CMakeLists.txt").touch()
+    for name, private in {"a.cc": "kLimit", "b.cc": "kLimit", "c.cc": "kOther"}.items():
+        (tree / name).write_text(f"namespace {{\n\nconstexpr int {private} = 1;\n\n}}  // namespace\n")
+    planned = batches.plan([str(path) for path in tree.glob("*.cc")], 8)
+    equal([[os.path.basename(path) for path in batch] for batch in planned], [["a.cc", "c.cc"], ["b.cc"]], "batches")
+
+
+def test_the_estimate_weighs_what_is_left(tree):
+    (tree / "a.cc").write_text("x" * 100_000)
+    (tree / "built.o").touch()
+    commands = "c++ -O2 -o fast.o -c a.cc\nc++ -O2 -Oz -o small.o -c a.cc\nc++ -o built.o -c a.cc\nc++ -o program a.o"
+    weights = progress.missing_objects(commands, tree)
+    equal(sorted(weights, key=weights.get), ["small.o", "fast.o"], "the missing objects, by weight")
+    equal([progress.estimate(done, left, seconds=120) for done, left in ((1, 99), (25, 75), (90, 10), (100, 0))],
+          ["", ", about 6 min left", ", less than 1 min left", ""], "the estimates")
+
+
+def test_a_changed_header_replaces_the_precompiled_one(tree):
+    """The header gets an older time, as the files of a package do when it is upgraded."""
+    if not shutil.which("clang++-19"):
+        raise Missing("clang++-19 is not installed")
+    build = tree / "build"
+    for folder in tree / "cmake", build / "gen":
+        folder.mkdir(parents=True)
+    shutil.copy(ROOT / "cmake/precompiled.sh", tree / "cmake")
+    (tree / "cmake/precompiled.h").write_text("#include <value.h>\n")
+    (build / "build.ninja").touch()
+
+    def compiles(value, expected):
+        (build / "gen/value.h").write_text(f"#pragma once\nconstexpr int kValue = {value};\n")
+        os.utime(build / "gen/value.h", (1000 - value, 1000 - value))
+        (build / "a.cc").write_text(f"#include <value.h>\nstatic_assert(kValue == {expected});\n")
+        command = [tree / "cmake/precompiled.sh", "clang++-19", "-pthread", "-isystem", "gen", "-c", "a.cc"]
+        return subprocess.run(command, cwd=build, capture_output=True).returncode == 0
+
+    check(compiles(1, 1) and list(build.glob("precompiled/*.pch")), "no header was precompiled")
+    equal([compiles(2, 2), compiles(2, 2), compiles(2, 1)], [True, True, False], "which sources compile")
