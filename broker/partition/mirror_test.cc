@@ -179,6 +179,33 @@ TEST_F(MirrorReplicas, CompactedFollowerStartsOverIfTheLeaderHasCommittedOtherRe
   EXPECT_EQ(replicas.at(3).content(), (Content{{0, "old"}, {2, "new"}}));
 }
 
+// Broker 3 is away during a resync. The source has replaced offsets 1 and 2, and compaction has
+// removed the new ones, so the leader's epoch 3 seems to reach beyond the follower's log.
+TEST_F(MirrorReplicas, CompactedFollowerStartsOverIfItsLogEndsInTheLeadersGap) {
+  replicas.config->compacts = true;
+  for (const int offset : {0, 1, 2}) copy(batch(offset, 3, {"old"}));
+  replicate();
+  replicas.role.protected_from = epoch() + 1;
+  replicas.role.set.isr = {base::BrokerId(1)};
+  elect(1);
+  repair({.log_start = Offset(0), .out_of_range = true});
+  copy(batch(0, 3, {"old"}));
+  copy(batch(5, 4, {"new"}));
+  replicas.catch_up(replicas.at(3));
+  EXPECT_EQ(replicas.at(3).content(), (Content{{0, "old"}, {5, "new"}}));
+}
+
+TEST_F(MirrorReplicas, CompactedFollowerKeepsALogThatEndsWithTheLeadersBatch) {
+  replicas.config->compacts = true;
+  copy(batch(0, 3, {"old"}));
+  replicate();
+  replicas.role.protected_from = epoch() + 1;
+  elect(1);
+  copy(batch(5, 4, {"new"}));
+  EXPECT_TRUE(replicas.fetch(replicas.at(3)));
+  EXPECT_EQ(replicas.last.kind, Followed::Kind::kAppended);
+}
+
 TEST_F(MirrorReplicas, ForwardedWriteIsNotAcknowledgedByAnotherRecord) {
   const auto ear = std::make_shared<test::Ear>();
   EXPECT_FALSE(leader().await_mirrored(Offset(1), *replicas.leader().executor, ear, 1));

@@ -10,6 +10,29 @@ namespace broker {
 
 using wire::ErrorCode;
 
+namespace {
+
+// A log that was copied after its compaction does not know where in a gap an epoch ended. A
+// follower whose log ends in such a gap may have records that a resync has dropped, so it is told
+// to copy the log again.
+void check_end_of_epoch(Log& log, const ReadRequest& request, ReadAnswer& answer) {
+  const auto end = log.end_offset_for_epoch(*request.last_fetched_epoch);
+  if (!end || end->start == log.end_offset() || request.from <= answer.local_start) return;
+  const auto last = log.read({.from = request.from - 1,
+                              .upper_bound = end->start,
+                              .bytes_max = 1,
+                              .at_least_one_batch = true,
+                              .may_block = request.may_block});
+  if (!last) return;  // The follower's own read reports the damage, so that it is repaired.
+  if (last->cold) {
+    answer.cold = last->bytes;
+  } else if (last->bytes.length == 0 && !MUTANT("link-follower-keeps-records-in-a-gap")) {
+    answer.diverging = EpochStart{end->leader_epoch, answer.log_start};
+  }
+}
+
+}  // namespace
+
 Partition::Partition(Identity identity, std::unique_ptr<Log> log,
                      std::shared_ptr<const config::TopicConfig> config,
                      const ReplicaServices& services, base::Offset high_watermark)
@@ -265,8 +288,15 @@ ReadAnswer Partition::read(const ReadRequest& request) {
     base::Lock lock(mutex_);
     wants_manifest = manifest_wait_.role && !request.follower;
     answer.error = check_reader_locked(request, answer);
-    if (answer.error == ErrorCode::kNone && !answer.diverging && request.follower &&
-        request.follower->is_progress) {
+    const auto goes_on = [&] {
+      return answer.error == ErrorCode::kNone && !answer.diverging && !answer.cold;
+    };
+    if (goes_on() && request.follower && config_->compacts && request.last_fetched_epoch &&
+        request.last_fetched_epoch < protected_from_ &&
+        (is_mirror() || request.from < visible_locked())) {
+      check_end_of_epoch(*log_, request, answer);
+    }
+    if (goes_on() && request.follower && request.follower->is_progress) {
       answer.error = note_progress_locked(request);
       woken = after_change_locked();
       wants_change = leading_->wants_change();
@@ -277,7 +307,7 @@ ReadAnswer Partition::read(const ReadRequest& request) {
       answer.high_watermark = visible_locked();
       answer.last_stable = stable_locked();
     }
-    if (answer.error == ErrorCode::kNone && !answer.diverging) {
+    if (goes_on()) {
       // A follower may have freed any copied segment, and would send the consumer back.
       const bool is_on_followers =
           !config_->remote_storage_enable || (answer.copied && request.from >= *answer.copied);

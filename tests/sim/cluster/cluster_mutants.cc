@@ -123,6 +123,7 @@ constexpr Defect kDefects[] = {
     {"link-leaves-transactions-open", 1, sim::run_link},
     {"link-keeps-source-epochs-too-high", 4, sim::run_link},
     {"link-skips-gaps", 9, sim::run_link},
+    {"link-follower-keeps-records-in-a-gap", 282, sim::run_link},
     {"link-ignores-divergence", 1, sim::run_link},
     {"link-promotes-before-the-end", 1, sim::run_link},
     {"link-ignores-direct-writes", 10, sim::run_link},
