@@ -32,8 +32,11 @@ class Builder:
     def build_all(self) -> None:
         priority: list[str] = []
         for build, done in self.done.items():
+            # After an edit or a commit, building a program again would remove it while a suite uses it.
+            built = {target for earlier in self.succeeded if earlier[0] == build[0] for target in earlier[1:]}
+            targets = [target for target in build[1:] if target not in built]
             try:
-                if self.run([*priority, "./dev", "build", *build], self.logs[build]):
+                if not targets or self.run([*priority, "./dev", "build", build[0], *targets], self.logs[build]):
                     self.succeeded.add(build)
             except OSError as error:
                 print(f"The build cannot start: {error}", flush=True)

@@ -159,6 +159,11 @@ def test_later_kinds_compile_while_earlier_ones_run(tree):
     equal([line.split()[2] for line in (tree / "builds").read_text().splitlines()], ["moldau", "tests"], "the builds")
 
 
+def test_a_run_builds_each_program_once(tree):
+    outcome(start(tree, {}, "cli", "compat"))
+    equal((tree / "builds").read_text().splitlines()[1:], ["build release moldau-operator"], "the later builds")
+
+
 def test_a_failed_build_fails_its_kind(tree):
     files = {"dev": '[ "$3" != tests ] || { echo "a.cc: error"; exit 1; }', "tests/compat/run.py": PASSES}
     result, output = outcome(start(tree, files, "unit", "compat"))
