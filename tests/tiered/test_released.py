@@ -11,8 +11,9 @@ from harness.wait import until
 from tiered.backups import TIERED, await_bucket, consume, lines, lose, new_node, output
 
 
-def first_local_offset(node):
-    return min(int(path.stem) for path in Path(node.partition_folder("orders", 0)).glob("*.log"))
+def local_segments(node):
+    """Returns their base offsets. An empty active segment has no file, so there may be none."""
+    return [int(path.stem) for path in Path(node.partition_folder("orders", 0)).iterdir() if path.suffix == ".log"]
 
 
 def fill(old, sites, minio):
@@ -26,8 +27,8 @@ def fill(old, sites, minio):
     for start in range(0, 30, 10):
         commands.run("produce", "orders", "-z", "zstd", lines=lines(start, start + 10))
         await_bucket([node])
-    until("the first segments are only in the bucket", link.TIMEOUT, lambda: first_local_offset(node) >= 20,
-          retry_on=(ValueError,))
+    until("the first segments are only in the bucket", link.TIMEOUT,
+          lambda: all(base >= 20 for base in local_segments(node)))
     commands.run("group", "seek", "billing", "--topic", "orders", "--to", "5", "--execute")
     schema_id = gateway.call("POST", "/subjects/orders-value/versions", {"schema": '"long"'})["id"]
     await_bucket([node])
