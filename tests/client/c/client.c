@@ -160,8 +160,9 @@ static void delete_records(rd_kafka_t* admin, rd_kafka_queue_t* queue) {
   rd_kafka_event_t* event = answer(queue, "delete-records");
   const rd_kafka_topic_partition_list_t* low =
       rd_kafka_DeleteRecords_result_offsets(rd_kafka_event_DeleteRecords_result(event));
-  check(low->cnt == 1 && !low->elems[0].err && low->elems[0].offset == 5, "delete-records",
-        "low watermark");
+  check(low->cnt == 1, "delete-records", "one partition");
+  check(!low->elems[0].err, "delete-records", rd_kafka_err2str(low->elems[0].err));
+  check(low->elems[0].offset == 5, "delete-records", "low watermark");
   rd_kafka_event_destroy(event);
   rd_kafka_DeleteRecords_destroy(wanted);
   rd_kafka_topic_partition_list_destroy(before);
