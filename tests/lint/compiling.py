@@ -59,6 +59,7 @@ class Sources:
         # The macros and include folders of all targets serve every file, also a header or a fuzz target.
         commands = json.loads(Path(build, "compile_commands.json").read_text())
         words = {word for each in commands for word in shlex.split(each["command"].replace("-isystem ", "-isystem"))}
+        words.add("-DMOLDAU_MUTANTS")  # A build with sanitizers has no target with seeded defects.
         self.macros = sorted(word for word in words if word.startswith("-D") and "FORTIFY" not in word)
         self.options = ["-std=c++23", *self.macros, *sorted(w for w in words if w.startswith(("-I", "-isystem")))]
 
