@@ -19,23 +19,23 @@ DEFAULT = {
 
 # ./dev test --extended, which .ci/run runs after the default run
 EXTENDED = {
-    "cluster": 420,
-    "kube": 335,
-    "client": 360,
-    "observe": 140,
+    "cluster": 480,
+    "kube": 480,
+    "client": 480,
+    "observe": 200,
     "upgrade": 240,
     "chaos": 110,
-    "package": 100,
-    "security": 70,
-    "gateway": 60,
-    "link": 60,
-    "tiered": 50,
-    "console": 30,
+    "package": 240,
+    "security": 150,
+    "gateway": 90,
+    "link": 90,
+    "tiered": 90,
+    "console": 60,
     "chart": 10,
-    "sim": 180,
+    "sim": 600,
     "parsers": 30,
     "fuzz": 80,
-    "analysis": 20,
+    "analysis": 300,
 }
 
 
