@@ -111,6 +111,8 @@ def fill_leader_first(_commands, leader, follower):
 def free_a_cluster(binaries, fill_disks, folder):
     """The follower has the smaller disk."""
     cluster = Cluster(str(folder), binaries, brokers=2, controllers=1)
+    # A paused follower must not be fenced, however long a busy machine takes to fill the leader's disk.
+    cluster.controllers[0].settings["broker.session.timeout.ms"] = "30000"
     disks = [LoopDisk(folder / f"disk-{broker.id}", "ext4") for broker in cluster.brokers]
     for broker, disk in zip(cluster.brokers, disks, strict=True):
         broker.settings["log.dirs"] = f"{disk.path}/logs"
