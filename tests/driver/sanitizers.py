@@ -23,8 +23,8 @@ def prepare(preset: str, kind: Kind, reports: Path) -> dict[str, str]:
     if not kind.computes:  # Unit tests, the simulator and fuzz targets fail by their exit status.
         reports.mkdir()
         reports.chmod(0o777)  # Some tests run programs as another user.
-        # A failed CHECK or assertion of the standard library aborts, and handle_abort makes that a report too.
-        common = f"log_path='{reports}/report' log_exe_name=1 handle_abort=2"
+        # A crash or a failed assertion must be a report too, so the programs cannot install their own handlers.
+        common = f"log_path='{reports}/report' log_exe_name=1 handle_abort=2 handle_segv=2 handle_sigbus=2"
     return {"MOLDAU_SANITIZER": SANITIZER_OF_PRESET[preset],
             "ASAN_OPTIONS": f"{common} detect_stack_use_after_return=1 check_initialization_order=1",
             "UBSAN_OPTIONS": f"{common} print_stacktrace=1",
