@@ -18,7 +18,7 @@ REPLICAS = 3
 # program may therefore end with an error, and is run anew with another topic and group; what it says that it did must be
 # right all the same.
 OFTEN = ["sarama", "kafka-python", "aiokafka", "kafkajs", "@platformatic/kafka"]
-ATTEMPTS, ATTEMPTS_OFTEN = 4, 5
+ATTEMPTS, ATTEMPTS_OFTEN = 2, 5
 
 
 def name_of(name):
