@@ -4,40 +4,41 @@ committed, as an application would.
 
 usage: copier.py copy BOOTSTRAP SOURCE TARGET PARTITIONS NAME
                                                      until standard input ends and all is copied; prints `committed
-                                                     MS COUNT`, `again MS ERROR` and `hung MS`
+                                                     MS COUNT`, `again MS ERROR`, `hung MS` and `crashed MS`
        copier.py read BOOTSTRAP TARGET PARTITIONS    prints `copy PARTITION OFFSET NAME NUMBER FROM` of what is committed;
                                                      FROM is the source's offset"""
 
-import contextlib
-import os
+import signal
+import subprocess
 import sys
-import threading
 import time
 
 from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaError, KafkaException, Producer, TopicPartition
 
 from client import Ending, tell, until_told
+from harness.process import die_with_parent
 
 GROUP = "copiers.chaos"  # level 2 moves it to another partition, and the transactional ids too
 BATCH, PATIENCE = 2000, 15
 
 
-@contextlib.contextmanager
-def bounded():
-    """librdkafka may wait for ever in send_offsets_to_transaction() when the coordinator of the group was lost at the wrong
-    moment, whatever timeout it was given, and asks nobody for anything (its issues 5456 and 5511). An application would be
-    killed by its supervisor and started anew, and so is this one."""
-    def begin_anew():
-        tell("hung", int(time.time() * 1000))
-        os.execv(sys.executable, [sys.executable, "-u", *sys.argv])
+def supervise():
+    """Runs the copier in a child process and restarts it, as an application's supervisor would. Returns its exit status.
 
-    timer = threading.Timer(2 * PATIENCE, begin_anew)
-    timer.daemon = True
-    timer.start()
-    try:
-        yield
-    finally:
-        timer.cancel()
+    librdkafka may wait for ever in send_offsets_to_transaction() when the group's coordinator was lost at the wrong moment,
+    whatever its timeout (its issues 5456 and 5511), so an alarm ends the child. It can also crash while brokers fail. One
+    crash is survived, but a second one suggests that a broker's response causes it."""
+    crashed = False
+    while True:
+        status = subprocess.call([sys.executable, "-u", "-X", "faulthandler", __file__, "work", *sys.argv[2:]],
+                                 preexec_fn=die_with_parent)
+        if status == -signal.SIGALRM:
+            tell("hung", int(time.time() * 1000))
+        elif status == -signal.SIGSEGV and not crashed:
+            crashed = True
+            tell("crashed", int(time.time() * 1000))
+        else:
+            return status
 
 
 def consumer_of(bootstrap, **settings):
@@ -74,9 +75,11 @@ class Copier:
             while not ending.reached():
                 messages = [each for each in consumer.consume(BATCH, 0.2) if not each.error()]
                 if messages:
-                    with bounded():
-                        transact(producer, consumer, messages, self.target)
+                    signal.alarm(2 * PATIENCE)
+                    transact(producer, consumer, messages, self.target)
+                    signal.alarm(0)
         finally:
+            signal.alarm(0)
             consumer.close()
 
     def run(self):
@@ -108,6 +111,8 @@ def read(bootstrap, topic, partitions):
 
 if __name__ == "__main__":
     if sys.argv[1] == "copy":
+        sys.exit(supervise())
+    elif sys.argv[1] == "work":
         Copier(*sys.argv[2:5], int(sys.argv[5]), sys.argv[6]).run()
     else:
         read(sys.argv[2], sys.argv[3], int(sys.argv[4]))

@@ -47,7 +47,8 @@ class Clients:
         self.writers, self.followers, self.copiers = [], {}, []
 
     def command(self, program, what, *rest):
-        return self.machine.command(deps.python(), "-u", os.path.join(HERE, program), what, self.cluster.bootstrap, *rest)
+        return self.machine.command(deps.python(), "-u", "-X", "faulthandler", os.path.join(HERE, program), what,
+                                    self.cluster.bootstrap, *rest)
 
     def create(self, replicas):
         subprocess.run(self.command("client.py", "create", f"{TOPIC},{COPY}", str(PARTITIONS), str(replicas)), check=True,
@@ -72,9 +73,11 @@ class Clients:
             process.stdin.close()
         lines = []
         for base, process in clients:
-            if process.wait(240) != 0:
-                with open(base + ".err", errors="replace") as file:
-                    raise checker.Wrong(f"client {os.path.basename(base)} exited with {process.returncode}:\n{file.read()[-2000:]}")
+            status, errors = process.wait(240), Path(base + ".err").read_text(errors="replace")[-2000:]
+            if status != 0:
+                raise checker.Wrong(f"client {os.path.basename(base)} exited with {status}:\n{errors}")
+            if errors:
+                say(f"client {os.path.basename(base)} printed:\n{errors}")
             with open(base) as file:
                 lines.append([line.rstrip("\n").split("\t") for line in file])
         return lines
