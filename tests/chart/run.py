@@ -20,6 +20,7 @@ from harness.checks import check, equal
 from harness.deps import Missing
 from harness.suite import Suite
 from harness.tree import ROOT, import_script
+from kube import lab
 
 install_manifest = import_script("charts/install_manifest.py")
 
@@ -56,22 +57,11 @@ def read(path):
         return file.read()
 
 
-def find_helm(given):
-    cache = os.environ.get("MOLDAU_KUBE_CACHE") or os.path.expanduser("~/.cache/kubelab")
-    built = sorted(glob.glob(os.path.join(cache, "bin-*/helm")), key=lambda path: os.path.getmtime(os.path.dirname(path)))
-    for each in (given, shutil.which("helm"), *built[-1:]):
-        if each and os.access(each, os.X_OK):
-            return each
-    return None
-
-
 class Chart:
     def __init__(self, program):
         self.program = program
 
     def helm(self, *words):
-        if not self.program:
-            raise Missing("helm is not here: ./dev kube build installs it")
         with tempfile.TemporaryDirectory(prefix="moldau-helm-") as home:
             env = {**os.environ, "HELM_CACHE_HOME": home, "HELM_CONFIG_HOME": home, "HELM_DATA_HOME": home}
             if words[0] in ("template", "lint"):  # which have no server to ask
@@ -300,7 +290,7 @@ def main():
     parser.add_argument("--helm")
     parser.add_argument("--only", default="")
     arguments = parser.parse_args()
-    chart = Chart(find_helm(arguments.helm))
+    chart = Chart(arguments.helm or shutil.which("helm") or os.path.join(lab.build(), "helm"))
     suite = Suite("chart", arguments.only, bool(os.environ.get("CI")))
     tests = [("values and schema agree", values_are_described), ("definitions are copies", definitions_are_copies),
              ("the reference is current", reference_is_current), ("samples are there", samples_are_named), ("lint", lambda: lint(chart))]

@@ -79,8 +79,8 @@ KINDS = {
                  options="--only --all --dir --keep", targets=IMAGE_PROGRAMS, preset="release", before=(IMAGE,),
                  needs="@kube", wants="@java", long_wants="postgresql", root=True, probe="./dev kube check",
                  uses_image=True),
-    "chart": Kind("the Helm chart and the manifests; needs helm", "python3 tests/chart/run.py", options="--only",
-                  targets="", needs="python3-yaml"),
+    "chart": Kind("the Helm chart and the manifests", "python3 tests/chart/run.py", options="--only",
+                  targets="", needs="@build python3-yaml"),
     "sim": Kind("simulator workloads and seeded defects (long: twenty times the seeds)",
                 "python3 tests/lint/sim_seeds.py {bin}/sim", long="--long", targets="simulators", computes=True),
     # The fuzz preset has both sanitizers and libFuzzer's hooks, so one build serves both kinds.
