@@ -6,7 +6,8 @@ endif()
 # The version is a library of its own, so that a new commit compiles one small file and relinks the programs.
 set(version_source ${CMAKE_BINARY_DIR}/gen/version.cc)
 add_custom_target(version_source BYPRODUCTS ${version_source} COMMAND ${CMAKE_COMMAND} -DSOURCE=${CMAKE_SOURCE_DIR}
-  -DVERSION=${PROJECT_VERSION} -DOUTPUT=${version_source} -P ${CMAKE_SOURCE_DIR}/cmake/version.cmake)
+  -DVERSION=${PROJECT_VERSION} -DOUTPUT=${version_source} -P ${CMAKE_SOURCE_DIR}/cmake/version.cmake
+  COMMENT "Checking the commit")
 add_library(base_version STATIC ${version_source})
 add_dependencies(base_version version_source)
 moldau_test(base_test PARSES
