@@ -206,6 +206,29 @@ TEST_F(MirrorReplicas, CompactedFollowerKeepsALogThatEndsWithTheLeadersBatch) {
   EXPECT_EQ(replicas.last.kind, Followed::Kind::kAppended);
 }
 
+// The follower asks for no records, so only the check of its last batch reads the disk.
+TEST_F(MirrorReplicas, CompactedFollowerIsNotConfirmedIfTheLeaderCannotReadItsLastBatch) {
+  replicas.config->compacts = true;
+  copy(batch(0, 3, {"old"}));
+  copy(batch(5, 4, {"new"}));
+  replicate();
+  replicas.at(1).crash();
+  replicas.at(1).boot(4);
+  replicas.role.protected_from = epoch() + 1;
+  elect(1);
+  const ReadRequest request{
+      .from = Offset(1),
+      .bytes_max = 0,
+      .may_block = true,
+      .leader_epoch = epoch(),
+      .last_fetched_epoch = LeaderEpoch(3),
+      .follower = ReadRequest::Follower{.id = base::BrokerId(3), .epoch = replicas.at(3).epoch}};
+  replicas.at(1).disk.faults.dead = {"/data"};
+  EXPECT_EQ(leader().read(request).error, ErrorCode::kKafkaStorageError);
+  replicas.at(1).disk.faults.dead = {};
+  EXPECT_EQ(leader().read(request).error, ErrorCode::kNone);
+}
+
 TEST_F(MirrorReplicas, ForwardedWriteIsNotAcknowledgedByAnotherRecord) {
   const auto ear = std::make_shared<test::Ear>();
   EXPECT_FALSE(leader().await_mirrored(Offset(1), *replicas.leader().executor, ear, 1));

@@ -23,8 +23,9 @@ void check_end_of_epoch(Log& log, const ReadRequest& request, ReadAnswer& answer
                               .bytes_max = 1,
                               .at_least_one_batch = true,
                               .may_block = request.may_block});
-  if (!last) return;  // The follower's own read reports the damage, so that it is repaired.
-  if (last->cold) {
+  if (!last) {
+    answer.error = ErrorCode::kKafkaStorageError;
+  } else if (last->cold) {
     answer.cold = last->bytes;
   } else if (last->bytes.length == 0 && !MUTANT("link-follower-keeps-records-in-a-gap")) {
     answer.diverging = EpochStart{end->leader_epoch, answer.log_start};
@@ -282,7 +283,7 @@ ReadAnswer Partition::read(const ReadRequest& request) {
   ReadAnswer answer;
   Woken woken;
   bool wants_change = false;
-  bool is_stalled = false;
+  std::optional<base::Offset> stalled_at;
   bool wants_manifest = false;
   {
     base::Lock lock(mutex_);
@@ -295,6 +296,10 @@ ReadAnswer Partition::read(const ReadRequest& request) {
         request.last_fetched_epoch < protected_from_ &&
         (is_mirror() || request.from < visible_locked())) {
       check_end_of_epoch(*log_, request, answer);
+      if (answer.error != ErrorCode::kNone &&
+          stalled_.note_answer(request.follower->id, request.from)) {
+        stalled_at = request.from - 1;
+      }
     }
     if (goes_on() && request.follower && request.follower->is_progress) {
       answer.error = note_progress_locked(request);
@@ -319,14 +324,14 @@ ReadAnswer Partition::read(const ReadRequest& request) {
       const bool wants_records =
           request.follower && request.follower->is_progress && request.bytes_max > 1;
       if (wants_records && (answer.slice || answer.error == ErrorCode::kKafkaStorageError)) {
-        is_stalled = stalled_.note_answer(request.follower->id, request.from);
+        if (stalled_.note_answer(request.follower->id, request.from)) stalled_at = request.from;
       }
     }
   }
   Waiters::tell(std::move(woken));
   if (wants_change) want_isr_change();
   if (wants_manifest) want_manifest();
-  if (is_stalled && services_.follower_stalled) services_.follower_stalled(name(), request.from);
+  if (stalled_at && services_.follower_stalled) services_.follower_stalled(name(), *stalled_at);
   return answer;
 }
 
