@@ -1,6 +1,7 @@
 #include "common/host/rpc/grpc_common.h"
 
 #include <grpc/support/log.h>
+#include <openssl/crypto.h>
 
 #include <algorithm>
 #include <atomic>
@@ -11,6 +12,11 @@
 
 namespace host::grpc_detail {
 namespace {
+
+// gRPC's threads are never joined, and may be in a TLS handshake while the process exits. So
+// OpenSSL must not free its global state at exit. It accepts this option only before its first use.
+[[maybe_unused]] const int kOpenSslOutlivesMain =
+    OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
 
 thread_local LogCapture* capture = nullptr;
 

@@ -2,7 +2,9 @@
 #include "common/host/rpc/grpc_rpc.h"
 
 #include <gtest/gtest.h>
+#include <openssl/ssl.h>
 
+#include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <future>
@@ -280,6 +282,19 @@ TEST_F(GrpcRpcTest, CallbackQueueOutlivesTheLastClient) {
     EXPECT_FALSE(call("A/Echo", ""));
   }
   EXPECT_TRUE(std::filesystem::exists(*thread));
+}
+
+// Goal: gRPC's threads can use OpenSSL until the process is gone. Method: exit handlers run in
+// reverse order, so one that a new process registers first runs after any that OpenSSL registers.
+TEST(GrpcDeathTest, OpenSslWorksWhileTheProcessExits) {
+  GTEST_FLAG_SET(death_test_style, "threadsafe");
+  EXPECT_EXIT(
+      {
+        std::atexit([] { std::_Exit(SSL_CTX_new(TLS_method()) != nullptr ? 0 : 1); });
+        SSL_CTX_free(SSL_CTX_new(TLS_method()));
+        std::exit(2);
+      },
+      testing::ExitedWithCode(0), "");
 }
 
 }  // namespace
