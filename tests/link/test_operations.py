@@ -1,4 +1,4 @@
-"""A mirror's disk is full, its controllers are restored from a backup, or a promotion cannot reach a broker."""
+"""A mirror's disk is full, its controllers are restored, its source is recreated, or a promotion misses a broker."""
 
 import os
 import shutil
@@ -74,6 +74,31 @@ def restore_the_controllers(sites: Sites) -> None:
     check_exactly_once(read_all(b, ["orders"]), written, "a consumer")
 
 
+def recreate_the_source_topic(sites: Sites) -> None:
+    """Follows the manual's steps for the problem `recreated` to their end."""
+    source, target = sites.new_moldau(), sites.new_moldau()
+    start_together((source, target))
+    a, b = source.bootstrap, target.bootstrap
+    create_topic(sites, a, "orders", 1)
+    write(a, ["orders"], 5, "old")
+    link = mirror_all(sites, a, b)
+    link.await_same_logs(a, ["orders"])
+    sites.commands(a).run("topic", "delete", "orders", "--yes")
+    create_topic(sites, a, "orders", 1)
+    written = write(a, ["orders"], 9, "new")
+    await_problems(link, {"orders-0": "recreated"})
+    link.run("failover", "--topics", "orders", "--yes")
+    link.until("the new topic is listed as skipped", lambda: "another link" in str(link.json("status")["skipped"]))
+
+    sites.commands(b).run("topic", "copy", "orders", "old-orders")
+    sites.commands(b).run("topic", "delete", "orders", "--yes")
+    second = sites.link(b, "second")
+    second.run("create", "--source", a, "--topics", "orders")
+    second.await_same_logs(a, ["orders"])
+    check_exactly_once(read_all(b, ["orders"]), written, "a consumer")
+    equal(end_offsets(b, "old-orders"), [5], "the end of the saved records")
+
+
 def freeze_a_follower_of_the_source(sites: Sites) -> None:
     """The frozen broker stays in the ISR, so it might be the leader by now."""
     source, target = sites.new_cluster(brokers=2, settings={"replica.lag.time.max.ms": 600_000}), sites.new_moldau()
@@ -103,6 +128,7 @@ def freeze_a_follower_of_the_source(sites: Sites) -> None:
 def run_operations(suite: Suite, sites: Sites) -> None:
     run_tests(suite, sites, {
         "operations: controllers are restored from before a promotion, and no record is lost": restore_the_controllers,
+        "operations: the old and the new records of a recreated topic are kept": recreate_the_source_topic,
         "operations: a promotion waits for an in-sync follower of the source": freeze_a_follower_of_the_source,
     }, long=True)
     if sites.long:

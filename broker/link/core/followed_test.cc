@@ -60,6 +60,20 @@ TEST(FollowedTopics, PlansByWhatExistsOnBothSides) {
   EXPECT_EQ(plan_topic(here.link, *here.image, {.name = "recreated"}, {}).action, kFollow);
 }
 
+// Goal: a failover does not hide that the source's new topic of that name is not copied, unless the
+// source has created it as a mirror of the topic here.
+TEST(FollowedTopics, ReportsARecreatedTopicAfterItsFailover) {
+  TestLinkImage here;
+  here.add_topic("t", here.mirror("earlier", meta::MirrorState::kFailedOver));
+  const ListedTopic source{.name = "t", .id = test_topic_id("source t"), .partitions = {{}}};
+  const TopicPlan plan = plan_topic(here.link, *here.image, source, {});
+  EXPECT_EQ(plan.action, TopicPlan::Action::kSkip);
+  EXPECT_THAT(plan.reason, HasSubstr("another link"));
+  SourceMirrors mirrors;
+  mirrors["t"].mirror.source_topic_id = test_topic_id("t");
+  EXPECT_EQ(plan_topic(here.link, *here.image, source, mirrors).action, TopicPlan::Action::kIgnore);
+}
+
 // Goal: a link accepts any other cluster at first, and then only that one.
 TEST(FollowedTopics, RefusesTheWrongCluster) {
   EXPECT_FALSE(why_wrong_source({}, "a", "b"));

@@ -53,7 +53,13 @@ TopicPlan plan_existing_name(const meta::Link& link, const meta::Image& image,
     if (source.partitions.size() >= here.partitions.size()) return {TopicAction::kTakeOver};
     return skip_topic("The topic has more partitions here than at the source.");
   }
-  if (is_topic_of(link, &here)) return {};
+  if (is_topic_of(link, &here)) {
+    if (is_copy_of_ours || is_same_topic(*here.mirror, source.id)) return {};
+    return skip_topic(
+        "The source has created the topic again, and the topic here has the old one's records. To "
+        "copy the new topic, save those records, delete the topic here and create another link for "
+        "it. Otherwise exclude it.");
+  }
   if (has_moved_there) {
     return skip_topic(
         "The source has promoted its mirror of this topic. `moldau link reverse` makes the topic "
