@@ -119,11 +119,15 @@ std::expected<void, std::string> CsvReader::take_header() {
   for (std::string& name : names)
     name.erase(name.find_last_not_of(" \t") + 1).erase(0, name.find_first_not_of(" \t"));
   // Names that differ only in their spaces keep them.
-  if (is_raw_ || repeated_name(names)) names = cells_;
+  is_trimmed_ = !is_raw_ && !repeated_name(names);
+  if (!is_trimmed_) names = cells_;
   if (const auto name = repeated_name(names))
     return std::unexpected("the header has two columns named " + quoted_names({*name}));
+  // A name of only spaces leaves its column optional, but tells it apart from other such columns.
+  const bool are_distinct = !repeated_name(cells_);
   for (std::size_t i = 0; i < names.size(); ++i) {
     if (!names[i].empty()) named_end_ = i + 1;
+    if (names[i].empty() && are_distinct) names[i] = cells_[i];
   }
   unnamed_count_ = static_cast<std::size_t>(std::ranges::count(names, ""));
   names_ = std::move(names);
@@ -159,10 +163,11 @@ std::expected<bool, std::string> CsvReader::add(std::string_view line) {
   suspects_title_ = false;
   const bool is_filler =
       !is_quoted_ && (is_raw_ ? line.empty() : line.find_first_not_of(" ,;\t") == line.npos);
-  // A row of the header's width has values, even if they are other delimiters.
-  if (is_filler && (is_empty_cell(line) ||
-                    std::cmp_not_equal(std::ranges::count(line, delimiter_) + 1, names_.size())))
-    return false;
+  if (is_filler) {
+    // A row that fits the header has values, even if they are other delimiters.
+    const auto width = static_cast<std::size_t>(std::ranges::count(line, delimiter_)) + 1;
+    if (is_empty_cell(line) || width < named_end_ || width > names_.size()) return false;
+  }
   if (delimiter_ == 0 && line.starts_with("sep=") && line.size() == 5 &&
       is_utf8(line)) {  // Excel writes such a line.
     delimiter_ = line.back();
@@ -195,7 +200,8 @@ std::expected<bool, std::string> CsvReader::add(std::string_view line) {
 std::string CsvReader::object() const {
   std::string out = "{";
   for (std::size_t i = 0; i < cells_.size(); ++i) {
-    if (names_[i].empty() && is_empty_cell(cells_[i]) && (!is_raw_ || unnamed_count_ > 1)) continue;
+    const bool is_unnamed = is_trimmed_ ? is_empty_cell(names_[i]) : names_[i].empty();
+    if (is_unnamed && is_empty_cell(cells_[i]) && (!is_raw_ || unnamed_count_ > 1)) continue;
     if (out.size() > 1) out += ',';
     append_json_string(names_[i], out);
     out += ':';

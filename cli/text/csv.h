@@ -48,7 +48,8 @@ class CsvReader {
   bool is_raw_;
   char delimiter_ = 0;
   bool is_quoted_ = false;
-  bool is_padded_ = false;  // The header has a space after every delimiter.
+  bool is_padded_ = false;   // The header has a space after every delimiter.
+  bool is_trimmed_ = false;  // Spaces around names do not count.
   bool is_first_row_ = true;
   bool suspects_title_ = false;
   std::size_t row_bytes_ = 0;

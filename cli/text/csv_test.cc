@@ -19,6 +19,19 @@ TEST(CsvReader, RefusesAWholeRowThatIsNotUtf8) {
   EXPECT_EQ(reader.object(), R"({"id":"2","name":"a\nb"})");
 }
 
+// Goal: columns without a name lose no value and no row. Method: blank names and short rows.
+TEST(CsvReader, KeepsValuesBesideUnnamedColumns) {
+  const auto object = [](std::string_view header, std::string_view row) {
+    CsvReader reader;
+    EXPECT_EQ(reader.add(header), false);
+    return reader.add(row).value_or(false) ? reader.object() : "no row";
+  };
+  EXPECT_EQ(object(", ,a", "1,2,3"), R"({"":"1"," ":"2","a":"3"})");
+  EXPECT_EQ(object("a,b,, ", "1,2,,"), R"({"a":"1","b":"2"})");
+  EXPECT_EQ(object("a,b,", ";,;"), R"({"a":";","b":";"})");
+  EXPECT_EQ(object("a,b,", ","), "no row");
+}
+
 // Goal: a row of delimiters does not take unbounded memory. Method: at and past the limit.
 TEST(CsvReader, LimitsTheColumns) {
   EXPECT_TRUE(CsvReader().add("a" + std::string(kCsvColumnsMax - 1, ',')).has_value());
