@@ -11,6 +11,7 @@ import tempfile
 from docs.pages import shows
 from harness.checks import check
 from harness.process import Process
+from harness.sanitizer import sanitizer_variables
 from harness.wait import poll
 
 TIMEOUT = 180
@@ -60,7 +61,7 @@ def run_steps(page, binaries):
     steps = page.steps()
     command = steps.pop(0).script.strip() if re.fullmatch(r"moldau dev( --.*)?\n", steps[0].script) else "moldau dev"
     with tempfile.TemporaryDirectory(prefix="moldau-docs-") as home:
-        environment = {"HOME": home, "PATH": f"{binaries}{os.pathsep}{os.environ['PATH']}"}
+        environment = {"HOME": home, "PATH": f"{binaries}{os.pathsep}{os.environ['PATH']}", **sanitizer_variables()}
         server = Server(command, home, environment)
         try:
             server.start()

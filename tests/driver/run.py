@@ -84,6 +84,7 @@ class Scheduler:
             for part in self.plan.parts:
                 self.run_part(list(part))
         except KeyboardInterrupt:
+            announce("The run was interrupted. The suites are stopping their processes.")
             stop_all(self.running)
             for step in self.plan.steps:
                 self.rows.setdefault(step.name, Row(step.name, 0, 0, 0, Count(failed=1, note="it was interrupted")))

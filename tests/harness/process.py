@@ -19,6 +19,7 @@ _LIBC = ctypes.CDLL(None)
 _PR_SET_PDEATHSIG = 1
 _spawned: list["subprocess.Popen[Any]"] = []
 _spawned_lock = threading.Lock()
+interrupted = threading.Event()  # Once it is set, tests on other threads can leave no new process behind.
 
 
 class CommandFailed(Failed):
@@ -77,6 +78,9 @@ def spawn(command: Sequence[Any], **options: Any) -> "subprocess.Popen[Any]":
     process = subprocess.Popen(command, start_new_session=True, **{"stdin": subprocess.DEVNULL, **options})
     with _spawned_lock:
         _spawned.append(process)
+    if interrupted.is_set():
+        kill_sessions([process])
+        raise KeyboardInterrupt
     return process
 
 

@@ -14,7 +14,7 @@ from typing import Any
 
 from harness.checks import Failed, check
 from harness.deps import Missing
-from harness.process import kill_all
+from harness.process import interrupted, kill_all
 from harness.tree import ROOT
 
 Test = Callable[[], object]
@@ -74,10 +74,18 @@ class Suite:
     def run_all(self, tests: Iterable[tuple[str, Test]], at_once: int) -> dict[str, bool | None]:
         """Runs up to `at_once` tests at a time, and returns the result of `run` for each name."""
         with concurrent.futures.ThreadPoolExecutor(at_once) as pool:
-            futures = {name: pool.submit(self.run, name, test) for name, test in tests}
-            return {name: future.result() for name, future in futures.items()}
+            try:
+                futures = {name: pool.submit(self.run, name, test) for name, test in tests}
+                return {name: future.result() for name, future in futures.items()}
+            except (KeyboardInterrupt, SystemExit):
+                interrupted.set()
+                pool.shutdown(wait=False, cancel_futures=True)
+                kill_all()
+                raise
 
     def report(self, name: str, verdict: str, note: str, seconds: float) -> None:
+        if interrupted.is_set():  # The test's processes were killed, so its result means nothing.
+            return
         with self.lock:
             self.passed += verdict == "ok"
             self.failed += verdict == "FAIL"

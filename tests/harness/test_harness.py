@@ -5,7 +5,9 @@ import contextlib
 import io
 import re
 import socket
+import subprocess
 import sys
+from unittest import mock
 
 from harness import deps
 from harness.checks import Failed, check, equal
@@ -13,6 +15,7 @@ from harness.implicit_acks import with_all_offsets
 from harness.ports import Allocator, free_port
 from harness.process import Process, StartFailed, has_exited, kill_all, run
 from harness.suite import Suite
+from harness.transcript import new_shell
 from harness.tree import ROOT
 from harness.wait import TimedOut, retry_while, until, until_equal
 
@@ -162,6 +165,32 @@ def test_the_environment_sets_the_seed_and_the_timeouts(_):
         result = run([sys.executable, "-c", script], ok=False, cwd=ROOT / "tests",
                      env={"MOLDAU_SEED": "7", "MOLDAU_SANITIZER": name})
         equal((result.out, result.status), want, f"the output and the status with the sanitizer {name!r}")
+
+
+def test_a_transcript_keeps_the_options_of_sanitizers(folder):
+    with mock.patch.dict("os.environ", ASAN_OPTIONS="log_path=x"), new_shell(folder, {}) as shell:
+        equal(shell.run("echo $ASAN_OPTIONS", subprocess.PIPE, None).stdout, b"log_path=x\n", "the options")
+
+
+def test_an_interrupted_suite_starts_nothing_more(_):
+    script = """if True:
+        import signal, threading
+        from harness import process, suite
+        queued = threading.Event()
+        def first():
+            child = process.spawn(["sleep", "100"])
+            queued.wait()
+            while child.poll() is None and not process.interrupted.wait(1):
+                signal.pthread_kill(threading.main_thread().ident, signal.SIGTERM)
+            print(child.wait())
+            process.spawn(["sleep", "100"]).wait()
+        def tests():
+            yield from [("first", first), ("second", lambda: print("second"))]
+            queued.set()
+        with suite.Suite("scratch") as each:
+            each.run_all(tests(), 1)"""
+    result = run([sys.executable, "-c", script], ok=False, cwd=ROOT / "tests")
+    equal((result.status, result.out), (143, "-9\n"), "the status and the output")
 
 
 def test_only_scripts_set_the_import_path(_):

@@ -11,7 +11,7 @@ from typing import IO, Any, NamedTuple
 from harness.node import DEV_CLIENT_PORTS
 from harness.ports import free_port
 from harness.process import kill_sessions, spawn
-from harness.sanitizer import scaled
+from harness.sanitizer import sanitizer_variables, scaled
 
 SOON = f'soon() {{ until eval "$@" >/dev/null 2>&1; do ((SECONDS < {scaled(40):.0f})) || return; sleep 0.1; done; }}\n'
 
@@ -34,7 +34,7 @@ class Shell:
         # A cluster's other brokers take the ports after $P1.
         self.ports = {f"P{number}": str(free_port(DEV_CLIENT_PORTS if number == 1 else 1)) for number in range(1, 7)}
         variables = {"PATH": f"{binaries}:/usr/bin:/bin", "HOME": str(folder),
-                     "MOLDAU_BROKERS": f"127.0.0.1:{self.ports['P1']}", **self.ports}
+                     "MOLDAU_BROKERS": f"127.0.0.1:{self.ports['P1']}", **self.ports, **sanitizer_variables()}
         self.how: dict[str, Any] = {"cwd": folder, "env": variables, "stdin": subprocess.DEVNULL}
         self.running: list[subprocess.Popen[bytes]] = []
 
