@@ -62,7 +62,7 @@ def listing() -> str:
         "other kinds:", *(described(name) for name in KINDS if name not in DEFAULT | EXTENDED), "",
         "parts of `./dev test --long`, each of at most 45 minutes on two cores:",
         *(f"  {part:<19}{' '.join(names)}" for part, names in PARTS.items()), "",
-        "KIND@PRESET runs a kind on the programs of that preset, as in `./dev test link@tsan`.",
+        "KIND@PRESET runs the short form of a kind on the programs of that preset, as in `./dev test link@tsan`.",
         *(f"`{alias}` stands for {' and '.join(names)}." for alias, names in ALIASES.items())])
 
 
@@ -121,6 +121,8 @@ def parts_of(words: list[str], run: str) -> list[tuple[list[str], bool]]:
         return [(list(DEFAULT if run == "default" else EXTENDED), False)]
     parts = [word for word in words if word in PARTS and (run == "long" or word not in KINDS)] if words else list(PARTS)
     kinds = list(dict.fromkeys(name for word in words if word not in parts for name in ALIASES.get(word, [word])))
+    # A kind has one result and one log, so it must not run a second time.
+    kinds = [name for name in kinds if not any(name in PARTS[part] for part in parts)]
     return [*([(kinds, run == "long")] if kinds else []), *((list(PARTS[part]), True) for part in dict.fromkeys(parts))]
 
 
@@ -136,12 +138,17 @@ def plan_of(words: list[str]) -> Plan:
             parser.error(f"there is no test kind '{name}'; the kinds and parts are: {known}")
         if at and preset not in PRESETS:
             parser.error(f"there is no preset '{preset}'; the presets are: {' '.join(PRESETS)}")
+        if at and "{" not in KINDS[name].command:
+            parser.error(f"the kind '{name}' cannot use the programs of the preset '{preset}'")
+        if not at and arguments.preset != "release" and KINDS[name].preset not in ("", arguments.preset):
+            print(f"dev: {name} uses the preset {KINDS[name].preset}, not {arguments.preset}.", file=sys.stderr)
     if arguments.at_once < 1:
         parser.error("--at-once must be at least 1")
     given = {option: value for option in PASSED_ON if (value := getattr(arguments, option[2:])) is not None}
     for option in given:
-        if not {name for name, _, _ in names} & set(kinds_with(option)):
-            print(f"dev: {option} is ignored. It applies to: {' '.join(kinds_with(option))}", file=sys.stderr)
+        if others := sorted({name for name, _, _ in names} - set(kinds_with(option))):
+            print(f"dev: {option} is ignored by {', '.join(others)}. It applies to: {' '.join(kinds_with(option))}",
+                  file=sys.stderr)
     if os.environ.get("CI"):
         given["--install"] = ""
     plan = Plan([[step_of(name, is_long, arguments.preset, given) for name in part] for part, is_long in parts],

@@ -72,10 +72,18 @@ def test_options_reach_the_suites_that_take_them(tree):
     equal(commands("--build-ahead unit --preset dev"), ["tests/driver/unit.sh build/dev unit"], "another preset")
     equal([step.name for step in plan_of(["lint"]).steps], ["style", "analysis"], "lint")
     equal(plan_of("client --against kafka".split()).steps[0].build, None, "the build for a run against Kafka")
-    for wrong in ("uint", "--lnog", "unit@tsna"):
+    for wrong in ("uint", "--lnog", "unit@tsna", "package@asan"):
         with contextlib.redirect_stderr(io.StringIO()) as said, contextlib.suppress(SystemExit):
             plan_of([wrong])
         check(wrong.rpartition("@")[2] in said.getvalue().rpartition("error:")[2], f"{wrong} was accepted")
+
+
+def test_a_kind_runs_once_and_says_what_it_ignores(tree):
+    equal(commands("--long features link"), commands("--long features"), "a part, and one of its kinds")
+    with contextlib.redirect_stderr(io.StringIO()) as said:
+        plan_of("cli unit kube --only x --preset tsan".split())
+    for notice in "--only is ignored by unit.", "kube uses the preset release":
+        check(notice in said.getvalue(), said.getvalue())
 
 
 def test_the_long_run_begins_with_the_sanitizers_on_every_feature(tree):
