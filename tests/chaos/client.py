@@ -124,6 +124,7 @@ def follow(bootstrap, topic, partitions, name, protocol):
 
 
 def read(bootstrap, topic, partitions):
+    sys.stdout.reconfigure(write_through=False)  # Otherwise each word of millions of lines is a system call.
     consumer = Consumer({"bootstrap.servers": bootstrap, "group.id": "chaos.reader", "enable.auto.commit": False})
     ends = {p: end_offset(consumer, topic, p) for p in range(partitions)}
     consumer.assign([TopicPartition(topic, p, 0) for p in ends])

@@ -91,6 +91,7 @@ class Copier:
 
 
 def read(bootstrap, topic, partitions):
+    sys.stdout.reconfigure(write_through=False)  # Otherwise each word of millions of lines is a system call.
     consumer = consumer_of(bootstrap, **{"enable.partition.eof": True})
     consumer.assign([TopicPartition(topic, p, OFFSET_BEGINNING) for p in range(partitions)])
     waiting = set(range(partitions))
