@@ -68,4 +68,4 @@ moldau_test(host_test PARSES
 moldau_test(host_http_client_test PARSES SOURCES http/http_client_test.cc http/http_client_tls_test.cc
   DEPS host PkgConfig::cpp_httplib)
 moldau_test(host_receive_buffer_test PARSES SOURCES reactor/receive_buffer_test.cc DEPS host)
-moldau_test(host_grpc_test SOURCES rpc/grpc_rpc_test.cc DEPS host_grpc)
+moldau_test(host_grpc_test SOURCES rpc/grpc_rpc_test.cc rpc/grpc_tls_test.cc DEPS host_grpc host_tls)

@@ -15,10 +15,14 @@ std::optional<base::NodeIdentity> node_among(const std::vector<grpc::string_ref>
 }
 
 // gRPC calls this verifier after it has verified the chain. It replaces the check of the host name.
+// It also keeps the context alive, whose files gRPC goes on reading after we have dropped a
+// channel. gRPC destroys the verifier after the provider that reads them.
 class NodeVerifier final : public tls::ExternalCertificateVerifier {
  public:
-  NodeVerifier(std::string cluster, bool of_controllers)
-      : cluster_(std::move(cluster)), of_controllers_(of_controllers) {}
+  NodeVerifier(const TlsContext& node, bool of_controllers)
+      : context_(node.shared_from_this()),
+        cluster_(node.node().value().cluster),
+        of_controllers_(of_controllers) {}
 
   bool Verify(tls::TlsCustomVerificationCheckRequest* request, std::function<void(grpc::Status)>,
               grpc::Status* status) override {
@@ -37,6 +41,7 @@ class NodeVerifier final : public tls::ExternalCertificateVerifier {
   void Cancel(tls::TlsCustomVerificationCheckRequest*) override {}
 
  private:
+  const std::shared_ptr<const TlsContext> context_;
   const std::string cluster_;
   const bool of_controllers_;
 };
@@ -54,8 +59,8 @@ void complete(tls::TlsCredentialsOptions& options, const TlsContext& node, bool 
   options.watch_root_certs();
   options.watch_identity_key_cert_pairs();
   options.set_check_call_host(false);
-  options.set_certificate_verifier(tls::ExternalCertificateVerifier::Create<NodeVerifier>(
-      node.node().value().cluster, to_controllers));
+  options.set_certificate_verifier(
+      tls::ExternalCertificateVerifier::Create<NodeVerifier>(node, to_controllers));
 }
 
 }  // namespace

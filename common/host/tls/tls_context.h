@@ -23,7 +23,7 @@ inline constexpr const char* kNodeServerName = "node.moldau.invalid";
 
 struct KeyStore;
 
-class TlsContext {
+class TlsContext : public std::enable_shared_from_this<TlsContext> {
  public:
   enum class Side : std::uint8_t { kServer, kClient, kNode };
   // An error is text for users, and names the file or the setting.
@@ -47,7 +47,7 @@ class TlsContext {
   // Only Side::kNode has an identity, and it never changes.
   const std::optional<base::NodeIdentity>& node() const { return node_; }
   // gRPC reads files itself. For Side::kNode, these files have only content that has passed
-  // validation.
+  // validation. The paths name other files once the context is destroyed.
   std::string checked_identity_file() const;
   std::string checked_trust_file() const;
 
