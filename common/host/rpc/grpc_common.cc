@@ -2,10 +2,16 @@
 
 #include <grpc/support/log.h>
 #include <openssl/crypto.h>
+#include <unistd.h>
+#if __has_feature(address_sanitizer)
+#include <sanitizer/lsan_interface.h>
+#endif
 
 #include <algorithm>
 #include <atomic>
 #include <charconv>
+#include <cstdio>
+#include <cstdlib>
 #include <memory>
 #include <utility>
 #include <vector>
@@ -17,6 +23,21 @@ namespace {
 // OpenSSL must not free its global state at exit. It accepts this option only before its first use.
 [[maybe_unused]] const int kOpenSslOutlivesMain =
     OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
+
+// That option comes too late if a shared library has used OpenSSL while it was loaded, as
+// cpp-httplib does. So the process ends after our own static destructors, and before those of the
+// shared libraries.
+[[gnu::constructor(101)]] void skip_library_destructors() {
+  on_exit(
+      [](int status, void*) {
+        std::fflush(nullptr);
+#if __has_feature(address_sanitizer)
+        __lsan_do_leak_check();
+#endif
+        _exit(status);
+      },
+      nullptr);
+}
 
 thread_local LogCapture* capture = nullptr;
 

@@ -297,5 +297,22 @@ TEST(GrpcDeathTest, OpenSslWorksWhileTheProcessExits) {
       testing::ExitedWithCode(0), "");
 }
 
+bool fails_when_unloaded = false;
+[[gnu::destructor]] void on_unload() {
+  if (fails_when_unloaded) std::_Exit(1);
+}
+
+// Goal: exiting keeps its status, and finalizes no shared library under gRPC's threads. Method: the
+// loader finalizes the program itself just before its libraries.
+TEST(GrpcDeathTest, LibrariesAreNotFinalized) {
+  GTEST_FLAG_SET(death_test_style, "threadsafe");
+  EXPECT_EXIT(
+      {
+        fails_when_unloaded = true;
+        std::exit(2);
+      },
+      testing::ExitedWithCode(2), "");
+}
+
 }  // namespace
 }  // namespace host
