@@ -170,7 +170,7 @@ class RepairingFollower final : public Follower {
                             Followed failed) {
     using State = BatchSearch::State;
     // Bytes that come twice were not damaged on their way.
-    if (search_ == nullptr || !std::ranges::equal(search_->damaged, batch.bytes()) ||
+    if (search_ == nullptr || base::as_text(search_->damaged) != base::as_text(batch.bytes()) ||
         search_->state == State::kUnknown) {
       search(batch);
       return failed;
