@@ -160,13 +160,17 @@ bool CsvReader::is_wider_than_one_name(std::string_view line) const {
 }
 
 std::expected<bool, std::string> CsvReader::add(std::string_view line) {
-  suspects_title_ = false;
+  suspects_title_ = skipped_delimiters_ = false;
   const bool is_filler =
       !is_quoted_ && (is_raw_ ? line.empty() : line.find_first_not_of(" ,;\t") == line.npos);
   if (is_filler) {
     // A row that fits the header has values, even if they are other delimiters.
     const auto width = static_cast<std::size_t>(std::ranges::count(line, delimiter_)) + 1;
-    if (is_empty_cell(line) || width < named_end_ || width > names_.size()) return false;
+    if (is_empty_cell(line) || width < named_end_ || width > names_.size()) {
+      const auto is_other = [&](char c) { return (c == ',' || c == ';') && c != delimiter_; };
+      skipped_delimiters_ = !names_.empty() && std::ranges::any_of(line, is_other);
+      return false;
+    }
   }
   if (delimiter_ == 0 && line.starts_with("sep=") && line.size() == 5 &&
       is_utf8(line)) {  // Excel writes such a line.

@@ -32,6 +32,9 @@ class CsvReader {
   bool is_within_quotes() const { return is_quoted_; }
   // Whether the last line ended the first row, and that row is wider than the header's one name.
   bool suspects_title() const { return suspects_title_; }
+  // Whether the last line was skipped as an empty row, although it has another delimiter than the
+  // header, which could be a value.
+  bool skipped_delimiters() const { return skipped_delimiters_; }
 
   // The names are empty until the header has been read.
   const std::vector<std::string>& names() const { return names_; }
@@ -52,6 +55,7 @@ class CsvReader {
   bool is_trimmed_ = false;  // Spaces around names do not count.
   bool is_first_row_ = true;
   bool suspects_title_ = false;
+  bool skipped_delimiters_ = false;
   std::size_t row_bytes_ = 0;
   std::size_t named_end_ = 0;  // This is one past the last column with a name.
   std::size_t unnamed_count_ = 0;

@@ -57,6 +57,17 @@ TEST(CsvReader, SuspectsATitleAtTheFirstRow) {
   EXPECT_EQ(suspicions("tags\n\"a;b\"\nc;d"), "...");
 }
 
+// Goal: a skipped line is reported if it has more than the header's delimiter and spaces.
+TEST(CsvReader, ReportsSkippedDelimiters) {
+  CsvReader reader;
+  std::string marks;
+  for (const char* line : {";;", "a,b", ";;", ",, ,", ";,;", "", ";,,"}) {
+    EXPECT_TRUE(reader.add(line).has_value()) << line;
+    marks += reader.skipped_delimiters() ? '!' : '.';
+  }
+  EXPECT_EQ(marks, "..!...!");
+}
+
 // Goal: the first record decides the columns, and a later field causes one warning.
 TEST(CsvWriter, TakesItsColumnsFromTheFirstRecord) {
   CsvWriter writer({});

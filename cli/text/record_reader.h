@@ -36,6 +36,10 @@ class RecordReader {
   std::expected<std::optional<Outgoing>, std::string> add(std::string_view line);
   // Whether the last record suggests that the header of CSV is a title.
   bool suspects_title() const { return csv_.suspects_title(); }
+  // Whether the last line was skipped as an empty row of CSV, although it may have a value.
+  bool skipped_delimiters() const {
+    return csv_.skipped_delimiters() && record_line_ >= options_.first_line;
+  }
   // Checks that the input did not end within a record.
   std::expected<void, std::string> finish() const;
   // Returns the line, counted from 1, at which the last record or error begins.

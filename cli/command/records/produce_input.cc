@@ -144,8 +144,14 @@ void ProduceInput::pump(RecordReader& reader, Producer& producer, Context& conte
                         reader.line(), kTitleAdvice));
       }
       if (hold(std::move(**record), reader)) send_batch(producer);
-    } else if (batch_.empty()) {
-      next_line_ = reader.next_line();
+    } else {
+      if (reader.skipped_delimiters()) {
+        context.remark(
+            fmt::format("warning: line {} was skipped, because it has only delimiters and does not "
+                        "fit the header",
+                        reader.line()));
+      }
+      if (batch_.empty()) next_line_ = reader.next_line();
     }
   }
   send_batch(producer);
