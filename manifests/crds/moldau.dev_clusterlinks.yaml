@@ -420,7 +420,7 @@ spec:
                 items:
                   properties:
                     kind:
-                      description: "One of topic, config, group and acl."
+                      description: "One of topic, promoted-topic, config, group and acl."
                       type: string
                     name:
                       description: Its name.

@@ -92,6 +92,7 @@ def recreate_the_source_topic(sites: Sites) -> None:
 
     sites.commands(b).run("topic", "copy", "orders", "old-orders")
     sites.commands(b).run("topic", "delete", "orders", "--yes")
+    link.until("the name is still listed", lambda: "promoted-topic orders" in link.run("status"))
     second = sites.link(b, "second")
     second.run("create", "--source", a, "--topics", "orders")
     second.await_same_logs(a, ["orders"])

@@ -69,6 +69,7 @@ TEST(FollowedTopics, ReportsARecreatedTopicAfterItsFailover) {
   const TopicPlan plan = plan_topic(here.link, *here.image, source, {});
   EXPECT_EQ(plan.action, TopicPlan::Action::kSkip);
   EXPECT_THAT(plan.reason, HasSubstr("another link"));
+  EXPECT_THAT(plan_topic(here.link, *here.image, {.name = "t"}, {}).reason, HasSubstr("topic IDs"));
   SourceMirrors mirrors;
   mirrors["t"].mirror.source_topic_id = test_topic_id("t");
   EXPECT_EQ(plan_topic(here.link, *here.image, source, mirrors).action, TopicPlan::Action::kIgnore);

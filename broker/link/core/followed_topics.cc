@@ -54,11 +54,17 @@ TopicPlan plan_existing_name(const meta::Link& link, const meta::Image& image,
     return skip_topic("The topic has more partitions here than at the source.");
   }
   if (is_topic_of(link, &here)) {
-    if (is_copy_of_ours || is_same_topic(*here.mirror, source.id)) return {};
+    if (is_copy_of_ours) return {};
+    if (here.mirror->source_topic_id.is_zero() || source.id.is_zero()) {
+      return {TopicAction::kIgnore,
+              "The link no longer copies this topic. Without topic IDs, it cannot tell whether the "
+              "source has created it again. `moldau link verify` compares the records."};
+    }
+    if (is_same_topic(*here.mirror, source.id)) return {};
     return skip_topic(
         "The source has created the topic again, and the topic here has the old one's records. To "
-        "copy the new topic, save those records, delete the topic here and create another link for "
-        "it. Otherwise exclude it.");
+        "copy the new topic, stop the producers here, save those records, delete the topic here "
+        "and create another link for it. Otherwise exclude it.");
   }
   if (has_moved_there) {
     return skip_topic(
@@ -99,7 +105,11 @@ TopicPlan plan_topic(const meta::Link& link, const meta::Image& image, const Lis
   const bool is_mirrored = is_topic_of(link, here) && here->is_mirror();
   if (!is_mirrored && !meta::follows_topic(link, source.name)) return {};
   if (is_mirrored) return plan_mirror(*here, source);
-  if (is_retired(link, image, source.name)) return {};
+  if (is_retired(link, image, source.name)) {
+    return {TopicAction::kIgnore,
+            "The link promoted a topic of this name, which was then deleted here. To copy the "
+            "source's topic, create another link for it. Otherwise exclude it."};
+  }
 
   const auto found = source_mirrors.find(source.name);
   const SourceMirror* there = found == source_mirrors.end() ? nullptr : &found->second;

@@ -39,7 +39,7 @@ using SourceMirrors = std::map<std::string, SourceMirror, std::less<>>;
 
 // Something that matches the link's patterns and is not copied.
 struct SkippedItem {
-  std::string kind;  // It is "topic", "config", "group" or "acl".
+  std::string kind;  // It is "topic", "promoted-topic", "config", "group" or "acl".
   std::string name;
   std::string reason;  // It is a sentence.
   friend bool operator==(const SkippedItem&, const SkippedItem&) = default;
@@ -54,7 +54,9 @@ struct TopicPlan {
     kTakeOver,  // The topic exists here, and a reverse link makes it a mirror.
   };
   Action action = Action::kIgnore;
-  std::string reason;  // It is a sentence if the action is kSkip.
+  // This is a sentence if the action is kSkip. With kIgnore, it is one if the source may have a new
+  // topic under the name of a promoted one, and the link cannot tell.
+  std::string reason;
 };
 
 // The link need not be in the image. A mirror is followed even if the patterns no longer match it.

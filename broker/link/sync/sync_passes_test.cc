@@ -42,6 +42,21 @@ TEST_F(LinkTopicPass, SubmitsOnlyWhatDiffers) {
   EXPECT_THAT(topics.skipped().at(0).reason, testing::HasSubstr("DescribeConfigs"));
 }
 
+// Goal: the status names a source's topic that is not copied because a promoted topic had its name.
+// It comes after the skipped topics, and disappears when it is excluded.
+TEST_F(LinkTopicPass, ListsTheNameOfADeletedPromotedTopic) {
+  here.retire("gone");
+  there.topics = {{"gone", 1}, {"not valid", 1}};
+  ASSERT_TRUE(pass());
+  EXPECT_TRUE(submitted.empty());
+  ASSERT_EQ(topics.skipped().size(), 2U);
+  EXPECT_EQ(topics.skipped()[1].kind, "promoted-topic");
+  EXPECT_EQ(topics.skipped()[1].name, "gone");
+  here.link.excluded_topics = {"gone"};
+  ASSERT_TRUE(pass());
+  EXPECT_EQ(topics.skipped().size(), 1U);
+}
+
 // Goal: the first pass pins the source, and nothing is taken from another cluster.
 TEST_F(LinkTopicPass, PinsTheSource) {
   here.link.source_cluster_id.clear();

@@ -21,6 +21,7 @@ struct TopicSync::Pass {
   std::vector<Wanted> wanted;        // These are looked at in this pass.
   std::set<std::string> taken_over;  // The controller was asked for these, and has not refused.
   std::vector<SkippedItem> skipped;
+  std::vector<SkippedItem> promoted;  // These are listed after `skipped`, so that they hide none.
   std::string acl_obstacle;  // This sentence says why no ACL can be copied until somebody acts.
   client::FirstError errors;
 

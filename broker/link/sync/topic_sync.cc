@@ -105,6 +105,7 @@ io::Task<client::Try<void>> TopicSync::pass(meta::Link link) {
   std::erase_if(skipped_configs_,
                 [&](const auto& each) { return !pass.mirrored.contains(each.first); });
   skipped_ = std::move(pass.skipped);
+  promoted_ = std::move(pass.promoted);
   const meta::ImagePtr latest = host_.image_for(pass.link);
   has_taken_over_all_ = pass.link.reverse && pass.errors.result() && latest != nullptr &&
                         std::ranges::all_of(pass.taken_over, [&](const std::string& name) {
@@ -119,6 +120,7 @@ std::vector<SkippedItem> TopicSync::skipped() const {
     if (all.size() > kReportedSkipsMax) break;
     all.insert(all.end(), items.begin(), items.end());
   }
+  all.insert(all.end(), promoted_.begin(), promoted_.end());
   return all;
 }
 
@@ -166,6 +168,8 @@ void TopicSync::plan(Pass& pass, const meta::Image& image) {
   std::size_t config_reads = 0;
   for (const ListedTopic& topic : pass.listing.topics) {
     TopicPlan plan = plan_topic(pass.link, image, topic, pass.mirrors);
+    if (plan.action == kIgnore && !plan.reason.empty() && pass.promoted.size() <= kReportedSkipsMax)
+      pass.promoted.push_back({"promoted-topic", topic.name, plan.reason});
     if (plan.action == kIgnore || (plan.action != kFollow && !knows_mirrors)) continue;
     if (plan.action == kTakeOver && is_promoted)
       plan = {kSkip, "A promoted link takes over no topic. Create another reverse link for it."};

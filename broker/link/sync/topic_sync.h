@@ -58,6 +58,7 @@ class TopicSync {
   std::set<std::string> announced_;
   bool has_taken_over_all_ = false;
   std::vector<SkippedItem> skipped_;
+  std::vector<SkippedItem> promoted_;
   std::map<std::string, std::vector<SkippedItem>, std::less<>> skipped_configs_;  // by topic
 };
 

@@ -92,6 +92,18 @@ std::string LinkAdmin::attend() {
   return behind;
 }
 
+std::string LinkAdmin::skipped_as(const std::string& name) {
+  proto::DescribeLinksRequest request;
+  request.set_name(link_.name);
+  const auto reply =
+      target_.call<proto::DescribeLinksReply>(proto::methods::kDescribeLinks, request);
+  if (!reply || reply->links_size() != 1) return "";
+  for (const auto& each : reply->links(0).sync().skipped()) {
+    if (each.name() == name) return each.kind();
+  }
+  return "";
+}
+
 void LinkAdmin::check_cause(const meta::Topic& topic, const PartitionStatus& status) {
   const PartitionLineage* lineage = watch_.view(target_, topic.name, status.partition()).lineage;
   bool has_cause = false;

@@ -32,6 +32,8 @@ class LinkAdmin {
   std::string attend();
   // Does that about twice a second for so long.
   void attend_for(base::Duration span);
+  // Returns the kind with which the status lists the name as skipped, or "".
+  std::string skipped_as(const std::string& name);
   // The source's topic with this ID may be gone from now on.
   void expect_deletion(const base::Uuid& id) { deleted_at_source_.insert(id); }
   // The compacted topic keeps its tombstones so briefly that a mirror may miss some.

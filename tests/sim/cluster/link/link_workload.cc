@@ -62,6 +62,21 @@ class Migration {
   bool delete_link() {
     return sites_.insist("the link is not deleted", [this] { return admin_.remove(); });
   }
+  // The link does not copy a new topic that has the name of a promoted one, so it must report it.
+  void reuse_promoted_name() {
+    const meta::TopicPtr there = source_.image().topic_ptr(kRecreated);
+    const meta::TopicPtr here = target_.image().topic_ptr(kRecreated);
+    if (!there || !here) return;
+    sites_.pause_producers(target_);
+    sites_.insist("a topic is not deleted", [&] { return source_.delete_topic(there->id); });
+    sites_.insist("a topic is not created",
+                  [&] { return source_.create_topic(kRecreated, 1, 3, {}); });
+    sites_.insist("the new topic is not reported",
+                  [&] { return admin_.skipped_as(kRecreated) == "topic"; });
+    sites_.insist("a topic is not deleted", [&] { return target_.delete_topic(here->id); });
+    sites_.insist("the new topic is no longer reported",
+                  [&] { return admin_.skipped_as(kRecreated) == "promoted-topic"; });
+  }
 
  private:
   bool create_link() {
@@ -346,6 +361,8 @@ void run_link(World& world) {
     // The first link goes on following groups unless it is deleted.
     if (random.chance(1, 2)) there->delete_link();
     back.emplace(*sites, sites->b, sites->a, Migration::Plan{.is_reverse = true}).run();
+  } else if (there && !world.failed()) {
+    there->reuse_promoted_name();
   }
   sites->a.shut_down_clients();
   sites->b.shut_down_clients();
