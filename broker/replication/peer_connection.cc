@@ -6,10 +6,14 @@
 #include "broker/replication/peer_versions.h"
 #include "common/base/backoff.h"
 #include "common/base/level.h"
+#include "common/base/mutant.h"
 #include "common/client/connection.h"
 
 namespace broker {
 namespace {
+
+constexpr std::size_t kLargeResponseBytes = 64 << 10;
+constexpr int kTimeoutFactorMax = 64;
 
 io::IoError io_error_of(const client::Error& error) {
   if (error.system_code != 0) return {.code = error.system_code, .what = error.what};
@@ -36,7 +40,7 @@ class PeerConnection::Link final : public std::enable_shared_from_this<Link> {
         connection_options(
             std::make_shared<client::ConnectionOptions>(connection_options_of(options))),
         retry([this] { connect(); }),
-        overdue([this] { fail({ETIMEDOUT, "no answer from " + address.to_string()}); }) {}
+        overdue([this] { on_timeout(); }) {}
 
   void send(std::int16_t key, Encode encode, Answer answer);
   void redirect(const io::Address& to);
@@ -60,7 +64,7 @@ class PeerConnection::Link final : public std::enable_shared_from_this<Link> {
     std::int16_t key;
     Encode encode;
     Answer answer;
-    base::Instant deadline;
+    base::Instant called_at;
   };
   void connect_when_due();
   void connect();
@@ -68,6 +72,7 @@ class PeerConnection::Link final : public std::enable_shared_from_this<Link> {
   void give_up_soon(io::IoError error);
   void on_response(base::BytesView body, std::int16_t version);
   void watch_front();
+  void on_timeout();
   // The stream is of no use any more; every call is answered.
   void fail(const io::IoError& error);
   void drop_stream();
@@ -78,14 +83,15 @@ class PeerConnection::Link final : public std::enable_shared_from_this<Link> {
   std::shared_ptr<client::Connection> stream;
   bool connecting_soon = false;
   std::uint64_t aborts = 0;
+  int timeout_factor = 1;
   base::Instant rest_until{};
   base::Timer retry;
   base::Timer overdue;
 };
 
 void PeerConnection::Link::send(std::int16_t key, Encode encode, Answer answer) {
-  Pending& last = pending.emplace_back(
-      Pending{key, std::move(encode), std::move(answer), executor.now() + options.request_timeout});
+  Pending& last =
+      pending.emplace_back(Pending{key, std::move(encode), std::move(answer), executor.now()});
   if (is_open()) {
     transmit(last);
   } else {
@@ -152,6 +158,8 @@ void PeerConnection::Link::on_response(base::BytesView body, std::int16_t versio
   pending.pop_front();
   backoff.reset();
   rest_until = {};
+  if (timeout_factor > 1 && executor.now() < first.called_at + options.request_timeout)
+    timeout_factor = 1;
   watch_front();
   wire::Reader in(body);
   if (first.answer(&in, version, {})) return;
@@ -161,7 +169,20 @@ void PeerConnection::Link::on_response(base::BytesView body, std::int16_t versio
 
 void PeerConnection::Link::watch_front() {
   if (pending.empty()) return overdue.cancel();
-  executor.timers().set(overdue, pending.front().deadline);
+  executor.timers().set(overdue,
+                        pending.front().called_at + options.request_timeout * timeout_factor);
+}
+
+void PeerConnection::Link::on_timeout() {
+  const std::size_t bytes = stream != nullptr ? stream->arriving_bytes() : 0;
+  if (bytes < kLargeResponseBytes || MUTANT("peer-never-waits-longer")) {
+    return fail({ETIMEDOUT, "no answer from " + address.to_string()});
+  }
+  timeout_factor = std::min(2 * timeout_factor, kTimeoutFactorMax);
+  const std::string why = "a response of " + std::to_string(bytes) + " bytes from " +
+                          address.to_string() + " did not arrive completely before the timeout";
+  diag.warn("peer", "the connection to a broker is slow", {{"error", why}});
+  fail({ETIMEDOUT, why});
 }
 
 void PeerConnection::Link::fail(const io::IoError& error) {

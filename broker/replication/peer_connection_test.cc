@@ -44,7 +44,7 @@ class Peer : public testing::Test {
   std::unique_ptr<PeerConnection> connection = std::make_unique<PeerConnection>(
       executor, *net, diag, base::Random(1),
       PeerConnection::Options{
-          .client_id = "me", .frame_bytes_max = 1000, .request_timeout = seconds(2)});
+          .client_id = "me", .frame_bytes_max = 1 << 20, .request_timeout = seconds(2)});
   std::vector<std::string> outcomes;
   std::vector<int> codes;
 };
@@ -91,6 +91,34 @@ TEST_F(Peer, SurvivesWhatGoesWrong) {
   answer(7);
   EXPECT_EQ(outcomes.back(), "7");
   EXPECT_EQ(connection->failures(), 0u);
+}
+
+// Goal: only a large response that is under way extends the timeout, and a quick one restores it.
+// Method: each call is answered after 3 s, which is between the timeout and its double.
+TEST_F(Peer, WaitsLongerAfterAnIncompleteLargeResponse) {
+  const auto gets_late_answer = [this] {
+    call();
+    world.run_for(seconds(3));
+    if (!leader->asked.empty()) answer(1);
+    return codes.back() == 0;
+  };
+  EXPECT_FALSE(gets_late_answer());
+  EXPECT_FALSE(gets_late_answer());
+
+  call();
+  world.run_for(milliseconds(100));
+  base::Bytes beginning(100);
+  base::store_be(beginning.data(), std::int32_t{500'000});
+  leader->send_raw(beginning);
+  world.run_for(seconds(3));
+  EXPECT_TRUE(outcomes.back().contains("500004 bytes")) << outcomes.back();
+  EXPECT_TRUE(gets_late_answer());
+  EXPECT_TRUE(gets_late_answer());
+
+  call();
+  world.run_for(milliseconds(10));
+  answer(1);
+  EXPECT_FALSE(gets_late_answer());
 }
 
 // Goal: a peer that is away is not hammered, and is found again at once when it is known to be

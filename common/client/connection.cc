@@ -31,7 +31,7 @@ class Connection::Handler final : public io::TlsClientHandler {
       const auto rest = in.subspan(used);
       const auto frame = wire::parse_frame(rest, owner->options_->response_bytes_max);
       if (frame.state == wire::FrameState::kIncomplete) {
-        wanted_ = rest.empty() ? 0 : frame.frame_size;
+        wanted_ = owner->arriving_bytes_ = rest.empty() ? 0 : frame.frame_size;
         if (frame.size >> 16 != kTlsAlertStart || owner->state_ != State::kNegotiating) return used;
       }
       if (frame.state == wire::FrameState::kComplete) {

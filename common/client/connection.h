@@ -73,6 +73,8 @@ class Connection final : public std::enable_shared_from_this<Connection> {
   bool is_open() const { return state_ == State::kOpen || state_ == State::kRenewing; }
   bool is_broken() const { return state_ == State::kBroken; }
   bool is_opening() const { return !is_open() && !is_broken(); }
+  // Returns the size of a response that has begun to arrive, or 0.
+  std::size_t arriving_bytes() const { return arriving_bytes_; }
   // Returns why a broken connection broke.
   const Error& failure() const { return failure_; }
 
@@ -169,6 +171,7 @@ class Connection final : public std::enable_shared_from_this<Connection> {
   std::shared_ptr<io::Connection> stream_;
   State state_ = State::kConnecting;
   bool uses_tls_ = false;
+  std::size_t arriving_bytes_ = 0;
   Error failure_;
   wire::ApiVersionsResponse capabilities_;
 

@@ -52,6 +52,7 @@ const std::map<std::string, std::function<void(sim::World&)>> kWorkloads = {
     {"lone-moves", sim::run_lone_moves},
     {"lost-leader", sim::run_lost_leader},
     {"silent-leader", sim::run_silent_leader},
+    {"slow-follower", sim::run_slow_follower},
     {"rot", sim::run_rot},
     {"damaged-headers", sim::run_damaged_headers},
     {"restores", sim::run_restores},

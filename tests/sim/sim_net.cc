@@ -17,6 +17,7 @@ class Host;
 
 // A sender waits while so much is unconsumed, unless the peer's handler wants a longer frame.
 constexpr std::size_t kWindow = 256 << 10;
+constexpr std::size_t kPacketBytes = 1400;
 // on_drained is called when the queue falls below this after having been above the other.
 constexpr std::uint64_t kHighMark = 1 << 20;
 constexpr std::uint64_t kLowMark = 256 << 10;
@@ -43,7 +44,11 @@ struct SimNetwork::State {
   }
 
   std::set<Route> cuts;  // from, to
-  std::map<Route, base::Duration> distances;
+  struct Path {
+    base::Duration distance{};
+    base::Duration time_per_byte{};
+  };
+  std::map<Route, Path> paths;
   std::vector<std::weak_ptr<Socket>> sockets;
   std::uint16_t next_port = 20'000;
 };
@@ -219,6 +224,8 @@ void Socket::pump() {
     if (size > 1 && state_->random.chance(1, 3)) {
       size = 1 + static_cast<std::size_t>(state_->random.below(size));
     }
+    const SimNetwork::State::Path path = state_->paths[{local_.host, peer_.host}];
+    if (path.time_per_byte.count() > 0) size = std::min(size, kPacketBytes);
     base::Bytes piece;
     if (size == first.size()) {
       piece = std::move(out_.front());
@@ -230,8 +237,8 @@ void Socket::pump() {
     }
     in_flight_ += size;
     queued_ -= size;
-    const base::Duration distance = state_->distances[{local_.host, peer_.host}];
-    last_arrival_ = std::max(last_arrival_, state_->world.now() + state_->delay() + distance);
+    last_arrival_ = std::max(last_arrival_, state_->world.now() + state_->delay() + path.distance);
+    last_arrival_ += path.time_per_byte * static_cast<std::int64_t>(size);
     if (!state_->world.is_here(other->process_)) continue;
     other->executor_.at(last_arrival_,
                         [weak = std::weak_ptr(other), piece = std::move(piece)]() mutable {
@@ -373,9 +380,15 @@ void SimNetwork::cut_one_way(const std::string& from, const std::string& to) {
   state_->cuts.emplace(from, to);
 }
 
+void SimNetwork::set_rate(const std::string& from, const std::string& to,
+                          std::int64_t bytes_per_second) {
+  state_->paths[{from, to}].time_per_byte =
+      base::Duration(std::chrono::seconds(1)) / bytes_per_second;
+}
+
 void SimNetwork::set_distance(const std::string& a, const std::string& b, base::Duration extra) {
-  state_->distances[{a, b}] = extra;
-  state_->distances[{b, a}] = extra;
+  state_->paths[{a, b}].distance = extra;
+  state_->paths[{b, a}].distance = extra;
 }
 
 void SimNetwork::heal() {

@@ -29,6 +29,8 @@ class SimNetwork {
   void heal();
   // Bytes between the two hosts take so much longer in each direction, also after heal().
   void set_distance(const std::string& a, const std::string& b, base::Duration extra);
+  // Each connection carries at most so many bytes per second in this direction, also after heal().
+  void set_rate(const std::string& from, const std::string& to, std::int64_t bytes_per_second);
   // Ends every connection between the two at once.
   void reset(const std::string& a, const std::string& b);
 

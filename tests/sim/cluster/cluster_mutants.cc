@@ -76,6 +76,7 @@ constexpr Defect kDefects[] = {
     {"deletion-wakes-no-follower", 1, sim::run_quiet},
     // clients
     {"metadata-names-lost-leaders", 1, sim::run_lost_leader},
+    {"peer-never-waits-longer", 1, sim::run_slow_follower},
     {"clients-wait-for-the-silent", 1, sim::run_silent_leader},
     {"recall-forgets-what-it-began", 1, sim::run_silent_leader},
     {"node-calls-early-batches-wrong", 1, sim::run_silent_leader},

@@ -33,6 +33,10 @@ void run_lost_leader(World& world);
 // at all.
 void run_silent_leader(World& world);
 
+// A follower's network is so slow that one batch takes longer than the timeout of a fetch. The
+// follower still copies the batch and is in sync again.
+void run_slow_follower(World& world);
+
 // One of three brokers at a time loses power, and finds a bit flipped in what it had written last:
 // what was acknowledged stays, nobody reads anything else, and the replica is in sync again.
 void run_rot(World& world);
