@@ -5,6 +5,7 @@ import struct
 import time
 
 from client import group_requests
+from client.badgroups import LIST_GROUPS
 from harness import wire
 from harness.checks import check, equal
 from harness.sanitizer import scaled
@@ -63,6 +64,10 @@ class PacedGroups:
         with Connection(node) as c:
             equal(wire.create_topic(c, TOPIC, PARTITIONS), 0, "creating the topic")
             c.ask(group_requests.FIND_COORDINATOR, 0, string("any"))  # makes the coordinators
+            # A reactor reads the clock once per turn, so a pause that begins while coordinators load seems shorter.
+            equal(group_requests.commit_offset(c, "any", TOPIC, 0), 0, "committing an offset")
+            equal(group_requests.when_ready(lambda: struct.unpack_from(">h", c.ask(LIST_GROUPS, 0, b""))[0]), 0,
+                  "listing the groups")
 
     def alter(self, kind, name, key, value):
         operation = group_requests.SET if value is not None else group_requests.DELETE
