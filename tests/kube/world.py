@@ -243,7 +243,14 @@ class Watcher(threading.Thread):
         while not self.over.wait(0.25):
             with contextlib.suppress(ApiError, OSError):
                 for kind in self.worst:
-                    up = sum(ready(pod) for pod in self.world.pods(self.namespace, self.cluster, kind))
+                    pods = self.world.pods(self.namespace, self.cluster, kind)
+                    up = sum(ready(pod) for pod in pods)
+                    if self.wanted[kind] - up > max(1, self.worst[kind]):
+                        print(f"At {time.strftime('%T', time.gmtime())} UTC, {up} {kind}s are ready:", flush=True)
+                        for pod in pods:
+                            meta = pod["metadata"]
+                            print(f"  {meta['name']}: ready {ready(pod)}, created {meta['creationTimestamp']}, "
+                                  f"deleted {meta.get('deletionTimestamp')}", flush=True)
                     self.worst[kind] = max(self.worst[kind], self.wanted[kind] - up)
 
     def end(self):
