@@ -40,8 +40,8 @@ EXTENDED = {
 
 
 def real_processes(preset: str) -> dict[str, int]:
-    budgets = {"cluster": 900, "client": 700, "operator": 500, "queue": 400, "security": 200, "gateway": 200,
-               "link": 200, "tiered": 200, "queue-http": 100}
+    budgets = {"cluster": 900, "client": 700, "queue": 400, "security": 200, "gateway": 200, "link": 200,
+               "tiered": 200, "queue-http": 100}
     return {f"{name}@{preset}": seconds for name, seconds in budgets.items()}
 
 
@@ -49,6 +49,7 @@ def real_processes(preset: str) -> dict[str, int]:
 PARTS = {
     "asan": real_processes("asan"),
     "tsan": real_processes("tsan"),
+    "sanitized-operator": {"operator@asan": 500, "operator@tsan": 500},
     "asan-unit": {"unit@asan": 600, "sim@asan": 600, "gateway-fuzz": 80},
     "clients": {"compare": 900, "client": 700, "crash": 600, "security": 400, "examples": 240, "rolling": 120},
     "features": {"link": 600, "tiered": 600, "gateway": 300, "console": 240, "compat": 60},
