@@ -83,7 +83,10 @@ class PeerConnection::Link final : public std::enable_shared_from_this<Link> {
   std::shared_ptr<client::Connection> stream;
   bool connecting_soon = false;
   std::uint64_t aborts = 0;
+  // The factor applies while a large response is arriving. It stays until a response of about the
+  // size that timed out arrives in the normal time.
   int timeout_factor = 1;
+  std::size_t timed_out_bytes = 0;
   base::Instant rest_until{};
   base::Timer retry;
   base::Timer overdue;
@@ -158,7 +161,8 @@ void PeerConnection::Link::on_response(base::BytesView body, std::int16_t versio
   pending.pop_front();
   backoff.reset();
   rest_until = {};
-  if (timeout_factor > 1 && executor.now() < first.called_at + options.request_timeout)
+  if (timeout_factor > 1 && 2 * body.size() >= timed_out_bytes &&
+      executor.now() < first.called_at + options.request_timeout)
     timeout_factor = 1;
   watch_front();
   wire::Reader in(body);
@@ -169,8 +173,7 @@ void PeerConnection::Link::on_response(base::BytesView body, std::int16_t versio
 
 void PeerConnection::Link::watch_front() {
   if (pending.empty()) return overdue.cancel();
-  executor.timers().set(overdue,
-                        pending.front().called_at + options.request_timeout * timeout_factor);
+  executor.timers().set(overdue, pending.front().called_at + options.request_timeout);
 }
 
 void PeerConnection::Link::on_timeout() {
@@ -178,10 +181,14 @@ void PeerConnection::Link::on_timeout() {
   if (bytes < kLargeResponseBytes || MUTANT("peer-never-waits-longer")) {
     return fail({ETIMEDOUT, "no answer from " + address.to_string()});
   }
+  const base::Instant extended =
+      pending.front().called_at + options.request_timeout * timeout_factor;
+  if (executor.now() < extended) return executor.timers().set(overdue, extended);
+  timed_out_bytes = bytes;
   timeout_factor = std::min(2 * timeout_factor, kTimeoutFactorMax);
   const std::string why = "a response of " + std::to_string(bytes) + " bytes from " +
                           address.to_string() + " did not arrive completely before the timeout";
-  diag.warn("peer", "the connection to a broker is slow", {{"error", why}});
+  diag.warn("peer", "the connection to a broker is slow or has stalled", {{"error", why}});
   fail({ETIMEDOUT, why});
 }
 

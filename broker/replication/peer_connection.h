@@ -7,8 +7,8 @@
 //   idle --call--> connecting --> open --break, timeout, abort()--> idle
 //                      └──failure──> resting (backoff) ──> connecting, if a call waits
 //
-// If a large response is still arriving at its deadline, the network may only be slow. The timeout
-// of later calls then doubles, until a response arrives within the normal timeout again.
+// If a large response is still arriving at its deadline, the network may only be slow. Later large
+// responses then get twice the time, if they begin to arrive within the normal timeout.
 //
 // A response's frame is handed over as it lies in the receive buffer: records in it are views that
 // live until the callback returns, and may be changed in place.

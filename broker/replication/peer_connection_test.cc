@@ -93,32 +93,39 @@ TEST_F(Peer, SurvivesWhatGoesWrong) {
   EXPECT_EQ(connection->failures(), 0u);
 }
 
-// Goal: only a large response that is under way extends the timeout, and a quick one restores it.
-// Method: each call is answered after 3 s, which is between the timeout and its double.
+// Goal: large responses get more time after one has timed out, until one arrives quickly. A silent
+// peer never does.
 TEST_F(Peer, WaitsLongerAfterAnIncompleteLargeResponse) {
-  const auto gets_late_answer = [this] {
+  const auto ask = [this] {
+    connection->forget_failures();
     call();
-    world.run_for(seconds(3));
-    if (!leader->asked.empty()) answer(1);
-    return codes.back() == 0;
+    world.run_for(milliseconds(50));
   };
-  EXPECT_FALSE(gets_late_answer());
-  EXPECT_FALSE(gets_late_answer());
-
-  call();
-  world.run_for(milliseconds(100));
-  base::Bytes beginning(100);
-  base::store_be(beginning.data(), std::int32_t{500'000});
-  leader->send_raw(beginning);
-  world.run_for(seconds(3));
-  EXPECT_TRUE(outcomes.back().contains("500004 bytes")) << outcomes.back();
-  EXPECT_TRUE(gets_late_answer());
-  EXPECT_TRUE(gets_late_answer());
-
-  call();
-  world.run_for(milliseconds(10));
+  const auto seconds_to_timeout = [&](bool begins_response) {
+    const base::Instant began = world.now();
+    codes.clear();
+    ask();
+    base::Bytes beginning(100);
+    base::store_be(beginning.data(), std::int32_t{100'000});
+    if (begins_response) leader->send_raw(beginning);
+    world.run_until([this] { return !codes.empty(); }, seconds(60));
+    EXPECT_EQ(codes, std::vector<int>{ETIMEDOUT});
+    return (world.now() - began) / seconds(1);
+  };
+  EXPECT_EQ(seconds_to_timeout(true), 2);
+  EXPECT_EQ(seconds_to_timeout(true), 4);
+  EXPECT_EQ(seconds_to_timeout(false), 2);
+  ask();
   answer(1);
-  EXPECT_FALSE(gets_late_answer());
+  EXPECT_EQ(seconds_to_timeout(true), 8);
+
+  ask();
+  const base::Bytes records(100'000);
+  wire::FetchResponse large;
+  large.responses.emplace_back().partitions.emplace_back().records = wire::Records::of(records);
+  leader->answer(large);
+  world.run_for(milliseconds(50));
+  EXPECT_EQ(seconds_to_timeout(true), 2);
 }
 
 // Goal: a peer that is away is not hammered, and is found again at once when it is known to be
