@@ -33,8 +33,10 @@ struct PreviewState {
     for (ListedTopic& topic : listing.topics) {
       TopicPlan plan = plan_topic(link, *image, topic, mirrors);
       // A promoted topic is not copied again, which a user who names it would want to know.
-      if (plan.action == TopicPlan::Action::kIgnore && meta::follows_topic(link, topic.name))
-        plan = {TopicPlan::Action::kSkip, "The link has promoted this topic."};
+      if (plan.action == TopicPlan::Action::kIgnore && meta::follows_topic(link, topic.name)) {
+        plan.action = TopicPlan::Action::kSkip;
+        if (plan.reason.empty()) plan.reason = "The link has promoted this topic.";
+      }
       if (plan.action != TopicPlan::Action::kIgnore)
         facts.topics.push_back({std::move(topic), std::move(plan)});
     }

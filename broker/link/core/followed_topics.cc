@@ -107,8 +107,8 @@ TopicPlan plan_topic(const meta::Link& link, const meta::Image& image, const Lis
   if (is_mirrored) return plan_mirror(*here, source);
   if (is_retired(link, image, source.name)) {
     return {TopicAction::kIgnore,
-            "The link promoted a topic of this name, which was then deleted here. To copy the "
-            "source's topic, create another link for it. Otherwise exclude it."};
+            "The link promoted a topic of this name, which was then deleted here. Exclude it from "
+            "this link. To copy the source's topic, also create another link for it."};
   }
 
   const auto found = source_mirrors.find(source.name);
