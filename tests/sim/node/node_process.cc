@@ -28,6 +28,7 @@ NodeProcess::NodeProcess(World& world, SimNetwork& network, SimRpc& rpc)
     : BrokerProcess(world, network, rpc, "disk") {}
 
 NodeProcess::~NodeProcess() {
+  on_crash = [](bool) {};  // The workload that set it may already be partly destroyed.
   if (executor_) crash(false);
 }
 
