@@ -44,11 +44,6 @@ struct SimNetwork::State {
   }
 
   std::set<Route> cuts;  // from, to
-  struct Path {
-    base::Duration distance{};
-    base::Duration time_per_byte{};
-  };
-  std::map<Route, Path> paths;
   std::vector<std::weak_ptr<Socket>> sockets;
   std::uint16_t next_port = 20'000;
 };
@@ -224,7 +219,7 @@ void Socket::pump() {
     if (size > 1 && state_->random.chance(1, 3)) {
       size = 1 + static_cast<std::size_t>(state_->random.below(size));
     }
-    const SimNetwork::State::Path path = state_->paths[{local_.host, peer_.host}];
+    const NetworkPaths::Path path = state_->owner.paths.between(local_.host, peer_.host);
     if (path.time_per_byte.count() > 0) size = std::min(size, kPacketBytes);
     base::Bytes piece;
     if (size == first.size()) {
@@ -378,17 +373,6 @@ void SimNetwork::cut(const std::string& a, const std::string& b) {
 
 void SimNetwork::cut_one_way(const std::string& from, const std::string& to) {
   state_->cuts.emplace(from, to);
-}
-
-void SimNetwork::set_rate(const std::string& from, const std::string& to,
-                          std::int64_t bytes_per_second) {
-  state_->paths[{from, to}].time_per_byte =
-      base::Duration(std::chrono::seconds(1)) / bytes_per_second;
-}
-
-void SimNetwork::set_distance(const std::string& a, const std::string& b, base::Duration extra) {
-  state_->paths[{a, b}].distance = extra;
-  state_->paths[{b, a}].distance = extra;
 }
 
 void SimNetwork::heal() {

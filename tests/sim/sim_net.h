@@ -7,6 +7,7 @@
 #include <string>
 
 #include "common/io/net.h"
+#include "tests/sim/network_paths.h"
 #include "tests/sim/sim_executor.h"
 #include "tests/sim/world.h"
 
@@ -23,14 +24,11 @@ class SimNetwork {
     base::Duration delay_max = std::chrono::microseconds(500);
   };
   Faults faults;
+  NetworkPaths paths;  // heal() does not change them.
   // Nothing arrives between the two hosts until heal(); what was sent waits, as with TCP.
   void cut(const std::string& a, const std::string& b);
   void cut_one_way(const std::string& from, const std::string& to);
   void heal();
-  // Bytes between the two hosts take so much longer in each direction, also after heal().
-  void set_distance(const std::string& a, const std::string& b, base::Duration extra);
-  // Each connection carries at most so many bytes per second in this direction, also after heal().
-  void set_rate(const std::string& from, const std::string& to, std::int64_t bytes_per_second);
   // Ends every connection between the two at once.
   void reset(const std::string& a, const std::string& b);
 

@@ -30,7 +30,7 @@ TwoSites::TwoSites(World& at)
   const milliseconds distance(random.chance(1, 3) ? 0 : random.between(1, 60));
   for (const std::string& one : a.cluster.broker_hosts()) {
     for (const std::string& other : b.cluster.broker_hosts()) {
-      facts.network.set_distance(one, other, distance);
+      facts.network.paths.set_distance(one, other, distance);
     }
   }
 }

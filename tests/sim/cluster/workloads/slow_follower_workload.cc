@@ -28,9 +28,10 @@ void run_slow_follower(World& world) {
 
   leader = static_cast<std::size_t>(cluster->image()->partition(topic, 0)->leader.value() - 1);
   const std::int64_t seconds_to_copy = world.random("workload").between(12, 30);
-  cluster->facts.network.set_rate(cluster->brokers[leader]->host(),
-                                  cluster->brokers[(leader + 1) % cluster->brokers.size()]->host(),
-                                  kValueBytes / seconds_to_copy);
+  cluster->facts.network.paths.set_rate(
+      cluster->brokers[leader]->host(),
+      cluster->brokers[(leader + 1) % cluster->brokers.size()]->host(),
+      kValueBytes / seconds_to_copy);
   record::BatchBuilder builder;
   builder.add(1, std::nullopt, base::Bytes(kValueBytes));
   const base::Bytes batch = builder.build();
