@@ -22,7 +22,7 @@ void run_slow_follower(World& world) {
   std::size_t leader = 0;
   InsistentAdmin admin(*cluster, [&] { return cluster->brokers[leader]->host(); });
   cluster->start();
-  if (!admin.create({.name = topic})) return;
+  if (!admin.create({.name = topic, .configs = {{"retention.ms", "-1"}}})) return;
   if (!world.run_until(is_in_sync, seconds(30)))
     return cluster->facts.no_progress("not all replicas are in sync");
 
