@@ -92,12 +92,17 @@ def recreate_the_source_topic(sites: Sites) -> None:
 
     sites.commands(b).run("topic", "copy", "orders", "old-orders")
     sites.commands(b).run("topic", "delete", "orders", "--yes")
+    check('topics "orders" were not compared' in link.run("verify"), "verify is silent about the deleted topic")
+    equal(link.json("verify")["uncompared_topics"], ["orders"], "the topics that verify did not compare")
+    check("deleted here" in link.run("verify", "--topics", "orders", code=1), "verify does not name the cause")
     link.until("the name is still listed", lambda: "promoted-topic orders" in link.run("status"))
     second = sites.link(b, "second")
     second.run("create", "--source", a, "--topics", "orders")
     second.await_same_logs(a, ["orders"])
     check_exactly_once(read_all(b, ["orders"]), written, "a consumer")
     equal(end_offsets(b, "old-orders"), [5], "the end of the saved records")
+    link.run("update", "--exclude-topics", "orders")
+    link.until("verify leaves out an excluded topic", lambda: link.json("verify")["uncompared_topics"] == [])
 
 
 def freeze_a_follower_of_the_source(sites: Sites) -> None:

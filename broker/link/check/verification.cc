@@ -35,14 +35,18 @@ std::vector<std::string> page_of_topics(const Verification& all, const meta::Ima
   }
   std::vector<std::string> names;
   for (auto at = candidates.lower_bound(all.cursor.name); at != candidates.end(); ++at) {
-    if (!all.selects(*at) ||
-        !is_compared_topic(all.call.link, image, *at, listing.find(*at), mirrors))
-      continue;
-    if (names.size() == kVerifyPageSize) {
+    if (!all.selects(*at)) continue;
+    const meta::Link& link = all.call.link;
+    const ListedTopic* source = listing.find(*at);
+    const bool is_compared = is_compared_topic(link, image, *at, source, mirrors);
+    const bool is_deleted_here =
+        source != nullptr && meta::follows_topic(link, *at) && is_retired(link, image, *at);
+    if (!is_compared && !is_deleted_here) continue;
+    if (names.size() + look.uncompared_topics.size() == kVerifyPageSize) {
       look.next_page = *at;
       break;
     }
-    names.emplace_back(*at);
+    (is_compared ? names : look.uncompared_topics).emplace_back(*at);
   }
   return names;
 }
@@ -90,9 +94,12 @@ io::Task<Try<void>> look_at_topics(const Verification& all, VerifyLook& look) {
   if (!mirrors) co_return std::unexpected(mirrors.error());
   const auto image = call.node.image();
   const std::vector<std::string> names = page_of_topics(all, *image, *listing, *mirrors, look);
-  if (names.empty() && all.cursor.name.empty() && !all.patterns.empty()) {
-    co_return std::unexpected(
-        client::Error{.what = "none of its topics matches the patterns", .retriable = false});
+  if (names.empty() && !look.next_page && all.cursor.name.empty() && !all.patterns.empty()) {
+    co_return std::unexpected(client::Error{
+        .what = look.uncompared_topics.empty()
+                    ? "none of its topics matches the patterns"
+                    : "the topics that match the patterns were promoted and then deleted here",
+        .retriable = false});
   }
   look.item_count = names.size();
   std::vector<std::string> followed;
@@ -200,6 +207,8 @@ io::Task<Try<void>> verify_page(Verification& all) {
     co_return paused;
   }
   all.differences.insert(all.differences.end(), differences->begin(), differences->end());
+  all.uncompared_topics.insert(all.uncompared_topics.end(), look.uncompared_topics.begin(),
+                               look.uncompared_topics.end());
   (is_topics   ? all.topic_count
    : is_groups ? all.group_count
                : all.acl_count) += static_cast<std::int32_t>(look.item_count);
@@ -220,6 +229,8 @@ std::string verification_reply(const Verification& all) {
     difference.set_name(reply_text(each.name));
     difference.set_message(reply_text(each.message));
   }
+  reply.mutable_uncompared_topics()->Assign(all.uncompared_topics.begin(),
+                                            all.uncompared_topics.end());
   reply.set_topics(all.topic_count);
   reply.set_partitions(all.partition_count);
   reply.set_batches(all.batch_count);
@@ -282,7 +293,7 @@ io::Task<std::string> verify_link(CheckCall call, std::string request) {
         may_pass ? wire::ErrorCode::kNetworkException : wire::ErrorCode::kInvalidRequest,
         "The link cannot be verified: " + cause_of(good.error()) + ".");
   } while (all.cursor.phase != VerifyPhase::kDone && all.call.source().now() < slice_end &&
-           all.differences.size() < kVerifySuspicionsMax);
+           all.differences.size() + all.uncompared_topics.size() < kVerifySuspicionsMax);
   co_return verification_reply(all);
 }
 

@@ -27,6 +27,7 @@ struct Verification {
 
   // The call returns these.
   std::vector<LinkDifference> differences;
+  std::vector<std::string> uncompared_topics;
   std::int32_t topic_count = 0;
   std::int32_t partition_count = 0;
   std::int64_t batch_count = 0;
@@ -42,6 +43,7 @@ struct Verification {
 // One look at a page of topics or groups, or at the ACLs.
 struct VerifyLook {
   Suspicions found;
+  std::vector<std::string> uncompared_topics;
   std::size_t item_count = 0;
   std::optional<std::string> next_page;
 

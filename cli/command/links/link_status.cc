@@ -114,10 +114,12 @@ void verify_link(const LinkVerifyOptions& options, Context& context) {
   LinkWaiter progress(context, "");
   VerifiedCounts counts;
   Json differences = Json::array();
+  std::vector<std::string> uncompared;
   do {
     const proto::VerifyLinkReply reply = calls.verify(request);
     request.set_cursor(reply.cursor());
     counts.add(reply);
+    for (const std::string& topic : reply.uncompared_topics()) uncompared.push_back(topic);
     progress.clear();
     for (const auto& each : reply.differences()) {
       differences.push_back(
@@ -130,6 +132,12 @@ void verify_link(const LinkVerifyOptions& options, Context& context) {
                               counted(reply.partitions_left(), "partition")));
   } while (!request.cursor().empty());
   progress.clear();
+  if (!uncompared.empty()) {
+    context.remark(
+        fmt::format("warning: the source's topics {} were not compared, because they were promoted "
+                    "and then deleted here. They may have records that were never copied",
+                    quoted_names(uncompared)));
+  }
   context.end_with(static_cast<int>(differences.empty() ? Exit::kOk : Exit::kFailure));
   if (context.json()) {
     return context.print_json({{"name", options.name},
@@ -140,7 +148,8 @@ void verify_link(const LinkVerifyOptions& options, Context& context) {
                                {"bytes", counts.bytes},
                                {"groups", counts.groups},
                                {"acls", counts.acls},
-                               {"differences", std::move(differences)}});
+                               {"differences", std::move(differences)},
+                               {"uncompared_topics", uncompared}});
   }
   context.print(fmt::format(
       "found {} in {}, {}, {} {} ({}), {} and {}\n",
