@@ -112,11 +112,10 @@ endfunction()
 set(moldau_data_path base io record broker_producer broker_replica broker_fetch broker_log broker_partition broker_access
   broker_node broker_share_core broker_share broker_replication broker_api)
 
-# What the kinds of `./dev test` run: `unit`, `parsers`, `fuzz`, `sim`.
-add_custom_target(tests)
-add_custom_target(parsers)
-add_custom_target(fuzzers)
-add_custom_target(simulators)
+# The kinds of `./dev test` build these targets (tests/driver/kinds.py).
+foreach(target tests operator_tests other_tests parsers fuzzers simulators)
+  add_custom_target(${target})
+endforeach()
 
 # moldau_test(NAME [PARSES] SOURCES a_test.cc ... DEPS library ...): one GoogleTest program, run by ctest.
 # TESTDATA is the folder's own testdata/ (working directory of the run). PARSES: of what reads bytes from outside.
@@ -133,12 +132,17 @@ function(moldau_test name)
   if(CMAKE_CXX_FLAGS MATCHES "fsanitize")
     math(EXPR arg_TIMEOUT "${arg_TIMEOUT} * 6")
   endif()
-  set_tests_properties(${name} PROPERTIES TIMEOUT ${arg_TIMEOUT} LABELS unit)
-  add_dependencies(tests ${name})
-  if(arg_PARSES)
-    set_tests_properties(${name} PROPERTIES LABELS "unit;parsers")
-    add_dependencies(parsers ${name})
+  set(groups other_tests)
+  if(name MATCHES "^operator_")  # Under ASan, these take longer than all the others together.
+    set(groups operator_tests)
   endif()
+  if(arg_PARSES)
+    list(APPEND groups parsers)
+  endif()
+  set_tests_properties(${name} PROPERTIES TIMEOUT ${arg_TIMEOUT} LABELS "unit;${groups}")
+  foreach(target tests ${groups})
+    add_dependencies(${target} ${name})
+  endforeach()
 endfunction()
 
 # moldau_with_defects(TWINS LIBRARY ...): compiles those batches of the libraries again that have seeded defects

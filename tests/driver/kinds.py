@@ -114,6 +114,10 @@ KINDS = {
                      "python3 tests/kube/run.py --binaries build/release/bin --operator {bin}/moldau-operator",
                      options="--only --dir --keep", targets="moldau-operator", before=("./dev image",), needs="@kube",
                      wants="@java", root=True, probe="./dev kube check", uses_image=True),
+    "operator-unit": Kind("the operator's unit tests", "tests/driver/unit.sh {build} operator_tests",
+                          targets="operator_tests", computes=True),
+    "other-unit": Kind("all unit tests but the operator's", "tests/driver/unit.sh {build} other_tests",
+                       targets="other_tests", computes=True),
     "gateway-fuzz": Kind("the gateway's fuzz targets", "python3 tests/lint/fuzz_smoke.py {build}/gateway",
                          targets="fuzz_gateway", preset="fuzz", computes=True),
 }

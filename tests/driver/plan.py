@@ -54,14 +54,14 @@ class Plan:
 
 def listing() -> str:
     def described(name: str) -> str:
-        return f"  {name:<19}{KINDS[name].about}{'; needs root' if KINDS[name].root else ''}"
+        return f"  {name:<20}{KINDS[name].about}{'; needs root' if KINDS[name].root else ''}"
 
     return "\n".join([
         "kinds in `./dev test`:", *map(described, DEFAULT), "",
         "kinds in `./dev test --extended`:", *map(described, EXTENDED), "",
         "other kinds:", *(described(name) for name in KINDS if name not in DEFAULT | EXTENDED), "",
         "parts of `./dev test --long`, each of at most 45 minutes on two cores:",
-        *(f"  {part:<19}{' '.join(names)}" for part, names in PARTS.items()), "",
+        *(f"  {part:<20}{' '.join(names)}" for part, names in PARTS.items()), "",
         "KIND@PRESET runs the short form of a kind on the programs of that preset, as in `./dev test link@tsan`.",
         *(f"`{alias}` stands for {' and '.join(names)}." for alias, names in ALIASES.items())])
 
