@@ -42,7 +42,8 @@ void TxnCoordinator::handle(const Call& call, const InitProducer& request, Outpu
       if (request.expected && request.expected->epoch != current->epoch) {
         return refuse(ErrorCode::kProducerFenced);
       }
-      fence(*current, kNoEpoch, call.wall_ms, out);
+      // The owner itself asks again with the same epoch when the abort is complete.
+      fence(*current, request.expected ? current->epoch : kNoEpoch, call.wall_ms, out);
       return answer_after(last_append_, call.token,
                           ProducerAnswer{.error = ErrorCode::kConcurrentTransactions}, out);
     case State::kPrepareCommit:
@@ -79,13 +80,16 @@ void TxnCoordinator::init_idle(const Call& call, const InitProducer& request,
   const auto& expected = request.expected;
   // An owner that goes on keeps a shared ID, because its retry after a lost answer would be fenced.
   const bool replaces_shared_id = !expected && current.producer_id < request.shared_ids_end;
-  if (replaces_shared_id ||
+  // An abort in the last epoch has used the one beyond it, which no producer may get.
+  const bool was_aborted_in_last_epoch =
+      current.epoch > kLastEpoch && expected && expected->epoch == current.last_epoch;
+  if (replaces_shared_id || was_aborted_in_last_epoch ||
       (current.epoch_exhausted() && (!expected || expected->epoch == current.epoch))) {
     const auto id = take_producer_id(call, request, out);
     if (!id) return;
     next.producer_id = *id;
     next.epoch = base::ProducerEpoch(0);
-    next.last_epoch = expected ? current.epoch : kNoEpoch;
+    next.last_epoch = expected ? expected->epoch : kNoEpoch;
   } else if (!expected || expected->epoch == current.epoch || current.epoch == kNoEpoch) {
     next.last_epoch = expected ? current.epoch : kNoEpoch;
     next.epoch = current.epoch + std::int16_t{1};

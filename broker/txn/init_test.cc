@@ -84,6 +84,33 @@ TEST(Init, EndsWhatWasLeftOpen) {
   EXPECT_EQ(bench.init("x").producer, producer(1000, 2));
 }
 
+TEST(Init, OwnerAbortsItsOwnTransactionAndContinues) {
+  for (const auto& [before, after] : {std::pair(producer(1000, 0), producer(1000, 1)),
+                                      std::pair(producer(1000, 32'766), producer(1001, 0))}) {
+    Bench bench;
+    bench.init("x");
+    bench.load_epoch("x", before.epoch.value());
+    ASSERT_EQ(bench.add("x", before), ErrorCode::kNone);
+    EXPECT_EQ(bench.init("x", before).error, ErrorCode::kConcurrentTransactions);
+    EXPECT_FALSE(bench.orders.at(0).commit);
+    bench.write_markers();
+    EXPECT_EQ(bench.init("x", before).producer, after);
+    EXPECT_EQ(bench.init("x", before).producer, after);
+    bench.init("x");
+    EXPECT_EQ(bench.init("x", before).error, ErrorCode::kProducerFenced);
+  }
+}
+
+TEST(Init, ChangesTheIdAfterATimeoutInTheLastEpoch) {
+  Bench bench;
+  bench.init("x");
+  bench.load_epoch("x", 32'766);
+  ASSERT_EQ(bench.add("x", producer(1000, 32'766)), ErrorCode::kNone);
+  bench.pass(std::chrono::seconds(70));
+  bench.write_markers();
+  EXPECT_EQ(bench.init("x", producer(1000, 32'766)).producer, producer(1001, 0));
+}
+
 // Goal: a zombie that asks to go on does not end the transaction of who came after it.
 TEST(Init, ZombieEndsNobodysTransaction) {
   Bench bench;

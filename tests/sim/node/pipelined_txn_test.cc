@@ -56,6 +56,8 @@ class PipelinedProducer {
   }
   int committed() const { return committed_; }
   ErrorCode expected = ErrorCode::kNone;  // of every batch
+  // The producer leaves so many transactions open, and initializes again instead.
+  int abandons = 0;
   // How long each request of a committed transaction took, in the order they were sent.
   const std::vector<std::vector<base::Duration>>& took() const { return took_; }
 
@@ -64,7 +66,9 @@ class PipelinedProducer {
 
   void init() {
     const wire::InitProducerIdRequest request{.transactional_id = kId,
-                                              .transaction_timeout_ms = 60'000};
+                                              .transaction_timeout_ms = 60'000,
+                                              .producer_id = producer_id_,
+                                              .producer_epoch = epoch_};
     client_.call<wire::InitProducerIdResponse>(request, 4, [this](const auto* response) {
       if (response == nullptr || response->error_code != ErrorCode::kNone) {
         return again([this] { init(); });
@@ -100,6 +104,7 @@ class PipelinedProducer {
     ++sent_;
   }
   void end() {
+    if (abandons-- > 0) return init();
     const wire::EndTxnRequest request{.transactional_id = kId,
                                       .producer_id = producer_id_,
                                       .producer_epoch = epoch_,
@@ -167,6 +172,21 @@ TEST(PipelinedTransaction, BeginsWithARefusedBatch) {
   producer.expected = ErrorCode::kMessageTooLarge;
   producer.find();
   EXPECT_TRUE(world.run_until([&] { return producer.committed() == 2; }, std::chrono::minutes(1)));
+}
+
+TEST(PipelinedTransaction, ContinuesAfterInitializingWithinATransaction) {
+  World world(3);
+  Facts facts(world);
+  SimRpc rpc(world);
+  NodeProcess node(world, facts.network, rpc);
+  node.start();
+  Administrator administrator(facts, "administrator", {{.name = kTopic}});
+  administrator.create_all();
+  ASSERT_TRUE(world.run_until([&] { return administrator.created(); }, std::chrono::seconds(20)));
+  PipelinedProducer producer(facts);
+  producer.abandons = 2;
+  producer.find();
+  EXPECT_TRUE(world.run_until([&] { return producer.committed() == 1; }, std::chrono::minutes(1)));
 }
 
 }  // namespace
