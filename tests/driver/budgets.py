@@ -52,7 +52,7 @@ PARTS = {
     "sanitized-operator": {"operator@asan": 500, "operator@tsan": 500},
     "asan-unit": {"other-unit@asan": 700, "sim@asan": 200},
     "asan-operator-unit": {"operator-unit@asan": 1300},
-    "clients": {"compare": 900, "client": 700, "crash": 600, "security": 400, "examples": 240, "rolling": 120},
+    "clients": {"compare": 1200, "client": 1000, "crash": 200, "security": 400, "examples": 240, "rolling": 120},
     "features": {"link": 600, "tiered": 600, "gateway": 300, "console": 240, "compat": 60, "gateway-fuzz": 80},
     "faults": {"chaos": 2000, "recovery": 240, "upgrade": 350},
     "kube-lifecycle": {"kube-lifecycle": 1800},

@@ -116,12 +116,12 @@ def normal(step: Step, prefix: str, answer: Answer, names: Names) -> Answer:
     return _structure(answer, names)
 
 
-def joined(acquired: list[dict[str, int]]) -> list[dict[str, int]]:
-    """Joins adjacent ranges of acquired records with the same delivery count. A node may cut them anywhere."""
+def joined(parts: list[dict[str, int]]) -> list[dict[str, int]]:
+    """Joins adjacent ranges of records with the same state and delivery count. A node may cut them anywhere."""
     ranges: list[dict[str, int]] = []
-    for each in acquired:
+    for each in parts:
         follows = ranges and ranges[-1]["LastOffset"] + 1 == each["FirstOffset"]
-        if follows and ranges[-1]["DeliveryCount"] == each["DeliveryCount"]:
+        if follows and all(ranges[-1].get(key) == each.get(key) for key in ("DeliveryCount", "DeliveryState")):
             ranges[-1]["LastOffset"] = each["LastOffset"]
         else:
             ranges.append(dict(each))
@@ -138,8 +138,7 @@ def needed(partition: dict[str, Any]) -> list[dict[str, Any]]:
 def _structure(values: dict[str, Any], names: Names) -> dict[str, Any]:
     if "AbortedTransactions" in values:
         values = {**values, "AbortedTransactions": needed(values)}
-    if "AcquiredRecords" in values:
-        values = {**values, "AcquiredRecords": joined(values["AcquiredRecords"])}
+    values = values | {key: joined(values[key]) for key in ("AcquiredRecords", "StateBatches") if key in values}
     left_out = LEFT_OUT | BESIDE_ERRORS if values.get("ErrorCode", 0) else LEFT_OUT
     return {key: _value(key, value, names) for key, value in values.items() if key not in left_out}
 

@@ -64,6 +64,15 @@ def unknown(step: Step | Late, kafka: Answer, moldau: Answer) -> list[Difference
     ]
 
 
+def ends_run(step: Step | Late, kafka: Answer, moldau: Answer) -> bool:
+    """Returns whether a known difference has left the two nodes in different states."""
+    return any(
+        known.ends_run and known.explains(step, each.path, each.kafka, each.moldau)
+        for each in find(kafka, moldau)
+        for known in KNOWN
+    )
+
+
 def _short(answer: Answer) -> str:
     text = json.dumps(answer)
     return text if len(text) <= SHOWN else f"{text[:SHOWN]}... ({len(text)} characters)"

@@ -17,6 +17,7 @@ class Known:
     kafka: str = ".*"  # This matches the value at that path, as JSON.
     moldau: str = ".*"
     step: str = ".*"  # This matches the request, as Step.text() prints it.
+    ends_run: bool = False  # Only one node has carried out the request, so later responses would differ too.
 
     def explains(self, step: Step | Late, path: str, kafka: Any, moldau: Any) -> bool:
         pairs = (
@@ -51,6 +52,13 @@ KNOWN = [
         r'ShareAcknowledge.*"ShareSessionEpoch": -1.*"AcknowledgementBatches": \[\].*',
     ),
     Known(
+        "both refuse a record that nobody has acquired, but Apache Kafka tracks the rest of a batch that it has cut",
+        r"Responses\.0\.Partitions\.0\.ErrorCode",
+        '"INVALID_RECORD_STATE"',
+        '"INVALID_REQUEST"',
+        r'ShareAcknowledge.*\[\{"FirstOffset": (\d+), "LastOffset": \1, "AcknowledgeTypes": \[1\]\}\].*',
+    ),
+    Known(
         "Moldau has configs of its own, and of later versions",
         r".*\.Configs\.[^.]+(\.[^.]+)*",
         r'"\(absent\)"',
@@ -69,6 +77,29 @@ KNOWN = [
         '"INVALID_CONFIG"',
         '"UNKNOWN_TOPIC_OR_PARTITION"',
         "(Incremental)?AlterConfigs.*",
+    ),
+    Known(
+        "a commit with a stale epoch and too much metadata may be refused for either",
+        r"Topics\..*\.ErrorCode",
+        '"OFFSET_METADATA_TOO_LARGE"',
+        '"STALE_MEMBER_EPOCH"',
+        "OffsetCommit.*",
+    ),
+    Known(
+        "appending an empty value to a list adds nothing in Moldau, and an invalid item in Apache Kafka",
+        r"Responses\.0\.ErrorCode",
+        '"INVALID_CONFIG"',
+        '"NONE"',
+        r'IncrementalAlterConfigs.*(policy|replicas)", "ConfigOperation": 2, "Value": "".*',
+        ends_run=True,
+    ),
+    Known(
+        "Apache Kafka cannot delete a share group in whose state a topic has no partitions",
+        r"Results\.0\.ErrorCode",
+        '"UNKNOWN_SERVER_ERROR"',
+        '"NONE"',
+        r'DeleteGroups.*"shares\..*',
+        ends_run=True,
     ),
     Known(
         "nobody may do anything to a topic that is not there",

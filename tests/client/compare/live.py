@@ -60,23 +60,14 @@ def compare(suite: Any, context: Any, first: int, count: int) -> None:
 
 
 def record(suite: Any, context: Any, first: int) -> None:
-    """Records the responses for the first seeds from `first` on in which nothing differs."""
+    """Records the responses for the seeds from `first` on. An area in which one of them differs fails."""
     pair = started(suite, context)
     if not pair:
         return
     for area in AREAS:
 
         def test(area: str = area) -> str:
-            seeds: dict[int, recorded.Answers] = {}
-            seed, left_out = first, []
-            while len(seeds) < RECORDED:
-                try:
-                    seeds[seed] = pair.compare(area, seed)
-                except Failed as difference:
-                    left_out.append(str(difference))
-                seed += 1
-                if len(left_out) > 10 * RECORDED:
-                    raise Failed("\n".join(left_out[:3]))
+            seeds = {seed: pair.compare(area, seed) for seed in range(first, first + RECORDED)}
             return f"{recorded.save(area, seeds)} bytes of seeds {[*seeds]}"
 
         suite.run(f"compare {area}: record", test)

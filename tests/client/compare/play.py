@@ -27,6 +27,8 @@ def play(area: str, seed: int, kafka: Side, moldau: Side) -> Outcome:
         found = differences.unknown(step, *pair)
         if found:
             return Outcome(number, differences.report(area, seed, number, step, pair, found))
+        if differences.ends_run(step, *pair):
+            return Outcome(number, None)
         try:
             step = steps.send(pair[0])
         except StopIteration:

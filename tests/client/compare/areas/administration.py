@@ -264,6 +264,8 @@ class Administration:
                 "DescribeLogDirs",
                 version_of(self.rng, "DescribeLogDirs"),
                 {"Topics": [{"Topic": name, "Partitions": [0, 9]}]},
+                # The log of a deleted topic is removed after its metadata.
+                until=lambda answer: self.short(name) in self.topics or not answer["Results"][0]["Topics"],
             )
         elif what == 3:
             yield Step(

@@ -1,6 +1,9 @@
 """Two consumers of a share group fetch from one partition, and accept, release, reject and renew its records.
 
-They also acknowledge records that they do not hold, send wrong session epochs, and close their sessions."""
+They also acknowledge records that they do not hold, send wrong session epochs, and close their sessions.
+
+Moldau sizes a redelivery by the producer's batch, and Apache Kafka by the records that were first acquired together.
+Where those differ, the steps do not reach a soft MaxRecords."""
 
 import dataclasses
 from typing import Any
@@ -12,6 +15,8 @@ from client.compare.steps import Answer, Run, Step, Steps
 
 ACCEPT, RELEASE, REJECT, RENEW = 1, 2, 3, 4
 CLOSE = -1
+RECORD_LIMIT = 1
+THROTTLED_FROM = 3  # After so many deliveries, a record is delivered with fewer others.
 
 
 @dataclasses.dataclass
@@ -28,13 +33,25 @@ class ShareSessions:
         self.rng, self.group, self.topic, self.topic_id = run.rng, run.name("queue"), topic, topic_id
         self.consumers = [Consumer(c * 21 + "A", self.rng.randint(1, 2), self.rng.randrange(2)) for c in "BC"]
         self.end = 0
+        self.released: set[int] = set()  # These records were released, and have not been acquired since.
+        self.batches: set[range] = set()
+        self.regrouped: set[int] = set()  # The first acquisition of these records was not exactly one batch.
+        self.throttled: set[int] = set()
 
     def steps(self) -> Steps:
         yield set_offsets(self.group, {self.topic: {0: 0}})
         yield from self.load()
         kinds = {self.produce: 4, self.fetch: 9, self.acknowledge: 5, self.wrong: 3, self.close: 0.5, self.lag: 2}
         for _ in range(50):
+            if any(map(self.is_isolated_differently, self.released & self.throttled)):
+                kinds.pop(self.fetch, None)
             yield from self.rng.choices(list(kinds), list(kinds.values()))[0](self.rng.choice(self.consumers))
+
+    def is_isolated_differently(self, offset: int) -> bool:
+        """A record that has failed often comes with at most half of its batch. Apache Kafka halves its own unit, and
+        adds the record even to a response that already has that many others."""
+        batch = next(each for each in self.batches if offset in each)
+        return offset in self.regrouped or bool((self.released - self.throttled) & set(range(batch.start, offset)))
 
     def load(self) -> Steps:
         """Waits until the leader has loaded the share partition, which it shows by delivering a first record."""
@@ -46,6 +63,7 @@ class ShareSessions:
 
     def produce(self, _: Consumer) -> Steps:
         pairs = [[None, f"v{self.end + i}"] for i in range(self.rng.choice([1, 1, 3, 8]))]
+        self.batches.add(range(self.end, self.end + len(pairs)))
         self.end += len(pairs)
         data = [{"Name": self.topic, "PartitionData": [{"Records": [{"records": pairs, "time": BEGINNING}]}]}]
         yield Step("Produce", 9, {"Acks": -1, "TimeoutMs": 9000, "TopicData": data})
@@ -62,6 +80,8 @@ class ShareSessions:
             body["MaxBytes"] = 0
         else:
             body |= {"MaxWaitMs": 10, "MinBytes": 1, "MaxRecords": self.rng.choice([1, 4, 500]), "BatchSize": 500}
+            if self.released & self.regrouped and not (consumer.version > 1 and consumer.mode == RECORD_LIMIT):
+                body["MaxRecords"] = 500
         if consumer.version > 1:
             body["ShareAcquireMode"] = consumer.mode
         return Step("ShareFetch", consumer.version, body | changed, consumer.id)
@@ -73,7 +93,13 @@ class ShareSessions:
         if answer["ErrorCode"] == "NONE":
             consumer.epoch += 1
         for each in partition_of(answer).get("AcquiredRecords", []):
-            consumer.held |= set(range(each["FirstOffset"], each["LastOffset"] + 1))
+            offsets = range(each["FirstOffset"], each["LastOffset"] + 1)
+            consumer.held.update(offsets)
+            if each["DeliveryCount"] == 1 and offsets not in self.batches:
+                self.regrouped.update(offsets)
+            if each["DeliveryCount"] >= THROTTLED_FROM:
+                self.throttled.update(offsets)
+        self.released -= consumer.held
 
     def some_held(self, consumer: Consumer, types: list[int]) -> list[dict[str, Any]]:
         """Returns acknowledgements for some runs of the consumer's records, with one type for all or one for each."""
@@ -86,6 +112,7 @@ class ShareSessions:
                 chosen = self.rng.choices(types, k=self.rng.choice([1, len(run)]))
                 batches.append(batch_of(run[0], run[-1], chosen))
                 consumer.held -= {offset for i, offset in enumerate(run) if chosen[i % len(chosen)] != RENEW}
+                self.released |= {offset for i, offset in enumerate(run) if chosen[i % len(chosen)] == RELEASE}
         return batches
 
     def fetch(self, consumer: Consumer) -> Steps:
@@ -126,6 +153,7 @@ class ShareSessions:
             # Apache Kafka releases the records after its response, and nothing shows when it has done so.
             topics = [{"Topic": self.topic, "Partitions": [{"FetchOffset": self.end}]}]
             yield Step("Fetch", 4, {"MaxWaitMs": 100, "MinBytes": 1, "Topics": topics}, quiet=True)
+        self.released |= consumer.held
         consumer.epoch, consumer.held = 0, set()
 
     def lag(self, _: Consumer) -> Steps:

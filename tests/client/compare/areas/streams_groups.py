@@ -8,12 +8,11 @@ from collections.abc import Callable
 from typing import Any
 
 from client.compare.areas.group_offsets import GroupQuestions
-from client.compare.areas.groups import coordinator
+from client.compare.areas.groups import await_topics, coordinator
 from client.compare.areas.topics import topic
 from client.compare.steps import Answer, Run, Step, Steps
 from client.streams_requests import (
     MISSING_INTERNAL_TOPICS,
-    MISSING_SOURCE_TOPICS,
     NO_TASKS,
     Values,
     joining,
@@ -100,7 +99,7 @@ class StreamsGroup:
         return {**ids, "EndpointInformationEpoch": -1, **member.tasks}
 
     def join(self) -> Steps:
-        """The member joins again until the coordinator sees the topics, because that takes its time."""
+        """The member joins again until the coordinator sees the internal topics, because that takes its time."""
         if len(self.members) == self.size_max:
             return
         self.made += 1
@@ -111,8 +110,7 @@ class StreamsGroup:
         body |= self.rng.choice(optional)
         if self.size_max == 2:
             body["UserEndpoint"] = {"Host": member.id, "Port": 8000 + self.made}
-        has_sources = self.run.name("missing") not in self.topology[0]["SourceTopics"]
-        yield from self.heartbeat(member, body, lacks_status(MISSING_SOURCE_TOPICS) if has_sources else None)
+        yield from self.heartbeat(member, body)
         yield from self.heartbeat(member, body, lacks_status(MISSING_INTERNAL_TOPICS))
 
     def beat(self) -> Steps:
@@ -195,4 +193,5 @@ def steps(run: Run) -> Steps:
     questions = GroupQuestions(run, {name: ids[name] for name in ("a", "one")})
     for number in range(GROUPS):
         yield from coordinator(run.name(f"g{number}"))
+        yield from await_topics(run, run.name(f"g{number}"), [*ids])
         yield from StreamsGroup(run, questions, run.name(f"g{number}")).steps()

@@ -28,7 +28,6 @@ class Producer:
     within: set[Place] = dataclasses.field(default_factory=set)
     written: set[Place] = dataclasses.field(default_factory=set)  # The current transaction has written to these.
     has_group: bool = False
-    is_open: bool = False
 
 
 class Transactions:
@@ -74,7 +73,7 @@ class Transactions:
         """Initializes the producer, sometimes with its previous ID and epoch, as a client does after an error."""
         version = version_of(self.rng, "InitProducerId")
         body: dict[str, Any] = {"TransactionalId": producer.name, "TransactionTimeoutMs": 600_000}
-        if version >= 3 and producer.epoch >= 0 and not producer.is_open and self.rng.random() < 0.4:
+        if version >= 3 and producer.epoch >= 0 and self.rng.random() < 0.4:
             body.update({"ProducerId": producer.id, "ProducerEpoch": producer.epoch})
         answer = yield Step("InitProducerId", version, body)
         if answer["ErrorCode"] == "NONE":
@@ -84,7 +83,7 @@ class Transactions:
             self.close(producer)
 
     def close(self, producer: Producer) -> None:
-        producer.is_open = producer.has_group = False
+        producer.has_group = False
         producer.within, producer.written = set(), set()
 
     def add(self, producer: Producer, place: Place | None = None) -> Steps:
@@ -103,7 +102,6 @@ class Transactions:
             },
         )
         if not errors(answer):
-            producer.is_open = True
             producer.within.add(place)
 
     def batch(self, producer: Producer, place: Place, sequence: int) -> dict[str, Any]:
@@ -136,7 +134,6 @@ class Transactions:
     def learn(self, producer: Producer, place: Place, answer: Answer, batch: dict[str, Any]) -> None:
         if answer.get("ErrorCode") == "NONE":
             producer.next[place] = max(producer.next.get(place, 0), batch["producer"][2] + len(batch["records"]))
-            producer.is_open = True
             producer.within.add(place)
             producer.written.add(place)
 
@@ -216,7 +213,6 @@ class Transactions:
                 },
             )
             producer.has_group = not errors(answer)
-            producer.is_open |= producer.has_group
         version = 5 if producer.is_new else self.rng.randrange(5)
         place = self.place()
         offsets = [
@@ -233,7 +229,7 @@ class Transactions:
             body.update({"MemberId": "nobody", "GenerationIdOrMemberEpoch": 3})
         answer = yield Step("TxnOffsetCommit", version, body)
         if not errors(answer):
-            producer.is_open = producer.has_group = True
+            producer.has_group = True
 
     def be_zombie(self, _: Producer) -> Steps:
         """A fenced producer continues to send requests."""
