@@ -92,7 +92,7 @@ def recreate_the_source_topic(sites: Sites) -> None:
 
     sites.commands(b).run("topic", "copy", "orders", "old-orders")
     sites.commands(b).run("topic", "delete", "orders", "--yes")
-    check('topics "orders" were not compared' in link.run("verify"), "verify is silent about the deleted topic")
+    check('leaves out "orders"' in link.run("verify"), "verify is silent about the deleted topic")
     equal(link.json("verify")["uncompared_topics"], ["orders"], "the topics that verify did not compare")
     check("deleted here" in link.run("verify", "--topics", "orders", code=1), "verify does not name the cause")
     link.until("the name is still listed", lambda: "promoted-topic orders" in link.run("status"))

@@ -133,10 +133,11 @@ void verify_link(const LinkVerifyOptions& options, Context& context) {
   } while (!request.cursor().empty());
   progress.clear();
   if (!uncompared.empty()) {
-    context.remark(
-        fmt::format("warning: the source's topics {} were not compared, because they were promoted "
-                    "and then deleted here. They may have records that were never copied",
-                    quoted_names(uncompared)));
+    context.remark(fmt::format(
+        "warning: the comparison leaves out {}, which the link promoted and this cluster has "
+        "deleted. The source may have records that were never copied. If you do not need them, run "
+        "{}",
+        quoted_names(uncompared), calls.command("update", " --exclude-topics PATTERNS")));
   }
   context.end_with(static_cast<int>(differences.empty() ? Exit::kOk : Exit::kFailure));
   if (context.json()) {
