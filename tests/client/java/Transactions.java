@@ -95,8 +95,9 @@ public class Transactions {
     for (int i = 0; i < 20; ++i) {
       one.beginTransaction();
       for (int j = 0; j < 3; ++j) one.send(new ProducerRecord<>(output, 0, null, i + "-" + j));
+      // Without flush(), this client can send EndTxn before the records: see docs/guide/transactions.md.
+      one.flush();
       if (i % 3 == 1) {
-        one.flush();
         one.abortTransaction();
       } else {
         one.commitTransaction();
@@ -122,6 +123,7 @@ public class Transactions {
     }
     two.beginTransaction();
     two.send(new ProducerRecord<>(output, 0, null, "owner"));
+    two.flush();
     two.commitTransaction();
     want.add("owner");
     expect(want, "after the fence");
@@ -134,6 +136,7 @@ public class Transactions {
         two.beginTransaction();
         two.sendOffsetsToTransaction(Map.of(at, new OffsetAndMetadata(i + 1)), new ConsumerGroupMetadata(group));
         two.send(new ProducerRecord<>(output, 0, null, "upto-" + i));
+        two.flush();
         if (i % 2 == 0) {
           two.commitTransaction();
           want.add("upto-" + i);

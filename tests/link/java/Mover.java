@@ -59,7 +59,10 @@ public class Mover {
           answers.add(producer.send(new ProducerRecord<>(topic, "key-" + number % 23, name + "-" + number)));
           Thread.sleep(3);
         }
-        if (transacts) producer.commitTransaction();
+        if (transacts) {
+          producer.flush();  // docs/guide/transactions.md has the reason.
+          producer.commitTransaction();
+        }
         for (int number = first; number < first + 20; number++) {
           RecordMetadata answer = answers.get(number - first).get();
           print(topic, answer.partition(), answer.offset(), "key-" + number % 23, name + "-" + number);
