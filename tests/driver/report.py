@@ -6,6 +6,7 @@ from dataclasses import dataclass
 COUNT = re.compile(r"^(\d+) passed, (\d+) failed(?:, (\d+) skipped)?$", re.M)
 # The line of a failed test, with the indented lines that explain it.
 FAILURE = re.compile(r"^(?:FAIL|\[  FAILED  \]).*(?:\n[ \t].*)*", re.M)
+JAVA_FRAME = re.compile(r" *\tat ")  # Java prints the cause before its frames, so they would displace it.
 FAILURES_SHOWN, FAILURE_LINES, FAILURE_WIDTH = 5, 4, 300
 
 
@@ -42,7 +43,7 @@ def failures_in(output: str) -> list[str]:
     """Returns the first failures in a suite's output, each shortened to its first line and its last few."""
     lines = []
     for failure in FAILURE.findall(output)[:FAILURES_SHOWN]:
-        first, *more = failure.splitlines()
+        first, *more = (line for line in failure.splitlines() if not JAVA_FRAME.match(line))
         lines += [line[:FAILURE_WIDTH] for line in (first, *more[1 - FAILURE_LINES:])]
     return lines
 

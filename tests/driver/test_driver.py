@@ -150,6 +150,8 @@ def test_a_suite_that_dies_is_a_failure(tree):
 def test_failures_are_repeated_with_their_cause(tree):
     output = "ok    one\nFAIL  two  Traceback\n  a\n  b\n  c\n  KeyError\nok    three\n[  FAILED  ] Log.Opens\n"
     equal(failures_in(output), ["FAIL  two  Traceback", "  b", "  c", "  KeyError", "[  FAILED  ] Log.Opens"], "lines")
+    java = "FAIL  java\n  AssertionError\n" + "  \tat Main.main(Main.java:1)\n" * 3
+    equal(failures_in(java), ["FAIL  java", "  AssertionError"], "lines of a Java program")
 
 
 def test_over_budget_is_only_reported(tree):
