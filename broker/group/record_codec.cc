@@ -105,6 +105,7 @@ std::optional<ClassicGroup> load_group(const std::string& group_id,
   if (!load_members(saved, group)) return std::nullopt;
   if (saved.leader && group.members.contains(*saved.leader)) group.leader = saved.leader;
   if (!group.members.empty()) group.state = GroupState::kStable;
+  group.needs_rebalance = !group.members.empty() && !saved.leader;
   group.refresh_subscribed_topics();
   return group;
 }
@@ -182,7 +183,7 @@ Record encode_group(const ClassicGroup& group) {
   wire::GroupMetadataValue saved{.protocol_type = group.protocol_type.value_or(""),
                                  .generation = group.generation,
                                  .protocol = group.protocol,
-                                 .leader = group.leader,
+                                 .leader = group.needs_rebalance ? std::nullopt : group.leader,
                                  .current_state_timestamp = group.state_since_ms.value_or(-1),
                                  .members = {}};
   saved.members.reserve(group.members.size());

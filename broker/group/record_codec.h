@@ -39,6 +39,7 @@ Record encode_offset(std::string_view group_id, const TopicPartition& at,
                      const CommittedOffset& value);
 Record encode_offset_tombstone(std::string_view group_id, const TopicPartition& at);
 // The group as it is: generation, chosen protocol, members with their assignments.
+// A group that needs a rebalance is stored without a leader.
 Record encode_group(const ClassicGroup& group);
 Record encode_group_tombstone(std::string_view group_id);
 

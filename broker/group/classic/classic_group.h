@@ -90,6 +90,9 @@ class ClassicGroup final : public GroupWithMembers<Member> {
   std::optional<std::string> protocol_type;  // none: only ever stored offsets
   std::optional<std::string> protocol;
   std::optional<std::string> leader;  // a member id
+  // The assignments may leave partitions out, so the group must rebalance when it resumes. This is
+  // set only between a replay or a conversion and ClassicRules::resume().
+  bool needs_rebalance = false;
 
   std::set<std::string, std::less<>> pending_join;  // ids given out with MEMBER_ID_REQUIRED
   std::set<std::string, std::less<>> pending_sync;  // members yet to send SyncGroup

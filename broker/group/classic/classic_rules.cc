@@ -13,14 +13,15 @@ void ClassicRules::resume(Turn& turn) {
   const auto size_max = static_cast<std::size_t>(config_.group_size_max);
   groups_.for_each<ClassicGroup>([&](ClassicGroup& group) {
     // If group.max.size was lowered, the rebalance removes the members that are too many.
-    resume(group, group.members.size() > size_max, turn);
+    if (group.members.size() > size_max) group.needs_rebalance = true;
+    resume(group, turn);
   });
 }
 
 // The members were alive when their generation was stored, so each gets one session to return.
-void ClassicRules::resume(ClassicGroup& group, bool needs_rebalance, Turn& turn) {
+void ClassicRules::resume(ClassicGroup& group, Turn& turn) {
   for (const auto& [id_, member] : group.members) touch_session(group, member, turn.now);
-  if (needs_rebalance) prepare_rebalance(group, turn);
+  if (std::exchange(group.needs_rebalance, false)) prepare_rebalance(group, turn);
 }
 
 void ClassicRules::on_commit(const CommitOffsets& request, Turn& turn) {

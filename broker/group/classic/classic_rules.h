@@ -51,7 +51,7 @@ class ClassicRules {
   // Starts the sessions of the groups that were replayed.
   void resume(Turn& turn);
   // Starts the sessions of one Stable group that was replayed or converted.
-  void resume(ClassicGroup& group, bool needs_rebalance, Turn& turn);
+  void resume(ClassicGroup& group, Turn& turn);
   // Responds with `error` to every JoinGroup and SyncGroup that waits in the group.
   static void fail_waiting(ClassicGroup& group, wire::ErrorCode error, Turn& turn);
 

@@ -142,6 +142,12 @@ std::expected<Upgrade, std::string> upgrade_of(const ClassicGroup& group, const 
   };
   for (const Holding& each : holdings) put(each.member.id, member_metadata_of(each.member));
   put("", wire::ConsumerGroupMetadataValue{.epoch = group.generation, .metadata_hash = 0});
+  if (!group.is(GroupState::kStable)) {
+    // The join that follows raises the epoch, but in another append. If that append is lost, this
+    // epoch still makes the members finish their rebalance.
+    const wire::ConsumerGroupMetadataValue next{.epoch = group.generation + 1, .metadata_hash = 0};
+    out.records.back() = encode_consumer({group.id, "", next});
+  }
   for (const Holding& each : holdings) put(each.member.id, target_of(each.assigned));
   put("", wire::ConsumerGroupTargetAssignmentMetadataValue{.assignment_epoch = group.generation,
                                                            .assignment_timestamp = wall_ms});
@@ -249,6 +255,7 @@ const Group* ProtocolMigration::downgrade(const ConsumerGroup& group,
   CHECK(turn.topics != nullptr);
   auto next = as_classic(group, *turn.topics, turn.wall_ms);
   if (!next) return nullptr;
+  next->needs_rebalance = !is_settled;
   std::vector<Record> all = records;
   for (Record& record : group.tombstones()) all.push_back(std::move(record));
   all.push_back(encode_group(*next));
@@ -256,7 +263,7 @@ const Group* ProtocolMigration::downgrade(const ConsumerGroup& group,
   group.cancel_deadlines(deadlines_);
   ClassicGroup& converted = groups_.put(*std::move(next));
   log_.append(converted, std::move(all), turn);
-  classic_.resume(converted, !is_settled, turn);
+  classic_.resume(converted, turn);
   return &converted;
 }
 

@@ -98,6 +98,42 @@ TEST(GroupMigration, DowngradesWhenOnlyClassicMembersAreLeft) {
   }
 }
 
+// Goal: the partitions of the member whose departure converted the group get a new owner, even if
+// the coordinator restarts before the rebalance. Later restarts cause no rebalance.
+TEST(GroupMigration, RebalancesAfterADowngradeAndARestart) {
+  MigrationBench bench;
+  Pair pair(bench);
+  TestMember c{.id = "c"};
+  bench.join(c);
+  bench.settle_mixed({&pair.a, &pair.b}, {&c});
+  Heartbeat leaving = c.beating(*bench.topics);
+  leaving.member_epoch = -1;
+  bench.beat(leaving);
+  bench.restart();
+  EXPECT_EQ(bench.beat(pair.a), ErrorCode::kRebalanceInProgress);
+  bench.settle_classic({&pair.a, &pair.b});
+  EXPECT_EQ(pair.a.owned.size() + pair.b.owned.size(), 4);
+  bench.restart();
+  EXPECT_EQ(bench.beat(pair.a), ErrorCode::kNone);
+}
+
+// Goal: the same for an upgrade during a rebalance. Method: the log keeps the conversion, but loses
+// the join that caused it, and that member never returns.
+TEST(GroupMigration, RebalancesAfterAnUpgradeWhoseJoinIsLost) {
+  MigrationBench bench;
+  Pair pair(bench);
+  bench.leave(pair.b);
+  constexpr std::size_t kConversionRecords = 6;
+  const std::size_t kept = bench.log.size() + kConversionRecords;
+  TestMember c{.id = "c"};
+  bench.join(c);
+  bench.log.resize(kept);
+  bench.restart();
+  ASSERT_EQ(bench.consumers().members.size(), 1);
+  bench.settle_mixed({&pair.a}, {});
+  EXPECT_EQ(pair.a.owned.size(), 4);
+}
+
 // Goal: a group that changes there and back at once gives nobody what another one still has.
 // Method: the member of the consumer protocol that part of a classic member's partitions was meant
 // for leaves, and another one comes before the classic one has heard of anything.

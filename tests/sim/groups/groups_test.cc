@@ -44,7 +44,14 @@ TEST(GroupMigrationWorkload, FixedSeedsAreGoodAndRepeat) {
   }
 }
 
-// Goal, method: the same for Streams groups.
+// Goal: every partition gets an owner when the coordinator crashes right after a downgrade.
+TEST(GroupMigrationWorkload, SurvivesACrashAfterADowngrade) {
+  World world(374600928);
+  run_group_migration(world);
+  EXPECT_FALSE(world.failed()) << world.why();
+}
+
+// Goal, method: fixed seeds are good and repeat for Streams groups.
 TEST(StreamsGroupsWorkload, FixedSeedsAreGoodAndRepeat) {
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {
     World first(seed);
