@@ -1,5 +1,6 @@
 #include "tests/sim/groups/fault_plan.h"
 
+#include <algorithm>
 #include <chrono>
 
 namespace sim {
@@ -29,10 +30,16 @@ void GroupFaultPlan::run_with_faults() {
   server_.set_sync_max(kFastSync);
 }
 
-bool GroupFaultPlan::await_stable_groups() {
+bool GroupFaultPlan::await_stable_groups(const std::vector<std::string>& group_ids) {
   if (world_.failed()) return false;
-  const bool settled =
-      world_.run_until([this] { return server_.is_up() && everybody_settled(); }, kRecoveryTime);
+  const auto exists = [this](const std::string& id) {
+    return server_.core().groups().find(id) != nullptr;
+  };
+  const bool settled = world_.run_until(
+      [&] {
+        return server_.is_up() && std::ranges::all_of(group_ids, exists) && everybody_settled();
+      },
+      kRecoveryTime);
   if (world_.failed()) return false;
   if (!settled) {
     const std::string detail = server_.is_up() ? states() : "the server is down";

@@ -31,14 +31,16 @@ class GroupFaultPlan {
   bool run_plan(const std::vector<std::unique_ptr<Consumer>>& consumers) {
     for (const auto& consumer : consumers) consumer->start();
     run_with_faults();
+    std::vector<std::string> group_ids;
     for (const auto& consumer : consumers) {
+      group_ids.push_back(consumer->group());
       consumer->set_faulty(false);
       // Some consumers stop silently, which their group has to notice. The first of each group
       // stays.
       const auto first = std::ranges::find(consumers, consumer->group(), &Consumer::group);
       if (*first != consumer && random_.chance(1, 4)) consumer->retire();
     }
-    return await_stable_groups();
+    return await_stable_groups(group_ids);
   }
 
   // A workload may add its own fault before each fault of the coordinator.
@@ -56,7 +58,7 @@ class GroupFaultPlan {
 
  private:
   void run_with_faults();
-  bool await_stable_groups();
+  bool await_stable_groups(const std::vector<std::string>& group_ids);
   void schedule_fault();
   void schedule_comparison();
   void compare_with_log();
