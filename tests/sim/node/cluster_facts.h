@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <string>
 #include <vector>
@@ -38,6 +39,7 @@ struct Facts {
   // A batch that is sent again keeps its timestamp, as with Kafka's clients. A broker relies on
   // that to recognize the retry of a batch that is no longer on its disk.
   bool retries_keep_timestamps = false;
+  std::function<bool()> has_failed_directory = [] { return false; };
 
   World& world;
   SimNetwork network;
