@@ -9,7 +9,7 @@ import tempfile
 from harness.checks import check, equal
 from harness.tree import ROOT, import_script
 from kube.steps import cluster
-from kube.test_gateway import apply_schema, await_schema, record
+from kube.test_gateway import Caller, apply_schema, await_schema, record
 from kube.test_links import link
 from kube.world import SYSTEM, ready, until
 from observe import screen
@@ -89,7 +89,19 @@ def boards(watched):
     count = watched.ask_all({what: question for name in import_script("charts/dashboards.py").BOARDS
                              if name != "tiers"  # This cluster has no bucket. tests/observe checks that board.
                              for what, question in watched.panels(name).items()})
+    use_queue(watched.world, watched.namespace)
     return count, watched.ask_all(watched.alert_metrics())
+
+
+def use_queue(world, namespace):
+    """Opens a share session, because the gauges of a queue exist only while it is in use."""
+    world.topic(namespace, "demo", "jobs", partitions=1)
+    caller = Caller(world, namespace, world.user(namespace, "worker"))
+
+    def receive():
+        caller.call("POST", "/v1/topics/jobs/records", {"value": "job"})
+        return caller.call("POST", "/v1/topics/jobs/queues/workers/receive?wait=1s")["records"]
+    until("a record of the queue", 60, receive)
 
 
 def make_ailing(world, namespace):
