@@ -55,7 +55,8 @@ def test_every_kind_has_a_budget_and_its_scripts(tree):
     long = {name for part in PARTS.values() for name in part}
     equal({name.partition("@")[0] for name in [*DEFAULT, *EXTENDED, *long]}, set(KINDS), "kinds with a budget")
     for name, kind in KINDS.items():
-        parts = {"kube": KUBE_PARTS, "analysis": ["clang-tidy", "alone"]}.get(name, [name])
+        parts = {"kube": KUBE_PARTS, "analysis": ["clang-tidy", "alone"],
+                 "sim": ["sim-storage", "sim-cluster"]}.get(name, [name])
         check(not kind.long or long.issuperset(parts), f"--long does not run the long form of {name}")
         for word in " ".join([*kind.before, kind.command]).split():
             check(not word.endswith((".py", ".sh")) or (ROOT / word).exists(), f"{name} runs {word}, which is missing")

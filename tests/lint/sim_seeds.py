@@ -1,7 +1,9 @@
 """Runs seeds of every workload of the simulator, from MOLDAU_SEED on, each twice: equal digests are part of the test.
 Each workload is a test. Then the programs with seeded defects beside SIM: each must find all of its own.
 
-usage: sim_seeds.py SIM [SEEDS | --long]     --long runs twenty times the usual seeds
+usage: sim_seeds.py SIM [SEEDS | --long [storage | cluster]]
+
+--long runs twenty times the usual seeds, of all workloads or of one half. The seeded defects belong to `cluster`.
 
 With MOLDAU_SANITIZER, each workload runs a tenth of its seeds once, and no program has seeded defects."""
 
@@ -18,6 +20,7 @@ SEEDS = 30
 FEWER = {"metadata-each-operation": 15, "node-moves": 5, "node-each-operation": 10, "rot": 13, "metadata": 15,
          "client": 10, "registry": 10, "link": 7, "share": 4, "tiered-restore": 3, "tiered": 4,
          "tiered-each-operation": 2, "tiered-operations": 8, "slow-follower": 3}
+STORAGE = ("node", "metadata", "rot", "tiered", "damaged", "deletions", "lookups", "restores", "upgrade")  # Prefixes.
 SECONDS_MAX = 1200
 IS_SANITIZED = bool(os.environ.get("MOLDAU_SANITIZER"))
 
@@ -49,7 +52,8 @@ def find_defects(program):
 
 def main():
     sim = sys.argv[1]
-    scale = 20 if sys.argv[2:] == ["--long"] else 1
+    scale = 20 if sys.argv[2:3] == ["--long"] else 1
+    half = sys.argv[3] if len(sys.argv) > 3 else None
     asked = int(sys.argv[2]) if len(sys.argv) > 2 and scale == 1 else None
     usage = subprocess.run([sim, "--help"], capture_output=True, text=True).stderr
     workloads = re.search(r"workloads:(.*)", usage).group(1).split()
@@ -58,6 +62,10 @@ def main():
     if not programs and not IS_SANITIZED:
         print("FAIL  seeded defects: no program *_mutants is beside the simulator")
         failed += 1
+    if half:
+        workloads = [name for name in workloads if name.startswith(STORAGE) == (half == "storage")]
+    if half == "storage":
+        programs = []
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
         defects = pool.map(find_defects, programs)  # These take longest, so they start first.
         for workload, ok, said, seconds in pool.map(
