@@ -75,6 +75,20 @@ TEST_F(CheckpointTest, MeetsFullAndFailingDisks) {
   EXPECT_EQ(third->state, Upkeep::State::kSkipped);
 }
 
+// Goal: any number of upkeeps share two syncs, and all of their locks are free afterwards.
+TEST_F(CheckpointTest, RunsManyUpkeepsTogether) {
+  open();
+  std::vector<std::shared_ptr<Upkeep>> upkeeps(100);
+  for (auto& upkeep : upkeeps) upkeep = std::make_shared<Upkeep>();
+  const auto syncs_before = disk.syncs();
+  EXPECT_TRUE(Upkeep::run_together(disk, "data", upkeeps));
+  EXPECT_EQ(disk.syncs(), syncs_before + 2);
+  for (const auto& upkeep : upkeeps) {
+    upkeep->finish();
+    EXPECT_EQ(upkeep->state, Upkeep::State::kDone);
+  }
+}
+
 // Goal: a sync that fails for lack of space, as on a thin volume, is a failed sync.
 TEST_F(CheckpointTest, ASyncThatFindsNoSpaceHasFailed) {
   open();

@@ -72,6 +72,18 @@ io::IoResult<void> write_unsynced(io::Disk& disk, const std::vector<Upkeep::Side
 
 }  // namespace
 
+void Upkeep::RunLock::lock() {
+  std::unique_lock guard(mutex_);
+  released_.wait(guard, [this] { return !is_held_; });
+  is_held_ = true;
+}
+
+void Upkeep::RunLock::unlock() {
+  const std::lock_guard guard(mutex_);
+  is_held_ = false;
+  released_.notify_one();
+}
+
 io::IoResult<void> Upkeep::run(io::Disk& disk) {
   std::lock_guard lock(running_);
   if (state.load(std::memory_order_relaxed) != State::kPending) return {};
@@ -86,7 +98,7 @@ io::IoResult<void> Upkeep::run(io::Disk& disk) {
 
 io::IoResult<void> Upkeep::run_together(io::Disk& disk, const std::string& path,
                                         std::span<const std::shared_ptr<Upkeep>> upkeeps) {
-  std::vector<std::unique_lock<std::mutex>> locks;
+  std::vector<std::unique_lock<RunLock>> locks;
   std::vector<Upkeep*> under_way;
   for (const auto& upkeep : upkeeps) {
     std::unique_lock lock(upkeep->running_);

@@ -7,6 +7,7 @@
 #pragma once
 
 #include <atomic>
+#include <condition_variable>
 #include <cstdint>
 #include <memory>
 #include <mutex>
@@ -67,7 +68,20 @@ struct Upkeep {
   void finish();
 
  private:
-  std::mutex running_;
+  // A lock that keeps no mutex locked while it is held. run_together() holds one for each
+  // partition, and ThreadSanitizer cannot follow a thread that holds more than 64 mutexes.
+  class RunLock {
+   public:
+    void lock();
+    void unlock();
+
+   private:
+    std::mutex mutex_;
+    std::condition_variable released_;
+    bool is_held_ = false;
+  };
+
+  RunLock running_;
 };
 
 // Writes and syncs files and then their directory. Writing the same file with the same content from
