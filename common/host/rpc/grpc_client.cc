@@ -31,7 +31,8 @@ std::shared_ptr<grpc::Channel> open_channel(const io::Address& address, const Gr
   args.SetInt(GRPC_ARG_INITIAL_RECONNECT_BACKOFF_MS, ms(limits.reconnect_min));
   args.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, ms(limits.reconnect_max));
   // How long one attempt to connect may take.
-  args.SetInt(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS, ms(limits.reconnect_max));
+  args.SetInt(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS,
+              ms(node != nullptr ? limits.tls_connect_timeout : limits.reconnect_max));
   // A connection of its own: what one client sends does not stand in another's way.
   args.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
   // The environment's proxy is for the web.

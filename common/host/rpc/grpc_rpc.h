@@ -38,6 +38,9 @@ struct GrpcLimits {
   base::Duration keepalive_timeout = std::chrono::seconds(5);
   base::Duration reconnect_min = std::chrono::milliseconds(50);
   base::Duration reconnect_max = std::chrono::seconds(1);
+  // Nodes that are short of CPU time need seconds for their handshakes. If they gave up earlier,
+  // they would spend all their time on new ones.
+  base::Duration tls_connect_timeout = std::chrono::seconds(5);
 };
 
 class GrpcServer {
