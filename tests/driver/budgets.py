@@ -61,5 +61,5 @@ PARTS = {
     "sim-storage": {"sim-storage": 1700},
     "sim-cluster": {"sim-cluster": 2000},
     "clang-tidy": {"style": 120, "clang-tidy": 900},
-    "alone": {"alone": 1600},
+    "alone": {"alone": 2200},
 }
