@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <string>
 #include <vector>
@@ -39,7 +38,6 @@ struct Facts {
   // A batch that is sent again keeps its timestamp, as with Kafka's clients. A broker relies on
   // that to recognize the retry of a batch that is no longer on its disk.
   bool retries_keep_timestamps = false;
-  std::function<bool()> has_failed_directory = [] { return false; };
 
   World& world;
   SimNetwork network;

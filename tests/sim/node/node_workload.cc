@@ -34,7 +34,6 @@ class NodeRun {
         node_(world, facts_.network, rpc_),
         admin_(facts_, "admin", kTopics) {
     facts_.history("short", 0).may_expire();
-    facts_.has_failed_directory = [this] { return node_.out_of_service(); };
     rpc_.faults.delay_min = rpc_.faults.delay_max = {};
     for (std::int32_t i = 0; i < 2; ++i) {
       add_producer({.topic = "kept", .partition = i, .idempotent = true});

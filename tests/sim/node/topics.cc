@@ -147,10 +147,6 @@ void Administrator::sample_offsets(const std::string& topic, std::int32_t partit
         if (response == nullptr) return;
         const auto& found = response->topics.at(0).partitions.at(0);
         if (found.error_code == ErrorCode::kKafkaStorageError) return;
-        // The controller takes the leadership from a replica whose log directory has failed.
-        if (found.error_code == ErrorCode::kNotLeaderOrFollower && facts_.has_failed_directory()) {
-          return;
-        }
         if (found.error_code != ErrorCode::kNone) {
           return facts_.wrong("ListOffsets answered with " +
                               std::string(wire::name(found.error_code)));
