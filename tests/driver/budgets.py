@@ -56,10 +56,10 @@ PARTS = {
     "features": {"link": 600, "tiered": 600, "gateway": 300, "console": 240, "compat": 60, "gateway-fuzz": 80},
     "faults": {"chaos": 2000, "recovery": 240, "upgrade": 350},
     "kube-lifecycle": {"kube-lifecycle": 1800},
-    "kube-integrations": {"kube-integrations": 2400},
+    "kube-integrations": {"kube-integrations": 1800},
     "kube-endurance": {"kube-endurance": 1200},
     "sim-storage": {"sim-storage": 1700},
     "sim-cluster": {"sim-cluster": 2000},
     "clang-tidy": {"style": 120, "clang-tidy": 900},
-    "alone": {"alone": 2200},
+    "alone": {"alone": 1600},
 }
