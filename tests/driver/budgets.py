@@ -40,22 +40,25 @@ EXTENDED = {
 
 
 def real_processes(preset: str) -> dict[str, int]:
-    budgets = {"cluster": 900, "client": 700, "queue": 400, "security": 200, "gateway": 200, "link": 200,
-               "tiered": 200, "queue-http": 100}
+    budgets = {"client": 700, "queue": 400, "security": 200, "gateway": 200, "link": 200, "tiered": 200,
+               "queue-http": 100}
     return {f"{name}@{preset}": seconds for name, seconds in budgets.items()}
 
 
 # ./dev test --long runs these parts in turn, each in at most 45 minutes. Their kinds run in the long form.
 PARTS = {
     "asan": real_processes("asan"),
+    "asan-cluster": {"cluster@asan": 900},
     "tsan": real_processes("tsan"),
+    "tsan-cluster": {"cluster@tsan": 900},
     "sanitized-operator": {"operator@asan": 500, "operator@tsan": 500},
     "asan-unit": {"other-unit@asan": 700, "sim@asan": 200},
     "asan-operator-unit": {"operator-unit@asan": 1300},
     "clients": {"compare": 1200, "client": 1000, "crash": 200, "security": 400, "examples": 240, "rolling": 120},
     "features": {"link": 600, "tiered": 600, "gateway": 300, "console": 240, "compat": 60, "gateway-fuzz": 80},
     "faults": {"chaos": 2000, "recovery": 240, "upgrade": 350},
-    "kube-lifecycle": {"kube-lifecycle": 1800},
+    "kube-lifecycle": {"kube-lifecycle": 1000},
+    "kube-upgrades": {"kube-upgrades": 800},
     "kube-integrations": {"kube-integrations": 1800},
     "kube-endurance": {"kube-endurance": 1200},
     "sim-storage": {"sim-storage": 1700},

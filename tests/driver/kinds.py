@@ -124,7 +124,8 @@ KINDS = {
     "gateway-fuzz": Kind("the gateway's fuzz targets", "python3 tests/lint/fuzz_smoke.py {build}/gateway",
                          targets="fuzz_gateway", preset="fuzz", computes=True),
 }
-KUBE_PARTS = {"kube-lifecycle": "scaling, failures, networks and upgrades",
+KUBE_PARTS = {"kube-lifecycle": "scaling, failures and networks",
+              "kube-upgrades": "upgrades from earlier releases",
               "kube-integrations": "security, the gateway, links, buckets and Kafka Connect",
               "kube-endurance": "many resources, and an operator at rest"}
 KINDS |= {name: replace(KINDS["kube"], about=f"the long Kubernetes scenarios of {subjects}", long="",

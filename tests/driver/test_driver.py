@@ -88,10 +88,11 @@ def test_a_kind_runs_once_and_says_what_it_ignores(tree):
 
 
 def test_the_long_run_begins_with_the_sanitizers_on_every_feature(tree):
-    asan, tsan, operator, *_ = plan_of(["--long"]).parts
-    for preset, part in {"asan": asan, "tsan": tsan}.items():
+    asan, asan_cluster, tsan, tsan_cluster, operator, *_ = plan_of(["--long"]).parts
+    for preset, part in {"asan": asan + asan_cluster, "tsan": tsan + tsan_cluster}.items():
         equal({step.build[0] for step in part}, {preset}, "presets")
-        equal([step.name for step in plan_of([preset]).steps], [step.name for step in part], "the part by its name")
+        equal([step.name for step in plan_of([preset, f"{preset}-cluster"]).steps], [step.name for step in part],
+              "the parts by their names")
         for feature in "client", "cluster", "security", "link", "tiered", "queue", "gateway":
             check(f"{feature}@{preset}" in [step.name for step in part], f"{preset} leaves out {feature}")
     equal([step.name for step in operator], ["operator@asan", "operator@tsan"], "the operator's part")

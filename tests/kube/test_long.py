@@ -253,10 +253,11 @@ def many(world, namespace):
     return told
 
 
-# Each part runs on a lab of its own, and takes about a third of the time.
+# Each part runs on a lab of its own.
 PARTS = {
     "lifecycle": (("scaled", scaled), ("no-such-image", no_such_image), ("never-bound", never_bound), *LIFE, *SAFETY,
-                  *PLATFORMS, *NETWORK, ("releases", upgrade), *HELM),
+                  *PLATFORMS, *NETWORK),
+    "upgrades": (("releases", upgrade), *HELM),
     "integrations": (*SECURED, *TENANTS, *GATEWAY, *LINKS, *TIERED, *CONNECT, *CONNECT_PLUGINS, *OBSERVE),
     "endurance": (("api-gone", api_gone), ("thousand-topics", thousand_topics), ("many", many), ("idle", idle),
                   ("operator-killed", operator_killed)),
