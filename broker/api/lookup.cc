@@ -1,5 +1,7 @@
 #include "broker/api/lookup.h"
 
+#include "broker/log/directories/log_directory.h"
+
 namespace broker::api {
 
 using wire::ErrorCode;
@@ -13,6 +15,10 @@ FoundPartition find_partition(const PartitionTable::Snapshot& table, std::string
   }
   auto here = found->partitions[static_cast<std::size_t>(partition)];
   if (here == nullptr) return {nullptr, ErrorCode::kNotLeaderOrFollower};
+  const LogDirectory* directory = here->directory();
+  if (directory != nullptr && directory->failed() && !here->bounds().is_leader) {
+    return {nullptr, ErrorCode::kKafkaStorageError};
+  }
   return {std::move(here), ErrorCode::kNone};
 }
 

@@ -30,6 +30,14 @@ TEST(Node, KeepsItsPromisesUnderFaults) {
   }
 }
 
+// Goal: ListOffsets names a failed disk as the cause after the partition has lost its leader too.
+// Method: a seed in which the request arrives between that change and the end of the process.
+TEST(Node, AnswersWithAStorageErrorForAFailedDirectory) {
+  World world(374601098);
+  run_node(world);
+  EXPECT_FALSE(world.failed()) << world.why();
+}
+
 void expect_to_pass(void (*workload)(World&), std::uint64_t seeds) {
   const std::uint64_t first = from_environment("SIM_SEED", 1);
   for (std::uint64_t seed = first; seed < first + from_environment("SIM_SEEDS", seeds); ++seed) {
