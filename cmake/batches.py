@@ -1,5 +1,6 @@
 """Decides which sources are compiled together, and with which options. A batch holds sources of one target that have
-the same options, no two of which define the same private name. Writes the batches, and prints lines of CMake.
+the same options. A private name that another source of the batch also uses gets a number; where that is not safe, the
+two sources are kept apart. Writes the batches, and prints lines of CMake.
 
 usage: batches.py BUILD_FOLDER COLD_OPTIONS TEST_OPTIONS <TARGETS
 
@@ -7,8 +8,10 @@ Each line of TARGETS has a target, its build folder, the name of its copy with s
 sources, with semicolons between them. TEST_OPTIONS are for sources that use GoogleTest, and COLD_OPTIONS for the others
 that are not on the data path."""
 
+import collections
 import fnmatch
 import functools
+import math
 import os
 import re
 import sys
@@ -16,7 +19,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[1]
 # Larger batches make a first build faster, and smaller ones a build after an edit.
-SIZE = 32
+SIZE = 64
 # Sources with seeded defects get their own batch if that keeps at least so many others from being compiled twice.
 SEPARATED_MIN = 12
 # A batch gets a section of precompiled.h if it includes one of these headers.
@@ -31,8 +34,11 @@ PRIVATE = re.compile(r"^namespace \{$(\n[^\n]*\n(?=\}$)|.*?(?=^\}  // namespace$
 NAMES = (
     re.compile(r"^(?:template <[^\n]*> ?)?(?:class|struct|enum class|enum) (\w+)", re.M),
     re.compile(r"^using (\w+) =", re.M),
-    re.compile(r"^(?![ }/#]|using |namespace |return )[^\n;({=]*?\b(\w+)(?:\[\w*\])?(?: = |\{|;|\()", re.M),
+    re.compile(r"^(?![ }/#]|using |namespace |return |static_assert)[^\n;({=]*?\b(\w+)(?:\[\w*\])?(?: = |\{|;|\()", re.M),
 )
+# Comments, literals, scoped enumerators and qualified names cannot collide with a private name.
+NOT_IN_SCOPE = re.compile(r'''//.*|'\\?.'|"(?:\\.|[^"\\\n])*"|'''
+                          r'''enum class (\w+)[^{;]*\{[^}]*\}|(?:\b\.|::)\w+''')
 
 
 def names(text: str) -> set[str]:
@@ -59,6 +65,25 @@ def includes(path: str) -> frozenset[str]:
     """Returns what the file includes, directly or through the headers of the tree."""
     direct = INCLUDE.findall(read(path)) if os.path.isfile(path) else []
     return frozenset(direct).union(*(includes(str(ROOT / header)) for header in direct))
+
+
+@functools.cache
+def words(path: str) -> frozenset[str]:
+    return frozenset(re.findall(r"\w+", NOT_IN_SCOPE.sub(r" \1 ", read(path))) if os.path.isfile(path) else [])
+
+
+@functools.cache
+def words_of_headers(path: str) -> frozenset[str]:
+    return frozenset().union(*(words(f"{ROOT}/{header}") for header in includes(path)))
+
+
+@functools.cache
+def renamable(path: str) -> set[str]:
+    """Returns the private names that mean nothing else in the source, so that a macro can replace them."""
+    if re.search(r"^#(?!include)", read(path), re.M):  # The batch could not include its headers beforehand.
+        return set()
+    qualified = re.findall(r"(?:\.|->|::|^\w*TEST\w*\((?:\w+, (?=\w+,))?)(\w+)", read(path), re.M)
+    return own_names(path) - words_of_headers(path) - set(qualified)
 
 
 def sections_of(paths: list[str]) -> list[str]:
@@ -98,7 +123,7 @@ def owner_of(path: str) -> str:
     return folder
 
 
-def plan(paths: list[str], size: int) -> list[list[str]]:
+def plan(paths: list[str], size: int, renames: bool = False) -> list[list[str]]:
     """Returns batches that hold each source once. Tests and other sources do not share a batch."""
     folders: dict[tuple[str, bool], list[str]] = {}
     for path in sorted(paths):
@@ -106,8 +131,10 @@ def plan(paths: list[str], size: int) -> list[list[str]]:
     made = []
     for (folder, _), sources in folders.items():
         public = set().union(*map(names_of_headers, {folder, *map(os.path.dirname, sources)}))
-        names_of = {path: own for path in sources if not (own := own_names(path)) & public}
-        made += batches(names_of, size) + [[path] for path in sources if path not in names_of]
+        kept = {path: own_names(path) - (renamable(path) if renames else set()) for path in sources}
+        names_of = {path: own for path, own in kept.items() if not own & public}
+        even_size = math.ceil(len(sources) / math.ceil(len(sources) / size))
+        made += batches(names_of, even_size) + [[path] for path in sources if path not in names_of]
     return made
 
 
@@ -133,7 +160,7 @@ class Planner:
             alike = [path for path in sources if self.options_of(path) == options]
             twice = [path for path in alike if has_twin and has_defects(path)]
             groups = [twice, sorted(set(alike) - set(twice))] if len(alike) - len(twice) >= SEPARATED_MIN else [alike]
-            made += [(members, options) for group in groups for members in plan(group, SIZE)]
+            made += [(members, options) for group in groups for members in plan(group, SIZE, renames=True)]
         return made
 
     def print_target(self, target: str, folder: str, twin: str, *sources: str) -> None:
@@ -146,12 +173,23 @@ class Planner:
                                for members, _ in planned if any(map(has_defects, members))])
 
 
+def batch_lines(members: list[str]) -> list[str]:
+    users = collections.Counter(word for member in members for word in words(member) | words_of_headers(member))
+    lines = []
+    for number, member in enumerate(members):
+        if shared := sorted(name for name in renamable(member) if users[name] > 1):
+            lines += re.findall(r"^#include .*", read(member), re.M)  # The macros must not reach into headers.
+        lines += [*(f"#define {name} {name}_{number}" for name in shared),
+                  f'#include "{os.path.relpath(member, ROOT)}"', *(f"#undef {name}" for name in shared)]
+    return lines
+
+
 def write_batch(folder: str, target: str, members: list[str]) -> str:
     """The batch is named after its first source, so that a change renames few others. It names its sources by relative
     paths, unlike CMake's UNITY_BUILD, so that ccache can share the object between clones."""
     name = os.path.relpath(members[0], owner_of(members[0])).replace("/", "_")
     path = Path(folder, "batches", target, name)
-    text = "".join(f'#include "{os.path.relpath(member, ROOT)}"\n' for member in members)
+    text = "".join(line + "\n" for line in batch_lines(members))
     if not path.exists() or path.read_text() != text:
         path.parent.mkdir(parents=True, exist_ok=True)
         path.write_text(text)

@@ -36,6 +36,31 @@ def test_sources_with_the_same_private_name_are_kept_apart(tree):
     equal([[os.path.basename(path) for path in batch] for batch in planned], [["a.cc", "c.cc"], ["b.cc"]], "batches")
 
 
+def test_a_batch_numbers_the_private_names_that_its_sources_share(tree):
+    if not shutil.which("clang++-19"):
+        raise Missing("clang++-19 is not installed")
+    (tree / "CMakeLists.txt").touch()
+    for value in 1, 2:
+        (tree / f"{value}.cc").write_text(f"#include <cstdlib>\nnamespace app {{\nnamespace {{\n\n"
+                                          f"constexpr int labs = {value};\nstatic_assert(labs == {value});\n\n"
+                                          "}  // namespace\n}\n")
+    (tree / "3.cc").write_text("#include <cstdlib>\nlong one = std::labs(-1);\n")
+    [members] = batches.plan([str(path) for path in tree.glob("*.cc")], 8, renames=True)
+    command = ["clang++-19", "-fsyntax-only", f"-I{ROOT}", batches.write_batch(str(tree), "app", members)]
+    equal(subprocess.run(command, capture_output=True, text=True).stderr, "", "the compiler's errors")
+
+
+def test_a_name_that_may_mean_something_else_gets_no_number(tree):
+    """`split` is also a function of text.h, and a number would take that overload away from the source."""
+    cases = {"": {"split"}, '#include "common/base/text.h"': set(), "int a = b.split;": set(),
+             "int a = b->split;": set(), "int a = b::split;": set(), "TEST_F(split, Works) {}": set(),
+             "#ifdef __x86_64__": set()}
+    for number, (line, expected) in enumerate(cases.items()):
+        source = tree / f"{number}.cc"
+        source.write_text(f"{line}\nnamespace {{\n\nvoid split() {{}}\n\n}}  // namespace\n")
+        equal(batches.renamable(str(source)), expected, f"the names beside '{line}'")
+
+
 def test_the_estimate_weighs_what_is_left(tree):
     (tree / "a.cc").write_text("x" * 100_000)
     (tree / "built.o").touch()
