@@ -33,6 +33,12 @@
 #include <variant>
 #include <vector>
 
+#include "common/base/bytes.h"
+#include "common/base/diag.h"
+#include "common/base/text.h"
+#include "common/base/time.h"
+#include "common/io/task.h"
+
 #ifdef MOLDAU_PRECOMPILE_TESTS
 #include <gmock/gmock.h>
 #endif
@@ -51,9 +57,22 @@
 #include "broker/partition/partition.h"
 #endif
 
-// This function is never called. It makes the compiler instantiate the most common templates once.
+// These functions are never called. They make the compiler instantiate common templates once.
+template <class Json>
+std::string instantiate_json(const std::string& text) {
+  Json json = {{"a", text}, {"b", 1}, {"c", true}, {"d", std::int64_t{1}}, {"e", Json::array()}};
+  json[text].push_back(Json::parse(text));
+  return json == json.at(text) ? json.dump() : json.template get<std::string>();
+}
+
 inline std::string instantiate_common_templates(const std::string& text) {
-  const std::map<std::string, std::string> map{{text, text + "."}};
-  const std::vector<std::string> texts{map.at(text), std::to_string(text.size())};
-  return nlohmann::json::parse(texts[0]).dump() + nlohmann::ordered_json::parse(texts[1]).dump();
+  std::map<std::string, std::string> map{{text, text + "."}};
+  std::vector<std::string> texts{map[text], std::to_string(text.size())};
+  texts.push_back(std::optional(text).value_or(""));
+#ifdef MOLDAU_PRECOMPILE_TESTS
+  EXPECT_EQ(texts, texts);
+  EXPECT_EQ(texts.size(), 1U);
+  EXPECT_THAT(text, testing::HasSubstr(""));
+#endif
+  return instantiate_json<nlohmann::json>(text) + instantiate_json<nlohmann::ordered_json>(text);
 }

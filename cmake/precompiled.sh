@@ -7,7 +7,10 @@
 set -euo pipefail
 [[ $1 == *clang++* && -e build.ninja ]] || exec "$@"
 root=$(realpath --relative-to=. "${BASH_SOURCE[0]%/*}/..")
-export GLIBC_TUNABLES=glibc.malloc.hugetlb=1  # Huge pages save the compiler a few percent.
+# The compiler takes several percent less time with jemalloc and huge pages.
+allocator=/usr/lib/$HOSTTYPE-linux-gnu/libjemalloc.so.2
+faster=()
+[ ! -e "$allocator" ] || faster=(env "LD_PRELOAD=$allocator" MALLOC_CONF=thp:always,dirty_decay_ms:-1)
 
 # Clang accepts a precompiled header only with the options that it was made with.
 options=() optimization=
@@ -24,14 +27,14 @@ header=precompiled/$name.pch
 mkdir -p precompiled
 {
   flock 9
-  [ -e "$header" ] || "$1" $optimization "${options[@]}" -pthread -I"$root" -isystem gen -fpch-instantiate-templates \
-    -x c++-header "$root/cmake/precompiled.h" -o "$header" 2>/dev/null || exec "$@" 9>&-
+  [ -e "$header" ] || "${faster[@]}" "$1" $optimization "${options[@]}" -pthread -I"$root" -isystem gen \
+    -fpch-instantiate-templates -x c++-header "$root/cmake/precompiled.h" -o "$header" 2>/dev/null || exec "$@" 9>&-
 } 9>"$header.lock"
 
 # Clang refuses the header when one of its inputs has changed, by an edit or by a package upgrade. The next command
 # makes it again.
 status=0
-errors=$("$@" -include-pch "$header" -Xclang -fmodules-validate-system-headers 2>&1) || status=$?
+errors=$("${faster[@]}" "$@" -include-pch "$header" -Xclang -fmodules-validate-system-headers 2>&1) || status=$?
 if ((status != 0)) && [[ $errors =~ precompiled\ header|PCH\ file|AST\ file ]]; then
   rm -f "$header"
   exec "$@"
