@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <new>
 #include <optional>
 #include <string>
 #include <type_traits>
@@ -13,6 +14,13 @@
 #include "common/wire/writer.h"
 
 namespace wire::codec {
+
+// An assignment would instantiate the move assignment of every member, which takes long to compile.
+template <class T>
+void reset(T& message) noexcept {
+  message.~T();
+  new (&message) T();
+}
 
 template <class T>
 void read_element(Reader& in, T& to, const char* field, bool flexible, std::int16_t version) {
@@ -44,7 +52,7 @@ void write_element(Writer& out, const T& from, const char* field, bool flexible,
 template <class T>
 void read_elements(Reader& in, std::vector<T>& to, std::size_t count, const char* field,
                    bool flexible, std::int16_t version) {
-  to.resize(count);
+  std::vector<T>(count).swap(to);  // resize() would also instantiate the code that moves elements.
   for (T& element : to) {
     if (!in.ok()) return;
     read_element(in, element, field, flexible, version);

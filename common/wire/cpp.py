@@ -224,7 +224,7 @@ def _guarded(message, field, statement):
 def _decode(message, struct, scope, is_message=False):
     plain = [f for f in struct.fields if f.tag is None]
     tagged = [f for f in struct.fields if f.tag is not None]
-    body = '  *this = {};\n' if is_message else ''
+    body = '  codec::reset(*this);\n' if is_message else ''
     body += ''.join(_guarded(message, f, _read(message, struct, f)) for f in plain)
     body += _read_tags(message, struct, tagged)
     return (f'bool {scope}::decode(Reader& in, [[maybe_unused]] std::int16_t api_version) {{\n' +

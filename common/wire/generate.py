@@ -6,7 +6,7 @@
                                     codec table's (for tests and fuzzing)
 
 One header and one source a message (msg/<name>.h, .cc), message_info.cc (the table of APIs) and
-codecs_*.cc (every message behind one interface, codec_table.h).
+codec_table.cc (every message behind one interface, codec_table.h).
 """
 
 import argparse
@@ -15,8 +15,6 @@ import sys
 
 import cpp
 import schema
-
-CODEC_BATCH = 25
 
 
 def message_infos(messages):
@@ -44,18 +42,15 @@ def message_infos(messages):
             '}  // namespace wire\n')
 
 
-def codec_batches(messages):
-    return [messages[at:at + CODEC_BATCH] for at in range(0, len(messages), CODEC_BATCH)]
-
-
-def codec_batch(index, messages):
+def codec_table(messages):
     includes = ''.join(f'#include "common/wire/msg/{name}.h"\n'
                        for name in sorted(m.snake_name for m in messages))
     rows = ''.join(
-        f'  codecs.push_back(codec_of<{m.name}>("{m.source}", "{m.kind}", "{m.name}", '
-        f'{-1 if m.key is None else m.key}));\n' for m in messages)
+        f'      codec_of<{m.name}>("{m.source}", "{m.kind}", "{m.name}", '
+        f'{-1 if m.key is None else m.key}),\n' for m in messages)
     return (cpp.BANNER + includes + '#include "common/wire/recode.h"\n\nnamespace wire {\n\n'
-            f'void add_codecs_{index}(std::vector<Codec>& codecs) {{\n{rows}}}\n\n'
+            'std::span<const Codec> all_codecs() {\n'
+            f'  static const Codec table[] = {{\n{rows}  }};\n  return table;\n}}\n\n'
             '}  // namespace wire\n')
 
 
@@ -64,15 +59,6 @@ def all_messages(messages):
     includes = ''.join(f'#include "common/wire/msg/{m.snake_name}.h"\n'
                        for m in sorted(messages, key=lambda m: m.snake_name) if m.key is not None)
     return cpp.BANNER + '#pragma once\n\n' + includes
-
-
-def codec_table(count):
-    declared = ''.join(f'void add_codecs_{i}(std::vector<Codec>& codecs);\n' for i in range(count))
-    called = ''.join(f'    add_codecs_{i}(codecs);\n' for i in range(count))
-    return (cpp.BANNER + '#include "common/wire/codec_table.h"\n\nnamespace wire {\n\n' + declared +
-            '\nstd::span<const Codec> all_codecs() {\n'
-            '  static const std::vector<Codec> table = [] {\n    std::vector<Codec> codecs;\n' +
-            called + '    return codecs;\n  }();\n  return table;\n}\n\n}  // namespace wire\n')
 
 
 def generate(messages):
@@ -88,10 +74,7 @@ def generate(messages):
         add(None, f'msg/{message.snake_name}.h', cpp.header(message))
         add(library, f'msg/{message.snake_name}.cc', cpp.source(message))
     add(library, 'message_info.cc', message_infos(messages))
-    batches = codec_batches(messages)
-    for index, batch in enumerate(batches):
-        add(table, f'codecs_{index}.cc', codec_batch(index, batch))
-    add(table, 'codec_table.cc', codec_table(len(batches)))
+    add(table, 'codec_table.cc', codec_table(messages))
     add(None, 'all_messages.h', all_messages(messages))
     return files, library, table
 
