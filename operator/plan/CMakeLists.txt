@@ -31,7 +31,7 @@ moldau_test(operator_plan_test
     render/render_test.cc security/certificates_test.cc security/cluster_ca_test.cc security/lost_fields_test.cc
     topics/topic_limits_test.cc topics/topic_test.cc users/user_marker_test.cc users/user_test.cc
     connectors/connector_plan_test.cc connectors/connector_status_test.cc connectors/connector_metrics_test.cc
-  DEPS operator_plan
+  DEPS operator_plan host_allocator
   FIRST operator_types operator_plan)
 
 # The init containers that fetch plugins get this script as an argument.

@@ -61,6 +61,7 @@ class Example:
             "UV_PYTHON_DOWNLOADS": "never",
             "MAVEN_OPTS": f"{os.environ.get('MAVEN_OPTS', '')} -XX:TieredStopAtLevel=1 -Djava.io.tmpdir={folder}",
             "CGO_ENABLED": "0",  # As in tests/client, whose compiled packages are then reused.
+            "GOGC": "400",  # The Go compiler then spends less time collecting garbage.
             "GOTOOLCHAIN": "local",
         }
         if not (folder / "examples").exists():

@@ -20,7 +20,7 @@ moldau_library(sim_share
   SOURCES share/share_clients.cc share/share_ledger.cc share/share_workload.cc share/txn_writer.cc
   DEPS sim_cluster)
 moldau_library(sim_restore SOURCES restore/generation.cc restore/restore_workload.cc DEPS sim_link)
-moldau_test(sim_cluster_test SOURCES cluster_test.cc DEPS sim_cluster sim_share
+moldau_test(sim_cluster_test SOURCES cluster_test.cc DEPS sim_cluster sim_share host_allocator
   FIRST sim_world sim_disk ${moldau_data_path} sim_cluster)
 moldau_library(sim_tier
   SOURCES tier/batch_ledger.cc tier/bucket_watch.cc tier/one_bucket_fault.cc tier/roaming_reader.cc
