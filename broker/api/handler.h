@@ -72,37 +72,23 @@ class ReplyTarget {
   virtual void abandon(std::uint64_t slot, const std::string& why) = 0;
 };
 
-// One pending response. Move-only; a Reply that is dropped unanswered ends its connection, so that
-// a client never waits for ever.
-template <class Response>
-class Reply {
+// The part of a Reply that is the same for every API, so that it is compiled once.
+class UntypedReply {
  public:
-  Reply(std::shared_ptr<ReplyTarget> target, std::uint64_t slot, std::int32_t correlation_id,
-        std::int16_t version)
+  UntypedReply(std::shared_ptr<ReplyTarget> target, std::uint64_t slot, std::int32_t correlation_id,
+               std::int16_t version)
       : target_(std::move(target)),
         slot_(slot),
         correlation_id_(correlation_id),
         version_(version) {}
-  Reply(Reply&&) noexcept = default;
-  Reply& operator=(Reply&&) = delete;
-  ~Reply() {
+  UntypedReply(UntypedReply&&) noexcept = default;
+  UntypedReply& operator=(UntypedReply&&) = delete;
+  ~UntypedReply() {
     if (target_) target_->abandon(slot_, "a handler dropped its reply");
   }
 
-  // `slices` are the file parts that the response's records fields refer to by external_index.
-  void operator()(const Response& response, std::vector<io::FileSlice> slices = {}) {
-    const std::int32_t wait_ms = target_->throttle(slot_, {});
-    if (wait_ms == 0 && amends_.empty()) return send(response, std::move(slices));
-    Response amended = response;
-    for (auto& change : amends_) change(amended);
-    if constexpr (requires { amended.throttle_time_ms; }) amended.throttle_time_ms = wait_ms;
-    send(amended, std::move(slices));
-  }
-  // For guards (guard.h): changes the response before it leaves.
-  void amend(std::move_only_function<void(Response&)> change) {
-    amends_.push_back(std::move(change));
-  }
-  void throttle(base::Duration wait) { target_->throttle(slot_, wait); }
+  // Returns the longest wait of this request, in ms.
+  std::int32_t throttle(base::Duration wait) { return target_->throttle(slot_, wait); }
   void hold(std::size_t bytes, std::function<void()> on_close = {}) {
     target_->hold(slot_, bytes, std::move(on_close));
   }
@@ -114,11 +100,16 @@ class Reply {
   std::int16_t version() const { return version_; }
 
  private:
-  void send(const Response& response, std::vector<io::FileSlice> slices) {
+  template <class Response>
+  friend class Reply;
+  using Encode = void (*)(const void* response, wire::Writer& frame, std::int16_t version);
+
+  void send(std::int16_t api_key, Encode encode, const void* response,
+            std::vector<io::FileSlice>&& slices) {
     wire::Writer frame;
     const auto start = wire::begin_frame(frame);
-    wire::encode_response_header(frame, Response::kApiKey, version_, correlation_id_);
-    response.encode(frame, version_);
+    wire::encode_response_header(frame, api_key, version_, correlation_id_);
+    encode(response, frame, version_);
     if (!wire::end_frame(frame, start)) {
       return take()->abandon(slot_, "a response that cannot be encoded: " + frame.error());
     }
@@ -130,7 +121,38 @@ class Reply {
   std::uint64_t slot_;
   std::int32_t correlation_id_;
   std::int16_t version_;
-  std::vector<std::move_only_function<void(Response&)>> amends_;
+  std::vector<std::move_only_function<void(void* response)>> amends_;
+};
+
+// One pending response. Move-only; a Reply that is dropped unanswered ends its connection, so that
+// a client never waits for ever.
+template <class Response>
+class Reply : public UntypedReply {
+ public:
+  using UntypedReply::UntypedReply;
+
+  // `slices` are the file parts that the response's records fields refer to by external_index.
+  void operator()(const Response& response, std::vector<io::FileSlice> slices = {}) {
+    const std::int32_t wait_ms = throttle({});
+    if (wait_ms == 0 && amends_.empty())
+      return send(Response::kApiKey, encode_response, &response, std::move(slices));
+    Response amended = response;
+    for (auto& change : amends_) change(&amended);
+    if constexpr (requires { amended.throttle_time_ms; }) amended.throttle_time_ms = wait_ms;
+    send(Response::kApiKey, encode_response, &amended, std::move(slices));
+  }
+  // For guards (guard.h): changes the response before it leaves.
+  template <class Change>
+  void amend(Change change) {
+    amends_.push_back([apply = std::move(change)](void* response) mutable {
+      apply(*static_cast<Response*>(response));
+    });
+  }
+
+ private:
+  static void encode_response(const void* response, wire::Writer& frame, std::int16_t api_version) {
+    static_cast<const Response*>(response)->encode(frame, api_version);
+  }
 };
 
 }  // namespace broker::api
