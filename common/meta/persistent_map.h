@@ -89,16 +89,18 @@ class PersistentMap {
   Iterator end() const { return Iterator(root_.get(), root_ ? root_->leaves.size() : 0, 0); }
 
   // Any type that compares with Key.
+  // The searches avoid std::ranges, which takes long to compile for each kind of key.
   template <class Like>
   Iterator lower_bound(const Like& key) const {
     if (!root_) return end();
     const auto& leaves = root_->leaves;
-    auto leaf = std::ranges::partition_point(
-        leaves, [&](const auto& each) { return each->entries.back().key < key; });
+    auto leaf = std::partition_point(leaves.begin(), leaves.end(), [&](const auto& each) {
+      return each->entries.back().key < key;
+    });
     if (leaf == leaves.end()) return end();
     const auto& entries = (*leaf)->entries;
-    auto entry =
-        std::ranges::partition_point(entries, [&](const Entry& each) { return each.key < key; });
+    auto entry = std::partition_point(entries.begin(), entries.end(),
+                                      [&](const Entry& each) { return each.key < key; });
     return Iterator(root_.get(), static_cast<std::size_t>(leaf - leaves.begin()),
                     static_cast<std::size_t>(entry - entries.begin()));
   }
@@ -118,13 +120,14 @@ class PersistentMap {
       size_ = 1;
       return;
     }
-    auto at = std::ranges::partition_point(
-        leaves, [&](const auto& each) { return each->entries.back().key < key; });
+    auto at = std::partition_point(leaves.begin(), leaves.end(), [&](const auto& each) {
+      return each->entries.back().key < key;
+    });
     if (at == leaves.end()) --at;
     auto index = static_cast<std::size_t>(at - leaves.begin());
     Leaf& leaf = own_leaf(root, index);
-    auto entry = std::ranges::partition_point(leaf.entries,
-                                              [&](const Entry& each) { return each.key < key; });
+    auto entry = std::partition_point(leaf.entries.begin(), leaf.entries.end(),
+                                      [&](const Entry& each) { return each.key < key; });
     if (entry != leaf.entries.end() && !(key < entry->key)) {
       entry->value = std::move(value);
       return;
@@ -140,12 +143,13 @@ class PersistentMap {
     auto found = lower_bound(key);
     if (found == end() || key < found->key) return false;
     Root& root = own_root();
-    auto at = std::ranges::partition_point(
-        root.leaves, [&](const auto& each) { return each->entries.back().key < key; });
+    auto at = std::partition_point(root.leaves.begin(), root.leaves.end(), [&](const auto& each) {
+      return each->entries.back().key < key;
+    });
     auto index = static_cast<std::size_t>(at - root.leaves.begin());
     Leaf& leaf = own_leaf(root, index);
-    auto entry = std::ranges::partition_point(leaf.entries,
-                                              [&](const Entry& each) { return each.key < key; });
+    auto entry = std::partition_point(leaf.entries.begin(), leaf.entries.end(),
+                                      [&](const Entry& each) { return each.key < key; });
     leaf.entries.erase(entry);
     --size_;
     if (leaf.entries.empty()) {
