@@ -26,7 +26,8 @@ SEPARATED_MIN = 12
 SECTIONS = {"MOLDAU_PRECOMPILE_TESTS": {"gtest/gtest.h", "gmock/gmock.h"},
             "MOLDAU_PRECOMPILE_CLUSTER": {"proto/records.pb.h", "proto/controller.pb.h", "common/client/client.h",
                                           "broker/partition/partition.h"},
-            "MOLDAU_PRECOMPILE_BROKER": {"broker/partition/partition.h"}}
+            "MOLDAU_PRECOMPILE_BROKER": {"broker/partition/partition.h"},
+            "MOLDAU_PRECOMPILE_COORDINATORS": {"broker/coordination/group_coordinators.h"}}
 INCLUDE = re.compile(r'^#include [<"]([^">]+)', re.M)
 # clang-format puts no comment after a namespace of one line.
 PRIVATE = re.compile(r"^namespace \{$(\n[^\n]*\n(?=\}$)|.*?(?=^\}  // namespace$))", re.S | re.M)
@@ -34,11 +35,10 @@ PRIVATE = re.compile(r"^namespace \{$(\n[^\n]*\n(?=\}$)|.*?(?=^\}  // namespace$
 NAMES = (
     re.compile(r"^(?:template <[^\n]*> ?)?(?:class|struct|enum class|enum) (\w+)", re.M),
     re.compile(r"^using (\w+) =", re.M),
-    re.compile(r"^(?![ }/#]|using |namespace |return |static_assert)[^\n;({=]*?\b(\w+)(?:\[\w*\])?(?: = |\{|;|\()", re.M),
+    re.compile(r"^(?![ }/#]|using |namespace |return |static_assert)[^\n;({=]*?\b(\w+)(?:\[\w*\])?(?: = |[{;(])", re.M),
 )
-# Comments, literals, scoped enumerators and qualified names cannot collide with a private name.
-NOT_IN_SCOPE = re.compile(r'''//.*|'\\?.'|"(?:\\.|[^"\\\n])*"|'''
-                          r'''enum class (\w+)[^{;]*\{[^}]*\}|(?:\b\.|::)\w+''')
+# A private name cannot collide with comments, literals, scoped enumerators, qualified names or a last argument.
+WORD = re.compile(r"""//.*|'\\?.'|"(?:\\.|[^"\\\n])*"|enum class (\w+)[^{;]*\{[^}]*\}|(?:\b\.|::)\w+| \w+\)|(\w+)""")
 
 
 def names(text: str) -> set[str]:
@@ -51,6 +51,7 @@ def read(path: str) -> str:
         return file.read()
 
 
+@functools.cache
 def own_names(path: str) -> set[str]:
     return set().union(*(names(part) for part in PRIVATE.findall(read(path))))
 
@@ -69,7 +70,7 @@ def includes(path: str) -> frozenset[str]:
 
 @functools.cache
 def words(path: str) -> frozenset[str]:
-    return frozenset(re.findall(r"\w+", NOT_IN_SCOPE.sub(r" \1 ", read(path))) if os.path.isfile(path) else [])
+    return frozenset(map("".join, set(WORD.findall(read(path)))) if os.path.isfile(path) else [])
 
 
 @functools.cache
@@ -156,8 +157,9 @@ class Planner:
     def batches_of(self, sources: list[str], has_twin: bool) -> list[tuple[list[str], str]]:
         """Returns each batch with its options. The data path comes first."""
         made = []
-        for options in sorted(set(map(self.options_of, sources))):
-            alike = [path for path in sources if self.options_of(path) == options]
+        options_of = {path: self.options_of(path) for path in sources}
+        for options in sorted(set(options_of.values())):
+            alike = [path for path in sources if options_of[path] == options]
             twice = [path for path in alike if has_twin and has_defects(path)]
             groups = [twice, sorted(set(alike) - set(twice))] if len(alike) - len(twice) >= SEPARATED_MIN else [alike]
             made += [(members, options) for group in groups for members in plan(group, SIZE, renames=True)]
@@ -174,7 +176,9 @@ class Planner:
 
 
 def batch_lines(members: list[str]) -> list[str]:
-    users = collections.Counter(word for member in members for word in words(member) | words_of_headers(member))
+    private = set().union(*map(renamable, members))
+    users = collections.Counter(name for member in members
+                                for name in private & words(member) | private & words_of_headers(member))
     lines = []
     for number, member in enumerate(members):
         if shared := sorted(name for name in renamable(member) if users[name] > 1):

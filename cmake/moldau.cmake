@@ -58,7 +58,8 @@ endfunction()
 function(moldau_plan_batches)
   if(CMAKE_CXX_FLAGS MATCHES "-O2")
     set(cold_options "-Oz -g0")
-    set(test_options "-O0 -g0 -U_FORTIFY_SOURCE")  # Optimizing assertions takes longer than running them.
+    # Optimizing assertions takes longer than running them.
+    set(test_options "-O0 -g0 -U_FORTIFY_SOURCE -fno-stack-protector")
   elseif(CMAKE_CXX_FLAGS MATCHES "-O1")
     set(cold_options -O0)
     set(test_options -O0)

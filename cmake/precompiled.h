@@ -1,5 +1,6 @@
 // The headers that precompiled.sh compiles once. batches.py chooses the sections for each batch. A
 // source still includes what it uses.
+// The file is read once more for each section, on top of what is already precompiled.
 #pragma once
 
 #include <algorithm>
@@ -46,17 +47,26 @@
 #ifdef MOLDAU_PRECOMPILE_CLUSTER
 #include "common/client/client.h"
 #include "common/config/broker_config.h"
+#include "common/meta/apply.h"
 #include "common/meta/image.h"
 #include "proto/methods.h"
 #endif
 
 #ifdef MOLDAU_PRECOMPILE_BROKER
+#include "broker/broker.h"
 #include "broker/hosting/hosting.h"
 #include "broker/membership/controller_client.h"
 #include "broker/node/node.h"
 #include "broker/partition/partition.h"
 #endif
 
+#ifdef MOLDAU_PRECOMPILE_COORDINATORS
+#include "broker/coordination/group_coordinators.h"
+#include "broker/coordination/share_coordinators.h"
+#include "broker/coordination/txn_coordinators.h"
+#endif
+
+#ifndef MOLDAU_PRECOMPILE_CLUSTER
 // These functions are never called. They make the compiler instantiate common templates once.
 template <class Json>
 std::string instantiate_json(const std::string& text) {
@@ -76,3 +86,4 @@ inline std::string instantiate_common_templates(const std::string& text) {
 #endif
   return instantiate_json<nlohmann::json>(text) + instantiate_json<nlohmann::ordered_json>(text);
 }
+#endif

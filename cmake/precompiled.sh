@@ -13,31 +13,41 @@ faster=()
 [ ! -e "$allocator" ] || faster=(env "LD_PRELOAD=$allocator" MALLOC_CONF=thp:always,dirty_decay_ms:-1)
 
 # Clang accepts a precompiled header only with the options that it was made with.
-options=() optimization=
+options=() sections=() optimization=
 for word in "$@"; do
   case $word in
     -O*) optimization=$word ;;
     -fno-sanitize=*) exec "$@" ;;
     -DMOLDAU_PRECOMPILE_TESTS) options+=("$word" -DGTEST_HAS_PTHREAD=1) ;;
-    -f* | -std=* | -W[a-z][a-z]* | -[DU]_FORTIFY_SOURCE* | -D_GLIBCXX_* | -DMOLDAU_PRECOMPILE_*) options+=("$word") ;;
+    -f* | -std=* | -W[a-z][a-z]* | -[DU]_FORTIFY_SOURCE* | -D_GLIBCXX_*) options+=("$word") ;;
+    -DMOLDAU_PRECOMPILE_*) sections+=("$word") ;;
   esac
 done
-read -r name _ < <(cksum <<<"$1 $optimization ${options[*]}")
-header=precompiled/$name.pch
-mkdir -p precompiled
-{
-  flock 9
-  [ -e "$header" ] || "${faster[@]}" "$1" $optimization "${options[@]}" -pthread -I"$root" -isystem gen \
-    -fpch-instantiate-templates -x c++-header "$root/cmake/precompiled.h" -o "$header" 2>/dev/null || exec "$@" 9>&-
-} 9>"$header.lock"
 
-# Clang refuses the header when one of its inputs has changed, by an edit or by a package upgrade. The next command
-# makes it again.
+# Clang refuses a header when one of its inputs has changed, by an edit or by a package upgrade. The next command makes
+# it again.
+made=() use=()
+is_stale() { [[ $errors =~ precompiled\ header|PCH\ file|AST\ file ]] && rm -f "${made[@]}"; }
+
+# Each section is compiled on top of those before it.
+mkdir -p precompiled
+for section in -pthread "${sections[@]}"; do
+  options+=("$section")
+  read -r name _ < <(cksum <<<"$1 $optimization ${options[*]}")
+  header=precompiled/$name.pch
+  {
+    flock 9
+    ((${#made[@]} == 0)) || [ "$header" -nt "${made[-1]}" ] || rm -f "$header"
+    [ -e "$header" ] || errors=$("${faster[@]}" "$1" $optimization "${options[@]}" "${use[@]}" -I"$root" -isystem gen \
+      -fpch-instantiate-templates -x c++-header "$root/cmake/precompiled.h" -o "$header" 2>&1) ||
+      { is_stale || true; exec "$@" 9>&-; }
+  } 9>"$header.lock"
+  made+=("$header")
+  use=(-include-pch "$header" -Xclang -fmodules-validate-system-headers)
+done
+
 status=0
-errors=$("${faster[@]}" "$@" -include-pch "$header" -Xclang -fmodules-validate-system-headers 2>&1) || status=$?
-if ((status != 0)) && [[ $errors =~ precompiled\ header|PCH\ file|AST\ file ]]; then
-  rm -f "$header"
-  exec "$@"
-fi
+errors=$("${faster[@]}" "$@" "${use[@]}" 2>&1) || status=$?
+if ((status != 0)) && is_stale; then exec "$@"; fi
 [ -z "$errors" ] || printf '%s\n' "$errors" >&2
 exit "$status"

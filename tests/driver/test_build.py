@@ -79,15 +79,20 @@ def test_a_changed_header_replaces_the_precompiled_one(tree):
     for folder in tree / "cmake", build / "gen":
         folder.mkdir(parents=True)
     shutil.copy(ROOT / "cmake/precompiled.sh", tree / "cmake")
-    (tree / "cmake/precompiled.h").write_text("#include <value.h>\n")
+    (tree / "cmake/precompiled.h").write_text("#include <value.h>\n#ifdef MOLDAU_PRECOMPILE_MORE\nint more();\n#endif\n")
     (build / "build.ninja").touch()
 
-    def compiles(value, expected):
+    def compiles(value, expected, *sections):
         (build / "gen/value.h").write_text(f"#pragma once\nconstexpr int kValue = {value};\n")
         os.utime(build / "gen/value.h", (1000 - value, 1000 - value))
         (build / "a.cc").write_text(f"#include <value.h>\nstatic_assert(kValue == {expected});\n")
-        command = [tree / "cmake/precompiled.sh", "clang++-19", "-pthread", "-isystem", "gen", "-c", "a.cc"]
-        return subprocess.run(command, cwd=build, capture_output=True).returncode == 0
+        command = [tree / "cmake/precompiled.sh", "clang++-19", "-pthread", "-isystem", "gen", "-MD", "-c", "a.cc"]
+        return subprocess.run([*command, *sections], cwd=build, capture_output=True).returncode == 0
 
     check(compiles(1, 1) and list(build.glob("precompiled/*.pch")), "no header was precompiled")
     equal([compiles(2, 2), compiles(2, 2), compiles(2, 1)], [True, True, False], "which sources compile")
+    more = "-DMOLDAU_PRECOMPILE_MORE"
+    equal([compiles(3, 3, more), compiles(3, 3, more), compiles(4, 4), compiles(4, 4), compiles(4, 3, more),
+           compiles(4, 4, more)], [True, True, True, True, False, True], "which sources compile with a section")
+    equal(len(list(build.glob("precompiled/*.pch"))), 2, "the number of precompiled headers")
+    check("value.h" in (build / "a.d").read_text(), "Ninja and ccache do not learn of a precompiled input")
