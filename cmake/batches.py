@@ -27,7 +27,10 @@ SECTIONS = {"MOLDAU_PRECOMPILE_TESTS": {"gtest/gtest.h", "gmock/gmock.h"},
             "MOLDAU_PRECOMPILE_CLUSTER": {"proto/records.pb.h", "proto/controller.pb.h", "common/client/client.h",
                                           "broker/partition/partition.h"},
             "MOLDAU_PRECOMPILE_BROKER": {"broker/partition/partition.h"},
-            "MOLDAU_PRECOMPILE_COORDINATORS": {"broker/coordination/group_coordinators.h"}}
+            "MOLDAU_PRECOMPILE_GROUPS": {"broker/group/group_coordinator.h"},
+            "MOLDAU_PRECOMPILE_COORDINATORS": {"broker/coordination/group_coordinators.h"},
+            "MOLDAU_PRECOMPILE_GATEWAY": {"gateway/api/router.h"},
+            "MOLDAU_PRECOMPILE_OPERATOR": {"operator/plan/cluster/cluster.h"}}
 INCLUDE = re.compile(r'^#include [<"]([^">]+)', re.M)
 # clang-format puts no comment after a namespace of one line.
 PRIVATE = re.compile(r"^namespace \{$(\n[^\n]*\n(?=\}$)|.*?(?=^\}  // namespace$))", re.S | re.M)

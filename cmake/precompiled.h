@@ -60,13 +60,26 @@
 #include "broker/partition/partition.h"
 #endif
 
+#ifdef MOLDAU_PRECOMPILE_GROUPS
+#include "broker/group/group_coordinator.h"
+#endif
+
 #ifdef MOLDAU_PRECOMPILE_COORDINATORS
 #include "broker/coordination/group_coordinators.h"
 #include "broker/coordination/share_coordinators.h"
 #include "broker/coordination/txn_coordinators.h"
 #endif
 
-#ifndef MOLDAU_PRECOMPILE_CLUSTER
+#ifdef MOLDAU_PRECOMPILE_GATEWAY
+#include "gateway/api/router.h"
+#endif
+
+#ifdef MOLDAU_PRECOMPILE_OPERATOR
+#include "operator/plan/cluster/cluster.h"
+#endif
+
+#ifndef MOLDAU_PRECOMPILED_TEMPLATES
+#define MOLDAU_PRECOMPILED_TEMPLATES
 // These functions are never called. They make the compiler instantiate common templates once.
 template <class Json>
 std::string instantiate_json(const std::string& text) {

@@ -7,7 +7,7 @@ target_link_libraries(record PRIVATE PkgConfig::record_codecs Snappy::snappy)
 moldau_test(record_test PARSES
   SOURCES batch_view_test.cc builder_test.cc compress_test.cc control_test.cc old_format_test.cc record_steps_test.cc
     record_view_test.cc scan_records_test.cc validate_test.cc
-  DEPS record)
+  DEPS record FIRST record)
 find_package(rapidcheck REQUIRED)
 target_link_libraries(record_test PRIVATE rapidcheck)
 moldau_fuzz(record_fuzz SOURCES record_fuzz.cc DEPS record)

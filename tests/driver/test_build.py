@@ -79,7 +79,7 @@ def test_a_changed_header_replaces_the_precompiled_one(tree):
     for folder in tree / "cmake", build / "gen":
         folder.mkdir(parents=True)
     shutil.copy(ROOT / "cmake/precompiled.sh", tree / "cmake")
-    (tree / "cmake/precompiled.h").write_text("#include <value.h>\n#ifdef MOLDAU_PRECOMPILE_MORE\nint more();\n#endif\n")
+    (tree / "cmake/precompiled.h").write_text("#include <value.h>\n")
     (build / "build.ninja").touch()
 
     def compiles(value, expected, *sections):
