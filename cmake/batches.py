@@ -40,6 +40,9 @@ NAMES = (
     re.compile(r"^using (\w+) =", re.M),
     re.compile(r"^(?![ }/#]|using |namespace |return |static_assert)[^\n;({=]*?\b(\w+)(?:\[\w*\])?(?: = |[{;(])", re.M),
 )
+# Libraries and the language find functions of these names by their arguments, and use a default if there is none.
+HOOKS = {"to_json", "from_json", "PrintTo", "showValue", "format_as", "hash_value", "make_error_code", "swap",
+         "iter_move", "iter_swap", "begin", "end", "rbegin", "rend", "size", "get"}
 # A private name cannot collide with comments, literals, scoped enumerators, qualified names or a last argument.
 WORD = re.compile(r"""//.*|'\\?.'|"(?:\\.|[^"\\\n])*"|enum class (\w+)[^{;]*\{[^}]*\}|(?:\b\.|::)\w+| \w+\)|(\w+)""")
 
@@ -87,7 +90,7 @@ def renamable(path: str) -> set[str]:
     if re.search(r"^#(?!include)", read(path), re.M):  # The batch could not include its headers beforehand.
         return set()
     qualified = re.findall(r"(?:\.|->|::|^\w*TEST\w*\((?:\w+, (?=\w+,))?)(\w+)", read(path), re.M)
-    return own_names(path) - words_of_headers(path) - set(qualified)
+    return own_names(path) - words_of_headers(path) - set(qualified) - HOOKS
 
 
 def sections_of(paths: list[str]) -> list[str]:

@@ -74,8 +74,9 @@ function(moldau_plan_batches)
     get_property(twin TARGET ${target} PROPERTY MOLDAU_TWIN)
     string(APPEND lines "${target};${build_folder};${twin};${sources}\n")
   endforeach()
-  # A new name in a source may need other batches.
-  file(GLOB_RECURSE sources broker/*.cc cli/*.cc common/*.cc controller/*.cc gateway/*.cc operator/*.cc tests/*.cc)
+  # A new name in a source or a header may need other batches.
+  file(GLOB_RECURSE sources broker/*.cc cli/*.cc common/*.cc controller/*.cc gateway/*.cc operator/*.cc tests/*.cc
+    broker/*.h cli/*.h common/*.h controller/*.h gateway/*.h operator/*.h tests/*.h)
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS cmake/batches.py cmake/data_path.txt ${sources})
   file(WRITE ${CMAKE_BINARY_DIR}/batches.txt "${lines}")
   execute_process(COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_SOURCE_DIR}/cmake/batches.py ${CMAKE_BINARY_DIR}

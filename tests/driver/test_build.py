@@ -59,6 +59,8 @@ def test_a_name_that_may_mean_something_else_gets_no_number(tree):
         source = tree / f"{number}.cc"
         source.write_text(f"{line}\nnamespace {{\n\nvoid split() {{}}\n\n}}  // namespace\n")
         equal(batches.renamable(str(source)), expected, f"the names beside '{line}'")
+    (tree / "hook.cc").write_text("namespace {\n\nvoid to_json(Json& to, State from) {}\n\n}  // namespace\n")
+    equal(batches.renamable(str(tree / "hook.cc")), set(), "the names of a library's hooks")
 
 
 def test_the_estimate_weighs_what_is_left(tree):
