@@ -29,6 +29,14 @@ done
 made=() use=()
 is_stale() { [[ $errors =~ precompiled\ header|PCH\ file|AST\ file ]] && rm -f "${made[@]}"; }
 
+# Clang compares times in whole seconds, so it could miss an edit of a file that changed while it was being read.
+precompile() {
+  local began=$EPOCHSECONDS
+  errors=$("${faster[@]}" "$1" $optimization "${options[@]}" "${use[@]}" -I"$root" -isystem gen \
+    -fpch-instantiate-templates -x c++-header "$root/cmake/precompiled.h" -o "$header" 2>&1) &&
+    [ -z "$(find "$root" -name build -prune -o -name '*.h' -newermt "@$began" ! -newermt now -print -quit)" ]
+}
+
 # Each section is compiled on top of those before it.
 mkdir -p precompiled
 for section in -pthread "${sections[@]}"; do
@@ -38,9 +46,7 @@ for section in -pthread "${sections[@]}"; do
   {
     flock 9
     ((${#made[@]} == 0)) || [ "$header" -nt "${made[-1]}" ] || rm -f "$header"
-    [ -e "$header" ] || errors=$("${faster[@]}" "$1" $optimization "${options[@]}" "${use[@]}" -I"$root" -isystem gen \
-      -fpch-instantiate-templates -x c++-header "$root/cmake/precompiled.h" -o "$header" 2>&1) ||
-      { is_stale || true; exec "$@" 9>&-; }
+    [ -e "$header" ] || precompile "$1" || { is_stale || true; rm -f "$header"; exec "$@" 9>&-; }
   } 9>"$header.lock"
   made+=("$header")
   use=(-include-pch "$header" -Xclang -fmodules-validate-system-headers)

@@ -82,6 +82,7 @@ def test_a_changed_header_replaces_the_precompiled_one(tree):
         folder.mkdir(parents=True)
     shutil.copy(ROOT / "cmake/precompiled.sh", tree / "cmake")
     (tree / "cmake/precompiled.h").write_text("#include <value.h>\n")
+    os.utime(tree / "cmake/precompiled.h", (1000, 1000))
     (build / "build.ninja").touch()
 
     def compiles(value, expected, *sections):
@@ -98,3 +99,11 @@ def test_a_changed_header_replaces_the_precompiled_one(tree):
            compiles(4, 4, more)], [True, True, True, True, False, True], "which sources compile with a section")
     equal(len(list(build.glob("precompiled/*.pch"))), 2, "the number of precompiled headers")
     check("value.h" in (build / "a.d").read_text(), "Ninja and ccache do not learn of a precompiled input")
+
+    shutil.rmtree(build / "precompiled")
+    editing = tree / "editing-clang++"
+    editing.write_text(f'#!/bin/sh\nclang++-19 "$@" && touch {tree}/edited.h\n')
+    editing.chmod(0o755)
+    subprocess.run([tree / "cmake/precompiled.sh", editing, "-pthread", "-isystem", "gen", "-c", "a.cc"], cwd=build,
+                   check=True)
+    equal(list(build.glob("precompiled/*.pch")), [], "the headers that were precompiled during an edit")
