@@ -59,7 +59,7 @@ function(moldau_plan_batches)
   if(CMAKE_CXX_FLAGS MATCHES "-O2")
     set(cold_options "-Oz -g0")
     # Optimizing assertions takes longer than running them.
-    set(test_options "-O0 -g0 -U_FORTIFY_SOURCE -fno-stack-protector")
+    set(test_options "-O0 -g0 -U_FORTIFY_SOURCE")
   elseif(CMAKE_CXX_FLAGS MATCHES "-O1")
     set(cold_options -O0)
     set(test_options -O0)
