@@ -37,7 +37,7 @@ precompile() {
     [ -z "$(find "$root" -name build -prune -o -name '*.h' -newermt "@$began" ! -newermt now -print -quit)" ]
 }
 
-# Each section is compiled on top of those before it.
+# Each section is compiled on top of those before it. The common part has no macro, so -pthread takes its place.
 mkdir -p precompiled
 for section in -pthread "${sections[@]}"; do
   options+=("$section")
