@@ -43,5 +43,5 @@ if(NOT CMAKE_CXX_FLAGS MATCHES "fsanitize=thread")  # which has an operator new 
   moldau_test(wire_allocation_test PARSES SOURCES allocation_test.cc DEPS wire_codecs wire_oracle)
 endif()
 moldau_test(wire_test PARSES
-  SOURCES captured_frames_test.cc frame_test.cc golden_test.cc messages_test.cc reader_writer_test.cc
+  SOURCES captured_frames_test.cc codec_test.cc frame_test.cc golden_test.cc messages_test.cc reader_writer_test.cc
   DEPS wire wire_codecs wire_oracle)
