@@ -18,6 +18,8 @@ add_compile_options(-fPIE -pthread)
 add_link_options(-fuse-ld=lld -Wl,--as-needed)
 if(NOT CMAKE_CXX_FLAGS MATCHES "fsanitize")
   add_link_options(-Wl,--gc-sections,--icf=safe)  # for the size of the image
+elseif(CMAKE_CXX_FLAGS MATCHES "fsanitize=thread")
+  add_link_options(LINKER:--version-script=${CMAKE_CURRENT_LIST_DIR}/tsan_symbols.map)
 endif()
 include_directories(${CMAKE_SOURCE_DIR} ${CMAKE_BINARY_DIR}/gen)
 
