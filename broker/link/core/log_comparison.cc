@@ -26,10 +26,9 @@ std::string batch_text(const BatchView& batch) {
   return "The batch at " + offsets_text(batch.base_offset().value(), batch.next_offset().value());
 }
 
-const char* side_text(bool is_source) { return is_source ? "at the source" : "here"; }
-
-std::string both_text(std::int64_t at_source, std::int64_t here) {
-  return std::to_string(at_source) + " at the source and " + std::to_string(here) + " here.";
+std::string both_text(const SideNames& sides, std::int64_t at_source, std::int64_t here) {
+  return std::to_string(at_source) + " " + sides.source + " and " + std::to_string(here) + " " +
+         sides.mirror + ".";
 }
 
 // Returns the offset up to which an answer has all batches of its log.
@@ -49,23 +48,24 @@ std::optional<record::ParseError> unreadable(const FetchedBatches& fetched) {
 }
 
 // Compaction keeps these fields of a batch.
-std::optional<std::string> header_difference(const BatchView& source, const BatchView& mirror) {
+std::optional<std::string> header_difference(const BatchView& source, const BatchView& mirror,
+                                             const SideNames& sides) {
   if (source.last_offset() != mirror.last_offset())
     return " ends at offset " +
-           both_text(source.last_offset().value(), mirror.last_offset().value());
+           both_text(sides, source.last_offset().value(), mirror.last_offset().value());
   if (source.leader_epoch() != mirror.leader_epoch()) {
     return " has the leader epoch " +
-           both_text(source.leader_epoch().value(), mirror.leader_epoch().value());
+           both_text(sides, source.leader_epoch().value(), mirror.leader_epoch().value());
   }
   if (source.producer_id() != mirror.producer_id()) {
     return " has the producer ID " +
-           both_text(source.producer_id().value(), mirror.producer_id().value());
+           both_text(sides, source.producer_id().value(), mirror.producer_id().value());
   }
   if (source.producer_epoch() != mirror.producer_epoch() ||
       source.base_sequence() != mirror.base_sequence() ||
       source.is_control() != mirror.is_control() ||
       source.is_transactional() != mirror.is_transactional()) {
-    return " has another producer epoch, sequence number or type than at the source.";
+    return " has another producer epoch, sequence number or type than " + sides.source + ".";
   }
   return std::nullopt;
 }
@@ -73,8 +73,8 @@ std::optional<std::string> header_difference(const BatchView& source, const Batc
 // One call of compare_logs().
 class LogComparer {
  public:
-  LogComparer(LogComparison& state, ComparisonBudget& budget)
-      : state_(state), budget_(budget), from_(state.next) {
+  LogComparer(LogComparison& state, ComparisonBudget& budget, const SideNames& sides)
+      : state_(state), budget_(budget), sides_(sides), from_(state.next) {
     for (const auto& [key, record] : state.unexplained) {
       if (record.producer_id >= 0) in_transactions_.emplace(record.producer_id, key);
     }
@@ -143,7 +143,7 @@ class LogComparer {
 
   bool is_intact(const BatchView& batch, bool is_source) {
     if (batch.crc_ok()) return true;
-    report(batch_text(batch) + " is damaged " + side_text(is_source) +
+    report(batch_text(batch) + " is damaged " + sides_.of(is_source) +
            ": its checksum does not match its bytes.");
     forget_unexplained();
     return false;
@@ -152,7 +152,7 @@ class LogComparer {
   void compare(const BatchView& source, const BatchView& mirror) {
     if (!is_intact(source, true) || !is_intact(mirror, false)) return;
     if (base::as_text(source.bytes()) == base::as_text(mirror.bytes())) return explain_by(source);
-    if (const auto difference = header_difference(source, mirror)) {
+    if (const auto difference = header_difference(source, mirror, sides_)) {
       report(batch_text(source) + *difference);
       explain_by(source);
       explain_by(mirror);
@@ -160,7 +160,7 @@ class LogComparer {
       compare_records(source, mirror);
     } else {
       report(batch_text(source) + " has other contents: its checksum is " +
-             both_text(source.crc(), mirror.crc()));
+             both_text(sides_, source.crc(), mirror.crc()));
     }
   }
 
@@ -189,7 +189,7 @@ class LogComparer {
       forget_unexplained();
     } else if (changed) {
       report("The record at offset " + std::to_string(*changed) +
-             " has another key, value, timestamp or header than at the source.");
+             " has another key, value, timestamp or header than " + sides_.source + ".");
     }
   }
 
@@ -277,13 +277,14 @@ class LogComparer {
       }
       state_.unexplained.erase(found);
       report("The record at offset " + std::to_string(records.offset()) + " exists only " +
-             side_text(is_source) +
+             sides_.of(is_source) +
              ", and compaction does not explain that: no later record of that side has its key.");
     }
   }
 
   LogComparison& state_;
   ComparisonBudget& budget_;
+  const SideNames& sides_;
   const std::int64_t from_;
   // These are the producer IDs and key hashes of the unexplained records that have a producer ID.
   std::set<std::pair<std::int64_t, std::uint64_t>> in_transactions_;
@@ -324,18 +325,19 @@ bool LogComparison::can_use(const FetchedBatches& fetched) const {
 }
 
 ComparisonStep compare_logs(LogComparison& state, const FetchedBatches& source,
-                            const FetchedBatches& mirror, ComparisonBudget& budget) {
+                            const FetchedBatches& mirror, ComparisonBudget& budget,
+                            const SideNames& sides) {
   if (state.is_done() || budget.decompressed_bytes <= 0) return {};
   const Stage stage = state.stage;
-  LogComparer comparer(state, budget);
+  LogComparer comparer(state, budget, sides);
   std::int64_t horizon = state.is_looking_ahead() ? INT64_MAX : state.end;
   for (const bool is_source : {true, false}) {
     if (!state.needs(is_source)) continue;
     const FetchedBatches& fetched = is_source ? source : mirror;
     if (!state.can_use(fetched)) return {};
     if (const auto error = unreadable(fetched)) {
-      comparer.report("The log cannot be read " + std::string(side_text(is_source)) +
-                      " from offset " + std::to_string(state.next) +
+      comparer.report("The log cannot be read " + sides.of(is_source) + " from offset " +
+                      std::to_string(state.next) +
                       " on: " + std::string(record::to_string(*error)) + ".");
       state.stage = Stage::kDone;
       return std::move(comparer.step);

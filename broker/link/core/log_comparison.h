@@ -79,9 +79,18 @@ struct ComparisonStep {
   std::int64_t byte_count = 0;
 };
 
+// How the differences refer to the sides. `moldau cluster verify` compares two brokers.
+struct SideNames {
+  std::string source = "at the source";
+  std::string mirror = "here";
+
+  const std::string& of(bool is_source) const { return is_source ? source : mirror; }
+};
+
 // Compares as far as both answers reach. It changes nothing if it cannot use one that it needs.
 ComparisonStep compare_logs(LogComparison& state, const FetchedBatches& source,
-                            const FetchedBatches& mirror, ComparisonBudget& budget);
+                            const FetchedBatches& mirror, ComparisonBudget& budget,
+                            const SideNames& sides = {});
 
 // Returns a hash that is the same on every broker.
 std::uint64_t verification_hash(base::BytesView bytes);
