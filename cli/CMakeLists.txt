@@ -7,6 +7,7 @@ add_subdirectory(client)
 add_subdirectory(dump)
 add_subdirectory(import)
 add_subdirectory(ask)
+add_subdirectory(verify)
 
 moldau_library(cli
   SOURCES app.cc command/admin_options.cc command/completion.cc command/context.cc command/help.cc command/log.cc
@@ -31,8 +32,8 @@ moldau_library(cli
     command/security/quota_setting.cc command/security/user.cc command/topics/partition.cc
     command/topics/partition_move.cc command/topics/topic.cc command/topics/topic_delete_records.cc
     command/topics/topic_describe.cc command/topics/topic_list.cc command/topics/topic_lookup.cc
-    command/topics/topic_replication.cc
-  DEPS cli_text cli_client cli_dev cli_dev_node cli_dump cli_import meta CLI11::CLI11 fmt::fmt
+    command/topics/topic_replication.cc command/cluster/cluster_verify.cc
+  DEPS cli_text cli_client cli_dev cli_dev_node cli_dump cli_import cli_verify meta CLI11::CLI11 fmt::fmt
     nlohmann_json::nlohmann_json client_share)
 
 moldau_program(moldau SOURCES main.cc DEPS cli host_allocator FIRST ${moldau_data_path})

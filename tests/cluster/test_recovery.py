@@ -20,6 +20,7 @@ from cluster.recovery_cluster import (
     segments,
     stop,
 )
+from cluster.test_verify import rebuild_differing_replicas
 from harness.checks import check, equal
 from harness.cluster import Controller
 from harness.ports import free_port
@@ -270,6 +271,7 @@ TESTS = {
     "Replace a controller": replace_controller,
     "Replace a lost disk": replace_disk,
     "Repair a damaged replica": repair_replica,
+    "Replicas differ": rebuild_differing_replicas,
     "A batch is damaged on every replica": restore_segment,
     "A coordinator's partition does not load": truncate_damaged_offsets,
     "All replicas are damaged or lost": recover_partition,

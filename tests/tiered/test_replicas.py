@@ -39,6 +39,8 @@ def new_replica_needs_no_bucket(sites: TieredSites) -> None:
 
     minio.kill()
     events.write(100)
+    verified = commands.run("cluster", "verify", "events")
+    check("left out: 3,000 offsets" in verified and "equal in 100 offsets" in verified, verified)
     new, = (broker for broker in cluster.brokers if broker.id not in replicas)
     commands.run("partition", "move", "events", "0", "--to", str(new.id))
     until_equal("the replicas", WAIT, lambda: events.partition()["replicas"], [new.id])

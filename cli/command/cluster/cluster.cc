@@ -1,9 +1,10 @@
-// moldau cluster info|health|upgrade.
+// moldau cluster info|health|verify|upgrade.
 #include <fmt/format.h>
 
 #include "cli/command/cluster/cluster_facts.h"
 #include "cli/command/cluster/cluster_health.h"
 #include "cli/command/cluster/cluster_upgrade.h"
+#include "cli/command/cluster/cluster_verify.h"
 #include "cli/command/context.h"
 #include "cli/command/leaf.h"
 #include "cli/text/shared.h"
@@ -68,8 +69,8 @@ void show_info(const InfoOptions&, Context& context) {
 }  // namespace
 
 void add_cluster_commands(CLI::App& root, Context& context) {
-  CLI::App* cluster =
-      root.add_subcommand("cluster", "Show the cluster and its health, and finalize upgrades");
+  CLI::App* cluster = root.add_subcommand(
+      "cluster", "Show the cluster and its health, compare replicas, and finalize upgrades");
   cluster->require_subcommand(1);
   add_leaf(*cluster, context, "info", "Show the cluster ID, the brokers and partition counts",
            std::make_shared<InfoOptions>(), show_info);
@@ -81,6 +82,7 @@ void add_cluster_commands(CLI::App& root, Context& context) {
                health, show_health);
   add_admin_options(*command, context);
   add_watch_option(*command, health->watch);
+  add_verify_command(*cluster, context);
   add_upgrade_commands(*cluster, context);
 }
 
