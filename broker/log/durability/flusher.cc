@@ -127,8 +127,8 @@ void Flusher::refuse(const std::shared_ptr<Flushable>& partition) {
   partition->refused(*reason);
 }
 
-bool Flusher::is_covered(const FlushBatch& batch) const {
-  return options_.scope == nullptr || options_.scope->covers(batch.directory);
+bool Flusher::is_covered(const std::string& folder) const {
+  return options_.scope == nullptr || options_.scope->covers(folder);
 }
 
 base::Instant Flusher::now() const {
@@ -152,7 +152,7 @@ void Flusher::run_journal_round(const Partitions& partitions) {
   for (const auto& partition : partitions) {
     auto batch = partition->take_unjournaled(*this);
     // The journal is emptied after a sync of the file system.
-    if (batch && is_covered(*batch)) {
+    if (batch && is_covered(batch->directory)) {
       taken.push_back(partition);
       batches.push_back(std::move(*batch));
     } else {
@@ -189,17 +189,19 @@ void Flusher::run_round(const Partitions& partitions) {
   const auto began = now();
   sync_round(batches, results);
   count_round(partitions.size(), began);
+  std::vector<std::shared_ptr<Upkeep>> upkeeps;
   for (std::size_t i = 0; i < partitions.size(); ++i) {
     partitions[i]->flushed(batches[i], results[i]);
-    if (results[i] && batches[i].upkeep) add_upkeep(std::move(batches[i].upkeep));
+    if (results[i] && batches[i].upkeep) upkeeps.push_back(std::move(batches[i].upkeep));
   }
+  if (!upkeeps.empty()) add_upkeeps(upkeeps);
 }
 
 void Flusher::sync_round(std::vector<FlushBatch>& batches,
                          std::vector<io::IoResult<void>>& results) {
   std::size_t files = 0;
   for (const FlushBatch& batch : batches) {
-    if (is_covered(batch)) files += batch.data.size() + (batch.sync_directory ? 1 : 0);
+    if (is_covered(batch.directory)) files += batch.data.size() + (batch.sync_directory ? 1 : 0);
   }
   const auto note = [&](const io::IoResult<void>& result) {
     // A partition that was deleted meanwhile says nothing about the medium.
@@ -214,7 +216,7 @@ void Flusher::sync_round(std::vector<FlushBatch>& batches,
     note(*whole);
   }
   for (std::size_t i = 0; i < batches.size(); ++i) {
-    if (whole && is_covered(batches[i])) {
+    if (whole && is_covered(batches[i].directory)) {
       results[i] = *whole;
       continue;
     }

@@ -53,7 +53,7 @@ class Flushable {
 };
 
 struct FlusherOptions {
-  // From this many dirty files on, one sync_filesystem() replaces syncing file by file.
+  // From this many dirty files or upkeeps on, sync_filesystem() replaces syncing file by file.
   std::size_t whole_filesystem_from = 40;
   // Bounds of schedule(): moldau.durability=interval.
   base::Duration interval = std::chrono::milliseconds(100);
@@ -123,12 +123,12 @@ class Flusher {
   void run_rounds(By by);              // worker thread
   void run_round(const Partitions& partitions);
   void run_journal_round(const Partitions& partitions);
-  bool is_covered(const FlushBatch& batch) const;
+  bool is_covered(const std::string& folder) const;
   base::Instant now() const;
   void count_round(std::size_t partitions, base::Instant began);
   void sync_round(std::vector<FlushBatch>& batches, std::vector<io::IoResult<void>>& results);
   // What nobody waits for, each on a worker of its own: flusher_maintenance.cc.
-  void add_upkeep(std::shared_ptr<Upkeep> upkeep);
+  void add_upkeeps(const std::vector<std::shared_ptr<Upkeep>>& upkeeps);
   void run_upkeep();
   void maintain_journal();
   void run_write_back();

@@ -11,16 +11,22 @@ constexpr std::size_t kRangesMax = 4096;  // further ranges are left to the next
 
 }  // namespace
 
-void Flusher::add_upkeep(std::shared_ptr<Upkeep> upkeep) {
+void Flusher::add_upkeeps(const std::vector<std::shared_ptr<Upkeep>>& upkeeps) {
   {
     base::Lock lock(mutex_);
-    upkeeps_.push_back(std::move(upkeep));
+    upkeeps_.insert(upkeeps_.end(), upkeeps.begin(), upkeeps.end());
     if (!start_worker_locked(upkeep_running_)) return;
   }
   wake([this] { run_upkeep(); });
 }
 
 void Flusher::run_upkeep() {
+  const auto note = [this](std::size_t count, const io::IoResult<void>& ran) {
+    stats_.upkeeps.fetch_add(count, std::memory_order_relaxed);
+    if (ran) return;
+    stats_.failures.fetch_add(1, std::memory_order_relaxed);
+    health_.fail(ran.error());
+  };
   while (true) {
     std::vector<std::shared_ptr<Upkeep>> upkeeps;
     {
@@ -31,14 +37,15 @@ void Flusher::run_upkeep() {
       }
       upkeeps.swap(upkeeps_);
     }
+    std::vector<std::shared_ptr<Upkeep>> together;
     for (const auto& upkeep : upkeeps) {
-      if (health_.failed()) continue;
-      stats_.upkeeps.fetch_add(1, std::memory_order_relaxed);
-      if (auto ran = upkeep->run(disk_); !ran) {
-        stats_.failures.fetch_add(1, std::memory_order_relaxed);
-        health_.fail(ran.error());
+      if (upkeeps.size() >= options_.whole_filesystem_from && is_covered(upkeep->directory)) {
+        together.push_back(upkeep);
+      } else if (!health_.failed()) {
+        note(1, upkeep->run(disk_));
       }
     }
+    if (!health_.failed()) note(together.size(), Upkeep::run_together(disk_, path_, together));
   }
 }
 

@@ -1,5 +1,6 @@
 #include "broker/log/durability/upkeep.h"
 
+#include <algorithm>
 #include <cerrno>
 
 #include "broker/log/durability/sync_scope.h"
@@ -53,11 +54,14 @@ io::IoResult<void> remove_obsolete(const Upkeep& upkeep, io::Disk& disk) {
 // A full disk passes, and a partition that was deleted needs nothing any more.
 bool may_skip(const io::IoError& error) { return is_full_disk(error) || error.code == ENOENT; }
 
+std::string epochs_path(const Upkeep& upkeep) {
+  return upkeep.directory + "/leader-epoch-checkpoint";
+}
+
 io::IoResult<void> run_all(const Upkeep& upkeep, io::Disk& disk) {
   if (auto wrote = write_side_files(disk, upkeep.directory, upkeep.indexes); !wrote) return wrote;
   if (upkeep.epochs) {
-    const std::string path = upkeep.directory + "/leader-epoch-checkpoint";
-    if (auto wrote = disk.replace_file(path, *upkeep.epochs); !wrote) return wrote;
+    if (auto wrote = disk.replace_file(epochs_path(upkeep), *upkeep.epochs); !wrote) return wrote;
   }
   if (auto wrote = write_side_files(disk, upkeep.directory, upkeep.snapshots); !wrote) return wrote;
   return remove_obsolete(upkeep, disk);
@@ -68,6 +72,25 @@ io::IoResult<void> write_unsynced(io::Disk& disk, const std::vector<Upkeep::Side
     if (auto file = write(disk, side); !file) return std::unexpected(file.error());
   }
   return {};
+}
+
+// The epochs go to a temporary file, which may replace the old one once it is durable.
+io::IoResult<void> write_indexes_and_epochs(const Upkeep& upkeep, io::Disk& disk) {
+  if (upkeep.epochs) {
+    const auto file = disk.open(epochs_path(upkeep) + ".tmp", io::OpenMode::kCreateEmpty);
+    if (!file) return std::unexpected(file.error());
+    if (auto wrote = (*file)->write_at(base::as_bytes(*upkeep.epochs), 0); !wrote) return wrote;
+  }
+  return write_unsynced(disk, upkeep.indexes);
+}
+
+io::IoResult<void> rename_epochs(const Upkeep& upkeep, io::Disk& disk) {
+  if (!upkeep.epochs) return {};
+  return disk.rename(epochs_path(upkeep) + ".tmp", epochs_path(upkeep));
+}
+
+io::IoResult<void> write_snapshots(const Upkeep& upkeep, io::Disk& disk) {
+  return write_unsynced(disk, upkeep.snapshots);
 }
 
 }  // namespace
@@ -114,7 +137,7 @@ io::IoResult<void> Upkeep::run_together(io::Disk& disk, const std::string& path,
   const auto step = [&](auto work) -> io::IoResult<void> {
     std::vector<Upkeep*> left;
     for (Upkeep* upkeep : under_way) {
-      const io::IoResult<void> done = work(*upkeep);
+      const io::IoResult<void> done = work(*upkeep, disk);
       if (!done && !may_skip(done.error())) return done;
       if (!done) upkeep->state.store(State::kSkipped);
       if (done) left.push_back(upkeep);
@@ -122,17 +145,11 @@ io::IoResult<void> Upkeep::run_together(io::Disk& disk, const std::string& path,
     under_way = std::move(left);
     return under_way.empty() ? io::IoResult<void>{} : as_sync_result(disk.sync_filesystem(path));
   };
-  const auto indexes = step([&](const Upkeep& upkeep) -> io::IoResult<void> {
-    if (upkeep.epochs) {
-      const std::string file = upkeep.directory + "/leader-epoch-checkpoint";
-      if (auto wrote = disk.replace_file(file, *upkeep.epochs); !wrote) return wrote;
-    }
-    return write_unsynced(disk, upkeep.indexes);
-  });
-  if (!indexes) return skip_all(indexes.error());
-  const auto snapshots =
-      step([&](const Upkeep& upkeep) { return write_unsynced(disk, upkeep.snapshots); });
-  if (!snapshots) return skip_all(snapshots.error());
+  const auto has_epochs = [](const Upkeep* upkeep) { return upkeep->epochs.has_value(); };
+  auto written = step(write_indexes_and_epochs);
+  if (written && std::ranges::any_of(under_way, has_epochs)) written = step(rename_epochs);
+  if (written) written = step(write_snapshots);
+  if (!written) return skip_all(written.error());
   for (Upkeep* upkeep : under_way) {
     const auto removed = remove_obsolete(*upkeep, disk);
     if (!removed && !may_skip(removed.error())) return skip_all(removed.error());

@@ -59,7 +59,7 @@ struct Upkeep {
   // Blocks. Leaves `state` behind: done, or skipped when the disk is full (to be tried again) or
   // the partition was deleted. Any other failure is returned.
   io::IoResult<void> run(io::Disk& disk);
-  // The same for many logs of the directory at `path`, with two syncs of its file system in all
+  // The same for many logs of the directory at `path`, with at most three syncs of its file system
   // instead of several for each. Those syncs must cover all of them (SyncScope). Upkeeps that ran
   // or were finished meanwhile are skipped.
   static io::IoResult<void> run_together(io::Disk& disk, const std::string& path,
