@@ -181,6 +181,7 @@ class Hosting {
   Cleaner::Options cleaner_options() const;
   struct Closing;
   void close_logs(std::move_only_function<void()> done);
+  void close_each(const std::shared_ptr<Closing>& closing);
   bool close_log(Partition& partition);                                       // blocks
   bool was_recovered(LogDirectory& directory, const Closing& closing) const;  // blocks
   void mark_clean(const std::shared_ptr<Closing>& closing);

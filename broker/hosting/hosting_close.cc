@@ -1,5 +1,5 @@
-// The logs at the end of a process: closed many at a time, since each waits for the medium a few
-// times and those waits are shared; the marker of a clean end comes last.
+// Closes the logs at the end of a process. Those of one log directory share a few syncs of its file
+// system. The marker of a clean end comes last.
 #include <algorithm>
 #include <atomic>
 #include <set>
@@ -17,6 +17,36 @@ using wire::ErrorCode;
 namespace {
 
 constexpr std::size_t kClosersMax = 8;
+
+// Closes the logs that a sync of the directory's file system covers. A log that fails stays open,
+// and Hosting::close_each() reports why.
+void close_together(io::Disk& disk, LogDirectory& directory,
+                    const std::vector<std::shared_ptr<Partition>>& partitions) {
+  std::vector<std::pair<Partition*, FlushBatch>> begun;
+  std::vector<std::shared_ptr<Upkeep>> upkeeps;
+  for (const auto& partition : partitions) {
+    if (partition->directory() != &directory) continue;
+    partition->with_log([&](Log& log) {
+      if (!directory.sync_scope().covers(log.directory())) return;
+      std::optional<FlushBatch> batch = log.begin_close().value_or(std::nullopt);
+      if (!batch) return;
+      // There may be more logs than file descriptors.
+      for (FlushBatch::Data& data : batch->data) data.file = nullptr;
+      upkeeps.push_back(batch->upkeep);
+      begun.emplace_back(partition.get(), std::move(*batch));
+    });
+  }
+  if (begun.empty()) return;
+  auto written = directory.sync_scope().sync();
+  if (written) written = Upkeep::run_together(disk, directory.path(), upkeeps);
+  if (!written) {
+    directory.health().fail(written.error());
+    return;
+  }
+  for (const auto& each : begun) {
+    each.first->with_log([&](Log& log) { (void)log.finish_close(each.second); });
+  }
+}
 
 }  // namespace
 
@@ -69,6 +99,20 @@ void Hosting::close_logs(std::move_only_function<void()> done) {
   for (const auto& partition : closing->partitions) {
     partition->close(ErrorCode::kNotLeaderOrFollower);
   }
+  node_.diag.info("log", "closing the logs",
+                  {{"partitions", std::to_string(closing->partitions.size())}});
+  closing->closers = directories_.all().size();
+  for (const auto& each : directories_.all()) {
+    home_.blocking([this, closing,
+                    &directory = *each] { close_together(disk_, directory, closing->partitions); },
+                   [this, closing] {
+                     if (--closing->closers == 0) close_each(closing);
+                   });
+  }
+}
+
+// Logs that are still open need syncs of their own, so several workers share the waiting.
+void Hosting::close_each(const std::shared_ptr<Closing>& closing) {
   closing->closers = std::clamp<std::size_t>(closing->partitions.size() / 4, 1, kClosersMax);
   for (std::size_t i = 0, count = closing->closers; i < count; ++i) {
     home_.blocking(

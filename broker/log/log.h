@@ -138,8 +138,11 @@ class Log {
   Log& operator=(const Log&) = delete;
 
   // Ends a log whose process ends cleanly: writes indexes and producer snapshot, syncs all. Blocks.
-  // Nothing may be called afterwards but accessors. No flush of it is under way.
+  // Only accessors and close() may be called afterwards. No flush of it is under way.
   io::IoResult<void> close();
+  // The same in halves. Between them, the caller syncs the batch, if any, and runs its upkeep.
+  io::IoResult<std::optional<FlushBatch>> begin_close();
+  io::IoResult<void> finish_close(const FlushBatch& batch);
 
   // Appends batches that were validated (record/validate.h; sequences with producers().check()),
   // one after the other: writes base offset and leader epoch into each. One write for all of them

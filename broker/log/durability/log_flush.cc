@@ -212,39 +212,46 @@ base::Offset Log::recovery_point() {
 }
 
 io::IoResult<void> Log::close() {
-  CHECK(!closed_);
-  if (auto may = may_append(); !may) return may;
+  const auto begun = begin_close();
+  if (!begun) return std::unexpected(begun.error());
+  if (!*begun) return {};
+  const FlushBatch& batch = **begun;
+  auto written = batch.sync(services_.disk);
+  if (written) written = batch.upkeep->run(services_.disk);
+  if (!written) return std::unexpected(fail(written.error()));
+  return finish_close(batch);
+}
+
+io::IoResult<std::optional<FlushBatch>> Log::begin_close() {
+  if (closed_) return std::nullopt;
+  if (auto may = may_append(); !may) return std::unexpected(may.error());
   stop_compaction();
   if (upkeep_) upkeep_->finish();
-  // Nothing was ever written: the next process finds what this one made. The end of a node with
-  // many such partitions would else be a long row of syncs.
-  if (end_ == base::Offset(0) && segments_.size() == 1 && !active().exists && !names_dirty_) {
-    closed_ = true;
-    return {};
-  }
   collect_upkeep();
-  // As the process before left it: its files say all.
-  if (clean_end_ == end_ && truncations_ == 0 && !names_dirty_ && !upkeep_ &&
-      std::ranges::binary_search(snapshots_, end_)) {
+  const bool was_never_written =
+      end_ == base::Offset(0) && segments_.size() == 1 && !active().exists;
+  const bool is_as_found =
+      clean_end_ == end_ && truncations_ == 0 && std::ranges::binary_search(snapshots_, end_);
+  if (!names_dirty_ && (was_never_written || is_as_found)) {
     closed_ = true;
-    return {};
+    return std::nullopt;
   }
-  if (auto there = ensure_file(active()); !there) return there;
+  if (auto there = ensure_file(active()); !there) return std::unexpected(there.error());
+  upkeep_ = make_upkeep(ActiveIndexes::kClosing);
   FlushBatch batch = take_unflushed();
   if (failed_) return std::unexpected(*failed_);
-  auto synced = batch.sync(services_.disk);
-  if (!synced) return std::unexpected(fail(synced.error()));
+  batch.upkeep = upkeep_;
+  return batch;
+}
+
+io::IoResult<void> Log::finish_close(const FlushBatch& batch) {
+  CHECK(batch.upkeep->state != Upkeep::State::kPending);
   mark_flushed(batch);
-  if (upkeep_) upkeep_->finish();  // taken along just now; the one made here does it all
   collect_upkeep();
-  upkeep_ = make_upkeep(ActiveIndexes::kClosing);
-  if (auto ran = upkeep_->run(services_.disk); !ran) return std::unexpected(fail(ran.error()));
-  if (upkeep_->state.load() == Upkeep::State::kSkipped) {
-    upkeep_.reset();
+  if (batch.upkeep->state == Upkeep::State::kSkipped) {
     return io::io_failure(ENOSPC,
                           directory_ + ": the disk is full, so the indexes cannot be written");
   }
-  collect_upkeep();
   closed_ = true;
   return {};
 }
