@@ -4,6 +4,8 @@
 #include <cmath>
 #include <limits>
 
+#include "common/host/metrics/label_value.h"
+
 namespace broker::shell {
 namespace {
 
@@ -13,7 +15,8 @@ using LagSeries = std::map<host::Metrics::Labels, double>;
 
 LagSeries series_of(const GroupOffsets& group, const PartitionOffsets& high_watermarks,
                     bool by_partition) {
-  const host::Metrics::Labels whole{{"group", group.group}};
+  // A long ID is shortened before each series copies it.
+  const host::Metrics::Labels whole{{"group", host::label_value(group.group)}};
   if (!group.committed) return {{whole, kUnknownLag}};
   LagSeries series;
   for (const auto& [at, offset] : *group.committed) {

@@ -11,7 +11,7 @@
 
 #include "common/base/check.h"
 #include "common/base/mutex.h"
-#include "common/host/utf8.h"
+#include "common/host/metrics/label_value.h"
 
 namespace host {
 namespace {
@@ -34,25 +34,9 @@ struct Family {
   std::vector<std::string> aliases;
 };
 
-// The text format can escape no control character but the line feed. The others would end a line
-// for some parsers, or reach a terminal, so they are shown as \u001b.
-std::string printable(const std::string& value) {
-  const std::string valid = as_valid_utf8(value);
-  std::string out;
-  for (std::string_view rest = valid; !rest.empty(); rest.remove_prefix(utf8_sequence(rest))) {
-    constexpr std::string_view kDigits = "0123456789abcdef";
-    if (const auto code = control_at(rest); code && *code != '\n') {
-      out += {'\\', 'u', '0', '0', kDigits[*code / 16U], kDigits[*code % 16U]};
-    } else {
-      out += rest.substr(0, utf8_sequence(rest));
-    }
-  }
-  return out;
-}
-
 // Before values are added up: two texts may become the same, and a series must not be there twice.
 Metrics::Labels with_valid_text(Metrics::Labels labels) {
-  for (auto& label : labels) label.second = printable(label.second);
+  for (auto& label : labels) label.second = label_value(label.second);
   return labels;
 }
 
