@@ -283,8 +283,7 @@ void Controller::Core::maybe_checkpoint() {
   if (!is_due) return;
   const meta::ImagePtr image = state_.committed();
   if (image->offset() <= member_->raft().log().snapshot().index) return;
-  member_->checkpoint(image->offset(),
-                      [image] { return meta::to_snapshot(*image).SerializeAsString(); });
+  member_->checkpoint(image->offset(), [image] { return meta::encode_snapshot(*image); });
 }
 
 void Controller::Core::stop(std::move_only_function<void()> done) {

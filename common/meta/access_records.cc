@@ -10,6 +10,20 @@ std::optional<std::string> if_given(bool is_given, const std::string& text) {
   return is_given ? std::optional(text) : std::nullopt;
 }
 
+std::int64_t framed_size(const google::protobuf::MessageLite& record) {
+  return 8 + static_cast<std::int64_t>(record.ByteSizeLong());
+}
+std::int64_t access_footprint(const auth::Acl& acl, std::monostate) {
+  return framed_size(record_of(acl));
+}
+std::int64_t access_footprint(const std::pair<std::string, auth::Mechanism>& key,
+                              const auth::Credential& credential) {
+  return framed_size(record_of(key.first, credential));
+}
+std::int64_t access_footprint(const auth::QuotaKey& key, double value) {
+  return framed_size(record_of(key, value));
+}
+
 }  // namespace
 
 std::shared_ptr<const Access> no_access() { return std::make_shared<Access>(); }
@@ -114,10 +128,13 @@ Access& Builder::change_access() {
 
 ApplyResult<void> Builder::apply_access(const proto::Record& record) {
   Access& access = change_access();
-  const auto put = [](auto& map, bool removed, const auto& key, const auto& value) {
+  std::int64_t& footprint = next_->footprint_.access;
+  const auto put = [&](auto& map, bool removed, const auto& key, const auto& value) {
+    if (const auto* before = map.find(key)) footprint -= access_footprint(key, *before);
     if (removed) {
       map.erase(key);
     } else {
+      footprint += access_footprint(key, value);
       map.set(key, value);
     }
   };

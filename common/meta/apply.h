@@ -87,6 +87,12 @@ bool is_of_later_release(std::string_view error);
 // The image that a snapshot holds, and the snapshot of an image. Equal images give equal bytes.
 ApplyResult<ImagePtr> from_snapshot(const proto::Snapshot& snapshot);
 proto::Snapshot to_snapshot(const Image& image);
+// These do the same with a serialized proto::Snapshot, without holding all records in memory.
+ApplyResult<ImagePtr> decode_snapshot(std::string_view bytes);
+std::string encode_snapshot(const Image& image);
+// Controllers and brokers refuse a larger one. The limits of controller/cluster/capacity.h keep
+// every image below it.
+inline constexpr std::size_t kSnapshotBytesMax = std::size_t{1} << 30;
 
 base::Uuid from_proto(const proto::Uuid& id);
 void to_proto(base::Uuid id, proto::Uuid* out);

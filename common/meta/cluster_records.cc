@@ -62,6 +62,7 @@ Configs& Builder::change_configs(std::map<std::string, std::shared_ptr<Configs>>
 ApplyResult<void> Builder::apply_config(const proto::ConfigRecord& record) {
   Configs* configs = nullptr;
   Topic* topic = nullptr;
+  std::int64_t* footprint = &next_->footprint_.other_configs;
   switch (record.resource()) {
     case proto::CONFIG_RESOURCE_TOPIC: {
       const TopicPtr* found = next_->topics_.find(record.name());
@@ -69,6 +70,7 @@ ApplyResult<void> Builder::apply_config(const proto::ConfigRecord& record) {
       const base::Uuid id = (*found)->id;
       topic = change_topic(id);
       configs = &topic->configs;
+      footprint = &next_->footprint_.topic_configs;
       delta_.topics[id].configs_changed = true;
       break;
     }
@@ -78,6 +80,7 @@ ApplyResult<void> Builder::apply_config(const proto::ConfigRecord& record) {
       break;
     case proto::CONFIG_RESOURCE_GROUP:
       configs = &change_configs(group_configs_, base_->group_configs_, record.name());
+      footprint = &next_->footprint_.group_configs;
       delta_.group_configs.insert(record.name());
       break;
     case proto::CONFIG_RESOURCE_CLIENT_METRICS:
@@ -89,7 +92,10 @@ ApplyResult<void> Builder::apply_config(const proto::ConfigRecord& record) {
       return too_new("a config resource type that this release does not support");
   }
   const bool was_tiered = topic != nullptr && topic->is_tiered();
+  if (const auto before = configs->find(record.key()); before != configs->end())
+    *footprint -= config_footprint(record.name(), record.key(), before->second);
   if (record.has_value()) {
+    *footprint += config_footprint(record.name(), record.key(), record.value());
     (*configs)[record.key()] = record.value();
   } else {
     configs->erase(record.key());

@@ -29,7 +29,7 @@ bool operator==(const Image& a, const Image& b) {
   // A new member does not compile until it is compared.
   const auto& [offset, epoch, cluster, topics, by_id, collisions, brokers, broker_configs,
                group_configs, client_metrics, features, producer_id, shared_range_end, balancing,
-               partitions, relocation, access, links, bucket, deleted, later] = a;
+               partitions, relocation, access, links, bucket, deleted, later, footprint] = a;
   const auto same_entry = [](const auto& x, const auto& y) {
     return x.key == y.key && x.value == y.value;
   };
@@ -44,7 +44,7 @@ bool operator==(const Image& a, const Image& b) {
          shared_range_end == b.shared_range_end_ && *links == *b.links_ &&
          (bucket && b.bucket_ ? *bucket == *b.bucket_ : bucket == b.bucket_) &&
          std::ranges::equal(deleted, b.deleted_tiered_topics_, same_entry) &&
-         same_values(later, b.later_fields_);
+         same_values(later, b.later_fields_) && footprint == b.footprint_;
 }
 
 bool enables_tiering(const Configs& topic_configs) {

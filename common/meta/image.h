@@ -146,6 +146,21 @@ inline constexpr std::string_view kShareStateTopic = "__share_group_state";
 // Fields that this release does not know, as they came, by what they are about (later_fields.cc).
 using LaterFields = PersistentMap<std::string, std::shared_ptr<const std::string>>;
 
+// The bytes that the growing parts of an image may take in a snapshot. A partition counts as if
+// each replica named its log directory, so that elections and heartbeats change none of these.
+struct Footprint {
+  std::int64_t topics = 0;  // with their partitions
+  std::int64_t topic_configs = 0;
+  std::int64_t group_configs = 0;
+  std::int64_t other_configs = 0;  // of brokers and of subscriptions to client metrics
+  std::int64_t access = 0;         // ACLs, users and quotas
+  friend bool operator==(const Footprint&, const Footprint&) = default;
+
+  std::int64_t total() const {
+    return topics + topic_configs + group_configs + other_configs + access;
+  }
+};
+
 struct Bucket;  // bucket.h
 struct Access;  // access.h
 std::shared_ptr<const Access> no_access();
@@ -227,6 +242,7 @@ class Image {
   // The most recently deleted topics that were ever tiered, with the offsets of their deletion.
   const DeletedTopics& deleted_tiered_topics() const { return deleted_tiered_topics_; }
   const LaterFields& later_fields() const { return later_fields_; }
+  const Footprint& footprint() const { return footprint_; }
 
   // All that an image says, compared by value. What is derived from the rest counts too.
   friend bool operator==(const Image& a, const Image& b);
@@ -257,6 +273,7 @@ class Image {
   std::shared_ptr<const Bucket> bucket_;
   DeletedTopics deleted_tiered_topics_;
   LaterFields later_fields_;
+  Footprint footprint_;
 };
 using ImagePtr = std::shared_ptr<const Image>;
 

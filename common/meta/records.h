@@ -34,6 +34,16 @@ inline std::vector<base::Uuid> uuids(const auto& ids) {
   return out;
 }
 
+// These return what one item adds to the Footprint. The constants cover the record's other fields.
+inline std::int64_t topic_footprint(std::string_view name) { return 48 + std::ssize(name); }
+inline std::int64_t partition_footprint(const Partition& partition) {
+  return 48 + 32 * std::ssize(partition.replicas);
+}
+inline std::int64_t config_footprint(std::string_view name, std::string_view key,
+                                     std::string_view value) {
+  return 24 + std::ssize(name) + std::ssize(key) + std::ssize(value);
+}
+
 // These append the records that rebuild one part of the image from nothing.
 void put_cluster(const Image& image, proto::Snapshot& out);
 void put_access(const Access& access, proto::Snapshot& out);

@@ -71,6 +71,7 @@ ApplyResult<void> Builder::apply_topic(const proto::TopicRecord& record) {
   if (std::string key = collision_key(topic->name); !key.empty()) {
     next_->collisions_.set(key, topic->name);
   }
+  next_->footprint_.topics += topic_footprint(topic->name);
   delta_.topics[id] = {};
   return {};
 }
@@ -111,6 +112,7 @@ ApplyResult<void> Builder::apply_partition(const proto::PartitionRecord& record)
   for (const auto& each : record.directories()) {
     place(partition.directories, base::BrokerId(each.broker_id()), from_proto(each.directory_id()));
   }
+  next_->footprint_.topics += partition_footprint(partition);
   topic->partitions.push_back(std::move(partition));
   ++next_->partition_count_;
   delta_.topics[id].partitions.insert(record.partition());
@@ -128,7 +130,9 @@ ApplyResult<void> Builder::apply_partition_change(const proto::PartitionChangeRe
   Partition& partition = topic->partitions.change(static_cast<std::size_t>(record.partition()));
   if (record.has_isr()) partition.isr = broker_ids(record.isr().ids());
   if (record.has_replicas()) {
+    next_->footprint_.topics -= partition_footprint(partition);
     partition.replicas = broker_ids(record.replicas().ids());
+    next_->footprint_.topics += partition_footprint(partition);
     std::erase_if(partition.directories, [&](const ReplicaDirectory& each) {
       return std::ranges::find(partition.replicas, each.broker) == partition.replicas.end();
     });
@@ -188,6 +192,11 @@ ApplyResult<void> Builder::apply_remove_topic(const proto::RemoveTopicRecord& re
     delta->second.configs_changed = false;
   }
   next_->partition_count_ -= static_cast<std::int64_t>(topic->partitions.size());
+  Footprint& footprint = next_->footprint_;
+  footprint.topics -= topic_footprint(topic->name);
+  for (const Partition& each : topic->partitions) footprint.topics -= partition_footprint(each);
+  for (const auto& [key, value] : topic->configs)
+    footprint.topic_configs -= config_footprint(topic->name, key, value);
   next_->topics_.erase(topic->name);
   next_->collisions_.erase(collision_key(topic->name));
   next_->topics_by_id_.erase(id);

@@ -20,12 +20,7 @@ std::expected<meta::ImagePtr, std::string> next(const meta::ImagePtr& image,
 }  // namespace
 
 std::expected<void, std::string> State::install(const raft::Snapshot& snapshot) {
-  proto::Snapshot parsed;
-  if (!parsed.ParseFromString(*snapshot.data)) {
-    return std::unexpected("the snapshot at " + std::to_string(snapshot.index.value()) +
-                           " cannot be read");
-  }
-  auto image = meta::from_snapshot(parsed);
+  auto image = meta::decode_snapshot(*snapshot.data);
   if (!image) return std::unexpected(std::move(image.error()));
   committed_ = head_ = std::move(*image);
   return {};
