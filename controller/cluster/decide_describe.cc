@@ -9,6 +9,9 @@ namespace {
 
 using wire::ErrorCode;
 
+// A page ends with the topic that reaches this size.
+constexpr std::size_t kTopicPageBytes = 1 << 20;
+
 template <class Out>
 void tell(const Replicas& ids, Out* out) {
   for (base::BrokerId id : ids) out->Add(id.value());
@@ -44,7 +47,17 @@ Decision<proto::DescribeTopicsReply> describe_topics(const proto::DescribeTopics
                                                      const meta::Image& image) {
   Decision<proto::DescribeTopicsReply> out;
   if (request.all()) {
-    for (const auto& [name, topic] : image.topics()) tell(*topic, *out.reply.add_topics());
+    std::size_t bytes = 0;
+    for (auto at = image.topics().lower_bound(request.after()); at != image.topics().end(); ++at) {
+      if (at->key == request.after()) continue;
+      if (request.has_after() && bytes >= kTopicPageBytes) {
+        out.reply.set_has_more(true);
+        break;
+      }
+      auto& told = *out.reply.add_topics();
+      tell(*at->value, told);
+      bytes += told.ByteSizeLong();
+    }
     return out;
   }
   if (request.names_size() > kDescribedTopicsMax) {

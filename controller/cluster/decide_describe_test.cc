@@ -78,5 +78,25 @@ TEST_F(Describe, Cluster) {
   EXPECT_GT(out.features_size(), 0);
 }
 
+// Goal: pages hold each topic once, and a request without `after` still gets all topics.
+TEST_F(Describe, TopicsInPages) {
+  for (const char* name : {"a", "b", "c"}) {
+    create_on(name, {{1}});
+    set_config(name, "key", std::string(600'000, 'v'));
+  }
+  proto::DescribeTopicsRequest request;
+  request.set_all(true);
+  EXPECT_EQ(describe_topics(request, *image).reply.topics_size(), 3);
+  request.set_after("");
+  const auto first = describe_topics(request, *image).reply;
+  ASSERT_EQ(first.topics_size(), 2);
+  EXPECT_TRUE(first.has_more());
+  request.set_after(first.topics(1).name());
+  const auto second = describe_topics(request, *image).reply;
+  ASSERT_EQ(second.topics_size(), 1);
+  EXPECT_EQ(second.topics(0).name(), "c");
+  EXPECT_FALSE(second.has_more());
+}
+
 }  // namespace
 }  // namespace controller::cluster

@@ -85,10 +85,15 @@ Decision<proto::ElectLeadersReply> elect_leaders(const proto::ElectLeadersReques
     return out;
   }
   const Kind kind = request.election_type() == 0 ? Kind::kPreferred : Kind::kUnclean;
+  // With a message for each of a million partitions, the reply would be too large to send.
+  constexpr int kMessagesMax = 10'000;
+  int error_count = 0;
   const auto answer = [&](auto* topic, std::int32_t index, const Verdict<void>& verdict) {
     auto* partition = topic->add_partitions();
     partition->set_partition(index);
-    if (!verdict) set_error(partition->mutable_error(), verdict.error());
+    if (verdict) return;
+    set_error(partition->mutable_error(), verdict.error());
+    if (++error_count > kMessagesMax) partition->mutable_error()->clear_message();
   };
   if (request.all()) {
     for (const auto& [name, topic] : image.topics()) {
