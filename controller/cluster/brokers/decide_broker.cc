@@ -169,11 +169,12 @@ void replace_process(const proto::RegisterBrokerRequest& request, bool is_clean,
   }
   const bool is_old = is_old_copy(request, *image.broker(id));
   Placements placements;
+  RulesByTopic topic_rules(image, settings);
   each_partition_of(id, image, [&](const meta::Topic& topic, std::int32_t index, const auto& now) {
     PartitionChange change(topic, index);
     change.renew_leader = now.leader == id;
     const bool is_empty = directories.lost(id, now);
-    const TopicRules rules = TopicRules::of(topic.configs, image, settings);
+    const TopicRules rules = topic_rules.of(topic);
     const bool keeps_tail = rules.durable && !MUTANT("synced-tail-counts-as-lost");
     if ((!is_clean && !keeps_tail) || is_empty || is_old) change.lost_tail = id;
     change.lost_disk = is_empty || is_old;

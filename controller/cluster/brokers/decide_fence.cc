@@ -33,12 +33,13 @@ struct Report {
 void revisit(base::BrokerId broker, const Roster& roster, const meta::Image& image,
              const Settings& settings, std::vector<proto::Record>& out,
              const Report* report = nullptr) {
+  RulesByTopic topic_rules(image, settings);
   each_partition_of(
       broker, image, [&](const meta::Topic& topic, std::int32_t index, const auto& now) {
         const bool is_damaged = report && report->replicas.is_damaged(topic.id, index);
         if (report && report->damaged_only && !is_damaged) return;
         PartitionChange change(topic, index);
-        TopicRules rules = TopicRules::of(topic.configs, image, settings);
+        TopicRules rules = topic_rules.of(topic);
         if (report) change.directories = report->directories.directories_of(topic.id, index, now);
         if (is_damaged && !now.isr_lost) {
           change.lost_tail = broker;

@@ -157,8 +157,6 @@ class Examination {
     for (const auto& [id, broker] : image_.brokers()) {
       reply_.set_brokers(reply_.brokers() + 1);
       const std::string name = "Broker " + std::to_string(id.value());
-      int held = 0;
-      each_partition_of(id, image_, [&](const auto&, std::int32_t, const auto&) { ++held; });
       if (broker->fenced) {
         sick_ = true;
         tell_broker(id, proto::FINDING_KIND_BROKER_FENCED,
@@ -170,6 +168,8 @@ class Examination {
       }
       tell_directories(*broker, name);
       if (!broker->draining) continue;
+      int held = 0;
+      each_partition_of(id, image_, [&](const auto&, std::int32_t, const auto&) { ++held; });
       tell_broker(id, proto::FINDING_KIND_BROKER_DRAINING,
                   held == 0 ? name + " is drained. You can stop and unregister it."
                             : name + " is being drained, with " + count_of(held, "replica") +

@@ -125,6 +125,24 @@ class PartitionChange {
   bool keeps_lost_tail_ = false;  // nobody else is left, which amounts to an unclean election
 };
 
+// Finds the rules once for each topic of a walk over partitions.
+class RulesByTopic {
+ public:
+  RulesByTopic(const meta::Image& image, const Settings& settings)
+      : image_(image), settings_(settings) {}
+  TopicRules of(const meta::Topic& topic) {
+    if (topic_ != &topic) rules_ = TopicRules::of(topic.configs, image_, settings_);
+    topic_ = &topic;
+    return rules_;
+  }
+
+ private:
+  const meta::Image& image_;
+  const Settings& settings_;
+  const meta::Topic* topic_ = nullptr;
+  TopicRules rules_;
+};
+
 // Calls `visit(topic, index, partition)` for every partition that has the broker as a replica.
 template <class Visit>
 void each_partition_of(base::BrokerId broker, const meta::Image& image, Visit visit) {
