@@ -17,6 +17,9 @@ constexpr base::Duration kChoresAfter = std::chrono::seconds(1);
 constexpr base::Duration kRemindEvery = std::chrono::seconds(5);
 // A leader that is silent for so long is replaced; one whose process ends, sooner (Quorum/Watch).
 constexpr base::Duration kElectionTimeout = std::chrono::milliseconds(600);
+// One change can touch every partition, and a controller sends nothing while it works on it. Were
+// it deposed for that, each successor would begin the same change and be deposed too.
+constexpr base::Duration kPausePerPartition = std::chrono::microseconds(10);
 // How long a stopping leader waits for its successor.
 constexpr base::Duration kHandOverMax = std::chrono::seconds(1);
 
@@ -139,6 +142,7 @@ void Controller::Core::on_committed(const std::vector<raft::Entry>& entries) {
                      "a level is finalized: earlier releases cannot run here any more",
                      {{"finalized", std::to_string(state_.committed()->level())}});
   }
+  member_->tolerate_pauses(kPausePerPartition * state_.committed()->partition_count());
   publisher_.committed(entries);
   if (transport_) transport_->cluster(state_.committed()->cluster_id());
   state_.answer();

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/meta/apply.h"
 #include "common/meta/features.h"
 #include "common/wire/error_code.h"
 #include "controller/node/quorum_codec.h"
@@ -15,7 +16,6 @@ constexpr std::size_t kCallBytes = 4 << 20;    // of one call; a larger message 
 constexpr std::size_t kQueueBytes = 64 << 20;  // per peer; what is over is dropped
 constexpr std::size_t kQueueMessages = 10'000;
 constexpr std::size_t kChunkBytes = 1 << 20;
-constexpr std::size_t kSnapshotBytesMax = std::size_t{1} << 30;
 // A peer that is slower than this is treated as away; Raft repeats what it needs.
 constexpr base::Duration kStepTimeout = std::chrono::seconds(1);
 
@@ -115,7 +115,9 @@ void QuorumTransport::pump(raft::NodeId id) {
   }
   if (to.snapshot && !add_chunk(to, request)) to.snapshot.reset();
   to.busy = true;
-  to.client->call(proto::methods::kQuorumStep, request.SerializeAsString(), kStepTimeout,
+  // A large entry would otherwise never cross a slow network.
+  const base::Duration timeout = kStepTimeout * static_cast<std::int64_t>(1 + bytes / kCallBytes);
+  to.client->call(proto::methods::kQuorumStep, request.SerializeAsString(), timeout,
                   [weak = weak_from_this(), id](const io::IoResult<std::string>& result) {
                     if (const auto self = weak.lock()) self->done(id, result);
                   });
@@ -227,7 +229,7 @@ void QuorumTransport::take_chunk(const proto::QuorumSnapshotChunk& chunk, raft::
   const raft::Snapshot& expected = snapshot_of(incoming.message);
   if (expected.index.value() != chunk.index() || expected.term.value() != chunk.term() ||
       chunk.offset() != incoming.data.size() ||
-      incoming.data.size() + chunk.data().size() > kSnapshotBytesMax) {
+      incoming.data.size() + chunk.data().size() > meta::kSnapshotBytesMax) {
     incoming_.erase(at);  // a piece is missing: it will be sent again from the start
     return;
   }

@@ -63,6 +63,8 @@ class RaftNode : public std::enable_shared_from_this<RaftNode> {
   void change_members(raft::Membership members);
   // While leading: hands the leadership over, if there is somebody.
   void transfer();
+  // Only while running().
+  void tolerate_pauses(base::Duration pause) { raft_->tolerate_pauses(pause); }
   QuorumTransport::Probe probe() const;
   // Cuts the log behind committed `index`: `state` is called away from the executor and gives the
   // state machine's state there. Ignored while one is under way.

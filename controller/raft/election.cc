@@ -31,6 +31,7 @@ void Raft::become_follower(Term term, NodeId leader, Output& out) {
   if (role_ != Role::kFollower || leader_ != leader || term > hard_.term) out.role_changed = true;
   if (term > hard_.term) set_hard_state({term, kNobody}, out);
   if (role_ == Role::kLeader || leader != kNobody) restart_election_timer();
+  if (leader != kNobody) election_at_ += pause_;
   role_ = Role::kFollower;
   leader_ = leader;
   transferring_ = false;
@@ -114,7 +115,8 @@ void Raft::check_quorum(Output& out) {
     if (!each.voter) continue;
     if (each.id == config_.self) {
       ++present;
-    } else if (counts(each) && now_ - followers_.at(each.id).heard <= config_.election_timeout) {
+    } else if (counts(each) &&
+               now_ - followers_.at(each.id).heard <= config_.election_timeout + pause_) {
       ++present;
     }
   }

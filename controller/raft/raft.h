@@ -123,6 +123,9 @@ class Raft {
   Raft(Config config, Recovered recovered, base::Random random, base::Instant now);
 
   void step(const Input& input, base::Instant now, Output& out);
+  // A leader and its followers bear each other's silence for this much longer. Elections, also
+  // those after LeaderGone, take no longer.
+  void tolerate_pauses(base::Duration pause) { pause_ = pause; }
 
   Role role() const { return role_; }
   bool leading() const { return role_ == Role::kLeader; }
@@ -234,6 +237,7 @@ class Raft {
   Role role_ = Role::kFollower;
   NodeId leader_ = kNobody;
   Index commit_;
+  base::Duration pause_{};
   base::Instant election_at_;
   base::Instant heartbeat_at_;
   base::Instant quorum_check_at_;

@@ -259,5 +259,28 @@ TEST(Raft, IgnoresWhatIsNotForIt) {
   EXPECT_EQ(bench.raft.term(), Term(0));
 }
 
+// Goal: a follower waits out the tolerated pause, unless the leader's process has ended.
+TEST(Raft, FollowerToleratesAPause) {
+  Bench bench(config(1, 3));
+  bench.raft.tolerate_pauses(milliseconds(10'000));
+  bench.receive(2, 1, AppendRequest{Index(0), Term(0), {}, Index(0)});
+  EXPECT_GT(bench.raft.wake_at(), bench.now + milliseconds(10'000));
+  bench.step(LeaderGone{NodeId(2)});
+  EXPECT_LT(bench.raft.wake_at(), bench.now + milliseconds(1000));
+}
+
+// Goal: a leader that hears nobody steps down only after the tolerated pause.
+TEST(Raft, LeaderToleratesAPause) {
+  Bench bench(config(1, 3));
+  bench.raft.tolerate_pauses(milliseconds(10'000));
+  bench.win();
+  bench.receive(2, bench.raft.term().value(), AppendReply{true, Index(1), Index(0)});
+  for (const bool leads : {true, false}) {
+    bench.now += milliseconds(9000);
+    bench.step(Tick{});
+    EXPECT_EQ(bench.raft.leading(), leads);
+  }
+}
+
 }  // namespace
 }  // namespace controller::raft
