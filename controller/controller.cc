@@ -150,6 +150,7 @@ void Controller::Core::on_committed(const std::vector<raft::Entry>& entries) {
   if (ready() && !liveness_.leading()) {
     liveness_.lead(*state_.head());
     publish_own_settings();
+    repair_leaders();
     sizes_.clear(seams_.executor.now());
     link_reports_ = {};
     balance_at_ = seams_.executor.now() + config_.leader_balance_interval;
@@ -283,7 +284,8 @@ void Controller::Core::maybe_checkpoint() {
   if (!member_ || member_->checkpointing()) return;
   // With a new level in the snapshot, an earlier release ends before it votes or writes.
   const bool is_due = std::exchange(feature_version_rose_, false) ||
-                      member_->stats().log_bytes >= config_.snapshot_after_bytes;
+                      member_->stats().log_bytes >= std::max(config_.snapshot_after_bytes,
+                                                             member_->stats().snapshot_bytes / 4);
   if (!is_due) return;
   const meta::ImagePtr image = state_.committed();
   if (image->offset() <= member_->raft().log().snapshot().index) return;
@@ -341,6 +343,7 @@ Stats Controller::Core::stats() const {
     out.syncs += member_->stats().syncs;
     out.snapshots += member_->stats().checkpoints;
     out.log_bytes = member_->stats().log_bytes;
+    out.snapshot_bytes = member_->stats().snapshot_bytes;
   }
   return out;
 }

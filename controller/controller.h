@@ -69,8 +69,13 @@ struct Config {
   base::Duration leader_balance_interval = std::chrono::seconds(10);
   // A broker that is new to a cluster with partitions gets its share of them.
   bool balance_new_brokers = true;
-  // The log is cut behind a snapshot when it has grown by this much since the last one.
+  // The log is cut behind a snapshot when it has grown by this much since the last one, and by a
+  // quarter of that snapshot's size.
   std::uint64_t snapshot_after_bytes = 4 << 20;
+  // Brokers get a larger snapshot in pieces of this size.
+  std::size_t snapshot_piece_bytes = 1 << 20;
+  // A larger change of partitions takes several entries (cluster/partitions/large_change.h).
+  std::size_t split_after_bytes = 4 << 20;
   // The newest level that it admits to know. Lower only where a test plays an earlier release.
   std::int16_t level_max = base::kLevelMax;
   // Validates overrides; the shell fills it from common/config.
@@ -96,6 +101,7 @@ struct Stats {
   std::uint64_t syncs = 0;
   std::uint64_t snapshots = 0;
   std::uint64_t log_bytes = 0;  // on disk now, without snapshots
+  std::uint64_t snapshot_bytes = 0;
   std::uint64_t subscribers = 0;
   std::int64_t voters = 0;              // of the quorum, as far as this node knows
   std::uint64_t brokers_fenced = 0;     // by this process, because they went

@@ -286,5 +286,48 @@ TEST_F(ControllerTest, StopAnswersWhatIsPending) {
   EXPECT_TRUE(world.run_until([&] { return stopped && answered; }, seconds(1)));
 }
 
+// Goal: pieces come from one serialization although the log grows, and the last one brings the
+// entries since. A subscriber of an earlier release gets one message with the current image.
+TEST_F(ControllerTest, SendsASnapshotInPieces) {
+  start({.snapshot_piece_bytes = 500});
+  register_broker();
+  create("a", 50);
+  const meta::ImagePtr image = controller->image();
+  proto::MetadataRequest request;
+  request.set_have_offset(-1);
+  int topic_count = 0;
+  const auto subscribe = [&] {
+    std::vector<proto::MetadataMessage> messages;
+    const auto stream =
+        client->subscribe(proto::methods::kMetadata, request.SerializeAsString(),
+                          {[&](const std::string& bytes) {
+                             EXPECT_TRUE(messages.emplace_back().ParseFromString(bytes));
+                           },
+                           [](const io::IoError&) {}});
+    world.run_for(milliseconds(100));
+    create("t" + std::to_string(++topic_count));
+    world.run_for(milliseconds(100));
+    const bool lacks_pieces = messages.at(0).has_piece() && !messages[0].piece().last();
+    EXPECT_EQ(messages.size(), lacks_pieces ? 1U : 2U);
+    return messages[0];
+  };
+  request.mutable_cursor()->set_position(7);  // It is a position in another snapshot.
+  std::string bytes;
+  proto::MetadataMessage message;
+  while (!message.piece().last() && topic_count < 10) {
+    message = subscribe();
+    EXPECT_LE(message.piece().data().size(), 500U);
+    bytes += message.piece().data();
+    *request.mutable_cursor() = message.piece().start();
+    request.mutable_cursor()->set_position(bytes.size());
+  }
+  EXPECT_EQ(bytes, meta::encode_snapshot(*image));
+  EXPECT_EQ(message.entries_size(), topic_count - 1);
+
+  request.clear_cursor();
+  const std::string current = meta::encode_snapshot(*controller->image());
+  EXPECT_EQ(subscribe().snapshot().SerializeAsString(), current);
+}
+
 }  // namespace
 }  // namespace controller

@@ -12,6 +12,7 @@
 #include "controller/cluster/decide.h"
 #include "controller/cluster/health/replica_alerts.h"
 #include "controller/cluster/links/link_reports.h"
+#include "controller/cluster/partitions/large_change.h"
 #include "controller/cluster/partitions/replica_sizes.h"
 #include "controller/cluster/relocation.h"
 #include "controller/cluster/verdict.h"
@@ -31,7 +32,8 @@ class Controller::Core : public std::enable_shared_from_this<Core> {
       : seams_(seams),
         config_(std::move(config)),
         random_(seams.random.split("decide")),
-        publisher_(seams.diag),
+        publisher_(seams.executor, seams.diag, config_.snapshot_piece_bytes,
+                   [this] { serve_waiting_subscriptions(); }),
         liveness_(seams.executor, {config_.broker_session_timeout, config_.broker_suspect_timeout},
                   [this](base::BrokerId id, Liveness::End how) { fence(id, how); }) {
     settings_.default_partitions = config_.default_partitions;
@@ -79,6 +81,7 @@ class Controller::Core : public std::enable_shared_from_this<Core> {
   void on_installed(const raft::Snapshot& snapshot);
   void on_role_changed();
   void publish_own_settings();
+  void repair_leaders();
   void on_failed(const io::IoError& error);
   void broken(const std::string& why);
   void maybe_started();
@@ -95,6 +98,7 @@ class Controller::Core : public std::enable_shared_from_this<Core> {
   // Leads, and everything committed before is known.
   bool ready() const { return member_ && member_->running() && member_->raft().ready(); }
   raft::Index append(const std::vector<proto::Record>& records);
+  raft::Index append_entry(const cluster::EntryRecords& records);
 
   // The session of a broker ended.
   void fence(base::BrokerId broker, Liveness::End how);

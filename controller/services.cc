@@ -44,9 +44,21 @@ std::uint64_t unclean_elections(const std::vector<proto::Record>& records,
 
 raft::Index Controller::Core::append(const std::vector<proto::Record>& records) {
   CHECK(cluster::fit_feature_version(records, *state_.head()));
-  proto::RecordBatch batch;
-  for (const auto& each : records) *batch.add_records() = each;
   unclean_elections_ += unclean_elections(records, *state_.head());
+  raft::Index index;
+  for (const auto& entry : cluster::split_change(records, config_.split_after_bytes))
+    index = append_entry(entry);
+  for (const proto::Record& record : records) {
+    const proto::BrokerChangeRecord& change = record.broker_change();
+    if (change.shutting_down())
+      liveness_.shutting_down(base::BrokerId(change.broker_id()), index.value());
+  }
+  return index;
+}
+
+raft::Index Controller::Core::append_entry(const cluster::EntryRecords& records) {
+  proto::RecordBatch batch;
+  for (const proto::Record* each : records) *batch.add_records() = *each;
   const raft::Index index =
       member_->propose(std::make_shared<const std::string>(batch.SerializeAsString()));
   ++entries_;
@@ -229,9 +241,6 @@ cluster::Decision<proto::HeartbeatReply> Controller::Core::heartbeat(
   settings_.has_bucket[id] = request.has_bucket();
   alerts_.take(request);
   decision.reply.set_sizes_wanted(sizes_.take(request, *state_.head(), seams_.executor.now()));
-  if (request.want_shutdown() && !decision.records.empty()) {
-    liveness_.shutting_down(id, member_->raft().log().last_index().value() + 1);
-  }
   relocation_.loads.take(request);
   if (decision.records.empty()) relocation_.take(request, *state_.head(), decision.records);
   return decision;
@@ -252,6 +261,14 @@ void Controller::Core::fence(base::BrokerId broker, Liveness::End how) {
                     {"why", why},
                     {"partitions_changed", std::to_string(records.size() - 1)}});
   ++brokers_fenced_;
+  append(records);
+}
+
+void Controller::Core::repair_leaders() {
+  const auto records = cluster::repair_leaders(*state_.head(), settings_);
+  if (records.empty()) return;
+  seams_.diag.info("controller", "leaders were elected after an interrupted change",
+                   {{"partitions", std::to_string(records.size())}});
   append(records);
 }
 
@@ -294,10 +311,10 @@ void Controller::Core::chores() {
 void Controller::Core::subscribe(const proto::MetadataRequest& request,
                                  std::shared_ptr<io::RpcSink> sink) {
   if (stopping_) return;
-  if (ready()) {
+  if (ready() && publisher_.prepare(request, state_.committed(), member_->raft().log())) {
     const base::BrokerId id(request.broker_id());
     liveness_.stream_up(id);
-    return publisher_.subscribe(request.have_offset(), std::move(sink), *state_.committed(),
+    return publisher_.subscribe(request, std::move(sink), *state_.committed(),
                                 member_->raft().log(), [weak = weak_from_this(), id] {
                                   auto self = weak.lock();
                                   if (!self) return;

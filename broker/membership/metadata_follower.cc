@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/base/check.h"
+#include "common/base/crc32c.h"
 #include "common/base/mutant.h"
 #include "common/meta/apply.h"
 #include "proto/controller.pb.h"
@@ -45,12 +46,20 @@ void MetadataFollower::subscribe() {
   request.set_have_offset(image()->offset().value() + (MUTANT("follower-asks-too-far") ? 1 : 0));
   // Entries of another history would fit by their offsets. Only a snapshot can be compared.
   if (older_snapshots_ > 0) request.set_have_offset(-1);
-  io::RpcStreamHandler handler;
-  handler.on_message = [this, alive = alive_](std::string bytes) {
-    if (*alive) on_message(bytes);
+  request.mutable_cursor()->set_offset(download_.offset);
+  request.mutable_cursor()->set_checksum(download_.checksum);
+  request.mutable_cursor()->set_position(download_.bytes.size());
+  const auto is_current = [this, alive = alive_, number = ++stream_count_] {
+    return *alive && number == stream_count_;
   };
-  handler.on_broken = [this, alive = alive_](io::IoError error) {
-    if (*alive) retry_later(error.what);
+  // The last stream may be on the stack.
+  if (stream_) executor_.post([stream = std::move(stream_)] {});
+  io::RpcStreamHandler handler;
+  handler.on_message = [this, is_current](std::string bytes) {
+    if (is_current()) on_message(bytes);
+  };
+  handler.on_broken = [this, is_current](io::IoError error) {
+    if (is_current()) retry_later(error.what);
   };
   stream_ =
       rpc_.subscribe(proto::methods::kMetadata, request.SerializeAsString(), std::move(handler));
@@ -108,16 +117,12 @@ void MetadataFollower::on_message(const std::string& bytes) {
   proto::MetadataMessage message;
   if (!message.ParseFromString(bytes))
     return retry_later("the controller sent a malformed message");
+  if (message.has_piece()) return on_piece(message);
+  download_ = {};
   if (message.has_snapshot()) {
     auto next = meta::from_snapshot(message.snapshot());
     if (!next) return on_invalid_metadata(next.error());
-    const meta::ImagePtr before = image();
-    if ((*next)->offset() < before->offset() || (*next)->epoch() < before->epoch()) {
-      return on_older(**next);
-    }
-    older_snapshots_ = 0;
-    const meta::Delta delta = meta::difference(*before, **next);
-    advance(std::move(*next), delta);
+    if (!install(std::move(*next))) return;
   }
   for (const auto& entry : message.entries()) {
     if (!*alive_) return;
@@ -133,6 +138,48 @@ void MetadataFollower::on_message(const std::string& bytes) {
     advance(std::move(step->image), step->delta);
   }
   backoff_.reset();
+}
+
+void MetadataFollower::on_piece(const proto::MetadataMessage& message) {
+  const proto::SnapshotPiece& piece = message.piece();
+  const proto::SnapshotCursor& start = piece.start();
+  Download download = std::exchange(download_, {});
+  if (start.position() == 0) download = {start.offset(), start.checksum(), {}};
+  if (start.position() != download.bytes.size() || piece.data().empty())
+    return retry_later("a piece of the snapshot is missing");
+  if (download.bytes.size() + piece.data().size() > meta::kSnapshotBytesMax)
+    return on_invalid_metadata("the snapshot is larger than 1 GiB");
+  download.bytes += piece.data();
+  if (!piece.last()) {
+    download_ = std::move(download);
+    return subscribe();
+  }
+  if (base::crc32c(base::as_bytes(download.bytes)) != download.checksum)
+    return retry_later("the snapshot does not match its checksum");
+  auto next = meta::decode_snapshot(download.bytes);
+  if (!next) return on_invalid_metadata(next.error());
+  // Nobody may see the snapshot alone, because it can lack topics whose logs this broker has.
+  for (const auto& entry : message.entries()) {
+    const base::Offset offset(entry.offset());
+    if (offset != (*next)->offset() + 1)
+      return retry_later("entries of the metadata log are missing");
+    auto step = meta::apply_entry(*next, offset, entry.epoch(), entry.batch());
+    if (!step) return on_invalid_metadata(step.error());
+    next = std::move(step->image);
+  }
+  if (install(std::move(*next))) backoff_.reset();
+}
+
+bool MetadataFollower::install(meta::ImagePtr next) {
+  const meta::ImagePtr before = image();
+  if (next->offset() < before->offset() || next->epoch() < before->epoch()) {
+    on_older(*next);
+    return false;
+  }
+  older_snapshots_ = 0;
+  const meta::Delta delta = meta::difference(*before, *next);
+  advance(std::move(next), delta);
+  return true;
 }
 
 void MetadataFollower::advance(meta::ImagePtr next, const meta::Delta& delta) {

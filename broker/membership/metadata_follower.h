@@ -22,6 +22,10 @@
 #include "common/meta/delta.h"
 #include "common/meta/image.h"
 
+namespace proto {
+class MetadataMessage;
+}
+
 namespace broker {
 
 class MetadataFollower {
@@ -56,6 +60,9 @@ class MetadataFollower {
  private:
   void subscribe();
   void on_message(const std::string& bytes);
+  void on_piece(const proto::MetadataMessage& message);
+  // Takes a whole image in place of this broker's. Returns false if it is older.
+  bool install(meta::ImagePtr next);
   void retry_later(const std::string& why);
   void on_invalid_metadata(const std::string& why);
   void on_older(const meta::Image& theirs);
@@ -70,6 +77,14 @@ class MetadataFollower {
   OnBroken on_broken_;
   std::function<void(const std::string&)> too_old_;
   std::unique_ptr<io::RpcStream> stream_;
+  // The part of a large snapshot that has arrived. It outlasts broken streams.
+  struct Download {
+    std::int64_t offset = 0;
+    std::uint32_t checksum = 0;
+    std::string bytes;
+  };
+  Download download_;
+  std::uint64_t stream_count_ = 0;
   int older_snapshots_ = 0;  // in a row
   base::Instant older_since_{};
   base::Timer retry_;

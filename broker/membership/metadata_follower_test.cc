@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "broker/membership/controller_client.h"
+#include "common/base/crc32c.h"
 #include "common/meta/apply.h"
 #include "proto/controller.pb.h"
 #include "proto/methods.h"
@@ -25,6 +26,7 @@ class Follower : public testing::Test {
                              proto::MetadataRequest parsed;
                              EXPECT_TRUE(parsed.ParseFromString(request));
                              asked_from.push_back(parsed.have_offset());
+                             asked_position = parsed.cursor().position();
                              sink = std::move(made);
                            });
   }
@@ -67,6 +69,22 @@ class Follower : public testing::Test {
     sink->send(message.SerializeAsString());
     world.run_for(milliseconds(2));
   }
+  // Sends one of the four bytes of a snapshot at offset 10. The last comes with an entry.
+  void send_piece(std::size_t position, std::uint32_t checksum_error = 0) {
+    proto::Snapshot snapshot;
+    snapshot.set_offset(10);
+    snapshot.set_epoch(1);
+    const std::string bytes = snapshot.SerializeAsString();
+    proto::MetadataMessage message;
+    proto::SnapshotPiece& piece = *message.mutable_piece();
+    piece.mutable_start()->set_checksum(base::crc32c(base::as_bytes(bytes)) ^ checksum_error);
+    piece.mutable_start()->set_position(position);
+    piece.set_data(bytes.substr(position, 1));
+    piece.set_last(position + 1 == bytes.size());
+    if (piece.last()) message.add_entries()->set_offset(11);
+    sink->send(message.SerializeAsString());
+    world.run_for(seconds(1));
+  }
 
   sim::World world{3};
   sim::SimRpc rpc{world};
@@ -80,6 +98,7 @@ class Follower : public testing::Test {
   std::vector<std::int64_t> asked_from;
   std::vector<std::int64_t> offsets;
   std::size_t changed_topics = 0;
+  std::uint64_t asked_position = 0;
   int broken = 0;
 };
 
@@ -210,6 +229,33 @@ TEST_F(Follower, AsksAgainAfterASnapshotOfAnEarlierEpoch) {
   sink->send(message.SerializeAsString());
   world.run_for(milliseconds(2));
   EXPECT_EQ(offsets, (std::vector<std::int64_t>{10, 11}));
+}
+
+// Goal: a download resumes after a broken stream, and the snapshot is shown only together with the
+// entries that follow it.
+TEST_F(Follower, ResumesASnapshot) {
+  start();
+  send_piece(0);
+  send_piece(1);
+  sink = nullptr;
+  world.run_for(seconds(1));
+  EXPECT_EQ(asked_position, 2U);
+  send_piece(2);
+  send_piece(3);
+  send_entry(12, "");
+  EXPECT_EQ(offsets, (std::vector<std::int64_t>{11, 12}));
+  EXPECT_EQ(broken, 1);
+}
+
+// Goal: after a missing piece or a wrong checksum, the download begins again.
+TEST_F(Follower, DiscardsABadSnapshot) {
+  start();
+  send_piece(0);
+  send_piece(2);
+  EXPECT_EQ(asked_position, 0U);
+  for (std::size_t position = 0; position < 4; ++position) send_piece(position, 1);
+  EXPECT_EQ(asked_position, 0U);
+  EXPECT_TRUE(offsets.empty());
 }
 
 }  // namespace

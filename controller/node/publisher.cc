@@ -3,14 +3,28 @@
 #include <string>
 #include <utility>
 
+#include "common/base/crc32c.h"
 #include "common/meta/apply.h"
-#include "proto/controller.pb.h"
 
 namespace controller {
 namespace {
 
 // Of one message; a larger entry travels alone.
 constexpr std::size_t kMessageBytes = 1 << 20;
+// A subscriber that lacks more entries than fit into so many pieces gets a snapshot instead. The
+// entries would all wait in the stream's queue, which is bounded.
+constexpr std::size_t kBacklogPieces = 16;
+constexpr std::size_t kEntryFrameBytes = 32;
+// Brokers that take no pieces refuse a larger message.
+constexpr std::size_t kWholeImageBytesMax = 64 << 20;
+constexpr base::Duration kSnapshotKeptFor = std::chrono::minutes(1);
+
+void add_entry(const raft::Entry& from, proto::MetadataMessage& message) {
+  auto* entry = message.add_entries();
+  entry->set_offset(from.index.value());
+  entry->set_epoch(from.term.value());
+  entry->set_batch(*from.data);
+}
 
 // Calls `send` with messages that carry the entries in order.
 template <class Send>
@@ -23,47 +37,158 @@ void pack(const std::vector<raft::Entry>& entries, Send send) {
       message.Clear();
       bytes = 0;
     }
-    auto* entry = message.add_entries();
-    entry->set_offset(each.index.value());
-    entry->set_epoch(each.term.value());
-    entry->set_batch(*each.data);
-    bytes += each.data->size() + 16;
+    add_entry(each, message);
+    bytes += each.data->size() + kEntryFrameBytes;
   }
   if (message.entries_size() > 0) send(message.SerializeAsString());
 }
 
-std::string pack(const meta::Image& image) {
-  proto::MetadataMessage message;
-  *message.mutable_snapshot() = meta::to_snapshot(image);
-  return message.SerializeAsString();
+bool log_continues(raft::Index offset, const meta::Image& image, const raft::RaftLog& log) {
+  return offset >= log.snapshot().index && offset >= raft::Index(0) && offset <= image.offset();
+}
+
+std::vector<raft::Entry> entries_after(raft::Index offset, const meta::Image& image,
+                                       const raft::RaftLog& log) {
+  std::vector<raft::Entry> entries;
+  for (raft::Index index = offset + 1; index <= image.offset(); index = index + 1)
+    entries.push_back(log.at(index));
+  return entries;
 }
 
 }  // namespace
 
-void Publisher::subscribe(std::int64_t have, std::shared_ptr<io::RpcSink> sink,
+Publisher::Publisher(io::Executor& executor, base::Diag& diag, std::size_t piece_bytes,
+                     std::function<void()> prepared)
+    : executor_(executor),
+      diag_(diag),
+      piece_bytes_(piece_bytes),
+      prepared_(std::move(prepared)),
+      release_([this] {
+        snapshot_ = nullptr;
+        whole_.reset();
+      }) {}
+
+bool Publisher::is_recent(raft::Index offset, const meta::Image& image,
+                          const raft::RaftLog& log) const {
+  if (!log_continues(offset, image, log)) return false;
+  std::size_t bytes = 0;
+  for (const raft::Entry& each : entries_after(offset, image, log))
+    bytes += each.data->size() + kEntryFrameBytes;
+  return bytes <= kBacklogPieces * piece_bytes_;
+}
+
+Publisher::Start Publisher::start_of(const proto::MetadataRequest& request,
+                                     const meta::Image& image, const raft::RaftLog& log) const {
+  const raft::Index have(request.have_offset());
+  if (!request.has_cursor())
+    return log_continues(have, image, log) ? Start::kEntries : Start::kWholeImage;
+  // A subscriber that was ahead of this log has another history, even once the log has caught up.
+  if (request.cursor().position() == 0 && is_recent(have, image, log)) return Start::kEntries;
+  return std::cmp_greater(image.footprint().total(), piece_bytes_) ? Start::kPiece
+                                                                   : Start::kWholeImage;
+}
+
+bool Publisher::prepare(const proto::MetadataRequest& request, const meta::ImagePtr& image,
+                        const raft::RaftLog& log) {
+  if (start_of(request, *image, log) != Start::kPiece) return true;
+  if (snapshot_ && is_recent(snapshot_->offset, *image, log)) return true;
+  if (std::exchange(*is_serializing_, true)) return false;
+  snapshot_ = nullptr;
+  const auto made = std::make_shared<Serialized>(Serialized{.offset = image->offset()});
+  executor_.blocking(
+      [made, image] {
+        made->bytes = meta::encode_snapshot(*image);
+        made->checksum = base::crc32c(base::as_bytes(made->bytes));
+      },
+      [this, made, owner = std::weak_ptr(is_serializing_)] {
+        if (owner.expired()) return;
+        *is_serializing_ = false;
+        snapshot_ = made;
+        executor_.timers().set(release_, executor_.now() + kSnapshotKeptFor);
+        diag_.info("publisher", "a snapshot of the metadata is ready for the brokers",
+                   {{"offset", std::to_string(made->offset.value())},
+                    {"bytes", std::to_string(made->bytes.size())}});
+        prepared_();
+      });
+  return false;
+}
+
+void Publisher::subscribe(const proto::MetadataRequest& request, std::shared_ptr<io::RpcSink> sink,
                           const meta::Image& image, const raft::RaftLog& log,
                           std::function<void()> gone) {
   const std::uint64_t id = next_id_++;
   sink->on_gone = [this, id, gone = std::move(gone)] {
     const auto keep = gone;  // this call may be all that holds it
-    sinks_.erase(id);
-    if (keep) keep();
+    subscribers_.erase(id);
+    keep();
   };
-  sinks_.emplace(id, sink);  // before the first send, which may find it gone
-  const raft::Index known(have);
-  if (known > image.offset()) {
-    diag_.error(
-        "publisher", "a broker has newer metadata than this controller, which sends it a snapshot",
-        {{"theirs", std::to_string(have)}, {"ours", std::to_string(image.offset().value())}});
+  subscribers_[id].sink = sink;  // before the first send, which may find it gone
+  const raft::Index have(request.have_offset());
+  if (have > image.offset() && request.cursor().position() == 0) {
+    diag_.error("publisher",
+                "a broker has newer metadata than this controller, which sends it a snapshot",
+                {{"theirs", std::to_string(have.value())},
+                 {"ours", std::to_string(image.offset().value())}});
   }
-  if (known < log.snapshot().index || known < raft::Index(0) || known > image.offset()) {
-    sink->send(pack(image));
-  } else {
-    std::vector<raft::Entry> missing;
-    for (raft::Index index = known + 1; index <= image.offset(); index = index + 1) {
-      missing.push_back(log.at(index));
+  switch (start_of(request, image, log)) {
+    case Start::kEntries:
+      return pack(entries_after(have, image, log),
+                  [&](std::string message) { sink->send(std::move(message)); });
+    case Start::kPiece: {
+      const proto::MetadataMessage message = piece_at(request.cursor(), image, log);
+      subscribers_[id].gets_entries = message.piece().last();
+      return sink->send(message.SerializeAsString());
     }
-    pack(missing, [&](std::string message) { sink->send(std::move(message)); });
+    case Start::kWholeImage:
+      if (whole(image).size() <= kWholeImageBytesMax) return sink->send(whole(image));
+      diag_.error("publisher",
+                  "a broker of an earlier release cannot load more than 64 MiB of metadata; "
+                  "upgrade it, or delete topics or configs",
+                  {{"broker", std::to_string(request.broker_id())}});
+      return std::exchange(sink->on_gone, nullptr)();
+  }
+}
+
+proto::MetadataMessage Publisher::piece_at(const proto::SnapshotCursor& cursor,
+                                           const meta::Image& image, const raft::RaftLog& log) {
+  executor_.timers().set(release_, executor_.now() + kSnapshotKeptFor);
+  const Serialized& snapshot = *snapshot_;
+  const bool resumes = cursor.offset() == snapshot.offset.value() &&
+                       cursor.checksum() == snapshot.checksum &&
+                       cursor.position() < snapshot.bytes.size();
+  const std::size_t position = resumes ? cursor.position() : 0;
+  proto::MetadataMessage message;
+  proto::SnapshotPiece& piece = *message.mutable_piece();
+  piece.mutable_start()->set_offset(snapshot.offset.value());
+  piece.mutable_start()->set_checksum(snapshot.checksum);
+  piece.mutable_start()->set_position(position);
+  piece.set_data(snapshot.bytes.substr(position, piece_bytes_));
+  piece.set_last(position + piece.data().size() == snapshot.bytes.size());
+  if (!piece.last()) return message;
+  for (const raft::Entry& each : entries_after(snapshot.offset, image, log))
+    add_entry(each, message);
+  return message;
+}
+
+// An image that was too large is serialized again only once it has shrunk.
+const std::string& Publisher::whole(const meta::Image& image) {
+  executor_.timers().set(release_, executor_.now() + kSnapshotKeptFor);
+  const std::int64_t footprint = image.footprint().total();
+  const bool stays_too_large =
+      whole_ && whole_->message.size() > kWholeImageBytesMax && footprint >= whole_->footprint;
+  if (!stays_too_large && (!whole_ || whole_->offset != image.offset())) {
+    proto::MetadataMessage message;
+    *message.mutable_snapshot() = meta::to_snapshot(image);
+    whole_ = Whole{image.offset(), footprint, message.SerializeAsString()};
+  }
+  return whole_->message;
+}
+
+void Publisher::broadcast(const std::string& message) {
+  // A send may find its subscriber gone.
+  const auto subscribers = subscribers_;
+  for (const auto& [id, each] : subscribers) {
+    if (each.gets_entries) each.sink->send(message);
   }
 }
 
@@ -71,26 +196,24 @@ void Publisher::committed(std::vector<raft::Entry> entries) {
   std::erase_if(entries, [&](const raft::Entry& each) { return each.index <= published_; });
   if (entries.empty()) return;
   published_ = entries.back().index;
-  if (sinks_.empty()) return;
-  pack(entries, [&](const std::string& message) {
-    // A send may find its subscriber gone.
-    const auto sinks = sinks_;
-    for (const auto& [id, sink] : sinks) sink->send(message);
-  });
+  if (subscribers_.empty()) return;
+  pack(entries, [this](const std::string& message) { broadcast(message); });
 }
 
+// An image that is too large breaks the streams, and their subscribers then ask for pieces.
 void Publisher::jumped(const meta::Image& image) {
   if (image.offset() <= published_) return;
   published_ = image.offset();
-  if (sinks_.empty()) return;
-  const std::string message = pack(image);
-  const auto sinks = sinks_;
-  for (const auto& [id, sink] : sinks) sink->send(message);
+  if (!subscribers_.empty()) broadcast(whole(image));
 }
 
 void Publisher::close() {
-  for (auto& [id, sink] : sinks_) sink->on_gone = nullptr;
-  sinks_.clear();
+  for (auto& [id, each] : subscribers_) each.sink->on_gone = nullptr;
+  subscribers_.clear();
+  is_serializing_ = std::make_shared<bool>(false);  // This disowns the work that is under way.
+  snapshot_ = nullptr;
+  whole_.reset();
+  release_.cancel();
 }
 
 }  // namespace controller

@@ -53,7 +53,10 @@ void RaftNode::opened(RaftStore::Opened opened) {
               {"snapshot", std::to_string(recovered.snapshot.index.value())},
               {"entries", std::to_string(recovered.entries.size())},
               {"bytes_cut", std::to_string(opened.bytes_cut)}});
-  if (recovered.snapshot.data) events_.installed(recovered.snapshot);
+  if (recovered.snapshot.data) {
+    stats_.snapshot_bytes = recovered.snapshot.data->size();
+    events_.installed(recovered.snapshot);
+  }
   // Alone, nobody will ever be sent the snapshot.
   if (!quorum_.transport) recovered.snapshot.data = nullptr;
   hard_state_ = recovered.hard_state;
@@ -239,6 +242,7 @@ void RaftNode::wrote(const std::shared_ptr<Job>& job) {
   stats_.log_bytes = job->log_bytes;
   if (job->snapshot) {
     ++stats_.checkpoints;
+    stats_.snapshot_bytes = job->snapshot->data->size();
     checkpointing_ = false;
     if (job->state) {
       if (!quorum_.transport) job->snapshot->data = nullptr;

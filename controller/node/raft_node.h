@@ -38,6 +38,7 @@ class RaftNode : public std::enable_shared_from_this<RaftNode> {
     std::uint64_t syncs = 0;
     std::uint64_t checkpoints = 0;
     std::uint64_t log_bytes = 0;
+    std::uint64_t snapshot_bytes = 0;
   };
 
   // How it finds the quorum when its log names no members yet.

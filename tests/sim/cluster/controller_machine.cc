@@ -51,6 +51,10 @@ void ControllerMachine::start() {
   config.voters = voters_;
   config.level_max = level_max;
   config.snapshot_after_bytes = 8000;
+  if (world_.random("small metadata messages").chance(1, 2)) {
+    config.snapshot_piece_bytes = 500;
+    config.split_after_bytes = 100;
+  }
   config.config_rules = controller::shell::config_rules({});
   controller::Seams seams{.disk = disk,
                           .executor = *executor_,

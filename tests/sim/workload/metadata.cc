@@ -74,6 +74,7 @@ class MetadataRun {
         brokers_[i]->crash();
         admins_[i]->forget();
         brokers_[i]->start();
+        if (faults_.chance(1, 2)) interrupt_snapshot(brokers_[i]->id);
         break;
       }
       case 5:
@@ -90,6 +91,14 @@ class MetadataRun {
     if (controller_.disk.stopped()) controller_.crash(true);
     if (!controller_.up() && faults_.chance(2, 3)) restart_controller();
     world_.after(milliseconds(faults_.between(10, 700)), [this] { misbehave(); });
+  }
+
+  // Breaks the stream of a broker that has just started, at about the time when it fetches pieces.
+  void interrupt_snapshot(std::int32_t broker) {
+    world_.after(milliseconds(faults_.between(10, 100)), [this, broker] {
+      rpc_.cut("controller", "broker " + std::to_string(broker));
+      world_.after(milliseconds(faults_.between(1, 50)), [this] { rpc_.heal(); });
+    });
   }
 
   void restart_controller() {

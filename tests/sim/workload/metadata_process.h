@@ -64,6 +64,7 @@ class ControllerProcess {
     endpoint_ = rpc_.serve("controller", *executor_);
     controller::Config config;
     config.snapshot_after_bytes = 1500;
+    config.snapshot_piece_bytes = 64U << world_.random(name + " pieces").below(6);
     config.config_rules.is_list = [](auto, std::string_view key) { return key == "list"; };
     controller_ = std::make_unique<controller::Controller>(
         controller::Seams{disk, *executor_, clock_, diag_, *endpoint_, world_.random(name)},
@@ -154,7 +155,7 @@ class FollowerProcess {
     ready = false;
     incarnation_ = identity.incarnation;
     registrar->start(
-        std::move(identity), [this](const auto&) { follow(); },
+        std::move(identity), [this](const auto& registered) { follow(registered.offset); },
         [this](const broker::CallError& error) {
           world_.fail(Verdict::kIncorrect, "a broker was refused: " + error.message);
         });
@@ -179,10 +180,13 @@ class FollowerProcess {
   bool ready = false;
 
  private:
-  void follow() {
+  void follow(base::Offset registration) {
     follower->start(
         base::BrokerId(id),
-        [this](const auto& before, const auto& after, const auto& delta) {
+        [this, registration](const auto& before, const auto& after, const auto& delta) {
+          // A broker would set aside the logs of the topics that such an image lacks.
+          if (after->offset() < registration)
+            world_.fail(Verdict::kIncorrect, "a broker sees an image from before its start");
           changed(*before, *after, delta);
           const meta::Broker* self = after->broker(base::BrokerId(id));
           ready = ready || (self != nullptr && self->incarnation == incarnation_);
