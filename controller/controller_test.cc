@@ -329,5 +329,19 @@ TEST_F(ControllerTest, SendsASnapshotInPieces) {
   EXPECT_EQ(subscribe().snapshot().SerializeAsString(), current);
 }
 
+// Goal: a change beyond the capacity is refused, also as a dry run, and changes nothing.
+TEST_F(ControllerTest, RefusesWhatExceedsTheCapacity) {
+  start();
+  register_broker();
+  proto::CreateTopicsRequest request = topic("a");
+  request.mutable_topics(0)->add_configs()->set_value(std::string(5 << 20, 'v'));
+  for (const bool is_dry_run : {true, false}) {
+    request.set_validate_only(is_dry_run);
+    EXPECT_EQ(call<proto::CreateTopicsReply>(proto::methods::kCreateTopics, request).error().code(),
+              static_cast<int>(wire::ErrorCode::kPolicyViolation));
+  }
+  EXPECT_TRUE(controller->image()->topics().empty());
+}
+
 }  // namespace
 }  // namespace controller

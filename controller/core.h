@@ -97,6 +97,7 @@ class Controller::Core : public std::enable_shared_from_this<Core> {
   void refuse(const cluster::Refusal& refusal, proto::Error* error) const;
   // Leads, and everything committed before is known.
   bool ready() const { return member_ && member_->running() && member_->raft().ready(); }
+  // Returns the index of the change's last entry.
   raft::Index append(const std::vector<proto::Record>& records);
   raft::Index append_entry(const cluster::EntryRecords& records);
 
@@ -129,6 +130,9 @@ class Controller::Core : public std::enable_shared_from_this<Core> {
   void serve_waiting_subscriptions();
   template <class Request, class Reply, class Decide>
   void serve_method(proto::Method<Request, Reply> method, Decide decide);
+  template <class Request, class Decide>
+  cluster::Verdict<void> check_size(Request request, Decide& decide,
+                                    const std::vector<proto::Record>& records);
   template <class Request, class Decide>
   void answer(const std::string& bytes, Decide& decide, io::RpcReply reply);
 

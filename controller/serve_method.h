@@ -7,6 +7,7 @@
 #include <type_traits>
 #include <utility>
 
+#include "controller/cluster/capacity.h"
 #include "controller/cluster/verdict.h"
 #include "controller/core.h"
 #include "controller/node/wal_format.h"
@@ -17,6 +18,15 @@ namespace controller {
 // A larger entry would not fit into one message between controllers.
 inline constexpr std::size_t kEntryBytesMax = 32 << 20;
 static_assert(kEntryBytesMax <= wal::kEntryBytesMax);
+
+// These requests can be decided twice, because that has no effect beyond the records.
+template <class Request>
+inline constexpr bool kHasPureDryRun =
+    std::is_same_v<Request, proto::CreateTopicsRequest> ||
+    std::is_same_v<Request, proto::CreatePartitionsRequest> ||
+    std::is_same_v<Request, proto::AlterConfigsRequest> ||
+    std::is_same_v<Request, proto::IncrementalAlterConfigsRequest> ||
+    std::is_same_v<Request, proto::AlterAccessRequest>;
 
 template <class Request, class Reply, class Decide>
 void Controller::Core::serve_method(proto::Method<Request, Reply> method, Decide decide) {
@@ -35,6 +45,27 @@ void Controller::Core::serve_method(proto::Method<Request, Reply> method, Decide
 }
 
 template <class Request, class Decide>
+cluster::Verdict<void> Controller::Core::check_size(Request request, Decide& decide,
+                                                    const std::vector<proto::Record>& records) {
+  if constexpr (kHasPureDryRun<Request>) {
+    // A dry run has no records, but must get the answer that the real request would get.
+    if (request.validate_only()) {
+      request.set_validate_only(false);
+      return check_size(request, decide, decide(request).records);
+    }
+  }
+  // Of several entries, only the last can be too large.
+  if (cluster::size_of(cluster::split_change(records, config_.split_after_bytes).back()) >
+      kEntryBytesMax) {
+    return cluster::refuse(wire::ErrorCode::kPolicyViolation,
+                           "the change is too large for one entry of the metadata log");
+  }
+  // A restore brings back what a cluster has accepted before.
+  if constexpr (requires { request.restored(); }) return {};
+  return cluster::check_capacity(records, state_.head());
+}
+
+template <class Request, class Decide>
 void Controller::Core::answer(const std::string& bytes, Decide& decide, io::RpcReply reply) {
   using Decision = decltype(decide(std::declval<const Request&>()));
   using Reply = decltype(Decision::reply);
@@ -44,16 +75,10 @@ void Controller::Core::answer(const std::string& bytes, Decide& decide, io::RpcR
     return reply(refused<Reply>({wire::ErrorCode::kInvalidRequest, "the request cannot be read"}));
   }
   Decision decision = decide(request);
-  raft::Index index = member_->raft().log().last_index();
-  if (!decision.records.empty()) {
-    std::size_t size = 0;
-    for (const auto& each : decision.records) size += each.ByteSizeLong() + 8;
-    if (size > kEntryBytesMax) {
-      return reply(refused<Reply>({wire::ErrorCode::kPolicyViolation,
-                                   "the change is too large for one entry of the metadata log"}));
-    }
-    index = append(decision.records);
-  }
+  if (const auto fits = check_size(std::move(request), decide, decision.records); !fits)
+    return reply(refused<Reply>(fits.error()));
+  const raft::Index index =
+      decision.records.empty() ? member_->raft().log().last_index() : append(decision.records);
   if constexpr (requires { decision.reply.set_offset(0); }) {
     decision.reply.set_offset(decision.records.empty() ? -1 : index.value());
   }

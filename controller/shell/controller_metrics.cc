@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "common/host/http/http_admin.h"
+#include "controller/cluster/capacity.h"
 #include "controller/cluster/health/partition_health.h"
 #include "controller/cluster/links/link_metrics.h"
 #include "controller/shell/config_rules.h"
@@ -95,6 +96,9 @@ void add_quorum(SampledMetrics& add) {
             &Stats::committed);
   add.gauge("moldau_controller_log_bytes", "The size of the metadata log, without snapshots.",
             &Stats::log_bytes);
+  add.gauge("moldau_controller_snapshot_bytes",
+            "The size of the latest snapshot of the metadata, or 0 if there is none.",
+            &Stats::snapshot_bytes);
   add.gauge("moldau_controller_subscribers", "Brokers that fetch metadata from this controller.",
             &Stats::subscribers);
   add.gauge("moldau_controller_voters", "Voters in the quorum, as this controller knows it.",
@@ -137,6 +141,20 @@ void add_counts(SampledMetrics& add) {
                  by_state({{"", &ClusterCounts::topics}}));
   add.of_cluster("moldau_cluster_partitions", "Partitions of all topics.",
                  by_state({{"", &ClusterCounts::partitions}}));
+  add.of_cluster("moldau_cluster_metadata_bytes",
+                 "The size of the metadata by kind, as it counts towards the limit.",
+                 [](const Sample& sample, const Emit& emit) {
+                   for (const cluster::Capacity& each : cluster::kCapacities) {
+                     emit({{"kind", std::string(each.label)}},
+                          static_cast<double>(sample.image->footprint().*each.used));
+                   }
+                 });
+  add.of_cluster("moldau_cluster_metadata_limit_bytes",
+                 "The size beyond which each kind of metadata may not grow.",
+                 [](const Sample&, const Emit& emit) {
+                   for (const cluster::Capacity& each : cluster::kCapacities)
+                     emit({{"kind", std::string(each.label)}}, static_cast<double>(each.bytes_max));
+                 });
   add.of_cluster(
       "moldau_cluster_partitions_ailing",
       "Unhealthy partitions by state. A partition that is offline, under min.insync.replicas or "

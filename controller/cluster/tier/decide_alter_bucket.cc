@@ -13,6 +13,7 @@
 #include "common/meta/bucket.h"
 #include "controller/cluster/brokers/broker_epoch.h"
 #include "controller/cluster/brokers/producer_id_allocator.h"
+#include "controller/cluster/capacity.h"
 #include "controller/cluster/topics/topic_rules.h"
 
 namespace controller::cluster {
@@ -23,7 +24,7 @@ using wire::ErrorCode;
 using RestoredRecords = std::vector<proto::Record>;
 
 // The records of more partitions would not fit into one entry of the log.
-constexpr std::int64_t kRestoredPartitionsMax = 300'000;
+constexpr std::int64_t kRestoredPartitionsMax = kTopicPartitionsMax;
 
 std::unexpected<Refusal> unrestorable(const std::string& what) {
   return refuse(ErrorCode::kInvalidRequest, "The backup cannot be restored: " + what + ".");
