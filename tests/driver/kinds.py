@@ -98,6 +98,8 @@ KINDS = {
                     wants="@client @java"),
     "compare": Kind("random requests to Moldau and to Apache Kafka", CLIENT + " --compare --seeds 100",
                     options="--only --seed --seeds --keep", needs="@client @java"),
+    "large-metadata": Kind("a broker starts on the metadata of a million partitions",
+                           "python3 tests/cluster/large_metadata.py --binaries {bin}", computes=True),
     "recovery": Kind("every operator mistake of the chaos suite, once",
                      "python3 tests/chaos/run.py --bin {bin} --only operator --once", options="--seed --keep",
                      needs="@chaos", root=True),
