@@ -9,7 +9,7 @@ enable_testing()
 # In order of layers: a target may link only what stands above it (tests/lint/layers.txt).
 set(moldau_folders
   common/base common/wire common/record common/auth common/config proto common/meta common/io common/s3 common/host
-  common/control common/client common/text common/admin
+  common/control common/client common/text common/admin common/cli
   controller/raft controller/cluster controller/place controller/node controller controller/shell
   broker/producer broker/replica broker/group broker/txn broker/share_state broker/fetch broker/log broker/membership
   broker/access broker/telemetry broker/node broker/partition broker/hosting broker/replication broker/coordination broker/dead_letter broker/link broker/tier/backup

@@ -10,11 +10,11 @@
 #include "cli/command/dev/container.h"
 #include "cli/command/help.h"
 #include "cli/command/version.h"
-#include "cli/failure.h"
 #include "cli/text/aliases.h"
-#include "cli/text/table.h"
 #include "common/base/suggest.h"
 #include "common/base/version.h"
+#include "common/cli/failure.h"
+#include "common/cli/table.h"
 
 namespace cli {
 namespace {

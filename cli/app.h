@@ -3,7 +3,7 @@
 
 namespace cli {
 
-// Returns the exit code (cli/failure.h).
+// Returns the exit code (common/cli/failure.h).
 int run(int argc, char** argv);
 
 }  // namespace cli

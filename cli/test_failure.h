@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "cli/failure.h"
+#include "common/cli/failure.h"
 
 namespace cli {
 

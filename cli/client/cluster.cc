@@ -4,8 +4,8 @@
 
 #include "cli/client/event_loop.h"
 #include "cli/client/interrupt.h"
-#include "cli/text/table.h"
 #include "common/base/version.h"
+#include "common/cli/table.h"
 #include "common/host/entropy.h"
 #include "common/host/secret_file.h"
 

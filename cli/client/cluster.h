@@ -15,7 +15,7 @@
 #include "cli/client/client_error.h"
 #include "cli/client/deadline.h"
 #include "cli/client/security.h"
-#include "cli/failure.h"
+#include "common/cli/failure.h"
 #include "common/client/client.h"
 #include "common/io/task.h"
 

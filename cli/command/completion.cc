@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "cli/command/context.h"
-#include "cli/text/table.h"
+#include "common/cli/table.h"
 
 namespace cli {
 namespace {

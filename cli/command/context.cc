@@ -17,7 +17,7 @@
 #include "cli/command/security/profile.h"
 #include "cli/text/aliases.h"
 #include "cli/text/shared.h"
-#include "cli/text/table.h"
+#include "common/cli/table.h"
 
 namespace cli {
 namespace {

@@ -10,9 +10,9 @@
 #include <string_view>
 
 #include "cli/client/cluster.h"
-#include "cli/failure.h"
-#include "cli/text/properties.h"
 #include "common/base/time.h"
+#include "common/cli/failure.h"
+#include "common/cli/properties.h"
 
 namespace cli {
 

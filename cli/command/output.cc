@@ -6,8 +6,8 @@
 #include <cstdio>
 #include <cstring>
 
-#include "cli/failure.h"
-#include "cli/text/table.h"
+#include "common/cli/failure.h"
+#include "common/cli/table.h"
 
 namespace cli {
 

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "cli/text/table.h"
+#include "common/cli/table.h"
 
 namespace cli {
 namespace {

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "cli/client/client_error.h"
-#include "cli/failure.h"
+#include "common/cli/failure.h"
 
 namespace cli {
 

@@ -11,7 +11,7 @@
 #include "cli/dev/dev_security.h"
 #include "cli/dev/dev_texts.h"
 #include "cli/dev/local_ports.h"
-#include "cli/failure.h"
+#include "common/cli/failure.h"
 #include "common/host/entropy.h"
 
 namespace cli {

@@ -14,7 +14,7 @@
 #include "cli/dev/dev_space.h"
 #include "cli/dev/dev_texts.h"
 #include "cli/dev/local_ports.h"
-#include "cli/failure.h"
+#include "common/cli/failure.h"
 #include "common/host/console_diag.h"
 #include "common/host/crash_report.h"
 #include "common/host/descriptor_limit.h"

@@ -7,9 +7,9 @@
 #include <filesystem>
 
 #include "cli/dev/local_ca.h"
-#include "cli/failure.h"
-#include "cli/text/properties.h"
 #include "common/auth/scram.h"
+#include "common/cli/failure.h"
+#include "common/cli/properties.h"
 #include "common/config/http_tls.h"
 #include "common/host/entropy.h"
 #include "common/host/secret_file.h"

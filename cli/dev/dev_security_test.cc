@@ -4,8 +4,8 @@
 
 #include "cli/test_directory.h"
 #include "cli/test_failure.h"
-#include "cli/text/properties.h"
 #include "common/auth/jaas.h"
+#include "common/cli/properties.h"
 
 namespace cli {
 namespace {

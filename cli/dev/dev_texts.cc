@@ -11,7 +11,7 @@
 #include <fstream>
 
 #include "cli/dev/dev_config.h"
-#include "cli/text/table.h"
+#include "common/cli/table.h"
 #include "common/config/http_tls.h"
 
 namespace cli::texts {

@@ -4,8 +4,8 @@
 
 #include <filesystem>
 
-#include "cli/failure.h"
 #include "common/auth/scram.h"
+#include "common/cli/failure.h"
 #include "common/host/entropy.h"
 #include "common/host/secret_file.h"
 #include "common/host/system_clock.h"

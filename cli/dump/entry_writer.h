@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include "cli/dump/log_dump.h"
-#include "cli/text/table.h"
+#include "common/cli/table.h"
 
 namespace cli {
 

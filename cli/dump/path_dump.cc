@@ -13,8 +13,8 @@
 
 #include "cli/dump/entry_writer.h"
 #include "cli/dump/log_dump.h"
-#include "cli/failure.h"
 #include "cli/text/shared.h"
+#include "common/cli/failure.h"
 
 namespace cli {
 namespace {

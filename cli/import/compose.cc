@@ -4,8 +4,8 @@
 #include <list>
 #include <set>
 
-#include "cli/failure.h"
 #include "cli/import/compose_node.h"
+#include "common/cli/failure.h"
 #include "common/config/def.h"
 
 namespace cli {

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "cli/failure.h"
 #include "common/base/text.h"
+#include "common/cli/failure.h"
 #include "common/config/load/text_file.h"
 #include "common/config/load/variables.h"
 

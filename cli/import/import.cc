@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "cli/failure.h"
 #include "cli/import/forms.h"
+#include "common/cli/failure.h"
 #include "common/config/load/text_file.h"
 #include "common/config/load/yaml_check.h"
 #include "common/config/load/yaml_config.h"

@@ -3,8 +3,8 @@
 
 #include <algorithm>
 
-#include "cli/failure.h"
 #include "cli/import/node_settings.h"
+#include "common/cli/failure.h"
 #include "common/config/def.h"
 #include "common/config/load/text_file.h"
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <map>
 
-#include "cli/failure.h"
 #include "cli/import/strimzi.h"
+#include "common/cli/failure.h"
 
 namespace cli {
 namespace {

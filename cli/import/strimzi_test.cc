@@ -1,9 +1,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "cli/failure.h"
 #include "cli/import/resource_json.h"
 #include "cli/import/test_import.h"
+#include "common/cli/failure.h"
 #include "operator/types/cluster.h"
 
 namespace cli {

@@ -7,7 +7,7 @@
 
 #include "cli/text/json_members.h"
 #include "cli/text/shared.h"
-#include "cli/text/table.h"
+#include "common/cli/table.h"
 
 namespace cli {
 namespace {

@@ -4,7 +4,7 @@
 
 #include "cli/text/json_members.h"
 #include "cli/text/shared.h"
-#include "cli/text/table.h"
+#include "common/cli/table.h"
 #include "common/text/record_json.h"
 
 namespace cli {

@@ -5,7 +5,7 @@
 #include <optional>
 
 #include "cli/text/shared.h"
-#include "cli/text/table.h"
+#include "common/cli/table.h"
 #include "common/text/record_json.h"
 
 namespace cli {

@@ -4,8 +4,8 @@
 
 #include <algorithm>
 
-#include "cli/text/table.h"
 #include "common/base/text.h"
+#include "common/cli/table.h"
 
 namespace cli {
 

@@ -1,6 +1,6 @@
 #include "cli/text/wrap.h"
 
-#include "cli/text/table.h"
+#include "common/cli/table.h"
 
 namespace cli {
 

@@ -8,7 +8,7 @@
 #include "cli/command/leaf.h"
 #include "cli/command/progress.h"
 #include "cli/command/topics/partition_move.h"
-#include "cli/text/table.h"
+#include "common/cli/table.h"
 #include "proto/methods.h"
 
 namespace cli {

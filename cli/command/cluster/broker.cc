@@ -7,7 +7,7 @@
 #include "cli/command/cluster/cluster_facts.h"
 #include "cli/command/leaf.h"
 #include "cli/text/shared.h"
-#include "cli/text/table.h"
+#include "common/cli/table.h"
 
 namespace cli {
 namespace {

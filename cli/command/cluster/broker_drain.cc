@@ -12,8 +12,8 @@
 #include "cli/command/cluster/copying.h"
 #include "cli/command/progress.h"
 #include "cli/command/topics/partition_move.h"
-#include "cli/text/table.h"
 #include "cli/text/wrap.h"
+#include "common/cli/table.h"
 #include "proto/methods.h"
 
 namespace cli {

@@ -8,7 +8,7 @@
 #include "cli/command/context.h"
 #include "cli/command/leaf.h"
 #include "cli/text/shared.h"
-#include "cli/text/table.h"
+#include "common/cli/table.h"
 
 namespace cli {
 namespace {

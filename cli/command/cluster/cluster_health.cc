@@ -6,10 +6,10 @@
 
 #include "cli/client/admin.h"
 #include "cli/command/missing_permission.h"
-#include "cli/text/table.h"
 #include "cli/text/wrap.h"
 #include "common/admin/health.h"
 #include "common/admin/tiers.h"
+#include "common/cli/table.h"
 #include "proto/methods.h"
 
 namespace cli {

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "cli/command/leaf.h"
-#include "cli/text/table.h"
+#include "common/cli/table.h"
 #include "common/wire/msg/update_features_request.h"
 #include "common/wire/msg/update_features_response.h"
 

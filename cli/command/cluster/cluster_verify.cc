@@ -11,9 +11,9 @@
 #include "cli/command/security/quota_setting.h"
 #include "cli/command/topics/topic_lookup.h"
 #include "cli/text/shared.h"
-#include "cli/text/table.h"
 #include "cli/verify/partition_check.h"
 #include "common/base/base64.h"
+#include "common/cli/table.h"
 
 namespace cli {
 namespace {

@@ -6,7 +6,7 @@
 #include "cli/command/leaf.h"
 #include "cli/command/topics/topic_lookup.h"
 #include "cli/text/shared.h"
-#include "cli/text/table.h"
+#include "common/cli/table.h"
 
 namespace cli {
 namespace {

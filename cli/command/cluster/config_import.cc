@@ -5,7 +5,7 @@
 
 #include "cli/command/leaf.h"
 #include "cli/import/import.h"
-#include "cli/text/table.h"
+#include "common/cli/table.h"
 #include "common/host/secret_file.h"
 
 namespace cli {

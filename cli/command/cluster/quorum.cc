@@ -4,8 +4,8 @@
 #include "cli/client/admin.h"
 #include "cli/command/admin_options.h"
 #include "cli/command/leaf.h"
-#include "cli/text/table.h"
 #include "common/admin/health.h"
+#include "common/cli/table.h"
 #include "proto/methods.h"
 
 namespace cli {

@@ -10,8 +10,8 @@
 
 #include "cli/dev/local_ca.h"
 #include "cli/dev/local_ports.h"
-#include "cli/failure.h"
 #include "common/base/node_identity.h"
+#include "common/cli/failure.h"
 
 namespace cli {
 namespace {

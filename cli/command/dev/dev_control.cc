@@ -13,7 +13,7 @@
 #include "cli/dev/dev_texts.h"
 #include "cli/dev/local_ports.h"
 #include "cli/text/shared.h"
-#include "cli/text/table.h"
+#include "common/cli/table.h"
 
 namespace cli {
 namespace {

@@ -5,8 +5,8 @@
 #include <fstream>
 
 #include "cli/client/interrupt.h"
-#include "cli/text/table.h"
 #include "cli/text/tail.h"
+#include "common/cli/table.h"
 
 namespace cli {
 namespace {

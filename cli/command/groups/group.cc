@@ -10,8 +10,8 @@
 #include "cli/command/leaf.h"
 #include "cli/command/refusals.h"
 #include "cli/text/shared.h"
-#include "cli/text/table.h"
 #include "common/admin/groups.h"
+#include "common/cli/table.h"
 
 namespace cli {
 namespace {

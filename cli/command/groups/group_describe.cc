@@ -4,7 +4,7 @@
 
 #include "cli/command/groups/group_text.h"
 #include "cli/command/topics/topic_lookup.h"
-#include "cli/text/table.h"
+#include "common/cli/table.h"
 
 namespace cli {
 namespace {

@@ -8,8 +8,8 @@
 #include "cli/command/progress.h"
 #include "cli/command/topics/topic_lookup.h"
 #include "cli/text/shared.h"
-#include "cli/text/table.h"
 #include "common/admin/redrive.h"
+#include "common/cli/table.h"
 
 namespace cli {
 namespace {

@@ -5,9 +5,9 @@
 #include "cli/command/leaf.h"
 #include "cli/command/topics/topic_lookup.h"
 #include "cli/text/shared.h"
-#include "cli/text/table.h"
 #include "common/admin/groups.h"
 #include "common/admin/seek.h"
+#include "common/cli/table.h"
 
 namespace cli {
 namespace {

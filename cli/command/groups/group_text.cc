@@ -4,7 +4,7 @@
 
 #include "cli/command/progress.h"
 #include "cli/text/shared.h"
-#include "cli/text/table.h"
+#include "common/cli/table.h"
 
 namespace cli {
 namespace {

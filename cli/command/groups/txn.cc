@@ -7,7 +7,7 @@
 #include "cli/command/leaf.h"
 #include "cli/command/refusals.h"
 #include "cli/text/shared.h"
-#include "cli/text/table.h"
+#include "common/cli/table.h"
 #include "common/wire/msg/describe_transactions_request.h"
 #include "common/wire/msg/describe_transactions_response.h"
 #include "common/wire/msg/init_producer_id_request.h"

@@ -12,8 +12,8 @@
 #include "cli/command/links/link_change_text.h"
 #include "cli/command/links/link_command.h"
 #include "cli/command/links/link_settings.h"
-#include "cli/text/table.h"
 #include "common/admin/link_json.h"
+#include "common/cli/table.h"
 
 namespace cli {
 namespace {

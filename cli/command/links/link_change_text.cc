@@ -9,7 +9,7 @@
 #include "cli/command/context.h"
 #include "cli/command/links/link_layout.h"
 #include "cli/text/shared.h"
-#include "cli/text/table.h"
+#include "common/cli/table.h"
 
 namespace cli {
 

@@ -7,8 +7,8 @@
 #include "cli/command/context.h"
 #include "cli/command/progress.h"
 #include "cli/text/shared.h"
-#include "cli/text/table.h"
 #include "cli/text/wrap.h"
+#include "common/cli/table.h"
 
 namespace cli {
 namespace {

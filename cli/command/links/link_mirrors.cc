@@ -16,8 +16,8 @@
 #include "cli/command/links/link_change_text.h"
 #include "cli/command/links/link_command.h"
 #include "cli/command/links/link_waits.h"
-#include "cli/text/table.h"
 #include "common/admin/link_json.h"
+#include "common/cli/table.h"
 #include "common/meta/link_pattern.h"
 
 namespace cli {

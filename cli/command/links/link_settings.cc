@@ -8,7 +8,7 @@
 
 #include "cli/client/address.h"
 #include "cli/command/security/quota_setting.h"
-#include "cli/failure.h"
+#include "common/cli/failure.h"
 
 namespace cli {
 namespace {

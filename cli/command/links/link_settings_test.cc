@@ -4,8 +4,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "cli/failure.h"
 #include "common/admin/test_links.h"
+#include "common/cli/failure.h"
 
 namespace cli {
 namespace {

@@ -13,8 +13,8 @@
 #include "cli/command/links/link_text.h"
 #include "cli/command/links/link_waits.h"
 #include "cli/text/shared.h"
-#include "cli/text/table.h"
 #include "common/admin/link_json.h"
+#include "common/cli/table.h"
 
 namespace cli {
 namespace {

@@ -7,7 +7,7 @@
 #include "cli/client/cluster.h"
 #include "cli/client/interrupt.h"
 #include "cli/command/topics/topic_lookup.h"
-#include "cli/text/table.h"
+#include "common/cli/table.h"
 #include "common/client/share/share_consumer.h"
 
 namespace cli {

@@ -9,7 +9,7 @@
 
 #include "cli/client/cluster.h"
 #include "cli/client/interrupt.h"
-#include "cli/failure.h"
+#include "common/cli/failure.h"
 
 namespace cli {
 namespace {

@@ -6,7 +6,7 @@
 #include <cctype>
 
 #include "cli/command/output.h"
-#include "cli/text/table.h"
+#include "common/cli/table.h"
 
 namespace cli {
 namespace {

@@ -6,8 +6,8 @@
 
 #include <string>
 
-#include "cli/client/frame_pipe.h"
 #include "cli/command/context.h"
+#include "common/cli/frame_pipe.h"
 #include "common/host/descriptor.h"
 
 namespace cli {

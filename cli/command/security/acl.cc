@@ -12,7 +12,7 @@
 #include "cli/command/security/acl_checks.h"
 #include "cli/command/security/acl_options.h"
 #include "cli/command/security/acl_output.h"
-#include "cli/text/table.h"
+#include "common/cli/table.h"
 #include "common/wire/msg/create_acls_request.h"
 #include "common/wire/msg/create_acls_response.h"
 #include "common/wire/msg/delete_acls_request.h"

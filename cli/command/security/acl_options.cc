@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "cli/command/security/acl_checks.h"
-#include "cli/failure.h"
 #include "common/base/text.h"
+#include "common/cli/failure.h"
 
 namespace cli {
 namespace {

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "cli/command/security/acl_checks.h"
-#include "cli/text/table.h"
+#include "common/cli/table.h"
 
 namespace cli {
 

@@ -11,7 +11,7 @@
 #include "cli/command/context.h"
 #include "cli/command/leaf.h"
 #include "cli/text/shared.h"
-#include "cli/text/table.h"
+#include "common/cli/table.h"
 #include "common/config/load/client_properties.h"
 #include "common/config/load/text_file.h"
 #include "common/host/secret_file.h"

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "cli/client/security.h"
-#include "cli/text/properties.h"
+#include "common/cli/properties.h"
 
 namespace cli {
 

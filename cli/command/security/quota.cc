@@ -9,7 +9,7 @@
 #include "cli/command/refusals.h"
 #include "cli/command/security/quota_setting.h"
 #include "cli/text/shared.h"
-#include "cli/text/table.h"
+#include "common/cli/table.h"
 #include "common/wire/msg/alter_client_quotas_request.h"
 #include "common/wire/msg/alter_client_quotas_response.h"
 #include "common/wire/msg/describe_client_quotas_request.h"

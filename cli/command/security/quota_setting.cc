@@ -6,10 +6,10 @@
 #include <map>
 #include <vector>
 
-#include "cli/failure.h"
 #include "common/auth/quota.h"
 #include "common/base/suggest.h"
 #include "common/base/text.h"
+#include "common/cli/failure.h"
 
 namespace cli {
 

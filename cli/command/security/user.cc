@@ -6,8 +6,8 @@
 
 #include "cli/command/leaf.h"
 #include "cli/command/security/profile.h"
-#include "cli/text/table.h"
 #include "common/admin/users.h"
+#include "common/cli/table.h"
 #include "common/host/entropy.h"
 #include "common/host/secret_file.h"
 

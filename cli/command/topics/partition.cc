@@ -9,7 +9,7 @@
 #include "cli/command/leaf.h"
 #include "cli/command/topics/partition_move.h"
 #include "cli/command/topics/topic_lookup.h"
-#include "cli/text/table.h"
+#include "common/cli/table.h"
 #include "proto/methods.h"
 
 namespace cli {

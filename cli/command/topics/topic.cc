@@ -14,7 +14,7 @@
 #include "cli/command/topics/topic_lookup.h"
 #include "cli/command/topics/topic_replication.h"
 #include "cli/text/shared.h"
-#include "cli/text/table.h"
+#include "common/cli/table.h"
 #include "common/wire/msg/create_partitions_request.h"
 #include "common/wire/msg/create_partitions_response.h"
 #include "common/wire/msg/create_topics_request.h"

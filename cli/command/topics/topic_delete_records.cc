@@ -7,7 +7,7 @@
 #include "cli/client/offsets.h"
 #include "cli/command/leaf.h"
 #include "cli/command/topics/topic_lookup.h"
-#include "cli/text/table.h"
+#include "common/cli/table.h"
 #include "common/wire/msg/delete_records_request.h"
 #include "common/wire/msg/delete_records_response.h"
 

@@ -10,9 +10,9 @@
 #include "cli/command/links/link_calls.h"
 #include "cli/command/topics/topic_lookup.h"
 #include "cli/text/shared.h"
-#include "cli/text/table.h"
 #include "common/admin/partitions.h"
 #include "common/admin/tiers.h"
+#include "common/cli/table.h"
 
 namespace cli {
 namespace {

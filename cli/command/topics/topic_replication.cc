@@ -7,7 +7,7 @@
 #include "cli/command/cluster/cluster_facts.h"
 #include "cli/command/topics/partition_move.h"
 #include "cli/text/replica_plan.h"
-#include "cli/text/table.h"
+#include "common/cli/table.h"
 
 namespace cli {
 namespace {

@@ -5,8 +5,8 @@
 
 #include <algorithm>
 
-#include "cli/failure.h"
 #include "common/base/text.h"
+#include "common/cli/failure.h"
 #include "common/config/client_tls.h"
 #include "common/host/secret_file.h"
 #include "common/host/tls/certificate.h"

@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "cli/text/properties.h"
+#include "common/cli/properties.h"
 #include "common/host/http/http_client.h"
 
 namespace gateway::command {

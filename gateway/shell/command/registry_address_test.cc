@@ -5,8 +5,8 @@
 
 #include <fstream>
 
-#include "cli/failure.h"
-#include "cli/test_directory.h"
+#include "common/cli/failure.h"
+#include "common/host/test_directory.h"
 
 namespace gateway::command {
 namespace {
@@ -51,7 +51,7 @@ TEST(RegistryAddress, TakesGivenUrlsAndTheRegistrysOwnCredentials) {
 }
 
 TEST(RegistryAddress, FindsTheGatewayOfTheDevClusterThatHasTheBroker) {
-  const cli::TestDirectory directory;
+  const host::TestDirectory directory;
   std::ofstream(directory.path() + "/gateway.url")
       << "127.0.0.1:9092,127.0.0.1:9093 http://127.0.0.1:5\n";
   const auto url = [&](const char* host, const char* port) {

@@ -6,7 +6,7 @@
 #include <memory>
 #include <string>
 
-#include "cli/failure.h"
+#include "common/cli/failure.h"
 #include "common/io/http.h"
 #include "gateway/json/json.h"
 #include "gateway/shell/command/registry_address.h"

@@ -9,7 +9,7 @@
 #include <cstdio>
 #include <optional>
 
-#include "cli/client/frame_pipe.h"
+#include "common/cli/frame_pipe.h"
 #include "gateway/shell/command/subject_commands.h"
 #include "gateway/shell/command/transcoder.h"
 

@@ -1,6 +1,6 @@
 // `moldau-gateway client` does for `moldau` whatever needs the schema registry, so that `moldau`
 // links no schema library. It is no interface for users. The two exchange the frames of
-// cli/client/frame_pipe.h. A request is an operation with its arguments:
+// common/cli/frame_pipe.h. A request is an operation with its arguments:
 //
 //   connect       pairs of a name and a value: the profile, and what RegistryLink adds to it
 //   run           pairs: a command of `moldau schema`; the reply has the output, a remark and the

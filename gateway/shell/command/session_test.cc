@@ -7,7 +7,7 @@
 
 #include <map>
 
-#include "cli/client/frame_pipe.h"
+#include "common/cli/frame_pipe.h"
 #include "common/host/descriptor.h"
 
 namespace gateway::command {

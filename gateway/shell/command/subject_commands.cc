@@ -6,9 +6,9 @@
 #include <map>
 #include <set>
 
-#include "cli/text/table.h"
 #include "common/base/suggest.h"
 #include "common/base/text.h"
+#include "common/cli/table.h"
 #include "common/text/encode.h"
 #include "gateway/http/message.h"
 

@@ -1,4 +1,4 @@
-#include "cli/text/properties.h"
+#include "common/cli/properties.h"
 
 #include <fmt/format.h>
 

@@ -1,4 +1,4 @@
-#include "cli/text/table.h"
+#include "common/cli/table.h"
 
 #include <gtest/gtest.h>
 

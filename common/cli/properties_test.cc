@@ -1,5 +1,5 @@
 // Files of properties.
-#include "cli/text/properties.h"
+#include "common/cli/properties.h"
 
 #include <gtest/gtest.h>
 
