@@ -6,29 +6,11 @@
 #include <string>
 #include <string_view>
 
+#include "common/base/utf8.h"
+
 namespace host {
 
-// Returns the length of the valid UTF-8 sequence at the start of `text`, or 0 if there is none.
-// `text` must not be empty.
-inline std::size_t utf8_sequence(std::string_view text) {
-  const auto byte = [&](std::size_t i) { return static_cast<unsigned char>(text[i]); };
-  const unsigned char lead = byte(0);
-  const std::size_t size = lead < 0x80   ? 1
-                           : lead < 0xc2 ? 0
-                           : lead < 0xe0 ? 2
-                           : lead < 0xf0 ? 3
-                           : lead < 0xf5 ? 4
-                                         : 0;
-  if (size == 0 || size > text.size()) return 0;
-  for (std::size_t i = 1; i < size; ++i) {
-    if ((byte(i) & 0xc0) != 0x80) return 0;
-  }
-  if (lead == 0xe0 && byte(1) < 0xa0) return 0;  // overlong
-  if (lead == 0xed && byte(1) > 0x9f) return 0;  // a surrogate
-  if (lead == 0xf0 && byte(1) < 0x90) return 0;  // overlong
-  if (lead == 0xf4 && byte(1) > 0x8f) return 0;  // above U+10FFFF
-  return size;
-}
+using base::utf8_sequence;
 
 // Returns the code of the control character (C0, DEL or C1) at the start of `text`, which must not
 // be empty. Some terminals take U+009B for the start of an escape sequence.

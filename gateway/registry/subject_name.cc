@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <array>
 
-#include "gateway/json/json.h"
+#include "common/base/utf8.h"
 #include "gateway/registry/limits.h"
 
 namespace registry {
@@ -23,12 +23,6 @@ bool is_record_name(std::string_view name) {
   return !name.empty() && std::ranges::all_of(name, is_in_record_name) &&
          (is_capital(name.front()) || name.contains('.')) &&
          std::ranges::none_of(kFileEndings, [&](auto ending) { return name.ends_with(ending); });
-}
-
-// Printing replaces bytes that are not UTF-8, so the topic would hold another name.
-bool is_utf8(std::string_view text) {
-  const auto printed = gateway::parse_json(gateway::to_text(text));
-  return printed && printed->get_ref<const std::string&>() == text;
 }
 
 }  // namespace
@@ -68,7 +62,7 @@ Try<void> check_scope_name(std::string_view scope) {
   const std::string_view context = context_of(scope);
   if (scope.size() > kSubjectBytesMax)
     return refuse("A subject has at most " + std::to_string(kSubjectBytesMax) + " bytes.");
-  if (std::ranges::any_of(scope, is_control) || !is_utf8(scope))
+  if (std::ranges::any_of(scope, is_control) || !base::is_utf8(scope))
     return refuse("A subject must be UTF-8 without control characters.");
   if (context.size() > kContextBytesMax || !std::ranges::all_of(context, is_in_topic_name)) {
     return refuse("A context has at most " + std::to_string(kContextBytesMax) +

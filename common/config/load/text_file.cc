@@ -1,25 +1,6 @@
 #include "common/config/load/text_file.h"
 
-#include <bit>
-
 namespace config {
-
-bool is_utf8(std::string_view bytes) {
-  for (std::size_t at = 0; at < bytes.size();) {
-    const auto first = static_cast<unsigned char>(bytes[at++]);
-    const int length = std::countl_one(first);
-    if (length == 0) continue;
-    if (length == 1 || length > 4) return false;
-    char32_t point = first & (0x7FU >> length);
-    for (int i = 1; i < length; ++i) {
-      if (at == bytes.size() || (bytes[at] & 0xC0) != 0x80) return false;
-      point = point << 6 | (bytes[at++] & 0x3F);
-    }
-    constexpr char32_t kLeast[] = {0, 0, 0x80, 0x800, 0x10000};
-    if (point < kLeast[length] || point > 0x10FFFF || point >> 11 == 0x1B) return false;
-  }
-  return true;
-}
 
 void append_utf8(char32_t point, std::string& to) {
   const int more = point < 0x80 ? 0 : point < 0x800 ? 1 : point < 0x10000 ? 2 : 3;

@@ -5,10 +5,11 @@
 #include <string>
 #include <string_view>
 
+#include "common/base/utf8.h"
+
 namespace config {
 
-// Returns true if the bytes are well-formed UTF-8, without surrogates or overlong forms.
-bool is_utf8(std::string_view bytes);
+using base::is_utf8;
 void append_utf8(char32_t point, std::string& to);
 
 // Removes a byte order mark, and converts UTF-16 that has one to UTF-8. Other input is unchanged.

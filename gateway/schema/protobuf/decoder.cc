@@ -5,6 +5,7 @@
 
 #include "common/base/base64.h"
 #include "common/base/text.h"
+#include "common/base/utf8.h"
 #include "gateway/schema/json_text.h"
 #include "gateway/schema/limits.h"
 #include "gateway/schema/protobuf/well_known.h"
@@ -20,7 +21,7 @@ Entry last_of(Entries all, int number) {
 
 // Bytes that are not UTF-8 become U+FFFD.
 void append_text(std::string& out, std::string_view text) {
-  if (is_utf8(text)) return append_quoted(out, text);
+  if (base::is_utf8(text)) return append_quoted(out, text);
   out += gateway::to_text(Json(text));
 }
 
@@ -146,7 +147,7 @@ class Decoder {
       auto pair = scan(type, entry.bytes, pool_);
       if (!pair) return fail(pair.error());
       const Entry found = last_of(*pair, 1);
-      if (!is_utf8(found.bytes)) return fail("has a key that is not UTF-8");
+      if (!base::is_utf8(found.bytes)) return fail("has a key that is not UTF-8");
       const bool is_text = key.type() == Field::TYPE_STRING;
       by_key[is_text ? std::string(found.bytes) : number_text(key, found.bits)] = std::move(*pair);
     }
@@ -166,7 +167,7 @@ class Decoder {
       append_text(out_, base::to_base64(entry.bytes));
     } else if (member.type() == Field::TYPE_STRING) {
       const bool is_strict = member.file()->syntax() == pb::FileDescriptor::SYNTAX_PROTO3;
-      if (is_strict && !is_utf8(entry.bytes)) return fail("is not UTF-8");
+      if (is_strict && !base::is_utf8(entry.bytes)) return fail("is not UTF-8");
       append_text(out_, entry.bytes);
     } else if (is_null_value(member)) {
       out_ += "null";

@@ -6,6 +6,7 @@
 #include <set>
 
 #include "common/base/text.h"
+#include "common/base/utf8.h"
 #include "gateway/schema/limits.h"
 #include "gateway/schema/protobuf/builtins.h"
 #include "gateway/schema/protobuf/limits.h"
@@ -343,7 +344,7 @@ void sort_options(std::vector<std::string>& options) { sort_stably(options, opti
 std::string literal(std::string_view bytes) {
   constexpr std::string_view kSpecial = "\a\b\f\n\r\t\v\\'\"";
   constexpr std::string_view kLetters = "abfnrtv\\'\"";
-  const bool is_text = is_utf8(bytes);
+  const bool is_text = base::is_utf8(bytes);
   std::string text = "\"";
   for (const char c : bytes) {
     const auto code = static_cast<unsigned char>(c);

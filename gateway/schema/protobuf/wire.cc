@@ -195,8 +195,4 @@ void put_bytes(std::string& out, int number, std::string_view bytes) {
   out += bytes;
 }
 
-bool is_utf8(std::string_view text) {
-  return pb::internal::IsStructurallyValidUTF8(text.data(), static_cast<int>(text.size()));
-}
-
 }  // namespace schema::protobuf

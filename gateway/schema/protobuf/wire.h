@@ -45,6 +45,4 @@ void put_varint(std::string& out, std::uint64_t value);
 void put_tag(std::string& out, int number, WireType type);
 void put_bytes(std::string& out, int number, std::string_view bytes);
 
-bool is_utf8(std::string_view text);
-
 }  // namespace schema::protobuf

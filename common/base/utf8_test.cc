@@ -1,12 +1,14 @@
-#include "common/text/encode.h"
+#include "common/base/utf8.h"
 
 #include <gtest/gtest.h>
 
-namespace text {
+#include <string>
+
+namespace base {
 namespace {
 
 // Goal: exactly well-formed UTF-8 counts as text. Method: the edges of Unicode's table 3-7.
-TEST(Encode, Utf8IsCheckedAsUnicodeSays) {
+TEST(Utf8, IsCheckedAsUnicodeSays) {
   for (const char* text :
        {"", "abc", "\xC3\xA9", "\xE2\x82\xAC", "\xF0\x9F\x98\x80", "\xF4\x8F\xBF\xBF"}) {
     EXPECT_TRUE(is_utf8(text));
@@ -17,5 +19,13 @@ TEST(Encode, Utf8IsCheckedAsUnicodeSays) {
   }
 }
 
+// Goal: skipping ASCII misses nothing. Method: a valid and an invalid sequence at every place.
+TEST(Utf8, LooksAtEveryByteOfLongText) {
+  for (std::size_t at = 0; at <= 20; ++at) {
+    EXPECT_TRUE(is_utf8(std::string(20, 'a').insert(at, "\xE2\x82\xAC")));
+    EXPECT_FALSE(is_utf8(std::string(20, 'a').insert(at, "\x80")));
+  }
+}
+
 }  // namespace
-}  // namespace text
+}  // namespace base
