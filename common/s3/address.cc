@@ -3,19 +3,15 @@
 #include <algorithm>
 #include <vector>
 
+#include "common/base/percent.h"
 #include "common/base/text.h"
 #include "common/io/http_redirect.h"
 
 namespace s3 {
 namespace {
 
-bool is_unreserved_in_uri(char c) {
-  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' ||
-         c == '.' || c == '_' || c == '~';
-}
-
 bool is_plain_name(std::string_view name) {
-  return !name.empty() && std::ranges::all_of(name, is_unreserved_in_uri);
+  return !name.empty() && base::percent_encode(name) == name;
 }
 
 bool is_ip_address(std::string_view host) {
@@ -24,25 +20,14 @@ bool is_ip_address(std::string_view host) {
 
 }  // namespace
 
-std::string uri_encode(std::string_view text) {
-  constexpr std::string_view kDigits = "0123456789ABCDEF";
-  std::string encoded;
-  for (const char c : text) {
-    const auto byte = static_cast<unsigned char>(c);
-    if (is_unreserved_in_uri(c)) {
-      encoded += c;
-    } else {
-      encoded += {'%', kDigits[byte >> 4U], kDigits[byte & 15U]};
-    }
-  }
-  return encoded;
-}
-
 // The names of S3's parameters need no encoding, so the map's order is that of the encoded names.
 std::string encode_query(const Query& query) {
   std::string text;
   for (const auto& [name, value] : query)
-    text.append(text.empty() ? "" : "&").append(name).append("=").append(uri_encode(value));
+    text.append(text.empty() ? "" : "&")
+        .append(name)
+        .append("=")
+        .append(base::percent_encode(value));
   return text;
 }
 
@@ -83,7 +68,8 @@ std::expected<BucketAddress, std::string> BucketAddress::from(const BucketOption
 std::string BucketAddress::path_of(std::string_view key) const {
   if (key.empty()) return root.empty() ? "/" : root;
   std::string path = root;
-  for (const std::string_view part : base::split(key, '/')) path += "/" + uri_encode(part);
+  for (const std::string_view part : base::split(key, '/'))
+    path += "/" + base::percent_encode(part);
   return path;
 }
 

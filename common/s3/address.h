@@ -11,8 +11,6 @@ namespace s3 {
 
 using Query = std::map<std::string, std::string>;
 
-// Percent-encodes everything except letters, digits and -._~, as signatures require.
-std::string uri_encode(std::string_view text);
 // Returns the parameters encoded and sorted, without a question mark.
 std::string encode_query(const Query& query);
 // Returns Amazon's own endpoint of a service such as "s3" or "sts".

@@ -4,6 +4,7 @@
 #include <pugixml.hpp>
 
 #include "common/base/calendar.h"
+#include "common/base/percent.h"
 #include "common/base/text.h"
 
 namespace s3 {
@@ -42,20 +43,7 @@ ErrorDocument error_of(pugi::xml_node error) {
 // every character.
 std::string key_of(pugi::xml_node parent, const char* child, bool is_encoded) {
   const std::string_view text = text_of(parent, child);
-  if (!is_encoded) return std::string(text);
-  std::string key;
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    unsigned char byte = 0;
-    const char* digits = text.data() + i + 1;
-    if (text[i] == '%' && i + 2 < text.size() &&
-        std::from_chars(digits, digits + 2, byte, 16).ptr == digits + 2) {
-      key += static_cast<char>(byte);
-      i += 2;
-    } else {
-      key += text[i] == '+' ? ' ' : text[i];
-    }
-  }
-  return key;
+  return is_encoded ? base::percent_decode(text, true).text : std::string(text);
 }
 
 std::string xml_element(std::string_view name, std::string_view text) {

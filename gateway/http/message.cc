@@ -1,6 +1,6 @@
 #include "gateway/http/message.h"
 
-#include <charconv>
+#include <utility>
 
 #include "common/base/text.h"
 
@@ -15,21 +15,8 @@ std::optional<std::string_view> first_value(const Fields& fields, std::string_vi
 }
 
 std::optional<std::string> percent_decode(std::string_view text, bool is_query) {
-  std::string decoded;
-  decoded.reserve(text.size());
-  for (std::size_t at = 0; at < text.size(); ++at) {
-    if (text[at] != '%') {
-      decoded += is_query && text[at] == '+' ? ' ' : text[at];
-      continue;
-    }
-    if (text.size() - at < 3) return std::nullopt;
-    unsigned char byte = 0;
-    const char* const end = text.data() + at + 3;
-    if (std::from_chars(end - 2, end, byte, 16).ptr != end) return std::nullopt;
-    decoded += static_cast<char>(byte);
-    at += 2;
-  }
-  return decoded;
+  auto decoded = base::percent_decode(text, is_query);
+  return decoded.is_valid ? std::optional(std::move(decoded.text)) : std::nullopt;
 }
 
 }  // namespace
@@ -72,22 +59,6 @@ bool parse_target(std::string_view target, Request& request) {
     request.query.emplace_back(std::move(*name), std::move(*value));
   }
   return true;
-}
-
-std::string percent_encode(std::string_view text) {
-  constexpr std::string_view kDigits = "0123456789ABCDEF";
-  std::string encoded;
-  for (const char c : text) {
-    const char letter = base::lower_case_letter(c);
-    if ((letter >= 'a' && letter <= 'z') || (c >= '0' && c <= '9') ||
-        std::string_view("-._~").contains(c)) {
-      encoded += c;
-    } else {
-      const auto byte = static_cast<unsigned char>(c);
-      encoded += {'%', kDigits[byte >> 4U], kDigits[byte & 15U]};
-    }
-  }
-  return encoded;
 }
 
 }  // namespace http

@@ -7,6 +7,8 @@
 #include <utility>
 #include <vector>
 
+#include "common/base/percent.h"
+
 namespace http {
 
 using Fields = std::vector<std::pair<std::string, std::string>>;
@@ -40,7 +42,6 @@ struct Response {
 // no path, or if it has a broken percent escape.
 bool parse_target(std::string_view target, Request& request);
 
-// Escapes everything but letters, digits and -._~, for use in a path or a query.
-std::string percent_encode(std::string_view text);
+using base::percent_encode;
 
 }  // namespace http

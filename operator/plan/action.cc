@@ -1,5 +1,7 @@
 #include "operator/plan/action.h"
 
+#include "common/base/percent.h"
+
 namespace kube {
 namespace {
 
@@ -63,20 +65,8 @@ struct Words {
 
 }  // namespace
 
-std::string path_segment(std::string_view text) {
-  constexpr std::string_view kDigits = "0123456789ABCDEF";
-  std::string out;
-  for (const char each : text) {
-    const auto byte = static_cast<unsigned char>(each);
-    if ((each >= 'a' && each <= 'z') || (each >= 'A' && each <= 'Z') ||
-        (each >= '0' && each <= '9') || std::string_view("-_.").contains(each)) {
-      out += each;
-    } else {
-      out.append({'%', kDigits[byte >> 4U], kDigits[byte & 15U]});
-    }
-  }
-  return out;
-}
+// Java escapes a tilde, and the redactor has to find secrets in that form.
+std::string path_segment(std::string_view text) { return base::percent_encode(text, "-._"); }
 
 std::string describe(const Action& action) { return std::visit(Words(), action); }
 

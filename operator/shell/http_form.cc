@@ -1,4 +1,5 @@
 // Paths, queries and bodies of the Kubernetes API.
+#include "common/base/percent.h"
 #include "operator/plan/action.h"
 #include "operator/shell/kube_http.h"
 
@@ -11,14 +12,14 @@ std::string path_of(const Kind& kind, const std::string& ns) {
   std::string path = kind.group.empty()
                          ? "/api/" + std::string(kind.version)
                          : "/apis/" + std::string(kind.group) + "/" + std::string(kind.version);
-  if (kind.namespaced && !ns.empty()) path += "/namespaces/" + escape(ns);
+  if (kind.namespaced && !ns.empty()) path += "/namespaces/" + base::percent_encode(ns);
   return path + "/" + std::string(kind.plural);
 }
 
 class Query {
  public:
   void add(std::string_view key, std::string_view value) {
-    text_ += (text_.empty() ? "?" : "&") + std::string(key) + "=" + escape(value);
+    text_ += (text_.empty() ? "?" : "&") + std::string(key) + "=" + base::percent_encode(value);
   }
   const std::string& text() const { return text_; }
 
@@ -49,28 +50,10 @@ void form_delete(const ApiCall& call, HttpForm& form) {
 
 }  // namespace
 
-std::string escape(std::string_view text) {
-  static constexpr char kHex[] = "0123456789ABCDEF";
-  std::string out;
-  for (const char c : text) {
-    const auto u = static_cast<unsigned char>(c);
-    const bool plain = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-                       c == '-' || c == '.' || c == '_' || c == '~';
-    if (plain) {
-      out += c;
-    } else {
-      out += '%';
-      out += kHex[u >> 4];
-      out += kHex[u & 15];
-    }
-  }
-  return out;
-}
-
 HttpForm form_of(const ApiCall& call) {
   HttpForm form;
   form.target = path_of(*call.kind, call.ns);
-  if (!call.name.empty()) form.target += "/" + escape(call.name);
+  if (!call.name.empty()) form.target += "/" + base::percent_encode(call.name);
   if (!call.subresource.empty()) form.target += "/" + call.subresource;
   const auto body = [&](const char* method, const char* type) {
     form.method = method;

@@ -86,7 +86,6 @@ struct HttpForm {
 };
 HttpForm form_of(const ApiCall& call);
 std::string watch_target(const WatchRequest& request, std::chrono::seconds timeout);
-std::string escape(std::string_view text);
 // Reads JSON, leaving out metadata.managedFields and kubectl's annotation; nothing when it is none.
 std::optional<Json> parse_object(std::string_view text);
 // From an answer with a status that is no success.

@@ -4,6 +4,7 @@
 #include <charconv>
 #include <set>
 
+#include "common/base/percent.h"
 #include "common/base/text.h"
 #include "gateway/schema/limits.h"
 
@@ -47,19 +48,6 @@ std::string without_dot_segments(std::string_view path) {
     }
   }
   return base::join(kept, "/");
-}
-
-std::string percent_decoded(std::string_view text) {
-  std::string decoded;
-  for (std::size_t at = 0; at < text.size(); ++at) {
-    unsigned char byte = 0;
-    const char* digits = text.data() + at + 1;
-    const bool is_escape = text[at] == '%' && at + 2 < text.size() &&
-                           std::from_chars(digits, digits + 2, byte, 16).ptr == digits + 2;
-    decoded += is_escape ? static_cast<char>(byte) : text[at];
-    if (is_escape) at += 2;
-  }
-  return decoded;
 }
 
 std::string pointer_decoded(std::string_view token) {
@@ -187,7 +175,7 @@ std::optional<Target> RefResolver::find(std::string_view reference, const Resour
     if (found == known.end()) return std::nullopt;
     resource = found->second;
   }
-  const std::string fragment = percent_decoded(encoded);
+  const std::string fragment = base::percent_decode(encoded, false).text;
   if (!fragment.empty() && !fragment.starts_with('/')) {
     const auto anchor = resource->anchors.find(fragment);
     if (anchor == resource->anchors.end()) return std::nullopt;
