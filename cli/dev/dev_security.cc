@@ -7,6 +7,7 @@
 #include <filesystem>
 
 #include "cli/dev/local_ca.h"
+#include "common/auth/jaas_file.h"
 #include "common/auth/scram.h"
 #include "common/cli/failure.h"
 #include "common/cli/properties.h"
@@ -37,12 +38,7 @@ std::string for_shell(const std::string& path) {
   return quoted + "'";
 }
 
-std::string for_jaas(const std::string& text) {
-  std::string quoted = "\"";
-  for (const char each : text)
-    quoted += (each == '"' || each == '\\' ? "\\" : "") + std::string(1, each);
-  return as_property(quoted + "\"");
-}
+std::string for_jaas(const std::string& text) { return as_property(auth::in_jaas_quotes(text)); }
 
 // Returns the arguments with which curl reaches the HTTP port.
 std::string for_curl(const config::GivenValues& given, const std::string& http) {

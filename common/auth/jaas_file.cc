@@ -106,15 +106,6 @@ std::expected<JaasEntry, std::string> take_entry(JaasScanner& scanner) {
   return entry;
 }
 
-std::string in_jaas_quotes(std::string_view text) {
-  std::string out = "\"";
-  for (const char c : text) {
-    if (c == '"' || c == '\\') out += '\\';
-    out += c;
-  }
-  return out + '"';
-}
-
 }  // namespace
 
 std::expected<JaasSections, std::string> parse_jaas_file(std::string_view text) {
@@ -143,6 +134,15 @@ JaasOptions plain_users_of(const std::vector<JaasEntry>& section) {
     }
   }
   return users;
+}
+
+std::string in_jaas_quotes(std::string_view text) {
+  std::string out = "\"";
+  for (const char c : text) {
+    if (c == '"' || c == '\\') out += '\\';
+    out += c;
+  }
+  return out + '"';
 }
 
 std::string plain_jaas_config(const JaasOptions& options) {

@@ -25,6 +25,9 @@ std::expected<JaasSections, std::string> parse_jaas_file(std::string_view text);
 // name wins.
 JaasOptions plain_users_of(const std::vector<JaasEntry>& section);
 
+// Returns the text in double quotes, with its quotes and backslashes escaped.
+std::string in_jaas_quotes(std::string_view text);
+
 // Returns a sasl.jaas.config value for SASL/PLAIN, from which parse_jaas() reads the same options.
 std::string plain_jaas_config(const JaasOptions& options);
 

@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "common/auth/jaas_file.h"
 #include "operator/plan/secret.h"
 
 namespace kube {
@@ -21,15 +22,6 @@ std::string property_value(const std::string& text) {
     out += special == std::string_view::npos ? each : std::string_view("\\nrt")[special];
   }
   return out;
-}
-
-std::string jaas_string(const std::string& text) {
-  std::string out = "\"";
-  for (const char each : text) {
-    if (each == '\\' || each == '"') out += '\\';
-    out += each;
-  }
-  return out + '"';
 }
 
 // The Secret of a Strimzi KafkaUser has the user's name only in its JAAS line.
@@ -123,8 +115,8 @@ class LinkProperties {
     add("sasl.mechanism", is_plain ? "PLAIN" : scram);
     add("sasl.jaas.config", std::string("org.apache.kafka.common.security.") +
                                 (is_plain ? "plain.Plain" : "scram.Scram") +
-                                "LoginModule required username=" + jaas_string(user) +
-                                " password=" + jaas_string(password) + ";");
+                                "LoginModule required username=" + auth::in_jaas_quotes(user) +
+                                " password=" + auth::in_jaas_quotes(password) + ";");
   }
 
   const LinkSecurity& security_;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/auth/jaas_file.h"
 #include "operator/plan/labels.h"
 #include "operator/plan/names.h"
 
@@ -12,7 +13,7 @@ namespace {
 // A User's Secret holds the CA certificate three times, and Kubernetes limits a Secret to 1 MiB.
 constexpr std::size_t kTrustBytesMax = 262'144;
 
-// Escapes text for Java's properties files, and for quoted strings in JAAS.
+// Escapes line breaks and `signs`, as Java reads them in properties files and in JAAS.
 std::string backslashed(const std::string& text, std::string_view signs) {
   std::string out;
   for (const char each : text) {
@@ -22,7 +23,9 @@ std::string backslashed(const std::string& text, std::string_view signs) {
   return out;
 }
 
-std::string jaas_value(const std::string& text) { return '"' + backslashed(text, "\\\"") + '"'; }
+std::string jaas_value(const std::string& text) {
+  return backslashed(auth::in_jaas_quotes(text), "");
+}
 
 }  // namespace
 
