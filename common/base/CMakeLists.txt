@@ -12,5 +12,5 @@ add_library(base_version STATIC ${version_source})
 add_dependencies(base_version version_source)
 moldau_test(base_test PARSES
   SOURCES backoff_test.cc base64_test.cc crc32c_test.cc histogram_test.cc node_identity_test.cc text_test.cc
-    percent_test.cc suggest_test.cc timer_wheel_test.cc utf8_test.cc uuid_test.cc varint_test.cc
+    percent_test.cc return_if_error_test.cc suggest_test.cc timer_wheel_test.cc utf8_test.cc uuid_test.cc varint_test.cc
   DEPS base)
