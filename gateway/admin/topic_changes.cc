@@ -1,14 +1,9 @@
 // Creates and deletes topics, adds partitions, and deletes records.
 #include <algorithm>
 
-#include "common/wire/msg/create_partitions_request.h"
-#include "common/wire/msg/create_partitions_response.h"
-#include "common/wire/msg/create_topics_request.h"
-#include "common/wire/msg/create_topics_response.h"
+#include "common/admin/topics.h"
 #include "common/wire/msg/delete_records_request.h"
 #include "common/wire/msg/delete_records_response.h"
-#include "common/wire/msg/delete_topics_request.h"
-#include "common/wire/msg/delete_topics_response.h"
 #include "gateway/admin/bodies.h"
 #include "gateway/admin/routes.h"
 
@@ -18,19 +13,11 @@ namespace {
 using client::Target;
 using wire::ErrorCode;
 
-// Checks the results of a request that named one topic.
-template <class Results>
-client::Try<void> check_topic(const std::string& name, const Results& results) {
-  if (results.empty()) return std::unexpected(admin::missing_from_response("topic " + name));
-  return admin::accepted("topic " + name, results.front().error_code,
-                         results.front().error_message);
-}
-
-// Brokers allow these changes for every topic, but groups, transactions or schemas would be lost.
 io::Task<Try<wire::MetadataResponse>> unprotected_topic(Context& context, const std::string& name) {
   auto metadata = co_await topic_metadata(context, name);
   if (!metadata) co_return fail(metadata.error());
-  if (!metadata->topics.front().is_internal && name != context.services.settings.schemas_topic)
+  if (!admin::holds_cluster_state(metadata->topics.front(),
+                                  context.services.settings.schemas_topic))
     co_return std::move(*metadata);
   co_return fail(400, "The topic " + name +
                           " holds the state of the cluster or of the schema registry, so the "
@@ -81,18 +68,13 @@ void take_starts(const std::string& topic, const admin::Arrival& arrival,
 Page create_topic(Context& context) {
   const auto wanted = context.body(read_new_topic);
   if (!wanted) co_return std::unexpected(wanted.error());
-  wire::CreateTopicsRequest request{.timeout_ms = context.changes.timeout_ms(),
-                                    .validate_only = wanted->configs.validate_only};
-  request.topics.push_back({.name = wanted->name,
-                            .num_partitions = wanted->partitions,
-                            .replication_factor = wanted->replication_factor});
+  admin::NewTopic topic{.name = wanted->name,
+                        .num_partitions = wanted->partitions,
+                        .replication_factor = wanted->replication_factor};
   for (const admin::ConfigChange& config : wanted->configs.changes)
-    request.topics.front().configs.push_back({config.name, config.value});
-  const auto check = [&](const auto& response) {
-    return check_topic(wanted->name, response.topics);
-  };
-  const auto response = co_await context.changes.call<wire::CreateTopicsResponse>(
-      Target::controller(), std::move(request), check);
+    topic.configs.push_back({config.name, config.value});
+  const auto response = co_await admin::create_topics(
+      context.changes, {topic}, admin::OnRefusal::kFail, wanted->configs.validate_only);
   if (!response) co_return fail(response.error());
   if (!wanted->configs.validate_only) co_await await_partition_count(context, wanted->name, 1);
   const auto& created = response->topics.front();
@@ -105,12 +87,8 @@ Page delete_topic(Context& context) {
   const std::string& name = context.call.path("topic");
   if (const auto found = co_await unprotected_topic(context, name); !found)
     co_return std::unexpected(found.error());
-  wire::DeleteTopicsRequest request{.timeout_ms = context.changes.timeout_ms()};
-  request.topics.push_back({.name = name});
-  request.topic_names.push_back(name);
-  const auto check = [&](const auto& response) { return check_topic(name, response.responses); };
-  const auto response = co_await context.changes.call<wire::DeleteTopicsResponse>(
-      Target::controller(), std::move(request), check);
+  const auto response =
+      co_await admin::delete_topics(context.changes, {name}, admin::OnRefusal::kFail);
   if (!response) co_return fail(response.error());
   co_await await_partition_count(context, name, 0);
   co_return Json{{"name", name}};
@@ -122,11 +100,7 @@ Page add_partitions(Context& context) {
   const std::string& name = context.call.path("topic");
   if (const auto found = co_await unprotected_topic(context, name); !found)
     co_return std::unexpected(found.error());
-  wire::CreatePartitionsRequest request{.timeout_ms = context.changes.timeout_ms()};
-  request.topics.push_back({.name = name, .count = *count, .assignments = std::nullopt});
-  const auto check = [&](const auto& response) { return check_topic(name, response.results); };
-  const auto response = co_await context.changes.call<wire::CreatePartitionsResponse>(
-      Target::controller(), std::move(request), check);
+  const auto response = co_await admin::grow_topic(context.changes, name, *count);
   if (!response) co_return fail(response.error());
   co_await await_partition_count(context, name, *count);
   co_return Json{{"name", name}, {"partitions", *count}};

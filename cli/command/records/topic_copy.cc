@@ -10,8 +10,7 @@
 #include "cli/command/leaf.h"
 #include "cli/command/progress.h"
 #include "cli/command/topics/topic_lookup.h"
-#include "common/wire/msg/create_topics_request.h"
-#include "common/wire/msg/create_topics_response.h"
+#include "common/admin/topics.h"
 
 namespace cli {
 namespace {
@@ -38,10 +37,7 @@ bool stamps_append_time(Cluster& cluster, const std::string& topic) {
 // except that it keeps the timestamps of the records that it receives.
 void create_like(Context& context, const TopicInfo& from, const std::string& name) {
   Cluster& cluster = context.cluster();
-  wire::CreateTopicsRequest request;
-  request.timeout_ms = cluster.timeout_ms();
-  auto& topic = request.topics.emplace_back();
-  topic.name = name;
+  admin::NewTopic topic{.name = name};
   topic.num_partitions = static_cast<std::int32_t>(from.partitions.size());
   topic.replication_factor = static_cast<std::int16_t>(
       cluster.metadata(std::vector{from.name}).topics.at(0).partitions.at(0).replica_nodes.size());
@@ -61,16 +57,10 @@ void create_like(Context& context, const TopicInfo& from, const std::string& nam
     if (each.value == "LogAppendTime" || is_own_config(source, each.config_source))
       topic.configs.push_back({.name = each.name, .value = "CreateTime"});
   }
-  cluster.call<wire::CreateTopicsResponse>(
-      Target::controller(), request,
-      [&](const wire::CreateTopicsResponse& answer) -> std::optional<ClientError> {
-        for (const auto& each : answer.topics) {
-          if (each.error_code != wire::ErrorCode::kNone &&
-              each.error_code != wire::ErrorCode::kTopicAlreadyExists)
-            return refusal("topic " + name, each.error_code, each.error_message);
-        }
-        return std::nullopt;
-      });
+  const auto created =
+      cluster.run(admin::create_topics(cluster.client(), {topic}, admin::OnRefusal::kFail));
+  if (!created && created.error().code != wire::ErrorCode::kTopicAlreadyExists)
+    Cluster::value_of(created);
 }
 
 // Returns the sum of the offsets at which the copy stops.

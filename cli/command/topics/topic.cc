@@ -14,13 +14,8 @@
 #include "cli/command/topics/topic_lookup.h"
 #include "cli/command/topics/topic_replication.h"
 #include "cli/text/shared.h"
+#include "common/admin/topics.h"
 #include "common/cli/table.h"
-#include "common/wire/msg/create_partitions_request.h"
-#include "common/wire/msg/create_partitions_response.h"
-#include "common/wire/msg/create_topics_request.h"
-#include "common/wire/msg/create_topics_response.h"
-#include "common/wire/msg/delete_topics_request.h"
-#include "common/wire/msg/delete_topics_response.h"
 
 namespace cli {
 namespace {
@@ -52,12 +47,10 @@ void await_visible(Cluster& cluster, const std::string& name) {
   }
 }
 
-wire::CreateTopicsRequest create_request(const CreateOptions& options, Cluster& cluster) {
-  wire::CreateTopicsRequest request;
-  request.timeout_ms = cluster.timeout_ms();
-  request.validate_only = options.dry_run;
+std::vector<admin::NewTopic> new_topics(const CreateOptions& options) {
+  std::vector<admin::NewTopic> topics;
   for (const std::string& name : options.names) {
-    auto& topic = request.topics.emplace_back();
+    auto& topic = topics.emplace_back();
     topic.name = name;
     topic.num_partitions = options.partitions;
     topic.replication_factor = options.replication_factor;
@@ -65,24 +58,13 @@ wire::CreateTopicsRequest create_request(const CreateOptions& options, Cluster& 
       topic.configs.push_back({.name = key, .value = value});
     }
   }
-  return request;
+  return topics;
 }
 
 void create_topics(const CreateOptions& options, Context& context) {
   Cluster& cluster = context.cluster();
-  // Leaving the counts to the broker came with version 4.
-  bool counts_left_out = options.partitions < 0 || options.replication_factor < 0;
-  auto response = cluster.call<wire::CreateTopicsResponse>(
-      Target::controller(), create_request(options, cluster),
-      [](const wire::CreateTopicsResponse& answer) -> std::optional<ClientError> {
-        for (const auto& topic : answer.topics) {
-          if (topic.error_code == ErrorCode::kNotController) {
-            return refusal("topic " + topic.name, topic.error_code, topic.error_message);
-          }
-        }
-        return std::nullopt;
-      },
-      {.min = static_cast<std::int16_t>(counts_left_out ? 4 : 0)});
+  const auto response = Cluster::value_of(cluster.run(admin::create_topics(
+      cluster.client(), new_topics(options), admin::OnRefusal::kReport, options.dry_run)));
   Json json = Json::array();
   std::string text;
   Refusals refusals;
@@ -133,20 +115,8 @@ struct AlterOptions {
 
 void grow_topic(const AlterOptions& options, Context& context) {
   Cluster& cluster = context.cluster();
-  wire::CreatePartitionsRequest request;
-  request.timeout_ms = cluster.timeout_ms();
-  request.validate_only = options.dry_run;
-  request.topics.push_back(
-      {.name = options.name, .count = options.partitions, .assignments = std::nullopt});
-  cluster.call<wire::CreatePartitionsResponse>(
-      Target::controller(), request,
-      [&](const wire::CreatePartitionsResponse& answer) -> std::optional<ClientError> {
-        for (const auto& topic : answer.results) {
-          if (topic.error_code == ErrorCode::kNone) continue;
-          return refusal("topic " + topic.name, topic.error_code, topic.error_message);
-        }
-        return std::nullopt;
-      });
+  Cluster::value_of(cluster.run(
+      admin::grow_topic(cluster.client(), options.name, options.partitions, options.dry_run)));
 }
 
 void alter_topic(const AlterOptions& options, Context& context) {
@@ -221,21 +191,8 @@ void delete_topics(const DeleteOptions& options, Context& context) {
   Json json = Json::array();
   std::string text;
   if (!names.empty()) {
-    wire::DeleteTopicsRequest request;
-    request.timeout_ms = cluster.timeout_ms();
-    request.topic_names = names;
-    for (const std::string& name : names) request.topics.emplace_back().name = name;
-    auto response = cluster.call<wire::DeleteTopicsResponse>(
-        Target::controller(), request,
-        [](const wire::DeleteTopicsResponse& answer) -> std::optional<ClientError> {
-          for (const auto& topic : answer.responses) {
-            if (topic.error_code == ErrorCode::kNotController) {
-              return refusal("topic " + topic.name.value_or(""), topic.error_code,
-                             topic.error_message);
-            }
-          }
-          return std::nullopt;
-        });
+    const auto response = Cluster::value_of(
+        cluster.run(admin::delete_topics(cluster.client(), names, admin::OnRefusal::kReport)));
     for (const auto& topic : response.responses) {
       std::string name = topic.name.value_or("");
       if (topic.error_code == ErrorCode::kNone) {
