@@ -114,6 +114,7 @@ struct AlterOptions {
 };
 
 void grow_topic(const AlterOptions& options, Context& context) {
+  warn_of_cluster_state(context, {options.name});
   Cluster& cluster = context.cluster();
   Cluster::value_of(cluster.run(
       admin::grow_topic(cluster.client(), options.name, options.partitions, options.dry_run)));
@@ -185,6 +186,7 @@ void delete_topics(const DeleteOptions& options, Context& context) {
   if (names.empty()) {
     refusals.throw_if_any();
   } else {
+    warn_of_cluster_state(context, names);
     context.confirm(options.yes, fmt::format("Delete {}?", what),
                     fmt::format("deleting {} needs confirmation", what));
   }

@@ -115,6 +115,7 @@ void delete_records(const DeleteRecordsOptions& options, Context& context) {
   const bool deletes = !options.dry_run && !starts.empty();
   if (deletes) {
     context.flush();
+    warn_of_cluster_state(context, {topic.name});
     context.confirm(options.yes, "Delete " + what + "?",
                     "deleting " + what + " needs confirmation");
     cluster.retry(cluster.deadline(), [&](Deadline until) {

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "common/admin/topics.h"
 #include "common/base/suggest.h"
 #include "common/cli/table.h"
 
@@ -26,6 +27,16 @@ void require_topic(Context& context, const std::string& name) {
 TopicInfo find_topic(Context& context, const std::string& name) {
   require_topic(context, name);
   return context.cluster().topic(name);
+}
+
+void warn_of_cluster_state(Context& context, const std::vector<std::string>& names) {
+  const auto metadata = context.cluster().metadata(names);
+  for (const auto& topic : metadata.topics) {
+    if (!admin::holds_cluster_state(topic)) continue;
+    context.remark(
+        fmt::format("warning: topic {} holds the state of the {}, which this change can destroy",
+                    topic.name.value_or(""), topic.is_internal ? "cluster" : "schema registry"));
+  }
 }
 
 std::vector<std::int32_t> partitions_in(const TopicInfo& topic,

@@ -15,6 +15,9 @@ std::string did_you_mean(const std::string& name, const std::vector<std::string>
 void require_topic(Context& context, const std::string& name);
 // Does what Cluster::topic() does, with that suggestion in its error.
 TopicInfo find_topic(Context& context, const std::string& name);
+// Warns before internal topics or `_schemas` are deleted, emptied or grown. The console refuses
+// these changes, but scripts and repairs need them.
+void warn_of_cluster_state(Context& context, const std::vector<std::string>& names);
 // Returns `wanted` if the topic has them all, or all of its partitions if `wanted` is empty. Throws
 // Failure.
 std::vector<std::int32_t> partitions_in(const TopicInfo& topic,
