@@ -118,9 +118,7 @@ io::Task<Try<void>> Fetcher::refresh(base::Instant until) {
 
 io::Task<Try<void>> Fetcher::send_all(base::Instant until) {
   std::set<std::int32_t> leaders;
-  Versions versions;
   for (const auto& [name, topic] : topics_) {
-    if (topic.info.id.is_zero()) versions.max = 12;  // Later versions name topics only by ID.
     for (const Partition& partition : topic.partitions) {
       if (partition.is_done) continue;
       const std::int32_t leader = topic.info.leader_of(partition.index);
@@ -143,32 +141,32 @@ io::Task<Try<void>> Fetcher::send_all(base::Instant until) {
     Exchange::Options how{.signal = signal_};
     if (options_.response_timeout)
       how.deadline = client_.now() + options_.long_poll + *options_.response_timeout;
-    pending_[leader] = {
-        .exchange = Exchange::start(*connection, request_for(leader, until), versions, how),
-        .assignment = assignment_};
+    const FetchCall call = call_for(leader, until);
+    pending_[leader] = {.exchange = Exchange::start(*connection, call.request, call.versions, how),
+                        .assignment = assignment_};
   }
   ++turn_;
   co_return Try<void>();
 }
 
-wire::FetchRequest Fetcher::request_for(std::int32_t leader, base::Instant until) const {
+FetchCall Fetcher::call_for(std::int32_t leader, base::Instant until) const {
   using std::chrono::milliseconds;
   const auto left = std::chrono::ceil<milliseconds>(until - client_.now());
-  wire::FetchRequest request;
+  FetchCall call;
+  wire::FetchRequest& request = call.request;
   request.max_wait_ms =
       static_cast<std::int32_t>(std::clamp(left, milliseconds(0), options_.long_poll).count());
   request.min_bytes = 1;
   request.max_bytes = options_.bytes_max;
   request.isolation_level = options_.read_committed ? 1 : 0;
   for (const auto& [name, topic] : topics_) {
-    wire::FetchRequest::FetchTopic asked{.topic = name, .topic_id = topic.info.id};
     for (const Partition& partition : topic.partitions) {
       if (partition.is_done || topic.info.leader_of(partition.index) != leader) continue;
-      asked.partitions.push_back({.partition = partition.index,
-                                  .fetch_offset = partition.range.next,
-                                  .partition_max_bytes = kFetchPartitionBytesMax});
+      call.add(name, topic.info.id,
+               {.partition = partition.index,
+                .fetch_offset = partition.range.next,
+                .partition_max_bytes = kFetchPartitionBytesMax});
     }
-    if (!asked.partitions.empty()) request.topics.push_back(std::move(asked));
   }
   // The broker fills the response from the front, so topics and partitions take turns there.
   const auto rotate = [](auto& items, std::size_t turn) {
@@ -177,7 +175,7 @@ wire::FetchRequest Fetcher::request_for(std::int32_t leader, base::Instant until
   };
   rotate(request.topics, turn_);
   for (auto& topic : request.topics) rotate(topic.partitions, turn_ / request.topics.size());
-  return request;
+  return call;
 }
 
 // --- reading
@@ -240,10 +238,7 @@ Try<void> Fetcher::read_records(const Topic& topic, Partition& partition,
                                 const wire::FetchResponse::PartitionData& data,
                                 Reading& reading) const {
   std::vector<AbortedRange> aborted;
-  if (options_.read_committed && data.aborted_transactions) {
-    for (const auto& each : *data.aborted_transactions)
-      aborted.push_back({.producer_id = each.producer_id, .first_offset = each.first_offset});
-  }
+  if (options_.read_committed) aborted = aborted_in(data);
   Range& range = partition.range;
   const auto on_record = [&](const FetchedRecord& record) {
     partition.is_done = (range.end && record.offset >= *range.end) ||

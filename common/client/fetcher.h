@@ -15,8 +15,7 @@
 #include "common/client/client.h"
 #include "common/client/group_offsets.h"
 #include "common/client/record.h"
-#include "common/wire/msg/fetch_request.h"
-#include "common/wire/msg/fetch_response.h"
+#include "common/client/record_calls.h"
 
 namespace client {
 
@@ -86,7 +85,7 @@ class Fetcher {
   io::Task<Try<void>> reset_position(Topic* topic, Partition* partition);
   io::Task<Try<void>> refresh(base::Instant until);
   io::Task<Try<void>> send_all(base::Instant until);
-  wire::FetchRequest request_for(std::int32_t leader, base::Instant until) const;
+  FetchCall call_for(std::int32_t leader, base::Instant until) const;
   Try<void> read_response(std::int32_t leader, const Pending& pending, Reading& reading);
   Try<void> read_records(const Topic& topic, Partition& partition,
                          const wire::FetchResponse::PartitionData& data, Reading& reading) const;

@@ -7,11 +7,10 @@
 #include "common/base/mutant.h"
 #include "common/client/batch_walk.h"
 #include "common/client/offsets.h"
+#include "common/client/record_calls.h"
 #include "common/record/batch_view.h"
 #include "common/wire/msg/create_topics_request.h"
 #include "common/wire/msg/create_topics_response.h"
-#include "common/wire/msg/fetch_request.h"
-#include "common/wire/msg/fetch_response.h"
 #include "common/wire/msg/metadata_request.h"
 #include "gateway/subjects/limits.h"
 
@@ -235,26 +234,23 @@ io::Task<client::Try<void>> TopicReader::find_leader() {
 
 io::Task<client::Try<std::int64_t>> TopicReader::fetch(bool waits) {
   const client::PartitionInfo partition = topic_->partitions[0];
-  wire::FetchRequest request;
-  request.max_wait_ms = waits ? static_cast<std::int32_t>(kWinnerWait.count()) : 0;
-  request.min_bytes = 1;
-  request.max_bytes = kSchemaFetchBytes;
-  request.topics.push_back({.topic = name_, .topic_id = topic_->id});
-  request.topics.back().partitions.push_back({.current_leader_epoch = partition.leader_epoch,
-                                              .fetch_offset = next_offset_,
-                                              .last_fetched_epoch = last_leader_epoch_,
-                                              .partition_max_bytes = kSchemaFetchBytes});
-  client::Versions versions;
-  if (topic_->id.is_zero()) versions.max = 12;  // Later versions name topics only by ID.
+  const base::Uuid id = topic_->id;
+  client::FetchCall call{.request = {.min_bytes = 1, .max_bytes = kSchemaFetchBytes}};
+  call.request.max_wait_ms = waits ? static_cast<std::int32_t>(kWinnerWait.count()) : 0;
+  call.add(name_, id,
+           {.current_leader_epoch = partition.leader_epoch,
+            .fetch_offset = next_offset_,
+            .last_fetched_epoch = last_leader_epoch_,
+            .partition_max_bytes = kSchemaFetchBytes});
   const auto reply = co_await client_.try_call<wire::FetchResponse>(
-      client::Target::broker_id(partition.leader), std::move(request),
-      client_.now() + kSchemaAttemptTimeout, versions, client::Lane::kFetch);
+      client::Target::broker_id(partition.leader), std::move(call.request),
+      client_.now() + kSchemaAttemptTimeout, call.versions, client::Lane::kFetch);
   if (!reply) co_return std::unexpected(reply.error());
   const wire::FetchResponse& body = reply->body;
   if (body.error_code != wire::ErrorCode::kNone) co_return refused(name_, body.error_code);
-  if (body.responses.empty() || body.responses[0].partitions.empty())
-    co_return try_again("its leader throttles the gateway");
-  const auto& data = body.responses[0].partitions[0];
+  const client::FetchAnswer* answer = client::answers_in(body).find(name_, id, 0);
+  if (answer == nullptr) co_return try_again("its leader throttles the gateway");
+  const client::FetchAnswer& data = *answer;
   if (data.error_code == wire::ErrorCode::kOffsetOutOfRange ||
       data.diverging_epoch.end_offset >= 0) {
     start_over(Level::kError,

@@ -8,13 +8,12 @@
 
 #include "common/base/backoff.h"
 #include "common/base/mutant.h"
+#include "common/client/record_calls.h"
 #include "common/record/builder.h"
 #include "common/wire/msg/create_topics_request.h"
 #include "common/wire/msg/create_topics_response.h"
 #include "common/wire/msg/describe_configs_request.h"
 #include "common/wire/msg/describe_configs_response.h"
-#include "common/wire/msg/produce_request.h"
-#include "common/wire/msg/produce_response.h"
 #include "gateway/subjects/limits.h"
 
 namespace gateway {
@@ -229,24 +228,14 @@ base::Bytes TopicWriter::batch_of(const registry::Records& records, WritePositio
 io::Task<client::Try<void>> TopicWriter::produce(base::BytesView batch, base::Instant until) {
   if (!reader_.topic()) co_return std::unexpected(client::Error{.what = "its topic is gone"});
   const client::TopicInfo topic = *reader_.topic();
-  wire::ProduceRequest request;
-  request.acks = -1;
-  request.timeout_ms = client::Client::leave_time_to_answer(kSchemaAttemptTimeout);
-  auto& data = request.topic_data.emplace_back();
-  data.name = topic.name;
-  data.topic_id = topic.id;
-  data.partition_data.push_back({.index = 0, .records = wire::Records::of(batch)});
-  // Version 3 brought this batch format, and version 13 names topics only by ID.
-  client::Versions versions{.min = 3};
-  if (topic.id.is_zero()) versions.max = 12;
+  client::ProduceCall call{.request = {.acks = -1}};
+  call.request.timeout_ms = client::Client::leave_time_to_answer(kSchemaAttemptTimeout);
+  call.add(topic.name, topic.id, 0, batch);
   const auto reply = co_await client_.try_call<wire::ProduceResponse>(
-      client::Target::broker_id(topic.leader_of(0)), std::move(request), until, versions);
+      client::Target::broker_id(topic.leader_of(0)), std::move(call.request), until, call.versions);
   if (!reply) co_return std::unexpected(reply.error());
-  for (const auto& answered : reply->body.responses) {
-    if (answered.partition_responses.empty()) break;
-    const auto& partition = answered.partition_responses.front();
-    co_return outcome_of(topic.name, partition.error_code, partition.error_message);
-  }
+  if (const auto* answer = client::answers_in(reply->body).find(topic.name, topic.id, 0))
+    co_return outcome_of(topic.name, answer->error_code, answer->error_message);
   co_return std::unexpected(client::Error{.what = "the broker's response lacks the partition"});
 }
 

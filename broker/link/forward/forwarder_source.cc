@@ -6,30 +6,19 @@
 #include <limits>
 #include <set>
 #include <string_view>
-#include <tuple>
 
 #include "broker/link/core/limits.h"
 #include "broker/link/forward/forwarder.h"
+#include "common/client/record_calls.h"
 #include "common/meta/reportable_text.h"
 #include "common/wire/msg/metadata_request.h"
-#include "common/wire/msg/produce_request.h"
-#include "common/wire/msg/produce_response.h"
 #include "common/wire/reader.h"
 
 namespace broker {
 namespace {
 
-// Version 7 brought zstd. Version 13 names topics by ID, so a topic that the source has created
-// again takes no batch.
-constexpr std::int16_t kForwardVersionMin = 7;
-constexpr std::int16_t kForwardByIdSince = 13;
-// The fields of one partition in a Produce request take less than this, apart from the name.
-constexpr std::size_t kForwardFieldBytesMax = 64;
-
-using SourceResult = wire::ProduceResponse::PartitionProduceResponse;
-
 // Returns what the source says about one batch. `result` is null if the response leaves it out.
-ForwardAnswer answer_in_result(const SourceResult* result) {
+ForwardAnswer answer_in_result(const client::ProduceAnswer* result) {
   if (result == nullptr) {
     return {.kind = ForwardAnswer::Kind::kUncertain,
             .reason = "the source's response leaves the partition out"};
@@ -116,7 +105,7 @@ io::Task<void> Forwarder::connect(std::shared_ptr<Forwarder> self, std::int32_t 
   client::Try<std::int16_t> version =
       connection ? (*connection)
                        ->choose_version(wire::ProduceRequest::kApiKey,
-                                        {kForwardVersionMin, kForwardByIdSince - 1})
+                                        {client::kProduceZstdSince, client::kTopicIdsSince - 1})
                  : std::unexpected(connection.error());
   if (version) {
     broker.connection = std::move(*connection);
@@ -155,36 +144,32 @@ std::vector<Forwarder::RoutePtr> Forwarder::take_ready(std::int32_t id, SourceBr
 void Forwarder::send_request(std::int32_t id, SourceBroker& broker) {
   const std::vector<RoutePtr> routes = take_ready(id, broker);
   if (routes.empty()) return;
-  wire::ProduceRequest request;
-  request.acks = -1;
-  client::Versions versions{kForwardVersionMin, kForwardByIdSince};
+  // Where topics are named by ID, one that the source has created again takes no batch.
+  client::ProduceCall call{.request = {.acks = -1},
+                           .versions = {client::kProduceZstdSince, client::kTopicIdsSince}};
   base::Instant deadline = now() + std::chrono::seconds(1);
-  std::size_t size = kForwardFieldBytesMax;
   for (const RoutePtr& route : routes) {
     const ForwardQueue::Batch batch = route->queue.send();
     const base::Bytes& bytes = pending_.at(batch.id).write.batch;
     route->sent_to = id;
-    if (request.topic_data.empty() || request.topic_data.back().name != route->topic)
-      request.topic_data.push_back({.name = route->topic, .topic_id = route->source_topic_id});
-    request.topic_data.back().partition_data.push_back(
-        {.index = route->key.second, .records = wire::Records::of(bytes)});
-    if (route->source_topic_id.is_zero()) versions.max = kForwardByIdSince - 1;
+    call.add(route->topic, route->source_topic_id, route->key.second, bytes);
     deadline = std::max(deadline, batch.deadline);
-    size += kForwardFieldBytesMax + route->topic.size() + bytes.size();
   }
-  request.timeout_ms = static_cast<std::int32_t>((deadline - now()) / std::chrono::milliseconds(1));
+  call.request.timeout_ms =
+      static_cast<std::int32_t>((deadline - now()) / std::chrono::milliseconds(1));
   broker.in_flight.push_back({.routes = routes, .sent_at = now()});
   // connect() has made sure that there is a common version.
   const auto connection = broker.connection;
-  const std::int16_t version = *connection->common_version(wire::ProduceRequest::kApiKey, versions);
+  const std::int16_t version =
+      *connection->common_version(wire::ProduceRequest::kApiKey, call.versions);
   const auto answer = [weak = weak_from_this(), id,
                        version](const client::Try<base::BytesView>& body) {
     const auto self = weak.lock();
     if (self != nullptr && !self->is_stopped_) self->on_response(id, version, body);
   };
   const auto encode = [&](wire::Writer& out, std::int16_t in) {
-    out.reserve(size);
-    request.encode(out, in);
+    out.reserve(call.size);
+    call.request.encode(out, in);
   };
   const auto sent = connection->send({.api_key = wire::ProduceRequest::kApiKey,
                                       .version = version,
@@ -212,22 +197,9 @@ void Forwarder::on_response(std::int32_t id, std::int16_t version,
     error = "the source's response is malformed";
     response = {};
   }
-  using Place = std::tuple<std::string_view, base::Uuid, std::int32_t>;
-  const auto place_of = [version](std::string_view name, base::Uuid topic_id, std::int32_t index) {
-    return version < kForwardByIdSince ? Place(name, {}, index) : Place({}, topic_id, index);
-  };
-  std::map<Place, const SourceResult*> results;
-  for (const RoutePtr& route : request.routes)
-    results[place_of(route->topic, route->source_topic_id, route->key.second)] = nullptr;
-  for (const auto& topic : response.responses) {
-    for (const SourceResult& result : topic.partition_responses) {
-      const auto found = results.find(place_of(topic.name, topic.topic_id, result.index));
-      if (found != results.end()) found->second = &result;
-    }
-  }
+  const auto results = client::answers_in(response);
   for (const RoutePtr& route : request.routes) {
-    const SourceResult* result =
-        results.at(place_of(route->topic, route->source_topic_id, route->key.second));
+    const auto* result = results.find(route->topic, route->source_topic_id, route->key.second);
     ForwardAnswer answer = answer_in_result(result);
     if (!error.empty()) answer.reason = error;
     ForwardResult stored;
