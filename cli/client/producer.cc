@@ -51,7 +51,7 @@ void Producer::drain() {
 }
 
 ResumePoint Producer::progress(std::uint64_t next) const {
-  const client::Producer::Progress done = producer_.progress();
+  const client::BufferedProducer::Progress done = producer_.progress();
   ResumePoint point{.line = std::min(next, done.first_pending.value_or(next))};
   for (const auto& [partition, last] : done.last_settled) {
     point.add_sent(partition, last);

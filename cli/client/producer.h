@@ -1,5 +1,6 @@
-// The blocking form of client::Producer, which describes the methods. It is not idempotent, so a
-// batch whose response was lost may be written twice. The methods throw Failure and Interrupted.
+// The blocking form of client::BufferedProducer, which describes the methods. It is not idempotent,
+// so a batch whose response was lost may be written twice. The methods throw Failure and
+// Interrupted.
 #pragma once
 
 #include <cstdint>
@@ -12,7 +13,7 @@
 #include "cli/client/cluster.h"
 #include "cli/text/message.h"
 #include "cli/text/resume_point.h"
-#include "common/client/producer.h"
+#include "common/client/producer/buffered_producer.h"
 
 namespace cli {
 
@@ -20,8 +21,8 @@ using client::Delivery;
 
 class Producer {
  public:
-  using Options = client::Producer::Options;
-  using Delivered = client::Producer::Delivered;
+  using Options = client::BufferedProducer::Options;
+  using Delivered = client::BufferedProducer::Delivered;
 
   // Finds the topic, which the broker may create. `delivered` and Options::too_large are called
   // at the end of each flush, also of one that fails. They may block or throw.
@@ -62,7 +63,7 @@ class Producer {
   Delivered delivered_;
   decltype(Options::too_large) too_large_;
   std::vector<Outcome> outcomes_;  // These are not reported yet.
-  client::Producer producer_;
+  client::BufferedProducer producer_;
 };
 
 }  // namespace cli

@@ -202,7 +202,7 @@ io::Task<Try<void>> Redrive::send_to_topic(Letters letters) {
   }
   const auto ends = co_await client::list_offsets(client_, *topic, std::move(queries), false);
   if (!ends) co_return std::unexpected(ends.error());
-  client::Producer& producer = producer_for(*topic);
+  client::BufferedProducer& producer = producer_for(*topic);
   for (std::size_t i = 0; !letters.empty(); ++i) {
     const std::int64_t end = i < ends->size() ? (*ends)[i].value_or(0) : 0;
     const Letters some = take_same(letters, &DeadLetter::partition);
@@ -213,7 +213,7 @@ io::Task<Try<void>> Redrive::send_to_topic(Letters letters) {
 }
 
 // `end` is the partition's high watermark.
-io::Task<Try<void>> Redrive::send_to_partition(client::Producer& producer, Letters letters,
+io::Task<Try<void>> Redrive::send_to_partition(client::BufferedProducer& producer, Letters letters,
                                                std::int64_t end) {
   while (!letters.empty() && letters.front().offset < end) {
     if (auto good = co_await send_next_originals(producer, letters, end); !good) co_return good;
@@ -226,8 +226,8 @@ io::Task<Try<void>> Redrive::send_to_partition(client::Producer& producer, Lette
 
 // Fetches once at the first letter's offset, and removes the letters that the response covers. So
 // the records between distant letters are not read.
-io::Task<Try<void>> Redrive::send_next_originals(client::Producer& producer, Letters& letters,
-                                                 std::int64_t end) {
+io::Task<Try<void>> Redrive::send_next_originals(client::BufferedProducer& producer,
+                                                 Letters& letters, std::int64_t end) {
   const auto add_until = [&](std::int64_t last, const client::FetchedRecord* record) {
     for (; !letters.empty() && letters.front().offset <= last; letters = letters.subspan(1)) {
       const DeadLetter& letter = letters.front();
@@ -255,7 +255,7 @@ io::Task<Try<void>> Redrive::send_next_originals(client::Producer& producer, Let
   co_return Try<void>();
 }
 
-void Redrive::add(client::Producer& producer, const DeadLetter& letter,
+void Redrive::add(client::BufferedProducer& producer, const DeadLetter& letter,
                   const client::FetchedRecord* original) {
   if (original == nullptr && !letter.has_copy) {
     return skip(letter, "offset " + std::to_string(letter.offset) + " of " +
@@ -279,8 +279,8 @@ void Redrive::add(client::Producer& producer, const DeadLetter& letter,
   CHECK(added.has_value());  // It fails only for a partition that the topic lacks.
 }
 
-client::Producer& Redrive::producer_for(const client::TopicInfo& topic) {
-  client::Producer::Options options{.codec = record::Codec::kLz4, .idempotent = true};
+client::BufferedProducer& Redrive::producer_for(const client::TopicInfo& topic) {
+  client::BufferedProducer::Options options{.codec = record::Codec::kLz4, .idempotent = true};
   options.too_large = [this](std::uint64_t index, const Error& error) {
     skip(letters_[index], error.what);
   };

@@ -19,7 +19,7 @@
 #include "common/admin/redrive_plan.h"
 #include "common/admin/requests.h"
 #include "common/client/fetcher.h"
-#include "common/client/producer.h"
+#include "common/client/producer/buffered_producer.h"
 
 namespace admin {
 
@@ -72,13 +72,13 @@ class Redrive {
   io::Task<Try<void>> check_progress();
   io::Task<Try<void>> commit_progress();
   io::Task<Try<void>> send_to_topic(Letters letters);
-  io::Task<Try<void>> send_to_partition(client::Producer& producer, Letters letters,
+  io::Task<Try<void>> send_to_partition(client::BufferedProducer& producer, Letters letters,
                                         std::int64_t end);
-  io::Task<Try<void>> send_next_originals(client::Producer& producer, Letters& letters,
+  io::Task<Try<void>> send_next_originals(client::BufferedProducer& producer, Letters& letters,
                                           std::int64_t end);
-  void add(client::Producer& producer, const DeadLetter& letter,
+  void add(client::BufferedProducer& producer, const DeadLetter& letter,
            const client::FetchedRecord* original);
-  client::Producer& producer_for(const client::TopicInfo& topic);
+  client::BufferedProducer& producer_for(const client::TopicInfo& topic);
   void skip(const DeadLetter& letter, const std::string& reason);
 
   Client& client_;
@@ -89,7 +89,7 @@ class Redrive {
   bool has_begun_ = false;
   client::Fetcher fetcher_;
   std::set<std::string> group_topics_;
-  std::map<std::string, client::Producer> producers_;
+  std::map<std::string, client::BufferedProducer> producers_;
   std::int64_t letter_count_ = 0;
   Outcome outcome_;
   // These belong to the current round.

@@ -3,7 +3,7 @@ moldau_library(client_connection SOURCES connection.cc connection_setup.cc error
   DEPS auth base io wire)
 moldau_library(client
   SOURCES address.cc batch_walk.cc client.cc exchange.cc fetcher.cc group_member.cc group_offsets.cc metadata.cc
-    offsets.cc partitioner.cc producer.cc range_assignor.cc record_accumulator.cc record_calls.cc retry.cc
+    offsets.cc partitioner.cc producer/buffered_producer.cc range_assignor.cc record_accumulator.cc record_calls.cc retry.cc
   DEPS client_connection record)
 moldau_library(client_share
   SOURCES share/acquired_records.cc share/queue_calls.cc share/share_consumer.cc share/share_member.cc
@@ -11,6 +11,6 @@ moldau_library(client_share
   DEPS client)
 moldau_test(client_test
   SOURCES address_test.cc batch_walk_test.cc client_test.cc connection_test.cc fetcher_test.cc group_member_test.cc
-    partitioner_test.cc producer_test.cc range_assignor_test.cc share/acquired_records_test.cc
+    partitioner_test.cc producer/buffered_producer_test.cc range_assignor_test.cc share/acquired_records_test.cc
     record_calls_test.cc share/share_consumer_test.cc
   DEPS client sim_world client_share)

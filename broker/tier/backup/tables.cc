@@ -8,7 +8,7 @@
 
 #include "common/client/fetcher.h"
 #include "common/client/offsets.h"
-#include "common/client/producer.h"
+#include "common/client/producer/buffered_producer.h"
 #include "common/meta/apply.h"
 
 namespace broker::tier {
@@ -147,9 +147,9 @@ io::Task<Try<void>> write_table(BucketCalls& calls, meta::Bucket bucket, meta::T
     calls.node().diag.error("restore", "a record of the backup is too large for its topic",
                             {{"topic", topic->name}, {"why", error.what}});
   };
-  client::Producer producer(client, *info,
-                            {.codec = record::Codec::kZstd, .too_large = on_too_large},
-                            [](const client::Delivery&) {});
+  client::BufferedProducer producer(client, *info,
+                                    {.codec = record::Codec::kZstd, .too_large = on_too_large},
+                                    [](const client::Delivery&) {});
   Try<void> good;
   for (auto row = table->rows().begin(); good && row != table->rows().end();) {
     for (; good && row != table->rows().end() && !producer.is_full(); ++row) {

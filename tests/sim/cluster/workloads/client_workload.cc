@@ -10,7 +10,7 @@
 #include "common/auth/scram.h"
 #include "common/client/fetcher.h"
 #include "common/client/group_member.h"
-#include "common/client/producer.h"
+#include "common/client/producer/buffered_producer.h"
 #include "common/wire/msg/create_topics_request.h"
 #include "common/wire/msg/create_topics_response.h"
 #include "tests/sim/cluster/clients/operator_client.h"
@@ -179,7 +179,7 @@ class ClientRun {
     while (!is_over_ && !succeeded(topic)) topic = co_await machine->kafka.topic(kTopic);
     if (is_over_) co_return;
     const auto value_of = [&](std::uint64_t n) { return machine->host + "/" + std::to_string(n); };
-    client::Producer producer(
+    client::BufferedProducer producer(
         machine->kafka, *topic, {.idempotent = true}, [&](const client::Delivery& delivery) {
           const Place place{delivery.partition, delivery.offset.value_or(-1)};
           if (!acknowledged_.emplace(place, value_of(delivery.index)).second)

@@ -26,7 +26,7 @@ struct Delivery {
   base::WallMs timestamp = 0;
 };
 
-class Producer {
+class BufferedProducer {
  public:
   struct Options {
     std::int16_t acks = -1;
@@ -38,7 +38,7 @@ class Producer {
   using Delivered = std::function<void(const Delivery&)>;
 
   // `topic` comes from Client::topic(). flush() calls `delivered` for each acknowledged record.
-  Producer(Client& client, TopicInfo topic, Options options, Delivered delivered);
+  BufferedProducer(Client& client, TopicInfo topic, Options options, Delivered delivered);
 
   // Adds a record, unless the topic lacks its partition. `now` is the timestamp of a record that
   // has none. `index` is the caller's name for the record.

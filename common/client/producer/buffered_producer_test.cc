@@ -1,4 +1,4 @@
-#include "common/client/producer.h"
+#include "common/client/producer/buffered_producer.h"
 
 #include "common/client/test_cluster.h"
 #include "common/record/batch_view.h"
@@ -10,9 +10,9 @@
 namespace client {
 namespace {
 
-class ProducerTest : public TestCluster {
+class BufferedProducerTest : public TestCluster {
  protected:
-  ProducerTest() {
+  BufferedProducerTest() {
     one.serve<wire::InitProducerIdRequest>(
         [](const auto&) { return wire::InitProducerIdResponse{.producer_id = 9}; });
     one.serve<wire::ProduceRequest>([this](const auto& request) { return append(1, request); });
@@ -31,7 +31,7 @@ class ProducerTest : public TestCluster {
     return {.responses = {{.partition_responses = {{.error_code = code}}}}};
   }
 
-  Producer& producer(Producer::Options settings) {
+  BufferedProducer& producer(BufferedProducer::Options settings) {
     return producer_.emplace(kafka(), topic().value(), std::move(settings),
                              [this](const Delivery& each) { delivered.push_back(each.index); });
   }
@@ -47,13 +47,13 @@ class ProducerTest : public TestCluster {
   Indexes delivered;
 
  private:
-  std::optional<Producer> producer_;
+  std::optional<BufferedProducer> producer_;
   std::uint64_t next_ = 0;
 };
 
 // Goal: a broker can recognize a repeated batch. Method: one response is lost, and then the leader
 // changes.
-TEST_F(ProducerTest, RepeatsABatchWithItsSequenceNumber) {
+TEST_F(BufferedProducerTest, RepeatsABatchWithItsSequenceNumber) {
   producer({.idempotent = true});
   EXPECT_TRUE(send({1, 1}));
   one.fault = Fault::kClose;
@@ -66,7 +66,7 @@ TEST_F(ProducerTest, RepeatsABatchWithItsSequenceNumber) {
 
 // Goal: only a record that is too large by itself is left out, and the sequence has no gap. Method:
 // such a record in the middle of a batch.
-TEST_F(ProducerTest, SplitsABatchThatIsTooLarge) {
+TEST_F(BufferedProducerTest, SplitsABatchThatIsTooLarge) {
   Indexes skipped;
   producer({.idempotent = true,
             .too_large = [&](std::uint64_t index, const Error&) { skipped.push_back(index); }});
@@ -78,8 +78,8 @@ TEST_F(ProducerTest, SplitsABatchThatIsTooLarge) {
 
 // Goal: a failed flush loses nothing, and says where it stands. Method: the leader is away longer
 // than the timeout.
-TEST_F(ProducerTest, KeepsRecordsAfterAFailure) {
-  Producer& sender = producer({});
+TEST_F(BufferedProducerTest, KeepsRecordsAfterAFailure) {
+  BufferedProducer& sender = producer({});
   EXPECT_TRUE(send({1}));
   leader = -1;
   EXPECT_FALSE(send({1, 1}));
@@ -93,8 +93,8 @@ TEST_F(ProducerTest, KeepsRecordsAfterAFailure) {
 
 // Goal: with acks=0, a closed connection leads to the new leader, and drain() reports one. Method:
 // the leader changes twice.
-TEST_F(ProducerTest, NoticesAClosedConnectionWithoutAcks) {
-  Producer& sender = producer({.acks = 0});
+TEST_F(BufferedProducerTest, NoticesAClosedConnectionWithoutAcks) {
+  BufferedProducer& sender = producer({.acks = 0});
   leader = 2;
   EXPECT_TRUE(send({1}));
   world.run_for(std::chrono::seconds(1));
@@ -112,8 +112,8 @@ TEST_F(ProducerTest, NoticesAClosedConnectionWithoutAcks) {
 
 // Goal: with acks=0, a record counts as delivered only when it has left the process. Method: the
 // connection takes no bytes for a while.
-TEST_F(ProducerTest, WaitsForUnsentBytesWithoutAcks) {
-  Producer& sender = producer({.acks = 0});
+TEST_F(BufferedProducerTest, WaitsForUnsentBytesWithoutAcks) {
+  BufferedProducer& sender = producer({.acks = 0});
   ASSERT_TRUE(send({1}));
   network.cut_one_way("client", "one");
   ASSERT_TRUE(sender.add({.value = "x"}, 1, 1));

@@ -1,4 +1,4 @@
-#include "common/client/producer.h"
+#include "common/client/producer/buffered_producer.h"
 
 #include <algorithm>
 #include <utility>
@@ -31,7 +31,8 @@ void stamp_producer(base::MutableBytes batch, std::int64_t id, std::int16_t epoc
 
 }  // namespace
 
-Producer::Producer(Client& client, TopicInfo topic, Options options, Delivered delivered)
+BufferedProducer::BufferedProducer(Client& client, TopicInfo topic, Options options,
+                                   Delivered delivered)
     : client_(client),
       topic_(std::move(topic)),
       options_(std::move(options)),
@@ -45,7 +46,7 @@ Producer::Producer(Client& client, TopicInfo topic, Options options, Delivered d
 // --- collecting
 
 // Records without a key stay together in one partition until the next flush.
-void Producer::pick_sticky_partition() {
+void BufferedProducer::pick_sticky_partition() {
   const std::size_t count = topic_.partitions.size();
   const std::size_t start = client_.random().below(count);
   for (std::size_t i = 0; i < count; ++i) {
@@ -54,12 +55,12 @@ void Producer::pick_sticky_partition() {
   }
 }
 
-std::optional<std::int32_t> Producer::partition_of(const OutgoingRecord& record) const {
+std::optional<std::int32_t> BufferedProducer::partition_of(const OutgoingRecord& record) const {
   if (record.partition || !record.key) return record.partition;
   return partition_of_key(*record.key, partition_count());
 }
 
-Try<void> Producer::check_partition(std::int32_t partition) const {
+Try<void> BufferedProducer::check_partition(std::int32_t partition) const {
   if (partition >= 0 && partition < partition_count()) return {};
   return std::unexpected(
       Error{.what = "topic " + topic_.name + " has no partition " + std::to_string(partition),
@@ -68,7 +69,8 @@ Try<void> Producer::check_partition(std::int32_t partition) const {
             .kind = Error::Kind::kUnknownPartition});
 }
 
-Try<void> Producer::add(const OutgoingRecord& record, base::WallMs now, std::uint64_t index) {
+Try<void> BufferedProducer::add(const OutgoingRecord& record, base::WallMs now,
+                                std::uint64_t index) {
   const std::optional<std::int32_t> given = partition_of(record);
   const std::int32_t partition = given.value_or(sticky_partition_);
   if (auto exists = check_partition(partition); !exists) return exists;
@@ -77,7 +79,7 @@ Try<void> Producer::add(const OutgoingRecord& record, base::WallMs now, std::uin
   return {};
 }
 
-Producer::Progress Producer::progress() const {
+BufferedProducer::Progress BufferedProducer::progress() const {
   Progress progress{.first_pending = batches_.first_index(), .last_settled = last_settled_};
   if (has_used_sticky_partition_) progress.sticky_partition = sticky_partition_;
   return progress;
@@ -85,7 +87,7 @@ Producer::Progress Producer::progress() const {
 
 // --- sending
 
-io::Task<Try<void>> Producer::flush() {
+io::Task<Try<void>> BufferedProducer::flush() {
   batches_.close_all();
   while (batches_.has_ready()) {
     auto sent = co_await client_.retry(client_.deadline(),
@@ -97,7 +99,7 @@ io::Task<Try<void>> Producer::flush() {
   co_return Try<void>();
 }
 
-io::Task<Try<void>> Producer::prepare(base::Instant until) {
+io::Task<Try<void>> BufferedProducer::prepare(base::Instant until) {
   // With acks=0, a broker that is not the leader can only say so by closing the connection.
   // The connection is kept, so that drain() reports it unless the same leader gets records again.
   for (auto& [leader, sent] : unconfirmed_) {
@@ -124,7 +126,7 @@ io::Task<Try<void>> Producer::prepare(base::Instant until) {
 }
 
 // Sends the oldest batch of every partition, with one request to each leader.
-io::Task<Try<void>> Producer::send_round(base::Instant until) {
+io::Task<Try<void>> BufferedProducer::send_round(base::Instant until) {
   if (auto prepared = co_await prepare(until); !prepared) co_return prepared;
   FirstError errors;
   std::map<std::int32_t, std::vector<std::int32_t>> by_leader;
@@ -155,9 +157,9 @@ io::Task<Try<void>> Producer::send_round(base::Instant until) {
   co_return errors.result();
 }
 
-std::shared_ptr<Exchange> Producer::send(std::shared_ptr<Connection> connection,
-                                         const std::vector<std::int32_t>& partitions,
-                                         base::Instant until) {
+std::shared_ptr<Exchange> BufferedProducer::send(std::shared_ptr<Connection> connection,
+                                                 const std::vector<std::int32_t>& partitions,
+                                                 base::Instant until) {
   wire::ProduceRequest request;
   request.acks = options_.acks;
   request.timeout_ms = client_.timeout_ms();
@@ -181,7 +183,7 @@ std::shared_ptr<Exchange> Producer::send(std::shared_ptr<Connection> connection,
       {.deadline = until, .expects_response = options_.acks != 0, .size_hint = size});
 }
 
-void Producer::take_response(Sent& sent, FirstError& errors) {
+void BufferedProducer::take_response(Sent& sent, FirstError& errors) {
   if (const Error* error = sent.exchange->error()) return errors.add(*error);
   const auto take = [&](std::int32_t partition, const Outcome& outcome) {
     if (auto settled = settle(partition, outcome); !settled) errors.add(std::move(settled.error()));
@@ -211,7 +213,7 @@ void Producer::take_response(Sent& sent, FirstError& errors) {
 }
 
 // Removes or splits the partition's oldest batch, or returns why it has to be sent again.
-Try<void> Producer::settle(std::int32_t partition, const Outcome& outcome) {
+Try<void> BufferedProducer::settle(std::int32_t partition, const Outcome& outcome) {
   if (outcome.code == wire::ErrorCode::kMessageTooLarge) {
     if (batches_.split_front(partition)) return {};
     if (batches_.front(partition).indexes.size() == 1 && options_.too_large) {
@@ -244,7 +246,7 @@ Try<void> Producer::settle(std::int32_t partition, const Outcome& outcome) {
 
 // A broker handles the requests of a connection in order, so any response proves that it has read
 // the earlier requests.
-io::Task<Try<void>> Producer::drain() {
+io::Task<Try<void>> BufferedProducer::drain() {
   const ConnectionOptions& names = client_.options().connection;
   const wire::ApiVersionsRequest request{.client_software_name = names.software_name,
                                          .client_software_version = names.software_version};
