@@ -34,7 +34,7 @@ void Producer::report_outcomes() {
 }
 
 void Producer::add(Outgoing&& record, base::WallMs now, std::uint64_t index) {
-  Cluster::value_of(producer_.add(record, now, index));
+  Cluster::value_of(producer_.add(std::move(record), now, index));
   if (producer_.is_full()) flush();
 }
 

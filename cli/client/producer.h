@@ -40,7 +40,7 @@ class Producer {
   ResumePoint progress(std::uint64_t next) const;
   std::int32_t partition_count() const { return producer_.partition_count(); }
   void check_partition(std::int32_t partition) const {
-    Cluster::value_of(producer_.check_partition(partition));
+    Cluster::value_of(client::check_partition(producer_.topic(), partition));
   }
   // Returns ResumePoint::kAnyPartition if the producer is free to choose.
   std::int32_t partition_of(const Outgoing& record) const {

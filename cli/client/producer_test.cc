@@ -22,7 +22,8 @@ class CommandProducerTest : public testing::Test {
       const bool fits = bytes.size() <= 1000;
       if (fits) appended_count += record::BatchView::parse(bytes).value().count();
       const auto code = fits ? wire::ErrorCode::kNone : wire::ErrorCode::kMessageTooLarge;
-      return wire::ProduceResponse{.responses = {{.partition_responses = {{.error_code = code}}}}};
+      return wire::ProduceResponse{
+          .responses = {{.name = "t", .partition_responses = {{.error_code = code}}}}};
     });
     cluster.emplace(Cluster::Options{.bootstrap = {broker.start()}});
   }

@@ -275,7 +275,7 @@ void Redrive::add(client::BufferedProducer& producer, const DeadLetter& letter,
   }
   const auto index = static_cast<std::size_t>(&letter - letters_.data());
   is_original_[index] = original != nullptr;
-  const Try<void> added = producer.add(record, now_, index);
+  const Try<void> added = producer.add(std::move(record), now_, index);
   CHECK(added.has_value());  // It fails only for a partition that the topic lacks.
 }
 

@@ -3,7 +3,8 @@ moldau_library(client_connection SOURCES connection.cc connection_setup.cc error
   DEPS auth base io wire)
 moldau_library(client
   SOURCES address.cc batch_walk.cc client.cc exchange.cc fetcher.cc group_member.cc group_offsets.cc metadata.cc
-    offsets.cc partitioner.cc producer/buffered_producer.cc range_assignor.cc record_accumulator.cc record_calls.cc retry.cc
+    offsets.cc partitioner.cc producer/buffered_producer.cc producer/partition_queue.cc producer/producer.cc
+    producer/producer_background.cc range_assignor.cc record_calls.cc retry.cc
   DEPS client_connection record)
 moldau_library(client_share
   SOURCES share/acquired_records.cc share/queue_calls.cc share/share_consumer.cc share/share_member.cc

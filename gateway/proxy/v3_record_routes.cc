@@ -9,7 +9,6 @@
 #include "gateway/proxy/members.h"
 #include "gateway/proxy/routes.h"
 #include "gateway/proxy/topic_metadata.h"
-#include "gateway/records/partition_queue.h"
 #include "gateway/records/produce.h"
 
 namespace gateway::proxy {

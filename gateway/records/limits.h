@@ -6,12 +6,18 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "common/client/producer/limits.h"
+
 namespace gateway {
+
+using client::kBrokerSilenceMax;
+using client::kPartitionRetryPause;
+using client::kRecordHeaderOverhead;
+using client::kRecordOverhead;
+using client::kTopicsKeptMax;
 
 // --- metadata
 
-// A broker that is silent for this long is given up, and the metadata is read again.
-inline constexpr std::chrono::seconds kBrokerSilenceMax{5};
 // An operation that needs a topic's metadata or offsets fails with 503 after this time.
 inline constexpr std::chrono::seconds kTopicLookupTimeout{10};
 // Metadata is refreshed in the background after half of this time, and is waited for after all of
@@ -21,10 +27,6 @@ inline constexpr std::chrono::milliseconds kTopicAgeMax{1000};
 inline constexpr std::chrono::milliseconds kTopicRefreshWaitMax{500};
 // A broker that creates a topic on demand first answers that it is unknown.
 inline constexpr std::chrono::seconds kTopicCreationWait{3};
-// A caller's cache and producer forget their idle topics when they have more than this.
-inline constexpr std::size_t kTopicsKeptMax = 256;
-// A partition is tried again after this pause.
-inline constexpr std::chrono::milliseconds kPartitionRetryPause{100};
 
 // --- producing
 
@@ -37,29 +39,10 @@ inline constexpr std::size_t kRequestRecordsSizeMax = 48 << 20;
 // others run after the first time, and a request gives up encoding after the second.
 inline constexpr std::chrono::milliseconds kTimePerTurn{4};
 inline constexpr std::chrono::seconds kEncodingTimeMax{20};
-// A waiting record takes this much memory beside its bytes, and a header the second value.
-inline constexpr std::size_t kRecordOverhead = 256;
-inline constexpr std::size_t kRecordHeaderOverhead = 80;
 // A request gets 503 while the gateway holds this many unacknowledged bytes, and 429 while its
 // caller holds the second amount.
 inline constexpr std::size_t kUnacknowledgedSizeMax = 128 << 20;
 inline constexpr std::size_t kCallerUnacknowledgedSizeMax = 64 << 20;
-// A partition that is failing takes no more records beyond this size, so that it cannot use up its
-// caller's share. Those records get 503.
-inline constexpr std::size_t kFailingPartitionSizeMax = 1 << 20;
-// A record waits so long for a broker to take it. That outlasts the election after a crash, and
-// twice this time is still less than the 60 s after which load balancers give up.
-inline constexpr std::chrono::seconds kDeliveryTimeout{20};
-// A record that has waited for this long is dropped if its client has gone.
-inline constexpr std::chrono::seconds kAbandonAfter{1};
-// A leader answers after this time even if replicas are missing. The partition then continues on
-// another connection, where it waits for the second time and delays no others.
-inline constexpr std::chrono::milliseconds kReplicationWait{1000};
-inline constexpr std::chrono::milliseconds kSlowReplicationWait{4000};
-// A connection has so many Produce requests under way, of at most about this size. Later records
-// collect into batches meanwhile.
-inline constexpr int kProduceRequestsMax = 2;
-inline constexpr std::size_t kProduceRequestSizeMax = 4 << 20;
 
 // --- reading
 

@@ -5,14 +5,14 @@
 #include <utility>
 
 #include "gateway/records/limits.h"
-#include "gateway/records/shared_producer.h"
+#include "gateway/records/topic_cache.h"
 
 namespace gateway {
 namespace {
 
 // A record may name a partition that was added a moment ago.
 io::Task<client::Try<SharedTopic>> topic_for(Caller& caller, std::string name,
-                                             const Submission& submission) {
+                                             const client::Submission& submission) {
   TopicCache& cache = caller.state<TopicCache>();
   auto topic = co_await cache.find(name, true, submission.submitted_at + kTopicLookupTimeout);
   const auto is_beyond = [&](const client::OutgoingRecord& record) {
@@ -32,7 +32,35 @@ Try<void> check_room(const Services& services, const SharedProducer& producer) {
   return {};
 }
 
+// A topic that was deleted is created again if the brokers do that automatically.
+io::Task<client::Try<SharedTopic>> reload_topic(Caller& caller, std::string name) {
+  TopicCache& cache = caller.state<TopicCache>();
+  auto fresh = co_await cache.reload(name, true);
+  if (fresh || fresh.error().code != wire::ErrorCode::kUnknownTopicOrPartition) co_return fresh;
+  co_return co_await cache.find(name, true, caller.client().now() + kTopicLookupTimeout);
+}
+
+NotProduced not_produced(const client::NotProduced& cause) {
+  const auto& [error, may_be_written] = cause;
+  NotProduced why{.failure = failure_of(error),
+                  .is_retriable = error.retriable,
+                  .may_be_written = may_be_written};
+  if (error.code == wire::ErrorCode::kCorruptMessage) {
+    why.failure.code = 400;
+    why.is_retriable = false;
+  }
+  if (client::is_too_large(error.code))
+    why.failure.message += " The topic's max.message.bytes limits the size of a record.";
+  if (may_be_written) why.failure.message += " The record may have been written.";
+  return why;
+}
+
 }  // namespace
+
+SharedProducer::SharedProducer(Caller& caller)
+    : sender(caller.client(), {.reload = [&caller](std::string name, base::Instant) {
+               return reload_topic(caller, std::move(name));
+             }}) {}
 
 io::Task<Try<std::vector<ProduceResult>>> produce(Services& services, Caller& caller,
                                                   std::string topic,
@@ -46,9 +74,13 @@ io::Task<Try<std::vector<ProduceResult>>> produce(Services& services, Caller& ca
     if (!record.timestamp) record.timestamp = now;
     size += waiting_size_of(record);
   }
-  const auto submission = std::make_shared<Submission>();
-  submission->open_count = records.size();
-  submission->results.resize(records.size(), std::unexpected(NotProduced{.failure = {.code = 0}}));
+  std::vector<ProduceResult> results(records.size(),
+                                     std::unexpected(NotProduced{.failure = {.code = 0}}));
+  const auto submission = std::make_shared<client::Submission>();
+  submission->on_result = [&results](std::size_t index, const client::ProduceResult& result) {
+    results[index] =
+        result ? ProduceResult(*result) : std::unexpected(not_produced(result.error()));
+  };
   submission->records = std::move(records);
   submission->submitted_at = caller.client().now();
   if (exchange != nullptr) submission->is_abandoned = [exchange] { return exchange->is_closed(); };
@@ -56,21 +88,21 @@ io::Task<Try<std::vector<ProduceResult>>> produce(Services& services, Caller& ca
   producer.unacknowledged_size += size;
   services.records.unacknowledged_size += size;
   const auto found = co_await topic_for(caller, std::move(topic), *submission);
-  if (found && submission->open_count > 0)
-    co_await producer.deliver(services.executor, *found, submission);
+  if (found && !results.empty())
+    co_await producer.sender.deliver(services.executor, caller.shared_from_this(), *found,
+                                     submission);
   producer.unacknowledged_size -= size;
   services.records.unacknowledged_size -= size;
+  // The producer may still hold the submission if the gateway is stopping.
   submission->is_abandoned = nullptr;
+  submission->on_result = [](std::size_t, const client::ProduceResult&) {};
   if (!found) co_return fail(found.error());
 
-  // The producer may still hold the submission if the gateway is stopping.
-  std::vector<ProduceResult> results =
-      submission->open_count == 0 ? std::move(submission->results) : submission->results;
   for (ProduceResult& result : results) {
     if (result) {
       ++services.records.produced;
     } else if (result.error().failure.code == 0) {
-      result = std::unexpected(not_produced({.what = "the gateway is stopping"}, true));
+      result = std::unexpected(not_produced({{.what = "the gateway is stopping"}, true}));
     }
   }
   co_return results;

@@ -8,17 +8,13 @@
 #include <string>
 #include <vector>
 
-#include "common/client/record.h"
+#include "common/client/producer/producer.h"
 #include "gateway/api/call.h"
 #include "gateway/api/services.h"
 
 namespace gateway {
 
-struct Produced {
-  std::int32_t partition = 0;
-  std::int64_t offset = 0;
-  base::WallMs timestamp = 0;
-};
+using client::Produced;
 
 struct NotProduced {
   Failure failure;            // Its code is a plain HTTP status.
@@ -29,6 +25,13 @@ struct NotProduced {
 };
 
 using ProduceResult = std::expected<Produced, NotProduced>;
+
+// It is a state of its Caller.
+struct SharedProducer {
+  explicit SharedProducer(Caller& caller);
+  client::Producer sender;
+  std::size_t unacknowledged_size = 0;
+};
 
 // Returns a result for each record, in their order. Records of one partition are written in that
 // order. If the call as a whole fails, nothing was written: the topic is unknown (404) or denied

@@ -9,7 +9,7 @@
 #include "common/text/encode.h"
 #include "common/text/json_slices.h"
 #include "common/text/record_json.h"
-#include "gateway/records/partition_queue.h"
+#include "gateway/records/produce.h"
 #include "gateway/records/read_query.h"
 
 namespace gateway {

@@ -7,7 +7,6 @@
 
 #include "gateway/records/event_stream.h"
 #include "gateway/records/openapi.h"
-#include "gateway/records/partition_queue.h"
 #include "gateway/records/produce.h"
 #include "gateway/records/produce_request.h"
 #include "gateway/records/scan.h"

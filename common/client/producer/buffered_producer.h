@@ -1,7 +1,6 @@
-// Sends records to one topic. It collects them into batches, and flush() sends those and waits for
-// the responses. Each partition has one batch under way at a time, so records stay in order. A
-// batch whose response was lost is sent again, which writes it twice unless the producer is
-// idempotent. One task uses it at a time.
+// Collects the records of one topic for a Producer, and sends them at each flush(). A partition's
+// records are written in order and without gaps, so the caller can say where to resume. One task
+// uses it at a time.
 #pragma once
 
 #include <cstdint>
@@ -13,8 +12,8 @@
 #include <vector>
 
 #include "common/client/client.h"
+#include "common/client/producer/producer.h"
 #include "common/client/record.h"
-#include "common/client/record_accumulator.h"
 
 namespace client {
 
@@ -42,23 +41,20 @@ class BufferedProducer {
 
   // Adds a record, unless the topic lacks its partition. `now` is the timestamp of a record that
   // has none. `index` is the caller's name for the record.
-  Try<void> add(const OutgoingRecord& record, base::WallMs now, std::uint64_t index);
+  Try<void> add(OutgoingRecord record, base::WallMs now, std::uint64_t index);
   // Returns whether the caller should flush before it adds more, which bounds the memory.
   bool is_full() const { return pending_bytes_ >= kPendingBytesMax; }
   // Sends everything. After an error the producer keeps what was not acknowledged, and the next
   // flush() continues with it.
   io::Task<Try<void>> flush();
-  // With acks=0, waits until the brokers have read everything that was flushed. A broker that
-  // rejects such records closes the connection, so an error means that records may be lost.
-  io::Task<Try<void>> drain();
+  io::Task<Try<void>> drain() { return producer_.drain(); }
 
-  const TopicInfo& topic() const { return topic_; }
+  const TopicInfo& topic() const { return *topic_; }
   std::int32_t partition_count() const {
-    return static_cast<std::int32_t>(topic_.partitions.size());
+    return static_cast<std::int32_t>(topic_->partitions.size());
   }
   // Returns the record's partition, or nothing if the producer is free to choose.
   std::optional<std::int32_t> partition_of(const OutgoingRecord& record) const;
-  Try<void> check_partition(std::int32_t partition) const;
 
   // How far the records are settled. It is meaningful if their indexes rise.
   struct Progress {
@@ -72,46 +68,22 @@ class BufferedProducer {
   std::uint64_t delivered() const { return delivered_count_; }
 
  private:
-  struct Sent {
-    std::shared_ptr<Exchange> exchange;
-    std::vector<std::int32_t> partitions;
-  };
-  struct Outcome {
-    wire::ErrorCode code = wire::ErrorCode::kNone;
-    std::optional<std::string> message;
-    std::int64_t base_offset = -1;
-    base::WallMs log_append_time = -1;
-  };
-
-  void pick_sticky_partition();
-  io::Task<Try<void>> prepare(base::Instant until);
-  io::Task<Try<void>> send_round(base::Instant until);
-  std::shared_ptr<Exchange> send(std::shared_ptr<Connection> connection,
-                                 const std::vector<std::int32_t>& partitions, base::Instant until);
-  void take_response(Sent& sent, FirstError& errors);
-  Try<void> settle(std::int32_t partition, const Outcome& outcome);
+  io::Task<Try<SharedTopic>> reload(std::string name, base::Instant until);
+  void take_result(std::size_t place, const ProduceResult& result);
 
   Client& client_;
-  TopicInfo topic_;
+  SharedTopic topic_;
   const Options options_;
   const Delivered delivered_;
-  RecordAccumulator batches_;
+  Producer producer_;
+  // These are the records since the last successful flush, and the indexes of the unsettled ones.
+  const std::shared_ptr<Submission> submission_ = std::make_shared<Submission>();
+  std::vector<std::optional<std::uint64_t>> pending_indexes_;
+  std::size_t submitted_count_ = 0;
   std::size_t pending_bytes_ = 0;
-  bool is_stale_ = false;
-  std::int32_t sticky_partition_ = 0;
-  bool has_used_sticky_partition_ = false;
-  std::map<std::int32_t, std::uint64_t> last_settled_;
+  FirstError lost_;  // A record is lost if its topic is created again without its partition.
+  Progress progress_;
   std::uint64_t delivered_count_ = 0;
-  // With acks=0, this has the connection on which each leader last got records.
-  struct Unconfirmed {
-    std::shared_ptr<Connection> connection;
-    bool is_known_broken = false;
-  };
-  std::map<std::int32_t, Unconfirmed> unconfirmed_;
-  // An idempotent producer gets these from the cluster before its first batch.
-  std::optional<std::int64_t> producer_id_;
-  std::int16_t producer_epoch_ = 0;
-  std::map<std::int32_t, std::int32_t> next_sequence_;
 };
 
 }  // namespace client

@@ -28,7 +28,7 @@ class BufferedProducerTest : public TestCluster {
     if (code == Code::kNone) appended.emplace_back(batch.base_sequence(), batch.count());
     if (request.acks == 0)
       (broker == 1 ? one : two).fault = code == Code::kNone ? Fault::kSilence : Fault::kClose;
-    return {.responses = {{.partition_responses = {{.error_code = code}}}}};
+    return {.responses = {{.name = "t", .partition_responses = {{.error_code = code}}}}};
   }
 
   BufferedProducer& producer(BufferedProducer::Options settings) {

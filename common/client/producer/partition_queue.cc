@@ -1,25 +1,21 @@
-#include "gateway/records/partition_queue.h"
+#include "common/client/producer/partition_queue.h"
 
 #include <algorithm>
 #include <initializer_list>
 #include <map>
 
 #include "common/base/check.h"
+#include "common/client/producer/limits.h"
 #include "common/record/builder.h"
 #include "common/wire/mirror_messages.h"
-#include "gateway/records/limits.h"
 
-namespace gateway {
+namespace client {
 namespace {
 
 using Code = wire::ErrorCode;
 
 bool is_among(Code code, std::initializer_list<Code> codes) {
   return std::ranges::find(codes, code) != codes.end();
-}
-
-bool is_too_large(Code code) {
-  return is_among(code, {Code::kMessageTooLarge, Code::kRecordListTooLarge});
 }
 
 bool is_about_records(Code code) {
@@ -40,9 +36,8 @@ std::optional<base::BytesView> bytes_of(const std::optional<std::string>& text) 
   return text ? std::optional(base::as_bytes(*text)) : std::nullopt;
 }
 
-// Returns an upper bound of what the record takes in a batch.
-std::size_t batched_size_of(const client::OutgoingRecord& record, std::size_t per_record = 36,
-                            std::size_t per_header = 10) {
+std::size_t size_with_overhead(const OutgoingRecord& record, std::size_t per_record,
+                               std::size_t per_header) {
   const auto size_of = [](const std::optional<std::string>& text) {
     return text ? text->size() : 0;
   };
@@ -60,27 +55,21 @@ bool is_due(const Submission& submission, base::Instant now) {
 
 }  // namespace
 
-void Submission::settle(std::size_t index, ProduceResult result) {
-  results[index] = std::move(result);
+void Submission::settle(std::size_t index, const ProduceResult& result) {
+  on_result(index, result);
   if (--open_count == 0 && finished) finished();
 }
 
-std::size_t waiting_size_of(const client::OutgoingRecord& record) {
-  return batched_size_of(record, kRecordOverhead, kRecordHeaderOverhead);
+std::size_t waiting_size_of(const OutgoingRecord& record) {
+  return size_with_overhead(record, kRecordOverhead, kRecordHeaderOverhead);
 }
 
-NotProduced not_produced(const client::Error& error, bool may_be_written) {
-  NotProduced why{.failure = failure_of(error),
-                  .is_retriable = error.retriable,
-                  .may_be_written = may_be_written};
-  if (error.code == Code::kCorruptMessage) {
-    why.failure.code = 400;
-    why.is_retriable = false;
-  }
-  if (is_too_large(error.code))
-    why.failure.message += " The topic's max.message.bytes limits the size of a record.";
-  if (may_be_written) why.failure.message += " The record may have been written.";
-  return why;
+std::size_t batched_size_of(const OutgoingRecord& record) {
+  return size_with_overhead(record, 36, 10);
+}
+
+bool is_too_large(Code code) {
+  return is_among(code, {Code::kMessageTooLarge, Code::kRecordListTooLarge});
 }
 
 void PartitionQueue::add(RecordRun run) {
@@ -104,14 +93,15 @@ base::BytesView PartitionQueue::send(ProducerIdentity fresh) {
 
 void PartitionQueue::build_batch() {
   record::BatchBuilder builder(
-      {.producer_id = base::ProducerId(identity_->id),
+      {.codec = codec_,
+       .producer_id = base::ProducerId(identity_->id),
        .producer_epoch = base::ProducerEpoch(static_cast<std::int16_t>(identity_->epoch)),
-       .base_sequence = next_sequence_});
+       .base_sequence = identity_->id < 0 ? record::kNoSequence : next_sequence_});
   std::vector<record::HeaderView> headers;
   for (Run& run : runs_) {
     if (run.count_max && builder.count() > 0) break;
     while (run.batched_count < std::min(run.indexes.size(), run.count_max.value_or(SIZE_MAX))) {
-      const client::OutgoingRecord& next = run.submission->records[run.indexes[run.batched_count]];
+      const OutgoingRecord& next = run.submission->records[run.indexes[run.batched_count]];
       if (builder.count() > 0 &&
           builder.uncompressed_size() + batched_size_of(next) > batch_size_max_) {
         break;
@@ -124,6 +114,7 @@ void PartitionQueue::build_batch() {
     if (run.count_max || run.batched_count < run.indexes.size()) break;
   }
   batch_count_ = builder.count();
+  batch_size_ = builder.uncompressed_size();
   batch_ = builder.build();
 }
 
@@ -154,11 +145,20 @@ PartitionQueue::Next PartitionQueue::settle(const BatchOutcome& outcome) {
                       Code::kInvalidProducerIdMapping}) ||
       (code == Code::kPolicyViolation && outcome.error->what.contains(wire::kNeedsNewProducerId));
   if (has_lost_sequence || is_fenced) {
-    if (is_fenced && may_be_written_) fail_batch(*outcome.error);
+    // Under another ID, a batch that may be in the log would be written twice.
+    if (is_fenced && may_be_written_) {
+      if (skips_ != Skips::kAllRefused) return Next::kRetry;
+      fail_batch(*outcome.error);
+    }
     restart();
     return is_fenced ? Next::kNewProducerId : Next::kNewEpoch;
   }
   if (!comes_before_append(code)) may_be_written_ = true;
+  if (skips_ != Skips::kAllRefused) {
+    // A batch that is too large now was so for the earlier attempts too.
+    if (is_too_large(code)) may_be_written_ = false;
+    if (!is_too_large(code) || (batch_count_ == 1 && skips_ == Skips::kNone)) return Next::kRetry;
+  }
   if (is_about_records(code) && !may_be_written_) {
     isolate(outcome);
     return Next::kContinue;
@@ -173,9 +173,9 @@ PartitionQueue::Next PartitionQueue::settle(const BatchOutcome& outcome) {
   return breaks_sequence ? Next::kNewEpoch : Next::kContinue;
 }
 
-void PartitionQueue::settle_record(Run& run, std::uint32_t index, ProduceResult result) {
+void PartitionQueue::settle_record(Run& run, std::uint32_t index, const ProduceResult& result) {
   size_ -= waiting_size_of(run.submission->records[index]);
-  run.submission->settle(index, std::move(result));
+  run.submission->settle(index, result);
 }
 
 void PartitionQueue::acknowledge(const BatchOutcome& outcome) {
@@ -201,10 +201,10 @@ void PartitionQueue::acknowledge(const BatchOutcome& outcome) {
 // Nothing of the batch was written. The records that are known to be bad fail, and the others are
 // sent again in a way that finds the remaining ones. Suspects go behind all other requests.
 void PartitionQueue::isolate(const BatchOutcome& outcome) {
-  const client::Error& error = *outcome.error;
+  const Error& error = *outcome.error;
   if (batch_count_ == 1) return fail_batch(error);
   if (is_too_large(error.code)) {
-    batch_size_max_ = batch_.size() / 2;
+    batch_size_max_ = batch_size_ / 2;
     return drop_batch();
   }
   std::map<std::int32_t, std::optional<std::string>> named;
@@ -222,9 +222,8 @@ void PartitionQueue::isolate(const BatchOutcome& outcome) {
       if (const auto bad = named.find(place++); bad == named.end()) {
         kept.push_back(index);
       } else {
-        const auto refusal =
-            client::refusal("the broker refused the record", error.code, bad->second);
-        settle_record(*run, index, std::unexpected(not_produced(refusal)));
+        const Error why = refusal("the broker refused the record", error.code, bad->second);
+        settle_record(*run, index, std::unexpected(NotProduced{why}));
       }
     }
     run->indexes.insert(run->indexes.begin(), kept.begin(), kept.end());
@@ -244,8 +243,8 @@ void PartitionQueue::fail_front(Run& run, std::size_t count, const NotProduced& 
   }
 }
 
-void PartitionQueue::fail_batch(const client::Error& error) {
-  const NotProduced why = not_produced(error, may_be_written_);
+void PartitionQueue::fail_batch(const Error& error) {
+  const NotProduced why{error, may_be_written_};
   for (Run& run : runs_) fail_front(run, run.batched_count, why);
   if (may_be_written_) identity_.reset();
   drop_batch();
@@ -253,7 +252,7 @@ void PartitionQueue::fail_batch(const client::Error& error) {
 
 // --- giving up
 
-bool PartitionQueue::expire(base::Instant now, const client::Error& cause) {
+bool PartitionQueue::expire(base::Instant now, const Error& cause) {
   // A batch can only be repeated as it is, so it stays until all of its requests are due.
   const bool breaks_sequence =
       !batch_.empty() && !is_in_flight_ && std::ranges::all_of(runs_, [&](const Run& run) {
@@ -262,16 +261,16 @@ bool PartitionQueue::expire(base::Instant now, const client::Error& cause) {
   if (breaks_sequence) fail_batch(cause);
   for (Run& run : runs_) {
     if (run.batched_count == 0 && is_due(*run.submission, now))
-      fail_front(run, run.indexes.size(), not_produced(cause));
+      fail_front(run, run.indexes.size(), {cause});
   }
   std::erase_if(runs_, [](const Run& run) { return run.indexes.empty(); });
   return breaks_sequence;
 }
 
-bool PartitionQueue::fail_all(const client::Error& error) {
+bool PartitionQueue::fail_all(const Error& error) {
   const bool breaks_sequence = !batch_.empty() && !is_in_flight_;
   if (breaks_sequence) fail_batch(error);
-  const NotProduced why = not_produced(error);
+  const NotProduced why{error};
   for (const RecordRun& run : take_unsent()) {
     for (const std::uint32_t index : run.indexes)
       run.submission->settle(index, std::unexpected(why));
@@ -299,4 +298,4 @@ void PartitionQueue::restart() {
   drop_batch();
 }
 
-}  // namespace gateway
+}  // namespace client

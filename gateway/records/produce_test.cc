@@ -1,4 +1,4 @@
-#include "gateway/records/shared_producer.h"
+#include "gateway/records/produce.h"
 
 #include <gmock/gmock.h>
 
@@ -157,7 +157,7 @@ TEST_F(SharedProducerTest, GivesUpALeaderlessPartitionAlone) {
   const Pending abandoned = post("abandoned", "partition=0");
   abandoned->close();
   for (int i = 0; i < 10; ++i) EXPECT_THAT(results_of(post("free")), ElementsAre(i));
-  world.run_for(2 * kAbandonAfter);
+  world.run_for(2 * client::kAbandonAfter);
   EXPECT_TRUE(abandoned->answer && !stuck->answer);
   const Json reply = finish(stuck);
   EXPECT_EQ(reply["records"][0]["may_be_written"], false);
@@ -197,7 +197,7 @@ TEST_F(SharedProducerTest, FollowsChangesOfTheTopic) {
 // Goal: waiting records are bounded for a failing partition, a caller and the gateway.
 TEST_F(SharedProducerTest, RefusesRecordsBeyondItsMemory) {
   logs = {{.leader = -1}, {}};
-  post(std::string(kFailingPartitionSizeMax, 'x'), "partition=0");
+  post(std::string(client::kFailingPartitionSizeMax, 'x'), "partition=0");
   world.run_for(seconds(1));
   const base::Instant before = world.now();
   EXPECT_THAT(results_of(post("a", "partition=0")), ElementsAre(-503));
