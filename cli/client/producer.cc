@@ -1,6 +1,7 @@
 #include "cli/client/producer.h"
 
 #include <algorithm>
+#include <cstdio>
 #include <utility>
 
 namespace cli {
@@ -10,10 +11,12 @@ Producer::Producer(Cluster& cluster, const std::string& topic, Options options, 
       delivered_(std::move(delivered)),
       too_large_(options.too_large),
       producer_(cluster.client(), cluster.topic(topic, /*create_missing=*/true),
-                with_deferred_callback(std::move(options)),
+                for_command(std::move(options)),
                 [this](const Delivery& delivery) { outcomes_.emplace_back(delivery); }) {}
 
-Producer::Options Producer::with_deferred_callback(Options options) {
+Producer::Options Producer::for_command(Options options) {
+  options.idempotent = options.acks == -1;
+  options.not_idempotent = [this] { owes_warning_ = true; };
   if (!options.too_large) return options;
   options.too_large = [this](std::uint64_t index, const ClientError& error) {
     outcomes_.emplace_back(std::make_unique<TooLarge>(index, explained(error)));
@@ -23,6 +26,11 @@ Producer::Options Producer::with_deferred_callback(Options options) {
 
 // The callbacks may block on the output or throw, so they must not run on the reactor.
 void Producer::report_outcomes() {
+  // A user who may not write at all gets no ID either, and needs only the error.
+  if (delivered() > 0 && std::exchange(owes_warning_, false)) {
+    std::fputs("warning: the cluster gave no producer ID, so a retry can write records twice\n",
+               stderr);
+  }
   for (const Outcome& outcome : std::exchange(outcomes_, {})) {
     if (const auto* delivery = std::get_if<Delivery>(&outcome)) {
       delivered_(*delivery);

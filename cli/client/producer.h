@@ -1,6 +1,5 @@
-// The blocking form of client::BufferedProducer, which describes the methods. It is not idempotent,
-// so a batch whose response was lost may be written twice. The methods throw Failure and
-// Interrupted.
+// The blocking form of client::BufferedProducer, which describes the methods. With acks=all it is
+// idempotent, or warns that it cannot be. The methods throw Failure and Interrupted.
 #pragma once
 
 #include <cstdint>
@@ -56,12 +55,13 @@ class Producer {
   };
   using Outcome = std::variant<Delivery, std::unique_ptr<TooLarge>>;
 
-  Options with_deferred_callback(Options options);
+  Options for_command(Options options);
   void report_outcomes();
 
   Cluster& cluster_;
   Delivered delivered_;
   decltype(Options::too_large) too_large_;
+  bool owes_warning_ = false;
   std::vector<Outcome> outcomes_;  // These are not reported yet.
   client::BufferedProducer producer_;
 };

@@ -8,6 +8,8 @@
 #include "cli/client/test_broker.h"
 #include "cli/test_failure.h"
 #include "common/record/batch_view.h"
+#include "common/wire/msg/init_producer_id_request.h"
+#include "common/wire/msg/init_producer_id_response.h"
 #include "common/wire/msg/produce_request.h"
 #include "common/wire/msg/produce_response.h"
 
@@ -17,10 +19,15 @@ namespace {
 class CommandProducerTest : public testing::Test {
  protected:
   CommandProducerTest() {
+    broker.serve<wire::InitProducerIdRequest>(
+        [](const auto&) { return wire::InitProducerIdResponse{.producer_id = 9}; });
     broker.serve<wire::ProduceRequest>([this](const wire::ProduceRequest& request) {
       const auto bytes = request.topic_data.at(0).partition_data.at(0).records.bytes;
       const bool fits = bytes.size() <= 1000;
-      if (fits) appended_count += record::BatchView::parse(bytes).value().count();
+      const auto batch = record::BatchView::parse(bytes).value();
+      const bool is_repeated = batch.base_sequence() >= 0 && batch.base_sequence() < appended_count;
+      if (fits && !is_repeated) appended_count += batch.count();
+      if (loses_response.exchange(false)) broker.fault = LoopbackBroker::Fault::kClose;
       const auto code = fits ? wire::ErrorCode::kNone : wire::ErrorCode::kMessageTooLarge;
       return wire::ProduceResponse{
           .responses = {{.name = "t", .partition_responses = {{.error_code = code}}}}};
@@ -36,9 +43,24 @@ class CommandProducerTest : public testing::Test {
   }
 
   std::atomic<std::int64_t> appended_count = 0;
+  std::atomic<bool> loses_response = false;
   LoopbackBroker broker;
   std::optional<Cluster> cluster;
 };
+
+// Goal: a lost response writes no duplicate with acks=all. Method: the broker appends the batch and
+// closes the connection. The same fault does write one with acks=1.
+TEST_F(CommandProducerTest, WritesNoDuplicates) {
+  const auto copies_with = [&](Producer::Options options) {
+    Producer producer(*cluster, "t", std::move(options), [](const Delivery&) {});
+    loses_response = true;
+    producer.add({.value = "x"}, 1, 0);
+    producer.flush();
+    return appended_count.exchange(0);
+  };
+  EXPECT_EQ(copies_with({}), 1);
+  EXPECT_EQ(copies_with({.acks = 1}), 2);
+}
 
 // Goal: a blocked output cannot use up the timeout of a flush. Method: each callback notes how many
 // records the broker has. It must have all of them, so that nothing is under way.

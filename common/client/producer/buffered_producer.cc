@@ -6,6 +6,7 @@
 #include "common/base/check.h"
 #include "common/base/return_if_error.h"
 #include "common/client/partitioner.h"
+#include "common/client/producer/limits.h"
 
 namespace client {
 
@@ -47,6 +48,8 @@ Try<void> BufferedProducer::add(OutgoingRecord record, base::WallMs now, std::ui
 
 io::Task<Try<void>> BufferedProducer::flush() {
   producer_.submit(topic_, submission_, std::exchange(submitted_count_, pending_indexes_.size()));
+  if (!empty() && options_.not_idempotent && producer_.needs_identity())
+    CO_RETURN_IF_ERROR(co_await ask_for_identity());
   while (submission_->open_count > 0) {
     CO_RETURN_IF_ERROR(co_await client_.retry(client_.deadline(),
                                               std::bind_front(&Producer::send_round, &producer_)));
@@ -57,6 +60,21 @@ io::Task<Try<void>> BufferedProducer::flush() {
   submitted_count_ = 0;
   pending_bytes_ = 0;
   progress_.sticky_partition.reset();
+  co_return Try<void>();
+}
+
+// A broken connection says nothing about the cluster's IDs, so the rounds then go on asking.
+io::Task<Try<void>> BufferedProducer::ask_for_identity() {
+  using enum Error::Kind;
+  const base::Instant until = std::min(client_.deadline(), client_.now() + kProducerIdWait);
+  const auto got =
+      co_await client_.retry(until, std::bind_front(&Producer::initialize, &producer_));
+  if (got || got.error().kind == kCancelled) co_return got;
+  if (const auto kind = got.error().kind;
+      kind == kRefused || kind == kTimedOut || kind == kUnsupported) {
+    producer_.give_up_idempotence();
+    options_.not_idempotent();
+  }
   co_return Try<void>();
 }
 

@@ -31,6 +31,9 @@ class BufferedProducer {
     std::int16_t acks = -1;
     record::Codec codec = record::Codec::kNone;
     bool idempotent = false;  // It needs acks=-1.
+    // Is told that the cluster gives no producer ID, and that records are sent without idempotence.
+    // Without it, flush() fails.
+    std::function<void()> not_idempotent;
     // Gets a record that is too large, which is then left out. Without it, flush() fails.
     std::function<void(std::uint64_t index, const Error&)> too_large;
   };
@@ -68,6 +71,7 @@ class BufferedProducer {
   std::uint64_t delivered() const { return delivered_count_; }
 
  private:
+  io::Task<Try<void>> ask_for_identity();
   io::Task<Try<SharedTopic>> reload(std::string name, base::Instant until);
   void take_result(std::size_t place, const ProduceResult& result);
 

@@ -13,8 +13,9 @@ namespace {
 class BufferedProducerTest : public TestCluster {
  protected:
   BufferedProducerTest() {
-    one.serve<wire::InitProducerIdRequest>(
-        [](const auto&) { return wire::InitProducerIdResponse{.producer_id = 9}; });
+    one.serve<wire::InitProducerIdRequest>([this](const auto&) {
+      return wire::InitProducerIdResponse{.error_code = id_error, .producer_id = ++id_count};
+    });
     one.serve<wire::ProduceRequest>([this](const auto& request) { return append(1, request); });
     two.serve<wire::ProduceRequest>([this](const auto& request) { return append(2, request); });
   }
@@ -25,6 +26,10 @@ class BufferedProducerTest : public TestCluster {
     EXPECT_TRUE(batch.crc_ok());
     Code code = bytes.size() > 1000 ? Code::kMessageTooLarge : Code::kNone;
     if (broker != leader) code = Code::kNotLeaderOrFollower;
+    if (code == Code::kNone && !refusals.empty()) {
+      code = refusals.front();
+      refusals.pop_front();
+    }
     if (code == Code::kNone) appended.emplace_back(batch.base_sequence(), batch.count());
     if (request.acks == 0)
       (broker == 1 ? one : two).fault = code == Code::kNone ? Fault::kSilence : Fault::kClose;
@@ -43,6 +48,9 @@ class BufferedProducerTest : public TestCluster {
 
   using Batches = std::vector<std::pair<int, int>>;  // The first sequence number and the count.
   using Indexes = std::vector<std::uint64_t>;
+  std::deque<Code> refusals;  // The next batches get these.
+  Code id_error = Code::kNone;
+  std::int64_t id_count = 0;
   Batches appended;
   Indexes delivered;
 
@@ -89,6 +97,48 @@ TEST_F(BufferedProducerTest, KeepsRecordsAfterAFailure) {
   EXPECT_TRUE(send({1}));
   EXPECT_EQ(delivered, (Indexes{0, 1, 2, 3}));
   EXPECT_EQ(sender.add({.partition = 1}, 1, 4).error().kind, Error::Kind::kUnknownPartition);
+}
+
+// Goal: no record overtakes a refused one, so there is one place to resume at. Method: a batch is
+// refused once, and then a record is too large for a producer that skips nothing.
+TEST_F(BufferedProducerTest, StopsAtARefusedRecord) {
+  const BufferedProducer& sender = producer({.idempotent = true});
+  refusals = {Code::kInvalidRecord};
+  EXPECT_EQ(send({1, 1}).error().code, Code::kInvalidRecord);
+  EXPECT_EQ(sender.progress().first_pending, 0u);
+  EXPECT_EQ(send({1, 2000, 1}).error().code, Code::kMessageTooLarge);
+  EXPECT_EQ(sender.progress().first_pending, 3u);
+  EXPECT_EQ(delivered, (Indexes{0, 1, 2}));
+}
+
+// Goal: a lost sequence or ID is replaced, unless that could write a batch twice.
+TEST_F(BufferedProducerTest, StartsOverOnlyWhereThatIsSafe) {
+  producer({.idempotent = true});
+  for (const Code code : {Code::kNone, Code::kUnknownProducerId, Code::kInvalidProducerEpoch}) {
+    refusals = {code};
+    EXPECT_TRUE(send({1}));
+  }
+  refusals = {Code::kRequestTimedOut, Code::kInvalidProducerEpoch};
+  EXPECT_EQ(send({1}).error().code, Code::kInvalidProducerEpoch);
+  EXPECT_EQ(appended, (Batches{{0, 1}, {0, 1}, {0, 1}}));
+  EXPECT_EQ(id_count, 2);
+}
+
+// Goal: without a producer ID, records are sent only if the caller allows it, and it is told once.
+TEST_F(BufferedProducerTest, DoesWithoutAnIdIfAllowed) {
+  int warning_count = 0;
+  for (const Code code : {Code::kClusterAuthorizationFailed, Code::kCoordinatorLoadInProgress}) {
+    id_error = code;
+    producer({.idempotent = true});
+    EXPECT_EQ(send({1}).error().code, code);
+    producer({.idempotent = true, .not_idempotent = [&] { ++warning_count; }});
+    EXPECT_TRUE(send({1}) && send({1}));
+  }
+  producer({.idempotent = true, .not_idempotent = [&] { ++warning_count; }});
+  one.fault = Fault::kSilence;
+  EXPECT_TRUE(send({1}));
+  EXPECT_EQ(appended, Batches(5, {-1, 1}));
+  EXPECT_EQ(warning_count, 3);
 }
 
 // Goal: with acks=0, a closed connection leads to the new leader, and drain() reports one. Method:

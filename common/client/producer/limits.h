@@ -19,6 +19,9 @@ inline constexpr std::size_t kRecordHeaderOverhead = 80;
 // collect into batches meanwhile.
 inline constexpr int kProduceRequestsMax = 2;
 inline constexpr std::size_t kProduceRequestSizeMax = 4 << 20;
+// A producer that can do without an ID waits so long for one. A broker gets its IDs from the
+// controllers, but takes records while they are down.
+inline constexpr std::chrono::milliseconds kProducerIdWait{3000};
 
 // --- only for Producer::deliver()
 

@@ -60,6 +60,11 @@ class Producer {
     return sticky_partition(*adopt(topic));
   }
 
+  // Sending gets a producer ID when it needs one. A caller that can do without one asks beforehand.
+  bool needs_identity() const { return options_.idempotent && !identity_; }
+  io::Task<Try<void>> initialize(base::Instant until);
+  void give_up_idempotence() { options_.idempotent = false; }
+
  private:
   struct Partition {
     Partition(std::int32_t index, const Options& options)
@@ -102,8 +107,6 @@ class Producer {
   std::int32_t sticky_partition(Topic& topic);
 
   io::Task<Try<void>> refresh(std::shared_ptr<Topic> topic, base::Instant until);
-  bool needs_identity() const { return options_.idempotent && !identity_; }
-  io::Task<Try<void>> initialize(base::Instant until);
   void bump_epoch();
   io::Task<Try<void>> connect(Route route, base::Instant until);
   // Without `lane`, a partition's lane depends on how fast its replicas are.
