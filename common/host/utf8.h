@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "common/base/utf8.h"
+#include "common/base/encoding/utf8.h"
 
 namespace host {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <vector>
 
-#include "common/base/percent.h"
+#include "common/base/encoding/percent.h"
 #include "common/base/text.h"
 #include "common/io/http_redirect.h"
 

@@ -4,7 +4,7 @@
 #include <pugixml.hpp>
 
 #include "common/base/calendar.h"
-#include "common/base/percent.h"
+#include "common/base/encoding/percent.h"
 #include "common/base/text.h"
 
 namespace s3 {

@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "common/base/percent.h"
+#include "common/base/encoding/percent.h"
 
 namespace http {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <array>
 
-#include "common/base/utf8.h"
+#include "common/base/encoding/utf8.h"
 #include "gateway/registry/limits.h"
 
 namespace registry {

@@ -1,6 +1,6 @@
 #include "operator/plan/action.h"
 
-#include "common/base/percent.h"
+#include "common/base/encoding/percent.h"
 
 namespace kube {
 namespace {

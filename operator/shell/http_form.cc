@@ -1,5 +1,5 @@
 // Paths, queries and bodies of the Kubernetes API.
-#include "common/base/percent.h"
+#include "common/base/encoding/percent.h"
 #include "operator/plan/action.h"
 #include "operator/shell/kube_http.h"
 

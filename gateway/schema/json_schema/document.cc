@@ -4,7 +4,7 @@
 #include <charconv>
 #include <set>
 
-#include "common/base/percent.h"
+#include "common/base/encoding/percent.h"
 #include "common/base/text.h"
 #include "gateway/schema/limits.h"
 

@@ -4,8 +4,8 @@
 #include <map>
 
 #include "common/base/base64.h"
+#include "common/base/encoding/utf8.h"
 #include "common/base/text.h"
-#include "common/base/utf8.h"
 #include "gateway/schema/json_text.h"
 #include "gateway/schema/limits.h"
 #include "gateway/schema/protobuf/well_known.h"

@@ -5,8 +5,8 @@
 #include <optional>
 #include <set>
 
+#include "common/base/encoding/utf8.h"
 #include "common/base/text.h"
-#include "common/base/utf8.h"
 #include "gateway/schema/limits.h"
 #include "gateway/schema/protobuf/builtins.h"
 #include "gateway/schema/protobuf/limits.h"

@@ -1,4 +1,4 @@
-#include "common/base/percent.h"
+#include "common/base/encoding/percent.h"
 
 #include <gtest/gtest.h>
 
