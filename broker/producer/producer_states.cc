@@ -293,11 +293,6 @@ base::Offset ProducerStates::last_stable_offset(base::Offset high_watermark) con
   return std::min(high_watermark, std::max(stable, start_offset_));
 }
 
-std::optional<base::WallMs> ProducerStates::oldest_open_txn_timestamp() const {
-  if (open_.empty()) return std::nullopt;
-  return find(open_.begin()->second)->last_timestamp;
-}
-
 std::size_t ProducerStates::expire(base::WallMs now) {
   std::size_t count = 0;
   while (!idle_.empty()) {

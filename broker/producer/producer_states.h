@@ -143,8 +143,6 @@ class ProducerStates {
   std::optional<base::Offset> first_unstable_offset() const;
   // What read_committed consumers may read up to, exclusive.
   base::Offset last_stable_offset(base::Offset high_watermark) const;
-  // Last timestamp of the producer with the oldest open transaction: to find those left hanging.
-  std::optional<base::WallMs> oldest_open_txn_timestamp() const;
 
   // Forgets who has been idle for expiration_ms, except with an open transaction. Returns how many.
   std::size_t expire(base::WallMs now);

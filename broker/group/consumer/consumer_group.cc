@@ -55,12 +55,6 @@ ConsumerMemberState read_state(std::int8_t state) {
 
 }  // namespace
 
-bool ConsumerMember::holds_any(const Partitions& partitions) const {
-  return std::ranges::any_of(partitions, [&](const PartitionId& at) {
-    return owned.contains(at) || revoking.contains(at);
-  });
-}
-
 bool ConsumerRecord::is_tombstone() const {
   return std::visit([](const auto& each) { return !each.has_value(); }, value);
 }

@@ -63,7 +63,6 @@ struct ConsumerMember {
   OwnedPartitions owned;
   OwnedPartitions revoking;  // still held until the member says otherwise
 
-  bool holds_any(const Partitions& partitions) const;
   friend bool operator==(const ConsumerMember&, const ConsumerMember&) = default;
 };
 

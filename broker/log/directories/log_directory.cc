@@ -353,9 +353,6 @@ void LogDirectory::note_high_watermark(const PartitionName& name, base::Offset o
 std::optional<base::Offset> LogDirectory::start_of(const PartitionName& name) const {
   return starts_.get(name);
 }
-std::optional<base::Offset> LogDirectory::recovery_point_of(const PartitionName& name) const {
-  return recovery_points_.get(name);
-}
 std::optional<base::Offset> LogDirectory::high_watermark_of(const PartitionName& name) const {
   return high_watermarks_.get(name);
 }

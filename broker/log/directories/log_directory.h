@@ -180,7 +180,6 @@ class LogDirectory {
   void note_start(const PartitionName& name, base::Offset offset);
   void note_high_watermark(const PartitionName& name, base::Offset offset);
   std::optional<base::Offset> start_of(const PartitionName& name) const;
-  std::optional<base::Offset> recovery_point_of(const PartitionName& name) const;
   std::optional<base::Offset> high_watermark_of(const PartitionName& name) const;
   // Durable when they return. Failing takes the directory out of service, except for ENOSPC.
   io::IoResult<void> write_starts();           // before removals, and before DeleteRecords answers
