@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/io/task_scope.h"
+
 namespace io {
 
 bool ObjectError::is_misconfiguration() const {
@@ -42,21 +44,21 @@ ObjectLane PutObject::lane() const {
 }
 
 Task<ObjectResult<void>> put_object(ObjectStore& store, Executor& executor, PutObject request) {
-  co_return co_await Callback<ObjectResult<void>>([&](ObjectStore::Done<void> done) {
+  co_return co_await wait_for<ObjectResult<void>>([&](ObjectStore::Done<void> done) {
     store.put(std::move(request), executor, std::move(done));
   });
 }
 
 Task<ObjectResult<ObjectData>> get_object(ObjectStore& store, Executor& executor,
                                           GetObject request) {
-  co_return co_await Callback<ObjectResult<ObjectData>>([&](ObjectStore::Done<ObjectData> done) {
+  co_return co_await wait_for<ObjectResult<ObjectData>>([&](ObjectStore::Done<ObjectData> done) {
     store.get(std::move(request), executor, std::move(done));
   });
 }
 
 Task<ObjectResult<ObjectListing>> list_objects(ObjectStore& store, Executor& executor,
                                                ListObjects request) {
-  co_return co_await Callback<ObjectResult<ObjectListing>>(
+  co_return co_await wait_for<ObjectResult<ObjectListing>>(
       [&](ObjectStore::Done<ObjectListing> done) {
         store.list(std::move(request), executor, std::move(done));
       });
@@ -64,14 +66,14 @@ Task<ObjectResult<ObjectListing>> list_objects(ObjectStore& store, Executor& exe
 
 Task<ObjectResult<void>> delete_objects(ObjectStore& store, Executor& executor,
                                         DeleteObjects request) {
-  co_return co_await Callback<ObjectResult<void>>([&](ObjectStore::Done<void> done) {
+  co_return co_await wait_for<ObjectResult<void>>([&](ObjectStore::Done<void> done) {
     store.remove(std::move(request), executor, std::move(done));
   });
 }
 
 Task<ObjectResult<std::size_t>> abort_uploads(ObjectStore& store, Executor& executor,
                                               AbortUploads request) {
-  co_return co_await Callback<ObjectResult<std::size_t>>([&](ObjectStore::Done<std::size_t> done) {
+  co_return co_await wait_for<ObjectResult<std::size_t>>([&](ObjectStore::Done<std::size_t> done) {
     store.abort_uploads(std::move(request), executor, std::move(done));
   });
 }
