@@ -1,5 +1,7 @@
 #include "common/admin/requests.h"
 
+#include "common/io/task_scope.h"
+
 namespace admin {
 
 io::Task<Arrival> send(Client& client, Message message, base::Instant until) {
@@ -23,17 +25,9 @@ io::Task<std::vector<Arrival>> send_all(Client& client, std::vector<Message> mes
 }
 
 io::Task<void> run_all(std::vector<io::Task<void>> tasks) {
-  std::size_t running = tasks.size();
-  io::Callback<bool>::Resume resume_parent;
-  for (io::Task<void>& task : tasks) {
-    io::spawn(std::move(task), [&running, &resume_parent] {
-      // Resuming ends this coroutine, so the function must not be one of its variables by then.
-      if (--running == 0 && resume_parent != nullptr) std::exchange(resume_parent, nullptr)(true);
-    });
-  }
-  if (running == 0) co_return;
-  co_await io::Callback<bool>(
-      [&resume_parent](io::Callback<bool>::Resume resume) { resume_parent = std::move(resume); });
+  io::TaskScope scope;
+  for (io::Task<void>& task : tasks) scope.spawn(std::move(task));
+  co_await scope.join();
 }
 
 Try<void> accepted(std::string_view subject, wire::ErrorCode code,

@@ -7,6 +7,19 @@
 namespace client {
 namespace {
 
+// Withdraws a wait when it ends, also if an io::TaskScope destroys the waiting task.
+template <class Withdraw>
+class AtEndOfWait {
+ public:
+  explicit AtEndOfWait(Withdraw withdraw) : withdraw_(withdraw) {}
+  ~AtEndOfWait() { withdraw_(); }
+  AtEndOfWait(const AtEndOfWait&) = delete;
+  AtEndOfWait& operator=(const AtEndOfWait&) = delete;
+
+ private:
+  Withdraw withdraw_;
+};
+
 std::string list_of(const std::vector<io::Address>& addresses) {
   std::string text;
   for (const io::Address& address : addresses) {
@@ -173,8 +186,10 @@ io::Task<void> Client::wait_for_broker(std::shared_ptr<Connection> connection,
     const bool is_slow = notice_at && now() >= *notice_at;
     if (!waited || (is_slow && !retries_)) {
       connection->fail(connection->error_of(Error::Kind::kCancelled, "interrupted"));
+      if (is_done()) co_return;
       // If the connection was failing already, it may still owe this task its error.
-      if (!is_done()) co_await signal->next();
+      const AtEndOfWait withdraw([&] { signal->resume_ = nullptr; });
+      co_await signal->next();
     } else if (is_slow) {
       notice_at.reset();
       if (connection->is_connecting()) continue;
@@ -191,8 +206,11 @@ io::Task<Try<void>> Client::wait(std::shared_ptr<Signal> signal,
   if (until) executor_.timers().set(timer, *until);
   const std::uint64_t id = ++last_wait_;
   waits_.emplace(id, signal);
+  const AtEndOfWait withdraw([&] {
+    waits_.erase(id);
+    signal->resume_ = nullptr;
+  });
   const bool is_notified = co_await signal->next();
-  waits_.erase(id);
   if (!is_notified) co_return std::unexpected(cancelled());
   co_return Try<void>();
 }

@@ -2,6 +2,7 @@
 
 #include "common/client/group_offsets.h"
 #include "common/client/test_cluster.h"
+#include "common/io/task_scope.h"
 #include "common/wire/msg/offset_fetch_request.h"
 #include "common/wire/msg/offset_fetch_response.h"
 
@@ -84,6 +85,29 @@ TEST_F(ClientTest, CancelsAndShutsDown) {
     EXPECT_EQ(pausing->value().error().kind, Error::Kind::kCancelled);
   }
   EXPECT_EQ(topic().error().kind, Error::Kind::kCancelled);
+}
+
+io::Task<void> find_topic(Client& client, bool& is_found) {
+  is_found = (co_await client.topic("t")).has_value();
+}
+
+// Goal: a task may be destroyed at any of its waits, and the client goes on working. Method: each
+// task lives a little longer than the one before, until one finishes.
+TEST_F(ClientTest, OutlivesCancelledTasks) {
+  int count = 0;
+  for (bool is_found = false; !is_found; ++count) {
+    ASSERT_LT(count, 1000);
+    Client own(executor, *net, base::Random(1), options);
+    io::TaskScope scope;
+    scope.spawn(find_topic(own, is_found));
+    world.run_for(std::chrono::microseconds(100 * count));
+    scope.cancel();
+    const bool was_found = is_found;
+    EXPECT_TRUE(run(own.topic("t")));
+    own.shut_down();
+    EXPECT_EQ(is_found, was_found);
+  }
+  EXPECT_GT(count, 3);
 }
 
 }  // namespace
