@@ -1,26 +1,21 @@
 #include "broker/tier/cleanup/cleanup.h"
 
 #include <algorithm>
-#include <coroutine>
 #include <utility>
 
 #include "broker/tier/cleanup/orphan_sweep.h"
 #include "broker/tier/cleanup/topic_sweep.h"
+#include "common/io/task_scope.h"
 
 namespace broker::tier {
 
-// Runs each sweep in an endless task. Destroying the tasks destroys all their suspended frames.
+// Runs each sweep in an endless task.
 class Cleanup::Sweeps {
  public:
   Sweeps(CleanupSetup setup, CleanupStats& stats)
-      : context_(std::move(setup), stats),
-        topics_(context_),
-        orphans_(context_),
-        topic_task_(repeat([this] { return topics_.run(); }, context_.config.cleanup_interval_ms)),
-        orphan_task_(
-            repeat([this] { return orphans_.run(); }, context_.config.orphan_interval_ms)) {
-    topic_task_.await_suspend(std::noop_coroutine());
-    orphan_task_.await_suspend(std::noop_coroutine());
+      : context_(std::move(setup), stats), topics_(context_), orphans_(context_) {
+    scope_.spawn(repeat([this] { return topics_.run(); }, context_.config.cleanup_interval_ms));
+    scope_.spawn(repeat([this] { return orphans_.run(); }, context_.config.orphan_interval_ms));
   }
 
  private:
@@ -28,7 +23,7 @@ class Cleanup::Sweeps {
   io::Task<void> repeat(std::function<io::Task<Swept<>>()> sweep, std::int64_t interval_ms) {
     const std::int64_t retry_ms = std::min(interval_ms, context_.config.retry_backoff_max_ms);
     for (std::int64_t pause_ms = retry_ms;;) {
-      co_await context_.wait_until(context_.executor.now() + span_of(pause_ms));
+      co_await io::pause_for(context_.executor, span_of(pause_ms));
       if (context_.is_in_charge()) {
         pause_ms = is_interrupted(co_await sweep()) ? retry_ms : interval_ms;
       } else {
@@ -42,8 +37,7 @@ class Cleanup::Sweeps {
   SweepContext context_;
   TopicSweep topics_;
   OrphanSweep orphans_;
-  io::Task<void> topic_task_;
-  io::Task<void> orphan_task_;
+  io::TaskScope scope_;
 };
 
 Cleanup::Cleanup() = default;

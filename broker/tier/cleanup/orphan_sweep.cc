@@ -8,6 +8,7 @@
 
 #include "broker/tier/cleanup/limits.h"
 #include "broker/tier/core/orphans.h"
+#include "common/io/task_scope.h"
 #include "common/meta/bucket.h"
 
 namespace broker::tier {
@@ -106,7 +107,7 @@ io::Task<Swept<>> OrphanSweep::delete_suspects(std::size_t count_max) {
     const Suspects& first = suspects_.front();
     if (first.due > context_.executor.now()) {
       if (suspect_count_ <= count_max) break;
-      co_await context_.wait_until(first.due);
+      co_await io::pause_until(context_.executor, first.due);
     }
     const auto again = co_await find_orphans(first.partition);
     if (!again && again.error() == SweepFailure::kInterrupted) {

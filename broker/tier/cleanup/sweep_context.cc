@@ -4,15 +4,12 @@
 #include <utility>
 
 #include "broker/tier/core/orphans.h"
-#include "common/base/timer_wheel.h"
 #include "common/meta/bucket.h"
 
 namespace broker::tier {
 
 SweepContext::SweepContext(CleanupSetup setup, CleanupStats& counters)
     : CleanupSetup(std::move(setup)), stats(counters) {}
-
-SweepContext::~SweepContext() { *alive_ = false; }
 
 // Two brokers may both believe it for a moment, which does no harm.
 bool SweepContext::is_in_charge() const {
@@ -33,17 +30,10 @@ std::int64_t SweepContext::generation_min() const {
   return has_expired ? 0 : bucket.generation;
 }
 
-template <class Request, class T>
-io::Task<Swept<T>> SweepContext::send(void (io::ObjectStore::*operation)(Request, io::Executor&,
-                                                                         io::ObjectStore::Done<T>),
-                                      Request request) {
+template <class T>
+io::Task<Swept<T>> SweepContext::send(io::Task<io::ObjectResult<T>> request) {
   if (!is_in_charge()) co_return std::unexpected(SweepFailure::kInterrupted);
-  auto result = co_await io::Callback<io::ObjectResult<T>>([&](auto resume) {
-    (store.*operation)(std::move(request), executor,
-                       [alive = alive_, resume = std::move(resume)](auto answer) mutable {
-                         if (*alive) resume(std::move(answer));
-                       });
-  });
+  auto result = co_await std::move(request);
   if (!result) co_return std::unexpected(on_error(result.error()));
   is_unavailable_ = false;
   if constexpr (std::is_void_v<T>) {
@@ -71,51 +61,36 @@ std::unexpected<SweepFailure> SweepContext::skip(const std::string& why) {
 }
 
 io::Task<Swept<io::ObjectListing>> SweepContext::list(io::ListObjects request) {
-  auto listing = co_await send(&io::ObjectStore::list, std::move(request));
+  auto listing = co_await send(io::list_objects(store, executor, std::move(request)));
   if (listing) bucket_time_ms_ = listing->store_time_ms.value_or(clock.wall_ms());
   co_return listing;
 }
 
 io::Task<Swept<std::string>> SweepContext::get(std::string key, std::uint64_t bytes_max) {
-  auto object = co_await send(&io::ObjectStore::get,
-                              io::GetObject{.key = std::move(key), .bytes_max = bytes_max});
+  auto object = co_await send(
+      io::get_object(store, executor, {.key = std::move(key), .bytes_max = bytes_max}));
   if (!object) co_return std::unexpected(object.error());
   co_return std::move(object->bytes);
 }
 
 io::Task<Swept<>> SweepContext::put_empty(std::string key) {
-  return send(&io::ObjectStore::put, io::PutObject{.key = std::move(key)});
+  return send(io::put_object(store, executor, {.key = std::move(key)}));
 }
 
 io::Task<Swept<>> SweepContext::remove(std::vector<std::string> keys) {
   const std::size_t count = keys.size();
   if (count == 0) co_return Swept<>();
-  const auto removed = co_await send(&io::ObjectStore::remove, io::DeleteObjects{std::move(keys)});
+  const auto removed = co_await send(io::delete_objects(store, executor, {std::move(keys)}));
   if (removed) stats.deleted_objects += count;
   co_return removed;
 }
 
 io::Task<Swept<>> SweepContext::abort_uploads(std::string folder, std::int64_t age_min_ms) {
-  const auto aborted = co_await send(&io::ObjectStore::abort_uploads,
-                                     io::AbortUploads{std::move(folder), span_of(age_min_ms)});
+  const auto aborted =
+      co_await send(io::abort_uploads(store, executor, {std::move(folder), span_of(age_min_ms)}));
   if (!aborted) co_return std::unexpected(aborted.error());
   stats.aborted_uploads += *aborted;
   co_return Swept<>();
-}
-
-// The timer is in the coroutine's frame, so destroying the coroutine cancels it.
-io::Task<void> SweepContext::wait_until(base::Instant when) {
-  base::Timer timer;
-  io::Callback<bool>::Resume wake;
-  co_await io::Callback<bool>([&](auto resume) {
-    wake = std::move(resume);
-    timer.on_fire([&] {
-      executor.post([alive = alive_, due = std::move(wake)]() mutable {
-        if (*alive) due(true);
-      });
-    });
-    executor.timers().set(timer, when);
-  });
 }
 
 }  // namespace broker::tier

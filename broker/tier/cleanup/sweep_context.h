@@ -8,7 +8,6 @@
 #include <cstdint>
 #include <expected>
 #include <functional>
-#include <memory>
 #include <string>
 #include <vector>
 
@@ -62,13 +61,9 @@ inline base::Duration span_of(std::int64_t ms) {
                                              std::chrono::years(100));
 }
 
-// Once it is destroyed it resumes no coroutine, so its owner may destroy the suspended ones.
 class SweepContext : public CleanupSetup {
  public:
   SweepContext(CleanupSetup setup, CleanupStats& counters);
-  ~SweepContext();
-  SweepContext(const SweepContext&) = delete;
-  SweepContext& operator=(const SweepContext&) = delete;
 
   // Returns whether this broker is the one that cleans up, and may do so now.
   bool is_in_charge() const;
@@ -86,22 +81,18 @@ class SweepContext : public CleanupSetup {
   io::Task<Swept<>> remove(std::vector<std::string> keys);
   io::Task<Swept<>> abort_uploads(std::string folder, std::int64_t age_min_ms);
 
-  io::Task<void> wait_until(base::Instant when);
   // Logs and counts a failure that concerns one topic or partition.
   std::unexpected<SweepFailure> skip(const std::string& why);
 
   CleanupStats& stats;
 
  private:
-  template <class Request, class T>
-  io::Task<Swept<T>> send(void (io::ObjectStore::*operation)(Request, io::Executor&,
-                                                             io::ObjectStore::Done<T>),
-                          Request request);
+  template <class T>
+  io::Task<Swept<T>> send(io::Task<io::ObjectResult<T>> request);
   SweepFailure on_error(const io::ObjectError& error);
 
   base::WallMs bucket_time_ms_ = 0;
   bool is_unavailable_ = false;  // An outage is logged only once.
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 
 }  // namespace broker::tier

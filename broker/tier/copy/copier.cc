@@ -49,8 +49,6 @@ Copier::Copier(Parts parts, base::Random random)
   wake();
 }
 
-Copier::~Copier() { *alive_ = false; }
-
 void Copier::on_change(const meta::Image& image, const meta::Delta& delta) {
   if (image.bucket() != nullptr) bucket_ = *image.bucket();
   if (!delta.broker_configs.empty()) {
@@ -137,44 +135,42 @@ void Copier::look_from(PartitionId first) {
   std::erase_if(early_wants_, [this](const PartitionId& id) {
     return node_.partitions->snapshot()->find(id.first, id.second) == nullptr;
   });
-  review();
+  if (!is_reviewing_ && home_.now() >= review_at_ && !led_.empty()) scope_.spawn(review());
   garbage_.collect([this](const std::string& why) { report_failure("", why); });
   const base::Duration interval = std::chrono::milliseconds(services_.config.task_interval_ms);
   home_.timers().set(tick_, home_.now() + std::min(interval, kCopyTickMax));
 }
 
-void Copier::review() {
-  if (is_reviewing_ || home_.now() < review_at_ || led_.empty()) return;
+io::Task<void> Copier::review() {
   struct Reviewed {
     std::shared_ptr<Partition> partition;
     std::shared_ptr<const Manifest> manifest;
     std::uint64_t serial = 0;
     LogReview review;
   };
-  const auto all = std::make_shared<std::vector<Reviewed>>();
+  std::vector<Reviewed> all;
+  all.reserve(led_.size());
   for (const auto& [id, led] : led_)
-    all->push_back({led.copier->partition(), led.copier->current_manifest(), led.serial, {}});
+    all.push_back({led.copier->partition(), led.copier->current_manifest(), led.serial, {}});
   is_reviewing_ = true;
   review_at_ = home_.now() + std::chrono::milliseconds(services_.config.task_interval_ms);
-  home_.blocking(
-      [all, now = node_.clock.wall_ms()] {
-        for (Reviewed& each : *all) {
-          const TierState state = each.partition->tier_state();
-          if (!state.is_tiered || !state.leads || state.awaits_manifest) continue;
-          each.review = review_log(*each.partition, each.manifest.get(), now);
-        }
-      },
-      [this, alive = alive_, all] {
-        if (!*alive) return;
-        is_reviewing_ = false;
-        for (const Reviewed& each : *all) {
-          const auto at = led_.find({each.partition->topic_id(), each.partition->index()});
-          if (at == led_.end() || at->second.serial != each.serial) continue;
-          at->second.copier->set_due_end(each.review.due_end);
-          if (each.review.start > each.partition->bounds().start)
-            move_start(each.partition, each.review.start);
-        }
-      });
+  auto review_all = [all = std::move(all), now = node_.clock.wall_ms()]() mutable {
+    for (Reviewed& each : all) {
+      const TierState state = each.partition->tier_state();
+      if (!state.is_tiered || !state.leads || state.awaits_manifest) continue;
+      each.review = review_log(*each.partition, each.manifest.get(), now);
+    }
+    return std::move(all);
+  };
+  const auto reviewed = co_await io::run_blocking(home_, std::move(review_all));
+  is_reviewing_ = false;
+  for (const Reviewed& each : reviewed) {
+    const auto at = led_.find({each.partition->topic_id(), each.partition->index()});
+    if (at == led_.end() || at->second.serial != each.serial) continue;
+    at->second.copier->set_due_end(each.review.due_end);
+    if (each.review.start > each.partition->bounds().start)
+      move_start(each.partition, each.review.start);
+  }
 }
 
 Copier::Queue Copier::queue_of(const PartitionCopier& copier, PartitionCopier::Step step) {
@@ -228,12 +224,6 @@ void Copier::on_step_done(const PartitionId& id, std::uint64_t serial) {
   dispatch();
 }
 
-void Copier::soon(io::Executor::Work work) {
-  home_.post([alive = alive_, work = std::move(work)]() mutable {
-    if (*alive) work();
-  });
-}
-
 // Each batch costs one write of the checkpoint, so requests wait for the batch that is under way.
 void Copier::move_start(std::shared_ptr<Partition> partition, base::Offset start) {
   auto& [held, offset] = starts_[{partition->topic_id(), partition->index()}];
@@ -247,9 +237,7 @@ void Copier::flush_starts() {
   for (auto& [id, move] : std::exchange(starts_, {})) moves.push_back(std::move(move));
   is_moving_starts_ = !moves.empty();
   if (moves.empty()) return;
-  node_.hosting->move_starts(std::move(moves), [this, alive = alive_] {
-    if (*alive) flush_starts();
-  });
+  node_.hosting->move_starts(std::move(moves), scope_.guard([this] { flush_starts(); }));
 }
 
 void Copier::raise_epoch(const Partition& partition, base::LeaderEpoch at_least) {

@@ -16,6 +16,7 @@
 
 #include "broker/node/node.h"
 #include "broker/tier/copy/partition_copier.h"
+#include "common/io/task_scope.h"
 #include "common/meta/delta.h"
 
 namespace broker::tier {
@@ -30,9 +31,6 @@ class Copier final : private CopyHost {
     CopyStats& stats;
   };
   Copier(Parts parts, base::Random random);
-  ~Copier() override;
-  Copier(const Copier&) = delete;
-  Copier& operator=(const Copier&) = delete;
 
   // The partitions have taken the roles that `image` gives them.
   void on_change(const meta::Image& image, const meta::Delta& delta);
@@ -55,14 +53,14 @@ class Copier final : private CopyHost {
   void follow(const meta::Topic& topic, std::int32_t index);
   LedById::iterator forget(LedById::iterator at);
   void look_from(PartitionId first);
-  void review();
+  io::Task<void> review();
   static Queue queue_of(const PartitionCopier& copier, PartitionCopier::Step step);
   void consider(const PartitionId& id, Led& led);
   bool has_room(Queue queue) const;
   void dispatch();
   void on_step_done(const PartitionId& id, std::uint64_t serial);
   void flush_starts();
-  void soon(io::Executor::Work work);
+  void soon(io::Executor::Work work) { home_.post(scope_.guard(std::move(work))); }
 
   const meta::Bucket* bucket() const override { return bucket_ ? &*bucket_ : nullptr; }
   void move_start(std::shared_ptr<Partition> partition, base::Offset start) override;
@@ -94,7 +92,7 @@ class Copier final : private CopyHost {
   std::uint64_t unlogged_failures_ = 0;
   bool is_looking_ = false;  // A pass over all partitions is under way, and sets the timer.
   base::Timer tick_;
-  const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  io::TaskScope scope_;
 };
 
 }  // namespace broker::tier

@@ -23,21 +23,18 @@ void Garbage::collect(std::function<void(const std::string& why)> failed) {
   const std::size_t count = request.keys.size();
   if (count == 0) return;
   is_deleting_ = true;
-  store_.remove(std::move(request), home_,
-                [this, alive = alive_, count,
-                 failed = std::move(failed)](const io::ObjectResult<void>& done) {
-                  if (!*alive) return;
-                  is_deleting_ = false;
-                  if (!done) {
-                    retry_at_ = home_.now() + backoff_.next();
-                    return failed(done.error().message);
-                  }
-                  backoff_.reset();
-                  stats_.deleted_objects += count;
-                  waiting_.erase(waiting_.begin(),
-                                 waiting_.begin() + static_cast<std::ptrdiff_t>(count));
-                  collect(failed);
-                });
+  auto take = [this, count, failed = std::move(failed)](const io::ObjectResult<void>& done) {
+    is_deleting_ = false;
+    if (!done) {
+      retry_at_ = home_.now() + backoff_.next();
+      return failed(done.error().message);
+    }
+    backoff_.reset();
+    stats_.deleted_objects += count;
+    waiting_.erase(waiting_.begin(), waiting_.begin() + static_cast<std::ptrdiff_t>(count));
+    collect(failed);
+  };
+  store_.remove(std::move(request), home_, scope_.guard(std::move(take)));
 }
 
 }  // namespace broker::tier

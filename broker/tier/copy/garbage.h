@@ -6,7 +6,6 @@
 #include <chrono>
 #include <deque>
 #include <functional>
-#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
@@ -15,6 +14,7 @@
 #include "broker/tier/copy/manifest_table.h"
 #include "common/base/backoff.h"
 #include "common/io/object_store.h"
+#include "common/io/task_scope.h"
 
 namespace broker::tier {
 
@@ -22,9 +22,6 @@ class Garbage {
  public:
   Garbage(io::ObjectStore& store, io::Executor& home, const Ownership& ownership, CopyStats& stats)
       : store_(store), home_(home), ownership_(ownership), stats_(stats) {}
-  ~Garbage() { *alive_ = false; }
-  Garbage(const Garbage&) = delete;
-  Garbage& operator=(const Garbage&) = delete;
 
   void add(std::vector<std::string> keys, base::Duration grace);
   // Deletes what is due. After a failure it calls `failed`, and a later call tries again.
@@ -39,7 +36,7 @@ class Garbage {
   bool is_deleting_ = false;
   base::Backoff backoff_{std::chrono::seconds(1), std::chrono::minutes(1)};
   base::Instant retry_at_ = base::Instant::min();
-  const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  io::TaskScope scope_;
 };
 
 }  // namespace broker::tier

@@ -31,8 +31,6 @@ PartitionCopier::PartitionCopier(const CopyServices& services, std::shared_ptr<P
   reused_epoch_start_ = earlier.reused_epoch_start;
 }
 
-PartitionCopier::~PartitionCopier() = default;
-
 PartitionCopier::Handover PartitionCopier::hand_over(base::LeaderEpoch next_epoch) const {
   // If epochs were skipped, another broker may have led in between.
   return {.manifest = next_epoch == epoch_ + 1 ? served_ : nullptr,

@@ -24,6 +24,7 @@
 #include "broker/tier/core/manifest_edits.h"
 #include "common/base/backoff.h"
 #include "common/config/tier_config.h"
+#include "common/io/task_scope.h"
 
 namespace broker::tier {
 
@@ -68,9 +69,6 @@ class PartitionCopier {
   };
   PartitionCopier(const CopyServices& services, std::shared_ptr<Partition> partition,
                   base::LeaderEpoch epoch, bool is_restored, Handover earlier);
-  ~PartitionCopier();
-  PartitionCopier(const PartitionCopier&) = delete;
-  PartitionCopier& operator=(const PartitionCopier&) = delete;
 
   enum class Step : std::uint8_t {
     kNone,
@@ -170,8 +168,8 @@ class PartitionCopier {
   base::Instant retry_at_ = base::Instant::min();
   CopyStatus status_;
 
-  std::optional<io::Task<void>> task_;
-  PartitionObjects objects_;  // It goes first, so that nothing resumes the task.
+  PartitionObjects objects_;
+  io::TaskScope scope_;
 };
 
 }  // namespace broker::tier

@@ -2,7 +2,6 @@
 #include <algorithm>
 #include <cerrno>
 #include <chrono>
-#include <coroutine>
 #include <utility>
 
 #include "broker/log/segments/log_base.h"
@@ -15,8 +14,7 @@ namespace broker::tier {
 void PartitionCopier::run(Step step, std::function<void()> done) {
   is_running_ = true;
   objects_.set_urgent(is_wanted_);
-  // Unlike a spawned task, one that is held here can be destroyed while it waits.
-  task_.emplace(run_and_report(step, std::move(done))).await_suspend(std::noop_coroutine());
+  scope_.spawn(run_and_report(step, std::move(done)));
 }
 
 io::Task<void> PartitionCopier::run_and_report(Step step, std::function<void()> done) {
@@ -138,7 +136,7 @@ io::Task<CopyResult<>> PartitionCopier::continue_log() {
     co_return std::unexpected(producers.error());
   if (producers) from.producers = std::move(*producers);
   // The partition refuses if a record has been appended since the log was compared.
-  const Followed followed = co_await objects_.wait_for<Followed>([&](auto done) {
+  const Followed followed = co_await io::wait_for<Followed>([&](auto done) {
     partition_->continue_at(std::move(from), epoch_, compared_end_, services_.objects.home,
                             std::move(done));
   });
@@ -187,15 +185,16 @@ io::Task<CopyResult<>> PartitionCopier::rewrite(bool clears) {
 }
 
 io::Task<PartitionCopier::Exported> PartitionCopier::export_from(base::Offset from) {
-  while (*services_.export_count >= kExportsMax) co_await objects_.wait_out(kExportPause);
+  while (*services_.export_count >= kExportsMax)
+    co_await io::pause_for(services_.objects.home, kExportPause);
   ++*services_.export_count;
-  const auto result = std::make_shared<Exported>();
-  co_await objects_.run_blocking(
-      [result, partition = partition_, epoch = epoch_, from, count = services_.export_count] {
-        *result = partition->export_segment(epoch, from);
+  co_return co_await io::run_blocking(
+      services_.objects.home,
+      [partition = partition_, epoch = epoch_, from, count = services_.export_count] {
+        Exported result = partition->export_segment(epoch, from);
         --*count;
+        return result;
       });
-  co_return std::move(*result);
 }
 
 io::Task<CopyResult<>> PartitionCopier::upload() {
@@ -217,7 +216,7 @@ io::Task<CopyResult<>> PartitionCopier::upload() {
   while (true) {
     const base::Duration wait = services_.host.take_quota(exported->bytes.length);
     if (wait == base::Duration::zero()) break;
-    co_await objects_.wait_out(std::min(wait, kCopyTickMax));
+    co_await io::pause_for(services_.objects.home, std::min(wait, kCopyTickMax));
   }
 
   const base::Uuid id = next_id();

@@ -6,6 +6,7 @@
 #include "broker/producer/log_snapshot.h"
 #include "broker/tier/copy/limits.h"
 #include "broker/tier/core/manifest_edits.h"
+#include "common/io/task_scope.h"
 
 namespace broker::tier {
 namespace {
@@ -102,9 +103,7 @@ io::Task<CopyResult<PartitionObjects::Names>> PartitionObjects::list_names(std::
                           .start_after = std::move(start_after),
                           .limit = limit,
                           .is_urgent = is_urgent_};
-  auto listed = co_await wait_for<io::ObjectResult<io::ObjectListing>>([&](auto done) {
-    services_.store.list(std::move(request), services_.home, std::move(done));
-  });
+  auto listed = co_await io::list_objects(services_.store, services_.home, std::move(request));
   if (!listed) co_return from_store(listed.error());
   Names names{.next = std::move(listed->next)};
   for (const io::ObjectInfo& object : listed->objects) {
@@ -137,38 +136,29 @@ io::Task<CopyResult<Manifest>> PartitionObjects::read_manifest(ManifestName name
 }
 
 io::Task<CopyResult<>> PartitionObjects::read_pages(std::vector<Page*> pages) {
-  struct Answers {
-    std::vector<io::ObjectResult<io::ObjectData>> results;
-    std::size_t left = 0;
-    std::move_only_function<void(bool)> done;
-  };
-  const auto key_of = [&](const Page* page) {
-    return keys_.object(KeyKind::kPage, page->start, page->id);
-  };
   for (std::size_t first = 0; first < pages.size(); first += kPageReadsMax) {
-    const std::size_t count = std::min(kPageReadsMax, pages.size() - first);
-    const auto answers = std::make_shared<Answers>();
-    answers->results.resize(count);
-    answers->left = count;
-    for (std::size_t i = 0; i < count; ++i) {
-      services_.store.get({.key = key_of(pages[first + i]),
-                           .bytes_max = kManifestBytesMax,
-                           .is_urgent = is_urgent_},
-                          services_.home, [answers, i](io::ObjectResult<io::ObjectData> result) {
-                            answers->results[i] = std::move(result);
-                            if (--answers->left == 0) answers->done(true);
-                          });
-    }
-    co_await wait_for<bool>([&](auto done) { answers->done = std::move(done); });
-    for (std::size_t i = 0; i < count; ++i) {
-      Page* page = pages[first + i];
-      if (!answers->results[i]) co_return from_store(answers->results[i].error());
-      auto segments = decode_page(answers->results[i]->bytes, *page);
-      if (!segments) co_return unreadable_object(key_of(page), segments.error());
-      page->segments = std::make_shared<const std::vector<RemoteSegment>>(std::move(*segments));
+    std::vector<CopyResult<>> results(std::min(kPageReadsMax, pages.size() - first));
+    io::TaskScope reads;
+    for (std::size_t i = 0; i < results.size(); ++i)
+      reads.spawn(read_page(*pages[first + i], results[i]));
+    co_await reads.join();
+    for (const CopyResult<>& result : results) {
+      if (!result) co_return result;
     }
   }
   co_return CopyResult<>();
+}
+
+io::Task<void> PartitionObjects::read_page(Page& page, CopyResult<>& result) {
+  const std::string key = keys_.object(KeyKind::kPage, page.start, page.id);
+  const auto bytes = co_await get({.key = key, .bytes_max = kManifestBytesMax});
+  if (!bytes) {
+    result = std::unexpected(bytes.error());
+  } else if (auto segments = decode_page(*bytes, page)) {
+    page.segments = std::make_shared<const std::vector<RemoteSegment>>(std::move(*segments));
+  } else {
+    result = unreadable_object(key, segments.error());
+  }
 }
 
 io::Task<CopyResult<>> PartitionObjects::write_claim(ManifestName name) {
@@ -247,14 +237,14 @@ io::Task<CopyResult<>> PartitionObjects::replay(RemoteSegment segment,
     auto bytes = co_await get(
         {.key = keys_.log(segment), .start = position, .length = length, .bytes_max = length});
     if (!bytes) co_return std::unexpected(bytes.error());
-    const auto applied = std::make_shared<std::optional<std::uint64_t>>();
-    co_await run_blocking([applied, producers, batches = std::move(*bytes)] {
-      *applied = apply_whole_batches(base::as_bytes(batches), *producers);
-    });
-    if (!*applied || (**applied == 0 && position + length == segment.size))
+    const auto applied =
+        co_await io::run_blocking(services_.home, [producers, batches = std::move(*bytes)] {
+          return apply_whole_batches(base::as_bytes(batches), *producers);
+        });
+    if (!applied || (*applied == 0 && position + length == segment.size))
       co_return unreadable_object(keys_.log(segment), "a batch in it is damaged");
-    position += **applied;
-    window = **applied == 0 ? 2 * window : kReplayBytes;
+    position += *applied;
+    window = *applied == 0 ? 2 * window : kReplayBytes;
   }
   co_return CopyResult<>();
 }
@@ -289,8 +279,7 @@ io::Task<CopyResult<RemoteSegment>> PartitionObjects::first_part(RemoteSegment s
 
 io::Task<CopyResult<std::string>> PartitionObjects::get(io::GetObject request) {
   request.is_urgent = is_urgent_;
-  auto got = co_await wait_for<io::ObjectResult<io::ObjectData>>(
-      [&](auto done) { services_.store.get(std::move(request), services_.home, std::move(done)); });
+  auto got = co_await io::get_object(services_.store, services_.home, std::move(request));
   if (!got) co_return from_store(got.error());
   co_return std::move(got->bytes);
 }
@@ -298,27 +287,14 @@ io::Task<CopyResult<std::string>> PartitionObjects::get(io::GetObject request) {
 io::Task<CopyResult<>> PartitionObjects::put(std::string key, io::PutObject::Piece body) {
   if (!services_.ownership.may_write()) co_return copy_error(services_.ownership.problem());
   io::PutObject request{.key = std::move(key), .is_urgent = is_urgent_};
+  // The store's threads give up the upload of a segment when this task is cancelled.
+  const auto waiting = std::make_shared<bool>();
   if (std::holds_alternative<io::FileSlice>(body))
-    request.inspect = [alive = alive_](base::BytesView /*bytes*/) { return alive->load(); };
+    request.inspect = [task = std::weak_ptr(waiting)](base::BytesView) { return !task.expired(); };
   request.body.push_back(std::move(body));
-  const auto written = co_await wait_for<io::ObjectResult<void>>(
-      [&](auto done) { services_.store.put(std::move(request), services_.home, std::move(done)); });
+  const auto written = co_await io::put_object(services_.store, services_.home, std::move(request));
   if (!written) co_return from_store(written.error());
   co_return CopyResult<>();
-}
-
-io::Task<void> PartitionObjects::wait_out(base::Duration duration) {
-  std::move_only_function<void(bool)> wake;
-  // The task goes on in a turn of its own, so that it may set the timer again.
-  timer_.on_fire([&] { services_.home.post([wake = std::move(wake)]() mutable { wake(true); }); });
-  services_.home.timers().set(timer_, services_.home.now() + duration);
-  co_await wait_for<bool>([&](auto done) { wake = std::move(done); });
-}
-
-io::Task<void> PartitionObjects::run_blocking(io::Executor::Work work) {
-  co_await wait_for<bool>([&](auto done) {
-    services_.home.blocking(std::move(work), [done = std::move(done)]() mutable { done(true); });
-  });
 }
 
 }  // namespace broker::tier

@@ -1,9 +1,7 @@
 // Reads and writes the objects of one partition for one of its leaders. It decides nothing, and
-// lives on the home executor. Once it is destroyed, no task that waits in it is resumed, so its
-// owner may destroy those tasks at any time.
+// lives on the home executor.
 #pragma once
 
-#include <atomic>
 #include <cstdint>
 #include <expected>
 #include <memory>
@@ -17,7 +15,6 @@
 #include "broker/tier/backup/ownership.h"
 #include "broker/tier/core/manifest.h"
 #include "broker/tier/core/segment_objects.h"
-#include "common/base/timer_wheel.h"
 #include "common/io/object_store.h"
 #include "common/io/task.h"
 #include "common/meta/bucket.h"
@@ -45,9 +42,6 @@ class PartitionObjects {
   };
   // `origin` has no epochs.
   PartitionObjects(Services services, const std::string& prefix, SegmentOrigin origin);
-  ~PartitionObjects() { *alive_ = false; }
-  PartitionObjects(const PartitionObjects&) = delete;
-  PartitionObjects& operator=(const PartitionObjects&) = delete;
 
   const PartitionKeys& keys() const { return keys_; }
   // Its small requests go before those of other partitions.
@@ -76,20 +70,6 @@ class PartitionObjects {
   // Returns the entry for the segment's records below `end`.
   io::Task<CopyResult<RemoteSegment>> first_part(RemoteSegment segment, base::Offset end);
 
-  // Awaits any callback on the home executor, with the guarantee at the top of this file.
-  template <class T, class Start>
-  io::Callback<T> wait_for(Start start) {
-    using Resume = typename io::Callback<T>::Resume;
-    return io::Callback<T>([alive = alive_, start = std::move(start)](Resume resume) mutable {
-      start([alive, resume = std::move(resume)](T result) mutable {
-        if (*alive) resume(std::move(result));
-      });
-    });
-  }
-  io::Task<void> wait_out(base::Duration duration);
-  // `work` runs on another thread and may outlive this object.
-  io::Task<void> run_blocking(io::Executor::Work work);
-
  private:
   struct Names {
     std::vector<ManifestName> names;
@@ -98,6 +78,7 @@ class PartitionObjects {
   io::Task<CopyResult<Names>> list_names(std::string start_after, std::size_t limit);
   io::Task<CopyResult<Manifest>> read_manifest(ManifestName name);
   io::Task<CopyResult<>> read_pages(std::vector<Page*> pages);
+  io::Task<void> read_page(Page& page, CopyResult<>& result);
   io::Task<CopyResult<base::Bytes>> read_producers(RemoteSegment segment);
   io::Task<CopyResult<>> replay(RemoteSegment segment, std::shared_ptr<ProducerStates> producers);
   io::Task<CopyResult<std::string>> get(io::GetObject request);
@@ -108,9 +89,6 @@ class PartitionObjects {
   const PartitionKeys keys_;
   const std::string prefix_;
   bool is_urgent_ = false;
-  base::Timer timer_;
-  // The store's threads read it too, to give up an upload.
-  const std::shared_ptr<std::atomic<bool>> alive_ = std::make_shared<std::atomic<bool>>(true);
 };
 
 std::vector<RemoteEpoch> remote_epochs(const EpochCache& epochs);
