@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <chrono>
 #include <expected>
+#include <list>
 #include <optional>
-#include <set>
 #include <utility>
 
 #include "broker/dead_letter/dead_letter_batch.h"
@@ -18,6 +18,7 @@
 #include "common/base/check.h"
 #include "common/config/share_group_config.h"
 #include "common/config/topic_config.h"
+#include "common/io/task_scope.h"
 #include "common/record/validate.h"
 #include "common/wire/msg/produce_request.h"
 #include "common/wire/msg/produce_response.h"
@@ -62,13 +63,12 @@ struct DeadLetterWriter::Shared {
 
   Node& node;
   BrokerPeers peers;
-  // These own the orders under way. Each reactor uses only its own set.
-  std::vector<std::set<std::shared_ptr<Delivery>>> deliveries;
+  // These own the orders under way. Each reactor uses only its own list.
+  std::vector<std::list<Delivery>> deliveries;
 };
 
-// Carries out one order on one reactor, a batch at a time. Callbacks hold it weakly, so that those
-// that come after its end do nothing.
-class DeadLetterWriter::Delivery : public std::enable_shared_from_this<Delivery> {
+// Carries out one order on one reactor, a batch at a time. finish() destroys it.
+class DeadLetterWriter::Delivery {
  public:
   Delivery(Shared& shared, Reactor& reactor, DeadLetterOrder order, Done done)
       : shared_(shared),
@@ -79,18 +79,18 @@ class DeadLetterWriter::Delivery : public std::enable_shared_from_this<Delivery>
         end_(order_->ranges.empty() ? base::Offset(0) : order_->ranges.front().first),
         timeout_([this] { finish({ErrorCode::kRequestTimedOut, "no answer came in time"}); }) {}
 
-  void start() { reactor_.executor.post(weakly(&Delivery::begin_batch)); }
+  void start(std::list<Delivery>::iterator place) {
+    place_ = place;
+    reactor_.executor.post(guarded(&Delivery::begin_batch));
+  }
 
  private:
   using Built = std::expected<DeadLetterBatch, std::string>;
   struct Commit;
 
   template <class... Arguments>
-  std::move_only_function<void(Arguments...)> weakly(void (Delivery::*method)(Arguments...)) {
-    return [weak = weak_from_this(), method](Arguments... arguments) {
-      if (const auto self = weak.lock())
-        (self.get()->*method)(std::forward<Arguments>(arguments)...);
-    };
+  std::move_only_function<void(Arguments...)> guarded(void (Delivery::*step)(Arguments...)) {
+    return scope_.guard(std::bind_front(step, this));
   }
   void begin_batch();
   void create_topic();
@@ -108,6 +108,7 @@ class DeadLetterWriter::Delivery : public std::enable_shared_from_this<Delivery>
   Reactor& reactor_;
   const std::shared_ptr<const DeadLetterOrder> order_;
   Done done_;
+  std::list<Delivery>::iterator place_;
   base::Offset end_;  // The dead letters below this offset are committed.
   base::Timer timeout_;
   bool has_created_ = false;
@@ -126,6 +127,7 @@ class DeadLetterWriter::Delivery : public std::enable_shared_from_this<Delivery>
   std::uint32_t warm_ups_ = 0;
   std::optional<base::Offset> remote_from_;  // is set while it waits for them
   std::optional<io::FileSlice> remote_;      // is for the next batch
+  io::TaskScope scope_;
 };
 
 struct DeadLetterWriter::Delivery::Commit final : PartitionListener {
@@ -189,7 +191,7 @@ void DeadLetterWriter::Delivery::create_topic() {
   reactor_.executor.timers().set(timeout_, reactor_.executor.now() + kDeadLetterStepTimeout);
   node_.controller->call(proto::methods::kCreateTopics,
                          with_own_defaults(std::move(request), node_.config),
-                         kDeadLetterStepTimeout, reactor_.executor, weakly(&Delivery::on_created));
+                         kDeadLetterStepTimeout, reactor_.executor, guarded(&Delivery::on_created));
 }
 
 void DeadLetterWriter::Delivery::on_created(
@@ -203,7 +205,7 @@ void DeadLetterWriter::Delivery::on_created(
     }
   }
   node_.hosting->when_applied(base::Offset(reply->offset()), reactor_.executor,
-                              weakly(&Delivery::begin_batch));
+                              guarded(&Delivery::begin_batch));
 }
 
 void DeadLetterWriter::Delivery::build(const config::TopicConfig& topic, bool copies) {
@@ -221,7 +223,7 @@ void DeadLetterWriter::Delivery::build(const config::TopicConfig& topic, bool co
   const auto built = std::make_shared<Built>();
   reactor_.executor.blocking(
       [built, order = order_, options] { *built = DeadLetterBatch::build(*order, options); },
-      [built, then = weakly(&Delivery::send)]() mutable { then(std::move(*built)); });
+      [built, next = guarded(&Delivery::send)]() mutable { next(std::move(*built)); });
 }
 
 void DeadLetterWriter::Delivery::send(Built built) {
@@ -241,15 +243,14 @@ void DeadLetterWriter::Delivery::send(Built built) {
   // The request views the batch until it has a connection, which may be after a timeout.
   shared_.peers.call<wire::ProduceResponse>(
       reactor_, leader_, std::move(request),
-      [batch = batch_, then = weakly(&Delivery::on_produced)](wire::ProduceResponse* response,
-                                                              const io::IoError& error) mutable {
-        then(response, error);
+      [batch = batch_, next = guarded(&Delivery::on_produced)](wire::ProduceResponse* response,
+                                                               const io::IoError& error) mutable {
+        next(response, error);
       });
 }
 
 void DeadLetterWriter::Delivery::read_remote() {
   if (!remote_from_) return;
-  const auto self = shared_from_this();
   if (node_.remote_reader == nullptr) {
     return finish(
         {ErrorCode::kKafkaStorageError, "the broker has no bucket to read originals from"});
@@ -271,7 +272,7 @@ void DeadLetterWriter::Delivery::read_remote() {
   if (answer.cold) {
     return reactor_.executor.blocking(
         [cold = *answer.cold] { cold.file->prefetch(cold.position, cold.length); },
-        weakly(&Delivery::read_remote));
+        guarded(&Delivery::read_remote));
   }
   // An original in a gap of the log has no slice, and gets a dead letter without key and value.
   if (answer.error == ErrorCode::kNone)
@@ -293,7 +294,7 @@ void DeadLetterWriter::Delivery::append_here() {
   partition->append(append, now);
   if (append.error != ErrorCode::kNone) return on_written({append.error, append.message});
   if (partition->await_committed(append.end_offset, reactor_.executor,
-                                 std::make_shared<Commit>(weakly(&Delivery::on_written)), 0)) {
+                                 std::make_shared<Commit>(guarded(&Delivery::on_written)), 0)) {
     on_written({});
   }
 }
@@ -325,19 +326,16 @@ void DeadLetterWriter::Delivery::on_written(wire::Error error) {
 }
 
 void DeadLetterWriter::Delivery::finish(wire::Error error) {
-  const auto self = shared_from_this();
-  shared_.deliveries[reactor_.index].erase(self);
-  timeout_.cancel();
-  remote_from_.reset();
   if (error.code != ErrorCode::kNone) {
     error.message =
         "the dead-letter topic " + topic_ + " cannot be written: " + std::string(error.text());
   }
   done_({.error = std::move(error), .end = end_});
+  shared_.deliveries[reactor_.index].erase(place_);
 }
 
 DeadLetterWriter::DeadLetterWriter(Node& node, base::Random random)
-    : shared_(std::make_shared<Shared>(node, random)) {}
+    : shared_(std::make_unique<Shared>(node, random)) {}
 
 DeadLetterWriter::~DeadLetterWriter() = default;
 
@@ -346,10 +344,9 @@ void DeadLetterWriter::write(io::Executor& here, DeadLetterOrder order, Done don
   const auto reactor =
       std::ranges::find_if(reactors, [&](const auto& each) { return &each->executor == &here; });
   CHECK(reactor != reactors.end() && here.here());
-  const auto delivery =
-      std::make_shared<Delivery>(*shared_, **reactor, std::move(order), std::move(done));
-  shared_->deliveries[(*reactor)->index].insert(delivery);
-  delivery->start();
+  std::list<Delivery>& all = shared_->deliveries[(*reactor)->index];
+  const auto place = all.emplace(all.end(), *shared_, **reactor, std::move(order), std::move(done));
+  place->start(place);
 }
 
 }  // namespace broker

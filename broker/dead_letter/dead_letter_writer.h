@@ -60,7 +60,7 @@ class DeadLetterWriter {
   class Delivery;
   struct Shared;
 
-  std::shared_ptr<Shared> shared_;
+  std::unique_ptr<Shared> shared_;
 };
 
 }  // namespace broker

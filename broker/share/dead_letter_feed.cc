@@ -23,13 +23,10 @@ void DeadLetterFeed::run(Window& window, const std::string& group,
                                                        : DeadLetterCause::kDeliveryLimit});
   }
   if (ordered_.empty()) return;
-  node_.dead_letters->write(home_, std::move(order),
-                            [weak = weak_from_this()](DeadLetterResult result) {
-                              const auto self = weak.lock();
-                              if (self == nullptr) return;
-                              self->result_ = std::move(result);
-                              self->wake_();
-                            });
+  node_.dead_letters->write(home_, std::move(order), scope_.guard([this](DeadLetterResult result) {
+    result_ = std::move(result);
+    wake_();
+  }));
 }
 
 void DeadLetterFeed::finish(Window& window, const std::string& group, const Partition& source) {

@@ -12,10 +12,11 @@
 #include "broker/dead_letter/dead_letter_writer.h"
 #include "broker/share/core/window.h"
 #include "common/base/backoff.h"
+#include "common/io/task_scope.h"
 
 namespace broker::share {
 
-class DeadLetterFeed : public std::enable_shared_from_this<DeadLetterFeed> {
+class DeadLetterFeed {
  public:
   // `wake` asks the owner to call run() again.
   DeadLetterFeed(Node& node, io::Executor& home, Stats& stats, std::function<void()> wake)
@@ -40,6 +41,7 @@ class DeadLetterFeed : public std::enable_shared_from_this<DeadLetterFeed> {
   base::Backoff backoff_{std::chrono::milliseconds(100), std::chrono::seconds(5)};
   base::Instant retry_at_ = base::Instant::max();
   std::string error_;
+  io::TaskScope scope_;
 };
 
 }  // namespace broker::share

@@ -95,16 +95,14 @@ void Operation::acknowledge(std::size_t index) {
 void Operation::await_write(std::size_t index, bool is_acknowledgement) {
   ++write_count_;
   slots_[index].share->state().await_write(
-      [weak = weak_from_this(), index, is_acknowledgement](const wire::Error& error) {
-        const auto self = weak.lock();
-        if (self == nullptr) return;
+      scope_.guard([this, index, is_acknowledgement](const wire::Error& error) {
         if (is_acknowledgement) {
-          self->request_.items[index].acknowledge_error = error;
+          request_.items[index].acknowledge_error = error;
         } else if (error.code != ErrorCode::kNone) {
-          self->withdraw(index);
+          withdraw(index);
         }
-        if (--self->write_count_ == 0) self->advance();
-      });
+        if (--write_count_ == 0) advance();
+      }));
 }
 
 bool Operation::read() {

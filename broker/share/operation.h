@@ -12,6 +12,7 @@
 #include "broker/share/request.h"
 #include "broker/share/share_partition.h"
 #include "common/base/timer_wheel.h"
+#include "common/io/task_scope.h"
 
 namespace broker::share {
 
@@ -77,6 +78,7 @@ class Operation final : public SharePartition::Waiter,
   bool is_reading_ = false;
   bool has_acquired_ = false;
   bool is_cancelled_ = false;
+  io::TaskScope scope_;
 };
 
 }  // namespace broker::share

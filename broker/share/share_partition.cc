@@ -15,36 +15,25 @@ constexpr std::chrono::seconds kStateTrustedFor{1};
 
 }  // namespace
 
-std::shared_ptr<SharePartition> SharePartition::open(Node& node, io::Executor& home, Stats& stats,
-                                                     const std::string& group,
-                                                     std::shared_ptr<Partition> partition,
-                                                     ConfigPtr config) {
-  auto share = std::make_shared<SharePartition>(node, home, stats);
+SharePartition::SharePartition(Node& node, io::Executor& home, Stats& stats,
+                               const std::string& group, std::shared_ptr<Partition> partition,
+                               ConfigPtr config)
+    : node_(node), home_(home), stats_(stats), timer_([this] { schedule(); }) {
   share_state::Key key{group, partition->topic_id(), partition->index()};
-  share->log_ = std::make_shared<LogSource>(std::move(partition), node.remote_reader, home,
-                                            [wake = share->waker()] { wake(false); });
-  share->state_ = std::make_shared<StoredWindow>(node, home, stats, std::move(key), share->log_,
-                                                 std::move(config), share->waker());
-  return share;
-}
-
-SharePartition::SharePartition(Node& node, io::Executor& home, Stats& stats)
-    : node_(node), home_(home), stats_(stats), timer_([this] { schedule(); }) {}
-
-std::function<void(bool)> SharePartition::waker() {
-  return [weak = weak_from_this()](bool has_news) {
-    const auto self = weak.lock();
-    if (self == nullptr) return;
-    self->has_news_ = self->has_news_ || has_news;
-    self->schedule();
+  log_ = std::make_shared<LogSource>(std::move(partition), node.remote_reader, home,
+                                     scope_.guard([this] { schedule(); }));
+  const auto wake = [this](bool has_news) {
+    has_news_ = has_news_ || has_news;
+    schedule();
   };
+  state_ = std::make_unique<StoredWindow>(node, home, stats, std::move(key), log_,
+                                          std::move(config), wake);
 }
 
 void SharePartition::schedule() {
   if (std::exchange(is_scheduled_, true)) return;
-  home_.post([weak = weak_from_this()] {
-    if (const auto self = weak.lock()) self->run();
-  });
+  // A request that ends in run() may hold the last reference.
+  home_.post(scope_.guard([this] { shared_from_this()->run(); }));
 }
 
 void SharePartition::refresh() {
@@ -101,8 +90,7 @@ void SharePartition::run_dead_letters(Window& window) {
   }
   if (dead_letters_ == nullptr) {
     if (window.ranges().totals().archiving == 0) return;
-    dead_letters_ =
-        std::make_shared<DeadLetterFeed>(node_, home_, stats_, [wake = waker()] { wake(false); });
+    dead_letters_ = std::make_unique<DeadLetterFeed>(node_, home_, stats_, [this] { schedule(); });
   }
   dead_letters_->run(window, state_->key().group, partition());
 }

@@ -15,6 +15,7 @@
 #include "broker/share/request.h"
 #include "broker/share/stored_window.h"
 #include "common/base/timer_wheel.h"
+#include "common/io/task_scope.h"
 
 namespace broker::share {
 
@@ -29,11 +30,8 @@ class SharePartition : public std::enable_shared_from_this<SharePartition> {
   };
   using Place = std::list<Waiter*>::iterator;
 
-  static std::shared_ptr<SharePartition> open(Node& node, io::Executor& home, Stats& stats,
-                                              const std::string& group,
-                                              std::shared_ptr<Partition> partition,
-                                              ConfigPtr config);
-  SharePartition(Node& node, io::Executor& home, Stats& stats);
+  SharePartition(Node& node, io::Executor& home, Stats& stats, const std::string& group,
+                 std::shared_ptr<Partition> partition, ConfigPtr config);
 
   const std::shared_ptr<Partition>& partition() const { return log_->partition(); }
   StoredWindow& state() { return *state_; }
@@ -61,7 +59,6 @@ class SharePartition : public std::enable_shared_from_this<SharePartition> {
   void offer();
 
  private:
-  std::function<void(bool)> waker();
   void run();
   void run_dead_letters(Window& window);
 
@@ -69,8 +66,8 @@ class SharePartition : public std::enable_shared_from_this<SharePartition> {
   io::Executor& home_;
   Stats& stats_;
   std::shared_ptr<LogSource> log_;
-  std::shared_ptr<StoredWindow> state_;
-  std::shared_ptr<DeadLetterFeed> dead_letters_;
+  std::unique_ptr<StoredWindow> state_;
+  std::unique_ptr<DeadLetterFeed> dead_letters_;
   std::uint64_t dead_letters_generation_ = 0;
   std::list<Waiter*> waiters_;
   base::Timer timer_;
@@ -79,6 +76,7 @@ class SharePartition : public std::enable_shared_from_this<SharePartition> {
   bool is_paused_ = false;  // The last find() ended early, for the disk or for other work.
   base::Instant used_at_{};
   base::Instant sessionless_until_{};  // A request without a session may wait until then.
+  io::TaskScope scope_;
 };
 
 }  // namespace broker::share

@@ -92,7 +92,8 @@ std::shared_ptr<SharePartition> ShareReactor::find_or_open(const std::string& na
     share->refresh();
     if (!share->state().is_closed()) return share;
   }
-  share = SharePartition::open(node_, executor_, stats_, name, item.partition, group.config);
+  share = std::make_shared<SharePartition>(node_, executor_, stats_, name, item.partition,
+                                           group.config);
   if (is_stopped_) share->close();
   share->refresh();
   return share;

@@ -65,7 +65,7 @@ void StoredWindow::run() {
   write_waiters_.erase(write_waiters_.begin(), ended);
   for (WriteWaiter& each : told) each.written(*each.result);
 
-  if (is_closed_ || call_ != Call::kNone) return;
+  if (is_closed() || call_ != Call::kNone) return;
   if (retry_at_ != base::Instant::max() && home_.now() < retry_at_) return;
   retry_at_ = base::Instant::max();
   if (!is_loaded()) return load();
@@ -90,12 +90,10 @@ void StoredWindow::call(Call kind, share_state::Request request, Handler handler
     request.state.last_record_epoch = last_record_epoch_;
   }
   node_.share_state->call(home_, std::move(request),
-                          [weak = weak_from_this(), handler](share_state::Result result) {
-                            const auto self = weak.lock();
-                            if (self == nullptr || self->is_closed_) return;
-                            self->call_ = Call::kNone;
-                            ((*self).*handler)(result);
-                          });
+                          scope_.guard([this, handler](share_state::Result result) {
+                            call_ = Call::kNone;
+                            (this->*handler)(result);
+                          }));
 }
 
 // The read replaces the stored leader epoch, even if its response is lost, so a summary comes
@@ -196,7 +194,7 @@ void StoredWindow::truncate(base::Offset end) {
 }
 
 void StoredWindow::check() {
-  if (is_closed_) return;
+  if (is_closed()) return;
   if (problem_.code == kNotInitialized) {
     // The caller may have subscribed just now.
     problem_ = {};
@@ -258,16 +256,13 @@ void StoredWindow::choose_start() {
   tier::OffsetSearch::start(
       node_.remote_reader, home_, log_->partition(),
       {.timestamp = since, .end = bounds.end, .deadline = home_.now() + kRemoteSearchTimeout},
-      [weak = weak_from_this(), end = bounds.end](const tier::OffsetSearch::Result& found) {
-        const auto self = weak.lock();
-        if (self == nullptr || self->is_closed_) return;
-        self->call_ = Call::kNone;
-        if (found) return self->start_at(*found ? (*found)->offset : end);
-        if (found.error().code == ErrorCode::kNotLeaderOrFollower)
-          return self->close(found.error());
-        self->fail({ErrorCode::kKafkaStorageError,
-                    "The search for share.auto.offset.reset has failed: " + found.error().message});
-      });
+      scope_.guard([this, end = bounds.end](const tier::OffsetSearch::Result& found) {
+        call_ = Call::kNone;
+        if (found) return start_at(*found ? (*found)->offset : end);
+        if (found.error().code == ErrorCode::kNotLeaderOrFollower) return close(found.error());
+        fail({ErrorCode::kKafkaStorageError,
+              "The search for share.auto.offset.reset has failed: " + found.error().message});
+      }));
 }
 
 void StoredWindow::start_at(base::Offset start) {
@@ -294,7 +289,8 @@ void StoredWindow::end_waits(std::uint64_t last_write, const wire::Error& result
 }
 
 void StoredWindow::close(wire::Error why) {
-  if (std::exchange(is_closed_, true)) return;
+  if (is_closed()) return;
+  scope_.cancel();
   drop(why);
   problem_ = std::move(why);
   retry_at_ = base::Instant::max();

@@ -14,10 +14,11 @@
 #include "broker/share/core/window.h"
 #include "broker/share/log_source.h"
 #include "common/base/backoff.h"
+#include "common/io/task_scope.h"
 
 namespace broker::share {
 
-class StoredWindow : public std::enable_shared_from_this<StoredWindow> {
+class StoredWindow {
  public:
   using Written = std::move_only_function<void(const wire::Error&)>;
 
@@ -34,7 +35,7 @@ class StoredWindow : public std::enable_shared_from_this<StoredWindow> {
   // It rises whenever the window is dropped or cut, which ends the acquisitions under way.
   std::uint64_t generation() const { return generation_; }
   bool is_loaded() const { return state_epoch_.has_value(); }
-  bool is_closed() const { return is_closed_; }
+  bool is_closed() const { return scope_.is_cancelled(); }
   // Says why the state cannot be loaded or written, or why it is closed.
   const wire::Error& problem() const { return problem_; }
   // The answer to a load or a check, or the write of a new start offset, is still missing.
@@ -112,11 +113,11 @@ class StoredWindow : public std::enable_shared_from_this<StoredWindow> {
   Call call_ = Call::kNone;
   bool wants_start_ = false;
   bool is_start_unstored_ = false;
-  bool is_closed_ = false;
   wire::Error problem_;
   base::Backoff backoff_{std::chrono::milliseconds(50), std::chrono::seconds(1)};
   base::Instant retry_at_ = base::Instant::max();
   base::Instant confirmed_at_{};
+  io::TaskScope scope_;
 };
 
 }  // namespace broker::share
