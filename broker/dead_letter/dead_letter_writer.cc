@@ -14,7 +14,7 @@
 #include "broker/membership/topic_defaults.h"
 #include "broker/partition/partition.h"
 #include "broker/replication/broker_peers.h"
-#include "broker/tier/read/remote_reader.h"
+#include "broker/tier/read/tiered_reader.h"
 #include "common/base/check.h"
 #include "common/config/share_group_config.h"
 #include "common/config/topic_config.h"
@@ -123,8 +123,7 @@ class DeadLetterWriter::Delivery {
   std::shared_ptr<DeadLetterBatch> batch_;
 
   // These are for originals that are only in the bucket.
-  std::shared_ptr<tier::RemoteWait> remote_wait_;
-  std::uint32_t warm_ups_ = 0;
+  tier::TieredReader reader_{node_.remote_reader, reactor_.executor, [this] { read_remote(); }};
   std::optional<base::Offset> remote_from_;  // is set while it waits for them
   std::optional<io::FileSlice> remote_;      // is for the next batch
   io::TaskScope scope_;
@@ -251,29 +250,17 @@ void DeadLetterWriter::Delivery::send(Built built) {
 
 void DeadLetterWriter::Delivery::read_remote() {
   if (!remote_from_) return;
-  if (node_.remote_reader == nullptr) {
-    return finish(
-        {ErrorCode::kKafkaStorageError, "the broker has no bucket to read originals from"});
-  }
-  if (remote_wait_ == nullptr) {
-    remote_wait_ = std::make_shared<tier::RemoteWait>(reactor_.executor, [this] { read_remote(); });
-  }
-  const ReadRequest request{.from = *remote_from_,
-                            .bytes_max = DeadLetterBatch::kOriginalsReadBytes,
-                            .at_least_one_batch = true,
-                            .may_block = warm_ups_ >= tier::RemoteReader::kWarmUpsMax};
-  ReadAnswer answer = order_->source->read(request);
-  if (answer.remote) {
-    const auto read = node_.remote_reader->read(*order_->source, request, answer, *remote_wait_);
-    if (!read && read.error().failure.empty()) return;
-    if (!read) return finish({ErrorCode::kKafkaStorageError, read.error().failure});
-  }
-  warm_ups_ = answer.cold ? warm_ups_ + 1 : 0;
-  if (answer.cold) {
-    return reactor_.executor.blocking(
-        [cold = *answer.cold] { cold.file->prefetch(cold.position, cold.length); },
-        guarded(&Delivery::read_remote));
-  }
+  using Outcome = tier::TieredReader::Outcome;
+  ReadRequest request{.from = *remote_from_,
+                      .bytes_max = DeadLetterBatch::kOriginalsReadBytes,
+                      .at_least_one_batch = true};
+  ReadAnswer answer;
+  const Outcome outcome = reader_.read(*order_->source, request, answer);
+  if (outcome == Outcome::kWaiting) return;
+  if (outcome == Outcome::kFailed) return finish({answer.error, reader_.failure()});
+  if (answer.cold) return reader_.warm_up({*answer.cold}, guarded(&Delivery::read_remote));
+  reader_.note_warm();
+  if (answer.slice) reader_.note_used(answer, answer.slice->bytes.length);
   // An original in a gap of the log has no slice, and gets a dead letter without key and value.
   if (answer.error == ErrorCode::kNone)
     remote_ = answer.slice ? answer.slice->bytes : io::FileSlice{};

@@ -3,11 +3,9 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
-#include <chrono>
 #include <string>
 #include <utility>
 
-#include "broker/tier/read/remote_reader.h"
 #include "common/record/batch_view.h"
 
 namespace broker::share {
@@ -24,8 +22,6 @@ constexpr std::int64_t kLookBytesMax = 16 << 20;
 constexpr std::uint64_t kSmallBatchBytes = 4 << 10;
 constexpr std::size_t kHeaderBlockBytes = 32 << 10;
 constexpr std::uint64_t kWarmedBytesMax = 4 << 20;
-// Under memory pressure pages may go again before they are read. The reactor then waits for them.
-constexpr std::uint32_t kWarmUpsMax = 4;
 
 // Reads the headers of the batches in a slice, which must be asked for in ascending order.
 class HeaderReader {
@@ -97,11 +93,16 @@ std::optional<LogBatch> parse_log_batch(const std::byte* header,
 LogSource::LogSource(std::shared_ptr<Partition> partition, tier::RemoteReader* remote,
                      io::Executor& home, std::function<void()> wake)
     : partition_(std::move(partition)),
-      remote_(remote),
       home_(home),
       wake_(std::move(wake)),
       bounds_(partition_->bounds()),
       leader_epoch_(bounds_.leader_epoch),
+      reader_(remote, home,
+              [this] {
+                download_patience_.cancel();
+                downloading_.reset();
+                wake_();
+              }),
       download_patience_([this] { wake_(); }) {}
 
 bool LogSource::refresh(bool read_committed) {
@@ -138,19 +139,21 @@ bool LogSource::may_have(base::Offset offset) const {
 std::expected<LogSource::Found, wire::Error> LogSource::find(Window& window,
                                                              const Allowance& allowance) {
   const base::Offset from = *window.next_offset();
-  const ReadRequest request{.from = from,
-                            .bytes_max = static_cast<std::uint32_t>(
-                                std::clamp(allowance.bytes, kLookBytesMin, kLookBytesMax)),
-                            .at_least_one_batch = true,
-                            .read_committed = read_committed_,
-                            .may_block = warm_ups_ >= kWarmUpsMax,
-                            .leader_epoch = leader_epoch_};
-  ReadAnswer answer = partition_->read(request);
-  if (answer.remote) {
-    if (auto error = read_remote(request, answer); error.code != ErrorCode::kNone) {
-      return std::unexpected(std::move(error));
-    }
-    if (downloading_ == from) return Found{};
+  ReadRequest request{.from = from,
+                      .bytes_max = static_cast<std::uint32_t>(
+                          std::clamp(allowance.bytes, kLookBytesMin, kLookBytesMax)),
+                      .at_least_one_batch = true,
+                      .read_committed = read_committed_,
+                      .leader_epoch = leader_epoch_};
+  ReadAnswer answer;
+  switch (reader_.read(*partition_, request, answer)) {
+    case tier::TieredReader::Outcome::kAnswered:
+      break;
+    case tier::TieredReader::Outcome::kWaiting:
+      await_download(from);
+      return Found{};
+    case tier::TieredReader::Outcome::kFailed:
+      return std::unexpected(wire::Error{answer.error, reader_.failure()});
   }
   if (answer.error == ErrorCode::kOffsetOutOfRange && from < answer.log_start) {
     window.skip({{Span{from, answer.log_start}}});
@@ -179,45 +182,31 @@ std::expected<LogSource::Found, wire::Error> LogSource::find(Window& window,
               .is_cut = selection.is_complete() || !answer.slice->ends_at_bound ||
                         answer.slice->end_bound < visible_end(),
               .has_moved = !selection.skipped().empty()};
-  if (answer.remote) remote_->stats().read_bytes += found.batches.length;
+  reader_.note_used(answer, found.batches.length);
   if (found.has_moved) window.skip(selection.skipped());
   // What precedes a damaged batch is delivered first.
   if (error.code == ErrorCode::kNone || !found.records.empty()) return found;
   return std::unexpected(std::move(error));
 }
 
-wire::Error LogSource::read_remote(const ReadRequest& request, ReadAnswer& answer) {
-  if (remote_ == nullptr) return unreadable(request.from, "the broker has no bucket");
-  if (remote_wait_ == nullptr) {
-    remote_wait_ = std::make_shared<tier::RemoteWait>(home_, [this] {
-      download_patience_.cancel();
-      downloading_.reset();
-      wake_();
-    });
-  }
-  const auto read = remote_->read(*partition_, request, answer, *remote_wait_);
-  if (read) return {};
-  if (!read.error().failure.empty()) return {ErrorCode::kKafkaStorageError, read.error().failure};
-  downloading_ = request.from;
-  if (!awaited_ || awaited_->offset != request.from) {
-    const std::chrono::milliseconds patience(remote_->limits().fetch_max_wait_ms);
-    awaited_ = {.offset = request.from, .until = home_.now() + patience};
-  }
+void LogSource::await_download(base::Offset offset) {
+  downloading_ = offset;
+  if (!awaited_ || awaited_->offset != offset)
+    awaited_ = {.offset = offset, .until = home_.now() + reader_.patience()};
   if (home_.now() < awaited_->until) home_.timers().set(download_patience_, awaited_->until);
-  return {};
 }
 
 wire::Error LogSource::scan(ReadAnswer& answer, Selection& selection) {
   const io::FileSlice& slice = answer.slice->bytes;
   std::ranges::sort(answer.aborted, {}, abort_marker_of);
-  HeaderReader headers(slice, warm_ups_ >= kWarmUpsMax);
+  HeaderReader headers(slice, reader_.may_block());
   base::Offset next = answer.slice->base_offset;
   for (std::uint64_t at = 0; at + record::kHeaderSize <= slice.length;) {
     const auto header = headers.read(at);
     if (!header && header.error().code != EAGAIN) return unreadable(next, header.error().what);
     if (!header) {
       warm({.file = slice.file, .position = slice.position + at, .length = slice.length - at});
-      if (at > 0) warm_ups_ = 0;
+      if (at > 0) reader_.note_warm();
       return {};
     }
     const auto batch = parse_log_batch(*header, answer.aborted);
@@ -229,21 +218,17 @@ wire::Error LogSource::scan(ReadAnswer& answer, Selection& selection) {
     next = batch->span.end;
     if (at > slice.length || !selection.add(*batch)) break;
   }
-  warm_ups_ = 0;
+  reader_.note_warm();
   return {};
 }
 
 void LogSource::warm(io::FileSlice slice) {
   is_warming_ = true;
-  ++warm_ups_;
-  home_.blocking(
-      [slice = std::move(slice)] {
-        slice.file->prefetch(slice.position, std::min(slice.length, kWarmedBytesMax));
-      },
-      [self = shared_from_this()] {
-        self->is_warming_ = false;
-        self->wake_();
-      });
+  slice.length = std::min(slice.length, kWarmedBytesMax);
+  reader_.warm_up({std::move(slice)}, [self = shared_from_this()] {
+    self->is_warming_ = false;
+    self->wake_();
+  });
 }
 
 wire::Error LogSource::unreadable(base::Offset offset, std::string_view why) const {

@@ -12,12 +12,8 @@
 
 #include "broker/partition/partition.h"
 #include "broker/share/core/selection.h"
+#include "broker/tier/read/tiered_reader.h"
 #include "common/base/timer_wheel.h"
-
-namespace broker::tier {
-class RemoteReader;
-class RemoteWait;
-}  // namespace broker::tier
 
 namespace broker::share {
 
@@ -70,12 +66,11 @@ class LogSource final : public PartitionListener, public std::enable_shared_from
     return read_committed_ ? bounds_.last_stable : bounds_.visible;
   }
   wire::Error scan(ReadAnswer& answer, Selection& selection);
-  wire::Error read_remote(const ReadRequest& request, ReadAnswer& answer);
+  void await_download(base::Offset offset);
   void warm(io::FileSlice slice);
   wire::Error unreadable(base::Offset offset, std::string_view why) const;
 
   const std::shared_ptr<Partition> partition_;
-  tier::RemoteReader* const remote_;
   io::Executor& home_;
   const std::function<void()> wake_;
   Partition::Bounds bounds_;
@@ -84,10 +79,9 @@ class LogSource final : public PartitionListener, public std::enable_shared_from
   bool is_lost_ = false;
   bool is_listening_ = false;
   bool is_warming_ = false;
-  std::uint32_t warm_ups_ = 0;  // They are counted since the last read that had all it needed.
   // The log has no whole batch here, because compaction removed the last ones.
   std::optional<Span> empty_;
-  std::shared_ptr<tier::RemoteWait> remote_wait_;
+  tier::TieredReader reader_;
   std::optional<base::Offset> downloading_;  // It waits for this offset from the bucket.
   // Until this fires, requests that have nothing else wait for the download, however short their
   // own wait is. It fires once for an offset, so a bucket that is down holds nobody for long.

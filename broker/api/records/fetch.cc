@@ -19,8 +19,6 @@ using wire::ErrorCode;
 
 // A slice shorter than this is read from the medium on the reactor: asking costs more.
 constexpr std::uint64_t kProbedBytes = 64 << 10;
-// Under memory pressure pages may go again before they are read: then the reactor waits for them.
-constexpr std::uint32_t kWarmUpsMax = 4;
 // At least, so that what may be sent is worth an answer.
 constexpr base::Duration kThrottlePause = std::chrono::milliseconds(10);
 // A follower reports its progress in quiet partitions this many times in replica.lag.time.max.ms.
@@ -232,7 +230,6 @@ void FetchOperation::read() {
     request.read_committed = read_committed_;
     request.any_replica = any_replica_;
     request.nearby = nearby_;
-    request.may_block = warm_ups_ >= kWarmUpsMax;
     if (item.target->leader_epoch >= 0) {
       request.leader_epoch = base::LeaderEpoch(item.target->leader_epoch);
     }
@@ -244,8 +241,8 @@ void FetchOperation::read() {
       request.follower->throttled_bytes_max = may_send - throttled_bytes_;
       request.follower->log_start = base::Offset(item.target->log_start);
     }
-    item.answer = item.partition->read(request);
-    if (item.answer.remote) read_remote(item, request);
+    const auto outcome = reader_.read(*item.partition, request, item.answer);
+    if (outcome != tier::TieredReader::Outcome::kAnswered) note_missing_remote();
     if (!item.answer.slice) continue;
     const auto length = static_cast<std::int64_t>(item.answer.slice->bytes.length);
     bytes_ += length;
@@ -378,7 +375,7 @@ void FetchOperation::stop_waiting() {
 }
 
 bool FetchOperation::warm_up() {
-  if (++warm_ups_ > kWarmUpsMax) return true;
+  if (reader_.may_block()) return true;
   std::vector<io::FileSlice> cold;
   for (const auto& item : items_) {
     if (item.answer.cold) cold.push_back(*item.answer.cold);
@@ -386,14 +383,10 @@ bool FetchOperation::warm_up() {
     if (!is_cached(item.answer.slice->bytes)) cold.push_back(item.answer.slice->bytes);
   }
   if (cold.empty()) return true;
-  reactor_.executor.blocking(
-      [cold = std::move(cold)] {
-        for (const auto& slice : cold) slice.file->prefetch(slice.position, slice.length);
-      },
-      [self = shared_from_this()] {
-        self->read();
-        self->finish();
-      });
+  reader_.warm_up(std::move(cold), [self = shared_from_this()] {
+    self->read();
+    self->finish();
+  });
   return false;
 }
 

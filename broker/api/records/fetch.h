@@ -17,13 +17,10 @@
 #include "broker/fetch/fetch_session.h"
 #include "broker/hosting/partition_table.h"
 #include "broker/partition/partition.h"
+#include "broker/tier/read/tiered_reader.h"
 #include "common/base/timer_wheel.h"
 #include "common/wire/msg/fetch_request.h"
 #include "common/wire/msg/fetch_response.h"
-
-namespace broker::tier {
-class RemoteWait;
-}
 
 namespace broker::api {
 
@@ -67,10 +64,11 @@ class FetchOperation final : public PartitionListener,
   bool is_overtaken() const;
   // Reads all partitions anew within the limits.
   void read();
-  void read_remote(Item& item, const ReadRequest& request);
+  void note_missing_remote();
   bool enough() const;
   base::Instant wait_end() const;
   void run();
+  void run_if_parked();
   void wait_or_finish();
   void finish();
   void park();
@@ -106,14 +104,12 @@ class FetchOperation final : public PartitionListener,
   bool parked_ = false;
   bool is_run_posted_ = false;
   std::weak_ptr<QuietPartitions> quiet_;  // Only a follower's incremental fetch has one.
-  std::uint32_t warm_ups_ = 0;
   std::int64_t bytes_ = 0;
   std::int64_t throttled_bytes_ = 0;  // of bytes_, what counts against the leader's throttle
   std::vector<Item> items_;
   base::Timer timer_;
-  // These are set once a partition has had a remote offset.
-  std::shared_ptr<tier::RemoteWait> remote_wait_;
-  base::Instant remote_deadline_{};
+  tier::TieredReader reader_{node_.remote_reader, reactor_.executor, [this] { run_if_parked(); }};
+  std::optional<base::Instant> remote_deadline_;  // It is set once records have been missing.
   bool lacks_remote_ = false;  // The last read has found something missing from the cache.
 };
 

@@ -5,7 +5,6 @@
 #include "broker/api/records/fetch.h"
 #include "broker/node/stats.h"
 #include "broker/partition/replication_throttle.h"
-#include "broker/tier/read/remote_reader.h"
 
 namespace broker::api {
 
@@ -105,7 +104,7 @@ void FetchOperation::tell(Item& item, wire::FetchResponse& response,
                                           static_cast<std::uint32_t>(slices.size()));
     slices.push_back(answer.slice->bytes);
     if (!follower_) item.partition->note_fetched(answer.slice->bytes.length);
-    if (answer.remote) node_.remote_reader->stats().read_bytes += answer.slice->bytes.length;
+    reader_.note_used(answer, answer.slice->bytes.length);
   } else {
     out.records = wire::Records::of({});
   }

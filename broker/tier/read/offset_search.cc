@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "broker/tier/read/remote_reader.h"
+#include "broker/tier/read/tiered_reader.h"
 
 namespace broker::tier {
 
@@ -57,7 +58,7 @@ bool OffsetSearch::search_remote(const Partition::Bounds& bounds) {
   const base::WallMs timestamp = query_.timestamp ? *query_.timestamp : *largest_;
   const base::Offset end = std::min(bounds.local_start, query_.end);
   auto slice = reader_->read_for_search(*partition_, timestamp, next_, end,
-                                        warm_ups_ >= RemoteReader::kWarmUpsMax, *wait_);
+                                        warm_ups_ >= kWarmUpsMax, *wait_);
   if (!slice) {
     on_missing(slice.error());
     return false;

@@ -51,10 +51,6 @@ class RemoteReader {
   RemoteReader(const RemoteReader&) = delete;
   RemoteReader& operator=(const RemoteReader&) = delete;
 
-  // Pages may leave the page cache again before they are read, and some file systems never say
-  // that they have them. After so many cold answers in a row, a caller lets its read block.
-  static constexpr std::uint32_t kWarmUpsMax = 4;
-
   void start();
   bool is_started() const { return sweep_timer_.is_set(); }
   void stop() { sweep_timer_.cancel(); }
