@@ -16,7 +16,7 @@ moldau_library(broker_tier
 
 moldau_test(broker_tier_test
   SOURCES cleanup/cleanup_test.cc copy/partition_copier_test.cc core/backup_test.cc core/manifest_test.cc
-    core/owners_test.cc
+    copy/partition_objects_test.cc core/owners_test.cc
   DEPS broker_tier sim_world sim_disk broker_tier_core broker_tier_cleanup)
 
 moldau_library(broker_tier_cleanup

@@ -166,6 +166,10 @@ io::Task<CopyResult<>> PartitionObjects::write_claim(ManifestName name) {
 }
 
 io::Task<CopyResult<>> PartitionObjects::write_manifest(std::shared_ptr<const Manifest> manifest) {
+  if (const auto valid = check_manifest(*manifest); !valid) {
+    co_return copy_error("The manifest " + keys_.manifest(manifest->name) +
+                         " is not written because " + valid.error() + ". This is a bug in Moldau.");
+  }
   for (const Page& page : manifest->pages) {
     if (stamp_of(page.id) != manifest->name) continue;
     auto written =

@@ -58,7 +58,8 @@ class PartitionObjects {
                                     std::shared_ptr<const Manifest> known);
   io::Task<CopyResult<std::optional<ManifestName>>> newest_name();
   io::Task<CopyResult<>> write_claim(ManifestName name);
-  // Also writes the pages that this manifest is the first to list.
+  // Also writes the pages that this manifest is the first to list. It writes nothing
+  // unless the manifest passes check_manifest().
   io::Task<CopyResult<>> write_manifest(std::shared_ptr<const Manifest> manifest);
 
   // Writes the three objects. `copied_ms` is left to the caller.

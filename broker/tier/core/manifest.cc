@@ -214,6 +214,21 @@ Manifest::Totals Manifest::totals() const {
   return sum;
 }
 
+// Only the first start of a list of segments is stored, so a gap would shift all offsets behind it.
+std::expected<void, std::string> check_manifest(const Manifest& manifest) {
+  const std::string bytes = encode_manifest(manifest);
+  if (bytes.size() > kManifestBytesMax) return std::unexpected("it is too large");
+  const auto read = decode_manifest(bytes);
+  if (!read) return std::unexpected(read.error());
+  if (read->tail != manifest.tail) return std::unexpected("its segments do not follow each other");
+  for (const Page& page : manifest.pages) {
+    if (stamp_of(page.id) != manifest.name) continue;
+    if (decode_page(encode_page(page), page) != *page.segments)
+      return std::unexpected("the segments of its new page do not cover the page's offsets");
+  }
+  return {};
+}
+
 std::string encode_manifest(const Manifest& manifest) {
   ManifestWriter writer(kManifestMagic);
   writer.number(manifest.name.generation);

@@ -101,6 +101,10 @@ struct Manifest {
   Totals totals() const;
 };
 
+// Succeeds if the next leader would read the manifest, and the pages that it is the first to list,
+// just as they are here. The error has the form of the decoders' errors.
+std::expected<void, std::string> check_manifest(const Manifest& manifest);
+
 // The decoders accept any input, and their errors complete "The manifest cannot be read because".
 std::string encode_manifest(const Manifest& manifest);
 std::expected<Manifest, std::string> decode_manifest(std::string_view bytes);

@@ -50,6 +50,7 @@ std::vector<RemoteSegment> segments_of(const Manifest& manifest) {
 }
 
 Manifest stored_and_read(const Manifest& manifest) {
+  EXPECT_TRUE(check_manifest(manifest));
   Manifest read = decode_manifest(encode_manifest(manifest)).value();
   for (std::size_t i = 0; i < read.pages.size(); ++i) {
     read.pages[i].segments = std::make_shared<const std::vector<RemoteSegment>>(
@@ -249,6 +250,29 @@ TEST(TierManifest, DescribesASegmentAsAivensPluginDoes) {
             R"({"topic":"t","partition":0}},"id":"AAAAAAAAAAMAAAAAAAAABA"},"startOffset":10,)"
             R"("endOffset":19,"maxTimestampMs":5,"brokerId":9,"eventTimestampMs":0,)"
             R"("segmentLeaderEpochs":{"1":10,"4":15}}})");
+}
+
+// Goal: each kind of wrong edit is found before a write, also one that a decoder would accept.
+TEST(TierManifest, WrongEditsFailTheCheck) {
+  const auto error_after = [](void (*edit)(Manifest&)) {
+    Manifest manifest = manifest_of(6, 3);
+    edit(manifest);
+    const auto valid = check_manifest(manifest);
+    return valid ? "" : valid.error();
+  };
+  EXPECT_EQ(error_after([](Manifest&) {}), "");
+  EXPECT_EQ(error_after([](Manifest& it) { it.tail.pop_back(); }),
+            "its segments do not cover its offsets");
+  EXPECT_EQ(error_after([](Manifest& it) { std::swap(it.tail[1], it.tail[2]); }),
+            "its segments do not follow each other");
+  EXPECT_EQ(error_after([](Manifest& it) { it.epochs.push_back({LeaderEpoch(0), Offset(5)}); }),
+            "its leader epochs are out of order");
+  EXPECT_EQ(error_after([](Manifest& it) { it.tail[0].size = 1ULL << 32U; }),
+            "its content is malformed");
+  EXPECT_EQ(error_after([](Manifest& it) {
+              it.pages[0].segments = std::make_shared<std::vector<RemoteSegment>>(it.tail);
+            }),
+            "the segments of its new page do not cover the page's offsets");
 }
 
 }  // namespace
