@@ -77,6 +77,13 @@ void StoredWindow::run() {
     retry_at_ = home_.now() + backoff_.next();
     return;
   }
+  if (wire::Error broken = window_->check_invariants(); broken.code != ErrorCode::kNone) {
+    broken.message.insert(
+        0, "A bug has damaged the state, so it is loaded again instead of written. ");
+    stats_.write_failures.add();
+    drop(coordinator_failure(broken));
+    return fail(coordinator_failure(broken));
+  }
   ++write_count_;
   call(Call::kWrite, window_->begin_write(), &StoredWindow::on_written);
 }

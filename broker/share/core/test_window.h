@@ -77,6 +77,7 @@ class WindowTest : public ::testing::Test {
   }
 
   void store() {
+    EXPECT_EQ(window->check_invariants().message, "");
     merge(window->begin_write());
     window->end_write(true);
   }

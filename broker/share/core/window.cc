@@ -6,6 +6,7 @@
 #include <string_view>
 #include <utility>
 
+#include "common/base/check.h"
 #include "common/base/mutant.h"
 
 namespace broker::share {
@@ -137,7 +138,9 @@ void Window::advance(Now now) {
 
 void Window::acquire(const HolderPtr& holder, std::span<const Acquired> records) {
   for (const Acquired& each : records) {
+    CHECK(each.span.start >= start());
     for (Range& range : ranges_.isolate(each.span)) {
+      CHECK(range.is_ready());
       range = {
           .span = range.span,
           .state = DeliveryState::kAcquired,
@@ -296,6 +299,25 @@ void Window::store_sent_counts() {
 
 bool Window::has_changes() const {
   return ranges_.has_changes() || written_start_ != start() || must_replace_;
+}
+
+wire::Error Window::check_invariants() const {
+  base::Offset next = start();
+  const auto broken = [&](std::string_view what) {
+    return about_offset(ErrorCode::kUnknownServerError, next, what);
+  };
+  if (written_start_ > next && !must_replace_) return broken("is below the stored start offset");
+  for (const Range& range : ranges_.all()) {
+    const bool is_acquired = range.state == DeliveryState::kAcquired;
+    if (range.span.start != next || range.span.size() <= 0)
+      return broken("does not begin the next range");
+    if (is_acquired != (range.holder != nullptr))
+      return broken("has a state that contradicts its holder");
+    if (range.delivery_count < (is_acquired || range.is_unsent ? 1 : 0))
+      return broken("has an impossible delivery count");
+    next = range.span.end;
+  }
+  return {};
 }
 
 share_state::Request Window::begin_write() {

@@ -49,7 +49,8 @@ class Window {
   void advance(Now now);
 
   // ---- delivering
-  // `records` come from a Selection on the present state. They have no lock until deliver().
+  // `records` come from a Selection on the present state, so they must be available. They have no
+  // lock until deliver().
   void acquire(const HolderPtr& holder, std::span<const Acquired> records);
   // The response with these records leaves now.
   void deliver(const Holder& holder, std::span<const Acquired> records, base::Instant lock_end);
@@ -72,6 +73,8 @@ class Window {
 
   // ---- storing
   bool has_changes() const;
+  // Returns an error if a bug has left the window in a state that must not be stored.
+  wire::Error check_invariants() const;
   // Returns a write with the changes, but without a key and epochs. Only one may be under way.
   share_state::Request begin_write();
   // After a failure, the next write has the whole state.

@@ -257,5 +257,24 @@ TEST_P(RandomWindow, KeepsItsPromises) {
 
 INSTANTIATE_TEST_SUITE_P(Seeds, RandomWindow, ::testing::Range<std::uint64_t>(1, 31));
 
+// Goal: a window that a wrong acquisition has spoiled names the first bad offset.
+TEST_F(WindowTest, FindsBrokenInvariants) {
+  window->acquire(ann, {{Acquired{span_of(5, 7), 0}}});
+  EXPECT_EQ(window->check_invariants().message,
+            "The record at offset 5 has an impossible delivery count.");
+  window->acquire(nullptr, {{Acquired{span_of(2, 3), 1}}});
+  EXPECT_EQ(window->check_invariants().message,
+            "The record at offset 2 has a state that contradicts its holder.");
+}
+
+// Goal: records that are held or finished are never given to a second holder.
+TEST_F(WindowTest, AcquiresOnlyAvailableRecords) {
+  append(0, 5);
+  EXPECT_EQ(fetch(ann), "0-4x1");
+  EXPECT_EQ(acknowledge(ann, 0, 1, {kAccept}), ErrorCode::kNone);
+  EXPECT_DEATH(window->acquire(bob, {{Acquired{span_of(4, 6), 2}}}), "is_ready");
+  EXPECT_DEATH(window->acquire(bob, {{Acquired{span_of(0, 1), 2}}}), "start");
+}
+
 }  // namespace
 }  // namespace broker::share
