@@ -136,7 +136,8 @@ void MirrorSet::step() {
   base::Instant metadata_due = metadata_read_at_ + kSourceMetadataInterval;
   for (auto at = items_.begin(); at != items_.end(); ++at) {
     tend(at);
-    const Item& item = at->second;
+    Item& item = at->second;
+    parts_.forwarder->set_obstacle(*item.partition, forwarding_obstacle(item));
     if (item.phase == Phase::kWaiting) metadata_due = std::min(metadata_due, item.retry_at);
     if (item.is_in(meta::MirrorState::kPromoting)) next = std::min(next, now + kPromotionStep);
     if (item.is_in(meta::MirrorState::kResyncing)) next = std::min(next, now + kResyncStep);
@@ -174,6 +175,14 @@ void MirrorSet::tend(Items::iterator at) {
     item.finished_attempt = item.mirror().attempt;
     has_news_ = true;
   }
+}
+
+// Returns why a forwarded write would not come back through the mirror in time, or an empty text.
+std::string MirrorSet::forwarding_obstacle(Item& item) {
+  using Status = proto::MirrorPartitionStatus;
+  if (item.problem != Status::NONE && item.problem != Status::UNAVAILABLE) return item.message;
+  const base::Duration lag = item.lag.lag(item.partition->bounds().visible, home().now());
+  return lag > kForwardLagMax ? "The mirror has not caught up yet." : "";
 }
 
 // A follower's fetch counts only if its log agrees with the leader's, so it has truncated too.
@@ -260,11 +269,6 @@ void MirrorSet::describe(Item& item, proto::MirrorPartitionStatus& status) {
     if (id && meta::producer_id_range(id->value()) == range) status.set_producer_id(id->value());
     return true;
   });
-  const bool has_lasting_problem =
-      item.problem != Status::NONE && item.problem != Status::UNAVAILABLE;
-  std::string obstacle = has_lasting_problem ? item.message : "";
-  if (obstacle.empty() && lag > kForwardLagMax) obstacle = "The mirror has not caught up yet.";
-  parts_.forwarder->set_obstacle(*item.partition, obstacle);
 }
 
 }  // namespace broker

@@ -106,6 +106,7 @@ class MirrorSet : public std::enable_shared_from_this<MirrorSet> {
   void step_soon();
   void step();
   void tend(Items::iterator at);
+  std::string forwarding_obstacle(Item& item);
   bool has_finished_resync(const Item& item) const;
   bool has_finished_promotion(Item& item);
   void describe(Item& item, proto::MirrorPartitionStatus& status);
