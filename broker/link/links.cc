@@ -43,6 +43,7 @@ struct Links::Running {
   std::shared_ptr<Forwarder> forwarder;
   std::shared_ptr<MirrorSet> mirrors;
   std::shared_ptr<LinkSync> sync;
+  io::TaskScope scope;
 
   void stop_parts() {
     if (std::exchange(security, nullptr) == nullptr) return;
@@ -64,10 +65,11 @@ Links::Links(Node& node, LoadSourceSecurity load, io::Net::Accept accept, base::
 
 io::Net& Links::local_net() { return in_process_net_ ? *in_process_net_ : node_.reactors[0]->net; }
 
-Links::~Links() { *alive_ = false; }
+Links::~Links() = default;
 
 void Links::stop() {
-  if (!std::exchange(*alive_, false)) return;
+  if (scope_.is_cancelled()) return;
+  scope_.cancel();
   report_timer_.cancel();
   checks_->stop();
   for (auto& [name, running] : std::exchange(running_, {})) running->stop_parts();
@@ -82,7 +84,7 @@ void Links::abandon() {
 }
 
 void Links::on_change(meta::ImagePtr after, const meta::Delta& delta) {
-  if (!*alive_) return;
+  if (scope_.is_cancelled()) return;
   // Hosting repeats an image when it has opened partitions again.
   if (image_ == nullptr || after->offset() >= image_->offset()) image_ = std::move(after);
   if (running_.empty() && image_->links()->empty()) return;
@@ -107,14 +109,14 @@ void Links::follow_settings() {
   });
   auto traffic = std::make_shared<TrafficByLink>();
   for (const auto& [name, link] : *image_->links()) {
-    std::shared_ptr<Running>& running = running_[name];
-    if (running == nullptr) running = std::make_shared<Running>();
+    std::unique_ptr<Running>& running = running_[name];
+    if (running == nullptr) running = std::make_unique<Running>();
     traffic->emplace(name, running->traffic);
     if (running->link == link) continue;
     const meta::Link before = std::exchange(running->link, link);
     if (before.source != link.source || before.credentials != link.credentials) {
       running->stop_parts();
-      load(running);
+      running->scope.spawn(load(*running));
     } else if (before.bytes_per_second != link.bytes_per_second && running->security != nullptr) {
       running->mirrors->stop();
       start_mirrors(*running);
@@ -124,30 +126,24 @@ void Links::follow_settings() {
 }
 
 // Credentials that become unreadable stay in use, since their files are not replaced all at once.
-void Links::load(const std::shared_ptr<Running>& running) {
-  if (std::exchange(running->is_loading, true)) return;
-  auto loaded = std::make_shared<std::expected<SourceSecurityPtr, std::string>>();
-  const auto take = [this, alive = alive_, running, link = running->link, loaded] {
-    if (!*alive) return;
-    const auto found = running_.find(link.name);
-    if (found == running_.end() || found->second != running) return;
-    running->is_loading = false;
-    if (link.source != running->link.source || link.credentials != running->link.credentials) {
-      return load(running);
-    }
-    running->load_at = home().now() + kCredentialsInterval;
-    const std::string error = *loaded ? "" : meta::reportable_text(loaded->error());
-    if (std::exchange(running->error, error) != error && !error.empty()) {
-      node_.diag.warn("link", "the credentials of a cluster link cannot be loaded",
-                      {{"link", link.name}, {"error", error}});
-    }
-    if (!*loaded || (running->security && running->security->version == (**loaded)->version))
-      return;
-    running->stop_parts();
-    running->security = **loaded;
-    start_parts(*running);
-  };
-  home().blocking([read = load_, link = running->link, loaded] { *loaded = read(link); }, take);
+io::Task<void> Links::load(Running& running) {
+  if (std::exchange(running.is_loading, true)) co_return;
+  const meta::Link link = running.link;
+  const auto loaded =
+      co_await io::run_blocking(home(), [read = load_, link] { return read(link); });
+  running.is_loading = false;
+  if (link.source != running.link.source || link.credentials != running.link.credentials)
+    co_return running.scope.spawn(load(running));
+  running.load_at = home().now() + kCredentialsInterval;
+  const std::string error = loaded ? "" : meta::reportable_text(loaded.error());
+  if (std::exchange(running.error, error) != error && !error.empty()) {
+    node_.diag.warn("link", "the credentials of a cluster link cannot be loaded",
+                    {{"link", link.name}, {"error", error}});
+  }
+  if (!loaded || (running.security && running.security->version == (*loaded)->version)) co_return;
+  running.stop_parts();
+  running.security = *loaded;
+  start_parts(running);
 }
 
 void Links::start_parts(Running& running) {
@@ -182,7 +178,7 @@ void Links::start_mirrors(Running& running) {
 
 void Links::report_soon() {
   has_news_ = true;
-  if (*alive_ && !is_reporting_)
+  if (!scope_.is_cancelled() && !is_reporting_)
     home().timers().set(report_timer_, reported_at_ + kLinkReportGapMin);
 }
 
@@ -192,7 +188,7 @@ void Links::report() {
   request.set_broker_id(node_.broker_id.value());
   request.set_broker_epoch(node_.registrar->epoch().value());
   for (auto& [name, running] : running_) {
-    if (home().now() >= running->load_at) load(running);
+    if (home().now() >= running->load_at) running->scope.spawn(load(*running));
     auto& link = *request.add_links();
     link.set_name(name);
     link.set_error(running->error);
@@ -204,12 +200,11 @@ void Links::report() {
   has_news_ = false;
   reported_at_ = home().now();
   node_.controller->call(proto::methods::kReportLinks, request, kLinkReportTimeout, home(),
-                         [this, alive = alive_](const auto& /*reply*/) {
-                           if (!*alive) return;
+                         scope_.guard([this](const auto& /*reply*/) {
                            is_reporting_ = false;
                            if (has_news_) return report_soon();
                            home().timers().set(report_timer_, reported_at_ + kLinkReportInterval);
-                         });
+                         }));
 }
 
 void Links::forward(std::string link, ForwardedWrite write) {

@@ -14,6 +14,7 @@
 #include "broker/link/source_security.h"
 #include "broker/node/node.h"
 #include "common/base/timer_wheel.h"
+#include "common/io/task_scope.h"
 #include "common/meta/delta.h"
 
 namespace broker {
@@ -58,7 +59,7 @@ class Links {
 
   io::Executor& home() { return node_.reactors[0]->executor; }
   void follow_settings();
-  void load(const std::shared_ptr<Running>& running);
+  io::Task<void> load(Running& running);
   void start_parts(Running& running);
   void start_mirrors(Running& running);
   void report_soon();
@@ -70,15 +71,15 @@ class Links {
   std::unique_ptr<InProcessNet> in_process_net_;  // It is null unless the broker runs alone.
   std::uint64_t starts_ = 0;
   meta::ImagePtr image_;
-  std::map<std::string, std::shared_ptr<Running>> running_;
+  std::map<std::string, std::unique_ptr<Running>> running_;
   std::shared_ptr<LinkChecks> checks_;
   std::vector<std::weak_ptr<FetchLoop>> loops_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);  // It is false after stop().
   bool is_reporting_ = false;
   bool has_news_ = false;
   base::Instant reported_at_{};
   base::Timer report_timer_{[this] { report(); }};
   std::atomic<std::shared_ptr<const TrafficByLink>> traffic_{std::make_shared<TrafficByLink>()};
+  io::TaskScope scope_;
 };
 
 }  // namespace broker
