@@ -1,1 +1,2 @@
 moldau_library(broker_dead_letter SOURCES dead_letter_batch.cc dead_letter_writer.cc DEPS broker_replication broker_tier_read)
+moldau_test(broker_dead_letter_test SOURCES dead_letter_batch_test.cc DEPS broker_dead_letter sim_disk sim_world)
