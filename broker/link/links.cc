@@ -41,8 +41,8 @@ struct Links::Running {
   std::string error;           // It says why the credentials cannot be loaded.
   SourceSecurityPtr security;  // The parts exist while this does.
   std::shared_ptr<Forwarder> forwarder;
-  std::shared_ptr<MirrorSet> mirrors;
-  std::shared_ptr<LinkSync> sync;
+  std::unique_ptr<MirrorSet> mirrors;
+  std::unique_ptr<LinkSync> sync;
   io::TaskScope scope;
 
   void stop_parts() {
@@ -155,7 +155,7 @@ void Links::start_parts(Running& running) {
   };
   running.forwarder = std::make_shared<Forwarder>(node_, name, clients());
   running.forwarder->on_image(*image_);
-  running.sync = std::make_shared<LinkSync>(node_, name, clients(),
+  running.sync = std::make_unique<LinkSync>(node_, name, clients(),
                                             random_.split("sync " + std::to_string(++starts_)),
                                             [this] { report_soon(); });
   start_mirrors(running);
@@ -164,7 +164,7 @@ void Links::start_parts(Running& running) {
 
 void Links::start_mirrors(Running& running) {
   base::Random random = random_.split("mirrors " + std::to_string(++starts_));
-  running.mirrors = std::make_shared<MirrorSet>(
+  running.mirrors = std::make_unique<MirrorSet>(
       node_, running.link,
       MirrorSet::Parts{
           .clients = std::make_shared<LinkClients>(node_, running.link, running.security,

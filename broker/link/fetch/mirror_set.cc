@@ -32,7 +32,7 @@ MirrorSet::MirrorSet(Node& node, const meta::Link& link, Parts parts, base::Rand
       loops_(node, link, parts_.clients->security(), random, registry) {}
 
 void MirrorSet::stop() {
-  is_stopped_ = true;
+  scope_.cancel();
   step_timer_.cancel();
   while (!items_.empty()) forget(items_.begin());
   loops_.stop();
@@ -41,7 +41,7 @@ void MirrorSet::stop() {
 
 void MirrorSet::on_image(const meta::Image& image, const meta::Delta* delta) {
   const meta::Link* link = image.link(link_.name);
-  if (is_stopped_ || link == nullptr) return;
+  if (link == nullptr) return;
   link_ = *link;
   const auto look_at_all = [this](const meta::TopicPtr& topic) {
     for (std::size_t i = 0; i < topic->partitions.size(); ++i) {
@@ -123,12 +123,9 @@ MirrorSet::Items::iterator MirrorSet::find(const FollowKey& key, std::uint64_t t
 }
 
 // Many partitions change at once, and one step serves them all.
-void MirrorSet::step_soon() {
-  if (!is_stopped_) home().timers().set(step_timer_, home().now());
-}
+void MirrorSet::step_soon() { home().timers().set(step_timer_, home().now()); }
 
 void MirrorSet::step() {
-  const auto self = shared_from_this();
   const base::Instant now = home().now();
   const bool are_ends_due = now >= ends_due_at_;
   if (are_ends_due) ends_due_at_ = now + kLinkReportInterval;
@@ -149,7 +146,7 @@ void MirrorSet::step() {
   const bool reads_metadata = !is_reading_metadata_ && metadata_due <= now;
   if (!is_reading_metadata_ && !reads_metadata) next = std::min(next, metadata_due);
   home().timers().set(step_timer_, next);
-  if (reads_metadata) io::spawn(read_metadata(self));
+  if (reads_metadata) scope_.spawn(read_metadata());
   ask_for_offsets(are_ends_due);
 }
 

@@ -1,7 +1,7 @@
 // Keeps the partitions of one link's mirrors that this broker leads copied from the source. It
 // finds the source's leaders, gives the partitions to fetch loops, decides what to do when one
-// stops, and takes the leaders' steps of a resync and a promotion. It lives on the home executor
-// and is held by a std::shared_ptr. See docs/internals/links.md.
+// stops, and takes the leaders' steps of a resync and a promotion. It lives on the home executor.
+// See docs/internals/links.md.
 //
 //   waiting --the source's metadata--> fetching --the feed stops--> waiting, after a pause
 //                                          ├──out of range--> ranging --> cutting or waiting
@@ -26,12 +26,13 @@
 #include "broker/link/link_clients.h"
 #include "broker/link/sync/cluster_reads.h"
 #include "common/base/backoff.h"
+#include "common/io/task_scope.h"
 #include "common/meta/delta.h"
 #include "proto/link.pb.h"
 
 namespace broker {
 
-class MirrorSet : public std::enable_shared_from_this<MirrorSet> {
+class MirrorSet {
  public:
   struct Parts {
     std::shared_ptr<LinkClients> clients;
@@ -47,7 +48,7 @@ class MirrorSet : public std::enable_shared_from_this<MirrorSet> {
   // all.
   void on_image(const meta::Image& image, const meta::Delta* delta);
   void describe(proto::ReportLinksRequest::Link& report);
-  // It calls nothing afterwards, and shuts the clients down.
+  // Ends its tasks and loops, and shuts the clients down. Afterwards it may only be destroyed.
   void stop();
 
  private:
@@ -112,20 +113,19 @@ class MirrorSet : public std::enable_shared_from_this<MirrorSet> {
   void describe(Item& item, proto::MirrorPartitionStatus& status);
 
   // These are in mirror_set_source.cc.
-  static io::Task<void> read_metadata(std::shared_ptr<MirrorSet> self);
+  io::Task<void> read_metadata();
   std::vector<std::int32_t> unconfirmed_followers(const Item& item) const;
-  static io::Task<void> confirm_leaders(std::shared_ptr<MirrorSet> self, std::int32_t follower);
+  io::Task<void> confirm_leaders(std::int32_t follower);
   void take_metadata(const wire::MetadataResponse& response, base::Instant asked_at);
   void take_topic(Items::iterator at, const wire::MetadataResponse::MetadataResponseTopic* topic,
                   const std::map<std::int32_t, io::Address>& brokers);
   void start_fetching(Items::iterator at, const io::Address& address);
   static Asked question_for(Items::iterator at);
   void ask_for_offsets(bool all);
-  static io::Task<void> read_ends(std::shared_ptr<MirrorSet> self, std::int32_t leader,
-                                  std::vector<Asked> asked);
+  io::Task<void> read_ends(std::int32_t leader, std::vector<Asked> asked);
   void take_end(Items::iterator at, std::uint64_t turn, const client::Try<std::int64_t>& end,
                 base::Instant asked_at);
-  static io::Task<void> read_ranges(std::shared_ptr<MirrorSet> self, std::vector<Asked> asked);
+  io::Task<void> read_ranges(std::vector<Asked> asked);
 
   // These are in mirror_set_problems.cc.
   void on_feed_stopped(const FollowKey& key, std::uint64_t turn, const FeedStop& stop);
@@ -144,7 +144,6 @@ class MirrorSet : public std::enable_shared_from_this<MirrorSet> {
   const Parts parts_;
   MirrorLoops loops_;
   Items items_;
-  bool is_stopped_ = false;
   std::uint64_t last_turn_ = 0;
   std::string error_;  // It says why the source's metadata cannot be used.
   bool is_reading_metadata_ = false;
@@ -156,6 +155,7 @@ class MirrorSet : public std::enable_shared_from_this<MirrorSet> {
   std::set<std::int32_t> asked_followers_;
   bool has_news_ = false;
   base::Timer step_timer_{[this] { step(); }};
+  io::TaskScope scope_;
 };
 
 }  // namespace broker

@@ -24,7 +24,7 @@ std::string truncation_message(base::Offset from, base::Offset end) {
 
 void MirrorSet::on_feed_stopped(const FollowKey& key, std::uint64_t turn, const FeedStop& stop) {
   const auto at = find(key, turn);
-  if (is_stopped_ || at == items_.end()) return;
+  if (at == items_.end()) return;
   step_soon();
   Item& item = at->second;
   if (item.feed->has_agreed()) set_problem(item, Reported::NONE, "");
@@ -186,27 +186,22 @@ void MirrorSet::cut(Items::iterator at, LeaderAnswer answer) {
   Item& item = at->second;
   answer.leader_epoch = item.leader_epoch;
   const bool starts_over = answer.out_of_range && item.is_in(meta::MirrorState::kResyncing);
-  item.partition->repair_mirror(
-      answer, home(),
-      [weak = weak_from_this(), key = at->first, turn = item.turn,
-       starts_over](const Followed& outcome) {
-        const auto self = weak.lock();
-        if (self == nullptr) return;
-        const auto found = self->find(key, turn);
-        if (found == self->items_.end()) return;
-        self->step_soon();
-        if (outcome.kind == Followed::Kind::kFailed) {
-          return self->halt(found, Reported::STORAGE,
-                            "The log cannot be truncated: " + outcome.why + ".");
-        }
-        if (outcome.kind == Followed::Kind::kRepaired) {
-          found->second.backoff.reset();
-          // A new copy has no key that the source has deleted. It may take longer than
-          // delete.retention.ms too, and then must not begin again.
-          if (starts_over) found->second.accepts_compacted = true;
-        }
-        self->retry(found, Reported::UNAVAILABLE, "The mirror waits for a change of its ISR.");
-      });
+  auto go_on = [this, key = at->first, turn = item.turn, starts_over](const Followed& outcome) {
+    const auto found = find(key, turn);
+    if (found == items_.end()) return;
+    step_soon();
+    if (outcome.kind == Followed::Kind::kFailed) {
+      return halt(found, Reported::STORAGE, "The log cannot be truncated: " + outcome.why + ".");
+    }
+    if (outcome.kind == Followed::Kind::kRepaired) {
+      found->second.backoff.reset();
+      // A new copy has no key that the source has deleted. It may take longer than
+      // delete.retention.ms too, and then must not begin again.
+      if (starts_over) found->second.accepts_compacted = true;
+    }
+    retry(found, Reported::UNAVAILABLE, "The mirror waits for a change of its ISR.");
+  };
+  item.partition->repair_mirror(answer, home(), scope_.guard(go_on));
 }
 
 // The failure may pass, so it becomes a problem only when it has come several times.

@@ -29,34 +29,32 @@ std::vector<OffsetQuestion> questions_in(const AllAsked& asked, std::int64_t wha
 
 }  // namespace
 
-io::Task<void> MirrorSet::read_metadata(std::shared_ptr<MirrorSet> self) {
-  self->is_reading_metadata_ = true;
-  const base::Instant asked_at = self->home().now();
+io::Task<void> MirrorSet::read_metadata() {
+  is_reading_metadata_ = true;
+  const base::Instant asked_at = home().now();
   std::set<std::string> names;
-  for (const auto& [key, item] : self->items_) names.insert(item.topic->name);
-  const auto response = co_await self->parts_.clients->source().metadata(
+  for (const auto& [key, item] : items_) names.insert(item.topic->name);
+  const auto response = co_await parts_.clients->source().metadata(
       std::vector<std::string>(names.begin(), names.end()));
-  if (self->is_stopped_) co_return;
-  self->is_reading_metadata_ = false;
-  self->metadata_read_at_ = self->home().now();
+  is_reading_metadata_ = false;
+  metadata_read_at_ = home().now();
   std::optional<std::string> error;
   if (response) {
-    error =
-        why_wrong_source(self->link_, response->cluster_id.value_or(""), self->node_.cluster_id);
+    error = why_wrong_source(link_, response->cluster_id.value_or(""), node_.cluster_id);
   } else {
     error = "The source cannot be reached: " + response.error().what;
   }
-  self->error_ = meta::reportable_text(error.value_or(""));
-  if (!error) self->take_metadata(*response, asked_at);
+  error_ = meta::reportable_text(error.value_or(""));
+  if (!error) take_metadata(*response, asked_at);
   const bool is_refused =
       !response && (response.error().kind == client::Error::Kind::kAuthentication);
-  for (auto at = self->items_.begin(); error && at != self->items_.end(); ++at) {
+  for (auto at = items_.begin(); error && at != items_.end(); ++at) {
     // A partition that is being fetched needs no metadata, unless the cluster is another one.
     if (at->second.phase != Phase::kWaiting && !response) continue;
-    self->retry(at, is_refused ? ProblemOf::DENIED : ProblemOf::UNAVAILABLE, *error);
-    self->set_problem(at->second, is_refused ? ProblemOf::DENIED : ProblemOf::UNAVAILABLE, *error);
+    retry(at, is_refused ? ProblemOf::DENIED : ProblemOf::UNAVAILABLE, *error);
+    set_problem(at->second, is_refused ? ProblemOf::DENIED : ProblemOf::UNAVAILABLE, *error);
   }
-  self->step_soon();
+  step_soon();
 }
 
 // A leader that is cut off from its controllers does not learn that it was replaced, and reports an
@@ -72,29 +70,27 @@ std::vector<std::int32_t> MirrorSet::unconfirmed_followers(const Item& item) con
   return followers;
 }
 
-io::Task<void> MirrorSet::confirm_leaders(std::shared_ptr<MirrorSet> self, std::int32_t follower) {
-  self->asked_followers_.insert(follower);
-  const base::Instant asked_at = self->home().now();
+io::Task<void> MirrorSet::confirm_leaders(std::int32_t follower) {
+  asked_followers_.insert(follower);
+  const base::Instant asked_at = home().now();
   std::set<std::string> names;
-  for (const auto& [key, item] : self->items_) names.insert(item.topic->name);
+  for (const auto& [key, item] : items_) names.insert(item.topic->name);
   wire::MetadataRequest request;
   request.allow_auto_topic_creation = false;
   request.topics.emplace();
   for (const std::string& name : names) request.topics->push_back({.name = name});
-  const auto response = co_await self->parts_.clients->source().call<wire::MetadataResponse>(
+  const auto response = co_await parts_.clients->source().call<wire::MetadataResponse>(
       client::Target::broker_id(follower), std::move(request));
-  if (self->is_stopped_) co_return;
   const bool is_usable =
-      response &&
-      !why_wrong_source(self->link_, response->cluster_id.value_or(""), self->node_.cluster_id);
+      response && !why_wrong_source(link_, response->cluster_id.value_or(""), node_.cluster_id);
   if (!is_usable) {
-    std::ignore = co_await self->parts_.clients->source().pause(kConfirmationRetry);
+    std::ignore = co_await parts_.clients->source().pause(kConfirmationRetry);
   }
-  self->asked_followers_.erase(follower);
+  asked_followers_.erase(follower);
   if (!is_usable) co_return;
-  self->confirmed_at_[follower] = asked_at;
-  self->take_metadata(*response, asked_at);
-  self->step_soon();
+  confirmed_at_[follower] = asked_at;
+  take_metadata(*response, asked_at);
+  step_soon();
 }
 
 void MirrorSet::take_metadata(const wire::MetadataResponse& response, base::Instant asked_at) {
@@ -170,11 +166,10 @@ void MirrorSet::start_fetching(Items::iterator at, const io::Address& address) {
     return;
   }
   enter(at, Phase::kFetching);
-  const auto stopped = [weak = weak_from_this(), &home = home(), key = at->first,
-                        turn = item.turn](FeedStop stop) {
-    home.post([weak, key, turn, stop = std::move(stop)] {
-      if (const auto self = weak.lock()) self->on_feed_stopped(key, turn, stop);
-    });
+  auto take =
+      scope_.guard(std::bind_front(&MirrorSet::on_feed_stopped, this, at->first, item.turn));
+  const auto stopped = [&home = home(), take](FeedStop stop) {
+    home.post(std::bind_front(take, std::move(stop)));
   };
   const base::BrokerId leader(item.source.leader);
   item.feed = std::make_shared<MirrorFeed>(
@@ -220,28 +215,26 @@ void MirrorSet::ask_for_offsets(bool all) {
       ends[item.source.leader].push_back(question_for(at));
     }
   }
-  for (const std::int32_t id : followers) io::spawn(confirm_leaders(shared_from_this(), id));
-  for (auto& [leader, asked] : ranges) io::spawn(read_ranges(shared_from_this(), std::move(asked)));
+  for (const std::int32_t id : followers) scope_.spawn(confirm_leaders(id));
+  for (auto& [leader, asked] : ranges) scope_.spawn(read_ranges(std::move(asked)));
   for (auto& [leader, asked] : ends) {
-    io::spawn(read_ends(shared_from_this(), leader, std::move(asked)));
+    scope_.spawn(read_ends(leader, std::move(asked)));
   }
 }
 
-io::Task<void> MirrorSet::read_ends(std::shared_ptr<MirrorSet> self, std::int32_t leader,
-                                    std::vector<Asked> asked) {
-  self->asked_leaders_.insert(leader);
-  const base::Instant asked_at = self->home().now();
+io::Task<void> MirrorSet::read_ends(std::int32_t leader, std::vector<Asked> asked) {
+  asked_leaders_.insert(leader);
+  const base::Instant asked_at = home().now();
   const OffsetAnswers answers =
-      co_await read_offsets(self->parts_.clients->source(), questions_in(asked, client::kLatest));
-  if (self->is_stopped_) co_return;
-  self->asked_leaders_.erase(leader);
+      co_await read_offsets(parts_.clients->source(), questions_in(asked, client::kLatest));
+  asked_leaders_.erase(leader);
   for (const Asked& each : asked) {
-    const auto at = self->items_.find(each.key);
-    if (at != self->items_.end()) {
-      self->take_end(at, each.turn, answers.at(each.question.partition), asked_at);
+    const auto at = items_.find(each.key);
+    if (at != items_.end()) {
+      take_end(at, each.turn, answers.at(each.question.partition), asked_at);
     }
   }
-  self->step_soon();
+  step_soon();
 }
 
 void MirrorSet::take_end(Items::iterator at, std::uint64_t turn,
@@ -265,27 +258,26 @@ void MirrorSet::take_end(Items::iterator at, std::uint64_t turn,
   on_refusal(at, end.error().code, end.error().what);
 }
 
-io::Task<void> MirrorSet::read_ranges(std::shared_ptr<MirrorSet> self, std::vector<Asked> asked) {
-  client::Client& source = self->parts_.clients->source();
+io::Task<void> MirrorSet::read_ranges(std::vector<Asked> asked) {
+  client::Client& source = parts_.clients->source();
   const OffsetAnswers starts =
       co_await read_offsets(source, questions_in(asked, client::kEarliest));
   const OffsetAnswers ends = co_await read_offsets(source, questions_in(asked, client::kLatest));
-  if (self->is_stopped_) co_return;
   for (const Asked& each : asked) {
-    const auto at = self->find(each.key, each.turn);
-    if (at == self->items_.end()) continue;
+    const auto at = find(each.key, each.turn);
+    if (at == items_.end()) continue;
     const auto& start = starts.at(each.question.partition);
     const auto& end = ends.at(each.question.partition);
     if (!start || !end) {
       const client::Error& error = start ? end.error() : start.error();
-      self->on_refusal(at, error.code, error.what);
+      on_refusal(at, error.code, error.what);
     } else if (*start < 0 || *end < *start || *end > INT64_MAX / 2) {
-      self->retry(at, ProblemOf::UNAVAILABLE, "The source reports impossible offsets.");
+      retry(at, ProblemOf::UNAVAILABLE, "The source reports impossible offsets.");
     } else {
-      self->on_range(at, {base::Offset(*start), base::Offset(*end)});
+      on_range(at, {base::Offset(*start), base::Offset(*end)});
     }
   }
-  self->step_soon();
+  step_soon();
 }
 
 }  // namespace broker

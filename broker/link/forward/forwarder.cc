@@ -52,7 +52,7 @@ Forwarder::Forwarder(Node& node, std::string link, std::shared_ptr<LinkClients> 
 
 void Forwarder::forward(ForwardedWrite write) {
   const Key key{write.partition->topic_id(), write.partition->index()};
-  if (is_stopped_) {
+  if (scope_.is_cancelled()) {
     return write.done({.error = wire::ErrorCode::kNotEnoughReplicas,
                        .message = failure_message("the link is stopping")});
   }
@@ -125,7 +125,7 @@ std::string Forwarder::failure_message(const std::string& reason) const {
 // ---- the state of the mirror
 
 void Forwarder::on_image(const meta::Image& image) {
-  if (is_stopped_) return;
+  if (scope_.is_cancelled()) return;
   image_ = image;
   for (const RoutePtr& route : busy_) advance(route);
   std::erase_if(routes_, [this](const auto& entry) {
@@ -135,7 +135,7 @@ void Forwarder::on_image(const meta::Image& image) {
 }
 
 void Forwarder::set_obstacle(const Partition& partition, std::string reason) {
-  if (!is_stopped_) route_of(partition)->obstacle = std::move(reason);
+  if (!scope_.is_cancelled()) route_of(partition)->obstacle = std::move(reason);
 }
 
 const meta::Topic* Forwarder::led_topic(const Key& key) const {
@@ -297,7 +297,7 @@ std::optional<Forwarder::Pending> Forwarder::take_pending(std::uint64_t id) {
 
 void Forwarder::on_source_end(const Partition& partition, base::Offset end,
                               base::Instant asked_at) {
-  if (is_stopped_) return;
+  if (scope_.is_cancelled()) return;
   const RoutePtr route = route_of(partition);
   route->direct_writes.observe({.end = end,
                                 .asked_at = asked_at,
@@ -316,7 +316,7 @@ Forwarder::Activity Forwarder::activity(const Partition& partition) const {
 }
 
 void Forwarder::stop() {
-  if (std::exchange(is_stopped_, true)) return;
+  scope_.cancel();
   timer_.cancel();
   clients_->shut_down();
   for (const RoutePtr& route : std::exchange(busy_, {})) route->partition->stop_waiting(this);

@@ -19,6 +19,7 @@
 #include "broker/partition/partition.h"
 #include "common/base/bytes.h"
 #include "common/base/timer_wheel.h"
+#include "common/io/task_scope.h"
 #include "common/meta/image.h"
 
 namespace broker {
@@ -136,8 +137,8 @@ class Forwarder final : public PartitionListener, public std::enable_shared_from
   void on_response(std::int32_t id, std::int16_t version, const client::Try<base::BytesView>& body);
   void watch_slow_brokers();
   void on_leaders(const std::map<Key, RoutePtr>& routes, const wire::MetadataResponse& response);
-  static io::Task<void> connect(std::shared_ptr<Forwarder> self, std::int32_t id);
-  static io::Task<void> look_up_leaders(std::shared_ptr<Forwarder> self);
+  io::Task<void> connect(std::int32_t id);
+  io::Task<void> look_up_leaders();
 
   Node& node_;
   io::Executor& home_;
@@ -154,8 +155,8 @@ class Forwarder final : public PartitionListener, public std::enable_shared_from
   base::Instant next_slow_check_{};
   bool is_looking_up_ = false;
   bool is_flush_posted_ = false;
-  bool is_stopped_ = false;
   base::Timer timer_{[this] { tick(); }};
+  io::TaskScope scope_;
 };
 
 }  // namespace broker

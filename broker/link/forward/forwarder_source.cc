@@ -72,19 +72,16 @@ void Forwarder::offer(const RoutePtr& route) {
 // The writes that arrive in one turn of the executor share their requests.
 void Forwarder::flush_soon() {
   if (std::exchange(is_flush_posted_, true)) return;
-  home_.post([weak = weak_from_this()] {
-    if (const auto self = weak.lock()) self->flush();
-  });
+  home_.post(scope_.guard([this] { flush(); }));
 }
 
 void Forwarder::flush() {
   is_flush_posted_ = false;
-  if (is_stopped_) return;
-  if (!wanted_leaders_.empty() && !is_looking_up_) io::spawn(look_up_leaders(shared_from_this()));
+  if (!wanted_leaders_.empty() && !is_looking_up_) scope_.spawn(look_up_leaders());
   for (auto& [id, broker] : brokers_) {
     if (broker.ready.empty() || broker.is_connecting) continue;
     if (broker.connection == nullptr || broker.connection->is_broken()) {
-      io::spawn(connect(shared_from_this(), id));
+      scope_.spawn(connect(id));
       continue;
     }
     while (!broker.ready.empty() && broker.in_flight.size() < kForwardRequestsInFlightMax &&
@@ -94,13 +91,12 @@ void Forwarder::flush() {
   }
 }
 
-io::Task<void> Forwarder::connect(std::shared_ptr<Forwarder> self, std::int32_t id) {
-  self->brokers_[id].is_connecting = true;
-  client::Client& source = self->clients_->source();
+io::Task<void> Forwarder::connect(std::int32_t id) {
+  brokers_[id].is_connecting = true;
+  client::Client& source = clients_->source();
   auto connection = co_await source.connect(client::Target::broker_id(id), source.deadline(),
                                             client::Lane::kProduce);
-  if (self->is_stopped_) co_return;
-  SourceBroker& broker = self->brokers_[id];
+  SourceBroker& broker = brokers_[id];
   broker.is_connecting = false;
   client::Try<std::int16_t> version =
       connection ? (*connection)
@@ -109,14 +105,14 @@ io::Task<void> Forwarder::connect(std::shared_ptr<Forwarder> self, std::int32_t 
                  : std::unexpected(connection.error());
   if (version) {
     broker.connection = std::move(*connection);
-    self->flush_soon();
+    flush_soon();
     co_return;
   }
   for (const RoutePtr& route : std::exchange(broker.ready, {})) {
     route->is_ready = false;
     route->leader = -1;
     route->queue.back_off(meta::reportable_text(version.error().what, kForwardMessageBytesMax),
-                          self->now());
+                          now());
   }
 }
 
@@ -162,11 +158,7 @@ void Forwarder::send_request(std::int32_t id, SourceBroker& broker) {
   const auto connection = broker.connection;
   const std::int16_t version =
       *connection->common_version(wire::ProduceRequest::kApiKey, call.versions);
-  const auto answer = [weak = weak_from_this(), id,
-                       version](const client::Try<base::BytesView>& body) {
-    const auto self = weak.lock();
-    if (self != nullptr && !self->is_stopped_) self->on_response(id, version, body);
-  };
+  auto answer = scope_.guard(std::bind_front(&Forwarder::on_response, this, id, version));
   const auto encode = [&](wire::Writer& out, std::int16_t in) {
     out.reserve(call.size);
     call.request.encode(out, in);
@@ -227,37 +219,36 @@ void Forwarder::watch_slow_brokers() {
   }
 }
 
-io::Task<void> Forwarder::look_up_leaders(std::shared_ptr<Forwarder> self) {
-  self->is_looking_up_ = true;
-  const std::map<Key, RoutePtr> routes = std::exchange(self->wanted_leaders_, {});
+io::Task<void> Forwarder::look_up_leaders() {
+  is_looking_up_ = true;
+  const std::map<Key, RoutePtr> routes = std::exchange(wanted_leaders_, {});
   std::set<std::string> names;
   for (const auto& [key, route] : routes) names.insert(route->topic);
   wire::MetadataRequest request;
   request.allow_auto_topic_creation = false;
   for (const std::string& name : names) request.topics->emplace_back().name = name;
   // Finding a broker that answers may take longer than the request may.
-  client::Client& source = self->clients_->source();
+  client::Client& source = clients_->source();
   client::Try<client::Reply<wire::MetadataResponse>> reply;
   if (auto connected = co_await source.connect(client::Target::any(), source.deadline())) {
     reply = co_await source.try_call<wire::MetadataResponse>(
-        client::Target::any(), std::move(request), self->now() + kForwardAnswerGrace, {.min = 4});
+        client::Target::any(), std::move(request), now() + kForwardAnswerGrace, {.min = 4});
   } else {
     reply = std::unexpected(std::move(connected.error()));
   }
-  if (self->is_stopped_) co_return;
-  self->is_looking_up_ = false;
+  is_looking_up_ = false;
   if (reply) {
-    self->on_leaders(routes, reply->body);
+    on_leaders(routes, reply->body);
   } else {
     for (const auto& [key, route] : routes)
       route->queue.back_off(meta::reportable_text(reply.error().what, kForwardMessageBytesMax),
-                            self->now());
+                            now());
   }
   for (const auto& [key, route] : routes) {
-    self->wanted_leaders_.erase(key);
-    self->offer(route);
+    wanted_leaders_.erase(key);
+    offer(route);
   }
-  self->flush_soon();
+  flush_soon();
 }
 
 void Forwarder::on_leaders(const std::map<Key, RoutePtr>& routes,

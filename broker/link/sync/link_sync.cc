@@ -10,6 +10,7 @@
 #include "broker/membership/controller_client.h"
 #include "broker/membership/metadata_follower.h"
 #include "broker/membership/registrar.h"
+#include "common/io/task_scope.h"
 #include "common/meta/reportable_text.h"
 #include "proto/link_methods.h"
 
@@ -37,6 +38,7 @@ struct LinkSync::Term {
   TopicSync topics;
   Progress group_progress;
   Progress topic_progress;
+  io::TaskScope scope;
 };
 
 namespace {
@@ -79,13 +81,6 @@ bool follows_the_same(const meta::Link& a, const meta::Link& b) {
          a.paused == b.paused;
 }
 
-// The answer of the controller, which may arrive after the task has given up.
-struct SyncLinkCall {
-  std::optional<client::Try<proto::SyncLinkReply>> result;
-  std::shared_ptr<client::Signal> signal = std::make_shared<client::Signal>();
-  bool is_applied = false;
-};
-
 }  // namespace
 
 base::BrokerId link_coordinator(const meta::Image& image, std::string_view link) {
@@ -109,21 +104,22 @@ LinkSync::LinkSync(Node& node, std::string link, std::shared_ptr<LinkClients> cl
       random_(random),
       report_soon_(std::move(report_soon)) {}
 
+LinkSync::~LinkSync() = default;
+
 void LinkSync::on_image(const meta::Image& image) {
-  if (is_stopped_) return;
   const meta::Link* link = image.link(name_);
   const bool coordinates = link != nullptr && link_coordinator(image, name_) == node_.broker_id;
   const bool has_news = link != nullptr && !follows_the_same(link_, *link);
   if (link != nullptr && *link != link_) link_ = *link;
   if (coordinates && term_ == nullptr) {
-    term_ = std::make_shared<Term>(static_cast<SyncHost&>(*this));
-    io::spawn(follow_topics(shared_from_this(), term_));
-    io::spawn(follow_groups(shared_from_this(), term_));
+    term_ = std::make_unique<Term>(static_cast<SyncHost&>(*this));
+    term_->scope.spawn(follow_topics(*term_));
+    term_->scope.spawn(follow_groups(*term_));
     return;
   }
-  const std::shared_ptr<Term> term = coordinates ? term_ : std::exchange(term_, nullptr);
-  if (term == nullptr || (coordinates && !has_news)) return;
-  for (Progress* progress : {&term->group_progress, &term->topic_progress}) {
+  if (!coordinates) return term_.reset();
+  if (!has_news) return;
+  for (Progress* progress : {&term_->group_progress, &term_->topic_progress}) {
     // A pass with other settings says nothing about the present ones.
     if (!link_.paused) progress->complete_since.reset();
     progress->failing_since.reset();
@@ -131,8 +127,8 @@ void LinkSync::on_image(const meta::Image& image) {
     progress->has_run = false;
     progress->is_outdated = true;
   }
-  term->group_progress.wake->notify();
-  term->topic_progress.wake->notify();
+  term_->group_progress.wake->notify();
+  term_->topic_progress.wake->notify();
 }
 
 bool LinkSync::describe(proto::LinkSyncStatus& status) const {
@@ -150,79 +146,66 @@ bool LinkSync::describe(proto::LinkSyncStatus& status) const {
 }
 
 void LinkSync::stop() {
-  const auto self = shared_from_this();  // The tasks that end below may hold the last references.
-  is_stopped_ = true;
   term_ = nullptr;
   clients_->shut_down();
 }
 
 meta::ImagePtr LinkSync::image_for(const meta::Link& link) const {
-  if (term_ == nullptr || !follows_the_same(link, link_)) return nullptr;
+  if (!follows_the_same(link, link_)) return nullptr;
   return node_.image();
 }
 
 io::Task<client::Try<proto::SyncLinkReply>> LinkSync::submit(proto::SyncLinkRequest request) {
-  if (is_stopped_) co_return std::unexpected(client::cancelled());
   request.set_broker_id(node_.broker_id.value());
   request.set_broker_epoch(node_.registrar->epoch().value());
   request.set_link(name_);
   request.set_now_ms(node_.clock.wall_ms());
   request.set_entropy(random_.next());
-  const auto call = std::make_shared<SyncLinkCall>();
   io::Executor& home = node_.reactors[0]->executor;
-  node_.controller->call(proto::methods::kSyncLink, request, kSyncLinkTimeout, home,
-                         [call](std::expected<proto::SyncLinkReply, CallError> reply) {
-                           if (reply) {
-                             call->result = std::move(*reply);
-                           } else {
-                             call->result = std::unexpected(client::refusal(
-                                 "controller", reply.error().code, reply.error().message));
-                           }
-                           call->signal->notify();
-                         });
-  // The client ends both waits when the broker stops, even if no callback comes any more.
-  std::ignore = co_await source().wait(call->signal, std::nullopt);
-  if (is_stopped_ || !call->result) co_return std::unexpected(client::cancelled());
-  if (!*call->result) co_return std::move(*call->result);
-  node_.metadata->when_reached(base::Offset((*call->result)->offset()), home, [call] {
-    call->is_applied = true;
-    call->signal->notify();
-  });
-  if (!call->is_applied)
-    std::ignore = co_await source().wait(call->signal, source().now() + kSyncLinkTimeout);
-  co_return std::move(*call->result);
+  auto reply =
+      co_await io::wait_for<std::expected<proto::SyncLinkReply, CallError>>([&](auto done) {
+        node_.controller->call(proto::methods::kSyncLink, request, kSyncLinkTimeout, home,
+                               std::move(done));
+      });
+  if (!reply) {
+    co_return std::unexpected(
+        client::refusal("controller", reply.error().code, reply.error().message));
+  }
+  const auto applied = std::make_shared<client::Signal>();
+  node_.metadata->when_reached(base::Offset(reply->offset()), home,
+                               [applied] { applied->notify(); });
+  std::ignore = co_await source().wait(applied, source().now() + kSyncLinkTimeout);
+  co_return std::move(*reply);
 }
 
-io::Task<void> LinkSync::follow_topics(std::shared_ptr<LinkSync> self, std::shared_ptr<Term> term) {
-  Progress& progress = term->topic_progress;
-  while (self->term_ == term) {
-    const base::Instant began = self->source().now();
+io::Task<void> LinkSync::follow_topics(Term& term) {
+  Progress& progress = term.topic_progress;
+  while (true) {
+    const base::Instant began = source().now();
     progress.is_outdated = false;
-    if (!self->link_.paused) {
-      const client::Try<void> result = co_await term->topics.pass(self->link_);
-      if (self->term_ != term) break;
+    if (!link_.paused) {
+      const client::Try<void> result = co_await term.topics.pass(link_);
       const bool is_first = !progress.has_run;
-      self->on_pass(progress, began, result.has_value(), result);
-      if (is_first) term->group_progress.wake->notify();
+      on_pass(progress, began, result.has_value(), result);
+      if (is_first) term.group_progress.wake->notify();
     }
-    co_await self->rest(progress,
-                        began + (progress.failing_since ? kGroupPassInterval : kTopicPassInterval));
+    co_await rest(progress,
+                  began + (progress.failing_since ? kGroupPassInterval : kTopicPassInterval));
   }
 }
 
-io::Task<void> LinkSync::follow_groups(std::shared_ptr<LinkSync> self, std::shared_ptr<Term> term) {
-  Progress& progress = term->group_progress;
-  while (self->term_ == term) {
-    const base::Instant began = self->source().now();
+io::Task<void> LinkSync::follow_groups(Term& term) {
+  Progress& progress = term.group_progress;
+  while (true) {
+    const base::Instant began = source().now();
     progress.is_outdated = false;
     // Before the mirrors exist, a pass would find nothing to do and call the groups up to date.
-    if (term->topic_progress.has_run && !self->link_.source_cluster_id.empty()) {
-      const GroupSync::Outcome outcome = co_await term->groups.pass(self->link_);
-      if (self->term_ != term) break;
-      self->on_pass(progress, began, outcome.is_complete, outcome.result);
-      if (outcome.is_complete) self->end_finished_reversal(*term);
+    if (term.topic_progress.has_run && !link_.source_cluster_id.empty()) {
+      const GroupSync::Outcome outcome = co_await term.groups.pass(link_);
+      on_pass(progress, began, outcome.is_complete, outcome.result);
+      if (outcome.is_complete) end_finished_reversal(term);
     }
-    co_await self->rest(progress, began + kGroupPassInterval);
+    co_await rest(progress, began + kGroupPassInterval);
   }
 }
 

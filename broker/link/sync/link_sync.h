@@ -1,6 +1,6 @@
 // Makes this cluster's topics, topic configs, group offsets and ACLs follow the source of one link.
 // Every broker has one for each link, and it works while that broker is the link's coordinator. It
-// lives on the home executor and is held by a std::shared_ptr.
+// lives on the home executor.
 #pragma once
 
 #include <functional>
@@ -22,21 +22,22 @@ namespace broker {
 // the brokers, and a link moves only when that broker comes or goes.
 base::BrokerId link_coordinator(const meta::Image& image, std::string_view link);
 
-class LinkSync : public std::enable_shared_from_this<LinkSync>, private SyncHost {
+class LinkSync : private SyncHost {
  public:
   // It calls `report_soon` when the controller should get its status before the next second.
   LinkSync(Node& node, std::string link, std::shared_ptr<LinkClients> clients, base::Random random,
            std::function<void()> report_soon);
+  ~LinkSync() override;
 
   // The first call starts it. The link's settings are those of the latest image.
   void on_image(const meta::Image& image);
   // Returns false if another broker is the coordinator.
   bool describe(proto::LinkSyncStatus& status) const;
-  // It calls nothing afterwards, and shuts the clients down.
+  // Ends its tasks, and shuts the clients down. Afterwards it may only be destroyed.
   void stop();
 
  private:
-  // What this broker knows while it is the coordinator. Its two tasks end when it is replaced.
+  // What this broker knows while it is the coordinator. It owns the two tasks.
   struct Term;
   struct Progress;
 
@@ -46,8 +47,8 @@ class LinkSync : public std::enable_shared_from_this<LinkSync>, private SyncHost
   meta::ImagePtr image_for(const meta::Link& link) const override;
   io::Task<client::Try<proto::SyncLinkReply>> submit(proto::SyncLinkRequest request) override;
 
-  static io::Task<void> follow_topics(std::shared_ptr<LinkSync> self, std::shared_ptr<Term> term);
-  static io::Task<void> follow_groups(std::shared_ptr<LinkSync> self, std::shared_ptr<Term> term);
+  io::Task<void> follow_topics(Term& term);
+  io::Task<void> follow_groups(Term& term);
   void end_finished_reversal(const Term& term);
   void on_pass(Progress& progress, base::Instant began, bool is_complete,
                const client::Try<void>& result);
@@ -59,8 +60,7 @@ class LinkSync : public std::enable_shared_from_this<LinkSync>, private SyncHost
   base::Random random_;
   std::function<void()> report_soon_;
   meta::Link link_;
-  std::shared_ptr<Term> term_;  // It is null unless this broker is the coordinator.
-  bool is_stopped_ = false;
+  std::unique_ptr<Term> term_;  // It is null unless this broker is the coordinator.
 };
 
 }  // namespace broker

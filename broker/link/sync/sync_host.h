@@ -21,8 +21,7 @@ class SyncHost {
   virtual client::Client& local() = 0;
   // It may be used only while image_for() returns an image.
   virtual const config::BrokerConfig& config() const = 0;
-  // Returns the latest image, or null if a pass with these settings must end: they have changed, or
-  // this broker has stopped or is no longer the coordinator.
+  // Returns the latest image, or null if these settings have changed, so that their pass must end.
   virtual meta::ImagePtr image_for(const meta::Link& link) const = 0;
   // Fills in who asks, calls the controller, and waits until the image has the changes.
   virtual io::Task<client::Try<proto::SyncLinkReply>> submit(proto::SyncLinkRequest request) = 0;
