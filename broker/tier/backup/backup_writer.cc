@@ -6,6 +6,7 @@
 
 #include "common/admin/groups.h"
 #include "common/admin/share_groups.h"
+#include "common/io/task_scope.h"
 #include "common/meta/apply.h"
 
 namespace broker::tier {
@@ -95,28 +96,24 @@ io::Task<Try<BackupWriter::Outcome>> BackupWriter::back_up(meta::Bucket bucket) 
     if (auto added = co_await add_table(topic, backup.get()); !added) outcome.completeness = added;
   }
 
-  const auto bytes = std::make_shared<Try<std::string>>();
-  io::Executor::Work encode = [=, must_write = !is_previous_newest_] {
+  auto encode = [=, must_write = !is_previous_newest_]() -> Try<std::string> {
     backup->MergeFrom(backup_of(*image));
     keep_earlier_groups(lacks_groups ? *previous : proto::Backup::default_instance(), *backup);
     const std::string message = backup->SerializeAsString();
-    if (message.size() > kBackupBytesMax) {
-      *bytes = try_later("The backup exceeds " + std::to_string(kBackupBytesMax >> 20U) + " MiB.");
-    } else if (must_write || message != previous->SerializeAsString()) {
-      *bytes = encode_backup(message);
-    }
+    if (message.size() > kBackupBytesMax)
+      return try_later("The backup exceeds " + std::to_string(kBackupBytesMax >> 20U) + " MiB.");
+    return must_write || message != previous->SerializeAsString() ? encode_backup(message) : "";
   };
-  if (good = co_await calls_.compute(std::move(encode)); !good)
-    co_return std::unexpected(good.error());
-  if (!*bytes) co_return std::unexpected(bytes->error());
-  if (!(*bytes)->empty()) {
-    outcome.written_size = (*bytes)->size();
-    good = co_await write(bucket.generation, time_ms, std::move(**bytes));
+  auto bytes = co_await io::run_blocking(calls_.home(), std::move(encode));
+  if (!bytes) co_return std::unexpected(bytes.error());
+  if (!bytes->empty()) {
+    outcome.written_size = bytes->size();
+    good = co_await write(bucket.generation, time_ms, std::move(*bytes));
     if (!good) co_return std::unexpected(good.error());
   }
   previous_ = backup;
   table_ends_ = std::move(next_table_ends_);
-  if (const auto thinned = co_await thin_out(); !thinned && calls_.client().retries()) {
+  if (const auto thinned = co_await thin_out(); !thinned) {
     calls_.node().diag.warn("backup", "old backups cannot be deleted",
                             {{"why", thinned.error().what}});
   }

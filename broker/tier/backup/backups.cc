@@ -1,6 +1,7 @@
 #include "broker/tier/backup/backups.h"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include "broker/membership/registrar.h"
@@ -26,11 +27,10 @@ class StepPause {
     is_woken_ = true;
     signal_->notify();
   }
-  io::Task<Try<void>> wait(client::Client& client, base::Duration span) {
+  io::Task<void> wait(client::Client& client, base::Duration span) {
     if (is_woken_) span = {};
-    auto waited = co_await client.wait(signal_, client.now() + span);
+    std::ignore = co_await client.wait(signal_, client.now() + span);
     is_woken_ = false;
-    co_return waited;
   }
 
  private:
@@ -42,11 +42,8 @@ class StepPause {
 class ProblemRation {
  public:
   bool allows(const client::Error& error, base::Instant now) {
-    // Another broker was faster with the same change, or this one stops.
-    if (error.code == wire::ErrorCode::kInvalidUpdateVersion ||
-        error.kind == client::Error::Kind::kCancelled) {
-      return false;
-    }
+    // Another broker was faster with the same change.
+    if (error.code == wire::ErrorCode::kInvalidUpdateVersion) return false;
     const bool is_news = !error.retriable && error.what != last_;
     if (!is_news && next_at_ && now < *next_at_) return false;
     last_ = error.what;
@@ -103,8 +100,9 @@ Backups::Backups(Node& node, io::ObjectStore& store, base::Random random)
 Backups::~Backups() { stop(); }
 
 void Backups::stop() {
-  if (std::exchange(is_stopped_, true)) return;
-  if (running_ != nullptr) running_->calls.shut_down();
+  if (scope_.is_cancelled()) return;
+  scope_.cancel();
+  if (running_ != nullptr) running_->calls.client().shut_down();
   ownership_.revoke("The broker is stopping.");
 }
 
@@ -129,7 +127,7 @@ BackupStatus Backups::status() const {
 }
 
 void Backups::on_change(const meta::Delta& delta) {
-  if (is_stopped_) return;
+  if (scope_.is_cancelled()) return;
   const meta::ImagePtr image = node_.image();
   const meta::Image& after = *image;
   if (running_ == nullptr) {
@@ -138,8 +136,8 @@ void Backups::on_change(const meta::Delta& delta) {
     follow_record(after);
     warn_of_restore_config(after, node_);
     running_ = std::make_unique<Running>(node_, store_, random_, ownership_);
-    io::spawn(keep_prefix());
-    io::spawn(restore_and_back_up());
+    scope_.spawn(keep_prefix());
+    scope_.spawn(restore_and_back_up());
     return;
   }
   const bool has_news = delta.bucket_changed || delta.features_changed;
@@ -179,7 +177,7 @@ io::Task<void> Backups::keep_prefix() {
   const base::Duration pause_max = running.calls.owner_timeout() / 6;
   base::Backoff backoff(kBackupRetryFirst, pause_max);
   ProblemRation problems;
-  for (Try<void> goes_on; goes_on;) {
+  while (true) {
     const auto pause = co_await running.keeper.step();
     if (pause) backoff.reset();
     if (!pause && problems.allows(pause.error(), client.now())) {
@@ -187,13 +185,13 @@ io::Task<void> Backups::keep_prefix() {
           pause.error().retriable ? base::Diag::Level::kWarn : base::Diag::Level::kError, "tier",
           "the ownership of the bucket's prefix is not confirmed", {{"why", pause.error().what}});
     }
-    goes_on = co_await running.keeper_pause.wait(client, pause ? *pause : backoff.next(random_));
+    co_await running.keeper_pause.wait(client, pause ? *pause : backoff.next(random_));
   }
 }
 
 io::Task<void> Backups::restore_and_back_up() {
   Running& running = *running_;
-  for (Try<void> goes_on; goes_on;) {
+  while (true) {
     const meta::ImagePtr image = node_.image();
     base::Duration pause = running.calls.owner_timeout();
     const bool is_here = is_configured_location(image->bucket(), running.calls.config());
@@ -209,7 +207,7 @@ io::Task<void> Backups::restore_and_back_up() {
       status_.has_succeeded = false;
       status_.error.clear();
     }
-    goes_on = co_await running.work_pause.wait(running.calls.client(), pause);
+    co_await running.work_pause.wait(running.calls.client(), pause);
   }
 }
 
@@ -217,7 +215,6 @@ io::Task<base::Duration> Backups::restore(meta::Bucket bucket) {
   Running& running = *running_;
   if (refusal_) co_return running.calls.owner_timeout();
   const Try<void> good = co_await running.restorer.step(std::move(bucket));
-  if (is_stopped_) co_return base::Duration();
   {
     const base::Lock lock(mutex_);
     status_.restore_progress = good ? "" : good.error().what;

@@ -14,6 +14,7 @@
 #include "common/base/mutex.h"
 #include "common/base/random.h"
 #include "common/io/object_store.h"
+#include "common/io/task_scope.h"
 #include "common/meta/bucket.h"
 #include "common/meta/delta.h"
 
@@ -69,10 +70,10 @@ class Backups {
   Ownership ownership_;
   Restored restored_;
   std::optional<std::string> refusal_;
-  bool is_stopped_ = false;
   mutable base::Mutex mutex_;
   BackupStatus status_ MOLDAU_GUARDED_BY(mutex_);
   std::unique_ptr<Running> running_;  // It is null until the metadata has this broker.
+  io::TaskScope scope_;
 };
 
 }  // namespace broker::tier

@@ -1,12 +1,10 @@
 // Makes the calls that ownership, backup and restore need: to the bucket, to the controller, and to
-// the cluster's brokers as a Kafka client. It lives on the home executor. shut_down() ends every
-// task that waits in it, although the store drops its answers at a shutdown.
+// the cluster's brokers as a Kafka client. It lives on the home executor.
 //
 // An error that is not retriable says that repeating the call cannot help.
 #pragma once
 
 #include <cstddef>
-#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -38,6 +36,7 @@ class BucketCalls {
   BucketCalls(Node& node, io::ObjectStore& store, base::Random random);
 
   Node& node() const { return node_; }
+  io::Executor& home() const { return node_.reactors[0]->executor; }
   const config::TierConfig& config() const { return *node_.config.tier; }
   base::Duration owner_timeout() const {
     return std::chrono::milliseconds(config().owner_timeout_ms);
@@ -63,17 +62,8 @@ class BucketCalls {
   // Succeeds if the controller agrees that this broker makes the backup and the restore.
   io::Task<Try<void>> confirm_backup_broker(meta::Bucket expected);
 
-  // Runs `work` on another thread. It may outlive the task, so it must own what it uses.
-  io::Task<Try<void>> compute(io::Executor::Work work);
-
-  void shut_down() { client_.shut_down(); }
-
  private:
-  // Waits until `start` has called the function that it is given.
-  using Start = std::move_only_function<void(io::Executor::Work finish)>;
-  io::Task<Try<void>> wait_for(Start start);
   io::Task<Try<io::ObjectListing>> list(std::string folder, std::size_t count_max);
-  io::Executor& home() const { return node_.reactors[0]->executor; }
 
   Node& node_;
   io::ObjectStore& store_;

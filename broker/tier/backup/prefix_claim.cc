@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "common/io/task_scope.h"
 #include "common/meta/apply.h"
 
 namespace broker::tier {
@@ -29,8 +30,7 @@ io::Task<Try<std::int64_t>> PrefixClaim::take(base::Uuid self, Mode mode) {
   if (const OwnerObject* former = owners->other_owner()) {
     const auto left = co_await lease_left(*former);
     if (!left) co_return std::unexpected(left.error());
-    const auto waited = co_await calls_.client().pause(*left);
-    if (!waited) co_return std::unexpected(waited.error());
+    co_await io::pause_for(calls_.home(), *left);
   }
   co_return owners->own()->name.generation;
 }
