@@ -62,6 +62,7 @@ bool QueueWatch::connect(Caller& caller) {
   }
   place_ = connected.insert(connected.end(), this);
   client_ = caller.open_client();
+  polls_.emplace();
   return true;
 }
 
@@ -69,40 +70,36 @@ void QueueWatch::start_polls(const std::shared_ptr<Caller>& caller) {
   for (const std::int32_t leader : leaders_of(*queue_.topic)) {
     if (!polled_.insert(leader).second) continue;
     linger_timer_.cancel();
-    io::spawn(poll(shared_from_this(), caller, leader));
+    polls_->spawn(poll(caller, leader));
   }
 }
 
 // The woken request deals with errors, because it has to report them or to subscribe again.
-io::Task<void> QueueWatch::poll([[maybe_unused]] std::shared_ptr<QueueWatch> self,
-                                std::shared_ptr<Caller> caller, std::int32_t leader) {
-  const std::shared_ptr<client::Client> kafka = client_;
-  const auto has_ended = [&] { return is_shut_down_ || kafka != client_; };
-  while (!waiters_.empty() && !has_ended()) {
+io::Task<void> QueueWatch::poll(std::shared_ptr<Caller> caller, std::int32_t leader) {
+  while (!waiters_.empty()) {
     client::QueueReceive receive{.leader = leader,
                                  .partitions = partitions_led_by(*queue_.topic, leader),
-                                 .holder = base::Uuid::random(kafka->random()),
+                                 .holder = base::Uuid::random(client_->random()),
                                  .wait = kQueueWatchPoll};
     if (receive.partitions.empty()) break;
-    const auto reply = co_await client::try_receive(*kafka, queue_, std::move(receive));
-    if (has_ended()) break;
+    const auto reply = co_await client::try_receive(*client_, queue_, std::move(receive));
     const bool has_news =
         !reply || std::ranges::any_of(reply->body.responses,
                                       [](const auto& each) { return !each.partitions.empty(); });
     const std::chrono::milliseconds pause = has_news ? wake_pause_ : kWakePauseMin;
     wake_pause_ = std::min(2 * pause, kWakePauseMax);
-    if (has_news) wake_one(leader);
-    if (!co_await kafka->pause(pause) || waiters_.empty() || has_ended()) break;
+    // The request may go on to disconnect this watch, so it must not run within the task.
+    if (has_news) executor_.post(polls_->guard([this, leader] { wake_one(leader); }));
+    co_await io::pause_for(executor_, pause);
+    if (waiters_.empty()) break;
     const auto topic = co_await caller->state<TopicCache>().find(
         queue_.topic->name, false, executor_.now() + kTopicLookupTimeout);
-    if (!topic || has_ended()) continue;
+    if (!topic) continue;
     queue_.topic = *topic;
     start_polls(caller);
   }
-  if (kafka != client_) co_return;
   polled_.erase(leader);
-  if (polled_.empty() && !is_shut_down_)
-    executor_.timers().set(linger_timer_, executor_.now() + kQueueWatchLinger);
+  if (polled_.empty()) executor_.timers().set(linger_timer_, executor_.now() + kQueueWatchLinger);
 }
 
 void QueueWatch::wake_one(std::int32_t leader) {
@@ -115,8 +112,7 @@ void QueueWatch::wake_one(std::int32_t leader) {
 
 void QueueWatch::shut_down() {
   is_shut_down_ = true;
-  linger_timer_.cancel();
-  if (client_ != nullptr) client_->shut_down();
+  disconnect();
 }
 
 void QueueWatch::disconnect() {
@@ -124,7 +120,10 @@ void QueueWatch::disconnect() {
   totals_->connected.erase(place_);
   polled_.clear();
   linger_timer_.cancel();
-  std::exchange(client_, nullptr)->shut_down();
+  // The polls can be the last owners of the caller, whose end shuts this watch down again.
+  const auto kafka = std::exchange(client_, nullptr);
+  polls_.reset();
+  kafka->shut_down();
 }
 
 }  // namespace gateway

@@ -14,6 +14,7 @@
 
 #include "common/base/timer_wheel.h"
 #include "common/client/share/queue_calls.h"
+#include "common/io/task_scope.h"
 #include "gateway/api/call.h"
 #include "gateway/queue/limits.h"
 
@@ -58,21 +59,21 @@ class QueueWatch : public std::enable_shared_from_this<QueueWatch> {
   // Returns false if the most watches are connected, and requests wait at all of them.
   bool connect(Caller& caller);
   void start_polls(const std::shared_ptr<Caller>& caller);
-  io::Task<void> poll(std::shared_ptr<QueueWatch> self, std::shared_ptr<Caller> caller,
-                      std::int32_t leader);
+  io::Task<void> poll(std::shared_ptr<Caller> caller, std::int32_t leader);
   void wake_one(std::int32_t leader);
   void disconnect();
 
   io::Executor& executor_;
   const std::shared_ptr<QueueWatchTotals> totals_;
   client::Queue queue_;
-  std::shared_ptr<client::Client> client_;  // The polls share it, and end when it is replaced.
+  std::shared_ptr<client::Client> client_;
   std::list<QueueWatch*>::iterator place_;  // It is valid while there is a client.
   std::list<Waiter*> waiters_;
   std::set<std::int32_t> polled_;  // A task polls each of these brokers.
   std::chrono::milliseconds wake_pause_ = kWakePauseMin;
   bool is_shut_down_ = false;
   base::Timer linger_timer_{[this] { disconnect(); }};
+  std::optional<io::TaskScope> polls_;  // It exists while there is a client.
 };
 
 }  // namespace gateway
