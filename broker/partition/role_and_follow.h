@@ -8,7 +8,7 @@
 #include <string>
 
 #include "broker/replica/divergence.h"
-#include "broker/replica/leadership.h"
+#include "broker/replica/role.h"
 #include "common/base/bytes.h"
 #include "common/base/ids.h"
 #include "common/base/time.h"
@@ -16,24 +16,6 @@
 namespace broker {
 
 struct LogBase;
-
-// What the metadata makes of this replica.
-struct PartitionRole {
-  base::BrokerId leader{-1};  // -1: the partition has none
-  ReplicaSet set;
-  std::shared_ptr<const LiveBrokers> live;
-  // Committed records of this leader epoch or a later one are never truncated. Unset while the
-  // metadata does not record unclean elections.
-  std::optional<base::LeaderEpoch> protected_from;
-  // The leader stores the batches of a cluster link's source, and takes no others.
-  bool is_mirror = false;
-  // The topic was a mirror before this leader epoch. Earlier transactions have no coordinator here.
-  std::optional<base::LeaderEpoch> promoted_epoch;
-  // The topic was restored from the bucket with this leader epoch, and the same holds.
-  std::optional<base::LeaderEpoch> restored_epoch;
-  // The metadata records that tiering was turned off for this topic at least once.
-  bool has_left_tiering = false;
-};
 
 // The state of a leader that may lack records of the bucket, and so does not lead yet.
 struct ManifestWait {
