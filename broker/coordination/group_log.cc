@@ -51,15 +51,15 @@ base::Bytes GroupKind::encode(const Append& append, BatchAppend& batch) {
 // ahead of it.
 ErrorCode GroupShard::check_producer(const GroupRequest& request) {
   if (const auto* ended = std::get_if<group::EndTransaction>(&request)) {
-    return partition_
-        ->check_marker(ended->producer.id, ended->producer.epoch, ended->marker.coordinator_epoch,
-                       ended->marker.transaction_version)
+    return partition_->txns
+        .check_marker(ended->producer.id, ended->producer.epoch, ended->marker.coordinator_epoch,
+                      ended->marker.transaction_version)
         .error;
   }
   const auto* commit = std::get_if<group::CommitOffsets>(&request);
   if (commit == nullptr || !commit->producer) return ErrorCode::kNone;
   const group::Producer& producer = *commit->producer;
-  if (commit->guard && !partition_->is_verified(producer.id, *commit->guard) &&
+  if (commit->guard && !partition_->txns.is_verified(producer.id, *commit->guard) &&
       !MUTANT("group-commits-after-the-end")) {
     return ErrorCode::kInvalidTxnState;
   }

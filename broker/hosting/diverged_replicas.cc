@@ -18,7 +18,7 @@ void DivergedReplicas::add(const std::shared_ptr<Partition>& partition) {
 void DivergedReplicas::describe(proto::HeartbeatRequest& request) {
   std::erase_if(partitions_, [&](const auto& entry) {
     const auto partition = entry.second.lock();
-    const auto divergence = partition ? partition->divergence() : std::nullopt;
+    const auto divergence = partition ? partition->follower.divergence() : std::nullopt;
     if (divergence && request.diverged_size() < kDivergedPerHeartbeat) {
       auto* told = request.add_diverged();
       meta::to_proto(entry.first.first, told->mutable_topic_id());

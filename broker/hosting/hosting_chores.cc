@@ -227,7 +227,7 @@ void Hosting::write_checkpoints() {
           });
           if (!is_tiered) continue;
           *has_tiered = true;
-          partition->roll_for_upload(now);
+          partition->tiers.roll_for_upload(now);
           *wants_space = *wants_space || partition->directory()->bytes_wanted() > 0;
         }
         for (const auto& each : directories_.all()) {

@@ -90,7 +90,7 @@ struct FullFollowers {
 
 FullFollowers look_at_full_followers(const TieredSpace::Replica& replica, base::Offset start) {
   FullFollowers result;
-  for (const auto& [id, progress] : replica.partition->followers()) {
+  for (const auto& [id, progress] : replica.partition->isr.followers()) {
     if (std::ranges::find(replica.full_followers, id) == replica.full_followers.end()) continue;
     if (!progress.offset || *progress.offset <= start) continue;
     result.end = std::max(result.end, *progress.offset);
@@ -259,13 +259,13 @@ void TieredSpace::plan_drops_for_followers(LogDirectory& directory, std::span<Re
   std::vector<Stall*> stalled;
   for (Replica& replica : replicas) {
     Partition& partition = *replica.partition;
-    if (replica.full_followers.empty() || partition.can_commit()) continue;
+    if (replica.full_followers.empty() || partition.isr.can_commit()) continue;
     const auto config = partition.config();
     const Partition::Bounds bounds = partition.bounds();
     if (config->remote_when_full != config::WhenFull::kDropOldest || !bounds.is_leader) continue;
     if (why_not_to_drop(*config, bounds) != nullptr) continue;
     const base::Offset from = std::max(bounds.local_start, bounds.copied.value_or(bounds.start));
-    const base::Offset copyable_end = partition.tier_state().copyable_end;
+    const base::Offset copyable_end = partition.tiers.state().copyable_end;
     const Stall fresh{.copied = bounds.copied, .visible = bounds.visible, .seen_at = now};
     Stall& stall =
         shortage.stalls.try_emplace({partition.topic_id(), partition.index()}, fresh).first->second;

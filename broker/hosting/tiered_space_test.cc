@@ -65,7 +65,7 @@ TEST(TieredSpace, FreesTheActiveSegmentOfAFullDisk) {
   two.disk.faults.capacity_bytes = before.total_bytes - before.free_bytes;
   two.directory->measure_space();
   ASSERT_TRUE(two.directory->health().full());
-  two.partition->roll_for_upload(two.clock.wall_ms());
+  two.partition->tiers.roll_for_upload(two.clock.wall_ms());
   replicas.world.run_for(1s);
   ASSERT_TRUE(two.partition->with_log([](Log& log) { return log.has_unsealed_segment(); }));
   TieredSpace::Replica one{.partition = two.partition.get()};
@@ -144,7 +144,7 @@ class StalledLeader : public test::TieredReplicas {
 // Goal: a leader drops for a full follower in steps, and waits to see whether each has helped.
 TEST(TieredSpace, DropsForAFullFollowerUntilItHasSpace) {
   StalledLeader leader;
-  EXPECT_TRUE(leader.at(1).partition->tier_state().is_short_of_space);
+  EXPECT_TRUE(leader.at(1).partition->tiers.state().is_short_of_space);
   leader.follower_fetches = false;
   EXPECT_EQ(leader.start_after(60), 0);
   EXPECT_EQ(leader.start_after(5), 2);
@@ -161,8 +161,8 @@ TEST(TieredSpace, DropsForAFullFollowerUntilItHasSpace) {
 TEST(TieredSpace, KeepsRecordsThatAFullFollowerIsNoReasonToDrop) {
   StalledLeader uploading;
   for (std::int64_t copied = 2; copied <= 12; copied += 2) {
-    ASSERT_TRUE(
-        uploading.at(1).partition->set_copied(uploading.role.set.leader_epoch, Offset(copied)));
+    ASSERT_TRUE(uploading.at(1).partition->tiers.set_copied(uploading.role.set.leader_epoch,
+                                                            Offset(copied)));
     EXPECT_EQ(uploading.start_after(50), 0);
   }
   EXPECT_EQ(uploading.start_after(200), 0);

@@ -75,7 +75,7 @@ struct Node {
   Tiering* tiering = nullptr;  // It stays null if the broker has no bucket.
   // Any reactor may use it. It is null exactly if `tiering` is.
   tier::RemoteReader* remote_reader = nullptr;
-  // A partition has a change of its ISR to propose: Partition::take_isr_proposal(). Any thread.
+  // A partition has a change of its ISR to propose: PartitionIsr::take_proposal(). Any thread.
   std::function<void(std::shared_ptr<Partition>)> isr_change_wanted;
   LogDirectories* directories = nullptr;  // any thread
   std::vector<std::unique_ptr<Reactor>> reactors;

@@ -1,8 +1,8 @@
 # One replica of a partition.
 moldau_library(broker_partition
-  SOURCES compaction.cc duplicate.cc follower.cc log_config.cc log_reader.cc partition.cc partition_follow.cc
-    partition_mirror.cc partition_move.cc partition_role.cc partition_tiers.cc partition_txn.cc
-    partition_upkeep.cc partition_waiting.cc replication_throttle.cc waiters.cc
+  SOURCES compaction.cc duplicate.cc locked_partition.cc log_config.cc log_reader.cc partition.cc partition_append.cc
+    partition_follow.cc partition_isr.cc partition_mirror.cc partition_move.cc partition_read.cc partition_tiers.cc
+    partition_truncate.cc partition_txn.cc partition_upkeep.cc partition_waiting.cc replication_throttle.cc waiters.cc
   DEPS broker_log broker_producer broker_replica config record wire io base)
 
 # Replicas of one partition, over logs on disks that crash.

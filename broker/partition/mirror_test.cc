@@ -37,16 +37,15 @@ class MirrorReplicas : public testing::Test {
   }
   Partition& leader() { return *replicas.leader().partition; }
   Followed copy(const base::Bytes& records, std::int64_t source_start = 0) {
-    const Followed followed = leader().take_from_source(
+    const Followed followed = leader().mirror.take_from_source(
         {.leader_epoch = epoch(), .records = records, .log_start = Offset(source_start)});
     replicas.world.run_for(20ms);
     return followed;
   }
-  Followed::Kind repair(LeaderAnswer answer) {
-    answer.leader_epoch = epoch();
+  Followed::Kind repair(const TruncationReason& reason) {
     Followed result{.kind = Followed::Kind::kNothing};
-    leader().repair_mirror(answer, *replicas.leader().executor,
-                           [&result](Followed followed) { result = std::move(followed); });
+    leader().truncate({.leader_epoch = epoch(), .reason = reason}, *replicas.leader().executor,
+                      [&result](Followed followed) { result = std::move(followed); });
     replicas.world.run_for(50ms);
     return result.kind;
   }
@@ -78,7 +77,7 @@ TEST_F(MirrorReplicas, KeepOffsetsAndEpochsAndRefuseClients) {
   replicate();
   EXPECT_EQ(replicas.at(3).content(), (Content{{0, "a"}, {1, "b"}, {7, "c"}}));
   EXPECT_EQ(leader().bounds().visible, Offset(8));
-  EXPECT_EQ(leader().mirror_state().last_fetched_epoch, LeaderEpoch(5));
+  EXPECT_EQ(leader().mirror.state().last_fetched_epoch, LeaderEpoch(5));
   // A consumer that validates its position with this cluster's epoch sees no truncation.
   EXPECT_EQ(leader().end_of_epoch(epoch())->start, Offset(8));
   EXPECT_EQ(leader().end_of_epoch(epoch() + 1), std::nullopt);
@@ -111,11 +110,11 @@ TEST_F(MirrorReplicas, FollowTheSourcesStartOnlyUpToTheHighWatermark) {
 }
 
 TEST_F(MirrorReplicas, BeginInsideTheSourcesFirstBatch) {
-  EXPECT_EQ(repair({.log_start = Offset(11), .out_of_range = true}), Followed::Kind::kRepaired);
+  EXPECT_EQ(repair(StartsOver{Offset(11)}), Followed::Kind::kRepaired);
   const base::Bytes first = batch(10, 3, {"a", "b"});
   EXPECT_EQ(copy(first, 11).kind, Followed::Kind::kNeedsTruncation);
-  EXPECT_EQ(repair({}), Followed::Kind::kRepaired);
-  EXPECT_EQ(leader().mirror_state().fetch_offset, Offset(11));
+  EXPECT_EQ(repair(BatchDiffers{Offset(10)}), Followed::Kind::kRepaired);
+  EXPECT_EQ(leader().mirror.state().fetch_offset, Offset(11));
   EXPECT_EQ(copy(first, 11).kind, Followed::Kind::kAppended);
   replicate();
   EXPECT_EQ(replicas.at(2).content().at(11), "b");
@@ -129,7 +128,7 @@ TEST_F(MirrorReplicas, AllDropWhatTheSourceLostInAResync) {
   replicas.role.protected_from = epoch() + 1;
   elect(1);
   replicate();
-  EXPECT_EQ(repair({.diverging = EpochEnd{LeaderEpoch(3), Offset(1)}}), Followed::Kind::kRepaired);
+  EXPECT_EQ(repair(EpochDiverges{{LeaderEpoch(3), Offset(1)}}), Followed::Kind::kRepaired);
   copy(batch(1, 4, {"new"}));
   EXPECT_EQ(leader().bounds().visible, Offset(1));
   replicate();
@@ -144,8 +143,8 @@ TEST_F(MirrorReplicas, CompactedLogStartsOverIfTheCleanerMayHaveSeenLostRecords)
   copy(batch(1, 3, {"lost"}));
   replicate();
   leader().with_log([](Log& log) { log.roll_for_removal(1000); });
-  EXPECT_EQ(repair({.diverging = EpochEnd{LeaderEpoch(3), Offset(1)}}), Followed::Kind::kRepaired);
-  EXPECT_EQ(leader().mirror_state().fetch_offset, Offset(0));
+  EXPECT_EQ(repair(EpochDiverges{{LeaderEpoch(3), Offset(1)}}), Followed::Kind::kRepaired);
+  EXPECT_EQ(leader().mirror.state().fetch_offset, Offset(0));
 }
 
 TEST_F(MirrorReplicas, CompactedFollowerStartsOverAlsoAfterThePromotion) {
@@ -157,7 +156,7 @@ TEST_F(MirrorReplicas, CompactedFollowerStartsOverAlsoAfterThePromotion) {
   replicas.role.protected_from = epoch() + 1;
   replicas.role.set.isr = {base::BrokerId(1)};
   elect(1);
-  repair({.log_start = Offset(0), .out_of_range = true});
+  repair(StartsOver{Offset(0)});
   copy(batch(0, 3, {"a"}));
   promote(1);
   EXPECT_TRUE(replicas.fetch(replicas.at(3)));
@@ -172,7 +171,7 @@ TEST_F(MirrorReplicas, CompactedFollowerStartsOverIfTheLeaderHasCommittedOtherRe
   replicas.flush(replicas.at(3));
   replicas.role.set.isr = {base::BrokerId(1)};
   elect(1);
-  repair({.log_start = Offset(0), .out_of_range = true});
+  repair(StartsOver{Offset(0)});
   copy(batch(0, 3, {"old"}));
   copy(batch(2, 4, {"new"}));
   replicas.catch_up(replicas.at(3));
@@ -188,7 +187,7 @@ TEST_F(MirrorReplicas, CompactedFollowerStartsOverIfItsLogEndsInTheLeadersGap) {
   replicas.role.protected_from = epoch() + 1;
   replicas.role.set.isr = {base::BrokerId(1)};
   elect(1);
-  repair({.log_start = Offset(0), .out_of_range = true});
+  repair(StartsOver{Offset(0)});
   copy(batch(0, 3, {"old"}));
   copy(batch(5, 4, {"new"}));
   replicas.catch_up(replicas.at(3));
@@ -231,7 +230,7 @@ TEST_F(MirrorReplicas, CompactedFollowerIsNotConfirmedIfTheLeaderCannotReadItsLa
 
 TEST_F(MirrorReplicas, ForwardedWriteIsNotAcknowledgedByAnotherRecord) {
   const auto ear = std::make_shared<test::Ear>();
-  EXPECT_FALSE(leader().await_mirrored(Offset(1), *replicas.leader().executor, ear, 1));
+  EXPECT_FALSE(leader().mirror.await_mirrored(Offset(1), *replicas.leader().executor, ear, 1));
   promote(1);
   replicas.append(replicas.leader(), "other");
   replicas.flush(replicas.leader());
@@ -260,12 +259,12 @@ TEST_F(MirrorReplicas, TransactionsFromAfterThePromotionStayOpen) {
   promote(1);
   base::Bytes bytes = batch(0, -1, {"ours"}, 42);
   BatchAppend append{.batch = bytes};
-  append.guard = leader().begin_verification(base::ProducerId(42), base::ProducerEpoch(3));
+  append.guard = leader().txns.begin_verification(base::ProducerId(42), base::ProducerEpoch(3));
   leader().append(append, 1000);
   replicas.flush(replicas.leader());
   replicate();
   elect(2);
-  EXPECT_TRUE(leader().has_open_transaction(base::ProducerId(42), base::ProducerEpoch(3)));
+  EXPECT_TRUE(leader().txns.has_open_transaction(base::ProducerId(42), base::ProducerEpoch(3)));
 }
 
 TEST_F(MirrorReplicas, MarkerOfOurCoordinatorSucceedsWithoutBeingWritten) {

@@ -2,7 +2,7 @@
 // commits wait, as for a flush, until the copy is the one that a crash would leave.
 #include <utility>
 
-#include "broker/partition/partition.h"
+#include "broker/partition/locked_partition.h"
 #include "common/base/check.h"
 #include "common/base/mutant.h"
 
@@ -12,10 +12,12 @@ using wire::ErrorCode;
 
 bool Partition::exchange_log(std::unique_ptr<Log>& copy, LogDirectory& directory, Flusher& flusher,
                              const std::function<bool(Log& from, Log& to)>& complete) {
-  base::Lock lock(mutex_);
-  if (closed_ != ErrorCode::kNone || cutting_ || exchanging_ || log_->failed()) return false;
+  LockedPartition locked(*this);
+  if (state_.closed() != ErrorCode::kNone || state_.is_truncating() || exchanging_ ||
+      log_->failed())
+    return false;
   if (!complete(*log_, *copy)) return false;
-  const base::Offset held = own_locked();
+  const base::Offset held = locked.own_end();
   copy->set_config(log_->config());
   copy->take_over(*log_);
   std::swap(log_, copy);
@@ -27,22 +29,18 @@ bool Partition::exchange_log(std::unique_ptr<Log>& copy, LogDirectory& directory
 }
 
 void Partition::end_exchange(bool good) {
-  Woken woken;
-  {
-    base::Lock lock(mutex_);
-    CHECK(exchanging_);
-    exchanging_ = false;
-    if (good) held_.reset();
-    if (closed_ == ErrorCode::kNone) {
-      if (good) woken = after_change_locked();
-      // For who came meanwhile; after a failure they are refused.
-      flusher_->request_sync(shared_from_this());
-    }
-    if (works_under_way_ == 0 && on_quiet_) {
-      quiet_home_->post(std::exchange(on_quiet_, nullptr));
-    }
+  LockedPartition locked(*this);
+  CHECK(exchanging_);
+  exchanging_ = false;
+  if (good) held_.reset();
+  if (state_.closed() == ErrorCode::kNone) {
+    if (good) locked.after_change();
+    // For who came meanwhile; after a failure they are refused.
+    flusher_->request_sync(shared_from_this());
   }
-  Waiters::tell(std::move(woken));
+  if (works_under_way_ == 0 && on_quiet_) {
+    quiet_home_->post(std::exchange(on_quiet_, nullptr));
+  }
 }
 
 }  // namespace broker

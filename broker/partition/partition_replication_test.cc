@@ -32,7 +32,7 @@ TEST(PartitionReplication, AcknowledgesWhatAllHaveOnDisk) {
   EXPECT_TRUE(replicas.fetch(three));
   replicas.world.run_for(1ms);
   EXPECT_EQ(three.partition->bounds().end, Offset(1));
-  EXPECT_EQ(three.partition->follow_state().fetch_offset, Offset(0)) << "not durable yet";
+  EXPECT_EQ(three.partition->follower.follow_state().fetch_offset, Offset(0)) << "not durable yet";
   EXPECT_TRUE(ear->heard.empty());
   EXPECT_EQ(one.partition->bounds().visible, Offset(0));
   replicas.catch_up(three);
@@ -128,8 +128,8 @@ TEST(PartitionReplication, ThrottlesOnlyWhoIsNotInSync) {
                                                                   .throttled_bytes_max = left}});
   };
   isr({BrokerId(1), BrokerId(2)});
-  EXPECT_TRUE(three.partition->follow_state().throttled);
-  EXPECT_FALSE(two.partition->follow_state().throttled);
+  EXPECT_TRUE(three.partition->follower.follow_state().throttled);
+  EXPECT_FALSE(two.partition->follower.follow_state().throttled);
   EXPECT_TRUE(read(three, 0).held_back);
   EXPECT_FALSE(read(three, 0).slice);
   EXPECT_TRUE(read(three, 1).throttled);
@@ -137,7 +137,7 @@ TEST(PartitionReplication, ThrottlesOnlyWhoIsNotInSync) {
   EXPECT_FALSE(read(two, 0).throttled);
   EXPECT_TRUE(read(two, 0).slice);
   isr({BrokerId(1), BrokerId(2), BrokerId(3)});
-  EXPECT_FALSE(three.partition->follow_state().throttled);
+  EXPECT_FALSE(three.partition->follower.follow_state().throttled);
   EXPECT_TRUE(read(three, 0).slice);
   isr({BrokerId(1), BrokerId(2)});
   replicas.config->leader_throttled.some = {{1, BrokerId(1)}, {0, BrokerId(2)}};
@@ -195,7 +195,7 @@ TEST(PartitionReplication, ForgetsEpochsItWroteNothingIn) {
   replicas.flush(one);
   replicas.catch_up(two);
   EXPECT_EQ(two.content(), (std::map<std::int64_t, std::string>{{0, "a"}, {1, "b"}}));
-  EXPECT_EQ(two.partition->follow_state().last_fetched_epoch, LeaderEpoch(2));
+  EXPECT_EQ(two.partition->follower.follow_state().last_fetched_epoch, LeaderEpoch(2));
   two.partition->with_log(
       [](Log& log) { EXPECT_EQ(log.epochs().epoch_at(Offset(0)), LeaderEpoch(0)); });
 }
@@ -214,7 +214,7 @@ TEST(PartitionReplication, RefusesOtherEpochs) {
   EXPECT_EQ(ask(1), ErrorCode::kNone);
   EXPECT_EQ(ask(2), ErrorCode::kUnknownLeaderEpoch);
   replicas.tell(two);
-  EXPECT_EQ(two.partition->take_from_leader({.leader_epoch = LeaderEpoch(0)}).kind,
+  EXPECT_EQ(two.partition->follower.take_from_leader({.leader_epoch = LeaderEpoch(0)}).kind,
             Followed::Kind::kStale);
   replicas.elect(3);
   replicas.tell(two);
@@ -277,7 +277,7 @@ TEST(PartitionReplication, ShrinksAndExpandsTheIsr) {
   replicas.catch_up(two);
   replicas.world.run_for(11s);
   replicas.catch_up(two);
-  one.partition->check_isr(replicas.world.now());
+  one.partition->on_time(replicas.world.now());
   ASSERT_TRUE(one.wants_isr_change);
   replicas.change_isr(one);
   replicas.announce();
@@ -337,7 +337,7 @@ TEST(PartitionReplication, KnowsItsWatermarkAfterARestart) {
   two.crash();
   two.boot(20);
   EXPECT_EQ(two.partition->bounds().visible, Offset(1));
-  EXPECT_FALSE(two.partition->follow_state().following) << "until the metadata says so";
+  EXPECT_FALSE(two.partition->follower.follow_state().following) << "until the metadata says so";
 }
 
 // Goal: a role that changes before a cut has begun makes the cut void; a damaged answer is refused.
@@ -348,9 +348,10 @@ TEST(PartitionReplication, CutsOnlyForTheLeaderOfTheDay) {
   replicas.catch_up(two);
   const LeaderAnswer answer{.leader_epoch = LeaderEpoch(0),
                             .diverging = EpochEnd{LeaderEpoch(0), Offset(0)}};
-  EXPECT_EQ(two.partition->take_from_leader(answer).kind, Followed::Kind::kNeedsTruncation);
-  Followed followed;
-  two.partition->repair(answer, *two.executor, [&](Followed done) { followed = done; });
+  Followed followed = two.partition->follower.take_from_leader(answer);
+  EXPECT_EQ(followed.kind, Followed::Kind::kNeedsTruncation);
+  two.partition->truncate(followed.truncation, *two.executor,
+                          [&](Followed done) { followed = done; });
   replicas.elect(2);
   replicas.announce();
   replicas.world.run_for(10ms);
@@ -359,7 +360,7 @@ TEST(PartitionReplication, CutsOnlyForTheLeaderOfTheDay) {
 
   auto damaged = test::one_record("x");
   damaged.back() ^= std::byte{1};
-  const auto refused = replicas.at(3).partition->take_from_leader(
+  const auto refused = replicas.at(3).partition->follower.take_from_leader(
       {.leader_epoch = LeaderEpoch(1), .records = damaged});
   EXPECT_EQ(refused.kind, Followed::Kind::kFailed);
   EXPECT_NE(refused.why.find("t-0"), std::string::npos);

@@ -1,6 +1,8 @@
-// The part of a partition that knows transactions: which batch may begin one, which marker may end
-// one.
-#include "broker/partition/partition.h"
+#include "broker/partition/partition_txn.h"
+
+#include <algorithm>
+
+#include "broker/partition/locked_partition.h"
 #include "common/base/mutant.h"
 #include "common/record/control.h"
 
@@ -17,48 +19,45 @@ bool is_open(const ProducerStates& producers, base::ProducerId id, base::Produce
 
 }  // namespace
 
-std::optional<TxnGuard> Partition::begin_verification(base::ProducerId producer_id,
-                                                      base::ProducerEpoch epoch) {
-  base::Lock lock(mutex_);
+std::optional<TxnGuard> PartitionTxns::begin_verification(base::ProducerId producer_id,
+                                                          base::ProducerEpoch epoch) {
+  LockedPartition locked(partition_);
   // While one request asks, those behind it keep their place by standing in line.
-  if (leading_ && is_open(log_->producers(), producer_id, epoch) && !guards_.is_held(producer_id)) {
+  if (locked.state.leadership() && is_open(locked.log->producers(), producer_id, epoch) &&
+      !guards(locked).is_held(producer_id)) {
     return std::nullopt;
   }
-  return guards_.take(producer_id);
+  return guards(locked).take(producer_id);
 }
 
-void Partition::end_verification(base::ProducerId producer_id, TxnGuard guard) {
-  Woken next;
-  {
-    base::Lock lock(mutex_);
-    guards_.give_back(producer_id, guard);
-    (void)waiters_.take_queued(guard);
-    next = waiters_.take_queued(guards_.first(producer_id));
-  }
-  Waiters::tell(std::move(next));
+void PartitionTxns::end_verification(base::ProducerId producer_id, TxnGuard guard) {
+  LockedPartition locked(partition_);
+  guards(locked).give_back(producer_id, guard);
+  (void)locked.waiters.take_queued(guard);
+  locked.later.woken = locked.waiters.take_queued(guards(locked).first(producer_id));
 }
 
-void Partition::renew_verification(base::ProducerId producer_id, TxnGuard guard) {
-  base::Lock lock(mutex_);
-  guards_.renew(producer_id, guard);
+void PartitionTxns::renew_verification(base::ProducerId producer_id, TxnGuard guard) {
+  LockedPartition locked(partition_);
+  guards(locked).renew(producer_id, guard);
 }
 
-bool Partition::is_verified(base::ProducerId producer_id, TxnGuard guard) {
-  base::Lock lock(mutex_);
-  return guards_.is_whole(producer_id, guard);
+bool PartitionTxns::is_verified(base::ProducerId producer_id, TxnGuard guard) {
+  LockedPartition locked(partition_);
+  return guards(locked).is_whole(producer_id, guard);
 }
 
-bool Partition::await_turn_to_verify(base::ProducerId producer_id, TxnGuard guard,
-                                     io::Executor& home,
-                                     std::shared_ptr<PartitionListener> listener,
-                                     std::uint64_t tag) {
-  base::Lock lock(mutex_);
+bool PartitionTxns::await_turn_to_verify(base::ProducerId producer_id, TxnGuard guard,
+                                         io::Executor& home,
+                                         std::shared_ptr<PartitionListener> listener,
+                                         std::uint64_t tag) {
+  LockedPartition locked(partition_);
   // Nobody tells any more who waits in a closed one; the append is refused there.
-  if (closed_ != ErrorCode::kNone || guards_.first(producer_id) == guard ||
+  if (locked.state.closed() != ErrorCode::kNone || guards(locked).first(producer_id) == guard ||
       MUTANT("txn-verdicts-overtake")) {
     return true;
   }
-  waiters_.add_queued(guard, Waiter{.wanted = Wanted::kTurn,
+  locked.waiters.add_queued(guard, {.wanted = Waiters::Wanted::kTurn,
                                     .offset = {},
                                     .home = &home,
                                     .listener = std::move(listener),
@@ -66,36 +65,39 @@ bool Partition::await_turn_to_verify(base::ProducerId producer_id, TxnGuard guar
   return false;
 }
 
-bool Partition::has_open_transaction(base::ProducerId producer_id, base::ProducerEpoch epoch) {
-  base::Lock lock(mutex_);
-  return leading_ && is_open(log_->producers(), producer_id, epoch);
+bool PartitionTxns::has_open_transaction(base::ProducerId producer_id, base::ProducerEpoch epoch) {
+  LockedPartition locked(partition_);
+  return locked.state.leadership() && is_open(locked.log->producers(), producer_id, epoch);
 }
 
-ProducerVerdict Partition::check_marker(base::ProducerId producer_id, base::ProducerEpoch epoch,
-                                        std::int32_t coordinator_epoch, int transaction_version) {
-  base::Lock lock(mutex_);
-  if (const ErrorCode error = refusal_locked(); error != ErrorCode::kNone) {
+ProducerVerdict PartitionTxns::check_marker(base::ProducerId producer_id, base::ProducerEpoch epoch,
+                                            std::int32_t coordinator_epoch,
+                                            int transaction_version) {
+  LockedPartition locked(partition_);
+  if (const ErrorCode error = locked.refusal(); error != ErrorCode::kNone) {
     return {.kind = ProducerVerdict::Kind::kRefused, .error = error};
   }
-  auto verdict =
-      log_->producers().check_marker(producer_id, epoch, coordinator_epoch, transaction_version);
-  if (verdict.kind != ProducerVerdict::Kind::kRefused) guards_.break_all(producer_id);
+  auto verdict = locked.log->producers().check_marker(producer_id, epoch, coordinator_epoch,
+                                                      transaction_version);
+  if (verdict.kind != ProducerVerdict::Kind::kRefused) guards(locked).break_all(producer_id);
   return verdict;
 }
 
-bool Partition::admit_transaction_locked(const record::BatchView& batch, BatchAppend& append,
-                                         AppendOrigin origin) {
+bool PartitionTxns::admit(LockedPartition& locked, const record::BatchView& batch,
+                          BatchAppend& append, AppendOrigin origin) {
   ProducerVerdict verdict;
   if (origin == AppendOrigin::kCoordinator && batch.is_control()) {
     const auto marker = record::parse_end_txn_marker(batch);
     if (!marker) return true;
-    verdict = log_->producers().check_marker(batch.producer_id(), batch.producer_epoch(),
+    verdict =
+        locked.log->producers().check_marker(batch.producer_id(), batch.producer_epoch(),
                                              marker->coordinator_epoch, append.transaction_version);
     if (MUTANT("txn-takes-old-markers")) verdict = {};
-    if (verdict.kind != ProducerVerdict::Kind::kRefused) guards_.break_all(batch.producer_id());
+    if (verdict.kind != ProducerVerdict::Kind::kRefused)
+      guards(locked).break_all(batch.producer_id());
   } else if (origin == AppendOrigin::kClient && batch.is_transactional()) {
-    if (is_open(log_->producers(), batch.producer_id(), batch.producer_epoch())) return true;
-    if (append.guard && guards_.is_whole(batch.producer_id(), *append.guard)) return true;
+    if (is_open(locked.log->producers(), batch.producer_id(), batch.producer_epoch())) return true;
+    if (append.guard && guards(locked).is_whole(batch.producer_id(), *append.guard)) return true;
     if (MUTANT("txn-begins-unverified")) return true;
     verdict.kind = ProducerVerdict::Kind::kRefused;
     verdict.error = ErrorCode::kInvalidTxnState;
@@ -105,6 +107,46 @@ bool Partition::admit_transaction_locked(const record::BatchView& batch, BatchAp
   append.error = verdict.error;
   append.message = verdict.message;
   return false;
+}
+
+void PartitionTxns::on_leadership_change(LockedPartition& locked) {
+  guards(locked).break_everything();
+  abort_orphans(locked);
+}
+
+// Every leader of a promoted topic looks, because an earlier one may have died before its markers
+// were committed. A transaction whose records are all deleted can be aborted whoever owns it.
+// The same goes for a restored topic. Only stable records are copied to the bucket, so a
+// transaction that is open among the remote records has lost its marker too.
+void PartitionTxns::abort_orphans(LockedPartition& locked) {
+  auto* leading = locked.state.as<ReplicaState::Leading>();
+  if (leading == nullptr || MUTANT("link-leaves-transactions-open")) return;
+  Log& log = *locked.log;
+  const auto before = leading->has_aborted_foreign ? std::nullopt : locked.state.foreign_before();
+  const base::Offset local_start = log.local_start_offset();
+  const auto is_remote = [&, has_remote = local_start > log.start_offset()](const auto& first) {
+    return has_remote && first && *first < local_start;
+  };
+  if (!before && !is_remote(log.producers().first_unstable_offset())) return;
+  const base::WallMs now = locked.services.clock->wall_ms();
+  std::vector<base::Bytes> markers;
+  for (const ProducerEntry* entry : log.producers().with_open_transactions()) {
+    const base::Offset last = entry->last_data_offset();
+    const bool is_foreign =
+        before && (last < log.start_offset() || log.epochs().epoch_at(last) < before);
+    if (!is_foreign && !is_remote(entry->current_txn_first_offset)) continue;
+    markers.push_back(record::build_end_txn_marker(
+        {.commit = false, .coordinator_epoch = std::max(entry->coordinator_epoch, 0)},
+        entry->producer_id, entry->producer_epoch, now));
+  }
+  if (!markers.empty()) {
+    const std::vector<base::MutableBytes> batches(markers.begin(), markers.end());
+    const auto appended = log.append(batches, locked.state.leader_epoch(), now);
+    if (!appended) return;  // Partition::on_time() tries again.
+    locked.after_write(appended->bytes, appended->rolled);
+    locked.sync_for_waiter();
+  }
+  leading->has_aborted_foreign = true;
 }
 
 }  // namespace broker

@@ -25,7 +25,8 @@ struct ReplicaServices {
   io::Clock* clock = nullptr;         // wall clock, for the same
   base::Diag* diag = nullptr;
   base::Duration lag_max = std::chrono::seconds(30);  // replica.lag.time.max.ms
-  // The partition would have its ISR changed: take_isr_proposal(). Any thread, no lock held.
+  // The partition would have its ISR changed: PartitionIsr::take_proposal(). Any thread, no lock
+  // held.
   std::function<void(std::shared_ptr<Partition>)> isr_change_wanted;
   // The follower has a new divergence(). Any thread, no lock held.
   std::function<void(std::shared_ptr<Partition>)> diverged;

@@ -234,7 +234,7 @@ class Replicas {
   // answer back.
   void change_isr(Replica& replica, bool is_answer_lost = false) {
     replica.wants_isr_change = false;
-    const auto asked = replica.partition->take_isr_proposal(world.now());
+    const auto asked = replica.partition->isr.take_proposal(world.now());
     if (!asked) return;
     IsrAnswer answer{.kind = IsrAnswer::Kind::kDone};
     if (asked->partition_epoch != role.set.partition_epoch ||
@@ -252,12 +252,12 @@ class Replicas {
     if (is_answer_lost) answer.kind = IsrAnswer::Kind::kUnknown;
     answer.partition_epoch = role.set.partition_epoch;
     answer.isr = role.set.isr;
-    replica.partition->on_isr_answer(*asked, answer);
+    replica.partition->isr.on_answer(*asked, answer);
   }
 
   // One fetch of a follower from who it takes for the leader. True when anything came of it.
   bool fetch(Replica& follower, std::uint32_t bytes_max = 1 << 20) {
-    const FollowState state = follower.partition->follow_state();
+    const FollowState state = follower.partition->follower.follow_state();
     if (!state.following || !at(state.leader).is_up()) return false;
     const auto answer =
         at(state.leader)
@@ -281,19 +281,20 @@ class Replicas {
     taken.out_of_range = answer.error == wire::ErrorCode::kOffsetOutOfRange;
     taken.copied = answer.copied;
     taken.moved_to_tier = answer.error == wire::ErrorCode::kOffsetMovedToTieredStorage;
-    if (taken.moved_to_tier) {
-      taken.log_base = std::make_shared<const LogBase>(
-          at(state.leader).partition->log_base(state.leader_epoch).value());
-    } else if (answer.error != wire::ErrorCode::kNone && !taken.out_of_range) {
+    if (answer.error != wire::ErrorCode::kNone && !taken.out_of_range && !taken.moved_to_tier) {
       return false;
     }
     if (answer.diverging) {
       taken.diverging = EpochEnd{answer.diverging->leader_epoch, answer.diverging->start};
     }
-    last = follower.partition->take_from_leader(taken);
+    last = follower.partition->follower.take_from_leader(taken);
     if (last.kind == Followed::Kind::kNeedsTruncation) {
-      follower.partition->repair(taken, *follower.executor,
-                                 [this](Followed followed) { last = std::move(followed); });
+      if (taken.moved_to_tier) {
+        last.truncation.reason =
+            skipping_to(at(state.leader).partition->tiers.log_base(state.leader_epoch).value());
+      }
+      follower.partition->truncate(last.truncation, *follower.executor,
+                                   [this](Followed followed) { last = std::move(followed); });
       world.run_for(10ms);
     }
     if (last.kind == Followed::Kind::kFailed) world.fail(sim::Verdict::kIncorrect, last.why);

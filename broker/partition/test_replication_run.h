@@ -73,7 +73,7 @@ class ReplicationRun {
   void isr(Replica& replica) {
     for (auto& each : replicas_.all) {
       if (!each->is_up()) continue;
-      if (each.get() == &replica) each->partition->check_isr(replicas_.world.now());
+      if (each.get() == &replica) each->partition->on_time(replicas_.world.now());
       if (each->wants_isr_change && chance(50)) replicas_.change_isr(*each, chance(20));
     }
   }
@@ -121,7 +121,7 @@ class ReplicationRun {
       for (auto& each : replicas_.all) replicas_.catch_up(*each);
       for (auto& each : replicas_.all) replicas_.flush(*each);
       replicas_.world.run_for(1s);
-      replicas_.leader().partition->check_isr(replicas_.world.now());
+      replicas_.leader().partition->on_time(replicas_.world.now());
       replicas_.change_isr(replicas_.leader());
     }
     for (auto& each : replicas_.all) replicas_.catch_up(*each);

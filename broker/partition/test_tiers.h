@@ -38,7 +38,7 @@ class TieredReplicas : public Replicas {
     world.run_for(1s);  // Indexes and snapshots are written.
   }
   void set_copied(std::int64_t offset) {
-    ASSERT_TRUE(leader().partition->set_copied(role.set.leader_epoch, base::Offset(offset)));
+    ASSERT_TRUE(leader().partition->tiers.set_copied(role.set.leader_epoch, base::Offset(offset)));
     replicate();
   }
   // Frees every segment that the replica believes to be copied.

@@ -1,4 +1,4 @@
-// How far a replica of a tiered topic is copied, as Partition::tier_state() returns it.
+// How far a replica of a tiered topic is copied, as PartitionTiers::state() returns it.
 #pragma once
 
 #include <cstddef>

@@ -51,9 +51,9 @@ class TieredPartition : public ::testing::Test, protected test::TieredReplicas {
     });
   }
   Followed::Kind continue_at(const LogBase& manifest, std::int64_t end) {
-    leader().partition->continue_at(manifest, role.set.leader_epoch, Offset(end),
-                                    *leader().executor,
-                                    [this](Followed followed) { last = std::move(followed); });
+    leader().partition->truncate({role.set.leader_epoch, Offset(end), skipping_to(manifest)},
+                                 *leader().executor,
+                                 [this](Followed followed) { last = std::move(followed); });
     world.run_for(100ms);
     return last.kind;
   }
@@ -87,12 +87,12 @@ TEST_F(TieredPartition, ExportsOnlyStableRecordsOfItsEpoch) {
   begin_transaction();
   commit(5);
   const base::LeaderEpoch epoch = role.set.leader_epoch;
-  EXPECT_EQ(one.partition->tier_state().copyable_end, Offset(2));
-  EXPECT_TRUE(one.partition->export_segment(epoch, Offset(0)).value());
-  EXPECT_FALSE(one.partition->export_segment(epoch, Offset(2)).value());
-  EXPECT_FALSE(one.partition->export_segment(epoch + 1, Offset(0)).value());
-  EXPECT_FALSE(two.partition->export_segment(epoch, Offset(0)).value());
-  EXPECT_FALSE(two.partition->set_copied(epoch, Offset(2)));
+  EXPECT_EQ(one.partition->tiers.state().copyable_end, Offset(2));
+  EXPECT_TRUE(one.partition->tiers.export_segment(epoch, Offset(0)).value());
+  EXPECT_FALSE(one.partition->tiers.export_segment(epoch, Offset(2)).value());
+  EXPECT_FALSE(one.partition->tiers.export_segment(epoch + 1, Offset(0)).value());
+  EXPECT_FALSE(two.partition->tiers.export_segment(epoch, Offset(0)).value());
+  EXPECT_FALSE(two.partition->tiers.set_copied(epoch, Offset(2)));
 }
 
 // Goal: a follower that is behind the leader's local start copies only the local part, and can lead
@@ -142,7 +142,7 @@ TEST_F(TieredPartition, TruncationBelowTheLocalStartKeepsTheLogStart) {
   EXPECT_EQ(two.partition->bounds().copied, std::nullopt);
   EXPECT_EQ(append(three, "early").error, ErrorCode::kNotLeaderOrFollower);
   world.run_for(10s);
-  three.partition->check_isr(world.now());
+  three.partition->on_time(world.now());
   commit(1);
   catch_up(two);
   EXPECT_EQ(extent_of(two), "0 0 3");
@@ -159,8 +159,8 @@ TEST_F(TieredPartition, EmptyLeaderContinuesAtTheManifest) {
   const LogBase manifest = manifest_of(one, 4);
   elect_uncleanly(3);
   world.run_for(1min);
-  three.partition->check_isr(world.now());
-  EXPECT_TRUE(three.partition->tier_state().awaits_manifest);
+  three.partition->on_time(world.now());
+  EXPECT_TRUE(three.partition->tiers.state().awaits_manifest);
   EXPECT_EQ(consume(three, 0).error, ErrorCode::kNotLeaderOrFollower);
   EXPECT_EQ(append(three, "early").error, ErrorCode::kNotLeaderOrFollower);
   EXPECT_EQ(continue_at(manifest, 1), Followed::Kind::kStale);
@@ -186,7 +186,7 @@ TEST_F(TieredPartition, LeaderWithAPrefixContinuesAtTheManifest) {
   commit(6);
   const LogBase manifest = manifest_of(one, 6);
   elect_uncleanly(3);
-  three.partition->end_manifest_wait(role.set.leader_epoch);
+  three.partition->tiers.end_manifest_wait(role.set.leader_epoch);
   EXPECT_TRUE(three.partition->bounds().is_leader);
   ASSERT_EQ(continue_at(manifest, 1), Followed::Kind::kRepaired);
   EXPECT_EQ(three.partition->bounds().visible, Offset(6));
@@ -204,9 +204,9 @@ TEST_F(TieredPartition, OnlyAnEmptyRestoredLeaderWaits) {
   EXPECT_FALSE(waits_when_elected(2));
   role.restored_epoch = base::LeaderEpoch(1);
   EXPECT_TRUE(waits_when_elected(3));
-  three.partition->end_manifest_wait(role.set.leader_epoch - 1);
+  three.partition->tiers.end_manifest_wait(role.set.leader_epoch - 1);
   EXPECT_FALSE(three.partition->bounds().is_leader);
-  three.partition->end_manifest_wait(role.set.leader_epoch);
+  three.partition->tiers.end_manifest_wait(role.set.leader_epoch);
   commit(1);
   EXPECT_FALSE(waits_when_elected(1));
 }
@@ -237,7 +237,7 @@ TEST_F(TieredPartition, OldMetadataKeepsTheRemoteRecords) {
   config->remote_storage_enable = false;
   apply_config();
   announce();
-  one.partition->check_isr(world.now());
+  one.partition->on_time(world.now());
   replicate();
   EXPECT_EQ(extent_of(one), "0 4 9");
   EXPECT_EQ(extent_of(two), "0 0 9");
@@ -258,14 +258,14 @@ TEST_F(TieredPartition, WaitsAgainUntilAnUncleanLeaderHasAppended) {
     three.boot(broker_epoch);
     elect(3);
     announce();
-    return three.partition->tier_state().awaits_manifest;
+    return three.partition->tiers.state().awaits_manifest;
   };
   EXPECT_TRUE(waits_after_restart(30));
   world.run_for(10s);
-  three.partition->check_isr(world.now());
+  three.partition->on_time(world.now());
   EXPECT_TRUE(three.partition->bounds().is_leader);
   EXPECT_TRUE(waits_after_restart(31));
-  three.partition->end_manifest_wait(role.set.leader_epoch);
+  three.partition->tiers.end_manifest_wait(role.set.leader_epoch);
   commit(1);
   EXPECT_FALSE(waits_after_restart(32));
 }
@@ -281,18 +281,18 @@ TEST_F(TieredPartition, EmptyLeaderWaitsAtAnyOffset) {
   ASSERT_EQ(extent_of(three), "0 6 6");
   elect_uncleanly(3);
   world.run_for(1min);
-  three.partition->check_isr(world.now());
-  EXPECT_TRUE(three.partition->tier_state().awaits_manifest);
+  three.partition->on_time(world.now());
+  EXPECT_TRUE(three.partition->tiers.state().awaits_manifest);
 }
 
 // Goal: freeing all segments does not make later leaders wait for the bucket. Method: the records
 // of an unclean leader are copied and freed, and it is elected again.
 TEST_F(TieredPartition, RemoteRecordsOfTheUncleanEpochEndTheWaits) {
   elect_uncleanly(3);
-  three.partition->end_manifest_wait(role.set.leader_epoch);
+  three.partition->tiers.end_manifest_wait(role.set.leader_epoch);
   commit(2);
   set_copied(2);
-  three.partition->roll_for_upload(three.clock.wall_ms());
+  three.partition->tiers.roll_for_upload(three.clock.wall_ms());
   replicate();
   free_copied(three);
   ASSERT_EQ(extent_of(three), "0 2 2");
@@ -323,7 +323,7 @@ class TieredMirror : public TieredPartition {
     const base::Bytes bytes = builder.build();
     const LeaderAnswer answer{
         .leader_epoch = role.set.leader_epoch, .records = bytes, .log_start = Offset(source_start)};
-    return leader().partition->take_from_source(answer).kind;
+    return leader().partition->mirror.take_from_source(answer).kind;
   }
 
   LogBase manifest;
@@ -339,7 +339,7 @@ TEST_F(TieredMirror, KeepsTheEpochsOfTheSource) {
   announce();
   EXPECT_EQ(extent_of(three), "0 6 9");
   EXPECT_EQ(three.partition->end_of_epoch(base::LeaderEpoch(3))->start, Offset(4));
-  EXPECT_EQ(three.partition->mirror_state().last_fetched_epoch, base::LeaderEpoch(5));
+  EXPECT_EQ(three.partition->mirror.state().last_fetched_epoch, base::LeaderEpoch(5));
 }
 
 // Goal: the start follows the source through both tiers. Method: the source deletes twice.
@@ -356,10 +356,10 @@ TEST_F(TieredMirror, FollowsTheStartOfTheSource) {
 // election.
 TEST_F(TieredMirror, EmptyLeaderContinuesAtTheManifest) {
   elect_uncleanly(3);
-  EXPECT_FALSE(three.partition->mirror_state().following);
+  EXPECT_FALSE(three.partition->mirror.state().following);
   EXPECT_EQ(mirror(0, 3), Followed::Kind::kStale);
   ASSERT_EQ(continue_at(manifest, 0), Followed::Kind::kRepaired);
-  const FollowState state = three.partition->mirror_state();
+  const FollowState state = three.partition->mirror.state();
   EXPECT_EQ(state.fetch_offset, Offset(6));
   EXPECT_EQ(state.last_fetched_epoch, base::LeaderEpoch(5));
   EXPECT_EQ(mirror(6, 5), Followed::Kind::kAppended);

@@ -42,7 +42,7 @@ TEST_F(TruncationGuard, KeepsCommittedRecords) {
   fetch_with(base::LeaderEpoch(0));
   EXPECT_EQ(replicas.last.kind, Followed::Kind::kFailed);
   EXPECT_EQ(follower.content().size(), 2U);
-  EXPECT_EQ(follower.partition->divergence(),
+  EXPECT_EQ(follower.partition->follower.divergence(),
             (Divergence{.leader_epoch = base::LeaderEpoch(1), .leader_is_behind = true}));
 }
 
@@ -60,7 +60,7 @@ TEST_F(TruncationGuard, ReportsTwoHistories) {
   commit(3, "c", {});
   fetch_with(base::LeaderEpoch(0));
   EXPECT_EQ(follower.content().at(1), "b");
-  EXPECT_EQ(follower.partition->divergence(),
+  EXPECT_EQ(follower.partition->follower.divergence(),
             (Divergence{.leader_epoch = base::LeaderEpoch(1), .leader_is_behind = false}));
 }
 
@@ -70,7 +70,7 @@ TEST_F(TruncationGuard, YieldsToAnUncleanElection) {
   fetch_with(base::LeaderEpoch(1));
   EXPECT_EQ(replicas.last.kind, Followed::Kind::kRepaired);
   EXPECT_EQ(follower.content().size(), 1U);
-  EXPECT_EQ(follower.partition->divergence(), std::nullopt);
+  EXPECT_EQ(follower.partition->follower.divergence(), std::nullopt);
   EXPECT_EQ(follower.directory->high_watermark_of({"t", 0}), base::Offset(1));
 }
 
@@ -98,7 +98,7 @@ TEST(TruncationGuardWithATail, JudgesTheOffsetThatItWouldTruncateTo) {
   replicas.announce();
   replicas.fetch(complete);
   EXPECT_EQ(complete.content(), (std::map<std::int64_t, std::string>{{0, "x"}, {1, "b"}}));
-  EXPECT_TRUE(complete.partition->divergence());
+  EXPECT_TRUE(complete.partition->follower.divergence());
 }
 
 // Goal: only the batch that is in the log is acknowledged as a duplicate.

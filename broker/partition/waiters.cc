@@ -34,8 +34,7 @@ void Waiters::add(Waiter waiter) {
   commits_.insert(place, std::move(waiter));
 }
 
-Waiters::Woken Waiters::take_satisfied(const Ends& ends) {
-  Woken woken;
+void Waiters::take_satisfied(Woken& woken, const Ends& ends) {
   while (!commits_.empty() && is_satisfied(commits_.front(), ends)) {
     woken.push_back(std::move(commits_.front()));
     commits_.pop_front();
@@ -45,7 +44,6 @@ Waiters::Woken Waiters::take_satisfied(const Ends& ends) {
     woken.push_back(std::move(waiter));
     return true;
   });
-  return woken;
 }
 
 void Waiters::take(Woken& woken, ErrorCode error, bool (*which)(const Waiter&)) {

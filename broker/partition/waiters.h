@@ -55,8 +55,8 @@ class Waiters {
 
   bool empty() const { return commits_.empty() && others_.empty(); }
   void add(Waiter waiter);
-  // Removes and returns the waiters that these offsets satisfy.
-  Woken take_satisfied(const Ends& ends);
+  // Moves the waiters that these offsets satisfy to `woken`.
+  void take_satisfied(Woken& woken, const Ends& ends);
   // Moves the waiters for which `which` returns true to `woken`, and sets their error.
   void take(Woken& woken, wire::ErrorCode error, bool (*which)(const Waiter&));
   // Moves the waiters for kWritten to `woken`, so that the followers' fetches read again.

@@ -30,6 +30,11 @@ class WaitersTest : public testing::Test {
     const base::Offset at(value);
     return {.visible = at, .stable = at, .written = at, .durable = at, .start = at};
   }
+  Tags satisfied_at(std::int64_t value) {
+    Waiters::Woken woken;
+    waiters.take_satisfied(woken, all_at(value));
+    return tags_of(woken);
+  }
   static Tags tags_of(const Waiters::Woken& woken) {
     Tags tags;
     for (const Waiters::Waiter& each : woken) tags.push_back(each.tag);
@@ -64,8 +69,8 @@ TEST_F(WaitersTest, WakesAFollowerForANewHighWatermark) {
   fetch.watermark = base::Offset(3);
   waiters.add(fetch);
   EXPECT_FALSE(waiters.has_consumer());
-  EXPECT_EQ(tags_of(waiters.take_satisfied(all_at(3))), Tags{});
-  EXPECT_EQ(tags_of(waiters.take_satisfied(all_at(4))), Tags{1});
+  EXPECT_EQ(satisfied_at(3), Tags{});
+  EXPECT_EQ(satisfied_at(4), Tags{1});
 }
 
 // Goal: a duplicate batch does not wait behind later appends, and equal offsets keep their order.
@@ -73,15 +78,15 @@ TEST_F(WaitersTest, WakesProducersInTheOrderOfTheirOffsets) {
   waiters.add(waiter(Wanted::kCommitted, 9, 1));
   waiters.add(waiter(Wanted::kCommitted, 4, 2));
   waiters.add(waiter(Wanted::kCommitted, 4, 3));
-  EXPECT_EQ(tags_of(waiters.take_satisfied(all_at(4))), (Tags{2, 3}));
-  EXPECT_EQ(tags_of(waiters.take_satisfied(all_at(9))), Tags{1});
+  EXPECT_EQ(satisfied_at(4), (Tags{2, 3}));
+  EXPECT_EQ(satisfied_at(9), Tags{1});
   EXPECT_TRUE(waiters.empty());
 }
 
 // Goal: a queued request is woken only by its guard, and only once.
 TEST_F(WaitersTest, WakesAQueuedRequestByItsGuard) {
   waiters.add_queued(7, waiter(Wanted::kTurn, 0, 1));
-  EXPECT_EQ(tags_of(waiters.take_satisfied(all_at(100))), Tags{});
+  EXPECT_EQ(satisfied_at(100), Tags{});
   EXPECT_EQ(tags_of(waiters.take_queued(8)), Tags{});
   EXPECT_EQ(tags_of(waiters.take_queued(7)), Tags{1});
   EXPECT_EQ(tags_of(waiters.take_queued(7)), Tags{});

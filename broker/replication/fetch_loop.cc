@@ -277,7 +277,7 @@ void FetchLoop::take_good(Items::iterator at, const LeaderAnswer& answer) {
       dirty_.insert(at->first);
       return;
     case Followed::Kind::kNeedsTruncation:
-      return repair(at, answer);
+      return repair(at, outcome.truncation);
     case Followed::Kind::kFailed:
     case Followed::Kind::kInvalid:
       return rest(at, outcome.why);
@@ -311,19 +311,18 @@ void FetchLoop::on_partition_event(std::uint64_t tag, ErrorCode error) {
   if (phase_ != Phase::kFlushing) go_on_soon();
 }
 
-void FetchLoop::repair(Items::iterator at, LeaderAnswer answer) {
-  answer.records = {};
+void FetchLoop::repair(Items::iterator at, const TruncationRequest& request) {
   at->second.state = Item::State::kRepairing;
   forget(at);
-  if (!answer.moved_to_tier) {
+  if (!std::holds_alternative<SkipsRemote>(request.reason)) {
     diag_.info("replicator", "truncating records that the leader does not have",
                {{"partition", at->second.follower->name()},
                 {"leader", std::to_string(options_.leader.value())}});
   }
-  at->second.follower->repair(answer, executor_,
-                              [self = shared_from_this(), tag = at->second.tag](Followed outcome) {
-                                self->on_repaired(tag, outcome);
-                              });
+  at->second.follower->truncate(
+      request, executor_, [self = shared_from_this(), tag = at->second.tag](Followed outcome) {
+        self->on_repaired(tag, outcome);
+      });
 }
 
 void FetchLoop::on_repaired(std::uint64_t tag, const Followed& outcome) {

@@ -138,7 +138,7 @@ class FetchLoop final : public PartitionListener, public std::enable_shared_from
   void wait_for_commits();
   void on_commit_timeout();
   bool rests_until_committed(Items::iterator at);
-  void repair(Items::iterator at, LeaderAnswer answer);
+  void repair(Items::iterator at, const TruncationRequest& request);
   void on_repaired(std::uint64_t tag, const Followed& outcome);
   void rest(Items::iterator at, const std::string& why);
   bool hold_back(Items::iterator at);

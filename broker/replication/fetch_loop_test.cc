@@ -20,7 +20,8 @@ class FakeFollower final : public Follower {
   FollowState follow_state() override { return state; }
   Followed take_from_leader(const LeaderAnswer& answer) override {
     answers.push_back(answer);
-    if (next != Followed::Kind::kAppended) return {.kind = next, .why = "says the test"};
+    if (next != Followed::Kind::kAppended)
+      return {.kind = next, .why = "says the test", .truncation = {.log_end = state.end}};
     const auto count = static_cast<std::int64_t>(answer.records.size());
     if (count == 0) return {.kind = Followed::Kind::kNothing, .why = ""};
     state.end = state.end + count;
@@ -35,10 +36,9 @@ class FakeFollower final : public Follower {
     return false;
   }
   void stop_waiting(const PartitionListener*) override { waiter = nullptr; }
-  void repair(LeaderAnswer answer, io::Executor& home,
-              std::move_only_function<void(Followed)> done) override {
-    answers.push_back(answer);
-    EXPECT_TRUE(answer.records.empty());
+  void truncate(TruncationRequest request, io::Executor& home,
+                std::move_only_function<void(Followed)> done) override {
+    EXPECT_EQ(request.log_end, state.end);
     state.end = state.fetch_offset = cut_to;
     home.post([done = std::move(done)]() mutable {
       done({.kind = Followed::Kind::kRepaired, .why = ""});
@@ -258,10 +258,10 @@ TEST_F(Loop, RepairsWhatParted) {
   diverging.diverging_epoch.end_offset = 4;
   add(data, 1, {}, ErrorCode::kOffsetOutOfRange).log_start_offset = 100;
   answer(data);
-  ASSERT_EQ(followers[0]->answers.size(), 2u);
-  EXPECT_EQ(followers[0]->answers[1].diverging->end, base::Offset(4));
-  EXPECT_TRUE(followers[1]->answers[1].out_of_range);
-  EXPECT_EQ(followers[1]->answers[1].log_start, base::Offset(100));
+  ASSERT_EQ(followers[0]->answers.size(), 1u);
+  EXPECT_EQ(followers[0]->answers[0].diverging->end, base::Offset(4));
+  EXPECT_TRUE(followers[1]->answers[0].out_of_range);
+  EXPECT_EQ(followers[1]->answers[0].log_start, base::Offset(100));
   EXPECT_EQ(asked(), "epoch 0: 0@4 1@100 2@0");
 }
 

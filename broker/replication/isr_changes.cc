@@ -109,7 +109,7 @@ void IsrChanges::send() {
   while (!wanted_.empty() && asked.size() < kPartitionsMax) {
     std::shared_ptr<Partition> partition = *wanted_.begin();
     wanted_.erase(wanted_.begin());
-    auto proposal = partition->take_isr_proposal(home_.now());
+    auto proposal = partition->isr.take_proposal(home_.now());
     if (!proposal) continue;
     auto* out = request.add_partitions();
     meta::to_proto(partition->topic_id(), out->mutable_topic_id());
@@ -166,7 +166,7 @@ void IsrChanges::on_one(const Asked& asked, const proto::AlterPartitionReply::Pa
       home_.timers().set(refused_timer_, home_.now() + kRefusedRest);
     }
   }
-  asked.partition->on_isr_answer(asked.proposal, out);
+  asked.partition->isr.on_answer(asked.proposal, out);
 }
 
 // Nothing is known of what was asked: the same is asked again, after a rest.
@@ -183,11 +183,11 @@ void IsrChanges::fail_all(const std::vector<Asked>& asked, const CallError& erro
                        .partition_epoch = each.proposal.partition_epoch + 1,
                        .isr = {}};
       for (const IsrMember& member : each.proposal.isr) agreed.isr.push_back(member.id);
-      each.partition->on_isr_answer(each.proposal, agreed);
+      each.partition->isr.on_answer(each.proposal, agreed);
       continue;
     }
     wanted_.insert(each.partition);
-    each.partition->on_isr_answer(each.proposal, {.kind = IsrAnswer::Kind::kUnknown, .isr = {}});
+    each.partition->isr.on_answer(each.proposal, {.kind = IsrAnswer::Kind::kUnknown, .isr = {}});
   }
 }
 
@@ -210,7 +210,7 @@ void IsrChanges::check_lag() {
   const auto table = partitions_.snapshot();
   for (const auto& [id, topic] : table->by_id) {
     for (const auto& partition : topic->partitions) {
-      if (partition != nullptr) partition->check_isr(home_.now());
+      if (partition != nullptr) partition->on_time(home_.now());
     }
   }
   home_.timers().set(lag_timer_, home_.now() + options_.lag_max / 2);

@@ -40,7 +40,7 @@ class IsrChanges {
   IsrChanges(const IsrChanges&) = delete;
   IsrChanges& operator=(const IsrChanges&) = delete;
 
-  // `partition` has something to propose: Partition::take_isr_proposal(), then on_isr_answer(). May
+  // `partition` has something to propose: PartitionIsr::take_proposal(), then on_answer(). May
   // come again for the same one, and for one that has changed its mind. Any thread, no lock held.
   void wanted(std::shared_ptr<Partition> partition);
   // Home.

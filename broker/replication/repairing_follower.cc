@@ -42,7 +42,7 @@ struct BatchSearch : std::enable_shared_from_this<BatchSearch> {
 
   // Asks for the aborted transactions at the batch, and then for those behind it.
   void ask_leader(base::Offset from) {
-    read_replica_committed(node, partition->follow_state().leader, *partition, from,
+    read_replica_committed(node, partition->follower.follow_state().leader, *partition, from,
                            [self = shared_from_this(), from](const ReplicaRead& read) {
                              self->take_aborted(from, read);
                            });
@@ -112,7 +112,7 @@ class RepairingFollower final : public Follower {
       : node_(node),
         repairer_(std::move(repairer)),
         partition_(std::move(partition)),
-        inner_(make_follower(partition_)) {}
+        inner_(&partition_->follower) {}
 
   std::string name() const override { return inner_->name(); }
   FollowState follow_state() override { return inner_->follow_state(); }
@@ -121,12 +121,12 @@ class RepairingFollower final : public Follower {
     return inner_->await_flushed(end, home, std::move(listener), tag);
   }
   void stop_waiting(const PartitionListener* listener) override { inner_->stop_waiting(listener); }
-  void repair(LeaderAnswer answer, io::Executor& home,
-              std::move_only_function<void(Followed)> done) override {
-    if (answer.moved_to_tier) {
-      return skip_remote_records(node_, partition_, std::move(answer), home, std::move(done));
+  void truncate(TruncationRequest request, io::Executor& home,
+                std::move_only_function<void(Followed)> done) override {
+    if (std::holds_alternative<SkipsRemote>(request.reason)) {
+      return skip_remote_records(node_, partition_, std::move(request), home, std::move(done));
     }
-    inner_->repair(answer, home, std::move(done));
+    inner_->truncate(std::move(request), home, std::move(done));
   }
 
   Followed take_from_leader(const LeaderAnswer& answer) override {
@@ -238,7 +238,7 @@ class RepairingFollower final : public Follower {
   Node& node_;
   const std::weak_ptr<ReplicaRepairer> repairer_;
   const std::shared_ptr<Partition> partition_;
-  const std::shared_ptr<Follower> inner_;
+  Follower* const inner_;
   std::shared_ptr<BatchSearch> search_;
 };
 

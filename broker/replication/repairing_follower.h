@@ -9,7 +9,7 @@
 #include <memory>
 
 #include "broker/node/node.h"
-#include "broker/partition/follower.h"
+#include "broker/partition/partition.h"
 #include "broker/replication/replica_repairer.h"
 
 namespace broker {

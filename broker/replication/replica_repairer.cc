@@ -159,7 +159,7 @@ void ReplicaRepairer::ask_next() {
   // free their segments, so it waits until none of them can have the batch intact.
   const bool uploads = run.partition->config()->remote_storage_enable &&
                        run.partition->bounds().is_leader && !run.may_be_intact_elsewhere;
-  const bool may_reframe = uploads || !run.partition->followers().empty();
+  const bool may_reframe = uploads || !run.partition->isr.followers().empty();
   blocking(
       [may_reframe, uploads](Run& it) {
         it.outcome = it.repair->restore(may_reframe);

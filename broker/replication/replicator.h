@@ -24,8 +24,7 @@ class Replicator {
   struct Options {
     std::size_t fetchers = 1;  // loops for each leader
     FetchLoop::Options fetch;  // `leader` is filled in
-    std::function<std::shared_ptr<Follower>(std::shared_ptr<Partition>)> follower_of =
-        make_follower;
+    std::function<std::shared_ptr<Follower>(std::shared_ptr<Partition>)> follower_of;
   };
   // `node` outlives it.
   Replicator(Node& node, base::Random random, Options options);

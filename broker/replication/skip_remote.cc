@@ -13,14 +13,14 @@
 namespace broker {
 namespace {
 
-std::shared_ptr<const LogBase> log_base_of(const wire::MoldauLogBaseResponse& response) {
-  auto found = std::make_shared<LogBase>();
-  found->start = base::Offset(response.log_start_offset);
-  found->local_start = base::Offset(response.local_start_offset);
+LogBase log_base_of(const wire::MoldauLogBaseResponse& response) {
+  LogBase found;
+  found.start = base::Offset(response.log_start_offset);
+  found.local_start = base::Offset(response.local_start_offset);
   for (const auto& epoch : response.epochs) {
-    found->epochs.assign(base::LeaderEpoch(epoch.leader_epoch), base::Offset(epoch.start_offset));
+    found.epochs.assign(base::LeaderEpoch(epoch.leader_epoch), base::Offset(epoch.start_offset));
   }
-  found->producers.assign(response.producer_snapshot.begin(), response.producer_snapshot.end());
+  found.producers.assign(response.producer_snapshot.begin(), response.producer_snapshot.end());
   return found;
 }
 
@@ -36,18 +36,19 @@ Followed log_base_failure(const wire::MoldauLogBaseResponse* response, const io:
 
 }  // namespace
 
-void skip_remote_records(Node& node, std::shared_ptr<Partition> partition, LeaderAnswer answer,
-                         io::Executor& executor, std::move_only_function<void(Followed)> done) {
+void skip_remote_records(Node& node, std::shared_ptr<Partition> partition,
+                         TruncationRequest truncation, io::Executor& executor,
+                         std::move_only_function<void(Followed)> done) {
   const auto reactor = std::ranges::find_if(
       node.reactors, [&](const auto& each) { return &each->executor == &executor; });
   CHECK(reactor != node.reactors.end());
   wire::MoldauLogBaseRequest request{.topic_id = partition->topic_id(),
                                      .partition = partition->index(),
-                                     .leader_epoch = answer.leader_epoch.value()};
-  const base::BrokerId leader = partition->follow_state().leader;
+                                     .leader_epoch = truncation.leader_epoch.value()};
+  const base::BrokerId leader = partition->follower.follow_state().leader;
   node.peers->call<wire::MoldauLogBaseResponse>(
       **reactor, leader, request,
-      [partition = std::move(partition), answer = std::move(answer), &executor,
+      [partition = std::move(partition), truncation = std::move(truncation), &executor,
        done = std::move(done)](const wire::MoldauLogBaseResponse* response,
                                const io::IoError& error) mutable {
         if (response == nullptr || response->error_code != wire::ErrorCode::kNone) {
@@ -57,8 +58,8 @@ void skip_remote_records(Node& node, std::shared_ptr<Partition> partition, Leade
         if (response->log_start_offset == response->local_start_offset) {
           return done({.kind = Followed::Kind::kStale});
         }
-        answer.log_base = log_base_of(*response);
-        partition->repair(std::move(answer), executor, std::move(done));
+        truncation.reason = skipping_to(log_base_of(*response));
+        partition->truncate(std::move(truncation), executor, std::move(done));
       });
 }
 

@@ -10,9 +10,10 @@
 
 namespace broker {
 
-// Does the work of Partition::repair() for an answer with `moved_to_tier`. It must be called on
+// Asks the leader for the details of SkipsRemote, and truncates the log. It must be called on
 // `executor`, which is a reactor's, and calls `done` there.
-void skip_remote_records(Node& node, std::shared_ptr<Partition> partition, LeaderAnswer answer,
-                         io::Executor& executor, std::move_only_function<void(Followed)> done);
+void skip_remote_records(Node& node, std::shared_ptr<Partition> partition,
+                         TruncationRequest truncation, io::Executor& executor,
+                         std::move_only_function<void(Followed)> done);
 
 }  // namespace broker

@@ -272,7 +272,7 @@ void Operation::finish() {
     StoredWindow& state = share->state();
     if (!item.records.empty()) {
       state.window()->deliver(*request_.holder, item.records, home_.now() + lock_duration_);
-      share->partition()->note_fetched(item.batches.length);
+      share->partition()->traffic.note_fetched(item.batches.length);
       share->schedule();
     } else if (request_.reading == Reading::kDescribe && state.is_loaded()) {
       item.description = std::make_unique<Description>(share->describe());

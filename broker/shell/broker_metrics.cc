@@ -282,7 +282,7 @@ void add_tiered_space(host::Metrics& metrics, Broker& broker) {
                 {}, [&broker] {
                   std::uint64_t bytes = 0;
                   each_held(broker, [&](const Held& each) {
-                    bytes += each.here->tier_state().uncopied_bytes;
+                    bytes += each.here->tiers.state().uncopied_bytes;
                   });
                   return static_cast<double>(bytes);
                 });
@@ -292,7 +292,7 @@ void add_tiered_space(host::Metrics& metrics, Broker& broker) {
 std::int64_t lag_of(Partition& partition) {
   std::int64_t lag = 0;
   const base::Offset end = partition.bounds().end;
-  for (const auto& [id, progress] : partition.followers()) {
+  for (const auto& [id, progress] : partition.isr.followers()) {
     lag = std::max(lag, end - progress.offset.value_or(base::Offset(0)));
   }
   return lag;

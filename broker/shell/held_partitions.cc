@@ -23,7 +23,7 @@ void look_at(Broker& broker, TopicTraffic& traffic) {
   for (const auto& [id, topic] : table->by_id) {
     for (const auto& partition : topic->partitions) {
       if (!partition) continue;
-      const auto now = partition->traffic();
+      const PartitionTraffic& now = partition->traffic;
       traffic.add(topic->name, partition.get(),
                   {now.produced_bytes, now.produced_records, now.fetched_bytes});
     }

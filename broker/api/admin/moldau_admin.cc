@@ -40,7 +40,7 @@ base::Bytes traffic_of(Node& node) {
     sum.set_name(topic->name);
     for (const auto& partition : topic->partitions) {
       if (!partition) continue;
-      const auto now = partition->traffic();
+      const PartitionTraffic& now = partition->traffic;
       sum.set_bytes_in(sum.bytes_in() + now.produced_bytes);
       sum.set_bytes_out(sum.bytes_out() + now.fetched_bytes);
       sum.set_records_in(sum.records_in() + now.produced_records);

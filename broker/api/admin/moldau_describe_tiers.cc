@@ -26,7 +26,7 @@ constexpr std::size_t kProblemPartitionsMax = 100;
 
 void describe_partition_tiers(Tiering* tiering, const base::Uuid& topic_id, Partition& partition,
                               TiersResponse::PartitionResponse& out) {
-  const TierState state = partition.tier_state();
+  const TierState state = partition.tiers.state();
   if (!state.is_tiered || tiering == nullptr) return;
   if (!state.leads || state.is_unavailable) {
     out.error_code = wire::ErrorCode::kNotLeaderOrFollower;

@@ -103,7 +103,7 @@ void FetchOperation::tell(Item& item, wire::FetchResponse& response,
     out.records = wire::Records::external(answer.slice->bytes.length,
                                           static_cast<std::uint32_t>(slices.size()));
     slices.push_back(answer.slice->bytes);
-    if (!follower_) item.partition->note_fetched(answer.slice->bytes.length);
+    if (!follower_) item.partition->traffic.note_fetched(answer.slice->bytes.length);
     reader_.note_used(answer, answer.slice->bytes.length);
   } else {
     out.records = wire::Records::of({});

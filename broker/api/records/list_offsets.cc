@@ -116,7 +116,7 @@ class ListOffsetsOperation final : public std::enable_shared_from_this<ListOffse
         auto [partition, error] = find_partition(table, topic.name, asked.partition_index);
         if (partition != nullptr) {
           error = check_leader(partition->bounds(), asked.current_leader_epoch);
-          if (error == ErrorCode::kNotLeaderOrFollower) partition->want_manifest();
+          if (error == ErrorCode::kNotLeaderOrFollower) partition->tiers.want_manifest();
         }
         if (asked.timestamp < kEarliestPendingUpload || reply_.version() < since(asked.timestamp)) {
           error = ErrorCode::kUnsupportedVersion;
@@ -219,7 +219,7 @@ class ListOffsetsOperation final : public std::enable_shared_from_this<ListOffse
 
   // The offset stays -1 if the topic is not tiered, or the leader does not know it yet.
   void answer_copied(Item& item) {
-    const TierState state = item.partition->tier_state();
+    const TierState state = item.partition->tiers.state();
     if (!state.is_tiered) return;
     if (item.timestamp == kLatestTiered) {
       if (state.copied && *state.copied > state.start) put(item, *state.copied - 1, -1);

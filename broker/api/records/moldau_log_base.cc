@@ -40,7 +40,7 @@ void moldau_log_base(Context& context, const wire::MoldauLogBaseRequest& request
   auto found = std::make_shared<std::expected<LogBase, wire::ErrorCode>>();
   context.reactor.executor.blocking(
       [partition = std::move(partition), epoch = base::LeaderEpoch(request.leader_epoch), found] {
-        *found = partition->log_base(epoch);
+        *found = partition->tiers.log_base(epoch);
       },
       [found, reply = std::move(reply)]() mutable { reply(log_base_response(*found)); });
 }

@@ -126,7 +126,7 @@ void ProduceOperation::check_batch(Node& node, Item& item, const wire::Records& 
   item.append.acks_all = request_.acks == kAcksAll;
   reactor_.stats->batches_in.add(1);
   reactor_.stats->records_in.add(static_cast<std::uint64_t>(view.count()));
-  if ((item.partition->is_mirror() || item.partition->is_forwarding()) &&
+  if ((item.partition->is_mirror() || item.partition->mirror.is_forwarding()) &&
       is_taken_by_link(item, view)) {
     return;
   }

@@ -44,12 +44,12 @@ void ProduceOperation::forward(Item& item, std::string link) {
   item.forwarded = true;
   ++forwarded_;
   forwarded_bytes_ += batch.size();
-  item.partition->begin_forwarding();
+  item.partition->mirror.begin_forwarding();
   // The operation travels back with the result, so that it is destroyed on its own reactor.
   auto done = [self = shared_from_this(), partition = item.partition, &back = reactor_.executor,
                index =
                    static_cast<std::size_t>(&item - items_.data())](ForwardResult result) mutable {
-    partition->end_forwarding();
+    partition->mirror.end_forwarding();
     back.post([operation = std::move(self), index, outcome = std::move(result)]() mutable {
       operation->on_forwarded(index, std::move(outcome));
     });

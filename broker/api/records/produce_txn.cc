@@ -51,7 +51,7 @@ bool ProduceOperation::needs_verification(Item& item, const record::BatchView& b
            "the request contains transactional batches of more than one producer");
     return true;
   }
-  const auto guard = item.partition->begin_verification(producer.id, producer.epoch);
+  const auto guard = item.partition->txns.begin_verification(producer.id, producer.epoch);
   if (!guard) return false;
   // The frame is gone when the answer comes.
   if (item.append.rewritten.empty() && item.append.error == ErrorCode::kNone) {
@@ -79,8 +79,8 @@ void ProduceOperation::stand_in_line() {
   for (std::size_t i = 0; i < items_.size(); ++i) {
     Item& item = items_[i];
     if (!item.unverified ||
-        item.partition->await_turn_to_verify(item.unverified->id, *item.append.guard,
-                                             reactor_.executor, shared_from_this(), i)) {
+        item.partition->txns.await_turn_to_verify(item.unverified->id, *item.append.guard,
+                                                  reactor_.executor, shared_from_this(), i)) {
       continue;
     }
     item.in_line = true;
@@ -96,7 +96,7 @@ void ProduceOperation::on_turn(ErrorCode error) {
   timeout_.cancel();
   for (Item& item : items_) {
     if (item.unverified &&
-        item.partition->has_open_transaction(item.unverified->id, item.unverified->epoch)) {
+        item.partition->txns.has_open_transaction(item.unverified->id, item.unverified->epoch)) {
       --unverified_;
       take_verdict(item, ErrorCode::kNone);
     }
@@ -162,7 +162,8 @@ void ProduceOperation::on_verified(const std::vector<ErrorCode>& errors) {
 // refuse the next one. Asked again, the coordinator tells.
 bool ProduceOperation::must_ask_again() const {
   return std::ranges::any_of(items_, [](const Item& item) {
-    return item.unverified && !item.partition->is_verified(item.unverified->id, *item.append.guard);
+    return item.unverified &&
+           !item.partition->txns.is_verified(item.unverified->id, *item.append.guard);
   });
 }
 
@@ -170,7 +171,7 @@ void ProduceOperation::ask_again() {
   const auto kept = std::move(self_);
   for (const Item& item : items_) {
     if (item.unverified) {
-      item.partition->renew_verification(item.unverified->id, *item.append.guard);
+      item.partition->txns.renew_verification(item.unverified->id, *item.append.guard);
     }
   }
   verify();
@@ -178,8 +179,9 @@ void ProduceOperation::ask_again() {
 
 void ProduceOperation::take_verdict(Item& item, ErrorCode error) {
   const txn::Producer producer = *std::exchange(item.unverified, std::nullopt);
-  if (error == ErrorCode::kNone && !item.partition->is_verified(producer.id, *item.append.guard) &&
-      !item.partition->has_open_transaction(producer.id, producer.epoch)) {
+  if (error == ErrorCode::kNone &&
+      !item.partition->txns.is_verified(producer.id, *item.append.guard) &&
+      !item.partition->txns.has_open_transaction(producer.id, producer.epoch)) {
     error = ErrorCode::kConcurrentTransactions;  // markers keep coming: the client may try again
   }
   if (error != ErrorCode::kNone) {
@@ -190,7 +192,7 @@ void ProduceOperation::take_verdict(Item& item, ErrorCode error) {
     item.fit = true;
     item.partition->append(item.append, node_.clock.wall_ms());
   }
-  item.partition->end_verification(producer.id, *item.append.guard);
+  item.partition->txns.end_verification(producer.id, *item.append.guard);
 }
 
 }  // namespace broker::api

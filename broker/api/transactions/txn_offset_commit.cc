@@ -84,12 +84,12 @@ void commit(std::shared_ptr<Asked> asked, std::shared_ptr<Partition> partition) 
   const std::string group_id = asked->commit.group_id;
   GroupCoordinators& groups = *asked->node.groups;
   if (guard && groups.partition_of(group_id) != partition) {  // it moved while we asked
-    partition->end_verification(producer, *guard);
+    partition->txns.end_verification(producer, *guard);
     return asked->finish(ErrorCode::kNotCoordinator);
   }
   groups.ask(group_id, asked->caller, std::move(asked->commit),
              [asked, partition, producer, guard](GroupAnswer answer) {
-               if (guard) partition->end_verification(producer, *guard);
+               if (guard) partition->txns.end_verification(producer, *guard);
                if (!answer) return asked->finish(answer.error());
                const auto& committed = std::get<group::OffsetsCommitted>(*answer);
                for (std::size_t i = 0; i < asked->slots.size(); ++i) {
@@ -112,15 +112,15 @@ void verify(Reactor& reactor, std::shared_ptr<Asked> asked, std::shared_ptr<Part
                         const std::optional<TxnGuard>& guard = asked->commit.guard;
                         ErrorCode error = errors.at(0);
                         if (error == ErrorCode::kNone) {
-                          if (partition->is_verified(producer, *guard))
+                          if (partition->txns.is_verified(producer, *guard))
                             return commit(asked, partition);
                           if (++asked->broken_guards < kBrokenGuardsMax) {
-                            partition->renew_verification(producer, *guard);
+                            partition->txns.renew_verification(producer, *guard);
                             return verify(reactor, asked, partition);
                           }
                           error = ErrorCode::kCoordinatorLoadInProgress;  // the client tries again
                         }
-                        partition->end_verification(producer, *guard);
+                        partition->txns.end_verification(producer, *guard);
                         asked->finish(error);
                       });
 }
@@ -149,7 +149,7 @@ void txn_offset_commit(Context& context, const wire::TxnOffsetCommitRequest& req
   const auto partition = context.node.groups->partition_of(request.group_id);
   if (partition == nullptr) return asked->finish(ErrorCode::kNotCoordinator);
   const auto producer = *asked->commit.producer;
-  asked->commit.guard = partition->begin_verification(producer.id, producer.epoch);
+  asked->commit.guard = partition->txns.begin_verification(producer.id, producer.epoch);
   if (!asked->commit.guard) return commit(std::move(asked), partition);
   asked->ask = {
       .id = request.transactional_id,

@@ -14,7 +14,7 @@ Followed MirrorFeed::stop_for(FeedStop reason) {
 
 FollowState MirrorFeed::follow_state() {
   if (is_stopped_) return {};
-  FollowState state = options_.partition->mirror_state();
+  FollowState state = options_.partition->mirror.state();
   if (!state.following || state.leader_epoch != options_.leader_epoch) {
     stop_for({.kind = FeedStop::Kind::kStale});
     return {};
@@ -55,7 +55,7 @@ Followed MirrorFeed::take_from_leader(const LeaderAnswer& answer) {
     return stop_for({.kind = Kind::kNeedsEpoch, .epoch = survey.largest_epoch});
   }
   own.leader_epoch = options_.leader_epoch;
-  Followed followed = options_.partition->take_from_source(own);
+  Followed followed = options_.partition->mirror.take_from_source(own);
   switch (followed.kind) {
     case Followed::Kind::kAppended:
     case Followed::Kind::kNothing:
@@ -64,7 +64,7 @@ Followed MirrorFeed::take_from_leader(const LeaderAnswer& answer) {
     case Followed::Kind::kRepaired:
       return stop_for({.kind = Kind::kStale});
     case Followed::Kind::kNeedsTruncation:
-      return stop_for({.kind = Kind::kInsideBatch});
+      return stop_for({.kind = Kind::kInsideBatch, .batch_start = followed.end});
     case Followed::Kind::kFailed:
       return stop_for({.kind = Kind::kStorage, .why = std::move(followed.why)});
     case Followed::Kind::kInvalid:
@@ -84,21 +84,22 @@ bool MirrorFeed::await_flushed(base::Offset end, io::Executor& home,
 // Below min.insync.replicas nothing commits, but a failover can still use what the leader copies.
 bool MirrorFeed::is_committed(base::Offset end) {
   Partition& partition = *options_.partition;
-  return is_stopped_ || !partition.can_commit() || partition.mirror_state().high_watermark >= end;
+  return is_stopped_ || !partition.isr.can_commit() ||
+         partition.mirror.state().high_watermark >= end;
 }
 
 bool MirrorFeed::await_committed(base::Offset end, io::Executor& home,
                                  const std::shared_ptr<PartitionListener>& listener,
                                  std::uint64_t tag) {
-  return is_committed(end) || options_.partition->await_mirrored(end, home, listener, tag);
+  return is_committed(end) || options_.partition->mirror.await_mirrored(end, home, listener, tag);
 }
 
 void MirrorFeed::stop_waiting(const PartitionListener* listener) {
   options_.partition->stop_waiting(listener);
 }
 
-void MirrorFeed::repair(LeaderAnswer /*answer*/, io::Executor& home,
-                        std::move_only_function<void(Followed)> done) {
+void MirrorFeed::truncate(TruncationRequest /*request*/, io::Executor& home,
+                          std::move_only_function<void(Followed)> done) {
   home.post([done = std::move(done)]() mutable { done({.kind = Followed::Kind::kStale}); });
 }
 

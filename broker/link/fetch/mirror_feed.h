@@ -10,7 +10,7 @@
 #include <string>
 #include <utility>
 
-#include "broker/partition/follower.h"
+#include "broker/partition/partition.h"
 
 namespace broker {
 
@@ -19,7 +19,7 @@ struct FeedStop {
     kFetchFailed,  // The source answered with `error`, or the connection failed.
     kOutOfRange,
     kDiverged,     // The source's log differs from `diverging` on.
-    kInsideBatch,  // The source's log starts inside a batch.
+    kInsideBatch,  // The source's log starts inside the batch at `batch_start`.
     kNeedsEpoch,   // A batch has `epoch`, and the mirror's leader epoch is not above it.
     kCompacted,    // Records are missing although the feed was told to refuse that.
     kImpossible,   // A batch has an offset or an epoch that the source has not reached.
@@ -31,6 +31,7 @@ struct FeedStop {
   wire::ErrorCode error = wire::ErrorCode::kNone;
   std::string why;
   EpochEnd diverging;
+  base::Offset batch_start;
   base::LeaderEpoch epoch;
 };
 
@@ -68,8 +69,8 @@ class MirrorFeed final : public Follower {
   // The loop never calls these, since the feed asks neither for a sync nor for a truncation.
   bool await_flushed(base::Offset end, io::Executor& home,
                      std::shared_ptr<PartitionListener> listener, std::uint64_t tag) override;
-  void repair(LeaderAnswer answer, io::Executor& home,
-              std::move_only_function<void(Followed)> done) override;
+  void truncate(TruncationRequest request, io::Executor& home,
+                std::move_only_function<void(Followed)> done) override;
 
  private:
   Followed stop_for(FeedStop reason);

@@ -165,7 +165,8 @@ void MirrorSet::tend(Items::iterator at) {
   // The high watermark was not there yet when the source told its start.
   if (const base::Offset start = item.feed->source_start();
       start > item.partition->bounds().start) {
-    item.partition->take_from_source({.leader_epoch = item.leader_epoch, .log_start = start});
+    item.partition->mirror.take_from_source(
+        {.leader_epoch = item.leader_epoch, .log_start = start});
   }
   if ((item.is_in(meta::MirrorState::kResyncing) && has_finished_resync(item)) ||
       (item.is_in(meta::MirrorState::kPromoting) && has_finished_promotion(item))) {
@@ -184,7 +185,7 @@ std::string MirrorSet::forwarding_obstacle(Item& item) {
 
 // A follower's fetch counts only if its log agrees with the leader's, so it has truncated too.
 bool MirrorSet::has_finished_resync(const Item& item) const {
-  const auto followers = item.partition->followers();
+  const auto followers = item.partition->isr.followers();
   const auto& state = item.topic->partitions[static_cast<std::size_t>(item.partition->index())];
   return std::ranges::all_of(state.isr, [&](base::BrokerId id) {
     const auto follower = followers.find(id);

@@ -134,7 +134,7 @@ class MirrorSet {
   void on_range(Items::iterator at, OffsetRange source);
   bool is_source_behind(Items::iterator at);
   bool may_have_missed_tombstones(Item& item);
-  void cut(Items::iterator at, LeaderAnswer answer);
+  void cut(Items::iterator at, const TruncationReason& reason);
   void retry(Items::iterator at, Problem problem, const std::string& message);
   void halt(Items::iterator at, Problem problem, const std::string& message);
   void set_problem(Item& item, Problem problem, const std::string& message);

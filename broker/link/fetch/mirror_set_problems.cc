@@ -39,7 +39,7 @@ void MirrorSet::on_feed_stopped(const FollowKey& key, std::uint64_t turn, const 
     case FeedStop::Kind::kDiverged:
       return on_divergence(at, stop.diverging);
     case FeedStop::Kind::kInsideBatch:
-      if (bounds.start == bounds.end) return cut(at, {});
+      if (bounds.start == bounds.end) return cut(at, BatchDiffers{stop.batch_start});
       return halt(at, Reported::INVALID_BATCH, "The source's batch overlaps those of the mirror.");
     case FeedStop::Kind::kNeedsEpoch:
       item.needs_epoch = stop.epoch;
@@ -54,7 +54,7 @@ void MirrorSet::on_feed_stopped(const FollowKey& key, std::uint64_t turn, const 
           "The source sends a batch with an offset or a leader epoch that it has not reached.");
     case FeedStop::Kind::kCompacted:
       if (item.is_in(meta::MirrorState::kResyncing)) {
-        return cut(at, {.log_start = bounds.start, .out_of_range = true});
+        return cut(at, StartsOver{bounds.start});
       }
       return halt(
           at, Reported::MISSED_TOMBSTONES,
@@ -92,10 +92,10 @@ void MirrorSet::on_refusal(Items::iterator at, wire::ErrorCode error, const std:
 void MirrorSet::on_divergence(Items::iterator at, EpochEnd source) {
   Item& item = at->second;
   if (item.is_in(meta::MirrorState::kResyncing)) {
-    if (!item.partition->config()->compacts) return cut(at, {.diverging = source});
+    if (!item.partition->config()->compacts) return cut(at, EpochDiverges{source});
     // Compaction at the source can move the end of an epoch, so it does not show where the logs
     // part.
-    return cut(at, {.log_start = item.partition->bounds().start, .out_of_range = true});
+    return cut(at, StartsOver{item.partition->bounds().start});
   }
   const base::Offset end = item.partition->bounds().end;
   const auto ours = item.partition->end_of_epoch(source.leader_epoch);
@@ -110,7 +110,7 @@ void MirrorSet::on_range(Items::iterator at, OffsetRange source) {
   const auto index = static_cast<std::size_t>(at->first.partition);
   const base::Offset first(index < first_offsets.size() ? first_offsets[index] : 0);
   const bool may_discard = item.is_in(meta::MirrorState::kResyncing);
-  const LeaderAnswer start_over{.log_start = source.start, .out_of_range = true};
+  const StartsOver start_over{source.start};
   if (may_discard &&
       std::exchange(item.ranged_attempt, item.mirror().attempt) != item.mirror().attempt &&
       bounds.start == bounds.end && bounds.start > source.start) {
@@ -137,7 +137,7 @@ void MirrorSet::on_range(Items::iterator at, OffsetRange source) {
 // epoch, it will use our records' epochs again for others, and no truncation can tell them apart.
 bool MirrorSet::is_source_behind(Items::iterator at) {
   Item& item = at->second;
-  const auto ours = item.partition->mirror_state().last_fetched_epoch;
+  const auto ours = item.partition->mirror.state().last_fetched_epoch;
   if (!ours || item.source.leader_epoch >= ours->value()) {
     item.source_behind_since.reset();
     return false;
@@ -181,11 +181,11 @@ bool MirrorSet::may_have_missed_tombstones(Item& item) {
   return behind > kTombstoneRetentionMin && behind_ms.count() > item.delete_retention_ms;
 }
 
-void MirrorSet::cut(Items::iterator at, LeaderAnswer answer) {
+void MirrorSet::cut(Items::iterator at, const TruncationReason& reason) {
   enter(at, Phase::kCutting);
   Item& item = at->second;
-  answer.leader_epoch = item.leader_epoch;
-  const bool starts_over = answer.out_of_range && item.is_in(meta::MirrorState::kResyncing);
+  const bool starts_over =
+      std::holds_alternative<StartsOver>(reason) && item.is_in(meta::MirrorState::kResyncing);
   auto go_on = [this, key = at->first, turn = item.turn, starts_over](const Followed& outcome) {
     const auto found = find(key, turn);
     if (found == items_.end()) return;
@@ -201,7 +201,8 @@ void MirrorSet::cut(Items::iterator at, LeaderAnswer answer) {
     }
     retry(found, Reported::UNAVAILABLE, "The mirror waits for a change of its ISR.");
   };
-  item.partition->repair_mirror(answer, home(), scope_.guard(go_on));
+  item.partition->truncate({.leader_epoch = item.leader_epoch, .reason = reason}, home(),
+                           scope_.guard(go_on));
 }
 
 // The failure may pass, so it becomes a problem only when it has come several times.

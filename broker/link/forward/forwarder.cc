@@ -239,7 +239,8 @@ void Forwarder::take_answer(const RoutePtr& route, const ForwardAnswer& answer,
       queued_bytes_ -= size;
       pending.stored = std::move(stored);
       if (MUTANT("link-acknowledges-before-mirrored") ||
-          pending.write.partition->await_mirrored(end, home_, shared_from_this(), batch.id)) {
+          pending.write.partition->mirror.await_mirrored(end, home_, shared_from_this(),
+                                                         batch.id)) {
         on_partition_event(batch.id, wire::ErrorCode::kNone);
       }
     }

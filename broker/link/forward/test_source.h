@@ -167,10 +167,10 @@ class ForwardingFixture : public testing::Test {
   }
   void mirror() {
     for (std::size_t index = 0; index < partitions.size(); ++index) {
-      const FollowState state = partitions[index]->mirror_state();
+      const FollowState state = partitions[index]->mirror.state();
       const auto& batches = source[index].batches;
       for (auto at = static_cast<std::size_t>(state.end.value()); at < batches.size(); ++at) {
-        partitions[index]->take_from_source(
+        partitions[index]->mirror.take_from_source(
             {.leader_epoch = state.leader_epoch, .records = batches[at]});
       }
     }

@@ -126,7 +126,7 @@ void Copier::look_from(PartitionId first) {
   const base::WallMs now = node_.clock.wall_ms();
   auto at = led_.lower_bound(first);
   for (std::size_t count = 0; at != led_.end() && count < kPartitionsPerTurn; ++at, ++count) {
-    at->second.copier->partition()->roll_for_upload(now);
+    at->second.copier->partition()->tiers.roll_for_upload(now);
     consider(at->first, at->second);
   }
   dispatch();
@@ -156,7 +156,7 @@ io::Task<void> Copier::review() {
   review_at_ = home_.now() + std::chrono::milliseconds(services_.config.task_interval_ms);
   auto review_all = [all = std::move(all), now = node_.clock.wall_ms()]() mutable {
     for (Reviewed& each : all) {
-      const TierState state = each.partition->tier_state();
+      const TierState state = each.partition->tiers.state();
       if (!state.is_tiered || !state.leads || state.awaits_manifest) continue;
       each.review = review_log(*each.partition, each.manifest.get(), now);
     }

@@ -38,7 +38,7 @@ PartitionCopier::Handover PartitionCopier::hand_over(base::LeaderEpoch next_epoc
 }
 
 Step PartitionCopier::next_step() {
-  const TierState state = partition_->tier_state();
+  const TierState state = partition_->tiers.state();
   if (state.is_unavailable || !state.leads || state.leader_epoch != epoch_) return Step::kNone;
   Step step = Step::kNone;
   if (!is_running_ && !is_fenced_ && services_.objects.home.now() >= retry_at_) {
@@ -54,7 +54,7 @@ Step PartitionCopier::next_step() {
       step = Step::kNone;
     }
   }
-  publish(step == Step::kNone && !is_running_ ? partition_->tier_state() : state);
+  publish(step == Step::kNone && !is_running_ ? partition_->tiers.state() : state);
   return step;
 }
 
@@ -93,7 +93,7 @@ Step PartitionCopier::reconcile(const TierState& state) {
   log->was_truncated = has_agreed_ || (partition_->is_mirror() && !state.awaits_manifest &&
                                        log->end > base::Offset(0));
   const Lineage lineage = compare_lineage(*manifest_, *log);
-  if (lineage.kind != Lineage::Kind::kBehind) partition_->end_manifest_wait(epoch_);
+  if (lineage.kind != Lineage::Kind::kBehind) partition_->tiers.end_manifest_wait(epoch_);
   switch (lineage.kind) {
     case Lineage::Kind::kAgrees:
       break;
@@ -158,7 +158,7 @@ Step PartitionCopier::keep_up(const TierState& state) {
   if (is_untold && is_committed_ && manifest.end <= state.last_stable) {
     // Readers must have the manifest before the log frees anything because of it.
     services_.table.put(status_, served_);
-    partition_->set_copied(epoch_, manifest.end);
+    partition_->tiers.set_copied(epoch_, manifest.end);
   }
 
   const bool is_stored = manifest.name.sequence > 0;
@@ -177,7 +177,7 @@ Step PartitionCopier::keep_up(const TierState& state) {
 
 // Freeing less is always safe, so this needs no claim.
 void PartitionCopier::lower_copied(const TierState& state, base::Offset copied) {
-  if (state.copied > copied) partition_->set_copied(epoch_, copied);
+  if (state.copied > copied) partition_->tiers.set_copied(epoch_, copied);
 }
 
 base::Offset PartitionCopier::due_end(const TierState& state) const {

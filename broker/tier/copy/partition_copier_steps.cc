@@ -137,8 +137,8 @@ io::Task<CopyResult<>> PartitionCopier::continue_log() {
   if (producers) from.producers = std::move(*producers);
   // The partition refuses if a record has been appended since the log was compared.
   const Followed followed = co_await io::wait_for<Followed>([&](auto done) {
-    partition_->continue_at(std::move(from), epoch_, compared_end_, services_.objects.home,
-                            std::move(done));
+    partition_->truncate({epoch_, compared_end_, skipping_to(std::move(from))},
+                         services_.objects.home, std::move(done));
   });
   if (followed.kind == Followed::Kind::kFailed)
     co_return copy_error("The log cannot continue behind the bucket's records: " + followed.why);
@@ -153,7 +153,7 @@ io::Task<CopyResult<>> PartitionCopier::continue_log() {
 io::Task<CopyResult<>> PartitionCopier::cut_manifest() {
   Manifest next = *manifest_;
   const base::Offset end = diverged_at_;
-  const base::Offset log_start = partition_->tier_state().start;
+  const base::Offset log_start = partition_->tiers.state().start;
   std::optional<RemoteSegment> part;
   // The local log may start inside this segment, so its first part is needed.
   if (const RemoteSegment* straddling = next.find(end);
@@ -191,7 +191,7 @@ io::Task<PartitionCopier::Exported> PartitionCopier::export_from(base::Offset fr
   co_return co_await io::run_blocking(
       services_.objects.home,
       [partition = partition_, epoch = epoch_, from, count = services_.export_count] {
-        Exported result = partition->export_segment(epoch, from);
+        Exported result = partition->tiers.export_segment(epoch, from);
         --*count;
         return result;
       });
@@ -206,7 +206,7 @@ io::Task<CopyResult<>> PartitionCopier::upload() {
     if (range.error().code == EBADMSG) services_.host.suspect_damage(*partition_);
     co_return copy_error("A local segment cannot be copied: " + range.error().what);
   }
-  if (!*range || partition_->tier_state().local_start > from) {
+  if (!*range || partition_->tiers.state().local_start > from) {
     // The log has changed, or its closed segments have no more records.
     agrees_ = false;
     pause();
@@ -222,7 +222,7 @@ io::Task<CopyResult<>> PartitionCopier::upload() {
   const base::Uuid id = next_id();
   auto segment = co_await objects_.upload(exported, id, services_.clock.wall_ms());
   if (segment) segment->copied_ms = services_.clock.wall_ms();
-  const bool is_current = partition_->tier_state().truncations == exported->truncations;
+  const bool is_current = partition_->tiers.state().truncations == exported->truncations;
   if (!segment || !is_current || !append(next, *segment, remote_epochs(exported->epochs))) {
     std::vector<std::string> keys;
     for (const KeyKind kind : {KeyKind::kSegmentManifest, KeyKind::kIndexes, KeyKind::kLog})
@@ -231,7 +231,7 @@ io::Task<CopyResult<>> PartitionCopier::upload() {
     if (!segment) co_return std::unexpected(segment.error());
     co_return copy_error("The log was truncated while a segment was being copied.");
   }
-  if (MUTANT("tier-copied-before-manifest")) partition_->set_copied(epoch_, segment->end);
+  if (MUTANT("tier-copied-before-manifest")) partition_->tiers.set_copied(epoch_, segment->end);
   ++services_.stats.copied_segments;
   services_.stats.copied_bytes += segment->size;
   spill(next, next_id(), services_.page_entries);

@@ -263,7 +263,7 @@ TEST_F(Copying, AnUncleanLeaderThatHasDivergedKeepsOnlyTheSharedPart) {
   shrink_isr(3);
   copy_first(6);
   elect_uncleanly(3);
-  leader().partition->end_manifest_wait(role.set.leader_epoch);
+  leader().partition->tiers.end_manifest_wait(role.set.leader_epoch);
   for (const char* value : {"x", "y", "z", "z"}) append(leader(), value);
   replicate();
   TestCopier& copier = start_copier();

@@ -98,7 +98,7 @@ class CopiedReplicas : public TieredReplicas {
       copier.poll();
   }
   static std::int64_t copied(Replica& replica) {
-    return replica.partition->tier_state().copied.value_or(base::Offset(-1)).value();
+    return replica.partition->tiers.state().copied.value_or(base::Offset(-1)).value();
   }
   std::size_t count_keys(std::string_view suffix) const {
     return static_cast<std::size_t>(std::ranges::count_if(

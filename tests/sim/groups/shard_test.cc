@@ -69,9 +69,15 @@ class Machine {
     } else {
       log = std::move(directory_->open_partition(name, log_config, clock_.wall_ms())->log);
     }
-    partition_ =
-        std::make_shared<broker::Partition>(broker::Partition::Identity{name.topic, {1, 1}, 0},
-                                            std::move(log), topic, base::LeaderEpoch(0), *flusher_);
+    const std::vector alone{base::BrokerId(0)};
+    partition_ = std::make_shared<broker::Partition>(
+        broker::Partition::Identity{name.topic, {1, 1}, 0}, std::move(log), topic,
+        broker::ReplicaServices{.self = alone[0], .flusher = *flusher_}, base::Offset(0));
+    partition_->become(
+        {.leader = alone[0],
+         .set = {.leader_epoch = base::LeaderEpoch(0), .replicas = alone, .isr = alone},
+         .live = std::make_shared<const broker::LiveBrokers>()},
+        base::Instant());
     shard_ = std::make_shared<GroupShard>(*node_, *executor_, partition_, base::LeaderEpoch(0),
                                           world_.random("shard"));
     shard_->start();

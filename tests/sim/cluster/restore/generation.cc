@@ -96,7 +96,7 @@ Generation::Moment Generation::moment() {
       const auto replica =
           machine->broker()->node().partitions->find(kOrders, static_cast<std::int32_t>(index));
       if (replica == nullptr) continue;
-      const broker::TierState state = replica->tier_state();
+      const broker::TierState state = replica->tiers.state();
       if (state.copied) now.copied[index] = std::max(now.copied[index], state.copied->value());
       now.end[index] = std::max(now.end[index], state.end.value());
     }

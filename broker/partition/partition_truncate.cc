@@ -1,0 +1,135 @@
+// Carries out a planned truncation (broker/replica/truncation.h) on a worker thread. While the
+// state is Truncating, nobody else touches the log, so the disk is used without the lock.
+#include <algorithm>
+#include <utility>
+
+#include "broker/log/directories/log_directory.h"
+#include "broker/log/segments/log_base.h"
+#include "broker/partition/locked_partition.h"
+#include "common/base/diag.h"
+
+namespace broker {
+
+namespace {
+
+std::string to_text(base::Offset offset) { return std::to_string(offset.value()); }
+
+struct LogTruncator {
+  io::IoResult<void> carry_out(const Truncation& cut) const;
+  io::IoResult<void> start_at(const LogBase& from) const;
+
+  Log& log;
+  LogDirectory& directory;
+  const ReplicaServices& services;
+  PartitionName name;
+  base::Offset high_watermark;
+};
+
+// Recovery must not look for what will be gone: its point falls first.
+io::IoResult<void> LogTruncator::carry_out(const Truncation& cut) const {
+  const base::WallMs now = services.clock->wall_ms();
+  services.diag->info("replica",
+                      cut.empties ? "the log is emptied and starts at the leader's log start offset"
+                                  : "the log is truncated where it diverges from the leader's",
+                      {{"partition", name.to_string()},
+                       {"end", to_text(log.end_offset())},
+                       {"to", to_text(cut.to)},
+                       {"high_watermark", to_text(high_watermark)}});
+  const base::Offset point = cut.empties ? base::Offset(0) : std::min(log.recovery_point(), cut.to);
+  directory.note_recovery_point(name, point);
+  if (auto wrote = directory.write_recovery_points(); !wrote) return wrote;
+  // After a crash, records that take the place of these must not count as committed.
+  if (directory.high_watermark_of(name) > cut.to) {
+    directory.note_high_watermark(name, cut.to);
+    if (auto wrote = directory.write_high_watermarks(); !wrote) return wrote;
+  }
+  auto done =
+      cut.empties ? log.truncate_fully_and_start_at(cut.to, now) : log.truncate_to(cut.to, now);
+  if (!done || !cut.empties) return done;
+  directory.note_start(name, cut.to);
+  if (auto wrote = directory.write_starts(); !wrote) return wrote;
+  log.mark_start_durable(cut.to);
+  return {};
+}
+
+// The log is emptied at an offset that recovery would also choose, so a crash leaves it empty there
+// or at the new local start offset.
+io::IoResult<void> LogTruncator::start_at(const LogBase& from) const {
+  const base::Offset start = std::min(log.durable_start(), from.start);
+  if (log.end_offset() > base::Offset(0)) {
+    if (auto emptied = carry_out({.to = start, .empties = true}); !emptied) return emptied;
+  }
+  if (auto started = log.start_at(from, services.clock->wall_ms()); !started) return started;
+  directory.note_start(name, from.start);
+  log.set_copied(from.local_start);
+  services.diag->info("replica", "the log continues behind the records that are in the bucket",
+                      {{"partition", name.to_string()},
+                       {"log_start_offset", std::to_string(from.start.value())},
+                       {"local_start_offset", std::to_string(from.local_start.value())}});
+  return {};
+}
+
+std::expected<Truncation, std::string> plan_checked(const TruncationReason& reason,
+                                                    const LockedPartition& locked) {
+  auto planned = plan_truncation(reason, locked.state, locked.facts());
+  const auto* skip = std::get_if<SkipsRemote>(&reason);
+  if (!planned || skip == nullptr || skip->log_base->producers.empty()) return planned;
+  const auto loaded =
+      ProducerStates({}).load_snapshot(skip->log_base->producers, skip->local_start, 0);
+  if (!loaded) return std::unexpected(loaded.error());
+  return planned;
+}
+
+}  // namespace
+
+void Partition::truncate(TruncationRequest request, io::Executor& home,
+                         std::move_only_function<void(Followed)> done) {
+  auto result = std::make_shared<Followed>();
+  home.blocking([self = shared_from_this(), request = std::move(request),
+                 result] { *result = self->run_truncation(request); },
+                [result, done = std::move(done)]() mutable { done(std::move(*result)); });
+}
+
+Followed Partition::run_truncation(const TruncationRequest& request) {
+  const auto failure = [](std::string why) {
+    return Followed{.kind = Followed::Kind::kFailed, .why = std::move(why)};
+  };
+  Truncation cut;
+  std::optional<LogTruncator> truncator;
+  {
+    LockedPartition locked(*this);
+    if (exchanging_) return failure(name().to_string() + " is moving to another log directory");
+    if (!state_.may_truncate(request) ||
+        (request.log_end && request.log_end != log_->end_offset())) {
+      return {.kind = Followed::Kind::kStale};
+    }
+    if (log_->failed()) return failure(log_->failed()->what);
+    const auto planned = plan_checked(request.reason, locked);
+    if (!planned) return failure(name().to_string() + ": " + planned.error());
+    cut = *planned;
+    bounds_before_cut_ = locked.bounds();
+    truncator.emplace(LogTruncator{*log_, *directory_, services_, name(), state_.high_watermark()});
+    if (state_.leadership()) {
+      waiters_.take(locked.later.woken, wire::ErrorCode::kNotLeaderOrFollower,
+                    [](const Waiter& waiter) { return waiter.wanted != Wanted::kDurable; });
+    }
+    state_.begin_truncation();
+    ++works_under_way_;
+  }
+  const auto* skip = std::get_if<SkipsRemote>(&request.reason);
+  const auto result = skip ? truncator->start_at(*skip->log_base) : truncator->carry_out(cut);
+  LockedPartition locked(*this);
+  work_ended_locked();
+  // A fetch below the other log's start would be out of range, and would undo this truncation.
+  const bool is_inside_batch = cut.empties && std::holds_alternative<BatchDiffers>(request.reason);
+  state_.copying().other_start =
+      is_inside_batch ? std::optional(bounds_before_cut_.start) : std::nullopt;
+  if (config_after_cut_) log_->set_config(*std::exchange(config_after_cut_, std::nullopt));
+  locked.apply(state_.end_truncation(request.reason, result ? std::optional(cut) : std::nullopt,
+                                     locked.facts(), services_.clock->now()));
+  cut_ended_.notify_all();
+  if (!result) return failure(result.error().what);
+  return {.kind = Followed::Kind::kRepaired, .end = cut.to};
+}
+
+}  // namespace broker

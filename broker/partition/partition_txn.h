@@ -1,0 +1,57 @@
+// The part of a partition that knows transactions: which batch may begin one, and which marker may
+// end one. Any reactor may call it.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+
+#include "broker/partition/append_and_read.h"
+#include "broker/partition/waiters.h"
+#include "broker/producer/txn_guards.h"
+
+namespace broker {
+
+class LockedPartition;
+class Partition;
+
+class PartitionTxns {
+ public:
+  explicit PartitionTxns(Partition& partition) : partition_(partition) {}
+
+  // Nothing if the producer's transaction is already open here: append. Otherwise the request waits
+  // in the producer's line with this guard, until end_verification(). At the front it asks the
+  // coordinator, unless an earlier request has opened the transaction; its batch carries the guard.
+  std::optional<TxnGuard> begin_verification(base::ProducerId producer_id,
+                                             base::ProducerEpoch epoch);
+  void end_verification(base::ProducerId producer_id, TxnGuard guard);
+  // Makes the guard whole again: before the coordinator is asked again.
+  void renew_verification(base::ProducerId producer_id, TxnGuard guard);
+  // No marker has come since the guard was taken or renewed.
+  bool is_verified(base::ProducerId producer_id, TxnGuard guard);
+  // Tells `listener` when nobody is left who came earlier, at once (returning true, without a
+  // call) when nobody is. An error: the partition is led in another epoch, or closed.
+  bool await_turn_to_verify(base::ProducerId producer_id, TxnGuard guard, io::Executor& home,
+                            std::shared_ptr<PartitionListener> listener, std::uint64_t tag);
+  // A transaction of the producer is open here in this epoch.
+  bool has_open_transaction(base::ProducerId producer_id, base::ProducerEpoch epoch);
+  // May such a marker be appended? If so, guards are broken: what asks now asks too late.
+  ProducerVerdict check_marker(base::ProducerId producer_id, base::ProducerEpoch epoch,
+                               std::int32_t coordinator_epoch, int transaction_version);
+
+  // Returns whether the batch may be appended, and otherwise sets its error.
+  bool admit(LockedPartition& locked, const record::BatchView& batch, BatchAppend& append,
+             AppendOrigin origin);
+  void on_leadership_change(LockedPartition& locked);
+  // A leader aborts the open transactions that no coordinator of this cluster will end.
+  static void abort_orphans(LockedPartition& locked);
+
+ private:
+  // The argument proves that the partition's lock is held.
+  TxnGuards& guards(const LockedPartition& /*locked*/) { return guards_; }
+
+  Partition& partition_;
+  TxnGuards guards_;
+};
+
+}  // namespace broker
