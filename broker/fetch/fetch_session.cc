@@ -56,6 +56,8 @@ void each_target(const wire::FetchRequest& request, bool by_id, Visit visit) {
       target.last_fetched_epoch = partition.last_fetched_epoch;
       target.bytes_max = partition.partition_max_bytes;
       target.log_start = partition.log_start_offset;
+      target.generation = partition.moldau_generation;
+      target.stamp = partition.moldau_stamp;
       target.known_high_watermark = partition.high_watermark;
       visit(std::move(target));
     }
@@ -86,6 +88,8 @@ void FetchSession::put(FetchTarget target) {
   kept.last_fetched_epoch = target.last_fetched_epoch;
   kept.bytes_max = target.bytes_max;
   kept.log_start = target.log_start;
+  kept.generation = target.generation;
+  kept.stamp = target.stamp;
   kept.known_high_watermark = target.known_high_watermark;
 }
 

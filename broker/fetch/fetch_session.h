@@ -54,6 +54,9 @@ struct FetchTarget {
   std::int32_t last_fetched_epoch = -1;
   std::int32_t bytes_max = 0;
   std::int64_t log_start = -1;  // a follower's own
+  // These are a follower's CopyTerms, if the generation is not negative.
+  std::int64_t generation = -1;
+  std::int64_t stamp = 0;
   // A follower's (v18, KIP-1166); the largest value from those that do not say.
   std::int64_t known_high_watermark = INT64_MAX;
 

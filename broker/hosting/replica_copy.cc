@@ -22,6 +22,13 @@ constexpr int kLastPiecesMax = 16;
 constexpr std::uint64_t kFlushBytes = 4 << 20;
 constexpr int kColdTriesMax = 3;
 
+// After a truncation, or the removal of a tombstone or a marker, the rest of the log does not fit
+// what was copied.
+std::uint64_t rewrites_of(Log& log) {
+  return log.truncations() +
+         (MUTANT("move-misses-tombstones") ? 0 : log.compaction().removal_count);
+}
+
 }  // namespace
 
 ReplicaCopy::ReplicaCopy(std::shared_ptr<Partition> partition, LogDirectory& from, LogDirectory& to,
@@ -98,8 +105,10 @@ io::IoResult<void> ReplicaCopy::make() {
       log_config(*partition_->config()), services_.clock.wall_ms(), random_);
   if (!made) return std::unexpected(made.error());
   future_ = std::move(*made);
-  truncations_ = first->truncations;
+  rewrites_ = first->rewrites;
   phase_ = Phase::kCopying;
+  first->marks.clean_end = base::Offset(0);
+  if (auto stored = future_.log->store_compaction_marks(first->marks); !stored) return stored;
   return first->local_start > first->start ? skip_remote_records() : io::IoResult<void>();
 }
 
@@ -123,7 +132,9 @@ io::IoResult<ReplicaCopy::Piece> ReplicaCopy::next_piece(Log& from, bool may_blo
               .start = from.start_offset(),
               .local_start = from.local_start_offset(),
               .end = from.end_offset(),
-              .truncations = from.truncations()};
+              .rewrites = rewrites_of(from),
+              .marks = from.compaction().marks};
+  if (!MUTANT("move-misses-tombstones")) from.compaction().copier = keeps_tombstones_;
   const base::Offset copied = future_.log != nullptr ? future_.log->end_offset() : base::Offset(0);
   auto slice = from.read({.from = std::clamp(copied, piece.local_start, piece.end),
                           .upper_bound = piece.end,
@@ -136,7 +147,7 @@ io::IoResult<ReplicaCopy::Piece> ReplicaCopy::next_piece(Log& from, bool may_blo
 
 bool ReplicaCopy::goes_on(const Log& to, const Piece& piece) const {
   const bool is_empty = piece.local_start == piece.end;
-  return piece.truncations == truncations_ && to.end_offset() >= piece.local_start &&
+  return piece.rewrites == rewrites_ && to.end_offset() >= piece.local_start &&
          (!is_empty || to.end_offset() == piece.end);
 }
 
@@ -186,8 +197,8 @@ io::IoResult<void> ReplicaCopy::take(Log& to, const Piece& piece) {
     if (!got) return std::unexpected(got.error());
     bytes.resize(*got);
     // Cut meanwhile: the bytes may be anything. The next piece starts over.
-    const auto now = partition_->with_log([](Log& log) { return log.truncations(); });
-    if (now != piece.truncations) return {};
+    const auto now = partition_->with_log([](Log& log) { return rewrites_of(log); });
+    if (now != piece.rewrites) return {};
     if (auto done = append(to, bytes); !done) return done;
   }
   const base::Offset start = std::min(piece.start, to.end_offset());
@@ -248,7 +259,7 @@ io::IoResult<void> ReplicaCopy::place() {
 // Under the partition's lock: what came since the last look.
 bool ReplicaCopy::complete(Log& from, Log& to) {
   piece_bytes_ = kPieceBytes;
-  if (from.truncations() != truncations_) return false;
+  if (rewrites_of(from) != rewrites_) return false;
   const std::uint64_t until = copied_bytes_ + kLastBytesMax;
   for (int i = 0; i < kLastPiecesMax && copied_bytes_ <= until; ++i) {
     auto piece = next_piece(from, false);

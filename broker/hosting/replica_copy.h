@@ -75,7 +75,8 @@ class ReplicaCopy {
     base::Offset start{0};
     base::Offset local_start{0};
     base::Offset end{0};
-    std::uint64_t truncations = 0;
+    std::uint64_t rewrites = 0;
+    CompactionMarks marks;
   };
 
   io::IoResult<void> check_space();
@@ -105,8 +106,9 @@ class ReplicaCopy {
   const Services services_;
   base::Random random_;
   Phase phase_ = Phase::kNew;
-  LogDirectory::Future future_;    // its log is the old one once exchanged
-  std::uint64_t truncations_ = 0;  // of the log, when the copy was begun
+  LogDirectory::Future future_;  // its log is the old one once exchanged
+  std::uint64_t rewrites_ = 0;   // of the log, when the copy was begun
+  const std::shared_ptr<void> keeps_tombstones_ = std::make_shared<bool>();
   bool obsolete_ = false;
   base::Offset behind_{-1};  // the log's end when it was last looked at
   std::uint64_t flushed_bytes_ = 0;

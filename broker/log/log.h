@@ -230,11 +230,14 @@ class Log {
   // May read the end of each one's time index when `with_times`.
   io::IoResult<CompactionView> compaction_view(bool with_times);
   LastOfProducers last_of_producers() const;
+  CompactionState& compaction() { return compaction_; }
+  io::IoResult<void> store_compaction_marks(const CompactionMarks& marks);  // This blocks.
   // `swap` was prepared and is going to run. False: its segments are not the log's any more, or
   // another one is under way; it must not run.
   bool begin_swap(const std::shared_ptr<SegmentSwap>& swap);
   // Takes note of a swap that has ended.
   void collect_swap();
+  void finish_swap();  // This waits for a swap that runs, and prevents one that has not begun.
   // No compaction or local retention from now on: the partition is deleted. Waits for one that is
   // under way.
   void stop_compaction();
@@ -345,7 +348,7 @@ class Log {
   void collect_local_start();
   io::IoResult<void> reset_local_start(base::Offset local_start);
 
-  void finish_swap();
+  io::IoResult<void> lower_clean_end(base::Offset end);
   bool upkeep_due() const;
   // How much of the active segment goes along: its indexes only when they are far behind, always,
   // or with the entries that end a segment.
@@ -372,6 +375,7 @@ class Log {
   std::uint64_t epochs_written_ = 0;  // the version that is in the file
   std::optional<base::Offset> epochs_unsaved_from_;
   ProducerStates producers_;
+  CompactionState compaction_;
   RecentBatches recent_;
   // Ranges of offsets [key, value) that are known to have no abort marker; none touches another.
   // Only a truncation can make them wrong.

@@ -156,6 +156,7 @@ void Log::take_over(Log& from) {
   ++epochs_version_;
   epochs_unsaved_from_ = start_;
   copied_ = from.copied_;
+  compaction_.removal_count = from.compaction_.removal_count;
   producers_ = std::move(from.producers_);
   truncations_ = from.truncations_ + 1;
 }

@@ -214,6 +214,7 @@ io::IoResult<void> Log::truncate_to(base::Offset offset, base::WallMs now) {
     if (auto removed = remove_newest_segment(); !removed) return truncated(removed);
   }
   if (auto cut = cut_active(offset); !cut) return truncated(cut);
+  if (auto lowered = lower_clean_end(end_); !lowered) return truncated(lowered);
   durable_end_ = std::min(durable_end_, end_);
   set_copied(copied_);
   if (auto removed = remove_snapshots_above(end_); !removed) return truncated(removed);
@@ -251,6 +252,7 @@ io::IoResult<void> Log::truncate_fully_and_start_at(base::Offset offset, base::W
   }
   segments_.push_back(make_segment(offset, now));
   start_ = durable_start_ = end_ = durable_end_ = offset;
+  if (auto lowered = lower_clean_end(base::Offset(0)); !lowered) return truncated(lowered);
   if (auto reset = reset_local_start(base::Offset(0)); !reset) return truncated(reset);
   if (auto removed = remove_snapshots_above(base::Offset(-1)); !removed) return truncated(removed);
   epochs_.clear();

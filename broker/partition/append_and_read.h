@@ -10,6 +10,7 @@
 
 #include "broker/log/log.h"
 #include "broker/producer/txn_guards.h"
+#include "broker/replica/recopy.h"
 #include "common/base/bytes.h"
 #include "common/base/ids.h"
 #include "common/base/time.h"
@@ -48,6 +49,7 @@ struct ReadRequest {
     base::Offset log_start{-1};  // where its own log begins; -1: it does not say
     bool is_progress = false;
     std::int64_t throttled_bytes_max = INT64_MAX;  // if it is throttled: what may be sent to it
+    std::optional<CopyTerms> terms;                // Followers of earlier releases show none.
   };
   base::Offset from;
   std::uint32_t bytes_max = 0;
@@ -76,6 +78,8 @@ struct ReadAnswer {
   std::vector<AbortedTxn> aborted;
   // Set when the client's last fetched epoch ends before `from` here.
   std::optional<EpochStart> diverging;  // `start` is that epoch's end
+  // This comes with OFFSET_OUT_OF_RANGE for a follower that must copy the log again.
+  std::optional<CopyTerms> recopy;
   // Set instead of `slice`: this follower in the consumer's rack has what it asks for (KIP-392).
   std::optional<base::BrokerId> read_there;
   bool throttled = false;   // what this follower copies counts against the leader's throttle

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "broker/partition/locked_partition.h"
+
 namespace broker {
 namespace {
 
@@ -22,6 +24,12 @@ class CleanablePartition final : public CleanableLog {
             .index_interval_bytes = static_cast<std::uint32_t>(config->index_interval_bytes)};
   }
   base::Offset stable_end() override { return partition_->bounds().last_stable; }
+  base::Offset removable_end() override {
+    const LockedPartition locked(*partition_);
+    if (locked.state.is_truncating() || !locked.log->compaction().copier.expired())
+      return base::Offset(0);
+    return broker::removable_end(locked.state, locked.log->compaction().marks.removed_end);
+  }
   void with_log(const std::function<void(Log&)>& use) override { partition_->with_log(use); }
 
  private:

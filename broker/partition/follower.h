@@ -29,6 +29,7 @@ struct FollowState {
   base::Offset log_start{0};      // as the leader may be told: a crash does not lower it
   bool start_is_pending = false;  // a later one is being made durable
   base::Offset high_watermark{0};
+  CopyTerms terms;
 };
 
 // What a leader answered to a fetch.
@@ -43,6 +44,7 @@ struct LeaderAnswer {
   std::optional<base::Offset> damaged_at;  // this batch is taken although its checksum is wrong
   std::optional<base::Offset> copied;      // the bucket has the leader's records below it
   bool moved_to_tier = false;              // The leader has the fetch offset only in the bucket.
+  std::optional<CopyTerms> recopy;         // The follower must copy the log again on these terms.
 };
 struct Followed {
   enum class Kind : std::uint8_t {

@@ -194,6 +194,25 @@ TEST_F(MirrorReplicas, CompactedFollowerStartsOverIfItsLogEndsInTheLeadersGap) {
   EXPECT_EQ(replicas.at(3).content(), (Content{{0, "old"}, {5, "new"}}));
 }
 
+// Goal: a follower that is away during a resync loses a record whose tombstone the source has
+// removed, although the epochs agree and another broker leads when it returns.
+TEST_F(MirrorReplicas, CompactedFollowerThatMissedAResyncIsCopiedAgain) {
+  replicas.config->compacts = true;
+  copy(batch(0, 3, {"deleted"}));
+  copy(batch(1, 3, {"kept"}));
+  replicate();
+  repair(StartsOver{Offset(0)});
+  copy(batch(1, 3, {"kept"}));
+  copy(batch(5, 3, {"new"}));
+  replicas.catch_up(replicas.at(2));
+  replicas.at(2).crash();
+  replicas.at(2).boot(20);
+  elect(2);
+  replicate();
+  for (const auto& each : replicas.all)
+    EXPECT_EQ(each->content(), (Content{{1, "kept"}, {5, "new"}}));
+}
+
 TEST_F(MirrorReplicas, CompactedFollowerKeepsALogThatEndsWithTheLeadersBatch) {
   replicas.config->compacts = true;
   copy(batch(0, 3, {"old"}));

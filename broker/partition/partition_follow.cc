@@ -53,6 +53,9 @@ void follow_start(LockedPartition& locked, base::Offset start) {
 
 Followed take_answer(LockedPartition& locked, const LeaderAnswer& answer) {
   Log& log = *locked.log;
+  if (answer.recopy) {
+    return ask_for_truncation(locked, answer, CopiesAgain{answer.log_start, *answer.recopy});
+  }
   // A full disk still truncates: a former leader's uncommitted records may be what fills it.
   if (is_full(locked.partition.directory()) && !answer.diverging) {
     follow_start(locked, answer.log_start);
@@ -108,6 +111,8 @@ FollowState PartitionFollower::follow_state() {
   state.log_start = waits ? locked.log->durable_start() : start;
   state.start_is_pending = state.log_start < start;
   state.high_watermark = locked.state.high_watermark();
+  const CompactionMarks& marks = locked.log->compaction().marks;
+  state.terms = {marks.removed_end, marks.generation, marks.stamp};
   // What was cut off below the start is held as well as anything.
   state.fetch_offset = std::max(locked.own_end(), start);
   if (state.fetch_offset > start) {

@@ -71,6 +71,15 @@ ErrorCode check_reader(const LockedPartition& locked, const ReadRequest& request
   return is_served ? ErrorCode::kNone : ErrorCode::kNotLeaderOrFollower;
 }
 
+void check_copy(const LockedPartition& locked, const ReadRequest& request, ReadAnswer& answer) {
+  const CompactionState& own = locked.log->compaction();
+  answer.recopy = demand_recopy(
+      locked.state,
+      {locked.config->compacts, own.marks.removed_end, own.marks.generation, own.removal_count},
+      {request.follower->id, request.from, request.last_fetched_epoch, *request.follower->terms});
+  if (answer.recopy) answer.error = ErrorCode::kOffsetOutOfRange;
+}
+
 ErrorCode note_progress(LockedPartition& locked, const ReadRequest& request) {
   const auto taken = locked.state.leadership()->on_fetch({.id = request.follower->id,
                                                           .epoch = request.follower->epoch,
@@ -151,6 +160,7 @@ ReadAnswer Partition::read(const ReadRequest& request) {
   const auto goes_on = [&] {
     return answer.error == ErrorCode::kNone && !answer.diverging && !answer.cold;
   };
+  if (goes_on() && request.follower && request.follower->terms) check_copy(locked, request, answer);
   if (goes_on() && request.follower && config_->compacts && request.last_fetched_epoch &&
       request.last_fetched_epoch < state_.role().protected_from &&
       (is_mirror() || request.from < state_.high_watermark())) {

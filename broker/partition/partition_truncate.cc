@@ -7,6 +7,7 @@
 #include "broker/log/segments/log_base.h"
 #include "broker/partition/locked_partition.h"
 #include "common/base/diag.h"
+#include "common/base/mutant.h"
 
 namespace broker {
 
@@ -15,6 +16,8 @@ namespace {
 std::string to_text(base::Offset offset) { return std::to_string(offset.value()); }
 
 struct LogTruncator {
+  io::IoResult<void> run(const TruncationRequest& request, const Truncation& cut) const;
+  io::IoResult<void> copy_again(const CopyTerms& terms, const Truncation& cut) const;
   io::IoResult<void> carry_out(const Truncation& cut) const;
   io::IoResult<void> start_at(const LogBase& from) const;
 
@@ -23,7 +26,43 @@ struct LogTruncator {
   const ReplicaServices& services;
   PartitionName name;
   base::Offset high_watermark;
+  bool leads_compacted_mirror = false;
 };
+
+io::IoResult<void> LogTruncator::run(const TruncationRequest& request,
+                                     const Truncation& cut) const {
+  if (const auto* skip = std::get_if<SkipsRemote>(&request.reason))
+    return start_at(*skip->log_base);
+  if (const auto* again = std::get_if<CopiesAgain>(&request.reason))
+    return copy_again(again->terms, cut);
+  // The next copy may lack tombstones for records that the followers have from this one.
+  if (leads_compacted_mirror && cut.empties && log.size_bytes() > 0) {
+    log.finish_swap();
+    CompactionMarks marks = log.compaction().marks;
+    marks.generation = next_generation(marks.generation, request.leader_epoch);
+    if (auto stored = log.store_compaction_marks(marks); !stored) return stored;
+  }
+  return carry_out(cut);
+}
+
+// The terms are stored last, because they hold only for a log that was empty.
+io::IoResult<void> LogTruncator::copy_again(const CopyTerms& terms, const Truncation& cut) const {
+  if (log.size_bytes() > 0) {
+    services.diag->warn(
+        "replica",
+        terms.generation == log.compaction().marks.generation
+            ? "the replica is copied again, because it may have missed tombstones or transaction "
+              "markers that the leader has removed"
+            : "the replica is copied again, because it is compacted and older than an unclean "
+              "election or a resync",
+        {{"partition", name.to_string()}, {"bytes", std::to_string(log.size_bytes())}});
+  }
+  if (auto emptied = carry_out(cut); !emptied) return emptied;
+  return log.store_compaction_marks(
+      {.removed_end = MUTANT("copy-forgets-removals") ? base::Offset(0) : terms.removed_end,
+       .generation = terms.generation,
+       .stamp = terms.stamp});
+}
 
 // Recovery must not look for what will be gone: its point falls first.
 io::IoResult<void> LogTruncator::carry_out(const Truncation& cut) const {
@@ -108,7 +147,8 @@ Followed Partition::run_truncation(const TruncationRequest& request) {
     if (!planned) return failure(name().to_string() + ": " + planned.error());
     cut = *planned;
     bounds_before_cut_ = locked.bounds();
-    truncator.emplace(LogTruncator{*log_, *directory_, services_, name(), state_.high_watermark()});
+    truncator.emplace(LogTruncator{*log_, *directory_, services_, name(), state_.high_watermark(),
+                                   config_->compacts && state_.as<ReplicaState::LeadingMirror>()});
     if (state_.leadership()) {
       waiters_.take(locked.later.woken, wire::ErrorCode::kNotLeaderOrFollower,
                     [](const Waiter& waiter) { return waiter.wanted != Wanted::kDurable; });
@@ -116,8 +156,7 @@ Followed Partition::run_truncation(const TruncationRequest& request) {
     state_.begin_truncation();
     ++works_under_way_;
   }
-  const auto* skip = std::get_if<SkipsRemote>(&request.reason);
-  const auto result = skip ? truncator->start_at(*skip->log_base) : truncator->carry_out(cut);
+  const auto result = truncator->run(request, cut);
   LockedPartition locked(*this);
   work_ended_locked();
   // A fetch below the other log's start would be out of range, and would undo this truncation.

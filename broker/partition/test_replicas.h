@@ -271,7 +271,8 @@ class Replicas {
                                                                 .epoch = follower.epoch,
                                                                 .now = world.now(),
                                                                 .log_start = state.log_start,
-                                                                .is_progress = true}});
+                                                                .is_progress = true,
+                                                                .terms = state.terms}});
     const base::Bytes records = bytes_of(answer);
     LeaderAnswer taken{.leader_epoch = state.leader_epoch,
                        .fetch_offset = state.fetch_offset,
@@ -280,6 +281,7 @@ class Replicas {
                        .log_start = answer.log_start};
     taken.out_of_range = answer.error == wire::ErrorCode::kOffsetOutOfRange;
     taken.copied = answer.copied;
+    taken.recopy = answer.recopy;
     taken.moved_to_tier = answer.error == wire::ErrorCode::kOffsetMovedToTieredStorage;
     if (answer.error != wire::ErrorCode::kNone && !taken.out_of_range && !taken.moved_to_tier) {
       return false;

@@ -75,6 +75,7 @@ TEST(ReplicaState, EveryEventInEveryState) {
       {"OTALTTC", "starting over", truncation_event(StartsOver{}, 5)},
       {"OTALTTC", "a diverging epoch", truncation_event(EpochDiverges{}, 5)},
       {"OTALTTC", "another batch", truncation_event(BatchDiffers{}, 5)},
+      {"OTALTTC", "copying again", truncation_event(CopiesAgain{}, 5)},
       {"OTTTTTC", "skipping remote records", truncation_event(SkipsRemote{}, 5)},
       {"OFALMTC", "a stale truncation", truncation_event(SkipsRemote{}, 4)},
       {"OFALMFC", "the end of a truncation",

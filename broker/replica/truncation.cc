@@ -16,6 +16,8 @@ struct TruncationPlanner {
     return Truncation{reason.start, true};
   }
 
+  Planned operator()(const CopiesAgain& reason) const { return (*this)(StartsOver{reason.start}); }
+
   Planned operator()(const BatchDiffers& reason) const {
     return Truncation{reason.at, reason.at < log.start};
   }

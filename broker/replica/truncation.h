@@ -9,6 +9,7 @@
 #include <string>
 #include <variant>
 
+#include "broker/replica/recopy.h"
 #include "broker/replica/role.h"
 
 namespace broker {
@@ -36,7 +37,13 @@ struct SkipsRemote {
   std::optional<base::LeaderEpoch> last_epoch;  // This is the epoch of the last remote record.
   std::shared_ptr<const LogBase> log_base;
 };
-using TruncationReason = std::variant<StartsOver, EpochDiverges, BatchDiffers, SkipsRemote>;
+// The leader's log continues this one, but compaction has made them differ (recopy.h).
+struct CopiesAgain {
+  base::Offset start{-1};
+  CopyTerms terms;
+};
+using TruncationReason =
+    std::variant<StartsOver, EpochDiverges, BatchDiffers, SkipsRemote, CopiesAgain>;
 
 struct TruncationRequest {
   // The request is stale once the replica has another leader epoch, or its log has another end.

@@ -239,6 +239,9 @@ void FetchLoop::take(Items::iterator at, const Data& data) {
   }
   if (data.error_code == ErrorCode::kOffsetOutOfRange && data.log_start_offset >= 0) {
     answer.out_of_range = true;
+    if (const auto& terms = data.moldau_recopy; terms.removed_end >= 0) {
+      answer.recopy = {base::Offset(terms.removed_end), terms.generation, terms.stamp};
+    }
     return take_good(at, answer);
   }
   if (data.error_code != ErrorCode::kNone) {
@@ -314,7 +317,8 @@ void FetchLoop::on_partition_event(std::uint64_t tag, ErrorCode error) {
 void FetchLoop::repair(Items::iterator at, const TruncationRequest& request) {
   at->second.state = Item::State::kRepairing;
   forget(at);
-  if (!std::holds_alternative<SkipsRemote>(request.reason)) {
+  if (!std::holds_alternative<SkipsRemote>(request.reason) &&
+      !std::holds_alternative<CopiesAgain>(request.reason)) {
     diag_.info("replicator", "truncating records that the leader does not have",
                {{"partition", at->second.follower->name()},
                 {"leader", std::to_string(options_.leader.value())}});

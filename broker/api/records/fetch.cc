@@ -240,6 +240,10 @@ void FetchOperation::read() {
     if (follower_) {
       request.follower->throttled_bytes_max = may_send - throttled_bytes_;
       request.follower->log_start = base::Offset(item.target->log_start);
+      if (item.target->generation >= 0) {
+        request.follower->terms = {.generation = item.target->generation,
+                                   .stamp = item.target->stamp};
+      }
     }
     const auto outcome = reader_.read(*item.partition, request, item.answer);
     if (outcome != tier::TieredReader::Outcome::kAnswered) note_missing_remote();

@@ -82,6 +82,9 @@ void FetchOperation::tell(Item& item, wire::FetchResponse& response,
   out.last_stable_offset = answer.last_stable.value();
   out.log_start_offset = answer.log_start.value();
   if (follower_ && answer.copied) out.moldau_copied_offset = answer.copied->value();
+  if (const auto& terms = answer.recopy) {
+    out.moldau_recopy = {terms->removed_end.value(), terms->generation, terms->stamp};
+  }
   if (with_hints_ && LeaderHints::wants(answer.error)) {
     LeaderHints(node_, listener_)
         .add(key.topic_id, key.topic.text(), key.partition, out.current_leader,

@@ -107,7 +107,6 @@ void Cleaner::survey(Survey& survey) {
   for (const auto& [name, offset] : offsets_.all()) {
     if (!survey.present.contains(name)) offsets_.erase(name);
   }
-  std::erase_if(known_, [&](const auto& known) { return !survey.present.contains(known.first); });
   std::ranges::sort(survey.candidates, [](const Candidate& a, const Candidate& b) {
     if (a.dirty.ratio != b.dirty.ratio) return a.dirty.ratio > b.dirty.ratio;
     return a.log->name() < b.log->name();
@@ -136,22 +135,17 @@ void Cleaner::survey_one(Survey& survey, const std::shared_ptr<CleanableLog>& lo
   const CompactLimits& limits = candidate.policy.limits;
   const base::Offset stable = log->stable_end();
   io::IoResult<CompactionView> view;
-  Known now;
+  std::optional<base::Offset> clean_end = offsets_.get(name);
   log->with_log([&](Log& seen) {
     view = seen.compaction_view(limits.min_lag_ms > 0);
-    now = {seen.topic_id(), seen.truncations()};
+    // A tombstone that is wrongly taken for compacted would go without its key's earlier records.
+    if (clean_end) clean_end = std::min(*clean_end, seen.compaction().marks.clean_end);
   });
   if (!view) {
     diag_.warn("cleaner", "a log cannot be examined for compaction",
                {{"partition", name.to_string()}, {"error", view.error().what}});
     return;
   }
-  const auto known = known_.find(name);
-  const bool same = known == known_.end() || (known->second.topic_id == now.topic_id &&
-                                              known->second.truncations == now.truncations);
-  // Another log by the same name, or one that was cut: what was compacted there says nothing.
-  if (!same) offsets_.erase(name);
-  known_[name] = now;
   if (view->segments.empty()) return;
   if (limits.max_lag_ms < std::numeric_limits<std::int64_t>::max()) {
     for (std::size_t i = 0; i < view->facts.size(); ++i) {
@@ -160,7 +154,7 @@ void Cleaner::survey_one(Survey& survey, const std::shared_ptr<CleanableLog>& lo
     }
   }
   candidate.dirty =
-      find_dirty(view->facts, view->start, offsets_.get(name), stable, clock_.wall_ms(), limits);
+      find_dirty(view->facts, view->start, clean_end, stable, clock_.wall_ms(), limits);
   survey.dirty_ratio_max = std::max(survey.dirty_ratio_max, candidate.dirty.ratio);
   survey.overdue_ms_max = std::max(survey.overdue_ms_max, candidate.dirty.overdue_ms);
   if (!candidate.dirty.wanted) return;

@@ -89,11 +89,6 @@ class Cleaner {
   };
   struct Survey;
   struct Round;
-  // What is remembered of a log between rounds.
-  struct Known {
-    std::optional<base::Uuid> topic_id;
-    std::uint64_t truncations = 0;
-  };
   struct Trouble {
     std::string why;
     std::uint64_t times = 0;
@@ -125,8 +120,7 @@ class Cleaner {
   const List list_;
   Options options_;
   OffsetCheckpoint offsets_;
-  bool loaded_ = false;                   // survey only
-  std::map<PartitionName, Known> known_;  // survey only
+  bool loaded_ = false;  // survey only
   bool looking_ = false;
   bool stopping_ = false;
   std::move_only_function<void()> on_stopped_;

@@ -173,6 +173,7 @@ void Cleaning::begin_copying() {
 
 io::IoResult<void> Cleaning::begin_group() {
   const SegmentGroup& group = groups_[group_];
+  filter_->set_removable_end(log_->removable_end());
   output_ = std::make_unique<Output>();
   std::vector<std::shared_ptr<Segment>> olds;
   for (std::size_t i = group.first; i < group.end; ++i) {
@@ -249,8 +250,12 @@ io::IoResult<void> Cleaning::end_group() {
   if (auto prepared = swap.prepare(disk_); !prepared) return prepared;
   // What replaces durable records must never be looked at again by a scan that expects them all.
   if (auto secured = options_.secure(output_->end); !secured) return secured;
+  swap.removed_end = filter_->take_removed_end();
+  if (group_ + 1 == groups_.size()) swap.clean_end = cleaned_end();
   bool begun = false;
-  log_->with_log([&](Log& log) { begun = log.begin_swap(output_->swap); });
+  log_->with_log([&](Log& log) {
+    begun = log.truncations() == view_.truncations && log.begin_swap(output_->swap);
+  });
   if (!begun) return io::io_failure(ECANCELED, "the log has changed");
   auto ran = swap.run(disk_);
   log_->with_log([](Log& log) { log.collect_swap(); });

@@ -41,6 +41,8 @@ class CleanableLog {
   virtual Policy policy() = 0;
   // The last stable offset: nothing from there on may be compacted.
   virtual base::Offset stable_end() = 0;
+  // Somebody who copies the log still needs the tombstones and markers from this offset on.
+  virtual base::Offset removable_end() { return stable_end(); }
   // Runs `use` under the partition's lock.
   virtual void with_log(const std::function<void(Log&)>& use) = 0;
 };

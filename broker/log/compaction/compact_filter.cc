@@ -174,10 +174,16 @@ bool CompactFilter::keeps_record(const BatchView& batch, const record::RecordVie
 }
 
 // Of the newest record of a key: whether it is no tombstone, or one whose time has not come.
-bool CompactFilter::keeps_value(const BatchView& batch, const record::RecordView& record) const {
-  if (record.value) return true;
+bool CompactFilter::keeps_value(const BatchView& batch, const record::RecordView& record) {
+  return record.value || !removes_expired(batch);
+}
+
+// Returns whether a tombstone or the marker of this batch goes, and notes that it does.
+bool CompactFilter::removes_expired(const BatchView& batch) {
   const auto horizon = batch.delete_horizon();
-  return !horizon || options_.now < *horizon;
+  if (!horizon || options_.now < *horizon || batch.next_offset() > removable_end_) return false;
+  removed_end_ = batch.next_offset();
+  return true;
 }
 
 // Of records_ from `first` on, what stays.
@@ -256,7 +262,7 @@ std::expected<base::BytesView, std::string> CompactFilter::filter(const BatchVie
   const auto horizon = batch.delete_horizon();
   // A marker outlives its transaction by delete.retention.ms, an aborted record does not.
   const bool discards =
-      ended && (!batch.is_control() || batch.count() == 0 || (horizon && *horizon <= options_.now));
+      ended && (!batch.is_control() || batch.count() == 0 || removes_expired(batch));
   if (!discards) {
     if (auto sifted = sift(batch); !sifted) return std::unexpected(sifted.error());
   }

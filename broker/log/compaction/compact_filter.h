@@ -126,6 +126,12 @@ class CompactFilter {
 
   CleanedTxns& txns() { return txns_; }
   const CompactStats& stats() const { return stats_; }
+  // Tombstones and markers of batches that reach beyond this offset stay, whatever their horizon.
+  void set_removable_end(base::Offset end) { removable_end_ = end; }
+  // Returns the end of the last batch that has lost a tombstone or a marker since the last call.
+  std::optional<base::Offset> take_removed_end() {
+    return std::exchange(removed_end_, std::nullopt);
+  }
   // What is to be written instead of the batch; empty: nothing. Views the batch or memory of the
   // filter, until the next call. `group_end`: where the group of segments ends. `growth_max`: a
   // batch that would grow by more stays as it is.
@@ -141,7 +147,8 @@ class CompactFilter {
   void keep_from(const record::BatchView& batch, std::size_t first);
   std::expected<void, std::string> sift(const record::BatchView& batch);
   std::expected<void, std::string> sift_noted(const record::BatchView& batch);
-  bool keeps_value(const record::BatchView& batch, const record::RecordView& record) const;
+  bool keeps_value(const record::BatchView& batch, const record::RecordView& record);
+  bool removes_expired(const record::BatchView& batch);
   void write_empty(const record::BatchView& batch);
   void write_kept(const record::BatchView& batch, std::optional<base::WallMs> new_horizon);
 
@@ -150,6 +157,8 @@ class CompactFilter {
   const LastOfProducers last_;
   OffsetSet newest_;  // offsets that are the newest of their keys, as far as there was room
   CleanedTxns txns_;
+  base::Offset removable_end_{INT64_MAX};
+  std::optional<base::Offset> removed_end_;
   CompactStats stats_;
   OpenBatch open_;
   std::vector<record::RecordView> records_;  // of the batch at hand, that stay

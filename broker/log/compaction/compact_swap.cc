@@ -2,6 +2,8 @@
 
 #include <cerrno>
 
+#include "common/base/mutant.h"
+
 namespace broker {
 namespace {
 
@@ -91,8 +93,18 @@ io::IoResult<void> SegmentSwap::prepare(io::Disk& disk) {
   return disk.sync_directory(directory_);
 }
 
+io::IoResult<void> SegmentSwap::raise_mark(io::Disk& disk, base::Offset CompactionMarks::* mark,
+                                           std::optional<base::Offset> to) {
+  if (to <= marks.*mark) return {};
+  marks.*mark = *to;
+  if (MUTANT("compaction-marks-stay-in-memory")) return {};
+  return write_compaction_marks(disk, directory_, marks);
+}
+
 // Up to the rename of the data nothing has happened to the log.
 io::IoResult<void> SegmentSwap::commit(io::Disk& disk) {
+  if (auto raised = raise_mark(disk, &CompactionMarks::removed_end, removed_end); !raised)
+    return raised;
   for (std::string_view suffix : kIndexes) {
     const std::string path = fresh_->path(suffix);
     if (auto renamed = rename_if_there(disk, path + ".cleaned", path + ".swap"); !renamed) {
@@ -130,9 +142,10 @@ io::IoResult<void> SegmentSwap::run(io::Disk& disk) {
     remove_outputs(disk);
     return committed;
   }
-  auto completed = complete(disk);
+  const auto completed = complete(disk);
+  auto raised = completed ? raise_mark(disk, &CompactionMarks::clean_end, clean_end) : completed;
   state_.store(completed ? State::kDone : State::kFailed, std::memory_order_release);
-  return completed;
+  return raised;
 }
 
 void SegmentSwap::remove_outputs(io::Disk& disk) {

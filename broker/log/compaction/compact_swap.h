@@ -15,9 +15,11 @@
 #include <atomic>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "broker/log/compaction/compaction_state.h"
 #include "broker/log/segments/segment.h"
 #include "common/base/bytes.h"
 #include "common/base/mutex.h"
@@ -58,7 +60,15 @@ class SegmentSwap {
   // Of each old segment, as read by prepare().
   const std::vector<std::vector<AbortedTxn>>& aborted_of_olds() const { return aborted_; }
 
+  // The caller sets these before Log::begin_swap(). The first is behind the last tombstone or
+  // marker that the swap removes, and the second is set in the last swap of a round.
+  std::optional<base::Offset> removed_end;
+  std::optional<base::Offset> clean_end;
+  CompactionMarks marks;  // These are the log's, and run() updates them as it writes their file.
+
  private:
+  io::IoResult<void> raise_mark(io::Disk& disk, base::Offset CompactionMarks::* mark,
+                                std::optional<base::Offset> to);
   void remove_outputs(io::Disk& disk);
   io::IoResult<void> write_index(io::Disk& disk, std::string_view suffix, base::BytesView content);
   io::IoResult<void> commit(io::Disk& disk);

@@ -53,6 +53,7 @@ bool Log::begin_swap(const std::shared_ptr<SegmentSwap>& swap) {
     olds[i]->aborted.set_persisted(0);
     for (const AbortedTxn& txn : swap->aborted_of_olds()[i]) olds[i]->add_aborted(txn);
   }
+  swap->marks = compaction_.marks;
   swap_ = swap;
   return true;
 }
@@ -72,6 +73,8 @@ void Log::collect_swap() {
   }
   const auto& olds = swap->olds();
   const auto first = std::ranges::find(segments_, olds.front());
+  compaction_.marks = swap->marks;
+  if (swap->removed_end) ++compaction_.removal_count;
   Segment& fresh = *swap->fresh();
   fresh.offsets.mark_persisted(fresh.offsets.count());
   fresh.times.mark_persisted(fresh.times.count());
@@ -80,6 +83,20 @@ void Log::collect_swap() {
   fresh.durable_size = fresh.checkpoint_size = fresh.size;
   *first = swap->fresh();
   segments_.erase(first + 1, first + static_cast<std::ptrdiff_t>(olds.size()));
+}
+
+io::IoResult<void> Log::store_compaction_marks(const CompactionMarks& marks) {
+  if (marks == compaction_.marks) return {};
+  auto wrote = services_.health.with_reserve(
+      [&] { return write_compaction_marks(services_.disk, directory_, marks); });
+  if (wrote) compaction_.marks = marks;
+  return wrote;
+}
+
+io::IoResult<void> Log::lower_clean_end(base::Offset end) {
+  CompactionMarks marks = compaction_.marks;
+  marks.clean_end = std::min(marks.clean_end, end);
+  return store_compaction_marks(marks);
 }
 
 // Before what it replaces is cut or closed.

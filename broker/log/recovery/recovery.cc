@@ -54,6 +54,7 @@ io::IoResult<RecoveryReport> Recovery::run() {
   log_.durable_start_ = log_.start_;
   if (log_.epochs_.truncate_end(log_.end_)) ++log_.epochs_version_;
   if (log_.epochs_.truncate_start(log_.start_)) ++log_.epochs_version_;
+  if (auto done = load_compaction_marks(*names); !done) return std::unexpected(done.error());
   if (auto done = make_durable(); !done) return std::unexpected(done.error());
   if (auto done = log_.rebuild_producers(trusted_, hints_.now); !done) {
     return std::unexpected(done.error());
@@ -74,6 +75,7 @@ io::IoResult<Recovery::Names> Recovery::list() const {
       continue;
     }
     if (name == kLocalStartFile) names.has_local_start = true;
+    if (name == kCompactionFile) names.has_compaction_marks = true;
     const auto offset = offset_of(name);
     if (!offset) continue;
     const std::string_view suffix = name.substr(kOffsetDigits);

@@ -29,9 +29,11 @@ class Recovery {
     std::vector<std::string> other_swaps;  // indexes beside those, or of a swap that never was
     std::vector<std::string> leftovers;
     bool has_local_start = false;
+    bool has_compaction_marks = false;
   };
   io::IoResult<Names> list() const;
   io::IoResult<void> load_local_start(const Names& names);
+  io::IoResult<void> load_compaction_marks(const Names& names);
   io::IoResult<void> finish_swaps(Names& names);
   io::IoResult<void> sweep(const Names& names);
   io::IoResult<void> convert_old_segments(Names& names);

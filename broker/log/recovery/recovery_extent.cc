@@ -12,6 +12,20 @@
 
 namespace broker {
 
+io::IoResult<void> Recovery::load_compaction_marks(const Names& names) {
+  if (!names.has_compaction_marks) return {};
+  const auto found = read_compaction_marks(log_.services_.disk, log_.directory_);
+  if (!found && found.error().code != EBADMSG) return std::unexpected(found.error());
+  if (found) {
+    log_.compaction_.marks = *found;
+    return log_.lower_clean_end(log_.end_);
+  }
+  log_.services_.diag.warn(
+      "log", "the broker assumes that compaction has removed tombstones up to the log's end",
+      {{"error", found.error().what}});
+  return log_.store_compaction_marks({.removed_end = log_.end_});
+}
+
 io::IoResult<void> Recovery::load_local_start(const Names& names) {
   if (!names.has_local_start || MUTANT("tier-forgets-the-local-start")) return {};
   auto found = read_local_start(log_.services_.disk, log_.directory_);

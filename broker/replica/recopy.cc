@@ -1,0 +1,68 @@
+#include "broker/replica/recopy.h"
+
+#include <algorithm>
+
+#include "broker/replica/replica_state.h"
+#include "common/base/mutant.h"
+
+namespace broker {
+namespace {
+
+// An unclean election begins this generation without a write to the leader's disk.
+std::int64_t generation_of(base::LeaderEpoch leader_epoch) {
+  return std::int64_t{leader_epoch.value()} << 20;
+}
+
+bool has_other_generation(const ReplicaState& state, std::int64_t generation,
+                          const FollowerCopy& follower) {
+  if (follower.terms.generation == generation || MUTANT("recopy-ignores-generations")) return false;
+  const base::LeaderEpoch unclean = state.role().protected_from.value_or(base::LeaderEpoch(0));
+  const bool may_lead = state.leadership()->may_lead(follower.id);
+  // Such a follower has been in step with a leader since that election.
+  const bool is_current = may_lead || follower.last_epoch >= unclean;
+  if (is_current && std::max(follower.terms.generation, generation_of(unclean)) == generation)
+    return false;
+  // A replica that may be elected gives up only records of a link's source.
+  return !may_lead || state.role().is_mirror || follower.last_epoch < state.role().promoted_epoch;
+}
+
+// A log that was elected uncleanly while it was being copied has a `removed_end` beyond its end, so
+// the records must also have been committed. Then no replica that may be elected is emptied.
+bool has_missed_removal(const Leadership& led, const CopyTerms& terms,
+                        const FollowerCopy& follower) {
+  if (follower.end >= terms.removed_end || MUTANT("recopy-ignores-removals")) return false;
+  if (follower.terms.stamp == terms.stamp) return false;
+  if (follower.terms.stamp != 0 && MUTANT("recopy-takes-any-stamp")) return false;
+  return follower.end < led.high_watermark() ||
+         (follower.end < led.epoch_start() && !led.may_lead(follower.id));
+}
+
+}  // namespace
+
+std::optional<CopyTerms> demand_recopy(const ReplicaState& state, const LeaderCompaction& log,
+                                       const FollowerCopy& follower) {
+  const base::LeaderEpoch unclean = state.role().protected_from.value_or(base::LeaderEpoch(0));
+  const CopyTerms terms{
+      .removed_end = log.removed_end,
+      .generation = std::max(log.generation, generation_of(unclean)),
+      .stamp = (std::int64_t{state.leader_epoch().value()} << 32) | (log.removal_count + 1)};
+  if (has_missed_removal(*state.leadership(), terms, follower) ||
+      (log.is_compacted && has_other_generation(state, terms.generation, follower))) {
+    return terms;
+  }
+  return std::nullopt;
+}
+
+base::Offset removable_end(const ReplicaState& state, base::Offset removed_end) {
+  const Leadership* led = state.leadership();
+  if (led == nullptr || MUTANT("cleaner-waits-for-no-follower")) return state.high_watermark();
+  const base::Offset end = led->slowest_advancing();
+  // Any removal would change the stamp that such a follower relies on.
+  return end < std::min(removed_end, led->high_watermark()) ? base::Offset(0) : end;
+}
+
+std::int64_t next_generation(std::int64_t generation, base::LeaderEpoch leader_epoch) {
+  return std::max(generation, generation_of(leader_epoch)) + 1;
+}
+
+}  // namespace broker

@@ -1,0 +1,63 @@
+// Decides when a follower of a compacted partition must empty its log and copy it again. Appending
+// the rest of the leader's log would give it another committed state than the leader's in two
+// cases:
+//
+//   leader     . . . . . . . . . . . . . . . . . . . . removed_end ─────▶
+//   follower   a=1 ── open transaction ──▶ end     ▲
+//                                                  └ The tombstone of `a` and the marker were here.
+//
+// 1. The leader has removed a tombstone or a transaction marker beyond the follower's end. That is
+//    harmless only if the follower has copied its whole log from this leader since the last
+//    removal, because the records that they concerned had gone before them. The stamp proves that.
+// 2. The partition has given up records in an unclean election or a resync. The follower may have
+//    dropped older records in their favour. The generation shows that.
+//
+// Everything here is pure. See docs/decisions/0041-coordinated-compaction.md.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+#include "common/base/ids.h"
+
+namespace broker {
+
+class ReplicaState;
+
+// A follower gets these from its leader, stores them with its emptied log, and shows the last two
+// in each fetch.
+struct CopyTerms {
+  // No tombstone or marker at or above this offset was removed, here or before the log was copied.
+  base::Offset removed_end{0};
+  std::int64_t generation = 0;
+  std::int64_t stamp = 0;
+  friend bool operator==(const CopyTerms&, const CopyTerms&) = default;
+};
+
+struct LeaderCompaction {
+  bool is_compacted = false;
+  base::Offset removed_end{0};
+  std::int64_t generation = 0;
+  std::uint32_t removal_count = 0;
+};
+
+struct FollowerCopy {
+  base::BrokerId id;
+  base::Offset end;
+  std::optional<base::LeaderEpoch> last_epoch;
+  CopyTerms terms;
+};
+
+// Returns the terms on which the follower must copy the log again, or nothing if it may go on. The
+// replica leads, and has found no diverging epoch.
+std::optional<CopyTerms> demand_recopy(const ReplicaState& state, const LeaderCompaction& log,
+                                       const FollowerCopy& follower);
+
+// Returns the offset from which a replica keeps tombstones and markers, so that followers that are
+// catching up need not begin again.
+base::Offset removable_end(const ReplicaState& state, base::Offset removed_end);
+
+// Returns the generation for the leader of a mirror that empties its log.
+std::int64_t next_generation(std::int64_t generation, base::LeaderEpoch leader_epoch);
+
+}  // namespace broker
