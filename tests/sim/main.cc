@@ -57,6 +57,7 @@ const std::map<std::string, std::function<void(sim::World&)>> kWorkloads = {
     {"damaged-headers", sim::run_damaged_headers},
     {"restores", sim::run_restores},
     {"deletions", sim::run_deletions},
+    {"absences", sim::run_absences},
     {"sick-controllers", sim::run_sick_controllers},
     {"lookups", sim::run_lookups},
     {"quiet", sim::run_quiet},

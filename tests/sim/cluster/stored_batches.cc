@@ -2,7 +2,9 @@
 
 #include <algorithm>
 
+#include "common/base/check.h"
 #include "common/record/batch_view.h"
+#include "common/record/record_view.h"
 
 namespace sim {
 
@@ -46,6 +48,47 @@ bool is_intact(SimDisk& disk, const std::string& partition) {
     if (reader.error()) return false;
   }
   return true;
+}
+
+std::string batches_from(broker::Log& log, base::Offset from) {
+  std::string all;
+  from = std::max(from, log.start_offset());
+  while (from < log.end_offset()) {
+    const auto slice = log.read(
+        {.from = from, .upper_bound = log.end_offset(), .bytes_max = 1 << 24, .may_block = true});
+    if (!slice || slice->bytes.length == 0) break;
+    base::Bytes part(slice->bytes.length);
+    CHECK(slice->bytes.file->read_at(part, slice->bytes.position).has_value());
+    record::BatchReader reader(part);
+    while (const auto batch = reader.next()) from = batch->next_offset();
+    CHECK(!reader.error());
+    all += base::as_text(part);
+  }
+  return all;
+}
+
+KeyValues committed_values(broker::Partition& replica, base::Offset end) {
+  return replica.with_log([&](broker::Log& log) {
+    end = log.producers().last_stable_offset(end);
+    const auto aborted = log.aborted_transactions(log.start_offset(), log.end_offset()).value();
+    const std::string bytes = batches_from(log, base::Offset(0));
+    KeyValues values;
+    record::BatchReader batches(base::as_bytes(bytes));
+    for (auto batch = batches.next(); batch && batch->base_offset() < end; batch = batches.next()) {
+      const auto covers = [&](const broker::AbortedTxn& txn) {
+        return txn.producer_id == batch->producer_id() &&
+               txn.first_offset <= batch->last_offset() && batch->base_offset() <= txn.last_offset;
+      };
+      if (batch->is_control() || std::ranges::any_of(aborted, covers)) continue;
+      record::RecordReader records(batch->records(), batch->count());
+      for (record::RecordView record; records.next(record);) {
+        const std::string key(base::as_text(record.key.value()));
+        values.erase(key);
+        if (record.value) values.emplace(key, base::as_text(*record.value));
+      }
+    }
+    return values;
+  });
 }
 
 }  // namespace sim

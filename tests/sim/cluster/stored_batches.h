@@ -1,11 +1,13 @@
-// Finds the batches of a replica on a simulated disk, for workloads that damage them.
+// Finds the batches of a replica on a simulated disk, for workloads that damage or compare them.
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "broker/partition/partition.h"
 #include "common/base/ids.h"
 #include "tests/sim/disk/sim_disk.h"
 
@@ -23,5 +25,13 @@ bool flip_in_batch(SimDisk& disk, const std::string& partition, base::Offset off
 
 // Returns whether every batch of the partition's replica has the right checksum.
 bool is_intact(SimDisk& disk, const std::string& partition);
+
+// Returns whole batches, from the one that has the offset `from` to the end of the log.
+std::string batches_from(broker::Log& log, base::Offset from);
+
+// Returns the value of each key for a consumer that reads the replica up to `end` with
+// read_committed. The batches must not be compressed.
+using KeyValues = std::map<std::string, std::string>;
+KeyValues committed_values(broker::Partition& replica, base::Offset end);
 
 }  // namespace sim

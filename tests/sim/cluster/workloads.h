@@ -53,6 +53,10 @@ void run_restores(World& world);
 // moved or deleted while their broker is down. Nothing of it comes back.
 void run_deletions(World& world);
 
+// Replicas of compacted topics are away for longer than every retention and expiry, or are copied
+// slowly. All replicas end up with the same committed state.
+void run_absences(World& world);
+
 // One of three controllers at a time has a disk that fails, is full or hangs, or slow links, while
 // a broker dies: the other two go on, brokers find them, and the sick one comes back.
 void run_sick_controllers(World& world);

@@ -178,14 +178,6 @@ bool LinkAdmin::starts_later_than_source(const std::string& partition) {
   return watch_.view(target_, topic, index).start > watch_.view(source_, topic, index).start;
 }
 
-// The source's leader may have missed a tombstone itself, which verification rightly names.
-bool LinkAdmin::names_undeleted_record(const std::string& partition, const std::string& message) {
-  if (!may_miss_tombstones_ || partition != std::string(kKeyed) + "-0") return false;
-  return std::ranges::any_of(watch_.undeleted_offsets(source_), [&](std::int64_t offset) {
-    return message.contains("offset " + std::to_string(offset) + " exists only at the source");
-  });
-}
-
 std::string LinkAdmin::verify() {
   proto::VerifyLinkRequest request;
   request.set_link(link_.name);
@@ -196,7 +188,6 @@ std::string LinkAdmin::verify() {
     if (reply->error().code() != 0) return "error: " + reply->error().message();
     for (const auto& each : reply->differences()) {
       if (each.kind() == "offsets" && starts_later_than_source(each.name())) continue;
-      if (each.kind() == "batch" && names_undeleted_record(each.name(), each.message())) continue;
       target_.cluster.facts.wrong("a good mirror differs in the " + each.kind() + " " +
                                   each.name() + ": " + each.message());
     }

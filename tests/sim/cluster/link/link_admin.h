@@ -53,7 +53,6 @@ class LinkAdmin {
   void check_cause(const meta::Topic& topic, const proto::MirrorPartitionStatus& status);
   void check_no_mirror_vanished();
   bool starts_later_than_source(const std::string& partition);
-  bool names_undeleted_record(const std::string& partition, const std::string& message);
 
   Site& source_;
   Site& target_;

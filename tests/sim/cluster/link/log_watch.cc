@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "tests/sim/cluster/stored_batches.h"
+
 namespace sim {
 namespace {
 
@@ -12,24 +14,6 @@ bool are_same_bounds(const Bounds& a, const Bounds& b) {
   return a.end == b.end && a.visible == b.visible && a.start == b.start &&
          a.last_stable == b.last_stable && a.leader_epoch == b.leader_epoch &&
          a.is_leader == b.is_leader;
-}
-
-// Returns whole batches, from the one that has the offset `from` to the end of the log.
-std::string batches_from(broker::Log& log, base::Offset from) {
-  std::string all;
-  from = std::max(from, log.start_offset());
-  while (from < log.end_offset()) {
-    const auto slice = log.read(
-        {.from = from, .upper_bound = log.end_offset(), .bytes_max = 1 << 24, .may_block = true});
-    if (!slice || slice->bytes.length == 0) break;
-    base::Bytes part(slice->bytes.length);
-    CHECK(slice->bytes.file->read_at(part, slice->bytes.position).has_value());
-    record::BatchReader reader(part);
-    while (const auto batch = reader.next()) from = batch->next_offset();
-    CHECK(!reader.error());
-    all += base::as_text(part);
-  }
-  return all;
 }
 
 // Returns the last batch of the history that is from before the promotion, or null.
@@ -305,6 +289,7 @@ void LogWatch::note_gaps(PartitionLineage& lineage) {
 }
 
 void LogWatch::check_stored(Site& site, const std::string& topic) {
+  std::optional<KeyValues> first_values;
   for (const Watched& watched : brokers_) {
     if (watched.site != &site) continue;
     for (const auto& [partition, replica] : watched.open) {
@@ -325,34 +310,12 @@ void LogWatch::check_stored(Site& site, const std::string& topic) {
       if (next < replica->bounds.end.value() && !replica->is_compacted) {
         wrong(*replica, "cannot be read beyond " + std::to_string(next));
       }
+      if (!replica->is_compacted) continue;
+      const auto values = committed_values(*partition, base::Offset(replica->view->last_stable));
+      if (!first_values) first_values = values;
+      if (values != first_values) wrong(*replica, "has other keys or values than another replica");
     }
   }
-}
-
-std::vector<std::int64_t> LogWatch::undeleted_offsets(Site& site) {
-  BrokerMachine* leader = site.leader_of(kKeyed, 0);
-  if (leader == nullptr || !leader->serving()) return {};
-  const auto partition = leader->broker()->node().partitions->find(kKeyed, 0);
-  if (!partition) return {};
-  const std::string bytes =
-      partition->with_log([](broker::Log& log) { return batches_from(log, base::Offset(0)); });
-  std::map<std::string, std::int64_t> last_stored;  // by key
-  record::BatchReader reader(base::as_bytes(bytes));
-  while (const auto stored = reader.next()) {
-    for (const KnownRecord& each : known_records_of(*stored)) last_stored[each.key] = each.offset;
-  }
-  std::map<std::string, KnownRecord> last_written;  // by key
-  for (const KnownRecord& each : committed_records(view(site, kKeyed, 0).last)) {
-    last_written[each.key] = each;
-  }
-  std::vector<std::int64_t> offsets;
-  for (const auto& [key, last] : last_written) {
-    const auto stored = last_stored.find(key);
-    if (!last.value && stored != last_stored.end() && stored->second < last.offset) {
-      offsets.push_back(stored->second);
-    }
-  }
-  return offsets;
 }
 
 }  // namespace sim

@@ -66,10 +66,6 @@ class LogWatch {
   void expect_resync(const Site& site, const std::string& topic);
   // Reads all replicas of the topic again, which must have the history that their leader has.
   void check_stored(Site& site, const std::string& topic);
-  // Returns the offsets of the records that the leader of the compacted topic stores as the last of
-  // their keys, although its history ends with a tombstone for them. A follower misses a tombstone
-  // if it is behind for longer than delete.retention.ms, and may be elected afterwards.
-  std::vector<std::int64_t> undeleted_offsets(Site& site);
 
  private:
   using PartitionId = std::pair<base::Uuid, std::int32_t>;

@@ -10,18 +10,7 @@
 #include <vector>
 
 #include "broker/replication/batch_restore.h"
-#include "common/record/builder.h"
-#include "common/wire/msg/add_partitions_to_txn_request.h"
-#include "common/wire/msg/add_partitions_to_txn_response.h"
-#include "common/wire/msg/end_txn_request.h"
-#include "common/wire/msg/end_txn_response.h"
-#include "common/wire/msg/find_coordinator_request.h"
-#include "common/wire/msg/find_coordinator_response.h"
-#include "common/wire/msg/init_producer_id_request.h"
-#include "common/wire/msg/init_producer_id_response.h"
-#include "common/wire/msg/produce_request.h"
-#include "common/wire/msg/produce_response.h"
-#include "tests/sim/cluster/clients/insistent_admin.h"
+#include "tests/sim/cluster/clients/step_producer.h"
 #include "tests/sim/cluster/cluster.h"
 #include "tests/sim/cluster/stored_batches.h"
 #include "tests/sim/cluster/workloads.h"
@@ -36,7 +25,6 @@ class DamagedHeadersRun {
   explicit DamagedHeadersRun(World& world)
       : world_(world),
         random_(world.random("damaged headers")),
-        clock_(world),
         cluster_(world, {.controllers = 1, .brokers = 3}),
         admin_(cluster_, [this] { return cluster_.brokers[next_asked_++ % 3]->host(); }) {}
 
@@ -63,19 +51,13 @@ class DamagedHeadersRun {
       }
       if (life == 0) wiped.crash(true);
     }
-    if (!write(nullptr)) cluster_.facts.no_progress("a damaged batch stops writes");
+    if (!plain_.write()) cluster_.facts.no_progress("a damaged batch stops writes");
   }
 
  private:
   enum class Damage : std::uint8_t { kMagic, kLength, kOutcome, kMarkerId, kDataId, kHeader };
   static constexpr std::uint64_t kDamageCount = 6;
 
-  struct TxnWriter {
-    std::string name;
-    std::int64_t id = -1;
-    std::int16_t epoch = -1;
-    std::int32_t sequence = 0;
-  };
   struct Contents {
     base::Offset end;
     base::Offset last_stable;
@@ -87,83 +69,17 @@ class DamagedHeadersRun {
 
   // Writes two transactions that overlap and one that does not, with plain batches between them.
   bool write_history() {
-    TxnWriter one{.name = "one"};
-    TxnWriter two{.name = "two"};
+    StepProducer one(world_, admin_, kDamagedTopic, "one");
+    StepProducer two(world_, admin_, kDamagedTopic, "two");
     const bool commits = random_.chance(1, 2);
     const bool wrote =
         admin_.create({.name = kDamagedTopic,
                        .configs = {{"segment.ms", "9000"}, {"min.insync.replicas", "3"}}}) &&
-        init(one) && init(two) && write(nullptr) && add(one) && add(two) && write(&one) &&
-        write(&two) && write(&one) && end(one, commits) && end(two, !commits) && write(nullptr) &&
-        write(nullptr) && add(one) && write(&one) && end(one, random_.chance(1, 2));
+        one.init() && two.init() && plain_.write() && one.begin() && two.begin() && one.write() &&
+        two.write() && one.write() && one.end(commits) && two.end(!commits) && plain_.write() &&
+        plain_.write() && one.begin() && one.write() && one.end(random_.chance(1, 2));
     if (random_.chance(1, 2)) world_.run_for(std::chrono::seconds(10));  // The segment rolls.
-    return wrote && write(nullptr);
-  }
-
-  template <class Response>
-  bool succeed(const auto& request, std::int16_t version, auto error_of) {
-    return admin_.insist<Response>(request, version, [error_of](const Response& response) {
-      return error_of(response) == wire::ErrorCode::kNone;
-    });
-  }
-
-  bool init(TxnWriter& writer) {
-    const wire::FindCoordinatorRequest find{.key_type = 1, .coordinator_keys = {writer.name}};
-    const wire::InitProducerIdRequest request{.transactional_id = writer.name,
-                                              .transaction_timeout_ms = 900'000};
-    return succeed<wire::FindCoordinatorResponse>(
-               find, 4, [](const auto& it) { return it.coordinators.at(0).error_code; }) &&
-           succeed<wire::InitProducerIdResponse>(request, 4, [&writer](const auto& it) {
-             writer.id = it.producer_id;
-             writer.epoch = it.producer_epoch;
-             return it.error_code;
-           });
-  }
-
-  bool add(const TxnWriter& writer) {
-    wire::AddPartitionsToTxnRequest request;
-    request.v3_and_below_transactional_id = writer.name;
-    request.v3_and_below_producer_id = writer.id;
-    request.v3_and_below_producer_epoch = writer.epoch;
-    request.v3_and_below_topics.push_back({.name = kDamagedTopic, .partitions = {0}});
-    return succeed<wire::AddPartitionsToTxnResponse>(request, 3, [](const auto& it) {
-      return it.results_by_topic_v3_and_below.at(0).results_by_partition.at(0).partition_error_code;
-    });
-  }
-
-  bool end(const TxnWriter& writer, bool commits) {
-    const wire::EndTxnRequest request{.transactional_id = writer.name,
-                                      .producer_id = writer.id,
-                                      .producer_epoch = writer.epoch,
-                                      .committed = commits};
-    const bool ended =
-        succeed<wire::EndTxnResponse>(request, 3, [](const auto& it) { return it.error_code; });
-    world_.run_for(std::chrono::milliseconds(500));  // The marker follows the response.
-    return ended;
-  }
-
-  // Without a writer, the batch belongs to no transaction.
-  bool write(TxnWriter* writer) {
-    record::BatchOptions options;
-    wire::ProduceRequest request;
-    if (writer != nullptr) {
-      options.transactional = true;
-      options.producer_id = base::ProducerId(writer->id);
-      options.producer_epoch = base::ProducerEpoch(writer->epoch);
-      options.base_sequence = writer->sequence++;
-      request.transactional_id = writer->name;
-    }
-    record::BatchBuilder builder(options);
-    builder.add(clock_.wall_ms(), std::nullopt, base::as_bytes(std::string(40, 'v')));
-    const base::Bytes bytes = builder.build();
-    request.acks = -1;
-    request.timeout_ms = 1000;
-    auto& data = request.topic_data.emplace_back();
-    data.name = kDamagedTopic;
-    data.partition_data.push_back({.index = 0, .records = wire::Records::of(bytes)});
-    return succeed<wire::ProduceResponse>(request, 9, [](const auto& it) {
-      return it.responses.at(0).partition_responses.at(0).error_code;
-    });
+    return wrote && plain_.write();
   }
 
   static std::vector<std::string> segments(const BrokerMachine& broker) {
@@ -246,10 +162,10 @@ class DamagedHeadersRun {
 
   World& world_;
   base::Random random_;
-  SimClock clock_;
   Cluster cluster_;
   std::size_t next_asked_ = 0;
   InsistentAdmin admin_;
+  StepProducer plain_{world_, admin_, kDamagedTopic};
 };
 
 }  // namespace

@@ -85,7 +85,7 @@ class RegistryRun {
       broker->given = {{"min.insync.replicas", {"2"}},
                        {"log.roll.ms", {"1000"}},
                        {"log.cleaner.backoff.ms", {"500"}},
-                       {"log.cleaner.delete.retention.ms", {has_broker_faults_ ? "600000" : "100"}},
+                       {"log.cleaner.delete.retention.ms", {"100"}},
                        {"log.cleaner.min.cleanable.ratio", {"0.01"}}};
     }
   }
@@ -298,8 +298,6 @@ class RegistryRun {
 
   World& world_;
   base::Random random_;
-  // A replica that is away for longer than delete.retention.ms misses tombstones, as in Kafka. So
-  // tombstones expire quickly only in seeds whose brokers stay well.
   const bool has_broker_faults_ = random_.chance(2, 3);
   Cluster cluster_;
   std::array<std::unique_ptr<GatewayProcess>, 2> gateways_;
