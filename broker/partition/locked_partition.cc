@@ -142,7 +142,8 @@ std::expected<Accepted, std::string> LockedPartition::accept(const LeaderAnswer&
   const auto epoch_at = [this](base::Offset at) {
     return at < log->start_offset() ? std::nullopt : log->epochs().epoch_at(at);
   };
-  return accept_batches(answer.records, {.end = log->end_offset(),
+  return accept_batches(answer.records, {.start = log->start_offset(),
+                                         .end = log->end_offset(),
                                          .leader_epoch = epoch_max,
                                          .epoch_at = epoch_at,
                                          .damaged_at = answer.damaged_at});

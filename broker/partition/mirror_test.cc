@@ -136,6 +136,29 @@ TEST_F(MirrorReplicas, AllDropWhatTheSourceLostInAResync) {
   EXPECT_EQ(replicas.at(3).content(), (Content{{0, "a"}, {1, "new"}}));
 }
 
+// Goal: batches without a leader epoch are mirrored and replicated, before and between others.
+TEST_F(MirrorReplicas, CopiesBatchesWithoutAnEpoch) {
+  std::int64_t offset = 0;
+  for (const int epoch : {-1, -1, 3, -1, 4}) {
+    EXPECT_EQ(copy(batch(offset++, epoch, {"v"})).kind, Followed::Kind::kAppended);
+    replicate();
+    EXPECT_EQ(std::ssize(replicas.at(3).content()), offset);
+  }
+  EXPECT_EQ(copy(batch(offset, -2, {"v"})).kind, Followed::Kind::kInvalid);
+  EXPECT_EQ(leader().bounds().visible, Offset(offset));
+}
+
+// Goal: a follower whose batches have no epoch drops those that its leader never had.
+TEST_F(MirrorReplicas, TruncatesBatchesWithoutAnEpoch) {
+  copy(batch(0, -1, {"both"}));
+  replicate();
+  copy(batch(1, -1, {"uncommitted"}));
+  promote(2);
+  for (const char* value : {"b", "c"}) replicas.append(replicas.at(2), value);
+  replicate();
+  EXPECT_EQ(replicas.at(1).content(), (Content{{0, "both"}, {1, "b"}, {2, "c"}}));
+}
+
 // The lost record may have replaced the first one, so every replica copies the partition again.
 TEST_F(MirrorReplicas, CompactedLogStartsOverIfTheCleanerMayHaveSeenLostRecords) {
   replicas.config->compacts = true;

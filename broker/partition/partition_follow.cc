@@ -116,7 +116,8 @@ FollowState PartitionFollower::follow_state() {
   // What was cut off below the start is held as well as anything.
   state.fetch_offset = std::max(locked.own_end(), start);
   if (state.fetch_offset > start) {
-    state.last_fetched_epoch = locked.log->epochs().epoch_at(state.fetch_offset - 1);
+    state.last_fetched_epoch =
+        locked.log->epochs().epoch_at(state.fetch_offset - 1).value_or(kBeforeAllEpochs);
   }
   const auto other_start = locked.state.copying().other_start;
   if (other_start > state.end) state.fetch_offset = state.end = *other_start;

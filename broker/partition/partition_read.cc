@@ -53,7 +53,8 @@ ErrorCode check_reader(const LockedPartition& locked, const ReadRequest& request
     const auto end = locked.end_of_epoch(*request.last_fetched_epoch);
     if (!end) return leads ? ErrorCode::kOffsetOutOfRange : ErrorCode::kNotLeaderOrFollower;
     if (end->leader_epoch < *request.last_fetched_epoch || end->start < request.from) {
-      answer.diverging = *end;
+      // A negative epoch in the response would say that nothing diverges.
+      answer.diverging = EpochStart{std::max(end->leader_epoch, base::LeaderEpoch(0)), end->start};
       return ErrorCode::kNone;
     }
   }
@@ -161,7 +162,8 @@ ReadAnswer Partition::read(const ReadRequest& request) {
     return answer.error == ErrorCode::kNone && !answer.diverging && !answer.cold;
   };
   if (goes_on() && request.follower && request.follower->terms) check_copy(locked, request, answer);
-  if (goes_on() && request.follower && config_->compacts && request.last_fetched_epoch &&
+  if (goes_on() && request.follower && config_->compacts &&
+      request.last_fetched_epoch > kWithoutEpoch &&
       request.last_fetched_epoch < state_.role().protected_from &&
       (is_mirror() || request.from < state_.high_watermark())) {
     check_end_of_epoch(*log_, request, answer);

@@ -19,14 +19,13 @@ base::Offset cut_of(const EpochEnd& leader, const std::optional<EpochEnd>& ours,
 namespace {
 
 // Why a batch that does not stand below the end may not be appended; empty when it may.
-std::string refusal(const record::BatchView& batch, base::Offset end,
-                    const std::optional<base::LeaderEpoch>& last_epoch,
+std::string refusal(const record::BatchView& batch, base::Offset end, base::LeaderEpoch last_epoch,
                     const std::optional<base::Offset>& damaged_at) {
   const std::string where = " at offset " + std::to_string(batch.base_offset().value());
   if (batch.base_offset() < end) {
     return "a batch" + where + " starts below the log end offset " + std::to_string(end.value());
   }
-  if (batch.leader_epoch().value() < 0 || (last_epoch && batch.leader_epoch() < *last_epoch)) {
+  if (batch.leader_epoch() != kWithoutEpoch && batch.leader_epoch() < last_epoch) {
     return "a batch" + where + " has an older leader epoch than the batch before it";
   }
   return batch.crc_ok() || batch.base_offset() == damaged_at ? "" : "a damaged batch" + where;
@@ -38,13 +37,15 @@ std::expected<Accepted, std::string> accept_batches(base::BytesView records,
                                                     const Acceptance& rules) {
   Accepted accepted;
   base::Offset end = rules.end;
-  auto last_epoch = rules.epoch_at(end - 1);
+  auto last_epoch = rules.epoch_at(end - 1).value_or(kWithoutEpoch);
   record::BatchReader reader(records);
   while (const auto batch = reader.next()) {
     if (batch->leader_epoch() > rules.leader_epoch) return accepted;
     if (batch->last_offset_delta() < 0) return std::unexpected("a batch ends before it begins");
     if (batch->base_offset() < rules.end && accepted.batches.empty()) {
-      if (rules.epoch_at(batch->base_offset()) != batch->leader_epoch()) {
+      if (batch->base_offset() < rules.start ||
+          (batch->leader_epoch() != kWithoutEpoch &&
+           rules.epoch_at(batch->base_offset()) != batch->leader_epoch())) {
         accepted.parted_at = batch->base_offset();
         return accepted;
       }
@@ -58,7 +59,7 @@ std::expected<Accepted, std::string> accept_batches(base::BytesView records,
     }
     accepted.batches.push_back(batch->bytes());
     accepted.agreed = end = batch->next_offset();
-    last_epoch = batch->leader_epoch();
+    last_epoch = std::max(last_epoch, batch->leader_epoch());
   }
   const auto error = reader.error();
   if (error && *error != record::ParseError::kIncomplete) {

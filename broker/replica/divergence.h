@@ -14,6 +14,12 @@
 
 namespace broker {
 
+// Batches that were converted from Kafka's formats before 0.11 have no leader epoch.
+inline constexpr base::LeaderEpoch kWithoutEpoch{-1};
+// A follower that has only such batches gives this as its last epoch. -1 would say that it has
+// none.
+inline constexpr base::LeaderEpoch kBeforeAllEpochs{-2};
+
 // The end of the largest leader epoch at or below the one asked about.
 struct EpochEnd {
   base::LeaderEpoch leader_epoch;
@@ -40,7 +46,9 @@ struct Divergence {
 // is passed over, and so is everything from the first batch of a later epoch on (KAFKA-18723).
 // Batches below `end` are held already, from a fetch that began at the durable end, if they are of
 // the epoch that stands there; if not, the logs part at them. The error is for operators.
+// A batch without an epoch belongs to the epoch before it, if there is one.
 struct Acceptance {
+  base::Offset start{0};
   base::Offset end;
   base::LeaderEpoch leader_epoch;  // in which the records were asked for
   std::function<std::optional<base::LeaderEpoch>(base::Offset)> epoch_at;  // below `end`

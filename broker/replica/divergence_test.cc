@@ -118,7 +118,7 @@ TEST(Divergence, RefusesWhatDoesNotFit) {
       {"below the log end offset", batch(9, 2, 3)},
       {"below the log end offset", joined({batch(10, 2, 5), batch(11, 1, 5)})},
       {"older leader epoch", batch(10, 1, 2)},
-      {"older leader epoch", batch(10, 1, -1)},
+      {"older leader epoch", batch(10, 1, -2)},
       {"older leader epoch", joined({batch(10, 1, 5), batch(11, 1, 4)})},
       {"damaged", damaged},
       {"cannot be parsed", old_magic},

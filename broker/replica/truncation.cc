@@ -91,7 +91,8 @@ std::optional<base::Offset> first_lost_by_leader(const TruncationReason& reason,
   const base::Offset end = end_at_leader(reason, {state, log});
   const base::Offset committed = state.high_watermark();
   if (end.value() < 0 || committed <= std::max(end, log.start)) return std::nullopt;
-  if (log.epoch_at(committed - 1) < protected_from) return std::nullopt;
+  if (log.epoch_at(committed - 1).value_or(base::LeaderEpoch(0)) < protected_from)
+    return std::nullopt;
   return end;
 }
 

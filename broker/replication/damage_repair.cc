@@ -8,6 +8,7 @@
 
 #include "broker/log/recovery/known_damage.h"
 #include "broker/log/segments/batch_scanner.h"
+#include "broker/replica/divergence.h"
 #include "common/record/batch_view.h"
 
 namespace broker {
@@ -131,7 +132,8 @@ io::IoResult<DamageRepair::Outcome> DamageRepair::offer(base::BytesView records)
     if (batch->base_offset() > wanted_ && continues_at(batch->base_offset())) return overwrite();
     if (!batch->crc_ok()) return Outcome::kDamagedToo;
     const auto epoch = epochs_.epoch_at(std::max(batch->base_offset(), wanted_));
-    if (epoch && *epoch != batch->leader_epoch()) return Outcome::kDamagedToo;
+    if (epoch && *epoch != batch->leader_epoch() && batch->leader_epoch() != kWithoutEpoch)
+      return Outcome::kDamagedToo;
     const base::Offset least = offered_.empty() ? view_.facts.base : wanted_;
     const std::size_t size = offered_.size() + batch->total_size();
     if (batch->base_offset() < least || batch->next_offset() <= wanted_ ||

@@ -233,7 +233,8 @@ void FetchOperation::read() {
     if (item.target->leader_epoch >= 0) {
       request.leader_epoch = base::LeaderEpoch(item.target->leader_epoch);
     }
-    if (item.target->last_fetched_epoch >= 0) {
+    if (item.target->last_fetched_epoch >= 0 ||
+        (follower_ && item.target->last_fetched_epoch == kBeforeAllEpochs.value())) {
       request.last_fetched_epoch = base::LeaderEpoch(item.target->last_fetched_epoch);
     }
     request.follower = follower_;
