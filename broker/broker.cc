@@ -18,6 +18,7 @@
 #include "broker/membership/metadata_follower.h"
 #include "broker/membership/registrar.h"
 #include "broker/replication/broker_peers.h"
+#include "broker/replication/epoch_check.h"
 #include "broker/replication/isr_changes.h"
 #include "broker/replication/leader_check.h"
 #include "broker/replication/repairing_follower.h"
@@ -164,6 +165,8 @@ void Broker::begin() {
   node_.peers = peers_.get();
   leader_check_ = std::make_unique<LeaderCheck>(node_);
   node_.leader_check = leader_check_.get();
+  epoch_check_ = std::make_unique<EpochCheck>(node_, seams_.random.split("epoch check"));
+  node_.epoch_check = epoch_check_.get();
   make_coordinators();
   links_ = std::make_unique<Links>(node_, seams_.load_source_security,
                                    accept_on(0, config_.inter_broker_listener_name),

@@ -141,6 +141,7 @@ class Broker {
   std::unique_ptr<DirectoryWatch> directory_watch_;
   SizeReport size_report_{table_};
   std::unique_ptr<BrokerPeers> peers_;
+  std::unique_ptr<EpochCheck> epoch_check_;
   std::unique_ptr<LeaderCheck> leader_check_;
   std::unique_ptr<ShareCoordinators> share_coordinators_;
   std::unique_ptr<ShareStateClient> share_state_;

@@ -26,6 +26,7 @@ class ClientMetrics;
 class DeadLetterWriter;
 class GroupCoordinators;
 class Hosting;
+class EpochCheck;
 class LeaderCheck;
 class Links;
 class LogDirectories;
@@ -62,6 +63,7 @@ struct Node {
   TxnCoordinators* transactions = nullptr;  // the same
   Relocator* relocator = nullptr;           // page(): any thread
   BrokerPeers* peers = nullptr;             // on any reactor
+  EpochCheck* epoch_check = nullptr;        // on any reactor
   LeaderCheck* leader_check = nullptr;      // on any reactor
   Hosting* hosting = nullptr;               // what is said there
   ProducerIds* producer_ids = nullptr;      // any thread

@@ -1,9 +1,11 @@
 // OffsetFetch 1-10. Up to version 7 one group; later several, and from 10 topics by id. Null topics
 // mean all that have an offset.
+#include <map>
 #include <utility>
 
 #include "broker/api/groups/group_ask.h"
 #include "broker/api/handlers.h"
+#include "broker/replication/epoch_check.h"
 #include "common/meta/topic_name.h"
 #include "common/wire/msg/offset_fetch_request.h"
 #include "common/wire/msg/offset_fetch_response.h"
@@ -173,6 +175,30 @@ struct Pending {
   }
 };
 
+// These groups have the same coordinator partition. Each has its place in the response.
+struct AskedTogether {
+  std::shared_ptr<Partition> partition;
+  std::map<std::size_t, Asked> groups;
+};
+
+// A client that does not require stable offsets gets them also if nobody can confirm the
+// coordinator.
+void ask_confirmed(Node& node, const GroupCaller& caller, AskedTogether together,
+                   EpochCheck::Result result, const std::shared_ptr<Pending>& all) {
+  for (auto& [i, asked] : together.groups) {
+    const bool is_refused = result == EpochCheck::Result::kReplaced ||
+                            (result == EpochCheck::Result::kUnknown && asked.require_stable);
+    group::FetchOffsets fetch = to_fetch(asked);
+    auto done = [all, i, is_refused, kept = std::move(asked)](GroupAnswer answer) {
+      if (answer && is_refused) answer = std::unexpected(ErrorCode::kNotCoordinator);
+      put(kept, answer, all->response.groups[i]);
+      all->one_done();
+    };
+    const std::string group_id = fetch.group_id;
+    node.groups->ask(group_id, caller, std::move(fetch), std::move(done));
+  }
+}
+
 }  // namespace
 
 void offset_fetch(Context& context, const wire::OffsetFetchRequest& request,
@@ -182,19 +208,30 @@ void offset_fetch(Context& context, const wire::OffsetFetchRequest& request,
   auto all = std::make_shared<Pending>(Pending{.reply = std::move(reply), .response = {}});
   all->response.groups.resize(groups.size());
   const auto image = context.node.image();
+  std::map<std::int32_t, AskedTogether> by_partition;
   for (std::size_t i = 0; i < groups.size(); ++i) {
     all->response.groups[i].group_id = groups[i].group_id;
     Asked asked{.request = groups[i],
                 .version = context.version,
                 .image = image,
                 .require_stable = request.require_stable};
-    group::FetchOffsets fetch = to_fetch(asked);
     ++all->missing;
-    context.node.groups->ask(groups[i].group_id, nameless_caller(context), std::move(fetch),
-                             [all, i, asked = std::move(asked)](GroupAnswer answer) {
-                               put(asked, answer, all->response.groups[i]);
-                               all->one_done();
-                             });
+    const auto partition = context.node.groups->partition_of(groups[i].group_id);
+    AskedTogether& together = by_partition[partition ? partition->index() : -1];
+    together.partition = partition;
+    together.groups.emplace(i, std::move(asked));
+  }
+  for (auto& [index, together] : by_partition) {
+    const auto partition = together.partition;
+    auto ask = [&node = context.node, caller = nameless_caller(context), all,
+                kept = std::move(together)](EpochCheck::Result result) mutable {
+      ask_confirmed(node, caller, std::move(kept), result, all);
+    };
+    if (partition == nullptr) {
+      ask(EpochCheck::Result::kReplaced);
+    } else {
+      context.node.epoch_check->run(context.reactor, *partition, std::move(ask));
+    }
   }
   all->one_done();
 }

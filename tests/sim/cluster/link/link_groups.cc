@@ -4,34 +4,12 @@
 #include <chrono>
 #include <tuple>
 
-#include "broker/coordination/group_coordinators.h"
 #include "common/client/group_member.h"
 
 namespace sim {
 
 using std::chrono::milliseconds;
 using std::chrono::seconds;
-
-namespace {
-
-// Returns the brokers that still coordinate the group, although the controller has replaced them.
-std::set<std::int32_t> deposed_coordinators(Site& site, const std::string& group) {
-  std::set<std::int32_t> deposed;
-  for (const auto& machine : site.cluster.brokers) {
-    broker::Broker* running = machine->broker();
-    if (running == nullptr || running->node().groups == nullptr) continue;
-    const auto replica = running->node().groups->partition_of(group);
-    if (!replica || !replica->bounds().is_leader) continue;
-    const meta::Partition* latest = site.image().partition(replica->topic(), replica->index());
-    if (latest != nullptr && latest->leader_epoch > replica->bounds().leader_epoch &&
-        latest->leader.value() != machine->id()) {
-      deposed.insert(machine->id());
-    }
-  }
-  return deposed;
-}
-
-}  // namespace
 
 LinkGroups::LinkGroups(Site& source, Site& target, LogWatch& watch)
     : following("following-from-" + source.name),
@@ -103,20 +81,11 @@ io::Task<void> LinkGroups::read_at_target(client::Client* kafka) {
       auto committed_before = committed_at_target_;
       const meta::Link* link = target_.image().link("from-" + source_.name);
       is_reverse_ = link != nullptr && link->reverse;
-      const std::set<std::int32_t> deposed = deposed_coordinators(target_, group);
-      const auto offsets = co_await client::fetch_committed(*kafka, group, false);
-      // As in Kafka, a coordinator answers from its memory until it learns that it was replaced.
-      const bool is_outdated = deposed.contains(kafka->known_coordinator(group).value_or(-1));
-      has_both = has_both && offsets.has_value() && !is_outdated;
+      const auto offsets = co_await client::fetch_committed(*kafka, group, true);
+      has_both = has_both && offsets.has_value();
       if (!offsets || is_stopped_) continue;
       for (const auto& [partition, committed] : *offsets) {
         const Place place{group, partition.second};
-        if (is_outdated && committed.offset < std::max(committed_before[place], read_[place])) {
-          target_.world.trace("a deposed coordinator has an old offset of " + group,
-                              static_cast<std::uint64_t>(place.second),
-                              static_cast<std::uint64_t>(committed.offset));
-          continue;
-        }
         check(place, committed.offset, committed_before[place]);
       }
     }
