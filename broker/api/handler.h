@@ -18,6 +18,7 @@
 
 #include "broker/api/security/permit.h"
 #include "broker/node/node.h"
+#include "broker/producer/refused_batches.h"
 #include "common/io/net.h"
 #include "common/wire/frame.h"
 #include "common/wire/writer.h"
@@ -32,6 +33,7 @@ struct ConnectionUse {
   bool records = false;         // it produces or fetches
   bool replica = false;         // another broker copies by it
   std::uint32_t produces = 0;   // Produce requests so far
+  RefusedBatches refused;
   // The client names these in ApiVersions.
   std::string software_name = "unknown";
   std::string software_version = "unknown";

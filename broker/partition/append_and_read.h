@@ -32,6 +32,7 @@ struct BatchAppend {
   // A producer that is not known here begins with sequence 0: else what came before was refused,
   // and comes again (transactions of version 2).
   bool begins_at_zero = false;
+  bool follows_refused = false;  // An earlier batch of its producer was refused and comes again.
   wire::ErrorCode error = wire::ErrorCode::kNone;
   std::string message;  // for people, when error is set
   base::Offset base_offset{-1};

@@ -72,6 +72,12 @@ bool admit_batch(LockedPartition& locked, BatchAppend& append, AppendOrigin orig
                      "first one";
     return false;
   }
+  if (append.follows_refused && verdict.gap && verdict.kind == ProducerVerdict::Kind::kAppend) {
+    append.error = ErrorCode::kNotLeaderOrFollower;
+    append.message = locked.partition.name().to_string() +
+                     " waits for an earlier batch of this producer, which it has refused";
+    return false;
+  }
   switch (verdict.kind) {
     case ProducerVerdict::Kind::kAppend:
       return locked.partition.txns.admit(locked, view, append, origin);
@@ -124,6 +130,7 @@ void Partition::append(std::span<BatchAppend* const> batches, base::WallMs now,
   LockedPartition locked(*this);
   std::vector<BatchAppend*> run;
   run.reserve(batches.size());
+  bool has_failed = false;
   for (BatchAppend* append : batches) {
     // Sequences are checked against what is in the log: batches of one producer go one by one.
     const record::BatchView view = *record::BatchView::parse(append->batch);
@@ -133,8 +140,10 @@ void Partition::append(std::span<BatchAppend* const> batches, base::WallMs now,
         });
     if (same_producer) {
       write_batches(locked, run, now);
+      has_failed = has_failed || run.front()->error == ErrorCode::kKafkaStorageError;
       run.clear();
     }
+    if (has_failed) append->follows_refused = true;
     if (admit_batch(locked, *append, origin)) run.push_back(append);
   }
   write_batches(locked, run, now);

@@ -8,6 +8,8 @@
 #include "broker/hosting/partition_table.h"
 #include "broker/limits.h"
 #include "broker/node/stats.h"
+#include "common/base/crc32c.h"
+#include "common/base/mutant.h"
 #include "common/record/batch_view.h"
 #include "common/record/validate.h"
 
@@ -44,6 +46,7 @@ ProduceOperation::ProduceOperation(Context& context, PendingReply reply)
     : reads_all_(context.use.produces < kReadAtFirst || context.use.produces % kReadOneOf == 0),
       node_(context.node),
       reactor_(context.reactor),
+      refused_(context.use.refused),
       may_(context.may),
       client_id_(context.client_id),
       listener_(context.listener),
@@ -71,6 +74,10 @@ void ProduceOperation::check(Node& node) {
       Item& item = items_.emplace_back();
       item.topic = t;
       item.index = data.index;
+      // The frame belongs to this connection until the run is over: stamping it in place is the
+      // point.
+      item.append.batch = {const_cast<std::byte*>(data.records.bytes.data()),
+                           data.records.bytes.size()};
       if (!owns_id || !writes) {
         refuse(item, owns_id ? ErrorCode::kTopicAuthorizationFailed
                              : ErrorCode::kTransactionalIdAuthorizationFailed);
@@ -88,13 +95,31 @@ void ProduceOperation::check(Node& node) {
         refuse(item, ErrorCode::kNotLeaderOrFollower);
       } else {
         item.partition = found->partitions[static_cast<std::size_t>(data.index)];
-        check_batch(node, item, data.records);
+        check_batch(node, item);
       }
+      track_refusal(item);
     }
   }
 }
 
-void ProduceOperation::check_batch(Node& node, Item& item, const wire::Records& records) {
+void ProduceOperation::track_refusal(Item& item) {
+  const ErrorCode error = item.append.error;
+  if ((error == ErrorCode::kNone && refused_.empty()) || item.forwarded ||
+      MUTANT("batches-overtake-refused-ones"))
+    return;
+  const auto batch = record::BatchView::parse(item.append.batch);
+  if (!batch || !batch->has_producer_id()) return;
+  const auto& topic = request_.topic_data[item.topic];
+  const RefusedBatches::Key key{
+      batch->producer_id(), batch->producer_epoch(),
+      base::crc32c(base::as_bytes(topic.name)) ^ static_cast<std::uint32_t>(topic.topic_id.low),
+      item.index};
+  const base::Instant now = reactor_.executor.now();
+  item.append.follows_refused = refused_.follows_refused(key, batch->base_sequence(), now);
+  if (wire::retriable(error)) refused_.note(key, batch->base_sequence(), now);
+}
+
+void ProduceOperation::check_batch(Node& node, Item& item) {
   // A request may not grow beyond the size that it could have had uncompressed.
   if (std::cmp_greater(rewritten_bytes_, node.config.socket_request_max_bytes)) {
     return refuse(item, ErrorCode::kMessageTooLarge,
@@ -102,8 +127,6 @@ void ProduceOperation::check_batch(Node& node, Item& item, const wire::Records& 
                   "the topics' compression.type");
   }
   const auto config = item.partition->config();
-  // The frame belongs to this connection until the run is over: stamping it in place is the point.
-  item.append.batch = {const_cast<std::byte*>(records.bytes.data()), records.bytes.size()};
   auto options = config->validate_options(reply_.version(), node.clock.wall_ms());
   options.check_every_record = reads_all_;
   auto checked = record::validate_produce(item.append.batch, options);
@@ -142,6 +165,11 @@ void run_produce_operations(Node& node, std::span<const std::shared_ptr<ProduceO
       bytes += run[count]->rewritten_bytes_;
     }
     ProduceOperation::append_all(run.first(count), now);
+    for (const auto& operation : run.first(count)) {
+      for (auto& item : operation->items_) {
+        if (item.fit && item.append.error != ErrorCode::kNone) operation->track_refusal(item);
+      }
+    }
     for (const auto& operation : run.first(count)) operation->await_or_answer();
     run = run.subspan(count);
   }

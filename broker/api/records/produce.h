@@ -59,7 +59,8 @@ class ProduceOperation final : public PartitionListener,
   };
 
   void check(Node& node);
-  void check_batch(Node& node, Item& item, const wire::Records& records);
+  void track_refusal(Item& item);
+  void check_batch(Node& node, Item& item);
   static void append_all(std::span<const std::shared_ptr<ProduceOperation>> run, base::WallMs now);
   std::size_t kept_bytes() const;
   void refuse(Item& item, wire::ErrorCode error, std::string message = {});
@@ -91,6 +92,7 @@ class ProduceOperation final : public PartitionListener,
   const bool reads_all_;  // of the records, compressed ones too
   Node& node_;
   Reactor& reactor_;
+  RefusedBatches& refused_;  // The connection owns it, so only run_produce_operations may use it.
   const Permit may_;
   std::string client_id_;
   std::string listener_;

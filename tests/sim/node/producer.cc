@@ -81,9 +81,6 @@ void Producer::on_batch_refused(std::uint64_t number, const Result& result) {
     case ErrorCode::kOutOfOrderSequenceNumber:
       // The one before it failed: then it comes again behind that one.
       if (!is_first) break;
-      // The first of all failed while the next one, sent behind it, was taken: of a producer that a
-      // log does not know, any sequence is (it may have been forgotten). Such a one gets a new id.
-      if (options_.idempotent && !acknowledged_under_id_) return begin_anew();
       [[fallthrough]];
     default:
       return fail_run(client_.host(), result);

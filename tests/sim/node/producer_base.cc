@@ -26,7 +26,6 @@ void ProducerBase::reset_producer_id() {
   queue_.clear();
   producer_id_ = -1;
   next_sequence_ = 0;
-  acknowledged_under_id_ = false;
   must_resend_ = false;
 }
 
@@ -83,7 +82,6 @@ void ProducerBase::on_response(std::uint64_t number, const wire::ProduceResponse
     history_.acknowledged(batch->values[i], result.base_offset + static_cast<std::int64_t>(i));
   }
   acknowledged_ += batch->values.size();
-  acknowledged_under_id_ = true;
   facts_.world.trace("acknowledged", batch->values.front(),
                      static_cast<std::uint64_t>(result.base_offset));
   erase_batch(number);

@@ -83,7 +83,6 @@ class ProducerBase {
   std::uint64_t batch_count_ = 0;
   bool must_resend_ = false;
   bool finishing_ = false;
-  bool acknowledged_under_id_ = false;  // A batch of the current producer ID was acknowledged.
   std::map<wire::ErrorCode, std::uint64_t> errors_;
 
  private:

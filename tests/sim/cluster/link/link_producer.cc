@@ -141,10 +141,9 @@ io::Task<bool> LinkProducer::transact() {
 
 // Returns false if the producer needs a new ID.
 io::Task<bool> LinkProducer::write() {
-  // Like Kafka, a partition takes any sequence from a producer that it does not know.
   const bool is_first = sequences_[partition_] == 0;
   queue_.clear();
-  for (auto count = is_first ? 1 : random_.between(1, 4); count > 0; --count) add_batch();
+  for (auto count = random_.between(1, 4); count > 0; --count) add_batch();
   while (true) {
     const ErrorCode error = co_await send_queue();
     if (error == ErrorCode::kNone) co_return true;
@@ -156,7 +155,7 @@ io::Task<bool> LinkProducer::write() {
       const auto* lineage = watch_ == nullptr
                                 ? nullptr
                                 : watch_->view(site_, partition_.first, partition_.second).lineage;
-      if (is_lossless() && !is_first && lineage != nullptr && !lineage->had_gap) {
+      if (is_lossless() && lineage != nullptr && !lineage->had_gap) {
         site_.cluster.facts.wrong(name() + " gets " + std::string(wire::name(error)) +
                                   " for the batch after the last acknowledged one");
       }
