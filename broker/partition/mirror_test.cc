@@ -159,6 +159,31 @@ TEST_F(MirrorReplicas, TruncatesBatchesWithoutAnEpoch) {
   EXPECT_EQ(replicas.at(1).content(), (Content{{0, "both"}, {1, "b"}, {2, "c"}}));
 }
 
+// Goal: a follower whose empty log starts above its leader's gets the records in between.
+TEST_F(MirrorReplicas, EmptyFollowerGoesBackWithItsLeader) {
+  repair(StartsOver{Offset(2)});
+  replicate();
+  replicas.role.protected_from = epoch() + 1;
+  elect(1);
+  repair(StartsOver{Offset(1)});
+  for (const int offset : {1, 2}) copy(batch(offset, 3, {"new"}));
+  replicate();
+  EXPECT_EQ(replicas.at(3).content(), (Content{{1, "new"}, {2, "new"}}));
+}
+
+// Goal: a follower whose abandoned records end at its leader's start forgets their transaction.
+TEST_F(MirrorReplicas, FollowerForgetsTheTransactionsOfADeletedBranch) {
+  copy(batch(0, 3, {"open"}, 7));
+  replicate();
+  replicas.role.protected_from = epoch() + 1;
+  replicas.role.set.isr = {base::BrokerId(1)};
+  elect(1);
+  repair(StartsOver{Offset(1)});
+  copy(batch(1, 4, {"new"}));
+  replicate();
+  EXPECT_EQ(replicas.at(3).partition->bounds().last_stable, Offset(2));
+}
+
 // The lost record may have replaced the first one, so every replica copies the partition again.
 TEST_F(MirrorReplicas, CompactedLogStartsOverIfTheCleanerMayHaveSeenLostRecords) {
   replicas.config->compacts = true;

@@ -74,11 +74,15 @@ ErrorCode check_reader(const LockedPartition& locked, const ReadRequest& request
 
 void check_copy(const LockedPartition& locked, const ReadRequest& request, ReadAnswer& answer) {
   const CompactionState& own = locked.log->compaction();
+  const FollowerCopy copy{request.follower->id, request.from, request.last_fetched_epoch,
+                          *request.follower->terms};
   answer.recopy = demand_recopy(
       locked.state,
       {locked.config->compacts, own.marks.removed_end, own.marks.generation, own.removal_count},
-      {request.follower->id, request.from, request.last_fetched_epoch, *request.follower->terms});
-  if (answer.recopy) answer.error = ErrorCode::kOffsetOutOfRange;
+      copy);
+  if (answer.recopy || may_be_on_abandoned_branch(locked.state, answer.log_start, copy)) {
+    answer.error = ErrorCode::kOffsetOutOfRange;
+  }
 }
 
 ErrorCode note_progress(LockedPartition& locked, const ReadRequest& request) {

@@ -53,6 +53,19 @@ std::optional<CopyTerms> demand_recopy(const ReplicaState& state, const LeaderCo
   return std::nullopt;
 }
 
+bool may_be_on_abandoned_branch(const ReplicaState& state, base::Offset log_start,
+                                const FollowerCopy& follower) {
+  const PartitionRole& role = state.role();
+  if (role.protected_from <= base::LeaderEpoch(0)) return false;
+  const bool shares_nothing =
+      follower.last_epoch ? follower.end == log_start && follower.last_epoch < role.protected_from
+                          : follower.end > log_start;
+  if (!shares_nothing) return false;
+  // In a resync, the followers stay in the ISR while their leader goes back.
+  return !state.leadership()->may_lead(follower.id) ||
+         ((role.is_mirror || role.promoted_epoch) && follower.end > state.high_watermark());
+}
+
 base::Offset removable_end(const ReplicaState& state, base::Offset removed_end) {
   const Leadership* led = state.leadership();
   if (led == nullptr || MUTANT("cleaner-waits-for-no-follower")) return state.high_watermark();

@@ -53,6 +53,12 @@ struct FollowerCopy {
 std::optional<CopyTerms> demand_recopy(const ReplicaState& state, const LeaderCompaction& log,
                                        const FollowerCopy& follower);
 
+// Epochs show a divergence only among records that both logs still have. Returns whether a follower
+// of any topic shares none with its leader, and may be left from records that were given up. It
+// would then lack the records below its start, or keep transactions that the leader never had.
+bool may_be_on_abandoned_branch(const ReplicaState& state, base::Offset log_start,
+                                const FollowerCopy& follower);
+
 // Returns the offset from which a replica keeps tombstones and markers, so that followers that are
 // catching up need not begin again.
 base::Offset removable_end(const ReplicaState& state, base::Offset removed_end);

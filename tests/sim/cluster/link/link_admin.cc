@@ -175,7 +175,9 @@ bool LinkAdmin::starts_later_than_source(const std::string& partition) {
   const std::size_t dash = partition.rfind('-');
   const std::string topic = partition.substr(0, dash);
   const std::int32_t index = std::stoi(partition.substr(dash + 1));
-  return watch_.view(target_, topic, index).start > watch_.view(source_, topic, index).start;
+  const LeadersView& source = watch_.view(source_, topic, index);
+  const std::int64_t start = watch_.view(target_, topic, index).start;
+  return start > source.start && start <= source.promoted_at;
 }
 
 std::string LinkAdmin::verify() {
