@@ -39,6 +39,12 @@ LOGS = {
 }
 
 
+def replace_log(folder: str, batches: list[bytes]) -> None:
+    for path in Path(folder).glob("[!.]*"):
+        path.unlink()
+    Path(folder, f"{0:020}.log").write_bytes(b"".join(batches))
+
+
 def verify(cluster: RecoveryCluster, *topics: str) -> Any:
     result = cluster.attempt("cluster", "verify", "--json", *topics)
     check(result.stdout, f"there is no report, and the exit status is {result.returncode}: {result.stderr}")
@@ -72,11 +78,8 @@ def rebuild_differing_replicas(procedure: Procedure, site: Site) -> None:
     stop(cluster.brokers)
     for topic, logs in LOGS.items():
         for broker, log in zip(cluster.brokers, logs, strict=True):
-            folder = Path(broker.partition_folder(topic, 0))
-            for path in folder.glob("[!.]*"):
-                path.unlink()
             batches = [stored_batch(offset, word) for offset, word in enumerate(log.split()) if word != "."]
-            (folder / f"{0:020}.log").write_bytes(b"".join(batches))
+            replace_log(broker.partition_folder(topic, 0), batches)
     start_together(cluster.brokers)
     for topic in LOGS:
         lead_on_first_broker(cluster, topic)
@@ -98,11 +101,11 @@ def rebuild_differing_replicas(procedure: Procedure, site: Site) -> None:
           "the result while a broker is down")
 
 
-def diverge_in_release(programs: Path, site: Site) -> None:
-    """Broker 1 misses tombstones and markers. The nodes stay on the release, and only the command is new."""
+def return_after_compaction(programs: Path | str, site: Site) -> RecoveryCluster:
+    """Broker 1 is away until tombstones and markers are gone. The nodes run `programs`, and the command is new."""
     binaries, site.binaries = site.binaries, str(programs)
     cluster = site.cluster(settings={"log.cleaner.backoff.ms": 100, "log.retention.check.interval.ms": 200,
-                                     "offsets.topic.num.partitions": 1})
+                                     "offsets.topic.num.partitions": 1, "replica.lag.time.max.ms": 600})
     cluster.binaries = binaries
     topics = ["tombstone", "abort", "commit", OFFSETS]
     for topic in topics:
@@ -133,6 +136,32 @@ def diverge_in_release(programs: Path, site: Site) -> None:
     for topic in topics:
         lead_on_first_broker(cluster, topic)
     cluster.await_healthy()
+    return cluster
+
+
+def agree_after_absence(site: Site) -> None:
+    cluster = return_after_compaction(site.binaries, site)
+    until("the replicas are equal", WAIT, lambda: verify(cluster)["equal"], explain=lambda: str(verify(cluster)))
+    for topic, values in {"tombstone": [], "abort": ["old", "committed"], "commit": ["new"]}.items():
+        equal([each for each in cluster.consume(topic) if each != "x"], values, f"the records of {topic}")
+
+
+def copy_batches_without_epoch(site: Site) -> None:
+    cluster = site.cluster()
+    cluster.create("old")
+    stop(cluster.brokers)
+    batches = [stored_batch(offset, f"key={offset}") for offset in range(3)]
+    for broker in cluster.brokers:
+        replace_log(broker.partition_folder("old", 0), [each[:12] + b"\xff" * 4 + each[16:] for each in batches])
+    start_together(cluster.brokers)
+    cluster.await_in_sync("old", cluster.brokers)
+    for replicas in "1", "2,3":
+        cluster.moldau("partition", "move", "old", "0", "--to", replicas, "--yes")
+    equal(cluster.consume("old"), ["0", "1", "2"], "the records on the new replicas")
+
+
+def diverge_in_release(programs: Path, site: Site) -> None:
+    cluster = return_after_compaction(programs, site)
     report = verify(cluster)
     equal(culprits(report), {
         "tombstone": ([1], ["stale-value"]), "abort": ([1], ["aborted-record"]), "commit": ([1], ["open-transaction"]),
@@ -144,5 +173,7 @@ def diverge_in_release(programs: Path, site: Site) -> None:
 
 
 def run_verify(suite: Suite, binaries: str) -> None:
+    run_each(suite, binaries, {"verify: a replica returns after compaction": agree_after_absence,
+                               "verify: batches without a leader epoch are copied": copy_batches_without_epoch})
     for title, programs in releases.at_hand(suite, "verify: replicas that diverged in {}", ["7cd35a5"], False):
         run_each(suite, binaries, {title: functools.partial(diverge_in_release, programs)})
