@@ -106,14 +106,6 @@ struct Removal {
   io::IoResult<void> remove_all(io::Disk& disk) const;
 };
 
-// What a round of compaction looks at. The segments stay readable for as long as they are held.
-struct CompactionView {
-  std::vector<std::shared_ptr<Segment>> segments;
-  std::vector<SegmentFacts> facts;  // of the same; first_timestamp only where it is known
-  base::Offset start{0};
-  std::uint64_t truncations = 0;
-};
-
 // One segment as it is at present, for checking and repairing its batches without the lock.
 struct SegmentView {
   std::shared_ptr<Segment> segment;

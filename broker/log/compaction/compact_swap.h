@@ -19,6 +19,7 @@
 #include <string>
 #include <vector>
 
+#include "broker/log/compaction/compact_plan.h"
 #include "broker/log/compaction/compaction_state.h"
 #include "broker/log/segments/segment.h"
 #include "common/base/bytes.h"
@@ -26,6 +27,14 @@
 #include "common/io/disk.h"
 
 namespace broker {
+
+// What a round of compaction looks at. The segments stay readable for as long as they are held.
+struct CompactionView {
+  std::vector<std::shared_ptr<Segment>> segments;
+  std::vector<SegmentFacts> facts;  // of the same; first_timestamp only where it is known
+  base::Offset start{0};
+  std::uint64_t truncations = 0;
+};
 
 class SegmentSwap {
  public:
