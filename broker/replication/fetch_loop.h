@@ -58,8 +58,10 @@ class FetchLoop final : public PartitionListener, public std::enable_shared_from
     base::BrokerId leader;
     std::function<base::BrokerEpoch()> self_epoch;  // of the registration in force; any thread
     std::int32_t partition_bytes_max = 1 << 20;     // replica.fetch.max.bytes
-    std::int32_t response_bytes_max = 10 << 20;     // replica.fetch.response.max.bytes
-    std::int32_t bytes_min = 1;                     // replica.fetch.min.bytes
+    // More would exceed the leader's limits on a request, so they wait for the next one.
+    std::size_t request_partitions_max = 50'000;
+    std::int32_t response_bytes_max = 10 << 20;                // replica.fetch.response.max.bytes
+    std::int32_t bytes_min = 1;                                // replica.fetch.min.bytes
     base::Duration wait_max = std::chrono::milliseconds(500);  // replica.fetch.wait.max.ms
     base::Duration rest_first = std::chrono::milliseconds(5);  // of a partition in trouble
     base::Duration rest_most = std::chrono::seconds(1);
@@ -166,6 +168,7 @@ class FetchLoop final : public PartitionListener, public std::enable_shared_from
   std::map<std::string, base::Uuid> own_by_name_;
   std::map<std::uint64_t, FollowKey> tags_;
   std::uint64_t next_tag_ = 1;
+  FollowKey next_dirty_;           // The last request had no room for this one.
   std::set<FollowKey> dirty_;      // what the session holds of them may be old
   std::set<FollowKey> forgotten_;  // the session has them, and must not
   std::set<std::pair<base::Instant, FollowKey>> resting_;

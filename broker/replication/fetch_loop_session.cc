@@ -113,7 +113,16 @@ std::optional<FetchLoop::Sent> FetchLoop::position(Items::iterator at) {
 }
 
 void FetchLoop::add_changed(wire::FetchRequest& request) {
-  for (const FollowKey& key : std::exchange(dirty_, {})) {
+  auto next = dirty_.lower_bound(std::exchange(next_dirty_, {}));
+  if (next == dirty_.end() || dirty_.size() <= options_.request_partitions_max)
+    next = dirty_.begin();
+  for (std::size_t count = 0; next != dirty_.end();) {
+    const FollowKey key = *next;
+    if (++count > options_.request_partitions_max) {
+      next_dirty_ = key;
+      return;
+    }
+    next = dirty_.erase(next);
     const auto at = items_.find(key);
     if (at == items_.end()) continue;
     const auto now = position(at);
@@ -142,7 +151,8 @@ void FetchLoop::add_changed(wire::FetchRequest& request) {
 }
 
 void FetchLoop::add_forgotten(wire::FetchRequest& request) {
-  for (const FollowKey& key : std::exchange(forgotten_, {})) {
+  for (auto room = options_.request_partitions_max; room > 0 && !forgotten_.empty(); --room) {
+    const FollowKey key = forgotten_.extract(forgotten_.begin()).value();
     auto& topics = request.forgotten_topics_data;
     if (topics.empty() || topics.back().topic_id != key.topic_id) {
       topics.emplace_back().topic_id = key.topic_id;

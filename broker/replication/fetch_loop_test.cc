@@ -344,6 +344,24 @@ TEST_F(Loop, StaleRolesAreAskedAnew) {
   EXPECT_EQ(asked(), "nothing");
 }
 
+// Goal: partitions that do not fit into a request take turns, with a session and without one.
+TEST_F(Loop, BoundsTheRequest) {
+  loop->stop();
+  loop = std::make_shared<FetchLoop>(
+      executor, *net, diag, base::Random(1),
+      FetchLoop::Options{.leader = kLeader,
+                         .self_epoch = [] { return base::BrokerEpoch(40); },
+                         .request_partitions_max = 3});
+  loop->set_leader(io::Address{"leader", TestLeader::kPort}, true);
+  assign({0, 1, 2, 3});
+  run();
+  EXPECT_EQ(asked(), "epoch 0: 0@0 1@0 2@0");
+  answer({});
+  EXPECT_EQ(asked(), "epoch 0: 3@0");
+  answer_nothing();
+  EXPECT_EQ(asked(), "epoch 1: 0@0 1@0 2@0");
+}
+
 // Goal: a leader whose connection broke is in doubt until it answers again; our own breaks, for a
 // partition that must not wait, say nothing of it.
 TEST_F(Loop, TellsOfALostLeader) {
