@@ -16,7 +16,7 @@ class ReplicationRun {
         random_(replicas_.world.random("run")),
         ear_(std::make_shared<Ear>()) {
     ear_->on_event = [this](std::uint64_t tag, wire::ErrorCode error) {
-      if (error == wire::ErrorCode::kNone) acknowledged_[ends_[tag].first] = ends_[tag].second;
+      if (error == wire::ErrorCode::kNone) acknowledged_.insert(ends_[tag]);
     };
   }
 
@@ -83,7 +83,9 @@ class ReplicationRun {
     const auto start = replica.partition->bounds().start;
     const auto answer = replica.partition->read(
         {.from = start, .bytes_max = 1 << 20, .at_least_one_batch = true, .may_block = true});
-    collect(bytes_of(answer), shown_);
+    std::map<std::int64_t, std::string> now;
+    collect(bytes_of(answer), now);
+    shown_.merge(now);
   }
 
   // Who is a whole epoch behind must hear so.

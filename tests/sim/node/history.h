@@ -37,6 +37,9 @@ class PartitionHistory {
 
   // ---- deletion
   void asked_to_delete(std::int64_t offset) { deletable_ = std::max(deletable_, offset); }
+  // DeleteRecords has succeeded, so no later leader may start below this offset.
+  void deleted(std::int64_t offset) { deleted_ = std::max(deleted_, offset); }
+  std::int64_t deleted() const { return deleted_; }
   void may_expire() { expires_ = true; }
 
   // Power was lost and this partition promises nothing about that: whatever it holds now counts.
@@ -59,6 +62,7 @@ class PartitionHistory {
   std::unordered_map<Value, std::int64_t> sent_;  // with its offset, -1: not known
   std::map<std::int64_t, Value> by_offset_;
   Bounds bounds_;
+  std::int64_t deleted_ = 0;
   std::int64_t deletable_ = 0;  // nothing else may make the start go up ...
   bool expires_ = false;        // ... but retention
 };

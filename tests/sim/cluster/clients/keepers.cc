@@ -118,7 +118,7 @@ void IdKeeper::ask() {
   });
 }
 
-void OffsetKeeper::ask() {
+void OffsetKeeper::commit() {
   wire::OffsetCommitRequest request{.group_id = name_};
   auto& topic = request.topics.emplace_back();
   topic.name = kTopic;
@@ -128,12 +128,14 @@ void OffsetKeeper::ask() {
         response ? response->topics.at(0).partitions.at(0).error_code : ErrorCode::kNone;
     if (went_wrong(response != nullptr, error)) return;
     committed_ = sent_;
-    read_back();
+    confirm();
   });
 }
 
-void OffsetKeeper::read_back() {
-  wire::OffsetFetchRequest request;
+// It reads first, because a commit would hide that a new coordinator has lost the last one.
+void OffsetKeeper::ask() {
+  if (committed_ == 0) return commit();
+  wire::OffsetFetchRequest request{.require_stable = true};
   auto& group = request.groups.emplace_back();
   group.group_id = name_;
   group.topics.emplace().push_back({.name = kTopic, .partition_indexes = {0}});
@@ -148,7 +150,7 @@ void OffsetKeeper::read_back() {
       return facts_.wrong(name_ + " committed " + std::to_string(committed_) + " and is told " +
                           std::to_string(partition.committed_offset));
     }
-    confirm();
+    commit();
   });
 }
 

@@ -72,7 +72,7 @@ class OffsetKeeper : public Keeper {
 
  private:
   void ask() override;
-  void read_back();
+  void commit();
 
   std::int64_t sent_ = 0;
   std::int64_t committed_ = 0;

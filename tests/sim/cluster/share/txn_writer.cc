@@ -85,10 +85,11 @@ void TxnWriter::delete_records(std::int64_t end) {
   history_.asked_to_delete(end);
   const wire::DeleteRecordsRequest request{.topics = {{topic_, {{partition_, end}}}},
                                            .timeout_ms = 500};
-  leader_.call<wire::DeleteRecordsResponse>(request, 2, [this](const auto* response) {
+  leader_.call<wire::DeleteRecordsResponse>(request, 2, [this, end](const auto* response) {
     if (response == nullptr) return give_up();
-    facts_.world.trace("delete records",
-                       wire::name(response->topics.at(0).partitions.at(0).error_code));
+    const ErrorCode error = response->topics.at(0).partitions.at(0).error_code;
+    facts_.world.trace("delete records", wire::name(error));
+    if (error == ErrorCode::kNone) history_.deleted(end);
     go_on();
   });
 }

@@ -103,23 +103,24 @@ void RoamingReader::fetch() {
                                               .fetch_offset = position_,
                                               .partition_max_bytes = 1 << 16});
   const auto version = static_cast<std::int16_t>(random_.between(9, 13));
-  client_.call<wire::FetchResponse>(request, version, [this](const auto* response) {
+  const std::int64_t deleted = history_.deleted();
+  client_.call<wire::FetchResponse>(request, version, [this, deleted](const auto* response) {
     if (is_stopped_) return;
     step_soon();
     if (response == nullptr) return client_.find_leader();
     if (retries(response->error_code)) return;
     for (const auto& topic : response->responses) {
-      for (const Data& data : topic.partitions) on_fetched(data);
+      for (const Data& data : topic.partitions) on_fetched(data, deleted);
     }
   });
 }
 
-void RoamingReader::on_fetched(const Data& data) {
+void RoamingReader::on_fetched(const Data& data, std::int64_t deleted_before) {
   const bool is_deleted =
       data.error_code == ErrorCode::kOffsetOutOfRange && data.log_start_offset > position_;
   if (!is_deleted && retries(data.error_code)) return;
-  // A new leader may not have heard of the latest start, so only its upper bound is checked.
-  history_.start_is(data.log_start_offset, {}, "Fetch");
+  // A new leader may not have heard of a start that retention has moved.
+  history_.start_is(data.log_start_offset, {.start = deleted_before}, "Fetch");
   log_start_ = std::max(log_start_, data.log_start_offset);
   if (is_deleted) {
     position_ = data.log_start_offset;

@@ -42,7 +42,7 @@ class RoamingReader {
   void seek_to_time();
   void check_lookup(base::WallMs time, std::int64_t expected, std::int64_t found);
   void fetch();
-  void on_fetched(const Data& data);
+  void on_fetched(const Data& data, std::int64_t deleted_before);
   void take_batches(const Data& data);
   void take_values(const record::BatchView& batch, bool is_aborted);
   bool retries(wire::ErrorCode error);

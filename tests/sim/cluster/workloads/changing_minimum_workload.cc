@@ -102,7 +102,7 @@ class ChangingMinimumRun {
     resource.resource_name = one_topic ? kTopic : "";
     auto& config = resource.configs.emplace_back();
     config.name = "min.insync.replicas";
-    config.value = std::to_string(random_.between(1, 3));
+    config.value = std::to_string(random_.between(1, 4));
     if (one_topic && random_.chance(1, 4)) {
       config.config_operation = kDelete;
       config.value.reset();

@@ -28,7 +28,7 @@ class LookupsRun {
   void run() {
     cluster_.start();
     if (!admin_.create({.name = "t",
-                        .replicas = static_cast<std::int16_t>(random_.between(1, 3)),
+                        .replicas = static_cast<std::int16_t>(random_.between(1, 4)),
                         .configs = {{"min.insync.replicas", "1"}}}))
       return;
     world_.run_for(std::chrono::seconds(5));
