@@ -167,13 +167,16 @@ io::Task<void> Control::answer(ClusterQuestions questions, ControlSeen& seen) {
                        reply->moving(),
                        {reply->obstacles().begin(), reply->obstacles().end()}};
   }
-  if (questions.tiered_topics) {
-    proto::DescribeTopicsRequest all;
-    all.set_all(true);
-    const auto reply =
-        co_await ask<proto::DescribeTopicsReply>(proto::methods::kDescribeTopics, all, kAskTimeout);
-    seen.bucket.has_no_tiered_topics =
-        reply && verdict(reply->error()) && !has_tiered_topic(*reply);
+  proto::DescribeTopicsRequest page;
+  page.set_all(true);
+  page.set_after("");
+  for (bool has_more = questions.tiered_topics; has_more;) {
+    const auto reply = co_await ask<proto::DescribeTopicsReply>(proto::methods::kDescribeTopics,
+                                                                page, kAskTimeout);
+    if (!reply || !verdict(reply->error()) || has_tiered_topic(*reply)) break;
+    seen.bucket.has_no_tiered_topics = !reply->has_more();
+    has_more = reply->has_more() && !reply->topics().empty();
+    if (has_more) page.set_after(reply->topics().rbegin()->name());
   }
   if (!questions.even_out) co_return;
   proto::RebalanceRequest request;

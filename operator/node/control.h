@@ -132,7 +132,9 @@ class Control {
   void send_configs(Waiting<AlterTopicConfigs, ControlResult> waiting);
   void send_partitions(Waiting<CreatePartitions, ControlResult> waiting);
   void send_deletes(Waiting<DeleteTopic, ControlResult> waiting);
-  void send_listing(Waiting<std::monostate, ControlResult> waiting);
+  // `counts` has the topics up to `after`, from earlier pages.
+  void send_listing(Waiting<std::monostate, ControlResult> waiting, const std::string& after = "",
+                    PartitionCounts counts = {});
   void send_link_describes(Waiting<std::monostate, DescribedLinks> waiting);
 
   io::Executor& executor_;

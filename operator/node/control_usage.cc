@@ -37,20 +37,26 @@ void Control::reserve(const std::string& topic, std::int32_t partitions) {
 }
 
 // Every caller that waits keeps this Control alive.
-void Control::send_listing(Waiting<std::monostate, ControlResult> waiting) {
+void Control::send_listing(Waiting<std::monostate, ControlResult> waiting, const std::string& after,
+                           PartitionCounts counts) {
   proto::DescribeTopicsRequest request;
   request.set_all(true);
-  ask<proto::DescribeTopicsReply>(proto::methods::kDescribeTopics, request.SerializeAsString(),
-                                  [this, waiting = std::move(waiting)](auto reply) mutable {
-                                    if (!reply) return fail_all(waiting, reply.error());
-                                    counts_.clear();
-                                    for (const auto& each : reply->topics()) {
-                                      if (!each.internal())
-                                        counts_[each.name()] = each.partitions_size();
-                                    }
-                                    counts_at_ = executor_.now();
-                                    for (auto& each : waiting) each.answer(ControlResult());
-                                  });
+  request.set_after(after);
+  ask<proto::DescribeTopicsReply>(
+      proto::methods::kDescribeTopics, request.SerializeAsString(),
+      [this, waiting = std::move(waiting), counts = std::move(counts)](auto reply) mutable {
+        if (!reply) return fail_all(waiting, reply.error());
+        for (const auto& each : reply->topics()) {
+          if (!each.internal()) counts[each.name()] = each.partitions_size();
+        }
+        if (reply->has_more() && !reply->topics().empty()) {
+          const std::string& last = reply->topics().rbegin()->name();
+          return send_listing(std::move(waiting), last, std::move(counts));
+        }
+        counts_ = std::move(counts);
+        counts_at_ = executor_.now();
+        for (auto& each : waiting) each.answer(ControlResult());
+      });
 }
 
 }  // namespace kube
