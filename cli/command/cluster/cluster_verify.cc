@@ -7,6 +7,7 @@
 
 #include "cli/client/interrupt.h"
 #include "cli/command/leaf.h"
+#include "cli/command/links/link_settings.h"
 #include "cli/command/progress.h"
 #include "cli/command/security/quota_setting.h"
 #include "cli/command/topics/topic_lookup.h"
@@ -217,17 +218,8 @@ std::string verify_report_text(const VerifyReport& report, const Context& contex
               : fmt::format("NOT verified: the comparison is complete for only {}\n", agreeing));
 }
 
-// Returns 0 if there is no limit.
-std::int64_t parse_read_rate(const std::string& text) {
-  if (text == "none") return 0;
-  const auto rate = parse_amount(text.ends_with("/s") ? text.substr(0, text.size() - 2) : text);
-  if (rate && *rate >= 1) return static_cast<std::int64_t>(std::min(*rate, 1e15));
-  throw usage_failure(fmt::format("--throttle {} is not a rate", text),
-                      "write the bytes per second as 500000, 50MB or 10MiB, or write none");
-}
-
 void verify_cluster(const ClusterVerifyOptions& options, Context& context) {
-  const std::int64_t rate = parse_read_rate(options.throttle);
+  const std::int64_t rate = parse_throttle(options.throttle);
   VerifyReport report;
   verify_topics(select_verified_topics(options.topics, context, report), rate, context, report);
   context.end_with(static_cast<int>(report.is_equal() ? Exit::kOk : Exit::kFailure));

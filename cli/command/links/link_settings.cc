@@ -13,15 +13,6 @@
 namespace cli {
 namespace {
 
-std::int64_t parse_throttle(const std::string& text) {
-  constexpr double kRateMax = 1e15;  // Any rate up to this one fits the field.
-  if (text == "none") return 0;
-  const auto rate = parse_amount(text.ends_with("/s") ? text.substr(0, text.size() - 2) : text);
-  if (rate && *rate >= 1 && *rate <= kRateMax) return static_cast<std::int64_t>(*rate);
-  throw usage_failure(fmt::format("--throttle {} is not a rate", text),
-                      "write the bytes per second as 500000, 50MB or 10MiB, or write none");
-}
-
 void set_link_source(const std::string& text, proto::LinkRecord& link) {
   const auto addresses = parse_addresses(text);
   if (!addresses) {
@@ -33,6 +24,15 @@ void set_link_source(const std::string& text, proto::LinkRecord& link) {
 }
 
 }  // namespace
+
+std::int64_t parse_throttle(const std::string& text) {
+  constexpr double kRateMax = 1e15;  // Any rate up to this one fits the field.
+  if (text == "none") return 0;
+  const auto rate = parse_amount(text.ends_with("/s") ? text.substr(0, text.size() - 2) : text);
+  if (rate && *rate >= 1 && *rate <= kRateMax) return static_cast<std::int64_t>(*rate);
+  throw usage_failure(fmt::format("--throttle {} is not a rate", text),
+                      "write the bytes per second as 500000, 50MB or 10MiB, or write none");
+}
 
 proto::LinkRecord with_options(proto::LinkRecord link, const LinkSettingOptions& options) {
   const auto replace = [](const std::optional<LinkPatterns>& given, auto* field) {

@@ -31,4 +31,7 @@ proto::LinkRecord with_options(proto::LinkRecord link, const LinkSettingOptions&
 // Appends the patterns in `text`, which commas separate. An empty text has none.
 void append_patterns(const std::string& text, LinkPatterns& patterns);
 
+// Returns the bytes per second of the option --throttle, or 0 for "none".
+std::int64_t parse_throttle(const std::string& text);
+
 }  // namespace cli
