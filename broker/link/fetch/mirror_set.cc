@@ -15,7 +15,7 @@ namespace {
 // Writes are paused during a promotion, so the leader looks often whether it has finished.
 constexpr std::chrono::milliseconds kPromotionStep{10};
 constexpr std::chrono::milliseconds kResyncStep{100};
-// From then on, the status names a follower of the source that a promotion waits for.
+// From then on, the status names a replica of the source that a promotion waits for.
 constexpr std::chrono::seconds kConfirmationOverdue{2};
 
 std::int64_t whole_milliseconds(base::Duration span) {
@@ -91,6 +91,7 @@ void MirrorSet::look_at(const meta::TopicPtr& topic, std::int32_t index) {
   if (item.mirror().state != topic->mirror->state ||
       item.mirror().attempt != topic->mirror->attempt) {
     item.idle_since.reset();
+    item.source_partition_count = 0;
   }
   item.topic = topic;
   if (std::exchange(item.leader_epoch, state.leader_epoch) == state.leader_epoch) return;
@@ -202,7 +203,8 @@ bool MirrorSet::has_finished_promotion(Item& item) {
   }
   if (!item.idle_since) item.idle_since = home().now();
   if (item.lag.observed_at() < item.idle_since) return false;
-  if (!unconfirmed_followers(item).empty()) return false;
+  if (!unconfirmed_replicas(item).empty()) return false;
+  if (item.source_partition_count > item.topic->partitions.size()) return false;
   const Partition::Bounds bounds = item.partition->bounds();
   // Further records come from a direct write, which the next observation of the end will show.
   if (bounds.end > item.lag.source_end()) item.idle_since = home().now();
@@ -242,11 +244,11 @@ void MirrorSet::describe(Item& item, proto::MirrorPartitionStatus& status) {
   status.set_contact_age_ms(observed_at ? whole_milliseconds(now - *observed_at) : -1);
   status.set_problem(item.problem);
   status.set_message(item.message);
-  if (const auto followers = unconfirmed_followers(item);
-      item.problem == Status::NONE && !followers.empty() &&
+  if (const auto replicas = unconfirmed_replicas(item);
+      item.problem == Status::NONE && !replicas.empty() &&
       now - *item.idle_since > kConfirmationOverdue) {
     status.set_problem(Status::UNAVAILABLE);
-    status.set_message("The source's broker " + std::to_string(followers.front()) +
+    status.set_message("The source's broker " + std::to_string(replicas.front()) +
                        " is an in-sync replica, and has not confirmed the partition's leader. A "
                        "promotion must be able to connect to it.");
   }

@@ -72,6 +72,7 @@ class MirrorSet {
     base::Backoff backoff{kMirrorPauseMin, kMirrorPauseMax};
     ListedTopic::Partition source;
     std::vector<std::int32_t> source_isr;
+    std::size_t source_partition_count = 0;  // No broker has named more during this attempt.
     std::optional<base::Instant> source_behind_since;  // Its epoch is below that of our records.
     std::shared_ptr<MirrorFeed> feed;
     Problem problem = proto::MirrorPartitionStatus::NONE;
@@ -114,8 +115,8 @@ class MirrorSet {
 
   // These are in mirror_set_source.cc.
   io::Task<void> read_metadata();
-  std::vector<std::int32_t> unconfirmed_followers(const Item& item) const;
-  io::Task<void> confirm_leaders(std::int32_t follower);
+  std::vector<std::int32_t> unconfirmed_replicas(const Item& item) const;
+  io::Task<void> confirm_leaders(std::int32_t replica);
   void take_metadata(const wire::MetadataResponse& response, base::Instant asked_at);
   void take_topic(Items::iterator at, const wire::MetadataResponse::MetadataResponseTopic* topic,
                   const std::map<std::int32_t, io::Address>& brokers);
@@ -150,9 +151,9 @@ class MirrorSet {
   base::Instant metadata_read_at_{};
   base::Instant ends_due_at_{};
   std::set<std::int32_t> asked_leaders_;  // A request for end offsets is under way to these.
-  // A promotion asks the source's followers who leads. Each has answered a request of this time.
+  // A promotion asks the source's replicas who leads. Each has answered a request of this time.
   std::map<std::int32_t, base::Instant> confirmed_at_;
-  std::set<std::int32_t> asked_followers_;
+  std::set<std::int32_t> asked_replicas_;
   bool has_news_ = false;
   base::Timer step_timer_{[this] { step(); }};
   io::TaskScope scope_;

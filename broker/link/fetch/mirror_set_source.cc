@@ -58,20 +58,21 @@ io::Task<void> MirrorSet::read_metadata() {
 }
 
 // A leader that is cut off from its controllers does not learn that it was replaced, and reports an
-// old end. Its successor is one of its in-sync followers, and knows.
-std::vector<std::int32_t> MirrorSet::unconfirmed_followers(const Item& item) const {
-  std::vector<std::int32_t> followers;
-  if (!item.is_in(meta::MirrorState::kPromoting) || !item.idle_since) return followers;
+// old end. Its successor is one of its in-sync followers, and knows. The leader is asked too,
+// so that a partition with one replica also learns of partitions that the topic has just got.
+std::vector<std::int32_t> MirrorSet::unconfirmed_replicas(const Item& item) const {
+  std::vector<std::int32_t> replicas;
+  if (!item.is_in(meta::MirrorState::kPromoting) || !item.idle_since) return replicas;
   for (const std::int32_t id : item.source_isr) {
     const auto found = confirmed_at_.find(id);
     const bool has_confirmed = found != confirmed_at_.end() && found->second >= *item.idle_since;
-    if (id != item.source.leader && !has_confirmed) followers.push_back(id);
+    if (!has_confirmed) replicas.push_back(id);
   }
-  return followers;
+  return replicas;
 }
 
-io::Task<void> MirrorSet::confirm_leaders(std::int32_t follower) {
-  asked_followers_.insert(follower);
+io::Task<void> MirrorSet::confirm_leaders(std::int32_t replica) {
+  asked_replicas_.insert(replica);
   const base::Instant asked_at = home().now();
   std::set<std::string> names;
   for (const auto& [key, item] : items_) names.insert(item.topic->name);
@@ -80,15 +81,15 @@ io::Task<void> MirrorSet::confirm_leaders(std::int32_t follower) {
   request.topics.emplace();
   for (const std::string& name : names) request.topics->push_back({.name = name});
   const auto response = co_await parts_.clients->source().call<wire::MetadataResponse>(
-      client::Target::broker_id(follower), std::move(request));
+      client::Target::broker_id(replica), std::move(request));
   const bool is_usable =
       response && !why_wrong_source(link_, response->cluster_id.value_or(""), node_.cluster_id);
   if (!is_usable) {
     std::ignore = co_await parts_.clients->source().pause(kConfirmationRetry);
   }
-  asked_followers_.erase(follower);
+  asked_replicas_.erase(replica);
   if (!is_usable) co_return;
-  confirmed_at_[follower] = asked_at;
+  confirmed_at_[replica] = asked_at;
   take_metadata(*response, asked_at);
   step_soon();
 }
@@ -134,6 +135,7 @@ void MirrorSet::take_topic(Items::iterator at,
       topic->partitions[index].partition_index != at->first.partition) {
     return on_refusal(at, wire::ErrorCode::kUnknownTopicOrPartition, "");
   }
+  item.source_partition_count = std::max(item.source_partition_count, topic->partitions.size());
   const auto& partition = topic->partitions[index];
   if (item.phase == Phase::kWaiting || partition.leader_epoch >= item.source.leader_epoch) {
     item.source_isr = partition.isr_nodes;
@@ -198,7 +200,7 @@ MirrorSet::Asked MirrorSet::question_for(Items::iterator at) {
 void MirrorSet::ask_for_offsets(bool all) {
   std::map<std::int32_t, std::vector<Asked>> ends;
   std::map<std::int32_t, std::vector<Asked>> ranges;
-  std::set<std::int32_t> followers;
+  std::set<std::int32_t> replicas;
   for (auto at = items_.begin(); at != items_.end(); ++at) {
     Item& item = at->second;
     if (item.phase == Phase::kRanging && std::exchange(item.needs_range, false)) {
@@ -206,8 +208,8 @@ void MirrorSet::ask_for_offsets(bool all) {
     }
     // The end of a topic that was created again says nothing about this one.
     if (item.source.leader < 0 || item.problem == ProblemOf::RECREATED) continue;
-    for (const std::int32_t id : unconfirmed_followers(item)) {
-      if (!asked_followers_.contains(id)) followers.insert(id);
+    for (const std::int32_t id : unconfirmed_replicas(item)) {
+      if (!asked_replicas_.contains(id)) replicas.insert(id);
     }
     const bool is_promoting =
         item.is_in(meta::MirrorState::kPromoting) && item.lag.observed_at() < item.idle_since;
@@ -215,7 +217,7 @@ void MirrorSet::ask_for_offsets(bool all) {
       ends[item.source.leader].push_back(question_for(at));
     }
   }
-  for (const std::int32_t id : followers) scope_.spawn(confirm_leaders(id));
+  for (const std::int32_t id : replicas) scope_.spawn(confirm_leaders(id));
   for (auto& [leader, asked] : ranges) scope_.spawn(read_ranges(std::move(asked)));
   for (auto& [leader, asked] : ends) {
     scope_.spawn(read_ends(leader, std::move(asked)));
@@ -251,7 +253,7 @@ void MirrorSet::take_end(Items::iterator at, std::uint64_t turn,
     }
     return;
   }
-  // A new leader knows its high watermark only once its followers have fetched.
+  // A new leader knows its high watermark only once its replicas have fetched.
   const bool is_early = !end && (end.error().code == wire::ErrorCode::kOffsetNotAvailable);
   const bool is_active = item.phase == Phase::kFetching || item.phase == Phase::kPaused;
   if (end || is_early || !is_active || item.turn != turn) return;

@@ -89,13 +89,12 @@ void MirrorSteps::look_at_coordinator() {
     return;
   }
   const proto::LinkSyncStatus& sync = *source.sync;
-  const auto is_read_since_asked = [&](std::int64_t age_ms, std::int64_t slack_ms) {
-    return age_ms >= 0 &&
-           age_ms + ms_between(source.sync_at, now_) - slack_ms <= request_.waited_ms();
+  const auto is_read_since_asked = [&](std::int64_t age_ms) {
+    return age_ms >= 0 && age_ms + ms_between(source.sync_at, now_) <= request_.waited_ms();
   };
-  if (!is_read_since_asked(sync.topics_age_ms(), kPromotionQuietMs)) {
+  if (!is_read_since_asked(sync.topics_age_ms())) {
     why_all_wait_ = "The link is reading the latest partitions and configs from the source.";
-  } else if (!link_.groups.empty() && !is_read_since_asked(sync.groups_age_ms(), 0)) {
+  } else if (!link_.groups.empty() && !is_read_since_asked(sync.groups_age_ms())) {
     why_all_wait_ = "The link is reading the latest group offsets from the source.";
   }
   if (why_all_wait_ && !sync.error().empty()) *why_all_wait_ += " " + sync.error();

@@ -126,7 +126,7 @@ TEST_F(DecideMirrors, WaitsForTheSourcesPartitions) {
   mirrors.set_validate_only(true);
   report();
   proto::LinkSyncStatus status;
-  status.set_topics_age_ms(kPromotionQuietMs + 1);
+  status.set_topics_age_ms(1);
   report_sync(status);
   EXPECT_EQ(ask(Action::PROMOTE, 0), Outcome::WAITING);
   EXPECT_EQ(ask(Action::PROMOTE, 1), Outcome::DONE);
@@ -134,6 +134,15 @@ TEST_F(DecideMirrors, WaitsForTheSourcesPartitions) {
   status.mutable_skipped(0)->set_name("t");
   report_sync(status);
   EXPECT_EQ(ask(Action::PROMOTE, 1), Outcome::WAITING);
+}
+
+// Goal: a partition that is added during a promotion is checked for producers like the others.
+TEST_F(DecideMirrors, BeginsAPromotionAgainForANewPartition) {
+  begin_promotion();
+  sync(source_topic("t", 3));
+  report_finished();
+  EXPECT_EQ(mirror().state, State::kMirroring);
+  begin_promotion();
 }
 
 // Goal: a resync begins for the problems that it resolves, and is refused for the permanent ones.

@@ -254,6 +254,11 @@ Verdict<void> MirrorUpdates::follow(const meta::Topic& topic, const SourceTopic&
                   "the new topic.");
   }
   if (auto added = add_partitions(topic, source, epoch_above(source), mirror); !added) return added;
+  // Nobody has looked for producers and groups in the new partitions, so a promotion begins again.
+  if (mirror.state == meta::MirrorState::kPromoting &&
+      mirror.first_offsets.size() > topic.mirror->first_offsets.size()) {
+    mirror.state = meta::MirrorState::kMirroring;
+  }
   replace_configs(topic.configs, source);
   if (mirror != *topic.mirror) out_.records.push_back(mirror_record(topic, mirror));
   return {};

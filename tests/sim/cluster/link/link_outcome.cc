@@ -127,6 +127,16 @@ std::string mirror_difference(Site& source, Site& target, LogWatch& watch) {
   return "";
 }
 
+std::string unpromoted_partition(Site& source, Site& target) {
+  for (const auto& [topic, index] : all_partitions_of(source)) {
+    const meta::Image& image = target.image();
+    if (image.partition(topic, index) == nullptr || image.topic(topic)->is_mirror()) {
+      return name_at(target, topic, index) + " is not writable";
+    }
+  }
+  return "";
+}
+
 std::string replication_backlog(Site& site, LogWatch& watch) {
   if (!site.cluster.everybody_serves()) return "a broker of " + site.name + " does not serve";
   for (const auto& [topic, index] : all_partitions_of(site)) {

@@ -16,6 +16,8 @@ std::vector<std::string> topics_of(Site& site);
 // These return what is not yet as it should be, or "". The first asks whether each topic of the
 // source has a mirror with its partitions, configs, history and log start offsets.
 std::string mirror_difference(Site& source, Site& target, LogWatch& watch);
+// Every partition of the source is writable at the target.
+std::string unpromoted_partition(Site& source, Site& target);
 // All replicas are in sync and have all records, which are committed.
 std::string replication_backlog(Site& site, LogWatch& watch);
 std::string open_transaction(Site& site, LogWatch& watch);

@@ -115,7 +115,7 @@ class Migration {
     });
   }
 
-  // A promotion or a failover takes the topics that there are, so they change only long before it.
+  // A failover takes the topics that there are. For a promotion, see grow_at_last_moment().
   void disturb(bool may_change_topics) {
     switch (random_.below(may_change_topics ? 11 : 7)) {
       case 0:
@@ -223,6 +223,7 @@ class Migration {
     groups_.set_paused(true);
     faults_.stop_after(sites_.any_span(15'000));
     if (!await_quiet_source()) return false;
+    if (random_.chance(1, 3) && !grow_at_last_moment()) return false;
     const base::Instant began = world_.now();
     if (random_.chance(1, 3) && !write_at_last_moment(began)) return false;
     const bool is_done = sites_.await("the topics are not promoted", [&] {
@@ -236,16 +237,31 @@ class Migration {
     }
     const std::string difference = groups_.difference();
     if (!difference.empty()) sites_.facts.wrong("after the promotion, " + difference);
-    return !world_.failed();
+    return sites_.await("the promotion is incomplete",
+                        [this] { return unpromoted_partition(source_, target_); });
   }
 
-  // The promotion begins after a direct write that the mirror's leaders cannot have seen.
-  bool write_at_last_moment(base::Instant began) {
-    const bool is_ready = sites_.await("the topics cannot be promoted", [&] {
+  bool await_promotable(base::Instant began) {
+    return sites_.await("the topics cannot be promoted", [&] {
       admin_.attend();
       return admin_.try_out_promotion(began);
     });
-    if (!is_ready) return false;
+  }
+
+  // The source gets a topic that the coordinator's last pass has not seen.
+  bool grow_at_last_moment() {
+    return await_promotable(world_.now()) && sites_.insist("a topic is not created", [this] {
+      return source_.create_topic("late-at-" + source_.name, 1, 3, {});
+    });
+  }
+
+  // The promotion begins after a direct write or a new partition that the link cannot have seen.
+  bool write_at_last_moment(base::Instant began) {
+    if (!await_promotable(began)) return false;
+    if (random_.chance(1, 3)) {
+      add_partition();
+      return !world_.failed();
+    }
     faults_.separate_sites();
     LinkProducer& producer =
         sites_.add_producer(source_, {.topics = {kOrders}, .pause_max = milliseconds(16)});
