@@ -80,8 +80,6 @@ class MirrorSet {
     base::LeaderEpoch needs_epoch{0};
     // A resync copies the partition again, and has not caught up.
     bool accepts_compacted = false;
-    // The topic has had no shorter delete.retention.ms since the mirror was last caught up.
-    std::int64_t delete_retention_ms = INT64_MAX;
     std::int32_t finished_attempt = 0;
     std::int32_t ranged_attempt = 0;  // This resync has compared the two logs' start offsets.
     // In a promotion, nothing has been on its way to the source since then.

@@ -165,10 +165,7 @@ bool MirrorSet::may_have_missed_tombstones(Item& item) {
   base::Duration behind = item.lag.lag(bounds.end, home().now());
   if (item.lag.has_caught_up() && behind == base::Duration{}) {
     item.accepts_compacted = false;
-    item.delete_retention_ms = config->delete_retention_ms;
   }
-  // A longer retention does not bring back the tombstones that the source has already removed.
-  item.delete_retention_ms = std::min(item.delete_retention_ms, config->delete_retention_ms);
   if (item.accepts_compacted || bounds.start == bounds.end) return false;
   if (!item.lag.has_caught_up()) {
     const auto last = item.partition->try_log(
@@ -178,7 +175,7 @@ bool MirrorSet::may_have_missed_tombstones(Item& item) {
     behind = std::max<base::Duration>(behind, std::chrono::milliseconds(age_ms));
   }
   const auto behind_ms = std::chrono::duration_cast<std::chrono::milliseconds>(behind);
-  return behind > kTombstoneRetentionMin && behind_ms.count() > item.delete_retention_ms;
+  return behind > kTombstoneRetentionMin && behind_ms.count() > config->delete_retention_ms;
 }
 
 void MirrorSet::cut(Items::iterator at, const TruncationReason& reason) {

@@ -104,15 +104,21 @@ class Migration {
       admin_.attend_for(sites_.any_span(2500));
       disturb(true);
     }
+    if (plan_.has_short_retention) raise_tombstone_retention();
     faults_.heal();
-    if (!plan_.has_short_retention) return true;
-    // Only a leader that has seen the short retention knows that tombstones may be missing.
-    sites_.insist("the mirror's brokers do not recover", [this] {
-      return target_.cluster.everybody_serves() && target_.cluster.fully_replicated(kKeyed);
-    });
-    return sites_.insist("the config is not set", [this] {
+    return !world_.failed();
+  }
+
+  // The mirror may be behind, and get a leader that has never seen the short retention.
+  void raise_tombstone_retention() {
+    faults_.separate_sites();
+    world_.run_for(sites_.any_span(30'000));
+    sites_.insist("the config is not set", [this] {
       return source_.set_config(kKeyed, "delete.retention.ms", kLongTombstoneRetentionMs);
     });
+    faults_.heal();
+    world_.run_for(sites_.any_span(8000));
+    if (BrokerMachine* leader = target_.leader_of(kKeyed, 0)) leader->crash(false);
   }
 
   // A failover takes the topics that there are. For a promotion, see grow_at_last_moment().
