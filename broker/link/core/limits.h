@@ -33,8 +33,9 @@ inline constexpr std::uint32_t kMirrorFailuresUntilProblem = 5;
 inline constexpr std::chrono::seconds kStaleSourceMetadataMax{30};
 // The source's end offsets that a mirror has not reached. Beyond this, the lag is less exact.
 inline constexpr std::size_t kLagSamplesMax = 64;
-// A shorter delete.retention.ms counts as this one, since an election can take as long.
-inline constexpr std::chrono::seconds kTombstoneRetentionMin{10};
+// A copy into an empty log may take this long even if delete.retention.ms is shorter. Otherwise a
+// topic that keeps no tombstones could not be mirrored at all.
+inline constexpr std::chrono::seconds kNewCopyTimeMin{10};
 
 // ---- forwarding
 

@@ -30,12 +30,23 @@ void LagTracker::observe(base::Offset end, base::Instant at) {
 
 base::Duration LagTracker::lag(base::Offset high_watermark, base::Instant now) {
   while (!unreached_.empty() && unreached_.front().end <= high_watermark) {
+    complete_at_ = unreached_.size() == 1 ? observed_at_ : unreached_.front().at;
     unreached_.pop_front();
-    has_caught_up_ = true;
   }
   if (!unreached_.empty()) return now - unreached_.front().at;
   const base::Duration silence = now - observed_at_.value_or(began_);
   return observed_at_ && silence < kSourceSilentAfter ? base::Duration{} : silence;
+}
+
+// The source keeps a tombstone for `retention` after it has removed the key's earlier record.
+bool LagTracker::may_have_missed_tombstones(const Copy& copy, std::chrono::milliseconds retention,
+                                            base::Instant now) {
+  lag(copy.end, now);
+  if (copy.start == copy.end) empty_at_ = now;
+  if (empty_at_ > complete_at_ && now - *empty_at_ <= kNewCopyTimeMin) return false;
+  const auto since = std::max(empty_at_, complete_at_);
+  if (!since && copy.last_batch_age > retention) return true;
+  return std::chrono::floor<std::chrono::milliseconds>(now - since.value_or(began_)) > retention;
 }
 
 RangeVerdict judge_range(OffsetRange mirror, OffsetRange source, base::Offset first_offset) {

@@ -2,6 +2,7 @@
 // can go on without losing records. It is pure.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <deque>
 #include <optional>
@@ -27,7 +28,18 @@ class LagTracker {
   std::optional<base::Offset> source_end() const { return source_end_; }
   std::optional<base::Instant> observed_at() const { return observed_at_; }
   // Returns whether lag() has ever found that the mirror had reached an observed end.
-  bool has_caught_up() const { return has_caught_up_; }
+  bool has_caught_up() const { return complete_at_.has_value(); }
+
+  struct Copy {
+    base::Offset start;
+    base::Offset end;
+    // A new leader takes this for the lag, until the mirror has reached an observed end.
+    std::chrono::milliseconds last_batch_age{};
+  };
+  // Returns whether the source may have removed the tombstone or the marker for a record of the
+  // copy. It must be called while the log is empty too, because a new copy counts from then.
+  bool may_have_missed_tombstones(const Copy& copy, std::chrono::milliseconds retention,
+                                  base::Instant now);
 
  private:
   struct Sample {
@@ -38,7 +50,8 @@ class LagTracker {
   std::deque<Sample> unreached_;  // They rise in both fields.
   std::optional<base::Offset> source_end_;
   std::optional<base::Instant> observed_at_;
-  bool has_caught_up_ = false;
+  std::optional<base::Instant> complete_at_;  // The mirror has all that the source had then.
+  std::optional<base::Instant> empty_at_;
 };
 
 // What to do after the source has refused a fetch as out of range.

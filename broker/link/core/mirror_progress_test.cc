@@ -27,6 +27,24 @@ TEST(MirrorLag, IsTheAgeOfTheFirstEndThatWasNotReached) {
   EXPECT_TRUE(tracker.has_caught_up());
 }
 
+// Goal: a short retention is guarded, and so is a new copy that stalls.
+TEST(MirrorLag, TellsWhenTombstonesMayBeMissing) {
+  LagTracker tracker(second(0));
+  const auto may_miss = [&](std::int64_t end, std::int64_t now) {
+    return tracker.may_have_missed_tombstones(
+        {base::Offset(0), base::Offset(end), std::chrono::hours(1)}, std::chrono::seconds(3),
+        second(now));
+  };
+  EXPECT_TRUE(may_miss(10, 0)) << "a new leader goes by the last batch";
+  tracker.observe(base::Offset(10), second(1));
+  EXPECT_FALSE(may_miss(10, 4));
+  EXPECT_TRUE(may_miss(10, 5));
+  tracker.observe(base::Offset(20), second(50));
+  EXPECT_FALSE(may_miss(0, 50));
+  EXPECT_FALSE(may_miss(5, 50 + kNewCopyTimeMin.count()));
+  EXPECT_TRUE(may_miss(5, 51 + kNewCopyTimeMin.count()));
+}
+
 TEST(MirrorLag, GrowsWhileTheSourceIsSilent) {
   LagTracker tracker(second(0));
   tracker.observe(base::Offset(10), second(1));

@@ -78,8 +78,6 @@ class MirrorSet {
     Problem problem = proto::MirrorPartitionStatus::NONE;
     std::string message;
     base::LeaderEpoch needs_epoch{0};
-    // A resync copies the partition again, and has not caught up.
-    bool accepts_compacted = false;
     std::int32_t finished_attempt = 0;
     std::int32_t ranged_attempt = 0;  // This resync has compared the two logs' start offsets.
     // In a promotion, nothing has been on its way to the source since then.

@@ -60,7 +60,8 @@ void MirrorSet::on_feed_stopped(const FollowKey& key, std::uint64_t turn, const 
           at, Reported::MISSED_TOMBSTONES,
           "The mirror was behind for longer than delete.retention.ms, so the source may have "
           "removed tombstones or transaction markers that it lacks. Run `moldau link resync` to "
-          "copy the partition again.");
+          "copy the partition again. If a copy takes longer than that time, raise it at the source "
+          "and delete the mirror.");
     case FeedStop::Kind::kInvalid:
       return halt(at, Reported::INVALID_BATCH,
                   "The source's records cannot be copied: " + stop.why + ".");
@@ -156,46 +157,32 @@ bool MirrorSet::is_source_behind(Items::iterator at) {
   return true;
 }
 
-// The source keeps a tombstone for delete.retention.ms after it has removed the key's earlier
-// record. A new leader does not know since when the mirror lags, so it goes by the last timestamp.
 bool MirrorSet::may_have_missed_tombstones(Item& item) {
   const auto config = item.partition->config();
   if (!config->compacts) return false;
   const Partition::Bounds bounds = item.partition->bounds();
-  base::Duration behind = item.lag.lag(bounds.end, home().now());
-  if (item.lag.has_caught_up() && behind == base::Duration{}) {
-    item.accepts_compacted = false;
-  }
-  if (item.accepts_compacted || bounds.start == bounds.end) return false;
+  LagTracker::Copy copy{bounds.start, bounds.end};
   if (!item.lag.has_caught_up()) {
     const auto last = item.partition->try_log(
         [](Log& log) { return log.largest_timestamp(log.segment_count() - 1).value_or(-1); });
     const base::WallMs since = std::max(item.mirror().created_ms, last.value_or(-1));
-    const std::int64_t age_ms = std::max<std::int64_t>(node_.clock.wall_ms() - since, 0);
-    behind = std::max<base::Duration>(behind, std::chrono::milliseconds(age_ms));
+    copy.last_batch_age = std::chrono::milliseconds(node_.clock.wall_ms() - since);
   }
-  const auto behind_ms = std::chrono::duration_cast<std::chrono::milliseconds>(behind);
-  return behind > kTombstoneRetentionMin && behind_ms.count() > config->delete_retention_ms;
+  return item.lag.may_have_missed_tombstones(
+      copy, std::chrono::milliseconds(config->delete_retention_ms), home().now());
 }
 
 void MirrorSet::cut(Items::iterator at, const TruncationReason& reason) {
   enter(at, Phase::kCutting);
   Item& item = at->second;
-  const bool starts_over =
-      std::holds_alternative<StartsOver>(reason) && item.is_in(meta::MirrorState::kResyncing);
-  auto go_on = [this, key = at->first, turn = item.turn, starts_over](const Followed& outcome) {
+  auto go_on = [this, key = at->first, turn = item.turn](const Followed& outcome) {
     const auto found = find(key, turn);
     if (found == items_.end()) return;
     step_soon();
     if (outcome.kind == Followed::Kind::kFailed) {
       return halt(found, Reported::STORAGE, "The log cannot be truncated: " + outcome.why + ".");
     }
-    if (outcome.kind == Followed::Kind::kRepaired) {
-      found->second.backoff.reset();
-      // A new copy has no key that the source has deleted. It may take longer than
-      // delete.retention.ms too, and then must not begin again.
-      if (starts_over) found->second.accepts_compacted = true;
-    }
+    if (outcome.kind == Followed::Kind::kRepaired) found->second.backoff.reset();
     retry(found, Reported::UNAVAILABLE, "The mirror waits for a change of its ISR.");
   };
   item.partition->truncate({.leader_epoch = item.leader_epoch, .reason = reason}, home(),
