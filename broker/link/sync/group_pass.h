@@ -14,6 +14,11 @@
 
 namespace broker {
 
+// The result lacks the partitions that are being resynced, and those that `errors` is about.
+io::Task<std::map<client::TopicPartition, OffsetLimit>> read_offset_limits(
+    client::Client& local, meta::ImagePtr image, std::set<client::TopicPartition> partitions,
+    client::FirstError* errors);
+
 // A group that has offsets in the link's topics at the source.
 struct GroupSync::Group {
   struct Commit {

@@ -36,6 +36,43 @@ bool has_same_offset(const GroupOffsets& here, const client::TopicPartition& par
   return found != here.committed.end() && as_followed(found->second) == as_followed(source);
 }
 
+bool is_foreign_partition(const meta::Mirror& mirror, const ListedTopic& source,
+                          std::int32_t index) {
+  if (source.error != wire::ErrorCode::kNone)
+    return source.error == wire::ErrorCode::kUnknownTopicOrPartition || is_denied(source.error);
+  return !is_same_topic(mirror, source.id) ||
+         std::cmp_greater_equal(index, source.partitions.size());
+}
+
+// A broker answers the requests of one connection one after the other, and each commit waits for
+// replication. Many commits therefore share all the connections that a client can have to it.
+io::Task<void> send_offset_commit(client::Client& local, admin::Message message, std::size_t number,
+                                  admin::Arrival* arrival) {
+  constexpr std::array kLanes{client::Lane::kGeneral,     client::Lane::kGroup,
+                              client::Lane::kFetch,       client::Lane::kProduce,
+                              client::Lane::kSlowProduce, client::Lane::kWatch};
+  constexpr std::size_t kCommitsInARow = 8;
+  const base::Instant until = local.deadline();
+  auto connection = co_await local.connect(message.target, until,
+                                           kLanes.at(number / kCommitsInARow % kLanes.size()));
+  if (!connection) {
+    *arrival = std::unexpected(std::move(connection.error()));
+    co_return;
+  }
+  const auto exchange = message.start(std::move(*connection), until);
+  co_await local.finished(exchange);
+  *arrival = exchange;
+}
+
+// A group may have committed an offset that the source's log has not reached, or has lost.
+bool is_beyond_source(const OffsetAnswers& ends, const client::TopicPartition& partition,
+                      std::int64_t offset) {
+  const auto end = ends.find(partition);
+  return end != ends.end() && end->second && offset > *end->second;
+}
+
+}  // namespace
+
 // The leader refuses the questions if it has another epoch, so a high watermark never includes what
 // was written after a promotion that this image lacks.
 io::Task<std::map<client::TopicPartition, OffsetLimit>> read_offset_limits(
@@ -75,43 +112,6 @@ io::Task<std::map<client::TopicPartition, OffsetLimit>> read_offset_limits(
   }
   co_return limits;
 }
-
-bool is_foreign_partition(const meta::Mirror& mirror, const ListedTopic& source,
-                          std::int32_t index) {
-  if (source.error != wire::ErrorCode::kNone)
-    return source.error == wire::ErrorCode::kUnknownTopicOrPartition || is_denied(source.error);
-  return !is_same_topic(mirror, source.id) ||
-         std::cmp_greater_equal(index, source.partitions.size());
-}
-
-// A broker answers the requests of one connection one after the other, and each commit waits for
-// replication. Many commits therefore share all the connections that a client can have to it.
-io::Task<void> send_offset_commit(client::Client& local, admin::Message message, std::size_t number,
-                                  admin::Arrival* arrival) {
-  constexpr std::array kLanes{client::Lane::kGeneral,     client::Lane::kGroup,
-                              client::Lane::kFetch,       client::Lane::kProduce,
-                              client::Lane::kSlowProduce, client::Lane::kWatch};
-  constexpr std::size_t kCommitsInARow = 8;
-  const base::Instant until = local.deadline();
-  auto connection = co_await local.connect(message.target, until,
-                                           kLanes.at(number / kCommitsInARow % kLanes.size()));
-  if (!connection) {
-    *arrival = std::unexpected(std::move(connection.error()));
-    co_return;
-  }
-  const auto exchange = message.start(std::move(*connection), until);
-  co_await local.finished(exchange);
-  *arrival = exchange;
-}
-
-// A group may have committed an offset that the source's log has not reached, or has lost.
-bool is_beyond_source(const OffsetAnswers& ends, const client::TopicPartition& partition,
-                      std::int64_t offset) {
-  const auto end = ends.find(partition);
-  return end != ends.end() && end->second && offset > *end->second;
-}
-
-}  // namespace
 
 io::Task<void> GroupSync::follow(Pass& pass, std::vector<admin::ListedGroup> listed) {
   auto offsets = co_await read_group_offsets(host_.source(), listed);

@@ -126,6 +126,8 @@ io::Task<client::Try<void>> GroupSync::lower_dropped_offsets(Pass& pass) {
         pass.on_local_error(std::move(offsets[i].error()));
       }
     }
+    co_await spare_followed_offsets(pass, groups);
+    for (const Group& group : groups) adopt_lowered_offsets(group);
     co_await commit(pass, groups);
     for (const Group& group : groups) {
       if (group.status.behind_on.empty()) continue;
@@ -138,10 +140,9 @@ io::Task<client::Try<void>> GroupSync::lower_dropped_offsets(Pass& pass) {
   co_return client::Try<void>();
 }
 
-// A lowered offset is the link's own, so it then follows the source's in both directions.
 GroupSync::Group GroupSync::lowered_group(const admin::ListedGroup& listed, GroupOffsets offsets,
                                           const std::set<std::string>& topics) {
-  Group group{.status = {.name = listed.name}};
+  Group group{.status = {.name = listed.name}, .listed_here = &listed};
   for (const auto& [topic, index] : offsets.unstable) {
     if (topics.contains(topic)) group.status.behind_on.insert(topic);
   }
@@ -153,6 +154,63 @@ GroupSync::Group GroupSync::lowered_group(const admin::ListedGroup& listed, Grou
     if (index >= ends.size() || committed.offset <= ends[index]) continue;
     const FollowedOffset lowered{.offset = ends[index], .metadata = committed.metadata};
     group.commits.push_back({partition, lowered, committed.offset});
+  }
+  group.here = std::move(offsets);
+  return group;
+}
+
+// An offset without a leader epoch may be one that the link has written since the takeover. It is
+// lowered no further than to where following the source would put it.
+io::Task<void> GroupSync::spare_followed_offsets(Pass& pass, std::vector<Group>& groups) {
+  const meta::ImagePtr image = host_.image_for(pass.link);
+  // After a failover, the lowering must not wait for the source.
+  const auto may_be_followed = [&](const Group& group, const Group::Commit& commit) {
+    const meta::Topic* topic = image->topic(commit.partition.first);
+    return topic != nullptr && topic->is_mirror() &&
+           meta::follows_group(pass.link, group.status.name) &&
+           group.here->committed.at(commit.partition).leader_epoch < 0;
+  };
+  std::vector<admin::ListedGroup> asked;
+  std::vector<std::pair<std::size_t, Group::Commit*>> commits;  // with their index in `asked`
+  std::set<client::TopicPartition> partitions;
+  for (Group& group : groups) {
+    const std::size_t index = asked.size();
+    for (Group::Commit& commit : group.commits) {
+      if (!may_be_followed(group, commit)) continue;
+      if (asked.size() == index) asked.push_back({.name = group.status.name});
+      commits.emplace_back(index, &commit);
+      partitions.insert(commit.partition);
+    }
+  }
+  const auto sources = co_await read_group_offsets(host_.source(), std::move(asked));
+  const auto limits =
+      co_await read_offset_limits(host_.local(), image, std::move(partitions), &pass.errors);
+  for (const auto& [index, commit] : commits) {
+    const auto& source = sources[index];
+    if (!source && is_denied(source.error())) continue;
+    if (!source) {
+      pass.errors.add(source.error());
+      commit->offset.offset = commit->expected;
+    } else if (!limits.contains(commit->partition)) {
+      pass.on_local_error(
+          {.what = "the end of " + commit->partition.first + " is not known", .retriable = true});
+      commit->offset.offset = commit->expected;
+    } else if (source->committed.contains(commit->partition)) {
+      const std::int64_t followed = std::min(source->committed.at(commit->partition).offset,
+                                             limits.at(commit->partition).end);
+      commit->offset.offset = std::max(followed, commit->offset.offset);
+    }
+  }
+  for (Group& group : groups) {
+    std::erase_if(group.commits,
+                  [](const auto& each) { return each.offset.offset >= each.expected; });
+  }
+}
+
+// A lowered offset is the link's own, so it then follows the source's in both directions.
+void GroupSync::adopt_lowered_offsets(const Group& group) {
+  const admin::ListedGroup& listed = *group.listed_here;
+  for (const auto& [partition, lowered, expected] : group.commits) {
     History& history = histories_[listed.name];
     OffsetHistory forgotten;
     OffsetHistory& known = remember(history, partition, forgotten);
@@ -165,8 +223,6 @@ GroupSync::Group GroupSync::lowered_group(const admin::ListedGroup& listed, Grou
       }
     }
   }
-  group.here = std::move(offsets);
-  return group;
 }
 
 io::Task<client::Try<void>> GroupSync::list(Pass& pass) {

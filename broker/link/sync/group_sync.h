@@ -71,6 +71,8 @@ class GroupSync {
   io::Task<client::Try<void>> lower_dropped_offsets(Pass& pass);
   Group lowered_group(const admin::ListedGroup& listed, GroupOffsets offsets,
                       const std::set<std::string>& topics);
+  io::Task<void> spare_followed_offsets(Pass& pass, std::vector<Group>& groups);
+  void adopt_lowered_offsets(const Group& group);
   io::Task<client::Try<void>> list(Pass& pass);
   io::Task<void> follow(Pass& pass, std::vector<admin::ListedGroup> listed);
   std::vector<Group> select(Pass& pass, const meta::Image& image,

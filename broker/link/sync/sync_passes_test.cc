@@ -262,10 +262,22 @@ TEST_F(LinkGroupPass, RewindsPastDroppedRecordsOnce) {
   EXPECT_EQ(pass_at(55), "60 moved");
   ours.groups["g"].offsets["t"] = 90;
   groups->on_take_over("t", {60}, 500);
-  EXPECT_EQ(pass_at(70), "70 behind");
-  EXPECT_EQ(pass(), "70");
+  EXPECT_EQ(pass_at(70), "70");
   ours.groups["g"].offsets["t"] = 90;
   EXPECT_EQ(pass(), "90 moved");
+}
+
+// Goal: a new coordinator does not rewind what the link has written since the takeover.
+TEST_F(LinkGroupPass, KeepsAFollowedOffsetWhenItRecallsATakeOver) {
+  ours.end = 80;
+  EXPECT_EQ(pass_at(90), "80 behind");
+  groups.emplace(*this).on_take_over("t", {60}, 500);
+  there.groups["g"].error = Code::kNotCoordinator;
+  EXPECT_EQ(pass(), "incomplete");
+  there.groups["g"].error = Code::kNone;
+  EXPECT_EQ(pass(), "80 behind");
+  EXPECT_EQ(ours.commit_count, 1);
+  EXPECT_TRUE(groups->has_lowered_all(here.link, *here.image));
 }
 
 TEST_F(LinkGroupPass, LowersOffsetsAlsoAfterAFailover) {

@@ -34,6 +34,8 @@ bool LinkAdmin::create() {
 
 bool LinkAdmin::set_paused(bool is_paused) {
   link_.paused = is_paused;
+  // As with the command line, the update then does not turn `reverse` on again.
+  link_.source_cluster_id = target_.image().link(link_.name)->source_cluster_id;
   const auto is_done = [this] { return target_.image().link(link_.name)->paused == link_.paused; };
   if (!is_done()) alter_link(proto::AlterLinkRequest::UPDATE);
   return is_done();

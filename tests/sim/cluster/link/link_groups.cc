@@ -48,22 +48,38 @@ io::Task<void> LinkGroups::commit_at_source(client::Client* kafka) {
   }
 }
 
+// While a link reverses, only the leader epoch tells an offset from one in the dropped records.
+std::optional<client::CommittedOffset> LinkGroups::position_at_target(std::int32_t index) {
+  const LeadersView& view = watch_.view(target_, kOrders, index);
+  const meta::Link* link = target_.image().link("from-" + source_.name);
+  if (link == nullptr || !link->reverse) return {{.offset = view.visible_max}};
+  const KnownBatch* read = view.last_visible;
+  if (read == nullptr || read->end <= view.start ||
+      !leads_to(read, watch_.view(source_, kOrders, index).last)) {
+    return std::nullopt;
+  }
+  return {{.offset = read->end, .leader_epoch = read->leader_epoch}};
+}
+
 io::Task<void> LinkGroups::consume_at_target(client::Client* kafka) {
   client::GroupMember member(*kafka, moving, {kOrders},
                              {.session_timeout = seconds(6), .rebalance_timeout = seconds(2)});
   const auto assignment = co_await member.join();
   if (!assignment || !assignment->contains(kOrders)) co_return;
   for (auto round = random_.between(1, 4); round > 0 && !is_stopped_; --round) {
-    client::Positions positions;
+    client::CommittedOffsets positions;
     for (const std::int32_t index : assignment->at(kOrders)) {
-      const std::int64_t offset = watch_.view(target_, kOrders, index).visible_max;
-      sent_[{moving, index}].insert(offset);
-      positions[{kOrders, index}] = offset;
+      const auto position = position_at_target(index);
+      if (!position) continue;
+      sent_[{moving, index}].insert(position->offset);
+      positions[{kOrders, index}] = *position;
     }
-    const auto kept = co_await member.commit(positions);
-    if (!kept || *kept != client::Membership::kKept) break;
-    for (const auto& [partition, offset] : positions) {
-      committed_at_target_[{moving, partition.second}] = offset;
+    if (!co_await client::try_commit_with_metadata(*kafka, member.committer(), positions,
+                                                   kafka->deadline())) {
+      break;
+    }
+    for (const auto& [partition, position] : positions) {
+      committed_at_target_[{moving, partition.second}] = position.offset;
     }
     if (!co_await kafka->pause(milliseconds(random_.between(1, 500)))) co_return;
   }
@@ -79,8 +95,6 @@ io::Task<void> LinkGroups::read_at_target(client::Client* kafka) {
     bool has_both = true;
     for (const std::string& group : {following, moving}) {
       auto committed_before = committed_at_target_;
-      const meta::Link* link = target_.image().link("from-" + source_.name);
-      is_reverse_ = link != nullptr && link->reverse;
       const auto offsets = co_await client::fetch_committed(*kafka, group, true);
       has_both = has_both && offsets.has_value();
       if (!offsets || is_stopped_) continue;
@@ -106,13 +120,7 @@ void LinkGroups::check(const Place& place, std::int64_t offset, std::int64_t com
                         static_cast<std::uint64_t>(offset));
   }
   if (offset < committed_before) wrong("is behind what its member committed,", committed_before);
-  // Until `reverse` is off, a new coordinator lowers offsets to the takeover's offset once more.
-  // The source names its log start offset instead if it has deleted the records up to there.
-  const LeadersView& source = watch_.view(source_, kOrders, place.second);
-  const bool is_lowered_again = std::exchange(was_read_while_reverse_[place], is_reverse_) &&
-                                offset >= source.promoted_at &&
-                                offset <= std::max(source.promoted_at, source.start);
-  if (offset < before && !view.dropped_ends.contains(before) && !is_lowered_again) {
+  if (offset < before && !view.dropped_ends.contains(before)) {
     wrong("was rewound from", before);
   }
   if (offset > view.visible_max) wrong("is beyond the mirror's end", view.visible_max);
@@ -120,8 +128,7 @@ void LinkGroups::check(const Place& place, std::int64_t offset, std::int64_t com
       offset > view.promoted_at) {
     wrong("skips records that were written after the promotion at", view.promoted_at);
   }
-  const bool is_clamped =
-      view.high_watermarks.contains(offset) || offset == view.promoted_at || is_lowered_again;
+  const bool is_clamped = view.high_watermarks.contains(offset) || offset == view.promoted_at;
   if (offset > 0 && offset == before) return;  // Its origin was checked when it was first read.
   if (!sent_[place].contains(offset) && (!is_clamped || offset > at_source_[place])) {
     wrong("was never committed, and the source has", at_source_[place]);

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 
@@ -40,6 +41,7 @@ class LinkGroups {
   using Place = std::pair<std::string, std::int32_t>;  // A group and a partition.
 
   io::Task<void> commit_at_source(client::Client* kafka);
+  std::optional<client::CommittedOffset> position_at_target(std::int32_t index);
   io::Task<void> consume_at_target(client::Client* kafka);
   io::Task<void> read_at_target(client::Client* kafka);
   void check(const Place& place, std::int64_t offset, std::int64_t committed_before);
@@ -58,9 +60,6 @@ class LinkGroups {
   std::map<Place, std::set<std::int64_t>> sent_;  // to either cluster
   std::map<Place, std::int64_t> committed_at_target_;  // by the member
   std::map<Place, std::int64_t> read_;
-  // The link's setting `reverse` was still on when the read of this offset began.
-  std::map<Place, bool> was_read_while_reverse_;
-  bool is_reverse_ = false;
 };
 
 }  // namespace sim

@@ -135,9 +135,7 @@ class Migration {
       case 5:
         return interrupt_link();
       case 6:
-        // A reverse link lowers the offsets that it finds in its first pass, whoever wrote them.
-        if (!plan_.is_reverse || !may_change_topics) groups_.visit_target();
-        return;
+        return groups_.visit_target();
       case 7:
         return add_partition();
       case 8:
