@@ -42,7 +42,8 @@ struct GroupSync::Limits {
   // The source has deleted or denies these, or its topic is not the one that the link has copied.
   std::set<client::TopicPartition> foreign;
   std::map<client::TopicPartition, OffsetLimit> here;
-  OffsetAnswers source_ends;  // They are read only for offsets that are beyond the mirror's end.
+  OffsetAnswers source_ends;    // They are read only for offsets that are beyond the mirror's end.
+  OffsetAnswers source_starts;  // They are read only if an offset here is beyond that end too.
 };
 
 struct GroupSync::Pass {

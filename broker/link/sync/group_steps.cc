@@ -71,6 +71,13 @@ bool is_beyond_source(const OffsetAnswers& ends, const client::TopicPartition& p
   return end != ends.end() && end->second && offset > *end->second;
 }
 
+// An empty mirror goes back below the source's log start offset if that lies inside a batch.
+bool may_be_at_source_start(const OffsetAnswers& starts, const client::TopicPartition& partition,
+                            std::int64_t offset) {
+  const auto start = starts.find(partition);
+  return start != starts.end() && (!start->second || offset <= *start->second);
+}
+
 }  // namespace
 
 // The leader refuses the questions if it has another epoch, so a high watermark never includes what
@@ -206,11 +213,14 @@ io::Task<void> GroupSync::read_local(Pass& pass, std::vector<Group>& groups) {
 io::Task<client::Try<GroupSync::Limits>> GroupSync::read_limits(Pass& pass,
                                                                 const std::vector<Group>& groups) {
   std::map<client::TopicPartition, std::int64_t> largest;
+  std::map<client::TopicPartition, std::int64_t> largest_here;
   std::set<std::string> topics;
   for (const Group& group : groups) {
     for (const auto& [partition, offset] : group.source) {
       if (!group.here || has_same_offset(*group.here, partition, offset)) continue;
       largest[partition] = std::max(largest[partition], offset.offset);
+      if (const auto at = group.here->committed.find(partition); at != group.here->committed.end())
+        largest_here[partition] = std::max(largest_here[partition], at->second.offset);
       topics.insert(partition.first);
     }
   }
@@ -239,14 +249,18 @@ io::Task<client::Try<GroupSync::Limits>> GroupSync::read_limits(Pass& pass,
   limits.here = co_await read_offset_limits(host_.local(), image, std::move(partitions), &errors);
   if (!errors.result()) pass.on_local_error(errors.result().error());
 
-  std::vector<OffsetQuestion> questions;
+  std::vector<OffsetQuestion> ends;
+  std::vector<OffsetQuestion> starts;
   for (const auto& [partition, limit] : limits.here) {
     const auto& leaders = listing->find(partition.first)->partitions;
     const auto index = static_cast<std::size_t>(partition.second);
-    if (!limit.is_final && largest[partition] > limit.end && index < leaders.size())
-      questions.push_back({partition, leaders[index], client::kLatest});
+    if (limit.is_final || largest[partition] <= limit.end || index >= leaders.size()) continue;
+    ends.push_back({partition, leaders[index], client::kLatest});
+    if (largest_here[partition] > limit.end)
+      starts.push_back({partition, leaders[index], client::kEarliest});
   }
-  limits.source_ends = co_await read_offsets(host_.source(), std::move(questions));
+  limits.source_ends = co_await read_offsets(host_.source(), std::move(ends));
+  limits.source_starts = co_await read_offsets(host_.source(), std::move(starts));
   co_return limits;
 }
 
@@ -275,6 +289,11 @@ void GroupSync::decide(Pass& pass, const meta::Image& image, const Limits& limit
     const auto committed = group.here->committed.find(partition);
     const bool has_offset = committed != group.here->committed.end();
     const FollowedOffset here = has_offset ? as_followed(committed->second) : FollowedOffset();
+    if (wanted.offset < std::min(here.offset, source.offset) &&
+        may_be_at_source_start(limits.source_starts, partition, here.offset)) {
+      group.status.behind_on.insert(topic);
+      continue;
+    }
     sighting.here = has_offset ? &here : nullptr;
     sighting.wanted = &wanted;
     sighting.is_promoted = !image.topic(topic)->is_mirror();

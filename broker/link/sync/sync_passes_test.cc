@@ -223,6 +223,16 @@ TEST_F(LinkGroupPass, ClampsToTheMirrorAndToThePromotion) {
   EXPECT_EQ(pass(), "60");
 }
 
+// Goal: an offset goes back with the mirror's end, but not from the source's log start offset.
+TEST_F(LinkGroupPass, StaysAtTheSourcesStartInsideABatch) {
+  there.start = 15;
+  for (const auto& [end, expected] :
+       {std::pair(20, "20 behind"), {15, "15 behind"}, {14, "15 behind"}}) {
+    ours.end = end;
+    EXPECT_EQ(pass_at(90), expected);
+  }
+}
+
 // Goal: a commit here wins, also between the link's read and its commit, and with a new
 // coordinator.
 TEST_F(LinkGroupPass, NeverRewindsAConsumer) {
