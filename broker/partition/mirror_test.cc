@@ -184,6 +184,17 @@ TEST_F(MirrorReplicas, FollowerForgetsTheTransactionsOfADeletedBranch) {
   EXPECT_EQ(replicas.at(3).partition->bounds().last_stable, Offset(2));
 }
 
+// Goal: so does an in-sync follower, also without a resync.
+TEST_F(MirrorReplicas, InSyncFollowerForgetsTransactionsWithItsLeader) {
+  copy(batch(0, 3, {"open"}, 7));
+  replicate();
+  repair(StartsOver{Offset(1)});
+  copy(batch(1, 4, {"new"}));
+  replicate();
+  replicate();
+  EXPECT_EQ(replicas.at(3).partition->bounds().last_stable, Offset(2));
+}
+
 // The lost record may have replaced the first one, so every replica copies the partition again.
 TEST_F(MirrorReplicas, CompactedLogStartsOverIfTheCleanerMayHaveSeenLostRecords) {
   replicas.config->compacts = true;

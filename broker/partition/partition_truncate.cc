@@ -26,7 +26,7 @@ struct LogTruncator {
   const ReplicaServices& services;
   PartitionName name;
   base::Offset high_watermark;
-  bool leads_compacted_mirror = false;
+  bool leads_mirror = false;
 };
 
 io::IoResult<void> LogTruncator::run(const TruncationRequest& request,
@@ -35,8 +35,9 @@ io::IoResult<void> LogTruncator::run(const TruncationRequest& request,
     return start_at(*skip->log_base);
   if (const auto* again = std::get_if<CopiesAgain>(&request.reason))
     return copy_again(again->terms, cut);
-  // The next copy may lack tombstones for records that the followers have from this one.
-  if (leads_compacted_mirror && cut.empties && log.size_bytes() > 0) {
+  // The next copy may lack tombstones for records that the followers have from this one, and
+  // the markers for their open transactions.
+  if (leads_mirror && cut.empties && (log.size_bytes() > 0 || log.producers().size() > 0)) {
     log.finish_swap();
     CompactionMarks marks = log.compaction().marks;
     marks.generation = next_generation(marks.generation, request.leader_epoch);
@@ -53,8 +54,8 @@ io::IoResult<void> LogTruncator::copy_again(const CopyTerms& terms, const Trunca
         terms.generation == log.compaction().marks.generation
             ? "the replica is copied again, because it may have missed tombstones or transaction "
               "markers that the leader has removed"
-            : "the replica is copied again, because it is compacted and older than an unclean "
-              "election or a resync",
+            : "the replica is copied again, because it is older than an unclean election or "
+              "than its leader's copy of a link's source",
         {{"partition", name.to_string()}, {"bytes", std::to_string(log.size_bytes())}});
   }
   if (auto emptied = carry_out(cut); !emptied) return emptied;
@@ -148,7 +149,7 @@ Followed Partition::run_truncation(const TruncationRequest& request) {
     cut = *planned;
     bounds_before_cut_ = locked.bounds();
     truncator.emplace(LogTruncator{*log_, *directory_, services_, name(), state_.high_watermark(),
-                                   config_->compacts && state_.as<ReplicaState::LeadingMirror>()});
+                                   state_.as<ReplicaState::LeadingMirror>() != nullptr});
     if (state_.leadership()) {
       waiters_.take(locked.later.woken, wire::ErrorCode::kNotLeaderOrFollower,
                     [](const Waiter& waiter) { return waiter.wanted != Wanted::kDurable; });

@@ -4,6 +4,7 @@
 
 #include "broker/link/core/mirror_progress.h"
 #include "common/base/mutant.h"
+#include "common/record/batch_view.h"
 
 namespace broker {
 
@@ -34,6 +35,17 @@ void MirrorFeed::on_fetch_failed(wire::ErrorCode error, const std::string& why) 
             .why = why});
 }
 
+// The source finds a divergence only among the records that it still has.
+std::optional<Followed> MirrorFeed::check_branch(const LeaderAnswer& answer) {
+  if (has_agreed()) return std::nullopt;
+  const FollowState ours = options_.partition->mirror.state();
+  const auto first = record::BatchReader(answer.records).next();
+  const base::LeaderEpoch theirs = first ? first->leader_epoch() : options_.source_leader_epoch;
+  if (!ours.last_fetched_epoch || ours.last_fetched_epoch == theirs) return std::nullopt;
+  if (answer.log_start == ours.end) return stop_for({.kind = FeedStop::Kind::kAllDeleted});
+  return std::nullopt;
+}
+
 Followed MirrorFeed::take_from_leader(const LeaderAnswer& answer) {
   using Kind = FeedStop::Kind;
   if (is_stopped_) return {.kind = Followed::Kind::kStale};
@@ -49,6 +61,7 @@ Followed MirrorFeed::take_from_leader(const LeaderAnswer& answer) {
       (is_premature && std::exchange(premature_at_, answer.fetch_offset) == answer.fetch_offset)) {
     return stop_for({.kind = Kind::kImpossible});
   }
+  if (auto instead = check_branch(own)) return std::move(*instead);
   if (survey.was_compacted && refuses_compacted_) return stop_for({.kind = Kind::kCompacted});
   if (survey.largest_epoch >= options_.leader_epoch &&
       !MUTANT("link-keeps-source-epochs-too-high")) {

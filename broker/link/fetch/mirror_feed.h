@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -23,6 +24,7 @@ struct FeedStop {
     kNeedsEpoch,   // A batch has `epoch`, and the mirror's leader epoch is not above it.
     kCompacted,    // Records are missing although the feed was told to refuse that.
     kImpossible,   // A batch has an offset or an epoch that the source has not reached.
+    kAllDeleted,   // The source starts at the mirror's end, perhaps on another branch.
     kInvalid,
     kStorage,
     kStale,  // The partition has another role.
@@ -74,6 +76,8 @@ class MirrorFeed final : public Follower {
 
  private:
   Followed stop_for(FeedStop reason);
+  // Returns nothing if the answer may be appended.
+  std::optional<Followed> check_branch(const LeaderAnswer& answer);
 
   const Options options_;
   std::atomic<bool> is_stopped_{false};

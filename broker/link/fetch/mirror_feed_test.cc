@@ -128,6 +128,17 @@ TEST_F(FeedFromSource, StopsWithoutAppendingAtAnythingUnusual) {
   EXPECT_EQ(end(), base::Offset(0));
 }
 
+// Goal: a source that starts at the mirror's end continues its log only in the same epoch.
+TEST_F(FeedFromSource, StopsIfTheSourceHasDeletedWhatCouldDiverge) {
+  for (const auto& [offset, epoch] : {std::pair(0, 4), {1, 4}, {2, 5}}) {
+    assign();
+    answer({.log_start_offset = offset}, batch(offset, epoch));
+    replicate();
+  }
+  EXPECT_EQ(stops, Stops{FeedStop::Kind::kAllDeleted});
+  EXPECT_EQ(end(), base::Offset(2));
+}
+
 TEST_F(FeedFromSource, FetchesOnlyOneResponseAheadOfTheFollowers) {
   assign();
   answer({}, batch(0, 4));

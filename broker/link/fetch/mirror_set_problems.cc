@@ -41,6 +41,9 @@ void MirrorSet::on_feed_stopped(const FollowKey& key, std::uint64_t turn, const 
     case FeedStop::Kind::kInsideBatch:
       if (bounds.start == bounds.end) return cut(at, BatchDiffers{stop.batch_start});
       return halt(at, Reported::INVALID_BATCH, "The source's batch overlaps those of the mirror.");
+    case FeedStop::Kind::kAllDeleted:
+      // The records would be deleted here anyway, but their producers and transactions would stay.
+      return cut(at, StartsOver{bounds.end});
     case FeedStop::Kind::kNeedsEpoch:
       item.needs_epoch = stop.epoch;
       has_news_ = true;
@@ -114,7 +117,7 @@ void MirrorSet::on_range(Items::iterator at, OffsetRange source) {
   const StartsOver start_over{source.start};
   if (may_discard &&
       std::exchange(item.ranged_attempt, item.mirror().attempt) != item.mirror().attempt &&
-      bounds.start == bounds.end && bounds.start > source.start) {
+      bounds.start == bounds.end && bounds.start >= source.start) {
     return cut(at, start_over);
   }
   switch (judge_range({bounds.start, bounds.end}, source, first)) {

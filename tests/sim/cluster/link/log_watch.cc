@@ -125,6 +125,11 @@ void LogWatch::read_metadata(const Site& site, const meta::Topic& topic, std::in
 void LogWatch::update(broker::Partition& partition, Replica& replica) {
   const Bounds now = partition.bounds();
   const Bounds before = replica.bounds;
+  // A log without records and without producers keeps nothing of its branch.
+  if (now.start == now.end && now.end == before.end && !replica.is_last_assumed) {
+    const auto count = partition.try_log([](broker::Log& log) { return log.producers().size(); });
+    replica.is_last_assumed = count == 0U;
+  }
   if (are_same_bounds(now, before)) return;
   const auto appended =
       partition.try_log([&](broker::Log& log) { return batches_from(log, before.end); });
@@ -191,16 +196,13 @@ void LogWatch::on_appended(Replica& replica, const record::BatchView& stored, bo
   if (batch->previous != nullptr && batch->previous->leader_epoch > batch->leader_epoch) {
     wrong(replica, "has " + name_of(batch) + " after " + name_of(batch->previous));
   }
-  // Once the source has deleted the end of a branch, nobody can tell it from another one.
-  const bool follows_deleted = replica.last != nullptr && replica.last->end == batch->offset &&
-                               batch->offset <= replica.view->lineage->start_max;
   if (replica.is_last_assumed) {
     if (batch->offset > now.start.value() && !replica.is_compacted) {
       wrong(replica, "lacks the records between its start and " + name_of(batch));
     }
-  } else if (!follows_deleted && !leads_to(replica.last, batch->previous)) {
+  } else if (!leads_to(replica.last, batch->previous)) {
     wrong(replica, "keeps " + name_of(replica.last) + ", which does not lead to " + name_of(batch));
-  } else if (!follows_deleted && batch->previous != replica.last && !replica.is_compacted) {
+  } else if (batch->previous != replica.last && !replica.is_compacted) {
     wrong(replica, "skips " + name_of(batch->previous));
   }
   if (is_mirror && now.is_leader) {
