@@ -23,6 +23,7 @@ FollowState MirrorFeed::follow_state() {
   state.leader = options_.source_leader;
   state.leader_epoch = options_.source_leader_epoch;
   state.throttled = options_.is_throttled;
+  if (looks_back_) state.fetch_offset = state.end = state.end - 1;
   if (MUTANT("link-ignores-divergence")) state.last_fetched_epoch.reset();
   return state;
 }
@@ -41,9 +42,20 @@ std::optional<Followed> MirrorFeed::check_branch(const LeaderAnswer& answer) {
   const FollowState ours = options_.partition->mirror.state();
   const auto first = record::BatchReader(answer.records).next();
   const base::LeaderEpoch theirs = first ? first->leader_epoch() : options_.source_leader_epoch;
+  const Followed fetch_again{.kind = Followed::Kind::kNothing};
+  if (looks_back_) {
+    if (!first) return fetch_again;
+    if (ours.last_fetched_epoch != theirs) return stop_for({.kind = FeedStop::Kind::kLacksLast});
+    looks_back_ = false;
+    // In a fetch session, no further answer comes until the source has news.
+    source_start_.store(answer.log_start.value());
+    has_agreed_.store(true, std::memory_order_release);
+    return fetch_again;
+  }
   if (!ours.last_fetched_epoch || ours.last_fetched_epoch == theirs) return std::nullopt;
   if (answer.log_start == ours.end) return stop_for({.kind = FeedStop::Kind::kAllDeleted});
-  return std::nullopt;
+  looks_back_ = options_.needs_last_batch;
+  return looks_back_ ? std::optional(fetch_again) : std::nullopt;
 }
 
 Followed MirrorFeed::take_from_leader(const LeaderAnswer& answer) {
@@ -61,8 +73,9 @@ Followed MirrorFeed::take_from_leader(const LeaderAnswer& answer) {
       (is_premature && std::exchange(premature_at_, answer.fetch_offset) == answer.fetch_offset)) {
     return stop_for({.kind = Kind::kImpossible});
   }
+  if (survey.was_compacted && refuses_compacted_ && !looks_back_)
+    return stop_for({.kind = Kind::kCompacted});
   if (auto instead = check_branch(own)) return std::move(*instead);
-  if (survey.was_compacted && refuses_compacted_) return stop_for({.kind = Kind::kCompacted});
   if (survey.largest_epoch >= options_.leader_epoch &&
       !MUTANT("link-keeps-source-epochs-too-high")) {
     return stop_for({.kind = Kind::kNeedsEpoch, .epoch = survey.largest_epoch});

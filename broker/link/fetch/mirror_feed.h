@@ -25,6 +25,7 @@ struct FeedStop {
     kCompacted,    // Records are missing although the feed was told to refuse that.
     kImpossible,   // A batch has an offset or an epoch that the source has not reached.
     kAllDeleted,   // The source starts at the mirror's end, perhaps on another branch.
+    kLacksLast,    // The source does not have the mirror's last batch.
     kInvalid,
     kStorage,
     kStale,  // The partition has another role.
@@ -45,6 +46,9 @@ class MirrorFeed final : public Follower {
     base::BrokerId source_leader;
     base::LeaderEpoch source_leader_epoch;
     bool is_throttled = false;
+    // Compaction at the source can move the end of an epoch beyond a divergence. With this, the
+    // logs agree only if the source has a batch of the mirror's last epoch at its end or later.
+    bool needs_last_batch = false;
     std::shared_ptr<std::atomic<std::uint64_t>> mirrored_bytes;
     // It is called at most once, on the loop's executor.
     std::function<void(FeedStop)> stopped;
@@ -84,6 +88,7 @@ class MirrorFeed final : public Follower {
   std::atomic<bool> has_agreed_{false};
   std::atomic<bool> refuses_compacted_{false};
   std::atomic<std::int64_t> source_start_{-1};
+  bool looks_back_ = false;  // It fetches the mirror's last batch again.
   // A fetch from this offset has brought only batches above the source's high watermark.
   base::Offset premature_at_{-1};
 };

@@ -38,6 +38,7 @@ class FeedFromSource : public testing::Test {
         .leader_epoch = replicas.role.set.leader_epoch,
         .source_leader = kSourceLeader,
         .source_leader_epoch = base::LeaderEpoch(source_epoch),
+        .needs_last_batch = needs_last_batch,
         .mirrored_bytes = bytes,
         .stopped = [this](const FeedStop& stop) { stops.push_back(stop.kind); }});
     loop->assign({{{{1, 1}, index}, feed, {"t", kSourceTopic}}});
@@ -85,6 +86,7 @@ class FeedFromSource : public testing::Test {
   std::shared_ptr<std::atomic<std::uint64_t>> bytes =
       std::make_shared<std::atomic<std::uint64_t>>();
   std::shared_ptr<MirrorFeed> feed;
+  bool needs_last_batch = false;
   Stops stops;
 };
 
@@ -136,6 +138,27 @@ TEST_F(FeedFromSource, StopsIfTheSourceHasDeletedWhatCouldDiverge) {
     replicate();
   }
   EXPECT_EQ(stops, Stops{FeedStop::Kind::kAllDeleted});
+  EXPECT_EQ(end(), base::Offset(2));
+}
+
+// Goal: in a resync, a compacted log goes on in another epoch only if the source has its last
+// batch.
+TEST_F(FeedFromSource, LooksForItsLastBatchInACompactedSource) {
+  needs_last_batch = true;
+  assign();
+  answer({}, batch(0, 3));
+  replicate();
+  assign();
+  answer({}, batch(1, 4));
+  EXPECT_EQ(asked().topics.at(0).partitions.at(0).fetch_offset, 0);
+  answer({}, batch(0, 3));
+  EXPECT_TRUE(feed->has_agreed());
+  answer({}, batch(1, 4));
+  replicate();
+  assign();
+  answer({}, batch(2, 5));
+  answer({}, batch(2, 5));
+  EXPECT_EQ(stops, Stops{FeedStop::Kind::kLacksLast});
   EXPECT_EQ(end(), base::Offset(2));
 }
 

@@ -44,6 +44,9 @@ void MirrorSet::on_feed_stopped(const FollowKey& key, std::uint64_t turn, const 
     case FeedStop::Kind::kAllDeleted:
       // The records would be deleted here anyway, but their producers and transactions would stay.
       return cut(at, StartsOver{bounds.end});
+    case FeedStop::Kind::kLacksLast:
+      if (item.is_in(meta::MirrorState::kResyncing)) return cut(at, StartsOver{bounds.start});
+      return retry(at, Reported::UNAVAILABLE, "The resync has ended before the source answered.");
     case FeedStop::Kind::kNeedsEpoch:
       item.needs_epoch = stop.epoch;
       has_news_ = true;

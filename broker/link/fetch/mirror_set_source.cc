@@ -174,14 +174,16 @@ void MirrorSet::start_fetching(Items::iterator at, const io::Address& address) {
     home.post(std::bind_front(take, std::move(stop)));
   };
   const base::BrokerId leader(item.source.leader);
-  item.feed = std::make_shared<MirrorFeed>(
-      MirrorFeed::Options{.partition = item.partition,
-                          .leader_epoch = item.leader_epoch,
-                          .source_leader = leader,
-                          .source_leader_epoch = base::LeaderEpoch(item.source.leader_epoch),
-                          .is_throttled = link_.bytes_per_second > 0,
-                          .mirrored_bytes = parts_.mirrored_bytes,
-                          .stopped = stopped});
+  item.feed = std::make_shared<MirrorFeed>(MirrorFeed::Options{
+      .partition = item.partition,
+      .leader_epoch = item.leader_epoch,
+      .source_leader = leader,
+      .source_leader_epoch = base::LeaderEpoch(item.source.leader_epoch),
+      .is_throttled = link_.bytes_per_second > 0,
+      .needs_last_batch =
+          item.is_in(meta::MirrorState::kResyncing) && item.partition->config()->compacts,
+      .mirrored_bytes = parts_.mirrored_bytes,
+      .stopped = stopped});
   item.feed->refuse_compacted(may_have_missed_tombstones(item));
   loops_.assign(leader, address,
                 {.key = at->first,
