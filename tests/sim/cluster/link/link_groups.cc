@@ -120,9 +120,7 @@ void LinkGroups::check(const Place& place, std::int64_t offset, std::int64_t com
                         static_cast<std::uint64_t>(offset));
   }
   if (offset < committed_before) wrong("is behind what its member committed,", committed_before);
-  if (offset < before && !view.dropped_ends.contains(before)) {
-    wrong("was rewound from", before);
-  }
+  if (offset < before) wrong("was rewound from", before);
   if (offset > view.visible_max) wrong("is beyond the mirror's end", view.visible_max);
   if (place.first == following && view.promoted_at >= 0 && !view.is_mirror &&
       offset > view.promoted_at) {

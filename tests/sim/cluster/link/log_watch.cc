@@ -158,7 +158,6 @@ void LogWatch::on_truncated(Replica& replica, std::int64_t end, bool is_leaders_
   if (is_leaders_choice && !replica.is_last_assumed) {
     for (const KnownBatch* batch = replica.last; batch != kept; batch = batch->previous) {
       if (batch->end <= replica.bounds.start.value()) break;
-      replica.view->dropped_ends.insert(batch->end);
       if (!replica.may_give_up) {
         wrong(replica, "drops " + name_of(batch) + " without a resync");
       } else if (!replica.is_compacted && !replica.view->lineage->tree.was_given_up(*batch)) {

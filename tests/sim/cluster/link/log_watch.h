@@ -43,8 +43,6 @@ struct LeadersView {
   std::int64_t visible = 0;
   std::int64_t visible_max = 0;
   std::set<std::int64_t> high_watermarks;  // Any of its leaders has had these.
-  // A resync has dropped the batches that end at these offsets.
-  std::set<std::int64_t> dropped_ends;
   // The source showed this batch when the last attempt to promote began.
   const KnownBatch* promised = nullptr;
   std::int32_t promised_attempt = 0;
