@@ -145,6 +145,10 @@ void LogWatch::update(broker::Partition& partition, Replica& replica) {
   replica.bounds = now;
   replica.leads_mirror = leads_mirror;
   if (now.is_leader) update_view(replica, is_mirror);
+  // One event may shrink the ISR, which commits records, and then depose the leader.
+  if (before.is_leader) {
+    replica.view->visible_max = std::max(replica.view->visible_max, now.visible.value());
+  }
   // A thawed leader may accept a DeleteRecords and be a follower when it takes effect.
   if (!is_mirror && !now.is_leader && now.start > before.start) {
     PartitionLineage& lineage = *replica.view->lineage;
