@@ -80,8 +80,10 @@ void Site::shut_down_clients() {
 }
 
 const meta::Image& Site::image() {
-  const meta::ImagePtr now = cluster.image();
-  if (now && now->offset() > image_->offset()) image_ = now;
+  for (const auto& each : cluster.controllers) {
+    const meta::ImagePtr now = each->leading() ? each->controller()->image() : nullptr;
+    if (now && now->offset() > image_->offset()) image_ = now;
+  }
   return *image_;
 }
 
