@@ -240,6 +240,7 @@ TEST_F(MirrorReplicas, CompactedFollowerStartsOverIfTheLeaderHasCommittedOtherRe
 // Broker 3 is away during a resync. The source has replaced offsets 1 and 2, and compaction has
 // removed the new ones, so the leader's epoch 3 seems to reach beyond the follower's log.
 TEST_F(MirrorReplicas, CompactedFollowerStartsOverIfItsLogEndsInTheLeadersGap) {
+  replicas.at(3).is_earlier_release = true;
   replicas.config->compacts = true;
   for (const int offset : {0, 1, 2}) copy(batch(offset, 3, {"old"}));
   replicate();

@@ -12,7 +12,7 @@ namespace {
 
 // A log that was copied after its compaction does not know where in a gap an epoch ended. A
 // follower whose log ends in such a gap may have records that a resync has dropped, so it is told
-// to copy the log again.
+// to copy the log again. This is for earlier releases, whose logs have no generations (recopy.h).
 void check_end_of_epoch(Log& log, const ReadRequest& request, ReadAnswer& answer) {
   const auto end = log.end_offset_for_epoch(*request.last_fetched_epoch);
   if (!end || end->start == log.end_offset() || request.from <= answer.local_start) return;
@@ -25,7 +25,7 @@ void check_end_of_epoch(Log& log, const ReadRequest& request, ReadAnswer& answer
     answer.error = ErrorCode::kKafkaStorageError;
   } else if (last->cold) {
     answer.cold = last->bytes;
-  } else if (last->bytes.length == 0 && !MUTANT("link-follower-keeps-records-in-a-gap")) {
+  } else if (last->bytes.length == 0) {
     answer.diverging = EpochStart{end->leader_epoch, answer.log_start};
   }
 }

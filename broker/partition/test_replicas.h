@@ -164,6 +164,7 @@ class Replica {
   std::unique_ptr<LogDirectory> other;
   std::shared_ptr<Partition> partition;
   bool wants_isr_change = false;
+  bool is_earlier_release = false;
 
  private:
   std::unique_ptr<LogDirectory> open_store(const char* path, base::Random& random) {
@@ -259,6 +260,7 @@ class Replicas {
   bool fetch(Replica& follower, std::uint32_t bytes_max = 1 << 20) {
     const FollowState state = follower.partition->follower.follow_state();
     if (!state.following || !at(state.leader).is_up()) return false;
+    const auto terms = follower.is_earlier_release ? std::nullopt : std::optional(state.terms);
     const auto answer =
         at(state.leader)
             .partition->read({.from = state.fetch_offset,
@@ -272,7 +274,7 @@ class Replicas {
                                                                 .now = world.now(),
                                                                 .log_start = state.log_start,
                                                                 .is_progress = true,
-                                                                .terms = state.terms}});
+                                                                .terms = terms}});
     const base::Bytes records = bytes_of(answer);
     LeaderAnswer taken{.leader_epoch = state.leader_epoch,
                        .fetch_offset = state.fetch_offset,
