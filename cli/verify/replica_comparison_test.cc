@@ -71,6 +71,7 @@ struct ModelReplicas {
 
 std::string summary_of(const PartitionVerdict& verdict) {
   std::vector<std::string> parts;
+  parts.reserve(verdict.differences.size());
   for (const ReplicaDifference& each : verdict.differences)
     parts.push_back(
         fmt::format("{} {} x{}", each.kind_name(), fmt::join(each.brokers, ","), each.count));
