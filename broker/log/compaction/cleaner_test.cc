@@ -50,6 +50,32 @@ TEST_F(CleanerTest, CompactsWhatIsDirty) {
   EXPECT_EQ(cleaner->stats().dirty_ratio_max, 0.0);
 }
 
+// Goal: a copy of a compacted log can tell where an epoch began, or it would let a former leader
+// keep uncommitted records. Method: all records of the new epoch have one key.
+TEST_F(CleanerTest, KeepsTheFirstHeaderOfEachEpoch) {
+  Log& log = *make_log("t", 10)->log;
+  const base::Offset first = log.end_offset();
+  for (int i = 0; i < 40; ++i) {
+    record::BatchBuilder builder;
+    builder.add(1000, base::as_bytes("key"), base::as_bytes("value"));
+    base::Bytes bytes = builder.build();
+    const base::MutableBytes batch = bytes;
+    ASSERT_TRUE(log.append({&batch, 1}, base::LeaderEpoch(7), 1000));
+  }
+  const FlushBatch flush = log.take_unflushed();
+  ASSERT_TRUE(flush.sync(disk));
+  log.mark_flushed(flush);
+  ASSERT_TRUE(flush.upkeep && flush.upkeep->run(disk));
+  start();
+  executor.advance(std::chrono::seconds(16));
+  const auto next_batch = [&](base::Offset from) {
+    return log.read({.from = from, .upper_bound = log.end_offset(), .may_block = true})
+        ->base_offset;
+  };
+  EXPECT_EQ(next_batch(first), first);
+  EXPECT_GT(next_batch(first + 1), first + 1);
+}
+
 // Goal: a log that cannot be compacted is named, tried again ever more rarely, and holds up no
 // other; once it can be, it is forgotten. Method: damage a byte of one of two logs; then take it
 // away.

@@ -33,6 +33,14 @@ struct Cleaning::Output {
   std::uint64_t growth_left = 0;
   base::Offset end;
   base::Bytes buffer;  // what comes behind `written`
+  EpochCache epochs;   // These are the log's.
+
+  // A copy of the log learns from the batches where each leader epoch begins. So the first batch of
+  // an epoch keeps its header, like the last one of the group.
+  base::Offset kept_end_for(const record::BatchView& batch) const {
+    const auto before = epochs.epoch_at(batch.base_offset() - 1).value_or(base::LeaderEpoch(0));
+    return batch.leader_epoch() > before ? batch.next_offset() : end;
+  }
 };
 
 Cleaning::Cleaning(std::shared_ptr<CleanableLog> log, io::Disk& disk, FileCache& files,
@@ -175,6 +183,7 @@ io::IoResult<void> Cleaning::begin_group() {
   const SegmentGroup& group = groups_[group_];
   filter_->set_removable_end(log_->removable_end());
   output_ = std::make_unique<Output>();
+  log_->with_log([&](Log& log) { output_->epochs = log.epochs(); });
   std::vector<std::shared_ptr<Segment>> olds;
   for (std::size_t i = group.first; i < group.end; ++i) {
     olds.push_back(view_.segments[i]);
@@ -206,7 +215,7 @@ io::IoResult<void> Cleaning::copy_some(std::uint64_t bytes) {
       if (auto ended = end_group(); !ended) return ended;
       continue;
     }
-    auto kept = filter_->filter(**batch, output_->end, output_->growth_left);
+    auto kept = filter_->filter(**batch, output_->kept_end_for(**batch), output_->growth_left);
     if (!kept) {
       return std::unexpected(unreadable(*view_.segments[segment_], kept.error()));
     }
