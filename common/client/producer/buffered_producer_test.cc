@@ -84,6 +84,23 @@ TEST_F(BufferedProducerTest, SplitsABatchThatIsTooLarge) {
   EXPECT_EQ(skipped, Indexes{2});
 }
 
+// Goal: a batch that may be in the log is neither split nor skipped. Method: its response is lost,
+// and the topic's limit is lower for the second attempt only.
+TEST_F(BufferedProducerTest, KeepsABatchWholeThatMayBeWritten) {
+  for (const int count : {1, 4}) {
+    appended.clear();
+    producer({.idempotent = true, .too_large = [](std::uint64_t, const Error&) { FAIL(); }});
+    ASSERT_TRUE(send({1}));
+    one.fault = Fault::kClose;
+    refusals = {Code::kNone, Code::kMessageTooLarge};
+    const auto sent = send(std::vector(static_cast<std::size_t>(count), 100UZ));
+    ASSERT_FALSE(sent);
+    EXPECT_TRUE(sent.error().what.ends_with("may have written the batch"));
+    EXPECT_TRUE(send({}));
+    EXPECT_EQ(appended, (Batches{{0, 1}, {1, count}, {1, count}}));
+  }
+}
+
 // Goal: a failed flush loses nothing, and says where it stands. Method: the leader is away longer
 // than the timeout.
 TEST_F(BufferedProducerTest, KeepsRecordsAfterAFailure) {

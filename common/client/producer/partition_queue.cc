@@ -155,9 +155,11 @@ PartitionQueue::Next PartitionQueue::settle(const BatchOutcome& outcome) {
   }
   if (!comes_before_append(code)) may_be_written_ = true;
   if (skips_ != Skips::kAllRefused) {
-    // A batch that is too large now was so for the earlier attempts too.
-    if (is_too_large(code)) may_be_written_ = false;
-    if (!is_too_large(code) || (batch_count_ == 1 && skips_ == Skips::kNone)) return Next::kRetry;
+    if (!is_too_large(code)) return Next::kRetry;
+    // The limit may have fallen since an attempt that was appended, and a broker would not
+    // recognize the parts of that batch. Without idempotence, every retry has that risk.
+    if (identity_->id < 0) may_be_written_ = false;
+    if (may_be_written_ || (batch_count_ == 1 && skips_ == Skips::kNone)) return Next::kRetry;
   }
   if (is_about_records(code) && !may_be_written_) {
     isolate(outcome);

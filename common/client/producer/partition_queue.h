@@ -88,6 +88,7 @@ class PartitionQueue {
   bool empty() const { return runs_.empty(); }
   std::size_t size() const { return size_; }
   bool is_in_flight() const { return is_in_flight_; }
+  bool may_be_written() const { return may_be_written_; }
 
   // Returns the batch to send, which is the previous one if its fate is unknown. The queue keeps
   // its identity until a sequence is broken, and then takes `fresh`.

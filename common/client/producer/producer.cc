@@ -320,6 +320,8 @@ void Producer::settle(const Sent& sent, const BatchOutcome& outcome) {
   if (next == Next::kNewEpoch) bump_epoch();
   if (next == Next::kNewProducerId) identity_.reset();
   if (next != Next::kContinue) postpone(topic, partition, *outcome.error);
+  if (next == Next::kRetry && !outcome.error->retriable && partition.queue.may_be_written())
+    partition.trouble->what += "; an earlier attempt may have written the batch";
   if (next == Next::kNewEpoch || next == Next::kNewProducerId) partition.trouble->retriable = true;
   if (const auto current = topics_.find(topic.info->name);
       current == topics_.end() || current->second != sent.topic) {
