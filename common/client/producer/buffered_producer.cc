@@ -50,6 +50,8 @@ io::Task<Try<void>> BufferedProducer::flush() {
   producer_.submit(topic_, submission_, std::exchange(submitted_count_, pending_indexes_.size()));
   if (!empty() && options_.not_idempotent && producer_.needs_identity())
     CO_RETURN_IF_ERROR(co_await ask_for_identity());
+  if (!empty() && id_refused_at_ && client_.now() >= *id_refused_at_ + id_pause_)
+    co_await ask_for_identity_again();
   while (submission_->open_count > 0) {
     CO_RETURN_IF_ERROR(co_await client_.retry(client_.deadline(),
                                               std::bind_front(&Producer::send_round, &producer_)));
@@ -73,9 +75,18 @@ io::Task<Try<void>> BufferedProducer::ask_for_identity() {
   if (const auto kind = got.error().kind;
       kind == kRefused || kind == kTimedOut || kind == kUnsupported) {
     producer_.give_up_idempotence();
+    id_refused_at_ = client_.now();
+    id_pause_ = kProducerIdPauseMin;
     options_.not_idempotent();
   }
   co_return Try<void>();
+}
+
+io::Task<void> BufferedProducer::ask_for_identity_again() {
+  const auto got =
+      co_await producer_.initialize(std::min(client_.deadline(), client_.now() + kProducerIdWait));
+  id_refused_at_ = got ? std::nullopt : std::optional(client_.now());
+  id_pause_ = std::min<base::Duration>(2 * id_pause_, kProducerIdPauseMax);
 }
 
 BufferedProducer::Progress BufferedProducer::progress() const {

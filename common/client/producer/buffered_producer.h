@@ -31,8 +31,8 @@ class BufferedProducer {
     std::int16_t acks = -1;
     record::Codec codec = record::Codec::kNone;
     bool idempotent = false;  // It needs acks=-1.
-    // Is told that the cluster gives no producer ID, and that records are sent without idempotence.
-    // Without it, flush() fails.
+    // Is told that the cluster gives no producer ID, and that records are sent without idempotence
+    // until it does. Without it, flush() fails.
     std::function<void()> not_idempotent;
     // Gets a record that is too large, which is then left out. Without it, flush() fails.
     std::function<void(std::uint64_t index, const Error&)> too_large;
@@ -72,6 +72,7 @@ class BufferedProducer {
 
  private:
   io::Task<Try<void>> ask_for_identity();
+  io::Task<void> ask_for_identity_again();
   io::Task<Try<SharedTopic>> reload(std::string name, base::Instant until);
   void take_result(std::size_t place, const ProduceResult& result);
 
@@ -80,6 +81,8 @@ class BufferedProducer {
   const Options options_;
   const Delivered delivered_;
   Producer producer_;
+  std::optional<base::Instant> id_refused_at_;  // It is set while records go without an ID.
+  base::Duration id_pause_{};
   // These are the records since the last successful flush, and the indexes of the unsettled ones.
   const std::shared_ptr<Submission> submission_ = std::make_shared<Submission>();
   std::vector<std::optional<std::uint64_t>> pending_indexes_;

@@ -158,6 +158,21 @@ TEST_F(BufferedProducerTest, DoesWithoutAnIdIfAllowed) {
   EXPECT_EQ(warning_count, 3);
 }
 
+// Goal: a producer without an ID asks again, though not at each flush, and then is idempotent.
+TEST_F(BufferedProducerTest, AsksForAnIdAgain) {
+  int warning_count = 0;
+  producer({.idempotent = true, .not_idempotent = [&] { ++warning_count; }});
+  for (const bool is_refused : {true, true, false, false}) {
+    id_error = is_refused ? Code::kClusterAuthorizationFailed : Code::kNone;
+    EXPECT_TRUE(send({1}) && send({1}));
+    world.run_for(std::chrono::seconds(5));
+  }
+  EXPECT_EQ(appended,
+            (Batches{{-1, 1}, {-1, 1}, {-1, 1}, {-1, 1}, {0, 1}, {1, 1}, {2, 1}, {3, 1}}));
+  EXPECT_EQ(id_count, 3);
+  EXPECT_EQ(warning_count, 1);
+}
+
 // Goal: with acks=0, a closed connection leads to the new leader, and drain() reports one. Method:
 // the leader changes twice.
 TEST_F(BufferedProducerTest, NoticesAClosedConnectionWithoutAcks) {

@@ -22,6 +22,9 @@ inline constexpr std::size_t kProduceRequestSizeMax = 4 << 20;
 // A producer that can do without an ID waits so long for one. A broker gets its IDs from the
 // controllers, but takes records while they are down.
 inline constexpr std::chrono::milliseconds kProducerIdWait{3000};
+// It then asks again after a pause, which doubles because each attempt can delay the records.
+inline constexpr std::chrono::seconds kProducerIdPauseMin{1};
+inline constexpr std::chrono::seconds kProducerIdPauseMax{60};
 
 // --- only for Producer::deliver()
 

@@ -82,7 +82,7 @@ void PartitionQueue::add(RecordRun run) {
 
 base::BytesView PartitionQueue::send(ProducerIdentity fresh) {
   CHECK(!is_in_flight_ && !runs_.empty());
-  if (!identity_) {
+  if (!identity_ || (identity_->id < 0 && batch_.empty())) {
     identity_ = fresh;
     next_sequence_ = 0;
   }

@@ -91,7 +91,7 @@ class PartitionQueue {
   bool may_be_written() const { return may_be_written_; }
 
   // Returns the batch to send, which is the previous one if its fate is unknown. The queue keeps
-  // its identity until a sequence is broken, and then takes `fresh`.
+  // a producer ID until a sequence is broken, and then takes `fresh`.
   base::BytesView send(ProducerIdentity fresh);
 
   enum class Next : std::uint8_t {

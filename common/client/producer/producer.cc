@@ -220,6 +220,7 @@ io::Task<Try<void>> Producer::initialize(base::Instant until) {
     co_return std::unexpected(std::move(error));
   }
   identity_ = {.id = reply->body.producer_id, .epoch = reply->body.producer_epoch};
+  options_.idempotent = true;
   co_return Try<void>();
 }
 

@@ -63,6 +63,7 @@ class Producer {
   // Sending gets a producer ID when it needs one. A caller that can do without one asks beforehand.
   bool needs_identity() const { return options_.idempotent && !identity_; }
   io::Task<Try<void>> initialize(base::Instant until);
+  // This lasts until initialize() succeeds.
   void give_up_idempotence() { options_.idempotent = false; }
 
  private:
