@@ -177,6 +177,7 @@ void Hosting::mark_clean(const std::shared_ptr<Closing>& closing) {
           if (auto closed = directory.close_clean(node_.registrar->epoch()); !closed) {
             node_.diag.error("log", "the clean-shutdown marker could not be written",
                              {{"directory", directory.path()}, {"error", closed.error().what}});
+            if (!is_full_disk(closed.error())) directory.health().fail(closed.error());
           }
         }
       },

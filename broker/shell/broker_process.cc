@@ -28,7 +28,8 @@ class Process {
     if (const auto opened = broker_.open(); !opened) return fail(opened.error());
     reactor().post([this] { start(); });
     ended_.wait();
-    broker_.close();
+    if (const auto closed = broker_.close(); !closed && exit_code_ == 0)
+      return fail(closed.error());
     return exit_code_;
   }
 

@@ -172,6 +172,11 @@ void RealBroker::stop(std::function<void()> done) {
   stopping_ = true;
   progress_timer_.cancel();
   if (broker_ == nullptr) return done();
+  if (const LogDirectories* directories = broker_->node().directories) {
+    for (const auto& directory : directories->all()) {
+      if (!directory->failed()) online_at_stop_.push_back(&*directory);
+    }
+  }
   broker_->stop([this, done = std::move(done)] {
     pool_[0].stop_listening();
     // Work that was posted earlier runs before `done`.
@@ -179,11 +184,18 @@ void RealBroker::stop(std::function<void()> done) {
   });
 }
 
-void RealBroker::close() {
+std::expected<void, std::string> RealBroker::close() {
   pages_.stop();
   pool_.stop();
   // The callbacks of unfinished requests are destroyed here, when no reactor uses what they hold.
   if (object_store_) object_store_->stop();
+  for (const LogDirectory* directory : online_at_stop_) {
+    if (const auto failure = directory->failure()) {
+      return std::unexpected("the log directory " + directory->path() +
+                             " was not closed cleanly: " + failure->what);
+    }
+  }
+  return {};
 }
 
 }  // namespace broker::shell

@@ -8,6 +8,7 @@
 #include <list>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "broker/broker.h"
 #include "broker/shell/admin_pages.h"
@@ -43,8 +44,9 @@ class RealBroker {
              Broker::Done ready, Broker::OnRefused refused);
   // Calls `done` on reactor 0 once all accepted writes are durable and the listeners are closed.
   void stop(std::function<void()> done);
-  // The main thread calls this after stop().
-  void close();
+  // The main thread calls this after stop(). It fails, with a message for the user, if a log
+  // directory has failed during the stop.
+  std::expected<void, std::string> close();
 
   host::ReactorPool& pool() { return pool_; }
   const Keyring& keyring() const { return keyring_; }
@@ -74,6 +76,7 @@ class RealBroker {
   base::Timer progress_timer_;
   io::Address http_address_;
   bool stopping_ = false;
+  std::vector<const LogDirectory*> online_at_stop_;
 };
 
 }  // namespace broker::shell

@@ -58,7 +58,8 @@ class DevNode {
       return fail(opened.error() + about_taken_port(opened.error()));
     reactor().post([this] { start_controller(); });
     ended_.wait();
-    broker_.close();
+    if (const auto closed = broker_.close(); !closed && exit_code_ == 0)
+      return fail(closed.error());
     return exit_code_;
   }
 

@@ -189,8 +189,24 @@ def one_of_a_node_alone(folder, binaries):
     alone.end()
 
 
+def stop_fails(folder, binaries):
+    """A folder is in the way of a file that the stop must write."""
+    cluster = Cluster(folder, binaries, brokers=2, controllers=1)
+    cluster.start()
+    commands = Commands(binaries, cluster.bootstrap)
+    commands.run("topic", "create", "t", "-p", "1", "-r", "2")
+    commands.run("produce", "t", lines="a\n")
+    for broker, name in zip(cluster.brokers, (f"t-0/{1:020}.snapshot", ".kafka_cleanshutdown"), strict=True):
+        os.mkdir(os.path.join(broker.logs, name))
+        equal(broker.stop().status, 1, f"the exit status without {name}")
+        check(name in broker.whole_log().partition("was not closed cleanly")[2], "the broker names the cause")
+        check(not os.path.isfile(os.path.join(broker.logs, ".kafka_cleanshutdown")), "there is no clean-shutdown marker")
+    cluster.stop()
+
+
 def run_directories(suite, binaries):
     for name, test in (("directories: a disk that dies takes its partitions and no others", one_disk_dies),
                        ("directories: one of a node alone goes, comes back and is left out", one_of_a_node_alone),
+                       ("directories: a failure during the stop gives exit status 1", stop_fails),
                        ("directories: a full disk hands its leaderships over and takes them back", disk_fills_up)):
         suite.run_in_folder(name, lambda folder, test=test: test(folder, binaries))
