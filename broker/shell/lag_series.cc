@@ -4,8 +4,6 @@
 #include <cmath>
 #include <limits>
 
-#include "common/host/metrics/label_value.h"
-
 namespace broker::shell {
 namespace {
 
@@ -13,15 +11,13 @@ constexpr double kUnknownLag = std::numeric_limits<double>::quiet_NaN();
 
 using LagSeries = std::map<host::Metrics::Labels, double>;
 
+// The labels lack the group, so that a long ID is not kept once for each series.
 LagSeries series_of(const GroupOffsets& group, const PartitionOffsets& high_watermarks,
                     bool by_partition) {
-  // A long ID is shortened before each series copies it.
-  const host::Metrics::Labels whole{{"group", host::label_value(group.group)}};
-  if (!group.committed) return {{whole, kUnknownLag}};
+  if (!group.committed) return {{host::Metrics::Labels(), kUnknownLag}};
   LagSeries series;
   for (const auto& [at, offset] : *group.committed) {
-    host::Metrics::Labels labels = whole;
-    labels.emplace_back("topic", at.first);
+    host::Metrics::Labels labels{{"topic", at.first}};
     if (by_partition) labels.emplace_back("partition", std::to_string(at.second));
     const auto end = high_watermarks.find(at);
     series[labels] += end == high_watermarks.end()
@@ -49,7 +45,11 @@ std::size_t emit_lag_series(const std::vector<GroupOffsets>& groups,
       continue;
     }
     room -= series.size();
-    for (const auto& [labels, lag] : series) emit(labels, lag);
+    for (const auto& [labels, lag] : series) {
+      host::Metrics::Labels all = labels;
+      all.emplace(all.begin(), "group", group.group);
+      emit(std::move(all), lag);
+    }
     if (std::ranges::any_of(series, [](const auto& each) { return std::isnan(each.second); }))
       ++unknown;
   }

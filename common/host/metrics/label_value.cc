@@ -7,13 +7,22 @@ namespace host {
 namespace {
 
 constexpr std::string_view kCutMark = "...";
+constexpr std::string_view kLabelDigits = "0123456789abcdef";
+constexpr std::size_t kLabelCharacterBytesMax = 6;  // An escaped control character is that long.
 constexpr std::size_t kLabelDigestBytes = 16;
 constexpr std::size_t kLabelPrefixBytesMax =
     kLabelValueBytesMax - kCutMark.size() - 2 * kLabelDigestBytes;
 
 std::string two_hex_digits(unsigned char byte) {
-  constexpr std::string_view kDigits = "0123456789abcdef";
-  return {kDigits[byte / 16U], kDigits[byte % 16U]};
+  return {kLabelDigits[byte / 16U], kLabelDigits[byte % 16U]};
+}
+
+// A cut leaves less than one character's room unused.
+bool looks_cut(std::string_view label) {
+  if (label.size() + kLabelCharacterBytesMax <= kLabelValueBytesMax) return false;
+  const std::size_t digest_start = label.size() - 2 * kLabelDigestBytes;
+  return label.substr(0, digest_start).ends_with(kCutMark) &&
+         label.find_first_not_of(kLabelDigits, digest_start) == std::string_view::npos;
 }
 
 }  // namespace
@@ -33,7 +42,7 @@ std::string label_value(std::string_view value) {
     }
     if (out.size() <= kLabelPrefixBytesMax) prefix_size = out.size();
   }
-  if (out.size() <= kLabelValueBytesMax) return out;
+  if (out.size() <= kLabelValueBytesMax && !looks_cut(out)) return out;
   out.resize(prefix_size);
   out += kCutMark;
   for (const char byte : auth::digest(auth::Hash::kSha256, value).substr(0, kLabelDigestBytes))

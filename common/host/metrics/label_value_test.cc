@@ -12,9 +12,12 @@ namespace {
 TEST(LabelValue, KeepsOrdinaryValues) {
   for (const std::size_t size : {0UZ, 249UZ, kLabelValueBytesMax})
     EXPECT_EQ(label_value(std::string(size, 't')), std::string(size, 't'));
+  const std::string with_hash = "job..." + std::string(32, 'a');
+  EXPECT_EQ(label_value(with_hash), with_hash);
 }
 
-// Goal: long values of any characters become short, valid and distinct, and then stay as they are.
+// Goal: long values of any characters become short, valid and distinct, also from a value that
+// equals their label.
 TEST(LabelValue, ShortensLongValues) {
   for (const std::string_view character : {"g", "\x01", "\xff", "\u20ac", "\U0001f30a"}) {
     std::string value;
@@ -24,7 +27,7 @@ TEST(LabelValue, ShortensLongValues) {
     EXPECT_TRUE(shown.starts_with(label_value(character)));
     EXPECT_EQ(as_valid_utf8(shown), shown);
     EXPECT_NE(label_value(value + "b"), shown);
-    EXPECT_EQ(label_value(shown), shown);
+    EXPECT_NE(label_value(shown), shown);
   }
 }
 
@@ -33,7 +36,8 @@ TEST(LabelValue, BoundsThePage) {
   Metrics metrics;
   metrics.gauges("lag", "Lag.", [](const Metrics::Emit& emit) {
     emit({{"group", std::string(32'000, 'g') + "a"}}, 1);
-    emit({{"group", std::string(32'000, 'g') + "b"}}, 2);
+    emit({{"group", std::string(32'000, 'g') + "b"}}, 1);
+    emit({{"group", std::string(32'000, 'g') + "b"}}, 1);
   });
   const std::string page = metrics.text();
   EXPECT_LT(page.size(), 3 * kLabelValueBytesMax);

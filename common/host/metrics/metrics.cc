@@ -35,10 +35,21 @@ struct Family {
 };
 
 // Before values are added up: two texts may become the same, and a series must not be there twice.
-Metrics::Labels with_valid_text(Metrics::Labels labels) {
-  for (auto& label : labels) label.second = label_value(label.second);
-  return labels;
-}
+class ValidLabels {
+ public:
+  Metrics::Labels of(Metrics::Labels labels) {
+    for (auto& [name, value] : labels) {
+      auto& [given, valid] = latest_[name];
+      if (value != given) valid = label_value(value);
+      given = std::exchange(value, std::string(valid));
+    }
+    return labels;
+  }
+
+ private:
+  // Consecutive series repeat their values, and a long one is slow to hash. The key is the name.
+  std::map<std::string, std::pair<std::string, std::string>> latest_;
+};
 
 prometheus::ClientMetric labelled(const Metrics::Labels& labels) {
   prometheus::ClientMetric metric;
@@ -72,9 +83,10 @@ prometheus::MetricFamily collect(const std::string& name, const Family& family) 
       values[source.labels] += source.value();
     }
   }
+  ValidLabels valid;
   for (const auto& collector : family.collectors) {
     collector([&](Metrics::Labels labels, double value) {
-      values[with_valid_text(std::move(labels))] += value;
+      values[valid.of(std::move(labels))] += value;
     });
   }
   prometheus::MetricFamily out{name, family.help, family.type, {}};
@@ -99,7 +111,7 @@ class Metrics::Page final : public prometheus::Collectable {
  public:
   void add(const std::string& name, const std::string& help, prometheus::MetricType type,
            Source source) {
-    source.labels = with_valid_text(std::move(source.labels));
+    source.labels = ValidLabels().of(std::move(source.labels));
     const base::Lock lock(mutex_);
     family(name, help, type).sources.push_back(std::move(source));
   }
