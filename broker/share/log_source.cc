@@ -192,7 +192,7 @@ std::expected<LogSource::Found, wire::Error> LogSource::find(Window& window,
 void LogSource::await_download(base::Offset offset) {
   downloading_ = offset;
   if (!awaited_ || awaited_->offset != offset)
-    awaited_ = {.offset = offset, .until = home_.now() + reader_.patience()};
+    awaited_ = {.offset = offset, .until = home_.now() + reader_.remote_wait_max()};
   if (home_.now() < awaited_->until) home_.timers().set(download_patience_, awaited_->until);
 }
 

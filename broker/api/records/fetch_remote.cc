@@ -10,8 +10,8 @@ namespace broker::api {
 void FetchOperation::note_missing_remote() {
   lacks_remote_ = true;
   if (remote_deadline_) return;
-  remote_deadline_ =
-      reactor_.executor.now() + std::min(reader_.patience(), std::chrono::milliseconds(kWaitMsMax));
+  remote_deadline_ = reactor_.executor.now() +
+                     std::min(reader_.remote_wait_max(), std::chrono::milliseconds(kWaitMsMax));
 }
 
 void FetchOperation::run_if_parked() {

@@ -20,7 +20,7 @@ TieredReader::Outcome TieredReader::read_remote(Partition& partition, const Read
   return Outcome::kFailed;
 }
 
-std::chrono::milliseconds TieredReader::patience() const {
+std::chrono::milliseconds TieredReader::remote_wait_max() const {
   return std::chrono::milliseconds(remote_ == nullptr ? 0 : remote_->limits().fetch_max_wait_ms);
 }
 

@@ -45,7 +45,7 @@ class TieredReader {
   }
   const std::string& failure() const { return failure_; }
   // Returns how long a request that has nothing else should wait for the bucket.
-  std::chrono::milliseconds patience() const;
+  std::chrono::milliseconds remote_wait_max() const;
   // The owner passes on so many bytes of this answer. Reads are repeated, so they count nothing.
   void note_used(const ReadAnswer& answer, std::uint64_t size) const {
     if (answer.remote) count_remote(size);
