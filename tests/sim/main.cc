@@ -53,6 +53,8 @@ const std::map<std::string, std::function<void(sim::World&)>> kWorkloads = {
     {"lost-leader", sim::run_lost_leader},
     {"silent-leader", sim::run_silent_leader},
     {"slow-follower", sim::run_slow_follower},
+    {"refused-batch", sim::run_refused_batch},
+    {"replaced-coordinator", sim::run_replaced_coordinator},
     {"rot", sim::run_rot},
     {"damaged-headers", sim::run_damaged_headers},
     {"restores", sim::run_restores},

@@ -87,7 +87,9 @@ constexpr Defect kDefects[] = {
     {"clients-wait-for-the-silent", 1, sim::run_silent_leader},
     {"recall-forgets-what-it-began", 1, sim::run_silent_leader},
     {"node-calls-early-batches-wrong", 1, sim::run_silent_leader},
+    {"batches-overtake-refused-ones", 1, sim::run_refused_batch},
     // coordinators
+    {"coordinator-trusts-its-epoch", 1, sim::run_replaced_coordinator},
     {"coordinator-loads-too-early", 1, sim::run_coordinators},
     {"hosting-reopens-in-silence", 5, sim::run_coordinators},
     // the relocation

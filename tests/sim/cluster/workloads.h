@@ -37,6 +37,12 @@ void run_silent_leader(World& world);
 // follower still copies the batch and is in sync again.
 void run_slow_follower(World& world);
 
+// A producer's second batch does not overtake its refused first one.
+void run_refused_batch(World& world);
+
+// A coordinator that has not heard of its successor returns no outdated offset as stable.
+void run_replaced_coordinator(World& world);
+
 // One of three brokers at a time loses power, and finds a bit flipped in what it had written last:
 // what was acknowledged stays, nobody reads anything else, and the replica is in sync again.
 void run_rot(World& world);
