@@ -1,7 +1,8 @@
-// Creates, grows and deletes topics.
+// Creates, grows and deletes topics, and deletes their records.
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -34,6 +35,13 @@ io::Task<Try<wire::DeleteTopicsResponse>> delete_topics(Client& client,
 // Adds partitions until the topic has `count`.
 io::Task<Try<void>> grow_topic(Client& client, std::string name, std::int32_t count,
                                bool validate_only = false);
+
+// Asks each leader once to delete the records before the offsets, where -1 is the high watermark.
+// Returns the log start offsets. The keys are partitions.
+using NewStarts = std::map<std::int32_t, Try<std::int64_t>>;
+io::Task<NewStarts> try_delete_records(Client& client, client::TopicInfo topic,
+                                       std::map<std::int32_t, std::int64_t> offsets,
+                                       base::Instant until);
 
 // Returns whether groups, transactions or schemas would be lost if the topic were deleted, emptied
 // or grown. Brokers allow these changes all the same.

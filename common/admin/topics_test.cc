@@ -3,6 +3,8 @@
 #include "common/client/test_cluster.h"
 #include "common/wire/msg/create_partitions_request.h"
 #include "common/wire/msg/create_partitions_response.h"
+#include "common/wire/msg/delete_records_request.h"
+#include "common/wire/msg/delete_records_response.h"
 #include "common/wire/msg/delete_topics_request.h"
 
 namespace admin {
@@ -41,6 +43,26 @@ TEST_F(TopicChangesTest, KnowsWhichTopicsHoldState) {
   EXPECT_TRUE(holds_cluster_state({.name = "__consumer_offsets", .is_internal = true}));
   EXPECT_TRUE(holds_cluster_state({.name = "_schemas"}));
   EXPECT_FALSE(holds_cluster_state({.name = "_schemas"}, "registry"));
+}
+
+// Goal: each partition has its own result. Method: one succeeds, one is refused, one is left out
+// of the response, and one has no leader.
+TEST_F(TopicChangesTest, DeletesRecordsByPartition) {
+  one.serve<wire::DeleteRecordsRequest>([](const auto& request) {
+    const std::int64_t offset = request.topics.at(0).partitions.at(0).offset;
+    return wire::DeleteRecordsResponse{
+        .topics = {{.name = "t",
+                    .partitions = {{.low_watermark = offset},
+                                   {.partition_index = 1, .error_code = Code::kPolicyViolation}}}}};
+  });
+  client::TopicInfo info = topic().value();
+  info.partitions.resize(3, {.leader = 1});
+  const auto starts =
+      run(try_delete_records(kafka(), info, {{0, 7}, {1, 1}, {2, 1}, {3, 1}}, kafka().deadline()));
+  EXPECT_EQ(starts.at(0).value(), 7);
+  EXPECT_TRUE(starts.at(1).error().hint.contains("cleanup.policy"));
+  EXPECT_EQ(starts.at(2).error().what, missing_from_response("partition t-2").what);
+  EXPECT_EQ(starts.at(3).error().what, "partition t-3 has no leader");
 }
 
 }  // namespace

@@ -2,15 +2,12 @@
 #include <algorithm>
 
 #include "common/admin/topics.h"
-#include "common/wire/msg/delete_records_request.h"
-#include "common/wire/msg/delete_records_response.h"
 #include "gateway/admin/bodies.h"
 #include "gateway/admin/routes.h"
 
 namespace gateway::console_api {
 namespace {
 
-using client::Target;
 using wire::ErrorCode;
 
 io::Task<Try<wire::MetadataResponse>> unprotected_topic(Context& context, const std::string& name) {
@@ -34,33 +31,6 @@ io::Task<void> await_partition_count(Context& context, std::string name, std::in
     if (metadata && count > 0 && std::ssize(metadata->topics.front().partitions) >= count)
       co_return;
   } while (co_await wait.again());
-}
-
-using NewStarts = std::map<std::int32_t, client::Try<std::int64_t>>;
-
-void take_starts(const std::string& topic, const admin::Arrival& arrival,
-                 const wire::DeleteRecordsRequest& request, NewStarts& starts) {
-  const auto response = admin::decode<wire::DeleteRecordsResponse>(arrival);
-  for (const auto& asked : request.topics.front().partitions) {
-    const std::string subject = client::partition_name(topic, asked.partition_index);
-    starts[asked.partition_index] =
-        std::unexpected(response ? admin::missing_from_response(subject) : response.error());
-  }
-  if (!response) return;
-  for (const auto& answered : response->topics) {
-    for (const auto& partition : answered.partitions) {
-      auto& start = starts[partition.partition_index] = partition.low_watermark;
-      if (partition.error_code == ErrorCode::kNone) continue;
-      start = std::unexpected(client::refusal(
-          client::partition_name(topic, partition.partition_index), partition.error_code));
-      if (partition.error_code == ErrorCode::kPolicyViolation)
-        start.error().hint =
-            "records can be deleted only if cleanup.policy includes delete and the topic is not a "
-            "mirror";
-      if (partition.error_code == ErrorCode::kOffsetOutOfRange)
-        start.error().hint = "the offset must not lie beyond the end of the partition";
-    }
-  }
 }
 
 }  // namespace
@@ -117,30 +87,16 @@ Page delete_records(Context& context) {
   if (deletion->empty()) {
     for (const auto& partition : partitions) (*deletion)[partition.partition_index] = -1;
   }
-  NewStarts starts;
-  std::map<std::int32_t, wire::DeleteRecordsRequest> requests;
-  for (const auto& [number, before] : *deletion) {
-    const std::string subject = client::partition_name(name, number);
-    if (number >= std::ssize(partitions))
-      co_return fail(client::refusal(subject, ErrorCode::kUnknownTopicOrPartition));
-    const std::int32_t leader = partitions[static_cast<std::size_t>(number)].leader_id;
-    if (leader < 0) {
-      starts[number] = std::unexpected(client::Error{.what = subject + " has no leader"});
-      continue;
-    }
-    wire::DeleteRecordsRequest& request = requests[leader];
-    request.timeout_ms = context.changes.timeout_ms();
-    if (request.topics.empty()) request.topics.push_back({.name = name});
-    request.topics.front().partitions.push_back({number, before});
+  client::TopicInfo topic{.name = name};
+  for (const auto& partition : partitions)
+    topic.partitions.push_back({.leader = partition.leader_id});
+  if (const auto unknown = deletion->lower_bound(static_cast<std::int32_t>(partitions.size()));
+      unknown != deletion->end()) {
+    co_return fail(client::refusal(client::partition_name(name, unknown->first),
+                                   ErrorCode::kUnknownTopicOrPartition));
   }
-  std::vector<admin::Message> messages;
-  messages.reserve(requests.size());
-  for (const auto& [leader, request] : requests)
-    messages.push_back(admin::message(Target::broker_id(leader), request));
-  const auto arrivals =
-      co_await admin::send_all(context.changes, std::move(messages), context.changes.deadline());
-  auto arrival = arrivals.begin();
-  for (const auto& [leader, request] : requests) take_starts(name, *arrival++, request, starts);
+  const auto starts = co_await admin::try_delete_records(
+      context.changes, std::move(topic), std::move(*deletion), context.changes.deadline());
   PartitionResults results;
   for (const auto& [number, start] : starts) {
     results.add({{"partition", number}, {"start_offset", null_if_negative(start.value_or(-1))}},

@@ -7,9 +7,9 @@
 #include "cli/client/offsets.h"
 #include "cli/command/leaf.h"
 #include "cli/command/topics/topic_lookup.h"
+#include "common/admin/topics.h"
+#include "common/base/return_if_error.h"
 #include "common/cli/table.h"
-#include "common/wire/msg/delete_records_request.h"
-#include "common/wire/msg/delete_records_response.h"
 
 namespace cli {
 namespace {
@@ -28,43 +28,18 @@ using NewStarts = std::map<std::int32_t, std::int64_t>;  // The key is the parti
 Try<bool> try_delete_records(Cluster& cluster, const std::string& name, NewStarts& left,
                              Deadline until) {
   const auto topic = cluster.try_topic(name, false, until);
-  if (!topic) return std::unexpected(topic.error());
-  std::map<std::int32_t, wire::DeleteRecordsRequest::DeleteRecordsTopic> by_leader;
-  for (const auto& [partition, offset] : left) {
-    auto& asked = by_leader[topic->partitions.at(static_cast<std::size_t>(partition)).leader];
-    asked.name = name;
-    asked.partitions.push_back({partition, offset});
-  }
-  for (const auto& [leader, asked] : by_leader) {
-    const auto subject = [&name](std::int32_t partition) {
-      return fmt::format("partition {}-{}", name, partition);
-    };
-    if (leader < 0)
-      return std::unexpected(refusal(subject(asked.partitions[0].partition_index),
-                                     wire::ErrorCode::kLeaderNotAvailable));
-    const auto connection = cluster.connect(Target::broker_id(leader), until);
-    if (!connection) return std::unexpected(connection.error());
-    const wire::DeleteRecordsRequest request{{asked}, Cluster::leave_time_to_answer(until.left())};
-    const auto reply = Cluster::exchange<wire::DeleteRecordsResponse>(**connection, request, until);
-    if (!reply) return std::unexpected(reply.error());
-    for (const auto& answered : reply->body.topics) {
-      for (const auto& each : answered.partitions) {
-        if (each.error_code == wire::ErrorCode::kNone) {
-          left.erase(each.partition_index);
-          continue;
-        }
-        ClientError error = refusal(subject(each.partition_index), each.error_code);
-        if (each.error_code == wire::ErrorCode::kPolicyViolation)
-          error.hint =
-              "records can be deleted only if cleanup.policy includes delete and the topic is not "
-              "a mirror";
-        return std::unexpected(std::move(error));
-      }
+  RETURN_IF_ERROR(topic);
+  client::FirstError errors;
+  for (const auto& [partition, start] :
+       cluster.run(admin::try_delete_records(cluster.client(), *topic, left, until.instant()))) {
+    if (start) {
+      left.erase(partition);
+    } else {
+      errors.add(explained(start.error()));
     }
   }
-  if (left.empty()) return true;
-  return std::unexpected(
-      ClientError{"a partition of topic " + name + " is missing from the broker's response"});
+  RETURN_IF_ERROR(errors.result());
+  return true;
 }
 
 OffsetSpec deletion_bound(const std::string& text) {
