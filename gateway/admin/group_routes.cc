@@ -2,6 +2,7 @@
 // get their members and offsets, with many groups in each request.
 #include <algorithm>
 
+#include "common/admin/group_json.h"
 #include "common/admin/groups.h"
 #include "gateway/admin/queue_routes.h"
 #include "gateway/admin/routes.h"
@@ -143,34 +144,11 @@ io::Task<Try<admin::Group>> fetch_group(Context& context) {
   co_return std::move(*group);
 }
 
-Json member_json(const admin::Member& member) {
+Json member_row(const admin::Member& member) {
   Json assignment = Json::array();
   for (const auto& [topic, partitions] : member.assignment)
     assignment.push_back({{"topic", topic}, {"partitions", partitions}});
-  Json json{{"member_id", member.id},
-            {"instance_id", or_null(member.instance_id)},
-            {"client_id", member.client_id},
-            {"host", member.host},
-            {"assignment", std::move(assignment)}};
-  if (!member.streams) return json;
-  json["process_id"] = member.streams->process_id;
-  json["endpoint"] = or_null(member.streams->endpoint);
-  json["active_tasks"] = admin::task_names(member.streams->active_tasks);
-  json["standby_tasks"] = admin::task_names(member.streams->standby_tasks);
-  json["warmup_tasks"] = admin::task_names(member.streams->warmup_tasks);
-  return json;
-}
-
-Json topology_json(const admin::Group& group) {
-  Json json = Json::array();
-  for (const admin::Subtopology& each : group.topology) {
-    Json& item = json.emplace_back();
-    item["subtopology"] = each.id;
-    item["source_topics"] = each.source_topics;
-    item["repartition_sink_topics"] = each.repartition_sink_topics;
-    item["changelog_topics"] = each.changelog_topics;
-  }
-  return json;
+  return admin::member_json(member, std::move(assignment));
 }
 
 Json offset_json(const admin::Group& group, const client::TopicPartition& where,
@@ -235,7 +213,7 @@ Page get_group(Context& context) {
   const auto group = co_await fetch_group(context);
   if (!group) co_return std::unexpected(group.error());
   Json members = Json::array();
-  for (const admin::Member& member : group->members) members.push_back(member_json(member));
+  for (const admin::Member& member : group->members) members.push_back(member_row(member));
   struct Sum {
     std::int64_t partitions = 0;
     std::optional<std::int64_t> lag;
@@ -261,7 +239,7 @@ Page get_group(Context& context) {
             {"partitions_with_unknown_lag", group->unknown_lags()},
             {"members", std::move(members)},
             {"topics", std::move(topics)}};
-  if (group->is_streams()) page["topology"] = topology_json(*group);
+  if (group->is_streams()) page["topology"] = admin::topology_json(*group);
   if (group->is_share()) co_await add_queue_summary(context, *group, page);
   co_return page;
 }

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "common/admin/group_json.h"
 #include "common/admin/redrive.h"
 #include "gateway/admin/bodies.h"
 
@@ -19,14 +20,7 @@ Json in_flight_json(const TopicPartition& where, const admin::InFlightRange& ran
   Json json;
   json["topic"] = where.first;
   json["partition"] = where.second;
-  json["first_offset"] = range.first_offset;
-  json["last_offset"] = range.last_offset;
-  json["state"] = admin::name_of(range.state);
-  json["delivery_count"] = range.delivery_count;
-  json["member_id"] = or_null(range.member_id);
-  json["client_id"] = range.client_id;
-  json["host"] = range.host;
-  json["remaining_ms"] = or_null(range.remaining_ms);
+  admin::add_range_json(range, json);
   return json;
 }
 

@@ -4,6 +4,7 @@
 
 #include "cli/command/progress.h"
 #include "cli/text/shared.h"
+#include "common/admin/group_json.h"
 #include "common/cli/table.h"
 
 namespace cli {
@@ -11,26 +12,7 @@ namespace {
 
 using admin::Group;
 using admin::Member;
-
-Json json_of(const std::optional<std::int64_t>& number) {
-  return number ? Json(*number) : Json(nullptr);
-}
-Json json_of(const std::optional<std::string>& text) { return text ? Json(*text) : Json(nullptr); }
-
-Json member_json(const Member& member) {
-  Json json{{"member_id", member.id},
-            {"instance_id", json_of(member.instance_id)},
-            {"client_id", member.client_id},
-            {"host", member.host},
-            {"assignment", member.assignment}};
-  if (!member.streams) return json;
-  json["process_id"] = member.streams->process_id;
-  json["endpoint"] = json_of(member.streams->endpoint);
-  json["active_tasks"] = admin::task_names(member.streams->active_tasks);
-  json["standby_tasks"] = admin::task_names(member.streams->standby_tasks);
-  json["warmup_tasks"] = admin::task_names(member.streams->warmup_tasks);
-  return json;
-}
+using admin::or_null;
 
 Json window_json(const admin::ShareWindow* window) {
   if (window == nullptr) return nullptr;
@@ -39,31 +21,10 @@ Json window_json(const admin::ShareWindow* window) {
   json["delayed"] = window->counts.delayed;
   json["available"] = window->counts.available;
   json["archiving"] = window->counts.archiving;
-  json["dead_letter_error"] = json_of(window->dead_letter_error);
+  json["dead_letter_error"] = or_null(window->dead_letter_error);
   Json& ranges = json["ranges"] = Json::array();
-  for (const admin::InFlightRange& range : window->ranges) {
-    Json& item = ranges.emplace_back();
-    item["first_offset"] = range.first_offset;
-    item["last_offset"] = range.last_offset;
-    item["state"] = admin::name_of(range.state);
-    item["delivery_count"] = range.delivery_count;
-    item["member_id"] = json_of(range.member_id);
-    item["client_id"] = range.client_id;
-    item["host"] = range.host;
-    item["remaining_ms"] = json_of(range.remaining_ms);
-  }
-  return json;
-}
-
-Json topology_json(const Group& facts) {
-  Json json = Json::array();
-  for (const admin::Subtopology& each : facts.topology) {
-    Json& item = json.emplace_back();
-    item["subtopology"] = each.id;
-    item["source_topics"] = each.source_topics;
-    item["repartition_sink_topics"] = each.repartition_sink_topics;
-    item["changelog_topics"] = each.changelog_topics;
-  }
+  for (const admin::InFlightRange& range : window->ranges)
+    admin::add_range_json(range, ranges.emplace_back());
   return json;
 }
 
@@ -229,15 +190,16 @@ void add_queue_facts(const GroupReport& report, Facts& head) {
 Json group_json(const GroupReport& report) {
   const Group& facts = report.group;
   Json members = Json::array();
-  for (const Member& member : facts.members) members.push_back(member_json(member));
+  for (const Member& member : facts.members)
+    members.push_back(admin::member_json(member, member.assignment));
   Json partitions = Json::array();
   for (const auto& [where, partition] : facts.partitions) {
     partitions.push_back(
         {{"topic", where.first},
          {"partition", where.second},
-         {"current_offset", json_of(partition.committed)},
-         {"log_end_offset", json_of(partition.end)},
-         {"lag", json_of(partition.lag())},
+         {"current_offset", or_null(partition.committed)},
+         {"log_end_offset", or_null(partition.end)},
+         {"lag", or_null(partition.lag())},
          {"member_id", partition.member ? Json(facts.member_of(partition)->id) : Json(nullptr)}});
     if (facts.is_share()) partitions.back()["in_flight"] = window_json(report.windows.find(where));
   }
@@ -250,11 +212,11 @@ Json group_json(const GroupReport& report) {
             {"partitions_with_unknown_lag", facts.unknown_lags()},
             {"members", std::move(members)},
             {"partitions", std::move(partitions)}};
-  if (facts.is_streams()) json["topology"] = topology_json(facts);
+  if (facts.is_streams()) json["topology"] = admin::topology_json(facts);
   if (facts.is_share()) json["dead_letters"] = nullptr;
   if (report.dead_letters) {
     json["dead_letters"]["topic"] = report.dead_letters->topic;
-    json["dead_letters"]["remaining"] = json_of(report.dead_letters->remaining);
+    json["dead_letters"]["remaining"] = or_null(report.dead_letters->remaining);
   }
   return json;
 }
