@@ -19,18 +19,8 @@ struct ListOptions {
 View look(Context& context) {
   ClusterFacts facts = gather_facts(context.cluster());
   add_draining(context.admin(), facts);
-  Table table({{"BROKER", true},
-               {"ADDRESS"},
-               {"RACK"},
-               {"STATE"},
-               {"LEADERS", true},
-               {"REPLICAS", true},
-               {"SIZE", true}});
-  View view{.text = {}, .json = Json::array()};
+  View view{.text = broker_table(facts).draw(context.color()), .json = Json::array()};
   for (const auto& [id, broker] : facts.brokers) {
-    table.add({std::to_string(id), fmt::format("{}:{}", broker.host, broker.port),
-               broker.rack.value_or("-"), broker.state(), human_count(broker.leaders),
-               human_count(broker.replicas), broker.bytes ? human_bytes(*broker.bytes) : "-"});
     view.json.push_back({{"id", id},
                          {"host", broker.host},
                          {"port", broker.port},
@@ -41,7 +31,6 @@ View look(Context& context) {
                          {"replicas", broker.replicas},
                          {"size_bytes", broker.bytes ? Json(*broker.bytes) : Json(nullptr)}});
   }
-  view.text = table.draw(context.color());
   return view;
 }
 

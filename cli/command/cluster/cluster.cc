@@ -45,19 +45,7 @@ std::string cluster_text(const ClusterFacts& facts, bool color) {
                                  counted(facts.partitions, "partition")));
   head.add("Under-replicated", human_count(facts.under_replicated));
   head.add("Offline", human_count(facts.offline));
-  Table table({{"BROKER", true},
-               {"ADDRESS"},
-               {"RACK"},
-               {"STATE"},
-               {"LEADERS", true},
-               {"REPLICAS", true},
-               {"SIZE", true}});
-  for (const auto& [id, broker] : facts.brokers) {
-    table.add({std::to_string(id), fmt::format("{}:{}", broker.host, broker.port),
-               broker.rack.value_or("-"), broker.state(), human_count(broker.leaders),
-               human_count(broker.replicas), broker.bytes ? human_bytes(*broker.bytes) : "-"});
-  }
-  return head.draw(color) + "\n" + table.draw(color);
+  return head.draw(color) + "\n" + broker_table(facts).draw(color);
 }
 
 void show_info(const InfoOptions&, Context& context) {

@@ -6,6 +6,7 @@
 
 #include "cli/client/cluster.h"
 #include "common/admin/brokers.h"
+#include "common/cli/table.h"
 
 namespace cli {
 
@@ -20,5 +21,7 @@ ClusterFacts gather_facts(Cluster& cluster);
 std::map<std::int32_t, BrokerFacts> registered_brokers(Cluster& cluster);
 // Adds what only the controller knows. Another Kafka does without.
 void add_draining(Admin& admin, ClusterFacts& facts);
+
+Table broker_table(const ClusterFacts& facts);
 
 }  // namespace cli
