@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "cli/text/message_format.h"
+#include "common/text/record_json.h"
 
 namespace cli {
 namespace {
@@ -59,8 +60,8 @@ TEST(LineFormat, ReadsWhatConsumePrints) {
                   .value = "line\n\"quoted\" \xC3\xA9",
                   .headers = {{"a", "x"}, {"b", std::nullopt}, {"c", "\xFE"}, {"", ""}}};
   std::string line;
-  append_json_line(message, line);
-  ASSERT_EQ(line.find('\n'), line.size() - 1);
+  text::append_record_json(message, line);
+  ASSERT_EQ(line.find('\n'), std::string::npos);
   auto record = parse_line(line, LineFormat{.json = true});
   ASSERT_TRUE(record) << record.error();
   EXPECT_EQ(record->key, message.key);

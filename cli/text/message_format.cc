@@ -6,7 +6,6 @@
 
 #include "cli/text/shared.h"
 #include "common/cli/table.h"
-#include "common/text/record_json.h"
 
 namespace cli {
 namespace {
@@ -161,11 +160,6 @@ std::string unescaped(std::string_view text) {
     at = escape ? next : at + 1;
   }
   return out;
-}
-
-void append_json_line(const Message& message, std::string& out) {
-  text::append_record_json(message, out);
-  out += '\n';
 }
 
 }  // namespace cli

@@ -33,8 +33,4 @@ class MessageFormat {
 // With the escapes of a format. A backslash that begins none stays.
 std::string unescaped(std::string_view text);
 
-// One line: {"topic","partition","offset","timestamp","key","value","headers"}. Bytes that are not
-// UTF-8 stand under "key_base64", "value_base64" in place of "key", "value".
-void append_json_line(const Message& message, std::string& out);
-
 }  // namespace cli

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "common/text/record_json.h"
+
 namespace cli {
 namespace {
 
@@ -62,11 +64,10 @@ TEST(MessageFormat, MistakesSayWhatIsWrong) {
 // Goal: the JSON form is stable. Method: the whole line of one record.
 TEST(MessageFormat, JsonLine) {
   std::string out;
-  append_json_line(sample(), out);
+  text::append_record_json(sample(), out);
   EXPECT_EQ(out, R"({"topic":"orders","partition":3,"offset":42,"timestamp":1767225600250,)"
                  R"("timestamp_type":"CreateTime","key":"k1","value":"hello",)"
-                 R"("headers":[{"key":"a","value":"1"},{"key":"b","value":null}]})"
-                 "\n");
+                 R"("headers":[{"key":"a","value":"1"},{"key":"b","value":null}]})");
 }
 
 // Goal: a record cannot steer a terminal, but the format can. Method: ESC in both, and U+009B.
