@@ -125,9 +125,10 @@ void ProduceInput::pump(RecordReader& reader, Producer& producer, Context& conte
   LineInput lines(descriptor_, form_);
   std::string line;
   while (true) {
-    const auto state = !batch_.empty()    ? lines.next(line, std::chrono::milliseconds(0))
-                       : producer.empty() ? lines.next(line, std::nullopt)
-                                          : lines.next(line, linger_.left());
+    // A line that is there already needs no look at the clock.
+    auto state = lines.next(line, std::chrono::milliseconds(0));
+    if (state == LineInput::State::kNothingYet && batch_.empty())
+      state = lines.next(line, producer.empty() ? std::nullopt : std::optional(linger_.left()));
     if (state == LineInput::State::kEnd) break;
     if (state == LineInput::State::kNothingYet && !batch_.empty()) {
       send_batch(producer);

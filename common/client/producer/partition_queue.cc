@@ -14,6 +14,8 @@ namespace {
 
 using Code = wire::ErrorCode;
 
+constexpr std::size_t kPrefetchDistance = 8;  // It counts records.
+
 bool is_among(Code code, std::initializer_list<Code> codes) {
   return std::ranges::find(codes, code) != codes.end();
 }
@@ -45,6 +47,24 @@ std::size_t size_with_overhead(const OutgoingRecord& record, std::size_t per_rec
   for (const auto& [name, value] : record.headers)
     size += per_header + name.size() + size_of(value);
   return size;
+}
+
+// A partition's records lie scattered among megabytes of others, so each would miss the cache.
+[[gnu::always_inline]] inline void prefetch_record(const RecordRun& run, std::size_t place) {
+  if (place >= run.indexes.size()) return;
+  const OutgoingRecord& record = run.submission->records[run.indexes[place]];
+  __builtin_prefetch(&record);
+  __builtin_prefetch(&record.value);
+  __builtin_prefetch(&record + 1);
+}
+
+[[gnu::always_inline]] inline void prefetch_value(const RecordRun& run, std::size_t place) {
+  if (place >= run.indexes.size()) return;
+  if (const auto& value = run.submission->records[run.indexes[place]].value) {
+    __builtin_prefetch(value->data());
+    __builtin_prefetch(value->data() + value->size() / 2);
+    __builtin_prefetch(value->data() + value->size());
+  }
 }
 
 bool is_due(const Submission& submission, base::Instant now) {
@@ -101,6 +121,8 @@ void PartitionQueue::build_batch() {
   for (Run& run : runs_) {
     if (run.count_max && builder.count() > 0) break;
     while (run.batched_count < std::min(run.indexes.size(), run.count_max.value_or(SIZE_MAX))) {
+      prefetch_record(run, run.batched_count + 2 * kPrefetchDistance);
+      prefetch_value(run, run.batched_count + kPrefetchDistance);
       const OutgoingRecord& next = run.submission->records[run.indexes[run.batched_count]];
       if (builder.count() > 0 &&
           builder.uncompressed_size() + batched_size_of(next) > batch_size_max_) {
@@ -186,6 +208,7 @@ void PartitionQueue::acknowledge(const BatchOutcome& outcome) {
     if (run.batched_count == 0) break;
     if (run.count_max) run.count_max = 2 * run.batched_count;
     for (; run.batched_count > 0; --run.batched_count) {
+      prefetch_record(run, 2 * kPrefetchDistance);
       const std::uint32_t index = run.indexes.front();
       run.indexes.pop_front();
       const base::WallMs created = run.submission->records[index].timestamp.value_or(0);
