@@ -286,12 +286,12 @@ TEST_F(ControllerTest, StopAnswersWhatIsPending) {
   EXPECT_TRUE(world.run_until([&] { return stopped && answered; }, seconds(1)));
 }
 
-// Goal: pieces come from one serialization although the log grows, and the last one brings the
-// entries since. A subscriber of an earlier release gets one message with the current image.
+// Goal: pieces come from one serialization although the log grows and is cut, and the entries since
+// follow in pieces. A subscriber of an earlier release gets one message with the current image.
 TEST_F(ControllerTest, SendsASnapshotInPieces) {
-  start({.snapshot_piece_bytes = 500});
+  start({.snapshot_after_bytes = 1, .snapshot_piece_bytes = 500});
   register_broker();
-  create("a", 50);
+  create("a", 300);
   const meta::ImagePtr image = controller->image();
   proto::MetadataRequest request;
   request.set_have_offset(-1);
@@ -305,7 +305,7 @@ TEST_F(ControllerTest, SendsASnapshotInPieces) {
                            },
                            [](const io::IoError&) {}});
     world.run_for(milliseconds(100));
-    create("t" + std::to_string(++topic_count));
+    create("t" + std::to_string(++topic_count), 5);
     world.run_for(milliseconds(100));
     const bool lacks_pieces = messages.at(0).has_piece() && !messages[0].piece().last();
     EXPECT_EQ(messages.size(), lacks_pieces ? 1U : 2U);
@@ -314,15 +314,27 @@ TEST_F(ControllerTest, SendsASnapshotInPieces) {
   request.mutable_cursor()->set_position(7);  // It is a position in another snapshot.
   std::string bytes;
   proto::MetadataMessage message;
-  while (!message.piece().last() && topic_count < 10) {
+  const std::uint64_t cuts = controller->stats().snapshots;
+  int entry_count = 0;
+  while (!message.piece().last() && topic_count < 100) {
     message = subscribe();
     EXPECT_LE(message.piece().data().size(), 500U);
     bytes += message.piece().data();
     *request.mutable_cursor() = message.piece().start();
     request.mutable_cursor()->set_position(bytes.size());
+    for (const auto& entry : message.entries()) {
+      EXPECT_EQ(entry.offset(), image->offset().value() + ++entry_count);
+      request.mutable_cursor()->Clear();
+      request.mutable_cursor()->set_offset(entry.offset());
+    }
   }
   EXPECT_EQ(bytes, meta::encode_snapshot(*image));
-  EXPECT_EQ(message.entries_size(), topic_count - 1);
+  EXPECT_GE(entry_count, topic_count - 1);
+  EXPECT_TRUE(message.piece().last() && message.piece().data().empty());
+  EXPECT_GT(controller->stats().snapshots, cuts);
+
+  create("more-than-is-kept", 5000);
+  EXPECT_GT(subscribe().piece().start().offset(), request.cursor().offset());
 
   request.clear_cursor();
   const std::string current = meta::encode_snapshot(*controller->image());

@@ -144,19 +144,21 @@ void MetadataFollower::on_piece(const proto::MetadataMessage& message) {
   const proto::SnapshotPiece& piece = message.piece();
   const proto::SnapshotCursor& start = piece.start();
   Download download = std::exchange(download_, {});
-  if (start.position() == 0) download = {start.offset(), start.checksum(), {}};
-  if (start.position() != download.bytes.size() || piece.data().empty())
+  const bool has_data = !piece.data().empty();
+  if (has_data && start.position() == 0) download = {start.offset(), start.checksum(), {}, {}};
+  const bool has_all_bytes = piece.last() || !message.entries().empty();
+  if (has_data ? start.position() != download.bytes.size() : !download.image || !has_all_bytes)
     return retry_later("a piece of the snapshot is missing");
   if (download.bytes.size() + piece.data().size() > meta::kSnapshotBytesMax)
     return on_invalid_metadata("the snapshot is larger than 1 GiB");
   download.bytes += piece.data();
-  if (!piece.last()) {
+  if (!has_all_bytes) {
     download_ = std::move(download);
     return subscribe();
   }
-  if (base::crc32c(base::as_bytes(download.bytes)) != download.checksum)
+  if (has_data && base::crc32c(base::as_bytes(download.bytes)) != download.checksum)
     return retry_later("the snapshot does not match its checksum");
-  auto next = meta::decode_snapshot(download.bytes);
+  auto next = has_data ? meta::decode_snapshot(download.bytes) : download.image;
   if (!next) return on_invalid_metadata(next.error());
   // Nobody may see the snapshot alone, because it can lack topics whose logs this broker has.
   for (const auto& entry : message.entries()) {
@@ -166,6 +168,10 @@ void MetadataFollower::on_piece(const proto::MetadataMessage& message) {
     auto step = meta::apply_entry(*next, offset, entry.epoch(), entry.batch());
     if (!step) return on_invalid_metadata(step.error());
     next = std::move(step->image);
+  }
+  if (!piece.last()) {
+    download_ = {.offset = (*next)->offset().value(), .image = *next};
+    return subscribe();
   }
   if (install(std::move(*next))) backoff_.reset();
 }

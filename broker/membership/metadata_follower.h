@@ -82,6 +82,7 @@ class MetadataFollower {
     std::int64_t offset = 0;
     std::uint32_t checksum = 0;
     std::string bytes;
+    meta::ImagePtr image;  // It replaces the bytes once they are complete, and then catches up.
   };
   Download download_;
   std::uint64_t stream_count_ = 0;

@@ -258,5 +258,24 @@ TEST_F(Follower, DiscardsABadSnapshot) {
   EXPECT_TRUE(offsets.empty());
 }
 
+// Goal: the entries after a snapshot may take several pieces, and only the last shows the image.
+TEST_F(Follower, CatchesUpBeforeItShowsASnapshot) {
+  start();
+  proto::Snapshot snapshot;
+  snapshot.set_offset(10);
+  for (const std::int64_t offset : {11, 12, 13}) {
+    proto::MetadataMessage message;
+    proto::SnapshotPiece& piece = *message.mutable_piece();
+    if (offset == 11) piece.set_data(snapshot.SerializeAsString());
+    piece.mutable_start()->set_checksum(base::crc32c(base::as_bytes(piece.data())));
+    piece.set_last(offset == 13);
+    message.add_entries()->set_offset(offset);
+    sink->send(message.SerializeAsString());
+    world.run_for(seconds(1));
+  }
+  EXPECT_EQ(offsets, std::vector<std::int64_t>{13});
+  EXPECT_EQ(broken, 0);
+}
+
 }  // namespace
 }  // namespace broker

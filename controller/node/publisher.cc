@@ -14,10 +14,19 @@ constexpr std::size_t kMessageBytes = 1 << 20;
 // A subscriber that lacks more entries than fit into so many pieces gets a snapshot instead. The
 // entries would all wait in the stream's queue, which is bounded.
 constexpr std::size_t kBacklogPieces = 16;
+// The tail holds as many bytes as the image, and so many pieces more. A transfer therefore loses
+// its place only if the metadata changes faster than the transfer advances.
+constexpr std::size_t kTailExtraPieces = 64;
 constexpr std::size_t kEntryFrameBytes = 32;
 // Brokers that take no pieces refuse a larger message.
 constexpr std::size_t kWholeImageBytesMax = 64 << 20;
 constexpr base::Duration kSnapshotKeptFor = std::chrono::minutes(1);
+
+std::size_t framed_bytes(const raft::Entry& entry) { return entry.data->size() + kEntryFrameBytes; }
+
+bool has_begun(const proto::SnapshotCursor& cursor) {
+  return cursor.position() > 0 || cursor.offset() > 0;
+}
 
 void add_entry(const raft::Entry& from, proto::MetadataMessage& message) {
   auto* entry = message.add_entries();
@@ -38,7 +47,7 @@ void pack(const std::vector<raft::Entry>& entries, Send send) {
       bytes = 0;
     }
     add_entry(each, message);
-    bytes += each.data->size() + kEntryFrameBytes;
+    bytes += framed_bytes(each);
   }
   if (message.entries_size() > 0) send(message.SerializeAsString());
 }
@@ -63,17 +72,33 @@ Publisher::Publisher(io::Executor& executor, base::Diag& diag, std::size_t piece
       diag_(diag),
       piece_bytes_(piece_bytes),
       prepared_(std::move(prepared)),
-      release_([this] {
-        snapshot_ = nullptr;
-        whole_.reset();
-      }) {}
+      release_([this] { release(); }) {}
+
+bool Publisher::tail_continues(raft::Index offset, const meta::Image& image) const {
+  return tail_ && tail_->end == image.offset() && offset <= tail_->end &&
+         tail_->end.value() - offset.value() <= std::ssize(tail_->entries);
+}
+
+// A cursor with an offset and no position says that the subscriber has an image of that offset.
+bool Publisher::can_catch_up(const proto::SnapshotCursor& cursor, const meta::Image& image) const {
+  return has_begun(cursor) && cursor.position() == 0 &&
+         tail_continues(raft::Index(cursor.offset()), image);
+}
+
+void Publisher::extend_tail(const raft::Entry& entry) {
+  if (!tail_ || entry.index != tail_->end + 1) return;
+  tail_->end = entry.index;
+  tail_->entries.push_back(entry);
+  tail_->bytes += framed_bytes(entry);
+  for (; tail_->bytes > tail_->bytes_max; tail_->entries.pop_front())
+    tail_->bytes -= framed_bytes(tail_->entries.front());
+}
 
 bool Publisher::is_recent(raft::Index offset, const meta::Image& image,
                           const raft::RaftLog& log) const {
   if (!log_continues(offset, image, log)) return false;
   std::size_t bytes = 0;
-  for (const raft::Entry& each : entries_after(offset, image, log))
-    bytes += each.data->size() + kEntryFrameBytes;
+  for (const raft::Entry& each : entries_after(offset, image, log)) bytes += framed_bytes(each);
   return bytes <= kBacklogPieces * piece_bytes_;
 }
 
@@ -83,7 +108,7 @@ Publisher::Start Publisher::start_of(const proto::MetadataRequest& request,
   if (!request.has_cursor())
     return log_continues(have, image, log) ? Start::kEntries : Start::kWholeImage;
   // A subscriber that was ahead of this log has another history, even once the log has caught up.
-  if (request.cursor().position() == 0 && is_recent(have, image, log)) return Start::kEntries;
+  if (!has_begun(request.cursor()) && is_recent(have, image, log)) return Start::kEntries;
   return std::cmp_greater(image.footprint().total(), piece_bytes_) ? Start::kPiece
                                                                    : Start::kWholeImage;
 }
@@ -91,9 +116,20 @@ Publisher::Start Publisher::start_of(const proto::MetadataRequest& request,
 bool Publisher::prepare(const proto::MetadataRequest& request, const meta::ImagePtr& image,
                         const raft::RaftLog& log) {
   if (start_of(request, *image, log) != Start::kPiece) return true;
-  if (snapshot_ && is_recent(snapshot_->offset, *image, log)) return true;
+  executor_.timers().set(release_, executor_.now() + kSnapshotKeptFor);
+  if (can_catch_up(request.cursor(), *image)) return true;
+  if (snapshot_ && tail_continues(snapshot_->offset, *image)) return true;
   if (std::exchange(*is_serializing_, true)) return false;
+  if (snapshot_ && has_begun(request.cursor())) {
+    diag_.warn("publisher",
+               "a broker's transfer of the metadata begins again, because too much has changed "
+               "meanwhile; if this repeats, check the broker's network",
+               {{"broker", std::to_string(request.broker_id())}});
+  }
   snapshot_ = nullptr;
+  if (!tail_continues(image->offset(), *image)) tail_ = Tail{.end = image->offset()};
+  tail_->bytes_max =
+      static_cast<std::size_t>(image->footprint().total()) + kTailExtraPieces * piece_bytes_;
   const auto made = std::make_shared<Serialized>(Serialized{.offset = image->offset()});
   executor_.blocking(
       [made, image] {
@@ -124,7 +160,7 @@ void Publisher::subscribe(const proto::MetadataRequest& request, std::shared_ptr
   };
   subscribers_[id].sink = sink;  // before the first send, which may find it gone
   const raft::Index have(request.have_offset());
-  if (have > image.offset() && request.cursor().position() == 0) {
+  if (have > image.offset() && !has_begun(request.cursor())) {
     diag_.error("publisher",
                 "a broker has newer metadata than this controller, which sends it a snapshot",
                 {{"theirs", std::to_string(have.value())},
@@ -135,7 +171,7 @@ void Publisher::subscribe(const proto::MetadataRequest& request, std::shared_ptr
       return pack(entries_after(have, image, log),
                   [&](std::string message) { sink->send(std::move(message)); });
     case Start::kPiece: {
-      const proto::MetadataMessage message = piece_at(request.cursor(), image, log);
+      const proto::MetadataMessage message = piece_at(request.cursor(), image);
       subscribers_[id].gets_entries = message.piece().last();
       return sink->send(message.SerializeAsString());
     }
@@ -150,24 +186,34 @@ void Publisher::subscribe(const proto::MetadataRequest& request, std::shared_ptr
 }
 
 proto::MetadataMessage Publisher::piece_at(const proto::SnapshotCursor& cursor,
-                                           const meta::Image& image, const raft::RaftLog& log) {
-  executor_.timers().set(release_, executor_.now() + kSnapshotKeptFor);
+                                           const meta::Image& image) {
+  proto::MetadataMessage message;
+  if (can_catch_up(cursor, image)) {
+    add_tail(raft::Index(cursor.offset()), message);
+    return message;
+  }
   const Serialized& snapshot = *snapshot_;
   const bool resumes = cursor.offset() == snapshot.offset.value() &&
                        cursor.checksum() == snapshot.checksum &&
                        cursor.position() < snapshot.bytes.size();
   const std::size_t position = resumes ? cursor.position() : 0;
-  proto::MetadataMessage message;
   proto::SnapshotPiece& piece = *message.mutable_piece();
   piece.mutable_start()->set_offset(snapshot.offset.value());
   piece.mutable_start()->set_checksum(snapshot.checksum);
   piece.mutable_start()->set_position(position);
   piece.set_data(snapshot.bytes.substr(position, piece_bytes_));
-  piece.set_last(position + piece.data().size() == snapshot.bytes.size());
-  if (!piece.last()) return message;
-  for (const raft::Entry& each : entries_after(snapshot.offset, image, log))
-    add_entry(each, message);
+  if (position + piece.data().size() == snapshot.bytes.size()) add_tail(snapshot.offset, message);
   return message;
+}
+
+// Adds about one piece of the entries after `offset`. The piece is the last if that is all of them.
+void Publisher::add_tail(raft::Index offset, proto::MetadataMessage& message) const {
+  auto next = tail_->entries.end() - (tail_->end.value() - offset.value());
+  for (std::size_t bytes = 0; next != tail_->entries.end() && bytes < piece_bytes_; ++next) {
+    add_entry(*next, message);
+    bytes += framed_bytes(*next);
+  }
+  message.mutable_piece()->set_last(next == tail_->entries.end());
 }
 
 // An image that was too large is serialized again only once it has shrunk.
@@ -193,6 +239,7 @@ void Publisher::broadcast(const std::string& message) {
 }
 
 void Publisher::committed(std::vector<raft::Entry> entries) {
+  for (const raft::Entry& each : entries) extend_tail(each);
   std::erase_if(entries, [&](const raft::Entry& each) { return each.index <= published_; });
   if (entries.empty()) return;
   published_ = entries.back().index;
@@ -211,6 +258,11 @@ void Publisher::close() {
   for (auto& [id, each] : subscribers_) each.sink->on_gone = nullptr;
   subscribers_.clear();
   is_serializing_ = std::make_shared<bool>(false);  // This disowns the work that is under way.
+  release();
+}
+
+void Publisher::release() {
+  tail_.reset();
   snapshot_ = nullptr;
   whole_.reset();
   release_.cancel();

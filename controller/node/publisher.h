@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -57,6 +58,13 @@ class Publisher {
     std::uint32_t checksum = 0;
     std::string bytes;
   };
+  // The latest entries. Transfers catch up from these, because the log may be cut at any time.
+  struct Tail {
+    raft::Index end;  // the offset of the last entry
+    std::deque<raft::Entry> entries;
+    std::size_t bytes = 0;
+    std::size_t bytes_max = 0;
+  };
   // A message with a whole image.
   struct Whole {
     raft::Index offset;
@@ -67,8 +75,12 @@ class Publisher {
   Start start_of(const proto::MetadataRequest& request, const meta::Image& image,
                  const raft::RaftLog& log) const;
   bool is_recent(raft::Index offset, const meta::Image& image, const raft::RaftLog& log) const;
-  proto::MetadataMessage piece_at(const proto::SnapshotCursor& cursor, const meta::Image& image,
-                                  const raft::RaftLog& log);
+  bool tail_continues(raft::Index offset, const meta::Image& image) const;
+  bool can_catch_up(const proto::SnapshotCursor& cursor, const meta::Image& image) const;
+  void extend_tail(const raft::Entry& entry);
+  proto::MetadataMessage piece_at(const proto::SnapshotCursor& cursor, const meta::Image& image);
+  void add_tail(raft::Index offset, proto::MetadataMessage& message) const;
+  void release();
   const std::string& whole(const meta::Image& image);
   void broadcast(const std::string& message);
 
@@ -82,8 +94,9 @@ class Publisher {
   std::map<std::uint64_t, Subscriber> subscribers_;
   std::shared_ptr<bool> is_serializing_ = std::make_shared<bool>(false);
   std::shared_ptr<const Serialized> snapshot_;
+  std::optional<Tail> tail_;
   std::optional<Whole> whole_;
-  base::Timer release_;  // It frees both when nobody has asked for a while.
+  base::Timer release_;  // It frees all three when nobody has asked for a while.
 };
 
 }  // namespace controller
