@@ -51,6 +51,23 @@ std::shared_ptr<const group::Topics>* streams_topics_of(GroupRequest& request) {
   return describe == nullptr ? nullptr : &describe->topics;
 }
 
+// Commits and the classic protocol have no field for a message.
+GroupAnswer over_budget(const GroupRequest& request, const std::string& why) {
+  constexpr ErrorCode kCode = ErrorCode::kGroupMaxSizeReached;
+  if (std::holds_alternative<group::CommitOffsets>(request))
+    return std::unexpected(ErrorCode::kInvalidCommitOffsetSize);
+  if (std::holds_alternative<group::ConsumerHeartbeat>(request))
+    return wire::ConsumerGroupHeartbeatResponse{.error_code = kCode, .error_message = why};
+  if (std::holds_alternative<group::ShareHeartbeat>(request))
+    return wire::ShareGroupHeartbeatResponse{.error_code = kCode, .error_message = why};
+  if (std::holds_alternative<group::StreamsHeartbeat>(request))
+    return group::StreamsHeartbeatAnswer{.response = {.error_code = kCode, .error_message = why}};
+  if (std::holds_alternative<group::SubscribeShareGroup>(request) ||
+      std::holds_alternative<group::ResetShareOffsets>(request))
+    return group::ShareStateChanged{.error = {kCode, why}};
+  return std::unexpected(kCode);
+}
+
 }  // namespace
 
 GroupShard::GroupShard(Node& node, io::Executor& executor, std::shared_ptr<Partition> partition,
@@ -103,6 +120,7 @@ std::unique_ptr<group::GroupCoordinator> GroupShard::make_core() {
 void GroupShard::begin(group::Output& out) {
   const base::WallMs wall_ms = node_.clock.wall_ms();
   core()->finish_replay(executor_.now(), wall_ms, out);
+  budget_.emplace(*core(), coordinator_bytes_max(node_));
   for (const auto& [topic, id] : std::exchange(deleted_while_loading_, {})) {
     core()->on_topic_deleted(topic, id, wall_ms, out);
   }
@@ -154,15 +172,22 @@ void GroupShard::handle(GroupCaller caller, GroupRequest request, GroupDone done
   if (error != ErrorCode::kNone) {
     return give(*caller.back, std::move(done), GroupAnswer(std::unexpected(error)));
   }
+  const auto topics = needs_topics(request) ? group_topics(node_.image()) : nullptr;
+  const auto growth = std::visit(group::GrowthOf{*core(), caller.client_id, topics.get()}, request);
+  // A restore brings back what a cluster has accepted before, and no client is served meanwhile.
+  if (const auto why = budget_->admit(growth, executor_.now()); why && !node_.restoring) {
+    warn_of_limit(*why);
+    return give(*caller.back, std::move(done), over_budget(request, *why));
+  }
   const group::Call call{.token = await_answer(*caller.back, std::move(done)),
                          .version = caller.version,
                          .client_id = std::move(caller.client_id),
                          .client_host = std::move(caller.client_host),
                          .now = executor_.now(),
                          .wall_ms = node_.clock.wall_ms()};
-  if (auto* topics = streams_topics_of(request)) *topics = group_topics(node_.image());
+  if (auto* own = streams_topics_of(request)) *own = group_topics(node_.image());
   core()->see_batch_limit(batch_bytes_max());
-  if (needs_topics(request)) core()->see_topics(group_topics(node_.image()));
+  if (topics != nullptr) core()->see_topics(topics);
   group::Output out;
   std::visit([&](const auto& each) { core()->handle(call, each, out); }, request);
   take(std::move(out));

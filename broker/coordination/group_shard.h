@@ -8,6 +8,7 @@
 #include <atomic>
 #include <cstddef>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -15,6 +16,7 @@
 #include "broker/coordination/group_coordinators.h"
 #include "broker/coordination/shard.h"
 #include "broker/group/group_coordinator.h"
+#include "broker/group/shard_budget.h"
 #include "common/base/random.h"
 
 namespace broker {
@@ -54,6 +56,7 @@ class GroupShard final : public Shard<GroupKind> {
   void step(group::Output& out) override;
   void carry_out(group::Output& out) override;  // group_orders.cc
   void on_write_failed(wire::ErrorCode error, std::uint32_t failures) override;
+  void drop() override { budget_.reset(); }
   void publish_core() override;
   base::Duration commit_timeout() const override;
 
@@ -68,6 +71,7 @@ class GroupShard final : public Shard<GroupKind> {
   void on_order_done(std::uint64_t core_incarnation, const group::OrderResult& result);
 
   base::Random random_;
+  std::optional<group::ShardBudget> budget_;  // It exists while there is a core.
   std::vector<std::pair<std::string, base::Uuid>> deleted_while_loading_;
   wire::ErrorCode write_error_ = wire::ErrorCode::kNone;
   base::Instant writes_refused_until_{};

@@ -38,6 +38,9 @@ namespace broker {
 // Returns whether the error means that another broker leads the partition, or that it was deleted.
 bool is_end_of_leadership(wire::ErrorCode error);
 
+// Returns the value of kCoordinatorBytesKey.
+std::size_t coordinator_bytes_max(const Node& node);
+
 // `Kind` names the types of a core (Core, Output, Append, Reply, AppendNumber, Token, Response and
 // Stats), its kMetrics, and kSubject for log lines. Kind::replay applies a batch of the log to a
 // core, and Kind::encode turns an Append into a batch.
@@ -101,6 +104,13 @@ class Shard : public PartitionListener, public std::enable_shared_from_this<Shar
   typename Kind::Token await_answer(io::Executor& back, Done done);
   // Does what the core decided. Responses come last, because they may trigger the next request.
   void take(Output out);
+  // Logs at most once a minute that a request exceeded the limit in bytes.
+  void warn_of_limit(const std::string& why) {
+    if (executor_.now() < next_warning_at_) return;
+    next_warning_at_ = executor_.now() + std::chrono::minutes(1);
+    node_.diag.warn(Kind::kSubject, about("have reached their limit"),
+                    {{"partition", partition_->name().to_string()}, {"why", why}});
+  }
 
   Node& node_;
   io::Executor& executor_;
@@ -160,6 +170,7 @@ class Shard : public PartitionListener, public std::enable_shared_from_this<Shar
   std::deque<Uncommitted> uncommitted_;
   base::Timer timer_;
   base::Backoff reload_{kReloadDelayMin, kReloadDelayMax};
+  base::Instant next_warning_at_{};
   bool logged_waiting_ = false;  // The log says once that loading has to wait.
   std::atomic<bool> loading_{true};
   std::atomic<std::shared_ptr<const LoadResult>> last_load_;

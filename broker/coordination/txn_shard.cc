@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/coordination/core/byte_limit.h"
 #include "broker/coordination/producer_ids.h"
 #include "broker/coordination/shard_impl.h"
 #include "broker/hosting/hosting.h"
@@ -56,7 +57,8 @@ txn::Config TxnShard::core_config() const {
       .expiration_check = milliseconds(broker.transaction_expiry_check_interval_ms),
       .idle_ids_kept = broker.given.contains("transactional.id.expiration.ms") ? 0 : kIdleIdsKept,
       .batch_bytes_max =
-          static_cast<std::size_t>(std::min(topic->max_message_bytes, topic->segment_bytes))};
+          static_cast<std::size_t>(std::min(topic->max_message_bytes, topic->segment_bytes)),
+      .id_bytes_max = coordinator_bytes_max(node_)};
 }
 
 // ---- any thread
@@ -120,6 +122,13 @@ void TxnShard::committed(txn::AppendNumber number, txn::Output& out) {
 void TxnShard::step(txn::Output& out) { core()->step(executor_.now(), node_.clock.wall_ms(), out); }
 
 void TxnShard::carry_out(txn::Output& out) {
+  for (const txn::Reply& reply : out.reply) {
+    const auto* answer = std::get_if<txn::ProducerAnswer>(&reply.response);
+    if (answer == nullptr || answer->error != ErrorCode::kPolicyViolation) continue;
+    warn_of_limit(
+        "There is no room for a new transactional ID. Use fewer or shorter IDs, or raise " +
+        std::string(kCoordinatorBytesKey) + ".");
+  }
   if (out.wants_producer_id) ask_for_id();
   const auto sender = sender_;
   for (txn::MarkerOrder& order : out.markers) sender->send(std::move(order));

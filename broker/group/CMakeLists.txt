@@ -14,7 +14,7 @@ moldau_library(broker_group
     streams/assign/active_tasks.cc streams/assign/standby_tasks.cc streams/assign/task_assignor.cc
     streams/assign/topology.cc
     share/share_assignor.cc share/share_codec.cc share/share_group.cc share/share_rules.cc share/share_state_rules.cc
-    share/shared_topics.cc
+    share/shared_topics.cc footprint.cc shard_budget.cc
   DEPS base wire)
 pkg_check_modules(re2 REQUIRED IMPORTED_TARGET GLOBAL re2)
 target_link_libraries(broker_group PRIVATE PkgConfig::re2)
@@ -26,7 +26,7 @@ moldau_test(broker_group_test
     offsets/offsets_test.cc offsets/txn_offsets_test.cc
     streams/assign/task_assignor_test.cc streams/assign/topology_test.cc
     share/share_assignor_test.cc share/share_rules_test.cc share/share_state_rules_test.cc
-    streams/streams_group_test.cc streams/streams_heartbeat_test.cc
+    streams/streams_group_test.cc streams/streams_heartbeat_test.cc shard_budget_test.cc
   DEPS broker_group)
 find_package(rapidcheck REQUIRED)
 target_link_libraries(broker_group_test PRIVATE rapidcheck)

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <iterator>
 #include <map>
 #include <memory>
 #include <string_view>
@@ -53,15 +54,15 @@ GroupListing list_own_groups(Node& node) {
       node.groups->ask_all(caller, group::ListGroups{}, std::move(done));
     });
   });
-  const auto answers = asked.until(std::chrono::steady_clock::now() + kListTimeout);
+  auto answers = asked.until(std::chrono::steady_clock::now() + kListTimeout);
   if (!answers) return {};
   GroupListing listing{.is_whole = true};
-  for (const GroupAnswer& answer : *answers) {
-    const auto* listed = answer ? &std::get<group::ListedGroups>(*answer) : nullptr;
+  for (GroupAnswer& answer : *answers) {
+    auto* listed = answer ? &std::get<group::ListedGroups>(*answer) : nullptr;
     const wire::ErrorCode error = listed != nullptr ? listed->error : answer.error();
     if (error == wire::ErrorCode::kNone) {
       ++listing.shards;
-      listing.groups.insert(listing.groups.end(), listed->groups.begin(), listed->groups.end());
+      std::ranges::move(listed->groups, std::back_inserter(listing.groups));
     } else if (error != wire::ErrorCode::kNotCoordinator) {
       listing.is_whole = false;
     }
@@ -130,10 +131,9 @@ std::optional<PartitionOffsets> share_positions(AskedShareGroup& asked, ScrapeDe
   return positions;
 }
 
-Awaited<GroupAnswer> ask_for_offsets(Node& node, const group::ListedGroup& listed) {
-  const std::string& id = listed.group_id;
+Awaited<GroupAnswer> ask_for_offsets(Node& node, const std::string& id, std::string_view type) {
   return Awaited<GroupAnswer>::from([&](auto done) {
-    if (listed.type == kShareType)
+    if (type == kShareType)
       return node.groups->ask(id, caller_of(node), group::ListSharePartitions{id}, std::move(done));
     node.groups->ask(id, caller_of(node),
                      group::FetchOffsets{.group_id = id, .all = true, .partitions = {}},
@@ -142,10 +142,11 @@ Awaited<GroupAnswer> ask_for_offsets(Node& node, const group::ListedGroup& liste
 }
 
 // The share coordinators are awaited last, so that a silent one hides no other group's lag.
-std::vector<GroupOffsets> read_offsets(Node& node, const std::vector<group::ListedGroup>& listed,
+// The IDs move out of `listed`, which outlives the scrape.
+std::vector<GroupOffsets> read_offsets(Node& node, std::vector<group::ListedGroup>& listed,
                                        const meta::Image& image) {
   std::vector<GroupOffsets> groups;
-  for (const auto& each : listed) groups.push_back({.group = each.group_id});
+  for (auto& each : listed) groups.push_back({.group = std::move(each.group_id)});
   const auto deadline = std::chrono::steady_clock::now() + kOffsetsTimeout;
   std::size_t offsets = 0;
   std::vector<AskedShareGroup> share_groups;
@@ -153,7 +154,7 @@ std::vector<GroupOffsets> read_offsets(Node& node, const std::vector<group::List
     if (offsets >= kCommittedOffsetsMax || std::chrono::steady_clock::now() >= deadline) break;
     std::vector<Awaited<GroupAnswer>> answers;
     for (std::size_t i = next; i < std::min(next + kGroupsAtOnce, groups.size()); ++i)
-      answers.push_back(ask_for_offsets(node, listed[i]));
+      answers.push_back(ask_for_offsets(node, groups[i].group, listed[i].type));
     for (Awaited<GroupAnswer>& answer : answers) {
       GroupOffsets& group = groups[next];
       if (listed[next++].type != kShareType) {

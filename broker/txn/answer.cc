@@ -50,6 +50,7 @@ void TxnCoordinator::save(Transaction next, base::WallMs wall_ms, Output& out) {
   append.records.push_back(encode_transaction(next));
   out.append.push_back(std::move(append));
   const Transaction* before = find(next.id);
+  if (before == nullptr) id_bytes_ += next.id.size();
   if (before != nullptr && before->is_open()) --open_count_;
   if (next.is_open()) ++open_count_;
   std::string id = next.id;

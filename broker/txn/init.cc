@@ -2,6 +2,7 @@
 // what it left open; or the owner itself goes on after an error (KIP-360).
 #include <utility>
 
+#include "broker/coordination/core/byte_limit.h"
 #include "broker/txn/limits.h"
 #include "broker/txn/txn_coordinator.h"
 #include "common/base/mutant.h"
@@ -56,6 +57,9 @@ void TxnCoordinator::handle(const Call& call, const InitProducer& request, Outpu
 void TxnCoordinator::init_new(const Call& call, const InitProducer& request, Output& out) {
   if (transactions_.size() >= kTransactionsMax) {
     return answer(call.token, ProducerAnswer{.error = ErrorCode::kCoordinatorNotAvailable}, out);
+  }
+  if (id_bytes_ + request.id.size() > limit_for_new_id(request.id, config_.id_bytes_max)) {
+    return answer(call.token, ProducerAnswer{.error = ErrorCode::kPolicyViolation}, out);
   }
   const auto id = take_producer_id(call, request, out);
   if (!id) return;

@@ -162,5 +162,22 @@ TEST(Init, WaitsForAnId) {
   EXPECT_EQ(bench.answer<ProducerAnswer>(three).error, ErrorCode::kCoordinatorLoadInProgress);
 }
 
+// Goal: new IDs are bounded in bytes, long ones first. Known IDs go on, and expiry makes room.
+TEST(Init, BoundsIdsInBytes) {
+  using std::chrono::hours;
+  Bench bench({.expiration = hours(1), .id_bytes_max = 2500});
+  const auto init = [&](std::size_t size, char c) {
+    return bench.init(std::string(size, c)).error;
+  };
+  EXPECT_EQ(init(300, 'a'), ErrorCode::kNone);
+  EXPECT_EQ(init(300, 'b'), ErrorCode::kPolicyViolation);
+  for (char c = 'a'; c < 'l'; ++c) EXPECT_EQ(init(200, c), ErrorCode::kNone);
+  bench.restart();
+  EXPECT_EQ(init(1, 'z'), ErrorCode::kPolicyViolation);
+  EXPECT_EQ(init(300, 'a'), ErrorCode::kNone);
+  bench.pass(hours(3));
+  EXPECT_EQ(init(300, 'b'), ErrorCode::kNone);
+}
+
 }  // namespace
 }  // namespace broker::txn::testing

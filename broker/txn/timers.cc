@@ -77,6 +77,7 @@ void TxnCoordinator::expire_ids(base::WallMs wall_ms, Output& out) {
     bytes += more;
     records.push_back(std::move(record));
     ++stats_.expired_ids;
+    id_bytes_ -= each.id.size();
     transactions_.erase(it);
   }
   leave();

@@ -236,6 +236,7 @@ class TxnCoordinator {
   base::Instant next_timeout_check_{};
   base::Instant next_expiration_check_{};
   std::size_t open_count_ = 0;
+  std::size_t id_bytes_ = 0;  // of all transactional IDs
   std::uint64_t malformed_records_ = 0;
   std::uint64_t later_records_ = 0;
   Stats stats_;

@@ -50,6 +50,8 @@ struct GroupOffsets {
 class OffsetStore {
  public:
   using Commit = std::pair<TopicPartition, CommittedOffset>;
+  using PendingByGroup =
+      std::map<std::string, std::map<TopicPartition, CommittedOffset>, std::less<>>;
 
   // An unknown group has no offsets. The reference is valid until the store changes.
   const GroupOffsets& of(std::string_view group_id) const;
@@ -65,12 +67,10 @@ class OffsetStore {
 
   // Returns the groups that have committed or pending offsets.
   const std::map<std::string, GroupOffsets, std::less<>>& groups() const { return groups_; }
+  const std::map<base::ProducerId, PendingByGroup>& pending() const { return pending_; }
   void check_invariants() const;
 
  private:
-  using PendingByGroup =
-      std::map<std::string, std::map<TopicPartition, CommittedOffset>, std::less<>>;
-
   void erase_pending(const std::string& group_id, const TopicPartition& at);
 
   std::map<std::string, GroupOffsets, std::less<>> groups_;  // No entry is empty.

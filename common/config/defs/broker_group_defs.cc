@@ -104,6 +104,13 @@ constexpr Def kDefs[] = {
      .default_value = "6000",
      .store = to<&BrokerConfig::group_min_session_timeout_ms>,
      .documentation = "The minimum session timeout that a member may request."},
+    {.name = "moldau.coordinator.partition.max.bytes",
+     .type = Type::kLong,
+     .default_value = "33554432",
+     .allowed = {.min = 65536},
+     .documentation =
+         "The size at which a partition of __consumer_offsets or __transaction_state refuses new "
+         "groups or transactional IDs. Existing groups can grow to twice this size."},
     {.name = "moldau.group.assignment.interval.ms",
      .type = Type::kInt,
      .default_value = "0",
