@@ -18,6 +18,7 @@
 #include "common/base/check.h"
 #include "common/config/share_group_config.h"
 #include "common/config/topic_config.h"
+#include "common/config/unthrottled.h"
 #include "common/io/task_scope.h"
 #include "common/record/validate.h"
 #include "common/wire/msg/produce_request.h"
@@ -161,7 +162,8 @@ void DeadLetterWriter::Delivery::begin_batch() {
     return finish({ErrorCode::kUnknownTopicOrPartition,
                    "it does not exist. Create it with errors.deadletterqueue.group.enable=true"});
   }
-  const auto config = config::TopicConfig::resolve(topic->configs, layers);
+  const auto config =
+      config::TopicConfig::resolve(config::without_throttled_replicas(topic->configs), layers);
   if (!config.accepts_dead_letters) {
     return finish({ErrorCode::kInvalidConfig,
                    "it needs the config errors.deadletterqueue.group.enable=true"});

@@ -111,7 +111,7 @@ void Hosting::plan(Round& round) {
 void Hosting::plan_topic(Round& round, const meta::TopicDelta& topic) {
   const auto table = node_.partitions->snapshot();
   const TopicPartitions* here = table->find(topic.after->id);
-  const auto config = resolve(*round.change.image, *topic.after);
+  std::shared_ptr<const config::TopicConfig> config;  // Most changes open nothing and need none.
   for (std::size_t i = 0; i < topic.after->partitions.size(); ++i) {
     const meta::Partition& state = topic.after->partitions[i];
     const bool is_open = here != nullptr && i < here->partitions.size() && here->partitions[i];
@@ -126,6 +126,7 @@ void Hosting::plan_topic(Round& round, const meta::TopicDelta& topic) {
       here->partitions[i]->become(role_of(*topic.after, index), home_.now());
     } else {
       if (is_open) round.unreadable.push_back(here->partitions[i]);
+      if (config == nullptr) config = resolve(*round.change.image, *topic.after);
       plan_opening(round, *topic.after, index, config);
     }
   }

@@ -7,6 +7,7 @@
 #include "broker/partition/log_config.h"
 #include "broker/partition/replication_throttle.h"
 #include "common/config/broker_config_warnings.h"
+#include "common/config/unthrottled.h"
 
 namespace broker {
 namespace {
@@ -17,6 +18,17 @@ config::BrokerLayers layers_of(const Node& node, const meta::Image& image) {
           .controllers = &image.controller_configs(),
           .given = &node.config.given,
           .level = image.level()};
+}
+
+// The topic's own configs are the same as in `before`, so its lists are not parsed again.
+std::shared_ptr<const config::TopicConfig> with_new_defaults(const config::TopicConfig& before,
+                                                             const meta::Topic& topic,
+                                                             const config::BrokerLayers& layers) {
+  auto next =
+      config::TopicConfig::resolve(config::without_throttled_replicas(topic.configs), layers);
+  next.leader_throttled = before.leader_throttled;
+  next.follower_throttled = before.follower_throttled;
+  return std::make_shared<const config::TopicConfig>(std::move(next));
 }
 
 }  // namespace
@@ -62,9 +74,14 @@ void Hosting::apply_configs(const Change& change) {
   const auto apply = [&](const meta::Topic& topic) {
     const TopicPartitions* here = table->find(topic.id);
     if (here == nullptr) return;
-    const auto config = resolve(*change.image, topic);
+    const auto changed = change.delta.topics.find(topic.id);
+    std::shared_ptr<const config::TopicConfig> config;
+    if (changed != change.delta.topics.end()) config = resolve(*change.image, topic);
     for (const auto& partition : here->partitions) {
-      if (partition != nullptr) partition->set_config(config, log_config(*config));
+      if (partition == nullptr) continue;
+      if (config == nullptr)
+        config = with_new_defaults(*partition->config(), topic, layers_of(node_, *change.image));
+      partition->set_config(config, log_config(*config));
     }
   };
   if (change.delta.broker_configs.contains(std::string(meta::kControllers))) {

@@ -4,6 +4,7 @@
 
 #include "broker/hosting/hosting_round.h"
 #include "broker/membership/registrar.h"
+#include "common/config/unthrottled.h"
 #include "proto/controller.pb.h"
 
 namespace broker {
@@ -20,8 +21,10 @@ bool Hosting::may_be_stale(const ReplicaKey& key, const meta::Image& image) cons
   const auto has_us = [&](const auto& ids) {
     return std::ranges::find(ids, node_.broker_id) != ids.end();
   };
-  return has_us(state.adding) && !has_us(state.isr) && !has_us(state.elr) &&
-         state.leader != meta::kNoBroker && resolve(image, *image.topic(key.first))->compacts;
+  if (!has_us(state.adding) || has_us(state.isr) || has_us(state.elr)) return false;
+  meta::Topic topic;
+  topic.configs = config::without_throttled_replicas(image.topic(key.first)->configs);
+  return state.leader != meta::kNoBroker && resolve(image, topic)->compacts;
 }
 
 // An image from before this process's registration may lack topics that are on the disk.

@@ -4,6 +4,7 @@
 #include <charconv>
 #include <optional>
 
+#include "common/base/text.h"
 #include "common/config/def.h"
 #include "common/config/defs/tables.h"
 
@@ -25,22 +26,24 @@ bool ThrottledReplicas::holds(std::int32_t partition, base::BrokerId broker) con
 
 std::expected<ThrottledReplicas, std::string> ThrottledReplicas::parse(std::string_view text) {
   ThrottledReplicas out;
-  const std::vector<std::string> items = split_list(text);
-  if (items.size() == 1 && items.front() == "*") {
+  text = base::trim(text);
+  if (text.empty()) return out;
+  if (text == "*") {
     out.all = true;
     return out;
   }
-  out.some.reserve(items.size());
-  for (const std::string& item : items) {
+  for (const std::string_view word : base::split(text, ',')) {
+    const std::string_view item = base::trim(word);
     const std::size_t colon = std::min(item.find(':'), item.size());
-    const auto partition = natural(std::string_view(item).substr(0, colon));
-    const auto broker = natural(std::string_view(item).substr(std::min(colon + 1, item.size())));
+    const auto partition = natural(item.substr(0, colon));
+    const auto broker = natural(item.substr(std::min(colon + 1, item.size())));
     if (!partition || !broker) {
-      return std::unexpected(item + " is invalid: expected a single * or PARTITION:BROKER");
+      return std::unexpected(std::string(item) +
+                             " is invalid: expected a single * or PARTITION:BROKER");
     }
     out.some.emplace_back(*partition, base::BrokerId(*broker));
   }
-  std::ranges::sort(out.some);
+  if (!std::ranges::is_sorted(out.some)) std::ranges::sort(out.some);
   return out;
 }
 

@@ -4,6 +4,7 @@
 
 #include "common/config/def.h"
 #include "common/config/topic_config.h"
+#include "common/config/unthrottled.h"
 
 namespace config {
 namespace {
@@ -39,6 +40,17 @@ TEST(ThrottledReplicas, RefusesWhatIsNoList) {
                                              {});
   EXPECT_EQ(resolved.leader_throttled, ThrottledReplicas());
   EXPECT_TRUE(resolved.follower_throttled.holds(0, base::BrokerId(2)));
+}
+
+// Goal: leaving out the lists changes nothing else of a topic's config.
+TEST(ThrottledReplicas, CanBeLeftOut) {
+  const Overrides all{{"leader.replication.throttled.replicas", " * "},
+                      {"follower.replication.throttled.replicas", "0:2"},
+                      {"retention.ms", "5"}};
+  auto expected = TopicConfig::resolve(all, {});
+  EXPECT_TRUE(expected.leader_throttled.all);
+  expected.leader_throttled = expected.follower_throttled = {};
+  EXPECT_EQ(TopicConfig::resolve(without_throttled_replicas(all), {}), expected);
 }
 
 }  // namespace

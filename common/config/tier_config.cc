@@ -10,6 +10,7 @@
 #include "common/config/inherit.h"
 #include "common/config/number.h"
 #include "common/config/topic_config.h"
+#include "common/config/unthrottled.h"
 
 namespace config {
 namespace {
@@ -114,7 +115,7 @@ TierLimits TierLimits::resolve(const BrokerLayers& layers) {
 std::optional<std::string> tiering_refusal(const Overrides& before, const Overrides& after,
                                            const BrokerLayers& layers) {
   if (!enables_tiering(before) && !enables_tiering(after)) return std::nullopt;
-  const TopicConfig topic = TopicConfig::resolve(after, layers);
+  const TopicConfig topic = TopicConfig::resolve(without_throttled_replicas(after), layers);
   if (!topic.remote_storage_enable) {
     if (topic.remote_delete_on_disable) return std::nullopt;
     return "Turning remote.storage.enable off deletes the topic's records in the bucket. To "

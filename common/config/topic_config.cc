@@ -79,8 +79,11 @@ void read_batches(const Values& values, TopicConfig& config) {
   if (config.compression) config.compression_level = level_of(values, *config.compression);
 }
 
-ThrottledReplicas throttled(const Values& values, std::string_view key) {
-  return ThrottledReplicas::parse(values.required(key)).value_or(ThrottledReplicas());
+// Brokers have no default for these lists, and Values would parse each once more to check it.
+ThrottledReplicas throttled(const Overrides& overrides, std::string_view key) {
+  const auto found = overrides.find(key);
+  if (found == overrides.end()) return {};
+  return ThrottledReplicas::parse(found->second).value_or(ThrottledReplicas());
 }
 
 }  // namespace
@@ -94,8 +97,8 @@ TopicConfig TopicConfig::resolve(const Overrides& overrides, const BrokerLayers&
   config.durability = durability_of(values.required("moldau.durability"));
   read_policies(values, config);
   read_batches(values, config);
-  config.leader_throttled = throttled(values, "leader.replication.throttled.replicas");
-  config.follower_throttled = throttled(values, "follower.replication.throttled.replicas");
+  config.leader_throttled = throttled(overrides, "leader.replication.throttled.replicas");
+  config.follower_throttled = throttled(overrides, "follower.replication.throttled.replicas");
   const Def* expiration = find(Resource::kBroker, "producer.id.expiration.ms");
   config.producer_id_expiration_ms =
       number<std::int64_t>(parsed_or_default(*expiration, layers.value(expiration->name)));

@@ -95,13 +95,15 @@ Verdict<std::string> edit_list(const Resource& resource, const std::string& key,
     before = rules.default_value(resource.kind, key);
   }
   std::vector<std::string> parts = non_empty_items(before);
+  std::set<std::string> kept(parts.begin(), parts.end());
   for (const std::string& each : non_empty_items(operand)) {
     if (!append) {
-      std::erase(parts, each);
-    } else if (std::ranges::find(parts, each) == parts.end()) {
+      kept.erase(each);
+    } else if (kept.insert(each).second) {
       parts.push_back(each);
     }
   }
+  std::erase_if(parts, [&](const std::string& each) { return !kept.contains(each); });
   return base::join(parts, ",");
 }
 
