@@ -99,9 +99,8 @@ io::Task<Try<BackupWriter::Outcome>> BackupWriter::back_up(meta::Bucket bucket) 
   auto encode = [=, must_write = !is_previous_newest_]() -> Try<std::string> {
     backup->MergeFrom(backup_of(*image));
     keep_earlier_groups(lacks_groups ? *previous : proto::Backup::default_instance(), *backup);
+    if (const auto why = why_too_large(*backup)) return try_later(*why);
     const std::string message = backup->SerializeAsString();
-    if (message.size() > kBackupBytesMax)
-      return try_later("The backup exceeds " + std::to_string(kBackupBytesMax >> 20U) + " MiB.");
     return must_write || message != previous->SerializeAsString() ? encode_backup(message) : "";
   };
   auto bytes = co_await io::run_blocking(calls_.home(), std::move(encode));

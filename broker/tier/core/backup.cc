@@ -167,6 +167,20 @@ void keep_earlier_groups(const proto::Backup& earlier, proto::Backup& backup) {
             [](const auto* a, const auto* b) { return a->name() < b->name(); });
 }
 
+std::optional<std::string> why_too_large(const proto::Backup& backup, std::size_t bytes_max) {
+  if (backup.ByteSizeLong() <= bytes_max) return std::nullopt;
+  const auto mib_of = [](const auto& items) {
+    std::size_t bytes = 0;
+    for (const auto& each : items) bytes += each.ByteSizeLong();
+    return std::to_string(bytes >> 20U) + " MiB";
+  };
+  return "No backup is written, because it would exceed " + std::to_string(bytes_max >> 20U) +
+         " MiB. Group offsets take " + mib_of(backup.groups()) + ", topics and their configs " +
+         mib_of(backup.metadata().topics()) + ", ACLs, users and other configs " +
+         mib_of(backup.metadata().records()) + ", and the records of moldau.s3.backup.topics " +
+         mib_of(backup.tables()) + ". Delete what is no longer needed, or list fewer topics there.";
+}
+
 std::string encode_backup(std::string_view message) {
   const base::Bytes frame = record::compress(record::Codec::kZstd, base::as_bytes(message));
   std::array<std::byte, sizeof(std::uint32_t)> checksum{};

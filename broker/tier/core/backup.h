@@ -47,6 +47,11 @@ proto::Backup backup_of(const meta::Image& image);
 // Adds the groups that `backup` lacks and `earlier` has. It is for groups that could not be read.
 void keep_earlier_groups(const proto::Backup& earlier, proto::Backup& backup);
 
+// Returns what fills a backup that is too large, and what to do. Ask before serializing, because
+// Protobuf turns a message above 2 GiB into an empty string.
+std::optional<std::string> why_too_large(const proto::Backup& backup,
+                                         std::size_t bytes_max = kBackupBytesMax);
+
 // `message` is a serialized proto::Backup.
 std::string encode_backup(std::string_view message);
 

@@ -178,5 +178,16 @@ TEST(Backup, AnOffsetBeyondTheEndLosesItsEpoch) {
   EXPECT_EQ(clamp_restored_offset(saved, 9).leader_epoch(), -1);
 }
 
+// Goal: the error for a backup that is too large says which part fills it.
+TEST(Backup, SaysWhatMakesItTooLarge) {
+  proto::Backup backup;
+  backup.add_groups()->set_name(std::string(2 << 20, 'g'));
+  EXPECT_FALSE(why_too_large(backup, backup.ByteSizeLong()));
+  EXPECT_TRUE(
+      why_too_large(backup, 1 << 20)
+          .value_or("")
+          .contains("exceed 1 MiB. Group offsets take 2 MiB, topics and their configs 0 MiB"));
+}
+
 }  // namespace
 }  // namespace broker::tier
