@@ -7,6 +7,7 @@
 #include "common/meta/access.h"
 #include "common/meta/apply.h"
 #include "common/meta/features.h"
+#include "controller/cluster/health/metadata_usage.h"
 #include "controller/cluster/partitions/partition_change.h"
 #include "controller/cluster/security/access_secret.h"
 #include "controller/cluster/tier/decide_alter_bucket.h"
@@ -163,6 +164,7 @@ void Controller::Core::serve_movement() {
   });
   serve_method(proto::methods::kClusterHealth, [this](const auto& request) {
     auto decision = cluster::cluster_health(request, *state_.head(), settings_, relocation_.loads);
+    cluster::add_metadata_usage(decision.reply, *state_.head());
     alerts_.add_to(decision.reply, *state_.head());
     return decision;
   });

@@ -47,8 +47,7 @@ std::string kind_of(proto::FindingKind kind) {
 
 bool is_bad(proto::FindingKind kind) {
   return kind != proto::FINDING_KIND_BROKER_DRAINING && kind != proto::FINDING_KIND_REASSIGNING &&
-         kind != proto::FINDING_KIND_LEADER_NOT_PREFERRED &&
-         kind != proto::FINDING_KIND_STRAY_REPLICAS;
+         kind != proto::FINDING_KIND_LEADER_NOT_PREFERRED;
 }
 
 bool is_silent(const proto::DescribeQuorumReply::Member& member) {
@@ -64,6 +63,7 @@ void Health::add(Finding finding) {
 
 std::string command_for(const Finding& finding) {
   if (finding.kind == "stray-replicas") return "";  // The broker deletes them by itself.
+  if (finding.kind == "other" && !finding.bad) return "";
   // The causes of these are in the bucket, or in the brokers' settings for it.
   if (finding.kind == "bucket-not-owned" || finding.kind == "backup-failing") return "";
   const std::map<std::string_view, const char*> by_kind{
@@ -93,8 +93,9 @@ Health health_of(const proto::ClusterHealthReply& reply) {
   auto all = reply.findings();
   all.MergeFrom(reply.notices());
   for (const auto& told : all) {
+    const bool is_notice = std::ssize(health.findings) >= reply.findings_size();
     Finding finding{.kind = kind_of(told.kind()),
-                    .bad = is_bad(told.kind()),
+                    .bad = !is_notice && is_bad(told.kind()),
                     .message = told.message(),
                     .count = told.count()};
     if (told.broker_id() >= 0) finding.broker = told.broker_id();

@@ -16,6 +16,7 @@ TEST(AdminHealth, OnlyBadFindingsMakeClusterUnhealthy) {
   draining->set_kind(proto::FINDING_KIND_BROKER_DRAINING);
   draining->set_broker_id(2);
   reply.add_notices()->set_kind(proto::FINDING_KIND_STRAY_REPLICAS);
+  reply.add_notices();  // It is of an unknown kind.
   const Health health = health_of(reply);
   EXPECT_TRUE(health.healthy);
   EXPECT_EQ(command_for(health.findings.at(0)), "moldau balance status");

@@ -26,6 +26,18 @@ std::int64_t access_footprint(const auth::QuotaKey& key, double value) {
 
 }  // namespace
 
+std::map<std::string, std::int64_t> access_footprints(const Access& access) {
+  std::map<std::string, std::int64_t> bytes;
+  for (const auto& [acl, none] : access.acls) bytes[acl.principal] += access_footprint(acl, none);
+  for (const auto& [key, credential] : access.credentials) {
+    // The empty name holds the cluster's own secret.
+    if (!key.first.empty()) bytes["User:" + key.first] += access_footprint(key, credential);
+  }
+  for (const auto& [key, value] : access.quotas)
+    bytes[key.entity.to_string()] += access_footprint(key, value);
+  return bytes;
+}
+
 std::shared_ptr<const Access> no_access() { return std::make_shared<Access>(); }
 
 bool operator==(const Access& a, const Access& b) {

@@ -2,6 +2,7 @@
 // them to snapshots. Only this folder uses it.
 #pragma once
 
+#include <map>
 #include <string>
 #include <utility>
 #include <vector>
@@ -43,6 +44,8 @@ inline std::int64_t config_footprint(std::string_view name, std::string_view key
                                      std::string_view value) {
   return 24 + std::ssize(name) + std::ssize(key) + std::ssize(value);
 }
+// The key is a principal, or the entity of a quota.
+std::map<std::string, std::int64_t> access_footprints(const Access& access);
 
 // These append the records that rebuild one part of the image from nothing.
 void put_cluster(const Image& image, proto::Snapshot& out);

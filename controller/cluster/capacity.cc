@@ -14,6 +14,8 @@ using wire::ErrorCode;
 
 // A full cluster can still move replicas and create its internal topics.
 constexpr std::int64_t with_reserve(std::int64_t bytes) { return bytes + bytes / 8; }
+// Small changes of configs cannot use up what those need.
+constexpr std::int64_t with_half_reserve(std::int64_t bytes) { return bytes + bytes / 16; }
 
 // The rest is for what has limits elsewhere: brokers, cluster links and their marks on ACLs.
 static_assert([] {
@@ -30,10 +32,23 @@ bool may_grow(const proto::Record& record) {
 
 bool may_use_reserve(const std::vector<proto::Record>& records, const meta::Delta& delta) {
   const auto is_new_and_internal = [](const auto& each) {
-    return !each.second.before && each.second.after->is_internal;
+    const meta::TopicDelta& topic = each.second;
+    return !topic.before && (topic.after->is_internal || topic.after->name == "_schemas");
   };
   return std::ranges::all_of(records, &proto::Record::has_partition_change) ||
          (!delta.topics.empty() && std::ranges::all_of(delta.topics, is_new_and_internal));
+}
+
+// An example is a shorter retention that frees a disk.
+bool is_small_config_change(const std::vector<proto::Record>& records) {
+  constexpr std::size_t kSmallChangeBytesMax = 1024;
+  std::size_t bytes = 0;
+  for (const proto::Record& record : records) {
+    if (record.has_partition_change()) continue;  // A config can cause elections.
+    if (!record.has_config()) return false;
+    bytes += record.ByteSizeLong();
+  }
+  return bytes <= kSmallChangeBytesMax;
 }
 
 std::size_t config_bytes_of(const meta::Topic& topic) {
@@ -68,14 +83,18 @@ Verdict<void> check_capacity(const std::vector<proto::Record>& records, const me
   }
   const meta::Step next = builder.finish();
   const bool has_reserve = may_use_reserve(records, next.delta);
+  const bool is_small = is_small_config_change(records);
   for (const Capacity& each : capacities) {
     const std::int64_t used = next.image->footprint().*each.used;
-    const std::int64_t limit = has_reserve ? with_reserve(each.bytes_max) : each.bytes_max;
+    const std::int64_t limit = has_reserve ? with_reserve(each.bytes_max)
+                               : is_small  ? with_half_reserve(each.bytes_max)
+                                           : each.bytes_max;
     if (used <= std::max(limit, image->footprint().*each.used)) continue;
-    return refuse(ErrorCode::kPolicyViolation,
-                  "The cluster's " + std::string(each.name) + " would take " +
-                      std::to_string(used) + " bytes of metadata, but the limit is " +
-                      std::to_string(limit) + ". Delete those that are no longer needed.");
+    return refuse(
+        ErrorCode::kPolicyViolation,
+        "The cluster's " + std::string(each.name) + " would take " + std::to_string(used) +
+            " bytes of metadata, but the limit is " + std::to_string(limit) +
+            ". Delete those that are no longer needed. `moldau cluster health` names the largest.");
   }
   const meta::Topic none;
   for (const auto& [id, change] : next.delta.topics) {

@@ -1,5 +1,6 @@
 #include "controller/cluster/capacity.h"
 
+#include "controller/cluster/health/metadata_usage.h"
 #include "controller/cluster/test_decide.h"
 
 namespace controller::cluster {
@@ -41,7 +42,7 @@ TEST_F(Capacities, RefuseOnlyGrowth) {
   for (const auto resource : {proto::CONFIG_RESOURCE_TOPIC, proto::CONFIG_RESOURCE_GROUP,
                               proto::CONFIG_RESOURCE_CLIENT_METRICS}) {
     EXPECT_EQ(refusal(config(resource, 900), 1000), "");
-    EXPECT_TRUE(refusal(config(resource, 1000), 1000).contains("but the limit is 1000"));
+    EXPECT_TRUE(refusal(config(resource, 1100), 1000).contains("but the limit is 1000"));
     apply(config(resource, 5000));
     EXPECT_NE(refusal(config(resource, 5001), 1000), "");
     EXPECT_EQ(refusal(config(resource, 4000), 1000), "");
@@ -69,6 +70,7 @@ TEST_F(Capacities, KeepAReserve) {
   const std::int64_t full = image->footprint().topics;
   EXPECT_TRUE(refusal(creation("u"), full).contains("topics and partitions"));
   EXPECT_EQ(refusal(creation("__transaction_state"), full), "");
+  EXPECT_EQ(refusal(creation("_schemas"), full), "");
   proto::AlterPartitionReassignmentsRequest request;
   request.add_topics()->set_name("t");
   auto* replicas = request.mutable_topics(0)->add_partitions()->mutable_replicas();
@@ -103,6 +105,38 @@ TEST_F(Capacities, CoverTheSnapshot) {
   EXPECT_LT(std::ssize(bytes), image->footprint().total());
   EXPECT_TRUE(*meta::decode_snapshot(bytes).value() == *image);
   EXPECT_FALSE(meta::decode_snapshot(bytes.substr(0, bytes.size() - 1)));
+}
+
+// Goal: a small change of configs may use half of the reserve, and a large one none.
+TEST_F(Capacities, KeepAReserveForSmallConfigs) {
+  apply(config(proto::CONFIG_RESOURCE_TOPIC, 100'000));
+  Records more = config(proto::CONFIG_RESOURCE_TOPIC, 10);
+  more[0].mutable_config()->set_key("retention.ms");
+  EXPECT_EQ(refusal(more, 100'000), "");
+  EXPECT_NE(refusal(more, 92'000), "");
+  more[0].mutable_config()->set_value(std::string(2000, '1'));
+  EXPECT_NE(refusal(more, 100'000), "");
+}
+
+// Goal: each kind is reported before it is full, with its largest holder first.
+TEST_F(Capacities, AreReportedBeforeTheyAreFull) {
+  for (const char* name : {"a", "b", "z"}) create(create_request(name));
+  for (const auto resource : {proto::CONFIG_RESOURCE_TOPIC, proto::CONFIG_RESOURCE_GROUP,
+                              proto::CONFIG_RESOURCE_CLIENT_METRICS})
+    apply(config(resource, 5000));
+  Records acl(1);
+  acl[0].mutable_acl()->set_principal("t");
+  apply(acl);
+  for (Capacity each : kCapacities) {
+    proto::ClusterHealthReply health;
+    for (const std::int64_t percent : {70, 85}) {
+      each.bytes_max = image->footprint().*each.used * 100 / percent;
+      add_metadata_usage(health, *image, {&each, 1});
+    }
+    ASSERT_EQ(health.notices_size(), 1) << each.label;
+    EXPECT_TRUE(health.notices(0).message().contains("holders are 't' (")) << each.label;
+    EXPECT_FALSE(health.notices(0).message().contains("'z'"));
+  }
 }
 
 }  // namespace

@@ -40,6 +40,11 @@ def disk(free):
     return [node("moldau_log_directory_free_bytes", f"{free}x60"), node("moldau_log_directory_size_bytes", "100x60")]
 
 
+def metadata(percent: int) -> list[tuple[str, str]]:
+    return [(f'moldau_cluster_metadata_{name}{{{CONTROLLER.format(1)},kind="topics"}}', f"{value}x60")
+            for name, value in (("bytes", percent), ("limit_bytes", 100))]
+
+
 def flush(slow):
     """Ten syncs a minute; the slow ones take 2 s."""
     return [node("moldau_flush_seconds_bucket", "0x60" if slow else "0+10x60", ',le="1"'),
@@ -104,6 +109,7 @@ FIRES = {
                               controller("moldau_controller_unclean_elections_total", "4x60")),
     "MoldauMetadataLogFailed": (controller("moldau_controller_failed", "1x60"), 0,
                                 controller("moldau_controller_failed", "0x60")),
+    "MoldauMetadataNearlyFull": (metadata(85), 5, metadata(70)),
     "MoldauReplicasDiverged": ([node("moldau_diverged_replicas", "2x60")], 1, [node("moldau_diverged_replicas", "0x60")]),
     "MoldauLogDirectoryFailed": ([node("moldau_log_directory_failed", "1x60")], 0,
                                  [node("moldau_log_directory_failed", "0x60")]),

@@ -92,6 +92,17 @@ groups:
           description: "A write or sync failed. Check the disk, then restart the controller."
           runbook: docs/operations/alerts.md#moldaumetadatalogfailed
           runbook_url: docs/operations/alerts.md#moldaumetadatalogfailed
+      - alert: MoldauMetadataNearlyFull
+        expr: >-
+          max by (namespace, moldau_cluster, kind)
+          (moldau_cluster_metadata_bytes / moldau_cluster_metadata_limit_bytes) >= 0.8
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The metadata of kind {{ $labels.kind }} in {{ $labels.moldau_cluster }} is {{ $value | humanizePercentage }} full"
+          description: "At the limit, requests that add to this kind are refused."
+          runbook: docs/operations/alerts.md#moldaumetadatanearlyfull
+          runbook_url: docs/operations/alerts.md#moldaumetadatanearlyfull
   - name: moldau-brokers
     rules:
       - alert: MoldauReplicasDiverged
