@@ -52,7 +52,7 @@ struct Followed {
     kNothing,          // nothing new; high watermark and start were taken
     kStale,            // the role is another one by now: ask follow_state()
     kNeedsTruncation,  // the logs have parted: call truncate() with `truncation`
-    kRepaired,         // by truncate(): ask follow_state() and fetch from there
+    kTruncated,        // by truncate(): ask follow_state() and fetch from there
     kFailed,           // `why`; records that must not be appended, or the disk. Back off
     kInvalid,          // `why`; only from take_from_source(), whose kFailed is about the disk
   };

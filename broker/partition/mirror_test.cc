@@ -110,10 +110,10 @@ TEST_F(MirrorReplicas, FollowTheSourcesStartOnlyUpToTheHighWatermark) {
 }
 
 TEST_F(MirrorReplicas, BeginInsideTheSourcesFirstBatch) {
-  EXPECT_EQ(repair(StartsOver{Offset(11)}), Followed::Kind::kRepaired);
+  EXPECT_EQ(repair(StartsOver{Offset(11)}), Followed::Kind::kTruncated);
   const base::Bytes first = batch(10, 3, {"a", "b"});
   EXPECT_EQ(copy(first, 11).kind, Followed::Kind::kNeedsTruncation);
-  EXPECT_EQ(repair(BatchDiffers{Offset(10)}), Followed::Kind::kRepaired);
+  EXPECT_EQ(repair(BatchDiffers{Offset(10)}), Followed::Kind::kTruncated);
   EXPECT_EQ(leader().mirror.state().fetch_offset, Offset(11));
   EXPECT_EQ(copy(first, 11).kind, Followed::Kind::kAppended);
   replicate();
@@ -128,7 +128,7 @@ TEST_F(MirrorReplicas, AllDropWhatTheSourceLostInAResync) {
   replicas.role.protected_from = epoch() + 1;
   elect(1);
   replicate();
-  EXPECT_EQ(repair(EpochDiverges{{LeaderEpoch(3), Offset(1)}}), Followed::Kind::kRepaired);
+  EXPECT_EQ(repair(EpochDiverges{{LeaderEpoch(3), Offset(1)}}), Followed::Kind::kTruncated);
   copy(batch(1, 4, {"new"}));
   EXPECT_EQ(leader().bounds().visible, Offset(1));
   replicate();
@@ -202,7 +202,7 @@ TEST_F(MirrorReplicas, CompactedLogStartsOverIfTheCleanerMayHaveSeenLostRecords)
   copy(batch(1, 3, {"lost"}));
   replicate();
   leader().with_log([](Log& log) { log.roll_for_removal(1000); });
-  EXPECT_EQ(repair(EpochDiverges{{LeaderEpoch(3), Offset(1)}}), Followed::Kind::kRepaired);
+  EXPECT_EQ(repair(EpochDiverges{{LeaderEpoch(3), Offset(1)}}), Followed::Kind::kTruncated);
   EXPECT_EQ(leader().mirror.state().fetch_offset, Offset(0));
 }
 

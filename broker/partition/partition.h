@@ -120,7 +120,7 @@ class Partition final : public Flushable, public std::enable_shared_from_this<Pa
   void stop_waiting(const PartitionListener* listener);
 
   // Truncates the log away from the reactor; meanwhile every other call finds a follower that
-  // serves nothing. `done` on `home`, with kRepaired, kStale or kFailed.
+  // serves nothing. `done` on `home`, with kTruncated, kStale or kFailed.
   void truncate(TruncationRequest request, io::Executor& home,
                 std::move_only_function<void(Followed)> done);
 

@@ -169,7 +169,7 @@ Followed Partition::run_truncation(const TruncationRequest& request) {
                                      locked.facts(), services_.clock->now()));
   cut_ended_.notify_all();
   if (!result) return failure(result.error().what);
-  return {.kind = Followed::Kind::kRepaired, .end = cut.to};
+  return {.kind = Followed::Kind::kTruncated, .end = cut.to};
 }
 
 }  // namespace broker

@@ -167,7 +167,7 @@ TEST_F(TieredPartition, EmptyLeaderContinuesAtTheManifest) {
   LogBase ahead = manifest;
   ahead.epochs.assign(role.set.leader_epoch, Offset(3));
   EXPECT_EQ(continue_at(ahead, 0), Followed::Kind::kFailed);
-  ASSERT_EQ(continue_at(manifest, 0), Followed::Kind::kRepaired);
+  ASSERT_EQ(continue_at(manifest, 0), Followed::Kind::kTruncated);
   replicate();
   EXPECT_EQ(extent_of(three), "0 4 5");
   EXPECT_EQ(three.partition->bounds().last_stable, Offset(5));
@@ -188,7 +188,7 @@ TEST_F(TieredPartition, LeaderWithAPrefixContinuesAtTheManifest) {
   elect_uncleanly(3);
   three.partition->tiers.end_manifest_wait(role.set.leader_epoch);
   EXPECT_TRUE(three.partition->bounds().is_leader);
-  ASSERT_EQ(continue_at(manifest, 1), Followed::Kind::kRepaired);
+  ASSERT_EQ(continue_at(manifest, 1), Followed::Kind::kTruncated);
   EXPECT_EQ(three.partition->bounds().visible, Offset(6));
   EXPECT_EQ(append(three, "next").base_offset, Offset(6));
 }
@@ -358,7 +358,7 @@ TEST_F(TieredMirror, EmptyLeaderContinuesAtTheManifest) {
   elect_uncleanly(3);
   EXPECT_FALSE(three.partition->mirror.state().following);
   EXPECT_EQ(mirror(0, 3), Followed::Kind::kStale);
-  ASSERT_EQ(continue_at(manifest, 0), Followed::Kind::kRepaired);
+  ASSERT_EQ(continue_at(manifest, 0), Followed::Kind::kTruncated);
   const FollowState state = three.partition->mirror.state();
   EXPECT_EQ(state.fetch_offset, Offset(6));
   EXPECT_EQ(state.last_fetched_epoch, base::LeaderEpoch(5));

@@ -68,7 +68,7 @@ TEST_F(TruncationGuard, ReportsTwoHistories) {
 TEST_F(TruncationGuard, YieldsToAnUncleanElection) {
   follower.checkpoint();
   fetch_with(base::LeaderEpoch(1));
-  EXPECT_EQ(replicas.last.kind, Followed::Kind::kRepaired);
+  EXPECT_EQ(replicas.last.kind, Followed::Kind::kTruncated);
   EXPECT_EQ(follower.content().size(), 1U);
   EXPECT_EQ(follower.partition->follower.divergence(), std::nullopt);
   EXPECT_EQ(follower.directory->high_watermark_of({"t", 0}), base::Offset(1));
@@ -77,7 +77,7 @@ TEST_F(TruncationGuard, YieldsToAnUncleanElection) {
 // Goal: below the feature version that records elections, followers truncate as they always did.
 TEST_F(TruncationGuard, IsOffWhileElectionsAreNotRecorded) {
   fetch_with(std::nullopt);
-  EXPECT_EQ(replicas.last.kind, Followed::Kind::kRepaired);
+  EXPECT_EQ(replicas.last.kind, Followed::Kind::kTruncated);
 }
 
 // Goal: a leader's uncommitted tail does not hide that it lacks a later, committed epoch.

@@ -276,7 +276,7 @@ void FetchLoop::take_good(Items::iterator at, const LeaderAnswer& answer) {
       dirty_.insert(at->first);  // its start may have moved
       return;
     case Followed::Kind::kStale:
-    case Followed::Kind::kRepaired:
+    case Followed::Kind::kTruncated:
       dirty_.insert(at->first);
       return;
     case Followed::Kind::kNeedsTruncation:

@@ -41,7 +41,7 @@ class FakeFollower final : public Follower {
     EXPECT_EQ(request.log_end, state.end);
     state.end = state.fetch_offset = cut_to;
     home.post([done = std::move(done)]() mutable {
-      done({.kind = Followed::Kind::kRepaired, .why = ""});
+      done({.kind = Followed::Kind::kTruncated, .why = ""});
     });
   }
   void flush(ErrorCode error = ErrorCode::kNone) {

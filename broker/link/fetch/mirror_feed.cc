@@ -87,7 +87,7 @@ Followed MirrorFeed::take_from_leader(const LeaderAnswer& answer) {
     case Followed::Kind::kNothing:
       break;
     case Followed::Kind::kStale:
-    case Followed::Kind::kRepaired:
+    case Followed::Kind::kTruncated:
       return stop_for({.kind = Kind::kStale});
     case Followed::Kind::kNeedsTruncation:
       return stop_for({.kind = Kind::kInsideBatch, .batch_start = followed.end});

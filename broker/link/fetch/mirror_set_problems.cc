@@ -188,7 +188,7 @@ void MirrorSet::cut(Items::iterator at, const TruncationReason& reason) {
     if (outcome.kind == Followed::Kind::kFailed) {
       return halt(found, Reported::STORAGE, "The log cannot be truncated: " + outcome.why + ".");
     }
-    if (outcome.kind == Followed::Kind::kRepaired) found->second.backoff.reset();
+    if (outcome.kind == Followed::Kind::kTruncated) found->second.backoff.reset();
     retry(found, Reported::UNAVAILABLE, "The mirror waits for a change of its ISR.");
   };
   item.partition->truncate({.leader_epoch = item.leader_epoch, .reason = reason}, home(),

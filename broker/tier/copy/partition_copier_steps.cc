@@ -142,7 +142,7 @@ io::Task<CopyResult<>> PartitionCopier::continue_log() {
   });
   if (followed.kind == Followed::Kind::kFailed)
     co_return copy_error("The log cannot continue behind the bucket's records: " + followed.why);
-  if (followed.kind == Followed::Kind::kRepaired) {
+  if (followed.kind == Followed::Kind::kTruncated) {
     reused_epoch_start_.reset();
   } else {
     pause();
