@@ -76,16 +76,13 @@ void check_copy(const LockedPartition& locked, const ReadRequest& request, ReadA
   const CompactionState& own = locked.log->compaction();
   const FollowerCopy copy{request.follower->id, request.from, request.last_fetched_epoch,
                           *request.follower->terms};
-  // A follower that ends where a mirror's leader has started over has no record to lose, but may
-  // have the producers of another branch.
-  const PartitionRole& role = locked.state.role();
-  const bool needs_generation =
-      locked.config->compacts ||
-      ((role.is_mirror || role.promoted_epoch) && copy.end == answer.log_start &&
-       copy.terms.generation < own.marks.generation);
-  answer.recopy = demand_recopy(
-      locked.state,
-      {needs_generation, own.marks.removed_end, own.marks.generation, own.removal_count}, copy);
+  answer.recopy = demand_recopy(locked.state,
+                                {.is_compacted = locked.config->compacts,
+                                 .log_start = answer.log_start,
+                                 .removed_end = own.marks.removed_end,
+                                 .generation = own.marks.generation,
+                                 .removal_count = own.removal_count},
+                                copy);
   if (answer.recopy || may_be_on_abandoned_branch(locked.state, answer.log_start, copy)) {
     answer.error = ErrorCode::kOffsetOutOfRange;
   }

@@ -37,6 +37,15 @@ bool has_missed_removal(const Leadership& led, const CopyTerms& terms,
          (follower.end < led.epoch_start() && !led.may_lead(follower.id));
 }
 
+// A follower that ends where a mirror's leader has started over has no record to lose, but may have
+// the producers of another branch.
+bool needs_generation(const PartitionRole& role, const LeaderCompaction& log,
+                      const FollowerCopy& follower) {
+  return log.is_compacted ||
+         ((role.is_mirror || role.promoted_epoch) && follower.end == log.log_start &&
+          follower.terms.generation < log.generation);
+}
+
 }  // namespace
 
 std::optional<CopyTerms> demand_recopy(const ReplicaState& state, const LeaderCompaction& log,
@@ -47,7 +56,8 @@ std::optional<CopyTerms> demand_recopy(const ReplicaState& state, const LeaderCo
       .generation = std::max(log.generation, generation_of(unclean)),
       .stamp = (std::int64_t{state.leader_epoch().value()} << 32) | (log.removal_count + 1)};
   if (has_missed_removal(*state.leadership(), terms, follower) ||
-      (log.is_compacted && has_other_generation(state, terms.generation, follower))) {
+      (needs_generation(state.role(), log, follower) &&
+       has_other_generation(state, terms.generation, follower))) {
     return terms;
   }
   return std::nullopt;

@@ -36,6 +36,7 @@ struct CopyTerms {
 
 struct LeaderCompaction {
   bool is_compacted = false;
+  base::Offset log_start{0};
   base::Offset removed_end{0};
   std::int64_t generation = 0;
   std::uint32_t removal_count = 0;

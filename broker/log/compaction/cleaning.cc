@@ -33,14 +33,6 @@ struct Cleaning::Output {
   std::uint64_t growth_left = 0;
   base::Offset end;
   base::Bytes buffer;  // what comes behind `written`
-  EpochCache epochs;   // These are the log's.
-
-  // A copy of the log learns from the batches where each leader epoch begins. So the first batch of
-  // an epoch keeps its header, like the last one of the group.
-  base::Offset kept_end_for(const record::BatchView& batch) const {
-    const auto before = epochs.epoch_at(batch.base_offset() - 1).value_or(base::LeaderEpoch(0));
-    return batch.leader_epoch() > before ? batch.next_offset() : end;
-  }
 };
 
 Cleaning::Cleaning(std::shared_ptr<CleanableLog> log, io::Disk& disk, FileCache& files,
@@ -164,14 +156,19 @@ void Cleaning::begin_copying() {
   const std::uint64_t bytes_max = std::min<std::uint64_t>(options_.segment_bytes, INT32_MAX);
   groups_ = group_segments(view_.facts, end, bytes_max, options_.group_segments_max);
   LastOfProducers last;
-  log_->with_log([&](Log& log) { last = log.last_of_producers(); });
+  EpochCache epochs;
+  log_->with_log([&](Log& log) {
+    last = log.last_of_producers();
+    epochs = log.epochs();
+  });
   filter_.emplace(keys_,
                   CompactFilter::Options{.map_end = end,
                                          .now = options_.now,
                                          .delete_retention_ms = options_.delete_retention_ms,
                                          .batch_bytes_max = options_.batch_bytes_max,
                                          .map_start = dirty_.start,
-                                         .newest_bytes_max = newest_bytes(options_)},
+                                         .newest_bytes_max = newest_bytes(options_),
+                                         .epochs = std::move(epochs)},
                   std::move(last));
   scanner_.reset();
   done_ = groups_.empty();
@@ -183,7 +180,6 @@ io::IoResult<void> Cleaning::begin_group() {
   const SegmentGroup& group = groups_[group_];
   filter_->set_removable_end(log_->removable_end());
   output_ = std::make_unique<Output>();
-  log_->with_log([&](Log& log) { output_->epochs = log.epochs(); });
   std::vector<std::shared_ptr<Segment>> olds;
   for (std::size_t i = group.first; i < group.end; ++i) {
     olds.push_back(view_.segments[i]);
@@ -215,7 +211,7 @@ io::IoResult<void> Cleaning::copy_some(std::uint64_t bytes) {
       if (auto ended = end_group(); !ended) return ended;
       continue;
     }
-    auto kept = filter_->filter(**batch, output_->kept_end_for(**batch), output_->growth_left);
+    auto kept = filter_->filter(**batch, output_->end, output_->growth_left);
     if (!kept) {
       return std::unexpected(unreadable(*view_.segments[segment_], kept.error()));
     }

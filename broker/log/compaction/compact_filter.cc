@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/base/crc32c.h"
+#include "common/base/mutant.h"
 #include "common/base/varint.h"
 #include "common/record/compress.h"
 #include "common/record/control.h"
@@ -143,6 +144,12 @@ CompactFilter::CompactFilter(const KeyMap& keys, const Options& options, LastOfP
 
 bool CompactFilter::keeps_header(const BatchView& batch, base::Offset group_end) const {
   if (batch.next_offset() == group_end) return true;
+  // A copy of the log learns from the batches where each leader epoch begins.
+  const auto before = options_.epochs.epoch_at(batch.base_offset() - 1);
+  if (batch.leader_epoch() > before.value_or(base::LeaderEpoch(0)) &&
+      !MUTANT("compaction-hides-epoch-starts")) {
+    return true;
+  }
   if (!batch.has_producer_id()) return false;
   const auto last = last_.find(batch.producer_id());
   if (last == last_.end()) return false;

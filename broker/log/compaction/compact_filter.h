@@ -20,6 +20,7 @@
 
 #include "broker/log/compaction/key_map.h"
 #include "broker/log/compaction/offset_set.h"
+#include "broker/log/segments/epoch_cache.h"
 #include "broker/producer/aborted.h"
 #include "common/base/bytes.h"
 #include "common/base/ids.h"
@@ -121,6 +122,7 @@ class CompactFilter {
     // at most whether they are the newest of their keys, so that no key has to be hashed again.
     base::Offset map_start = {};
     std::uint64_t newest_bytes_max = 0;
+    EpochCache epochs = {};
   };
   CompactFilter(const KeyMap& keys, const Options& options, LastOfProducers last);
 
