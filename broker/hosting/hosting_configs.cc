@@ -61,6 +61,7 @@ Cleaner::Stats Hosting::cleaner_stats() const {
     sum.bytes_written += one.bytes_written;
     sum.records_read += one.records_read;
     sum.records_kept += one.records_kept;
+    sum.bytes_held += one.bytes_held;
     sum.dirty_ratio_max = std::max(sum.dirty_ratio_max, one.dirty_ratio_max);
     sum.key_map_load = std::max(sum.key_map_load, one.key_map_load);
     sum.overdue_ms_max = std::max(sum.overdue_ms_max, one.overdue_ms_max);

@@ -24,11 +24,10 @@ class CleanablePartition final : public CleanableLog {
             .index_interval_bytes = static_cast<std::uint32_t>(config->index_interval_bytes)};
   }
   base::Offset stable_end() override { return partition_->bounds().last_stable; }
-  base::Offset removable_end() override {
+  bool keeps_tombstones(bool waits_for_offline) override {
     const LockedPartition locked(*partition_);
-    if (locked.state.is_truncating() || !locked.log->compaction().copier.expired())
-      return base::Offset(0);
-    return broker::removable_end(locked.state, locked.log->compaction().marks.removed_end);
+    return locked.state.is_truncating() || !locked.log->compaction().copier.expired() ||
+           broker::keeps_tombstones(locked.state, waits_for_offline);
   }
   void with_log(const std::function<void(Log&)>& use) override { partition_->with_log(use); }
 
@@ -54,6 +53,7 @@ Cleaner::Options cleaner_options(const config::CleanerConfig& config) {
   options.dedupe_bytes = static_cast<std::uint64_t>(config.dedupe_buffer_bytes);
   options.load_max = config.buffer_load_factor;
   options.io_bytes_per_second = config.io_bytes_per_second_max;
+  options.waits_for_offline = config.waits_for_offline_replicas;
   // Not in a circle when there is nothing to do.
   options.backoff = std::max(base::Duration(std::chrono::milliseconds(config.backoff_ms)),
                              base::Duration(std::chrono::milliseconds(100)));

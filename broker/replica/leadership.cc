@@ -14,8 +14,6 @@ namespace {
 constexpr base::Duration kPauseAfterRefusal = std::chrono::milliseconds(500);
 // As long as a client waits for an answer, by Kafka's request.timeout.ms.
 constexpr base::Duration kNew = std::chrono::seconds(30);
-// A follower counts as advancing for so many times replica.lag.time.max.ms, which covers a restart.
-constexpr int kAdvancingLagTimes = 10;
 
 bool contains(const std::vector<base::BrokerId>& brokers, base::BrokerId id) {
   return std::ranges::find(brokers, id) != brokers.end();
@@ -95,7 +93,6 @@ Leadership::Taken Leadership::on_fetch(const Fetch& fetch, base::Instant now) {
         std::max(follower.caught_up_at.value_or(*follower.fetched_at), *follower.fetched_at);
   }
   if (fetch.epoch.value() >= 0) follower.epoch = fetch.epoch;
-  if (follower.offset != fetch.offset) follower.advanced_at = now_;
   follower.offset = fetch.offset;
   follower.fetched_at = now_;
   follower.end_at_fetch = end_;
@@ -294,16 +291,6 @@ base::Offset Leadership::low_watermark(base::Offset own) const {
     low = std::min(low, follower.log_start);
   }
   return low;
-}
-
-base::Offset Leadership::slowest_advancing() const {
-  base::Offset slowest = high_watermark_;
-  for (const auto& [id, follower] : followers_) {
-    if (!follower.offset || (now_ - follower.advanced_at) / kAdvancingLagTimes > options_.lag_max)
-      continue;
-    slowest = std::min(slowest, *follower.offset);
-  }
-  return slowest;
 }
 
 bool Leadership::may_lead(base::BrokerId id) const {

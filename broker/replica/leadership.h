@@ -134,7 +134,6 @@ class Leadership {
     std::optional<base::Offset> offset;  // of its last fetch
     std::optional<base::Instant> fetched_at;
     std::optional<base::Instant> caught_up_at;
-    base::Instant advanced_at{};    // Its offset last changed then.
     base::Offset end_at_fetch{-1};  // our end then
     base::Offset log_start{-1};
   };
@@ -145,9 +144,6 @@ class Leadership {
                                              base::Offset from) const;
   // No replica that may lead one day has a record below; `own` is the start of our log.
   base::Offset low_watermark(base::Offset own) const;
-  // Returns the lowest offset of the followers that have advanced lately, at most the high
-  // watermark.
-  base::Offset slowest_advancing() const;
   // Returns whether this follower may win a clean election without another fetch.
   bool may_lead(base::BrokerId id) const;
   // Committed ISR and what is, or may yet be, asked for.

@@ -76,12 +76,13 @@ bool may_be_on_abandoned_branch(const ReplicaState& state, base::Offset log_star
          ((role.is_mirror || role.promoted_epoch) && follower.end > state.high_watermark());
 }
 
-base::Offset removable_end(const ReplicaState& state, base::Offset removed_end) {
-  const Leadership* led = state.leadership();
-  if (led == nullptr || MUTANT("cleaner-waits-for-no-follower")) return state.high_watermark();
-  const base::Offset end = led->slowest_advancing();
-  // Any removal would change the stamp that such a follower relies on.
-  return end < std::min(removed_end, led->high_watermark()) ? base::Offset(0) : end;
+bool keeps_tombstones(const ReplicaState& state, bool waits_for_offline) {
+  if (MUTANT("cleaner-waits-for-no-follower")) return false;
+  const ReplicaSet& set = state.role().set;
+  const auto is_awaited = [&](base::BrokerId id) {
+    return std::ranges::count(set.isr, id) == 0 && (waits_for_offline || state.is_live(id));
+  };
+  return set.replicas.empty() || std::ranges::any_of(set.replicas, is_awaited);
 }
 
 std::int64_t next_generation(std::int64_t generation, base::LeaderEpoch leader_epoch) {

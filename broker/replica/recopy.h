@@ -1,6 +1,6 @@
-// Decides when a follower of a compacted partition must empty its log and copy it again. Appending
-// the rest of the leader's log would give it another committed state than the leader's in two
-// cases:
+// Decides when compaction waits for another replica, and when a follower must empty its log and
+// copy it again. Appending the rest of the leader's log would give it another committed state than
+// the leader's in two cases:
 //
 //   leader     . . . . . . . . . . . . . . . . . . . . removed_end ─────▶
 //   follower   a=1 ── open transaction ──▶ end     ▲
@@ -60,9 +60,9 @@ std::optional<CopyTerms> demand_recopy(const ReplicaState& state, const LeaderCo
 bool may_be_on_abandoned_branch(const ReplicaState& state, base::Offset log_start,
                                 const FollowerCopy& follower);
 
-// Returns the offset from which a replica keeps tombstones and markers, so that followers that are
-// catching up need not begin again.
-base::Offset removable_end(const ReplicaState& state, base::Offset removed_end);
+// Returns whether a replica keeps all tombstones and markers, because another one is out of sync
+// and may still need them. Followers do so too, as they may lead when it returns.
+bool keeps_tombstones(const ReplicaState& state, bool waits_for_offline);
 
 // Returns the generation for the leader of a mirror that empties its log.
 std::int64_t next_generation(std::int64_t generation, base::LeaderEpoch leader_epoch);

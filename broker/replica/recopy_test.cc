@@ -21,9 +21,6 @@ struct Recopy : testing::Test, test::StatedReplica {
     return demand_recopy(state, leader,
                          {base::BrokerId(id), Offset(end), LeaderEpoch(epoch), terms});
   }
-  void report(int end) {
-    state.leadership()->on_fetch({base::BrokerId(3), base::BrokerEpoch(1), Offset(end)}, now);
-  }
 
   LeaderCompaction leader{.is_compacted = true, .removed_end = Offset(50)};
 };
@@ -81,18 +78,19 @@ TEST_F(Recopy, AResyncReachesInSyncFollowers) {
   EXPECT_FALSE(fetch(2, 100, {}, 7));
 }
 
-// Goal: the cleaner waits for a follower while it advances, and not for one that is stuck or
-// absent.
-TEST_F(Recopy, TheCleanerWaitsOnlyForProgress) {
-  EXPECT_EQ(removable_end(state, Offset(50)), Offset(80));
-  report(20);
-  EXPECT_EQ(removable_end(state, Offset(50)), Offset(0));
-  now += std::chrono::minutes(6);
-  report(60);
-  EXPECT_EQ(removable_end(state, Offset(50)), Offset(60));
-  now += std::chrono::minutes(6);
-  report(60);
-  EXPECT_EQ(removable_end(state, Offset(50)), Offset(80));
+// Goal: leaders and followers wait for a replica outside the ISR. The operator can give up one that
+// is offline, but its copy is awaited once its broker is back.
+TEST_F(Recopy, TheCleanerWaitsForReplicasOutsideTheIsr) {
+  for (const int leader_id : {1, 2}) {
+    elect(leader_id, 5 + leader_id);
+    EXPECT_TRUE(keeps_tombstones(state, true));
+    EXPECT_FALSE(keeps_tombstones(state, false));
+    state.on_live(std::make_shared<LiveBrokers>(LiveBrokers{{base::BrokerId(3), {}}}));
+    EXPECT_TRUE(keeps_tombstones(state, false));
+  }
+  role.set.isr = role.set.replicas;
+  elect(2, 7);
+  EXPECT_FALSE(keeps_tombstones(state, true));
 }
 
 }  // namespace

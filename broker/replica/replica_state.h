@@ -79,6 +79,7 @@ class ReplicaState {
   // truncated.
   Transition on_role(PartitionRole role, const LogFacts& log, base::Instant now);
   void on_live(std::shared_ptr<const LiveBrokers> live);
+  bool is_live(base::BrokerId id) const { return live_ != nullptr && live_->contains(id); }
   // The manifest has nothing that the log lacks, or the replica waits for it no longer.
   Transition on_manifest(const LogFacts& log, base::Instant now);
   // A follower and the leader of a mirror may truncate for any reason, and other leaders only to

@@ -248,6 +248,10 @@ void add_cleaner(host::Metrics& metrics, Broker& broker) {
         &Cleaner::Stats::running);
   gauge("moldau_compaction_dirty_ratio_max", "The highest dirty ratio of a compacted log.",
         &Cleaner::Stats::dirty_ratio_max);
+  gauge("moldau_compaction_held_bytes",
+        "Estimated bytes of expired tombstones and transaction markers that are kept for replicas "
+        "outside the ISR.",
+        &Cleaner::Stats::bytes_held);
   gauge("moldau_compaction_key_map_load", "The share of the key map that the last compaction used.",
         &Cleaner::Stats::key_map_load);
   gauge("moldau_compaction_overdue_ms_max",

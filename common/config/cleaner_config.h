@@ -14,6 +14,7 @@ struct CleanerConfig {
   double buffer_load_factor = 0;
   double io_bytes_per_second_max = 0;  // read and written, all threads together
   std::int64_t backoff_ms = 0;
+  bool waits_for_offline_replicas = true;
 
   static CleanerConfig resolve(const BrokerLayers& layers);
 };

@@ -107,6 +107,8 @@ def return_after_compaction(programs: Path | str, site: Site) -> RecoveryCluster
     cluster = site.cluster(settings={"log.cleaner.backoff.ms": 100, "log.retention.check.interval.ms": 200,
                                      "offsets.topic.num.partitions": 1, "replica.lag.time.max.ms": 600})
     cluster.binaries = binaries
+    if str(programs) == str(binaries):
+        cluster.moldau("config", "set", "broker", "default", "moldau.cleaner.wait.for.offline.replicas=false")
     topics = ["tombstone", "abort", "commit", OFFSETS]
     for topic in topics:
         cluster.create(topic, "cleanup.policy=compact", "delete.retention.ms=200", "segment.ms=200",

@@ -117,6 +117,8 @@ FIRES = {
     "MoldauDiskFilling": (disk(14), 10, disk(16)),
     "MoldauDiskNearlyFull": (disk(4), 1, disk(6)),
     "MoldauSlowDisk": (flush(slow=True), 12, flush(slow=False)),
+    "MoldauCompactionWaitsForReplica": ([node("moldau_compaction_held_bytes", "200000000x60")], 15,
+                                        [node("moldau_compaction_held_bytes", "1000000x60")]),
     "MoldauUncleanablePartitions": ([node("moldau_compaction_uncleanable_partitions", "2x60")], 15,
                                     [node("moldau_compaction_uncleanable_partitions", "0x60")]),
     "MoldauSaturated": ([node("moldau_reactor_turn_seconds_sum", "0+115x60"), node("moldau_reactors", "2x60")], 22,

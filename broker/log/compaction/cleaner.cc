@@ -10,7 +10,9 @@
 namespace broker {
 
 struct Cleaner::Survey {
+  bool waits_for_offline = true;
   std::set<PartitionName> present;
+  std::set<PartitionName> keeping_tombstones;
   std::vector<Candidate> candidates;  // wanted, the dirtiest first
   double dirty_ratio_max = 0;
   std::int64_t overdue_ms_max = 0;
@@ -83,6 +85,7 @@ void Cleaner::look() {
   if (options_.threads == 0) return rest();
   looking_ = true;
   auto found = std::make_shared<Survey>();
+  found->waits_for_offline = options_.waits_for_offline;
   home_.blocking([this, found] { survey(*found); },
                  [this, found] {
                    looking_ = false;
@@ -132,6 +135,7 @@ void Cleaner::survey_one(Survey& survey, const std::shared_ptr<CleanableLog>& lo
   survey.present.insert(name);
   Candidate candidate{.log = log, .policy = log->policy(), .view = {}, .dirty = {}};
   if (!candidate.policy.compacts) return;
+  if (log->keeps_tombstones(survey.waits_for_offline)) survey.keeping_tombstones.insert(name);
   const CompactLimits& limits = candidate.policy.limits;
   const base::Offset stable = log->stable_end();
   io::IoResult<CompactionView> view;
@@ -178,6 +182,7 @@ std::shared_ptr<Cleaner::Round> Cleaner::make_round(Candidate candidate) {
                         .delete_retention_ms = policy.delete_retention_ms,
                         .segment_bytes = policy.segment_bytes,
                         .index_interval_bytes = policy.index_interval_bytes,
+                        .waits_for_offline = options_.waits_for_offline,
                         .keys = {.bytes_max = options_.dedupe_bytes / options_.threads,
                                  .load_max = options_.load_max,
                                  .keys_max = static_cast<std::uint64_t>(dirty.end - dirty.start),
@@ -194,8 +199,12 @@ std::shared_ptr<Cleaner::Round> Cleaner::make_round(Candidate candidate) {
 void Cleaner::begin_rounds(std::shared_ptr<Survey> survey) {
   std::erase_if(troubles_,
                 [&](const auto& trouble) { return !survey->present.contains(trouble.first); });
+  std::erase_if(bytes_held_,
+                [&](const auto& held) { return !survey->keeping_tombstones.contains(held.first); });
   {
     base::Lock lock(stats_mutex_);
+    stats_.bytes_held = 0;
+    for (const auto& [name, bytes] : bytes_held_) stats_.bytes_held += bytes;
     stats_.dirty_ratio_max = survey->dirty_ratio_max;
     stats_.overdue_ms_max = survey->overdue_ms_max;
     std::erase_if(stats_.uncleanable,
@@ -298,6 +307,7 @@ void Cleaner::note_success(const Round& round) {
                {{"partition", round.name.to_string()}});
   }
   const CompactStats& stats = round.stats;
+  bytes_held_[round.name] = stats.bytes_held;
   const auto took =
       std::chrono::duration_cast<std::chrono::milliseconds>(home_.now() - round.begun);
   diag_.info("cleaner", "compacted",

@@ -42,6 +42,7 @@ class Cleaner {
     // A failed log is tried again after the backoff, then twice that, ... up to this.
     base::Duration retry_max = std::chrono::minutes(10);
     std::uint64_t step_bytes = 4 << 20;
+    bool waits_for_offline = true;
   };
   // What there is to compact now. Worker thread.
   using List = std::function<std::vector<std::shared_ptr<CleanableLog>>()>;
@@ -73,6 +74,7 @@ class Cleaner {
     std::uint64_t bytes_written = 0;
     std::uint64_t records_read = 0;
     std::uint64_t records_kept = 0;
+    std::uint64_t bytes_held = 0;     // They are kept for other replicas.
     double dirty_ratio_max = 0;       // of the last survey
     double key_map_load = 0;          // of the last round
     std::int64_t overdue_ms_max = 0;  // beyond max.compaction.lag.ms, of the last survey
@@ -126,6 +128,7 @@ class Cleaner {
   std::move_only_function<void()> on_stopped_;
   std::map<PartitionName, std::shared_ptr<Round>> rounds_;  // under way
   std::map<PartitionName, Trouble> troubles_;
+  std::map<PartitionName, std::uint64_t> bytes_held_;  // Each log's last round has counted them.
   base::Timer rest_timer_;
   mutable base::Mutex stats_mutex_;
   Stats stats_ MOLDAU_GUARDED_BY(stats_mutex_);

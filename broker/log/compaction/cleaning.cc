@@ -178,7 +178,7 @@ void Cleaning::begin_copying() {
 
 io::IoResult<void> Cleaning::begin_group() {
   const SegmentGroup& group = groups_[group_];
-  filter_->set_removable_end(log_->removable_end());
+  filter_->keep_tombstones(log_->keeps_tombstones(options_.waits_for_offline));
   output_ = std::make_unique<Output>();
   std::vector<std::shared_ptr<Segment>> olds;
   for (std::size_t i = group.first; i < group.end; ++i) {

@@ -41,8 +41,8 @@ class CleanableLog {
   virtual Policy policy() = 0;
   // The last stable offset: nothing from there on may be compacted.
   virtual base::Offset stable_end() = 0;
-  // Somebody who copies the log still needs the tombstones and markers from this offset on.
-  virtual base::Offset removable_end() { return stable_end(); }
+  // Returns whether a replica or a copy of the log may still need its tombstones and markers.
+  virtual bool keeps_tombstones(bool /*waits_for_offline*/) { return false; }
   // Runs `use` under the partition's lock.
   virtual void with_log(const std::function<void(Log&)>& use) = 0;
 };
@@ -54,6 +54,7 @@ class Cleaning {
     std::int64_t delete_retention_ms = 86'400'000;
     std::uint64_t segment_bytes = std::uint64_t{1} << 30;
     std::uint32_t index_interval_bytes = 4096;
+    bool waits_for_offline = true;
     KeyMap::Options keys;
     std::size_t batch_bytes_max = 256 << 20;  // uncompressed
     std::size_t group_segments_max = 128;     // become one

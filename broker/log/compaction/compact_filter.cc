@@ -188,7 +188,11 @@ bool CompactFilter::keeps_value(const BatchView& batch, const record::RecordView
 // Returns whether a tombstone or the marker of this batch goes, and notes that it does.
 bool CompactFilter::removes_expired(const BatchView& batch) {
   const auto horizon = batch.delete_horizon();
-  if (!horizon || options_.now < *horizon || batch.next_offset() > removable_end_) return false;
+  if (!horizon || options_.now < *horizon) return false;
+  if (keeps_tombstones_) {
+    stats_.bytes_held += batch.total_size() / static_cast<std::size_t>(std::max(batch.count(), 1));
+    return false;
+  }
   removed_end_ = batch.next_offset();
   return true;
 }

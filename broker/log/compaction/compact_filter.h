@@ -73,6 +73,7 @@ struct CompactStats {
   std::uint64_t bytes_indexed = 0;
   std::uint64_t bytes_read = 0;
   std::uint64_t bytes_written = 0;
+  std::uint64_t bytes_held = 0;  // This estimates the expired tombstones and markers that stay.
 };
 
 // The records of one batch, uncompressed. `section` views the batch or `buffer`.
@@ -128,8 +129,8 @@ class CompactFilter {
 
   CleanedTxns& txns() { return txns_; }
   const CompactStats& stats() const { return stats_; }
-  // Tombstones and markers of batches that reach beyond this offset stay, whatever their horizon.
-  void set_removable_end(base::Offset end) { removable_end_ = end; }
+  // While this is set, tombstones and markers stay although they have expired.
+  void keep_tombstones(bool keeps) { keeps_tombstones_ = keeps; }
   // Returns the end of the last batch that has lost a tombstone or a marker since the last call.
   std::optional<base::Offset> take_removed_end() {
     return std::exchange(removed_end_, std::nullopt);
@@ -159,7 +160,7 @@ class CompactFilter {
   const LastOfProducers last_;
   OffsetSet newest_;  // offsets that are the newest of their keys, as far as there was room
   CleanedTxns txns_;
-  base::Offset removable_end_{INT64_MAX};
+  bool keeps_tombstones_ = false;
   std::optional<base::Offset> removed_end_;
   CompactStats stats_;
   OpenBatch open_;

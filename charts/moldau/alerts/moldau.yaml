@@ -173,6 +173,15 @@ groups:
           description: "Their logs keep growing. moldau_compaction_uncleanable names them, and the broker's log says why."
           runbook: docs/operations/alerts.md#moldauuncleanablepartitions
           runbook_url: docs/operations/alerts.md#moldauuncleanablepartitions
+      - alert: MoldauCompactionWaitsForReplica
+        expr: max by (namespace, moldau_cluster, pod) (moldau_compaction_held_bytes) > 100 * 1024 * 1024
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.pod }} keeps {{ $value | humanize1024 }}B of tombstones for replicas that are out of sync"
+          description: "Its compacted logs grow until those replicas have caught up. moldau cluster health names them."
+          runbook: docs/operations/alerts.md#moldaucompactionwaitsforreplica
+          runbook_url: docs/operations/alerts.md#moldaucompactionwaitsforreplica
       - alert: MoldauSaturated
         expr: >-
           sum by (namespace, moldau_cluster, pod) (rate(moldau_reactor_turn_seconds_sum{component="broker"}[5m]))

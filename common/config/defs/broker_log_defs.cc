@@ -212,6 +212,13 @@ constexpr Def kDefs[] = {
      .importance = Importance::kHigh,
      .change = Change::kClusterWide,
      .documentation = "Default of file.delete.delay.ms."},
+    {.name = "moldau.cleaner.wait.for.offline.replicas",
+     .type = Type::kBoolean,
+     .default_value = "true",
+     .change = Change::kClusterWide,
+     .store = to<&CleanerConfig::waits_for_offline_replicas>,
+     .documentation = "Whether compaction keeps tombstones and transaction markers for a replica "
+                      "that is offline. If not, the replica is copied again when it returns."},
 };
 
 }  // namespace

@@ -1,6 +1,6 @@
-// A replica misses deletions and the ends of transactions, and stays away until the others have
-// compacted all traces of them and producers, transactional IDs and groups have expired. Afterwards
-// every replica of every topic must give the same committed state, which is what was acknowledged.
+// A replica misses deletions and the ends of transactions, and stays away until those and its
+// producers, transactional IDs and groups have expired. Compaction waits for it in some runs.
+// Afterwards every replica of every topic must give the committed state that was acknowledged.
 #include <array>
 #include <chrono>
 #include <functional>
@@ -55,6 +55,7 @@ class AbsencesRun : private OperatedCluster {
         &AbsencesRun::lead_uncleanly};
     for (const auto& each : cluster.brokers) {
       for (const auto& [key, value] : kShortRetentions) each->given[key].value = value;
+      if (!waits_) each->given["moldau.cleaner.wait.for.offline.replicas"].value = "false";
     }
     cluster.start();
     if (!admin.create({.name = kTable, .configs = {{"cleanup.policy", "compact"}}})) return;
@@ -145,8 +146,10 @@ class AbsencesRun : private OperatedCluster {
     for (const auto& each : cluster.brokers) {
       if (!each->up() || world.failed()) continue;
       const auto removed_end = [](broker::Log& log) { return log.compaction().marks.removed_end; };
-      expect(replica_on(*each, kTable)->with_log(removed_end) > end,
-             "an absent replica holds up compaction");
+      expect((replica_on(*each, kTable)->with_log(removed_end) <= end) == waits_,
+             waits_ ? "compaction does not wait" : "an absent replica holds up compaction");
+      expect((each->broker()->hosting().cleaner_stats().bytes_held > 0) == waits_,
+             "the metric of held bytes is wrong");
     }
     if (random.chance(1, 2)) return;
     world.run_for(seconds(3));
@@ -282,6 +285,7 @@ class AbsencesRun : private OperatedCluster {
     }
   }
 
+  const bool waits_ = world.seed() % 3 == 0;
   StepProducer plain_{world, admin, kTable};
   KeyValues values_;  // This is the committed state of the table.
   std::uint64_t write_count_ = 0;
