@@ -8,6 +8,7 @@
 #include <string>
 
 #include "broker/log/directories/log_directory.h"
+#include "common/record/builder.h"
 #include "common/wire/msg/alter_replica_log_dirs_request.h"
 #include "common/wire/msg/alter_replica_log_dirs_response.h"
 #include "common/wire/msg/elect_leaders_request.h"
@@ -50,9 +51,10 @@ class AbsencesRun : private OperatedCluster {
   void run() {
     using Absence = void (AbsencesRun::*)(BrokerMachine&);
     static constexpr Absence kAbsences[] = {
-        &AbsencesRun::stay_away,     &AbsencesRun::return_to_a_copy, &AbsencesRun::restore_old_copy,
-        &AbsencesRun::copy_slowly,   &AbsencesRun::interrupt_copy,   &AbsencesRun::change_directory,
-        &AbsencesRun::lead_uncleanly};
+        &AbsencesRun::stay_away,        &AbsencesRun::return_to_a_copy,
+        &AbsencesRun::restore_old_copy, &AbsencesRun::copy_slowly,
+        &AbsencesRun::interrupt_copy,   &AbsencesRun::change_directory,
+        &AbsencesRun::lead_uncleanly,   &AbsencesRun::crash_while_leading};
     for (const auto& each : cluster.brokers) {
       for (const auto& [key, value] : kShortRetentions) each->given[key].value = value;
       if (!waits_) each->given["moldau.cleaner.wait.for.offline.replicas"].value = "false";
@@ -161,6 +163,34 @@ class AbsencesRun : private OperatedCluster {
   // The leader that the replica finds has not removed anything itself.
   void return_to_a_copy(BrokerMachine& away) {
     stay_away(away);
+    let_a_copy_lead(away);
+  }
+
+  // The leader crashes with a record that only it has. Its successor writes another one at that
+  // offset, and compacts it away.
+  void crash_while_leading(BrokerMachine& /*any*/) {
+    compare();
+    if (world.failed()) return;
+    BrokerMachine& leader = *leader_of(kTable);
+    record::BatchBuilder builder;
+    builder.add(leader.broker()->node().clock.wall_ms(), base::as_bytes("uncommitted"),
+                base::as_bytes("value"));
+    base::Bytes batch = builder.build();
+    replica_on(leader, kTable)->with_log([&](broker::Log& log) {
+      const base::MutableBytes one = batch;
+      const auto epoch = cluster.image()->partition(kTable, 0)->leader_epoch;
+      expect(log.append({&one, 1}, epoch, leader.broker()->node().clock.wall_ms()).has_value(),
+             "an append fails");
+    });
+    stop(leader, false);
+    for (int i = 0; i < 30; ++i) {
+      put(plain_, "key 0", false, values_);
+      world.run_for(milliseconds(200));
+    }
+    let_a_copy_lead(leader);
+  }
+
+  void let_a_copy_lead(BrokerMachine& away) {
     std::vector<BrokerMachine*> others;
     for (const auto& each : cluster.brokers) {
       if (each.get() != &away) others.push_back(each.get());
