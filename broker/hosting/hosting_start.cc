@@ -15,7 +15,8 @@ constexpr base::Duration kInventoryEvery = std::chrono::seconds(2);
 }  // namespace
 
 // A replica that is being added may have been moved away and back while the broker was down. In a
-// compacted topic it could then have values whose tombstones the leader has dropped since.
+// compacted topic it could then have values whose tombstones the leader has dropped since, and a
+// leader of an earlier release would not notice that.
 bool Hosting::may_be_stale(const ReplicaKey& key, const meta::Image& image) const {
   const meta::Partition& state = *find_replica_state(key, image);
   const auto has_us = [&](const auto& ids) {
@@ -57,7 +58,9 @@ void Hosting::maintain_inventory() {
   home_.blocking(
       [this, image = image_, settled] {
         inventory_.write();
-        if (strays_.count() > 0) strays_.expire(*image, node_.clock.wall_ms());
+        bool has_strays = strays_.count() > 0;
+        for (const auto& directory : directories_.all()) has_strays |= directory->take_new_strays();
+        if (has_strays) strays_.expire(*image, node_.clock.wall_ms());
         strays_.report_on_full_disks();
         for (const auto& directory : directories_.all()) {
           if (settled && !directory->failed()) directory->forget_damaged_journal();

@@ -12,7 +12,7 @@
 namespace broker {
 namespace {
 
-constexpr std::string_view kStraySince = "-at";
+constexpr std::string_view kStraySince = LogDirectory::kStraySince;
 constexpr std::string_view kStrayEnd = "-stray";
 constexpr std::size_t kTopicIdSize = 22;
 constexpr std::size_t kStraysNamedMax = 10;

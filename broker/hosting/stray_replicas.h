@@ -1,7 +1,8 @@
 // A stray is a replica that the metadata stopped assigning to this broker while the broker was
 // down. A start renames its directory, so that it never comes back as current data. It is removed
 // only after a retention time, because restored controllers make a topic that they have forgotten
-// look deleted. Every call blocks except count(), and may come from any thread.
+// look deleted. The old log of a replica that has missed tombstones becomes a stray too. Every call
+// blocks except count(), and may come from any thread.
 #pragma once
 
 #include <atomic>

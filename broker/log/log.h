@@ -195,7 +195,9 @@ class Log {
   // owner has made a recovery point at or below `offset` durable. Blocks (it waits for the medium).
   io::IoResult<void> truncate_to(base::Offset offset, base::WallMs now);
   // Drops everything; the next record gets `offset`. The owner has made recovery point 0 durable.
-  io::IoResult<void> truncate_fully_and_start_at(base::Offset offset, base::WallMs now);
+  // If `keep_in` names a directory, the segments are moved there.
+  io::IoResult<void> truncate_fully_and_start_at(base::Offset offset, base::WallMs now,
+                                                 const std::string& keep_in = {});
 
   const EpochCache& epochs() const { return epochs_; }
   // The owner became leader in `leader_epoch`, or learnt of an epoch: it starts at the log's end.
@@ -314,7 +316,7 @@ class Log {
 
   io::IoResult<bool> cut_straddles_start(base::Offset offset) const;
   io::IoResult<void> leave_journal();
-  io::IoResult<void> remove_newest_segment();
+  io::IoResult<void> remove_newest_segment(const std::string& keep_in = {});
   io::IoResult<void> cut_active(base::Offset offset);
   io::IoResult<void> cut_indexes(Segment& segment, base::Offset end);
   io::IoResult<void> remove_snapshots_above(base::Offset offset);

@@ -29,7 +29,7 @@ io::IoResult<void> cut_file(io::Disk& disk, const std::string& path, std::uint64
 
 }  // namespace
 
-io::IoResult<void> Log::remove_newest_segment() {
+io::IoResult<void> Log::remove_newest_segment(const std::string& keep_in) {
   Segment& segment = active();
   segment.log_file().close();
   segment.offset_file().close();
@@ -37,11 +37,19 @@ io::IoResult<void> Log::remove_newest_segment() {
   // The data goes last: indexes without it are swept away at the next start, the other way round
   // they would be believed.
   for (std::string_view suffix : {".index", ".timeindex", ".txnindex", ".log"}) {
-    if (auto removed = remove_if_there(services_.disk, segment.path(suffix)); !removed) {
-      return removed;
-    }
+    const std::string path = segment.path(suffix);
+    auto removed =
+        keep_in.empty() ? services_.disk.remove(path) : services_.health.with_reserve([&] {
+          return services_.disk.rename(path, segment_path(keep_in, segment.base(), suffix));
+        });
+    // A partition that is mounted by itself has no place for a stray.
+    if (!removed && removed.error().code == EXDEV) removed = services_.disk.remove(path);
+    if (!removed && removed.error().code != ENOENT) return removed;
   }
   segments_.pop_back();
+  if (!keep_in.empty()) {
+    if (auto synced = services_.disk.sync_directory(keep_in); !synced) return synced;
+  }
   return services_.disk.sync_directory(directory_);
 }
 
@@ -234,7 +242,8 @@ io::IoResult<void> Log::write_epochs() {
   return {};
 }
 
-io::IoResult<void> Log::truncate_fully_and_start_at(base::Offset offset, base::WallMs now) {
+io::IoResult<void> Log::truncate_fully_and_start_at(base::Offset offset, base::WallMs now,
+                                                    const std::string& keep_in) {
   if (auto may = may_append(); !may) return may;
   finish_swap();
   if (upkeep_) upkeep_->finish();
@@ -245,7 +254,7 @@ io::IoResult<void> Log::truncate_fully_and_start_at(base::Offset offset, base::W
   copied_.reset();
   if (auto reset = reset_local_start(local_start_); !reset) return truncated(reset);
   while (!segments_.empty()) {
-    if (auto removed = remove_newest_segment(); !removed) {
+    if (auto removed = remove_newest_segment(keep_in); !removed) {
       if (segments_.empty()) segments_.push_back(make_segment(offset, now));
       return truncated(removed);
     }

@@ -18,13 +18,14 @@ std::string to_text(base::Offset offset) { return std::to_string(offset.value())
 struct LogTruncator {
   io::IoResult<void> run(const TruncationRequest& request, const Truncation& cut) const;
   io::IoResult<void> copy_again(const CopyTerms& terms, const Truncation& cut) const;
-  io::IoResult<void> carry_out(const Truncation& cut) const;
+  io::IoResult<void> carry_out(const Truncation& cut, const std::string& keep_in = {}) const;
   io::IoResult<void> start_at(const LogBase& from) const;
 
   Log& log;
   LogDirectory& directory;
   const ReplicaServices& services;
   PartitionName name;
+  base::Uuid topic_id;
   base::Offset high_watermark;
   bool leads_mirror = false;
 };
@@ -48,17 +49,29 @@ io::IoResult<void> LogTruncator::run(const TruncationRequest& request,
 
 // The terms are stored last, because they hold only for a log that was empty.
 io::IoResult<void> LogTruncator::copy_again(const CopyTerms& terms, const Truncation& cut) const {
+  log.finish_swap();
+  const CompactionMarks own = log.compaction().marks;
+  // The leader's log may be damaged. So this one is kept, unless it is an unfinished copy or the
+  // user has given up its generation.
+  io::IoResult<std::string> stray;
+  if (log.size_bytes() > 0 && terms.generation == own.generation &&
+      (own.stamp == 0 || log.end_offset() >= own.removed_end)) {
+    stray = directory.make_stray(name, topic_id, services.clock->wall_ms());
+    if (!stray) return std::unexpected(stray.error());
+  }
   if (log.size_bytes() > 0) {
     services.diag->warn(
         "replica",
-        terms.generation == log.compaction().marks.generation
+        terms.generation == own.generation
             ? "the replica is copied again, because it may have missed tombstones or transaction "
               "markers that the leader has removed"
             : "the replica is copied again, because it is older than an unclean election or "
               "than its leader's copy of a link's source",
-        {{"partition", name.to_string()}, {"bytes", std::to_string(log.size_bytes())}});
+        {{"partition", name.to_string()},
+         {"bytes", std::to_string(log.size_bytes())},
+         {"stray", stray->empty() ? "none" : *stray}});
   }
-  if (auto emptied = carry_out(cut); !emptied) return emptied;
+  if (auto emptied = carry_out(cut, *stray); !emptied) return emptied;
   return log.store_compaction_marks(
       {.removed_end = MUTANT("copy-forgets-removals") ? base::Offset(0) : terms.removed_end,
        .generation = terms.generation,
@@ -66,7 +79,8 @@ io::IoResult<void> LogTruncator::copy_again(const CopyTerms& terms, const Trunca
 }
 
 // Recovery must not look for what will be gone: its point falls first.
-io::IoResult<void> LogTruncator::carry_out(const Truncation& cut) const {
+io::IoResult<void> LogTruncator::carry_out(const Truncation& cut,
+                                           const std::string& keep_in) const {
   const base::WallMs now = services.clock->wall_ms();
   services.diag->info("replica",
                       cut.empties ? "the log is emptied and starts at the leader's log start offset"
@@ -83,8 +97,8 @@ io::IoResult<void> LogTruncator::carry_out(const Truncation& cut) const {
     directory.note_high_watermark(name, cut.to);
     if (auto wrote = directory.write_high_watermarks(); !wrote) return wrote;
   }
-  auto done =
-      cut.empties ? log.truncate_fully_and_start_at(cut.to, now) : log.truncate_to(cut.to, now);
+  auto done = cut.empties ? log.truncate_fully_and_start_at(cut.to, now, keep_in)
+                          : log.truncate_to(cut.to, now);
   if (!done || !cut.empties) return done;
   directory.note_start(name, cut.to);
   if (auto wrote = directory.write_starts(); !wrote) return wrote;
@@ -148,7 +162,8 @@ Followed Partition::run_truncation(const TruncationRequest& request) {
     if (!planned) return failure(name().to_string() + ": " + planned.error());
     cut = *planned;
     bounds_before_cut_ = locked.bounds();
-    truncator.emplace(LogTruncator{*log_, *directory_, services_, name(), state_.high_watermark(),
+    truncator.emplace(LogTruncator{*log_, *directory_, services_, name(), topic_id(),
+                                   state_.high_watermark(),
                                    state_.as<ReplicaState::LeadingMirror>() != nullptr});
     if (state_.leadership()) {
       waiters_.take(locked.later.woken, wire::ErrorCode::kNotLeaderOrFollower,

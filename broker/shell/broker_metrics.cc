@@ -229,9 +229,10 @@ void add_moves(host::Metrics& metrics, Broker& broker) {
   metrics.gauge("moldau_replica_moves",
                 "Replica moves between log directories that are in progress.", {},
                 [&broker] { return static_cast<double>(broker.hosting().moves().size()); });
-  metrics.gauge("moldau_stray_replicas",
-                "Replicas that were moved or deleted while the broker was down, and are set aside.",
-                {}, [&broker] { return static_cast<double>(broker.hosting().stray_count()); });
+  metrics.gauge(
+      "moldau_stray_replicas",
+      "Replicas that were moved, deleted or outdated while the broker was down, and are set aside.",
+      {}, [&broker] { return static_cast<double>(broker.hosting().stray_count()); });
   metrics.gauge("moldau_diverged_replicas",
                 "Followers that refuse to truncate committed records which their leader lacks.", {},
                 [&broker] { return static_cast<double>(broker.hosting().diverged_count()); });

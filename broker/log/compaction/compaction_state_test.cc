@@ -45,5 +45,18 @@ TEST_F(CompactionStateTest, OnlyTheLogItselfSaysHowFarItIsClean) {
   EXPECT_EQ(read_compaction_marks(disk, log.directory())->clean_end, base::Offset(0));
 }
 
+// Goal: a log that is emptied into a stray can be opened there with all its records.
+TEST_F(CompactionStateTest, AnOutdatedLogIsKeptAsAStray) {
+  Log& log = *make_log("t", 40)->log;
+  const std::uint64_t size = log.size_bytes();
+  const std::string stray = directory->make_stray({"t", 0}, {1, 2}, 5).value();
+  EXPECT_TRUE(stray.ends_with("-at5-stray"));
+  EXPECT_TRUE(directory->take_new_strays());
+  EXPECT_FALSE(directory->take_new_strays());
+  ASSERT_TRUE(log.truncate_fully_and_start_at(base::Offset(0), 0, stray));
+  EXPECT_EQ(log.size_bytes(), 0U);
+  EXPECT_EQ(Log::open(directory->services(), stray, {}, {}).value().log->size_bytes(), size);
+}
+
 }  // namespace
 }  // namespace broker

@@ -142,6 +142,12 @@ class LogDirectory {
   // Durable; `why` is one of a few constants, and `tag` goes before that ending.
   io::IoResult<void> set_aside(const PartitionName& name, const base::Uuid& topic_id,
                                std::string_view why, std::string_view tag = {});
+  // Durably creates an empty stray whose retention begins `now`, and returns its path.
+  io::IoResult<std::string> make_stray(const PartitionName& name, const base::Uuid& topic_id,
+                                       base::WallMs now);
+  // Returns whether one was made since the last call.
+  bool take_new_strays() { return has_new_strays_.exchange(false); }
+  static constexpr std::string_view kStraySince = "-at";
 
   // ---- moving partitions between directories (log_directory_move.cc)
   // A copy that is being filled. `log` is null when this is only what was found.
@@ -210,6 +216,8 @@ class LogDirectory {
   io::IoResult<void> rename_partition(const PartitionName& name, const std::string& to);
   io::IoResult<void> set_copies_aside(base::Random& random);
   io::IoResult<void> find_futures();
+  std::string stray_path(const PartitionName& name, const base::Uuid& topic_id,
+                         std::string_view tag) const;
   std::string future_path(const PartitionName& name, base::Random& random) const;
   io::IoResult<void> noted(io::IoResult<void> result);
   io::IoResult<void> write_checkpoint(OffsetCheckpoint& checkpoint);
@@ -244,6 +252,7 @@ class LogDirectory {
   OffsetCheckpoint high_watermarks_;
   std::unique_ptr<Flusher> flusher_;
   std::atomic<std::int64_t> partition_count_{0};
+  std::atomic<bool> has_new_strays_{false};
   std::atomic<bool> unsynced_{false};  // partitions were created with Durable::kLater
 };
 

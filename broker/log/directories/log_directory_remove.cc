@@ -23,8 +23,8 @@ io::IoResult<std::string> LogDirectory::delete_partition(const PartitionName& na
   return to;
 }
 
-io::IoResult<void> LogDirectory::set_aside(const PartitionName& name, const base::Uuid& topic_id,
-                                           std::string_view why, std::string_view tag) {
+std::string LogDirectory::stray_path(const PartitionName& name, const base::Uuid& topic_id,
+                                     std::string_view tag) const {
   const std::string tail =
       "-" + std::to_string(name.partition) + "." + topic_id.to_string() + std::string(tag);
   std::string to;
@@ -33,6 +33,22 @@ io::IoResult<void> LogDirectory::set_aside(const PartitionName& name, const base
         tail + (i > 1 ? "." + std::to_string(i) : std::string()) + std::string(kStray);
     to = path_ + "/" + name.topic.substr(0, kFileNameMax - suffix.size()) + suffix;
   }
+  return to;
+}
+
+io::IoResult<std::string> LogDirectory::make_stray(const PartitionName& name,
+                                                   const base::Uuid& topic_id, base::WallMs now) {
+  std::string path = stray_path(name, topic_id, std::string(kStraySince) + std::to_string(now));
+  auto made = disk_.make_directory(path);
+  if (made) made = disk_.sync_directory(path_);
+  if (!noted(made)) return std::unexpected(made.error());
+  has_new_strays_ = true;
+  return path;
+}
+
+io::IoResult<void> LogDirectory::set_aside(const PartitionName& name, const base::Uuid& topic_id,
+                                           std::string_view why, std::string_view tag) {
+  const std::string to = stray_path(name, topic_id, tag);
   diag_.warn("log", why, {{"directory", partition_path(name)}, {"to", to}});
   return rename_partition(name, to);
 }

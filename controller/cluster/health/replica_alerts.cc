@@ -40,7 +40,8 @@ void ReplicaAlerts::add_to(proto::ClusterHealthReply& health, const meta::Image&
     finding->set_message(
         "Broker " + std::to_string(id.value()) + " has set aside " + std::to_string(report.strays) +
         (report.strays == 1 ? " replica" : " replicas") +
-        " that the metadata does not assign to it. It removes them after "
+        " that the metadata does not assign to it, or that it has copied again. It removes them "
+        "after "
         "moldau.stray.retention.ms. If the controllers were restored from a backup, rescue them "
         "before then: see docs/operations/recovery.md.");
   }
