@@ -3,6 +3,7 @@
 // (broker/replica/recopy.h).
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -24,6 +25,12 @@ struct CompactionMarks {
   base::Offset removed_end{0};
   std::int64_t generation = 0;
   std::int64_t stamp = 0;
+
+  // Earlier releases keep no marks. If the checkpoint shows that one of them has compacted the log,
+  // it may have removed tombstones anywhere below that offset.
+  void assume_removals(base::Offset checkpoint) {
+    if (checkpoint > clean_end) removed_end = std::max(removed_end, checkpoint);
+  }
   friend bool operator==(const CompactionMarks&, const CompactionMarks&) = default;
 };
 

@@ -45,6 +45,24 @@ TEST_F(CompactionStateTest, OnlyTheLogItselfSaysHowFarItIsClean) {
   EXPECT_EQ(read_compaction_marks(disk, log.directory())->clean_end, base::Offset(0));
 }
 
+// Goal: what an earlier release has compacted counts as removed, also after a rollback.
+TEST_F(CompactionStateTest, ACheckpointBeyondTheMarksMeansRemovals) {
+  make_log("old", 40);
+  ASSERT_TRUE(make_log("back", 40)->log->store_compaction_marks({.clean_end = base::Offset(10)}));
+  ASSERT_TRUE(make_log("new", 40)->log->store_compaction_marks({.clean_end = base::Offset(30)}));
+  ASSERT_TRUE(
+      disk.replace_file("data/cleaner-offset-checkpoint", "0\n3\nback 0 30\nnew 0 30\nold 0 90\n"));
+  logs.clear();
+  directory.reset();
+  base::Random random(1);
+  directory =
+      LogDirectory::open(disk, "data", "cluster", base::BrokerId(1), random, diag, {}).value();
+  for (const auto& [topic, end] : {std::pair("old", 40), {"back", 30}, {"new", 0}}) {
+    const auto opened = directory->open_partition({topic, 0}, {}, 0);
+    EXPECT_EQ(opened.value().log->compaction().marks.removed_end, base::Offset(end)) << topic;
+  }
+}
+
 // Goal: a log that is emptied into a stray can be opened there with all its records.
 TEST_F(CompactionStateTest, AnOutdatedLogIsKeptAsAStray) {
   Log& log = *make_log("t", 40)->log;

@@ -77,7 +77,8 @@ LogDirectory::LogDirectory(io::Disk& disk, std::string path, base::Diag& diag, O
       left_(disk_, path_),
       recovery_points_(disk_, path_ + "/recovery-point-offset-checkpoint"),
       starts_(disk_, path_ + "/log-start-offset-checkpoint"),
-      high_watermarks_(disk_, path_ + "/replication-offset-checkpoint") {
+      high_watermarks_(disk_, path_ + "/replication-offset-checkpoint"),
+      cleaned_at_start_(disk_, path_ + "/cleaner-offset-checkpoint") {
   if (options.home != nullptr) {
     options.flushing.journal = scope_.trusts_syncfs() ? &journal_ : nullptr;
     options.flushing.scope = &scope_;
@@ -192,6 +193,7 @@ io::IoResult<void> LogDirectory::load_checkpoints() {
   for (OffsetCheckpoint* checkpoint : {&recovery_points_, &starts_, &high_watermarks_}) {
     if (auto loaded = checkpoint->load(); !loaded) return loaded;
   }
+  (void)cleaned_at_start_.load();  // The cleaner reports a failure.
   if (!has_failed_sync_mark(disk_, path_)) return {};
   diag_.warn(
       "log",
@@ -256,6 +258,8 @@ io::IoResult<Log::Opened> LogDirectory::open_partition(const PartitionName& name
   };
   if (done) done = health_.with_reserve(recover);
   if (!noted(done)) return std::unexpected(done.error());
+  if (const auto cleaned = cleaned_at_start_.get(name))
+    opened.log->compaction().marks.assume_removals(std::min(*cleaned, opened.log->end_offset()));
   return opened;
 }
 
@@ -306,6 +310,7 @@ io::IoResult<void> LogDirectory::make_place(const PartitionName& name, const std
     checkpoint->erase(name);
     if (auto wrote = write_checkpoint(*checkpoint); !wrote) return wrote;
   }
+  cleaned_at_start_.erase(name);
   auto made = disk_.make_directory(path);
   if (!made && made.error().code == EEXIST) {
     made = clear_place(path);

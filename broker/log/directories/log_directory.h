@@ -250,6 +250,7 @@ class LogDirectory {
   OffsetCheckpoint recovery_points_;
   OffsetCheckpoint starts_;
   OffsetCheckpoint high_watermarks_;
+  OffsetCheckpoint cleaned_at_start_;  // Only the cleaner writes this file.
   std::unique_ptr<Flusher> flusher_;
   std::atomic<std::int64_t> partition_count_{0};
   std::atomic<bool> has_new_strays_{false};
