@@ -68,7 +68,8 @@ client::Try<ReplicaComparison::Records> ReplicaComparison::records_of(const Repl
                        .key_hash = key_hash_of(record),
                        .has_key = record.key.has_value(),
                        .has_value = record.value.has_value(),
-                       .is_transactional = batch && batch->is_transactional()});
+                       .is_transactional = batch && batch->is_transactional(),
+                       .leader_epoch = batch ? batch->leader_epoch().value() : 0});
     return record.offset < horizon && records.size() < options_.round_records_max;
   };
   const auto walked = client::walk_batches(answer.batches, next_, answer.aborted, {}, add);

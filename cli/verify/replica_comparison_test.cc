@@ -20,14 +20,17 @@ struct ModelReplicas {
   bool is_compacted = true;
   bool is_transactional = false;
   std::int64_t start = 0;
+  std::int64_t next_epoch_start = INT64_MAX;
   std::function<void(ReplicaAnswer&)> after_fetch;
 
   ReplicaAnswer fetch(const std::string& log, std::int64_t from, std::uint64_t batch_count) const {
     ReplicaAnswer answer{.last_stable = std::ssize(log)};
     for (std::int64_t at = from / 2 * 2; at < std::ssize(log) && batch_count > 0; at += 2) {
-      record::BatchBuilder builder({.base_offset = base::Offset(at),
-                                    .transactional = is_transactional,
-                                    .producer_id = base::ProducerId(7)});
+      record::BatchBuilder builder(
+          {.base_offset = base::Offset(at),
+           .leader_epoch = base::LeaderEpoch(at < next_epoch_start ? 0 : 1),
+           .transactional = is_transactional,
+           .producer_id = base::ProducerId(7)});
       for (const int delta : {0, 1}) {
         const char letter = log.at(static_cast<std::size_t>(at + delta));
         if (letter == '.') continue;
@@ -100,6 +103,8 @@ TEST(ReplicaComparison, NamesTheWrongReplicas) {
       {{.logs = {"a...", ".b..", "...."}}, "stale-value 1 x1; stale-value 2 x1"},
       {{.logs = {"abcdefghijkl", "............", "............"}}, "stale-value 1 x12"},
       {{.logs = {"abA.", "ab..", "abA."}}, "missing-record 2 x1"},
+      {{.logs = {"abaBc.", "ab..c.", "ab..c."}, .next_epoch_start = 4}, "conflict 1 x2"},
+      {{.logs = {"a.abc.", "a..bc.", "a.abc."}, .next_epoch_start = 4}, "missing-record 2 x1"},
       {{.logs = {"a.ab", "a..b", "a..b"}, .is_transactional = true}, "aborted-record 1 x1"},
       {{.logs = {"..ab", "..ab", "a..b"}, .is_transactional = true}, "aborted-record 1,2 x1"},
       {{.logs = {"..Ab", "a..b", "a..b"}, .is_transactional = true}, "aborted-record 1 x1"},

@@ -1,5 +1,8 @@
 #include "cli/verify/suspect_keys.h"
 
+#include <fmt/format.h>
+
+#include <algorithm>
 #include <utility>
 
 namespace cli {
@@ -16,10 +19,14 @@ SuspectKeys::SuspectKeys(BrokerIds brokers, std::size_t count_max)
     : brokers_(std::move(brokers)), count_max_(count_max) {}
 
 void SuspectKeys::collect(const CommittedRecord& record, ReplicaMask holders) {
+  auto& shared = last_shared_.try_emplace(record.leader_epoch, -1).first->second;
+  if (holders.count() == brokers_.size()) shared = std::max(shared, record.offset);
   if (record.key_hash < hash_min_ || record.key_hash > hash_max_) return;
   if (holders.count() == brokers_.size()) return forget(record.key_hash);
-  suspects_[record.key_hash] = {
-      .offset = record.offset, .is_transactional = record.is_transactional, .holders = holders};
+  suspects_[record.key_hash] = {.offset = record.offset,
+                                .leader_epoch = record.leader_epoch,
+                                .is_transactional = record.is_transactional,
+                                .holders = holders};
   if (suspects_.size() <= count_max_) return;
   hash_max_ = suspects_.rbegin()->first - 1;
   forget(hash_max_ + 1);
@@ -53,9 +60,19 @@ ReplicaDifference SuspectKeys::blame(const Suspect& suspect) const {
   };
   if ((suspect.holders | suspect.with_value).count() < brokers_.size())
     return difference(Kind::kStaleValue, suspect.with_value);
-  // All others have an older value, which only an abort can make right.
-  return suspect.is_transactional ? difference(Kind::kAbortedRecord, suspect.holders)
-                                  : difference(Kind::kMissingRecord, ~suspect.holders);
+  // All others have an older value, which is right only if the record was not committed.
+  if (suspect.is_transactional) return difference(Kind::kAbortedRecord, suspect.holders);
+  if (last_shared_.at(suspect.leader_epoch) > suspect.offset ||
+      last_shared_.rbegin()->first == suspect.leader_epoch) {
+    return difference(Kind::kMissingRecord, ~suspect.holders);
+  }
+  ReplicaDifference conflict = difference(Kind::kConflict, suspect.holders);
+  conflict.detail = fmt::format(
+      "The other replicas lack the record at offset {}. It is among the last of leader epoch {}, "
+      "so "
+      "it may never have been committed.",
+      suspect.offset, suspect.leader_epoch);
+  return conflict;
 }
 
 bool SuspectKeys::conclude(std::int64_t start, PartitionVerdict& verdict) {

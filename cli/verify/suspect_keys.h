@@ -26,6 +26,7 @@ struct CommittedRecord {
   bool has_key = false;
   bool has_value = false;
   bool is_transactional = false;
+  std::int32_t leader_epoch = 0;
 };
 
 class SuspectKeys {
@@ -47,7 +48,8 @@ class SuspectKeys {
 
  private:
   struct Suspect {
-    std::int64_t offset = 0;  // This and the next two describe the newest record.
+    std::int64_t offset = 0;  // This and the next three describe the newest record.
+    std::int32_t leader_epoch = 0;
     bool is_transactional = false;
     ReplicaMask holders;
     ReplicaMask with_value;
@@ -60,6 +62,8 @@ class SuspectKeys {
   std::uint64_t hash_max_ = UINT64_MAX;
   std::map<std::uint64_t, Suspect> suspects_;
   std::map<std::uint64_t, std::string> names_;
+  // For each leader epoch, this is the offset of the last record that all replicas have.
+  std::map<std::int32_t, std::int64_t> last_shared_;
 };
 
 }  // namespace cli
