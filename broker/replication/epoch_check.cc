@@ -1,5 +1,6 @@
 #include "broker/replication/epoch_check.h"
 
+#include <cerrno>
 #include <chrono>
 #include <memory>
 #include <utility>
@@ -23,15 +24,17 @@ constexpr std::chrono::seconds kEpochCheckTimeout{1};
 }  // namespace
 
 struct EpochCheck::Round {
-  void on_replica(const wire::ListOffsetsResponse* response) {
+  void on_replica(const wire::ListOffsetsResponse* response, const io::IoError& error) {
     const bool confirms =
         response != nullptr && response->topics.size() == 1 &&
         response->topics[0].partitions.size() == 1 &&
         response->topics[0].partitions[0].error_code == ErrorCode::kUnknownLeaderEpoch;
     if (!done) return;
+    if (!confirms && (response != nullptr || error.code != ECONNREFUSED))
+      others_are_stopped = false;
     if (confirms && --confirmations_needed == 0)
       return std::exchange(done, nullptr)(Result::kCurrent);
-    if (--answers_left < confirmations_needed) ask_controller();
+    if (--answers_left < (others_are_stopped ? 1 : confirmations_needed)) ask_controller();
   }
 
   // The controller checks the leader epoch first, and then refuses the partition epoch.
@@ -46,7 +49,9 @@ struct EpochCheck::Round {
     asked->set_partition_epoch(-1);
     node.controller->call(
         proto::methods::kAlterPartition, request, kEpochCheckTimeout, reactor.executor,
-        [then = std::exchange(done, nullptr)](const auto& reply) mutable {
+        [then = std::exchange(done, nullptr),
+         is_last = others_are_stopped](const auto& reply) mutable {
+          if (!reply && is_last) return then(Result::kCurrent);
           if (!reply || reply->partitions_size() != 1) return then(Result::kUnknown);
           const auto code = static_cast<ErrorCode>(reply->partitions(0).error().code());
           if (code == ErrorCode::kFencedLeaderEpoch) return then(Result::kReplaced);
@@ -62,6 +67,7 @@ struct EpochCheck::Round {
   std::size_t answers_left = 0;
   std::size_t confirmations_needed = 0;
   Done done;
+  bool others_are_stopped = true;  // Each replica has confirmed the epoch or refused to connect.
 };
 
 EpochCheck::EpochCheck(Node& node, base::Random random)
@@ -94,8 +100,8 @@ void EpochCheck::run(Reactor& reactor, Partition& partition, Done done) {
     if (id == node_.broker_id) continue;
     peers_.call<wire::ListOffsetsResponse>(
         reactor, id, request,
-        [round](const wire::ListOffsetsResponse* response, const io::IoError&) {
-          round->on_replica(response);
+        [round](const wire::ListOffsetsResponse* response, const io::IoError& error) {
+          round->on_replica(response, error);
         });
   }
 }

@@ -2,7 +2,9 @@
 // from memory. A broker that was paused or cut off does not know that it has been replaced.
 //
 // A commit needs min.insync.replicas replicas in the new epoch, so it is enough that fewer may have
-// reached it. The controller is asked only if the replicas do not settle the question.
+// reached it. The controller is asked only if the replicas do not settle the question. If it is
+// down too and the other replicas' processes are not running, this leader has the last state that
+// anybody can serve.
 #pragma once
 
 #include <cstdint>

@@ -148,6 +148,29 @@ def agree_after_absence(site: Site) -> None:
         equal([each for each in cluster.consume(topic) if each != "x"], values, f"the records of {topic}")
 
 
+def serve_offsets_alone(site: Site) -> None:
+    cluster = site.cluster(settings={"offsets.topic.num.partitions": 1})
+    cluster.create("t")
+    cluster.produce("t", ["read"])
+    cluster.consume("t", "--group", "g")
+    lead_on_first_broker(cluster, OFFSETS)
+
+    def has_stable_offset() -> bool:
+        # OffsetFetch 7 asks for all stable offsets of the group g. Its response ends with an error code and no tags.
+        with wire.Connection(cluster.broker(1)) as connection:
+            response = connection.ask(9, 7, b"\0\x02g\0\x01\0")
+        return b"\x02t" in response and response[-3:] == bytes(3)
+
+    until("the coordinator has loaded", WAIT, has_stable_offset)
+    others = cluster.controllers + cluster.brokers[1:]
+    for each in others:
+        each.pause()
+    check(not has_stable_offset(), "a coordinator that is cut off answers")
+    for each in others:
+        each.kill()
+    until("the sole survivor answers", WAIT, has_stable_offset)
+
+
 def copy_batches_without_epoch(site: Site) -> None:
     cluster = site.cluster()
     cluster.create("old")
@@ -176,6 +199,7 @@ def diverge_in_release(programs: Path, site: Site) -> None:
 
 def run_verify(suite: Suite, binaries: str) -> None:
     run_each(suite, binaries, {"verify: a replica returns after compaction": agree_after_absence,
+                               "verify: only a coordinator that is cut off refuses offsets": serve_offsets_alone,
                                "verify: batches without a leader epoch are copied": copy_batches_without_epoch})
     for title, programs in releases.at_hand(suite, "verify: replicas that diverged in {}", ["7cd35a5"], False):
         run_each(suite, binaries, {title: functools.partial(diverge_in_release, programs)})
