@@ -146,6 +146,8 @@ def agree_after_absence(site: Site) -> None:
     until("the replicas are equal", WAIT, lambda: verify(cluster)["equal"], explain=lambda: str(verify(cluster)))
     for topic, values in {"tombstone": [], "abort": ["old", "committed"], "commit": ["new"]}.items():
         equal([each for each in cluster.consume(topic) if each != "x"], values, f"the records of {topic}")
+    check(list(Path(cluster.broker(1).logs).glob("tombstone-0.*-stray/*.log")), "the old log was not kept")
+    until("health names the strays", WAIT, lambda: "set aside" in cluster.attempt("cluster", "health").stdout)
 
 
 def serve_offsets_alone(site: Site) -> None:
