@@ -313,6 +313,10 @@ void Hosting::publish(std::shared_ptr<Round> round) {
   }
   for (const auto& [id, topic] : changed) after->put(topic);
   node_.partitions->replace(std::move(after));
+  for (const Opening& each : round->openings) {
+    if (each.opened && each.missing && missing_)
+      missing_(each.name, each.missing->first, each.missing->second);
+  }
   image_ = round->change.image;
   apply_configs(round->change);
   applied_ = image_->offset();

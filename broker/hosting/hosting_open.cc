@@ -128,6 +128,7 @@ LogDirectory* Hosting::open_there(LogDirectory& directory, Opening& opening,
                      {"why", opened->report.why}});
   }
   opening.has_gap = opened->report.gap.has_value();
+  opening.missing = opened->report.missing;
   // A full disk without a reserve loses its oldest segment before the new start is written down.
   if (opening.has_gap && !directory.health().full() &&
       inventory_.was_complete(opening.key(), directory)) {

@@ -33,6 +33,7 @@ struct Hosting::Opening {
   bool damaged = false;    // or for that: others must lead
   bool suspect = false;    // or for that: others lead if they can
   bool has_gap = false;    // a segment is missing before the newest one
+  std::optional<std::pair<base::Offset, base::Offset>> missing;
   std::optional<PendingReplicas::MetadataMinimum> needs;  // of the metadata, before it is served
 
   ReplicaKey key() const { return {topic_id, name.partition}; }

@@ -17,6 +17,7 @@ namespace broker {
 namespace {
 
 constexpr std::uint64_t kRepairStepBytes = 4 << 20;
+constexpr std::chrono::seconds kAwaitIsrEvery{2};
 
 std::size_t min_in_sync_of(Partition& partition, const meta::Partition& state) {
   return base::min_in_sync(partition.config()->min_insync_replicas, state.replicas.size(),
@@ -61,6 +62,13 @@ void ReplicaRepairer::check(const PartitionName& name, base::Offset from, base::
   const auto [range, is_new] = job.ranges.try_emplace(from, until);
   range->second = std::max(range->second, until);
   if (is_new && (run_ == nullptr || run_->partition->name() != name)) job.due = home_.now();
+  arm();
+}
+
+void ReplicaRepairer::look_for_segment(const PartitionName& name, base::Offset from,
+                                       base::Offset until) {
+  if (stopping_ || MUTANT("repairer-forgets-lost-segments")) return;
+  jobs_[name].missing = {node_.partitions->find(name.topic, name.partition), from, until};
   arm();
 }
 
@@ -252,7 +260,34 @@ void ReplicaRepairer::replace_if_needed() {
   if (MUTANT("repairer-replaces-what-nobody-has") && !run.failed.empty()) {
     node_.hosting->replace_replica({run.partition->topic_id(), run.partition->index()}, 1);
   }
-  if (run.failed.empty() || !run.differs) return end();
+  if (!run.failed.empty() && run.differs) return verify_sources();
+  auto& missing = jobs_.at(run.partition->name()).missing;
+  if (missing && missing->of.lock() != run.partition) missing.reset();
+  if (!missing) return end();
+  run.brokers = sources_of_copy();
+  run.brokers.empty() ? end() : ask_for_segment();
+}
+
+void ReplicaRepairer::ask_for_segment() {
+  const base::Offset from = jobs_.at(run_->partition->name()).missing->from;
+  read(run_->brokers.back(), std::max(from, first_unique_offset(*run_->partition)),
+       &ReplicaRepairer::on_segment_answer);
+}
+
+void ReplicaRepairer::on_segment_answer() {
+  Run& run = *run_;
+  auto& missing = jobs_.at(run.partition->name()).missing;
+  const auto batch = record::BatchView::parse(run.read.records);
+  if (batch && batch->base_offset() >= missing->until) missing.reset();
+  if (!batch || !missing) return end();
+  run.brokers.pop_back();
+  if (!run.brokers.empty()) return ask_for_segment();
+  run.why = "the records before segment " + std::to_string(missing->until.value()) + " are missing";
+  verify_sources();
+}
+
+void ReplicaRepairer::verify_sources() {
+  Run& run = *run_;
   run.brokers = sources_of_copy();
   if (run.brokers.empty()) return end();
   run.verified = first_unique_offset(*run.partition);
@@ -338,7 +373,8 @@ void ReplicaRepairer::end() {
       job.ranges, [&](const auto& range) { return !run->failed.contains(range.first); });
   job.ranges.merge(run->failed);
   job.due = home_.now() + (has_new_range ? base::Duration{} : job.backoff.next());
-  if (job.ranges.empty()) jobs_.erase(found);
+  if (job.ranges.empty() && !run->why) job.due = home_.now() + kAwaitIsrEvery;
+  if (job.ranges.empty() && !job.missing) jobs_.erase(found);
   arm();
 }
 

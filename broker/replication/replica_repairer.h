@@ -14,6 +14,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -32,11 +33,20 @@ class ReplicaRepairer : public std::enable_shared_from_this<ReplicaRepairer> {
 
   // Schedules a check of the partition's offsets in [from, until).
   void check(const PartitionName& name, base::Offset from, base::Offset until);
+  // The replica has lost the segment with these offsets. It is copied again once the others are in
+  // sync, if they have records there.
+  void look_for_segment(const PartitionName& name, base::Offset from, base::Offset until);
   // `done` is called once no work is running.
   void stop(std::move_only_function<void()> done);
 
  private:
+  struct MissingSegment {
+    std::weak_ptr<Partition> of;
+    base::Offset from;
+    base::Offset until;
+  };
   struct Job {
+    std::optional<MissingSegment> missing;
     std::map<base::Offset, base::Offset> ranges;  // maps the start of each range to its end
     base::Instant due;
     base::Backoff backoff{std::chrono::seconds(1), std::chrono::hours(1)};
@@ -57,6 +67,9 @@ class ReplicaRepairer : public std::enable_shared_from_this<ReplicaRepairer> {
   void on_restored();
   void skip_broker(base::BrokerId broker, const std::string& why);
   void replace_if_needed();
+  void ask_for_segment();
+  void on_segment_answer();
+  void verify_sources();
   std::vector<base::BrokerId> sources_of_copy() const;
   void verify_next();
   void on_verified_part();

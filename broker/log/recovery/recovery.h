@@ -51,7 +51,7 @@ class Recovery {
 
   io::IoResult<base::Offset> start_of_copied_log() const;
   std::optional<base::Offset> start_below_first_segment() const;
-  std::optional<std::string> find_missing_segment(base::Offset known_start) const;
+  std::optional<std::string> find_missing_segment(base::Offset known_start);
 
   io::IoResult<void> scan();
   io::IoResult<std::uint64_t> kept_aborted(const Segment& segment, base::Offset trusted) const;

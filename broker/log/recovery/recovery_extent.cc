@@ -4,6 +4,7 @@
 #include <cerrno>
 #include <cstdint>
 #include <optional>
+#include <ranges>
 #include <string>
 
 #include "broker/log/recovery/recovery.h"
@@ -81,7 +82,7 @@ std::optional<base::Offset> Recovery::start_below_first_segment() const {
 
 // Each segment that Moldau wrote ends where the next one begins, also after compaction. A segment
 // that cannot be read is left to the scrubber.
-std::optional<std::string> Recovery::find_missing_segment(base::Offset known_start) const {
+std::optional<std::string> Recovery::find_missing_segment(base::Offset known_start) {
   const auto& segments = log_.segments_;
   const auto missing_before = [](const Segment& segment) {
     return "the records before segment " + std::to_string(segment.base().value()) + " are missing";
@@ -91,8 +92,14 @@ std::optional<std::string> Recovery::find_missing_segment(base::Offset known_sta
     const Segment& segment = *segments[i];
     const base::Offset next = segments[i + 1]->base();
     if (next <= log_.start_ || next - segment.base() > INT32_MAX / 2) continue;
-    const auto last = locate(segment, segment.size, next - 1, Wait::kMayBlock);
-    if (last && !last->value) return missing_before(*segments[i + 1]);
+    const auto reaches = [&](std::int64_t offset) {
+      const auto found = locate(segment, segment.size, base::Offset(offset), Wait::kMayBlock);
+      return !found || found->value.has_value();
+    };
+    if (reaches(next.value() - 1)) continue;
+    const auto offsets = std::views::iota(segment.base().value(), next.value());
+    report_.missing.emplace(*std::ranges::partition_point(offsets, reaches), next);
+    return missing_before(*segments[i + 1]);
   }
   return std::nullopt;
 }

@@ -71,6 +71,7 @@ constexpr Defect kDefects[] = {
     {"compaction-marks-stay-in-memory", 1, sim::run_absences},
     {"cleaner-waits-for-no-follower", 3, sim::run_absences},
     {"compaction-hides-epoch-starts", 7, sim::run_absences},
+    {"repairer-forgets-lost-segments", 8, sim::run_absences},
     {"move-misses-tombstones", 5, sim::run_absences},
     {"deletion-forgets-the-elr", 1, sim::run_deletions},
     {"follower-reports-a-start-in-memory", 1, sim::run_deletions},

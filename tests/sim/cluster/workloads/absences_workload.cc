@@ -54,7 +54,8 @@ class AbsencesRun : private OperatedCluster {
         &AbsencesRun::stay_away,        &AbsencesRun::return_to_a_copy,
         &AbsencesRun::restore_old_copy, &AbsencesRun::copy_slowly,
         &AbsencesRun::interrupt_copy,   &AbsencesRun::change_directory,
-        &AbsencesRun::lead_uncleanly,   &AbsencesRun::crash_while_leading};
+        &AbsencesRun::lead_uncleanly,   &AbsencesRun::crash_while_leading,
+        &AbsencesRun::lose_segment};
     for (const auto& each : cluster.brokers) {
       for (const auto& [key, value] : kShortRetentions) each->given[key].value = value;
       if (!waits_) each->given["moldau.cleaner.wait.for.offline.replicas"].value = "false";
@@ -256,6 +257,23 @@ class AbsencesRun : private OperatedCluster {
     require(write_for(seconds(90), [&] { return path() == target; }), "a move never ends");
   }
 
+  // Only replicas that are away have the records of a segment that the leader has lost.
+  void lose_segment(BrokerMachine& last) {
+    const std::string topic = "events" + std::to_string(write_count_);
+    if (!admin.create({.name = topic, .configs = {{"min.insync.replicas", "1"}}})) return;
+    StepProducer producer(world, admin, topic);
+    for (int i = 0; i < 8; ++i) {
+      require(producer.write(std::to_string(i)), "a write fails");
+      world.run_for(seconds(1));
+    }
+    stop_all(last, true);
+    remove_manually(last.disk, files_with(last.disk, "/" + topic + "-0/", ".log").at(2));
+    last.start();
+    require(producer.write("later"), "a write fails");
+    start_all();
+    world.run_for(seconds(15));
+  }
+
   // The others have replaced values with records that the election gives up.
   void lead_uncleanly(BrokerMachine& stale) {
     compare();
@@ -315,7 +333,7 @@ class AbsencesRun : private OperatedCluster {
     }
   }
 
-  const bool waits_ = world.seed() % 3 == 0;
+  const bool waits_ = world.seed() % 4 == 3;
   StepProducer plain_{world, admin, kTable};
   KeyValues values_;  // This is the committed state of the table.
   std::uint64_t write_count_ = 0;
