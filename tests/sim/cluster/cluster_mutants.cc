@@ -65,7 +65,7 @@ constexpr Defect kDefects[] = {
     {"follower-truncates-committed-records", 2, sim::run_restores},
     {"hosting-keeps-strays", 2, sim::run_deletions},
     {"recopy-ignores-removals", 1, sim::run_absences},
-    {"recopy-ignores-generations", 2, sim::run_absences},
+    {"recopy-ignores-generations", 6, sim::run_absences},
     {"recopy-takes-any-stamp", 1, sim::run_absences},
     {"copy-forgets-removals", 1, sim::run_absences},
     {"compaction-marks-stay-in-memory", 1, sim::run_absences},

@@ -157,7 +157,11 @@ class AbsencesRun : private OperatedCluster {
     if (random.chance(1, 2)) return;
     world.run_for(seconds(3));
     for (const auto& each : cluster.brokers) {
-      if (each->up()) stop(*each, false);
+      if (!each->up()) continue;
+      stop(*each, false);
+      // Operators delete this file to have logs compacted anew.
+      for (const std::string& file : files_with(each->disk, "", "/cleaner-offset-checkpoint"))
+        remove_manually(each->disk, file);
     }
   }
 
