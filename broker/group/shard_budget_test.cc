@@ -42,8 +42,10 @@ class Budget : public ::testing::Test {
 
 // Goal: long IDs leave room for new groups, and those leave room for existing ones.
 TEST_F(Budget, RefusesInSteps) {
+  budget.emplace(*bench.shard, 4 * kLimit);
   ASSERT_TRUE(offer(commit_one("g", 1)));
   EXPECT_EQ(fill([](const auto& n) { return commit_one(n + std::string(1000, 'g'), 1); }), 2);
+  budget.emplace(*bench.shard, kLimit);
   EXPECT_NEAR(fill([](const auto& n) { return commit_one(n, 1); }), 83, 3);
   EXPECT_TRUE(refusal.value_or("").contains("moldau.coordinator.partition.max.bytes"));
   EXPECT_NEAR(fill(large_offset), 23, 2);

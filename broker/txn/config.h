@@ -20,7 +20,7 @@ struct Config {
   std::size_t idle_ids_kept = 0;
   // max.message.bytes of __transaction_state: no batch of ours may be larger.
   std::size_t batch_bytes_max = 1'048'588;
-  std::size_t id_bytes_max = 64 << 20;  // moldau.coordinator.partition.max.bytes
+  std::size_t id_bytes_max = 256 << 20;  // moldau.coordinator.partition.max.bytes
 };
 
 }  // namespace broker::txn

@@ -165,13 +165,13 @@ TEST(Init, WaitsForAnId) {
 // Goal: new IDs are bounded in bytes, long ones first. Known IDs go on, and expiry makes room.
 TEST(Init, BoundsIdsInBytes) {
   using std::chrono::hours;
-  Bench bench({.expiration = hours(1), .id_bytes_max = 2500});
+  Bench bench({.expiration = hours(1), .id_bytes_max = 10'300});
   const auto init = [&](std::size_t size, char c) {
     return bench.init(std::string(size, c)).error;
   };
   EXPECT_EQ(init(300, 'a'), ErrorCode::kNone);
   EXPECT_EQ(init(300, 'b'), ErrorCode::kPolicyViolation);
-  for (char c = 'a'; c < 'l'; ++c) EXPECT_EQ(init(200, c), ErrorCode::kNone);
+  for (char c = '0'; c < '0' + 50; ++c) EXPECT_EQ(init(200, c), ErrorCode::kNone);
   bench.restart();
   EXPECT_EQ(init(1, 'z'), ErrorCode::kPolicyViolation);
   EXPECT_EQ(init(300, 'a'), ErrorCode::kNone);

@@ -12,7 +12,7 @@ inline constexpr std::string_view kCoordinatorBytesKey = "moldau.coordinator.par
 // they leave room for the others.
 constexpr std::size_t limit_for_new_id(std::string_view id, std::size_t bytes_max) {
   constexpr std::size_t kUsualIdBytesMax = 255;
-  return id.size() > kUsualIdBytesMax ? bytes_max / 8 : bytes_max;
+  return id.size() > kUsualIdBytesMax ? bytes_max / 32 : bytes_max;
 }
 
 }  // namespace broker

@@ -106,7 +106,7 @@ constexpr Def kDefs[] = {
      .documentation = "The minimum session timeout that a member may request."},
     {.name = "moldau.coordinator.partition.max.bytes",
      .type = Type::kLong,
-     .default_value = "67108864",
+     .default_value = "268435456",
      .allowed = {.min = 65536},
      .documentation =
          "The size at which a partition of __consumer_offsets or __transaction_state refuses new "
