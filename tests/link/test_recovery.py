@@ -1,7 +1,10 @@
 """Links between Moldau nodes: a failover and the way back, and the problems that a source can cause."""
 
+from confluent_kafka import Producer
+
 from harness.checks import check, equal
-from harness.link import Sites, batches, end_offsets, offsets
+from harness.link import TIMEOUT, Sites, batches, end_offsets, offsets
+from harness.process import start_together
 from harness.suite import Suite
 from link.clients import Reader, Transactor, check_exactly_once, commit, committed, read_all, write
 from link.steps import (
@@ -97,7 +100,43 @@ def report_problems(sites: Sites) -> None:
     await_verified(link)
 
 
+def outlast_tombstones(sites: Sites) -> None:
+    source, target = sites.new_moldau({"log.cleaner.backoff.ms": 50}), sites.new_moldau()
+    start_together([source, target])
+    a = source.bootstrap
+    producer = Producer({"bootstrap.servers": a})
+
+    def put(topic: str, key: str, value: str | None) -> None:
+        producer.produce(topic, key=key, value=value)
+        equal(producer.flush(TIMEOUT), 0, "the unsent records")
+
+    def is_compacted() -> bool:
+        for topic in topics:
+            put(topic, "filler", "value")
+        return not any(b"doomed" in batch.data for topic in topics for batch in batches(a, topic, 0))
+
+    topics = ["deleted", "replaced"]
+    for topic in topics:
+        create_topic(sites, a, topic, 1, "cleanup.policy=compact", "delete.retention.ms=0", "segment.ms=50",
+                     "min.cleanable.dirty.ratio=0")
+    put("deleted", "doomed", "value")
+    put("replaced", "key", "doomed")
+    link = mirror_all(sites, a, target.bootstrap)
+    link.await_same_logs(a, topics)
+    target.stop()
+    put("deleted", "doomed", None)
+    put("replaced", "key", "doomed too")
+    put("replaced", "key", "value")
+    link.until("the compaction", is_compacted)
+    target.start()
+    await_problems(link, {"deleted-0": "missed-tombstones"})
+    link.run("resync", "--topics", "deleted", "--yes")
+    await_caught_up(link)
+    await_verified(link)
+
+
 def run_recovery(suite: Suite, sites: Sites) -> None:
     run_tests(suite, sites, {
         "recovery: a failover from a dead source, and back with only the difference": fail_over_and_return,
+        "recovery: a lagging compacted mirror stops only if it has missed a tombstone": outlast_tombstones,
         "recovery: deleted and recreated topics and a gap are reported and resolved": report_problems})

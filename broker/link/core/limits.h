@@ -33,9 +33,14 @@ inline constexpr std::uint32_t kMirrorFailuresUntilProblem = 5;
 inline constexpr std::chrono::seconds kStaleSourceMetadataMax{30};
 // The source's end offsets that a mirror has not reached. Beyond this, the lag is less exact.
 inline constexpr std::size_t kLagSamplesMax = 64;
-// A copy into an empty log may take this long even if delete.retention.ms is shorter. Otherwise a
-// topic that keeps no tombstones could not be mirrored at all.
-inline constexpr std::chrono::seconds kNewCopyTimeMin{10};
+// A link runs so many checks for missed tombstones at once on a broker. Each remembers so many keys
+// in one pass and about so many batches, and stops decompressing an answer after so many bytes.
+inline constexpr std::int32_t kChecksMax = 4;
+inline constexpr std::size_t kCheckedKeysMax = 1 << 18;
+inline constexpr std::size_t kCheckedBatchesMax = 1 << 18;
+inline constexpr std::int64_t kCheckStepBytesMax = 32 << 20;
+// A check follows the source's growing end so many times before it compares the logs.
+inline constexpr int kNotingRoundsMax = 8;
 
 // ---- forwarding
 

@@ -43,7 +43,6 @@ bool LagTracker::may_have_missed_tombstones(const Copy& copy, std::chrono::milli
                                             base::Instant now) {
   lag(copy.end, now);
   if (copy.start == copy.end) empty_at_ = now;
-  if (empty_at_ > complete_at_ && now - *empty_at_ <= kNewCopyTimeMin) return false;
   const auto since = std::max(empty_at_, complete_at_);
   if (!since && copy.last_batch_age > retention) return true;
   return std::chrono::floor<std::chrono::milliseconds>(now - since.value_or(began_)) > retention;

@@ -41,8 +41,8 @@ TEST(MirrorLag, TellsWhenTombstonesMayBeMissing) {
   EXPECT_TRUE(may_miss(10, 5));
   tracker.observe(base::Offset(20), second(50));
   EXPECT_FALSE(may_miss(0, 50));
-  EXPECT_FALSE(may_miss(5, 50 + kNewCopyTimeMin.count()));
-  EXPECT_TRUE(may_miss(5, 51 + kNewCopyTimeMin.count()));
+  EXPECT_FALSE(may_miss(5, 53));
+  EXPECT_TRUE(may_miss(5, 54));
 }
 
 TEST(MirrorLag, GrowsWhileTheSourceIsSilent) {

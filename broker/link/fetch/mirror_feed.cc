@@ -73,8 +73,11 @@ Followed MirrorFeed::take_from_leader(const LeaderAnswer& answer) {
       (is_premature && std::exchange(premature_at_, answer.fetch_offset) == answer.fetch_offset)) {
     return stop_for({.kind = Kind::kImpossible});
   }
-  if (survey.was_compacted && refuses_compacted_ && !looks_back_)
-    return stop_for({.kind = Kind::kCompacted});
+  if (survey.was_compacted && refuses_compacted_ && !looks_back_) {
+    const auto& tail = options_.checked_tail;
+    own.records = tail ? tail->safe_prefix(own.records, answer.fetch_offset) : base::BytesView();
+    if (own.records.empty()) return stop_for({.kind = Kind::kCompacted});
+  }
   if (auto instead = check_branch(own)) return std::move(*instead);
   if (survey.largest_epoch >= options_.leader_epoch &&
       !MUTANT("link-keeps-source-epochs-too-high")) {

@@ -11,6 +11,7 @@
 #include <string>
 #include <utility>
 
+#include "broker/link/core/tombstone_check.h"
 #include "broker/partition/partition.h"
 
 namespace broker {
@@ -49,6 +50,8 @@ class MirrorFeed final : public Follower {
     // Compaction at the source can move the end of an epoch beyond a divergence. With this, the
     // logs agree only if the source has a batch of the mirror's last epoch at its end or later.
     bool needs_last_batch = false;
+    // These gaps are accepted in spite of refuse_compacted(). It may be null.
+    std::shared_ptr<const CheckedTail> checked_tail;
     std::shared_ptr<std::atomic<std::uint64_t>> mirrored_bytes;
     // It is called at most once, on the loop's executor.
     std::function<void(FeedStop)> stopped;

@@ -34,6 +34,8 @@ MirrorLoops::MirrorLoops(Node& node, const meta::Link& link, SourceSecurityPtr s
   if (link.bytes_per_second > 0) shared_->throttle.set_bound(link.bytes_per_second);
 }
 
+ReplicationThrottle& MirrorLoops::throttle() { return shared_->throttle; }
+
 MirrorLoops::Loop& MirrorLoops::loop(const LoopId& id) {
   Loop& out = loops_[id];
   if (out.loop != nullptr) return out;

@@ -32,6 +32,8 @@ class MirrorLoops {
   void flush();
   // The loops stop on their own executors, before anything that is posted there later.
   void stop();
+  // Other reads from the source count against the same limit.
+  ReplicationThrottle& throttle();
 
  private:
   struct LoopId {

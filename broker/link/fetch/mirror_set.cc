@@ -154,11 +154,13 @@ void MirrorSet::step() {
 void MirrorSet::tend(Items::iterator at) {
   Item& item = at->second;
   const bool wants_records = !link_.paused || item.is_in(meta::MirrorState::kResyncing);
-  if (item.phase == (wants_records ? Phase::kPaused : Phase::kFetching)) {
+  const bool reads = item.phase == Phase::kFetching || item.phase == Phase::kChecking;
+  if (wants_records ? item.phase == Phase::kPaused : reads) {
     enter(at, Phase::kWaiting);
     item.retry_at = {};
   }
   const bool refuses_compacted = may_have_missed_tombstones(item);
+  if (item.phase == Phase::kChecking) tend_check(at);
   if (item.feed == nullptr) return;
   item.feed->refuse_compacted(refuses_compacted);
   if (!item.feed->has_agreed()) return;

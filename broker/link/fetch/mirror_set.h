@@ -5,6 +5,7 @@
 //
 //   waiting --the source's metadata--> fetching --the feed stops--> waiting, after a pause
 //                                          ├──out of range--> ranging --> cutting or waiting
+//                                          ├──a gap after a long lag--> checking --> waiting
 //                                          └──diverged, in a resync--> cutting --> waiting
 #pragma once
 
@@ -56,8 +57,9 @@ class MirrorSet {
   enum class Phase : std::uint8_t {
     kWaiting,
     kFetching,
-    kPaused,   // The source's leader is known, and only asked for its end offset.
-    kRanging,  // The source is being asked for its start and end offsets.
+    kPaused,    // The source's leader is known, and only asked for its end offset.
+    kRanging,   // The source is being asked for its start and end offsets.
+    kChecking,  // A TombstoneCheck runs, or waits for its turn.
     kCutting,
   };
   struct Item {
@@ -79,7 +81,11 @@ class MirrorSet {
     std::string message;
     base::LeaderEpoch needs_epoch{0};
     std::int32_t finished_attempt = 0;
-    std::int32_t ranged_attempt = 0;  // This resync has compared the two logs' start offsets.
+    std::int32_t ranged_attempt = 0;   // This resync has compared the two logs' start offsets.
+    std::int32_t emptied_attempt = 0;  // This resync has begun a new copy.
+    // A TombstoneCheck leaves one of these: how far the copy may go on, or why it may not.
+    std::shared_ptr<const CheckedTail> checked_tail;
+    std::string missed;
     // In a promotion, nothing has been on its way to the source since then.
     std::optional<base::Instant> idle_since;
 
@@ -130,11 +136,18 @@ class MirrorSet {
   void on_refusal(Items::iterator at, wire::ErrorCode error, const std::string& why);
   void on_range(Items::iterator at, OffsetRange source);
   bool is_source_behind(Items::iterator at);
-  bool may_have_missed_tombstones(Item& item);
   void cut(Items::iterator at, const TruncationReason& reason);
   void retry(Items::iterator at, Problem problem, const std::string& message);
   void halt(Items::iterator at, Problem problem, const std::string& message);
   void set_problem(Item& item, Problem problem, const std::string& message);
+
+  // These are in mirror_set_tombstones.cc.
+  bool may_have_missed_tombstones(Item& item);
+  void on_compacted(Items::iterator at);
+  void halt_for_tombstones(Items::iterator at, const std::string& why);
+  void tend_check(Items::iterator at);
+  io::Task<void> check_tombstones(Items::iterator at);
+  io::Task<client::Try<void>> read_for_check(Asked asked, std::shared_ptr<TombstoneCheck> check);
 
   Node& node_;
   meta::Link link_;
@@ -150,6 +163,7 @@ class MirrorSet {
   // A promotion asks the source's replicas who leads. Each has answered a request of this time.
   std::map<std::int32_t, base::Instant> confirmed_at_;
   std::set<std::int32_t> asked_replicas_;
+  std::set<FollowKey> checking_;
   bool has_news_ = false;
   base::Timer step_timer_{[this] { step(); }};
   io::TaskScope scope_;

@@ -1,6 +1,5 @@
 // MirrorSet: what it does when a partition cannot simply be copied, and how it explains that.
 #include <algorithm>
-#include <chrono>
 #include <utility>
 
 #include "broker/link/fetch/mirror_set.h"
@@ -59,15 +58,7 @@ void MirrorSet::on_feed_stopped(const FollowKey& key, std::uint64_t turn, const 
           at, Reported::INVALID_BATCH,
           "The source sends a batch with an offset or a leader epoch that it has not reached.");
     case FeedStop::Kind::kCompacted:
-      if (item.is_in(meta::MirrorState::kResyncing)) {
-        return cut(at, StartsOver{bounds.start});
-      }
-      return halt(
-          at, Reported::MISSED_TOMBSTONES,
-          "The mirror was behind for longer than delete.retention.ms, so the source may have "
-          "removed tombstones or transaction markers that it lacks. Run `moldau link resync` to "
-          "copy the partition again. If a copy takes longer than that time, raise it at the source "
-          "and delete the mirror.");
+      return on_compacted(at);
     case FeedStop::Kind::kInvalid:
       return halt(at, Reported::INVALID_BATCH,
                   "The source's records cannot be copied: " + stop.why + ".");
@@ -163,21 +154,6 @@ bool MirrorSet::is_source_behind(Items::iterator at) {
   return true;
 }
 
-bool MirrorSet::may_have_missed_tombstones(Item& item) {
-  const auto config = item.partition->config();
-  if (!config->compacts) return false;
-  const Partition::Bounds bounds = item.partition->bounds();
-  LagTracker::Copy copy{bounds.start, bounds.end};
-  if (!item.lag.has_caught_up()) {
-    const auto last = item.partition->try_log(
-        [](Log& log) { return log.largest_timestamp(log.segment_count() - 1).value_or(-1); });
-    const base::WallMs since = std::max(item.mirror().created_ms, last.value_or(-1));
-    copy.last_batch_age = std::chrono::milliseconds(node_.clock.wall_ms() - since);
-  }
-  return item.lag.may_have_missed_tombstones(
-      copy, std::chrono::milliseconds(config->delete_retention_ms), home().now());
-}
-
 void MirrorSet::cut(Items::iterator at, const TruncationReason& reason) {
   enter(at, Phase::kCutting);
   Item& item = at->second;
@@ -188,7 +164,16 @@ void MirrorSet::cut(Items::iterator at, const TruncationReason& reason) {
     if (outcome.kind == Followed::Kind::kFailed) {
       return halt(found, Reported::STORAGE, "The log cannot be truncated: " + outcome.why + ".");
     }
-    if (outcome.kind == Followed::Kind::kTruncated) found->second.backoff.reset();
+    if (outcome.kind == Followed::Kind::kTruncated) {
+      Item& shorter = found->second;
+      shorter.backoff.reset();
+      shorter.missed.clear();
+      shorter.checked_tail = nullptr;
+      if (const auto bounds = shorter.partition->bounds(); bounds.start == bounds.end) {
+        shorter.emptied_attempt = shorter.mirror().attempt;
+        set_problem(shorter, Reported::NONE, "");
+      }
+    }
     retry(found, Reported::UNAVAILABLE, "The mirror waits for a change of its ISR.");
   };
   item.partition->truncate({.leader_epoch = item.leader_epoch, .reason = reason}, home(),

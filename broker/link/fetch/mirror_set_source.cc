@@ -146,6 +146,9 @@ void MirrorSet::take_topic(Items::iterator at,
   if (address == brokers.end()) {
     return retry(at, ProblemOf::UNAVAILABLE, "The source's partition has no leader.");
   }
+  if (item.source.leader_epoch != partition.leader_epoch) {
+    item.checked_tail = nullptr;  // Each replica of the source compacts at its own pace.
+  }
   item.source = {.leader = partition.leader_id, .leader_epoch = partition.leader_epoch};
   if (!is_source_behind(at)) start_fetching(at, address->second);
 }
@@ -182,6 +185,7 @@ void MirrorSet::start_fetching(Items::iterator at, const io::Address& address) {
       .is_throttled = link_.bytes_per_second > 0,
       .needs_last_batch =
           item.is_in(meta::MirrorState::kResyncing) && item.partition->config()->compacts,
+      .checked_tail = item.checked_tail,
       .mirrored_bytes = parts_.mirrored_bytes,
       .stopped = stopped});
   item.feed->refuse_compacted(may_have_missed_tombstones(item));

@@ -1,0 +1,107 @@
+// Finds out whether a compacted mirror that has lagged for longer than delete.retention.ms can go
+// on. The *head* is the range of offsets that the mirror has, and the *tail* is the rest of the
+// source's log. It is pure: the caller fetches what next_read() names, and passes it to take().
+//
+//   1. It notes the tail's tombstones and markers. The copy must later find each of them.
+//   2. It compares the heads. A tombstone that was gone in step 1 has left a value in the mirror
+//      that the source lacks, because a cleaner removes the value first.
+//   3. It reads the tail again, until a later record or an abort explains each such value.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "broker/link/core/limits.h"
+#include "common/record/batch_view.h"
+
+namespace broker {
+
+// The offsets below `end` may be copied in spite of gaps, as long as these batches are unchanged.
+struct CheckedTail {
+  struct Batch {
+    base::Offset last_offset;
+    std::int32_t count = 0;
+  };
+  base::Offset end;
+  std::vector<Batch> needed;  // These have tombstones or markers, and are sorted.
+
+  // Returns those of the batches, which were fetched at `from`, that may be copied.
+  base::BytesView safe_prefix(base::BytesView records, base::Offset from) const;
+};
+
+class TombstoneCheck {
+ public:
+  // With more than `keys_max` unexplained keys, it repeats steps 2 and 3 for the remaining ones.
+  TombstoneCheck(base::Offset start, base::Offset end, std::size_t keys_max = kCheckedKeysMax);
+
+  struct Read {
+    bool is_source = true;
+    base::Offset from;
+  };
+  // Returns nothing when the check has ended.
+  std::optional<Read> next_read() const;
+  // Returns false if the answer lacks the batches that were due.
+  bool take(base::BytesView records, base::Offset high_watermark);
+  // The source has refused the read, and starts here. Returns false if that does not help.
+  bool skip_deleted(base::Offset source_start);
+
+  // Returns a sentence that says why the mirror cannot go on, or an empty text.
+  const std::string& objection() const { return objection_; }
+  const CheckedTail& tail() const { return tail_; }
+
+ private:
+  enum class Stage : std::uint8_t { kNoting, kSourceHead, kMirrorHead, kExplaining, kDone };
+  // The last record of a key in one open transaction, or outside all of them.
+  struct Latest {
+    std::int64_t offset = 0;
+    bool is_unexplained = false;
+  };
+  static constexpr std::int64_t kCommitted = -1;  // It stands in for a producer ID.
+  struct Transaction {
+    std::set<std::uint64_t> keys;
+    bool is_at_source = false;  // The source has one of its batches, and so keeps its marker.
+  };
+
+  base::Offset& position();
+  void take_batch(const record::BatchView& batch, std::int64_t& budget_bytes);
+  void take_record(std::uint64_t key, std::int64_t producer, Latest latest);
+  void take_marker(const record::BatchView& batch);
+  void forget(std::uint64_t key, std::int64_t up_to);
+  void advance(base::Offset high_watermark);
+  void begin_pass();
+  std::string find_unexplained() const;
+
+  const base::Offset start_;
+  const base::Offset end_;
+  const std::size_t keys_max_;
+  Stage stage_ = Stage::kNoting;
+  std::string objection_;
+
+  CheckedTail tail_;
+  base::Offset noting_until_{-1};
+  int noting_rounds_ = 0;
+  // Later stages go on noting between their reads, until the tail has a gap. Otherwise a check that
+  // outlasts delete.retention.ms would always need another one.
+  bool can_extend_ = true;
+  bool is_extending_ = false;
+
+  base::Offset source_start_{0};
+  base::Offset source_next_;
+  base::Offset next_;  // The records below it have been replayed.
+  // These are the offsets in the source's last answer about the head.
+  std::vector<std::int64_t> source_records_;
+  std::vector<base::Offset> source_batches_;
+  // A pass looks at the keys whose hashes are in this range.
+  std::uint64_t first_key_ = 0;
+  std::uint64_t last_key_ = UINT64_MAX;
+  std::map<std::pair<std::uint64_t, std::int64_t>, Latest> latest_;  // by key and producer
+  std::map<std::int64_t, Transaction> open_;                         // by producer
+};
+
+}  // namespace broker

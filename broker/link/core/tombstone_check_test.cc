@@ -1,0 +1,115 @@
+// Checks mirrors against sources that have been compacted in various ways.
+#include "broker/link/core/tombstone_check.h"
+
+#include <gmock/gmock.h>
+
+#include <string_view>
+
+#include "common/record/builder.h"
+#include "common/record/control.h"
+
+namespace broker {
+namespace {
+
+// Each character of a log is one offset. A small letter is a value of that key, a capital one is
+// its tombstone, and a dot is a gap. The key t is written in transactions, which + and - end.
+base::Bytes drawn_batches(std::string_view log, std::int64_t from, int count) {
+  base::Bytes bytes;
+  for (; from < std::ssize(log) && count > 0; ++from) {
+    const char sign = log[static_cast<std::size_t>(from)];
+    if (sign == '.') continue;
+    const std::string key(1, static_cast<char>(sign | 0x20));
+    const base::ProducerId producer(7);
+    const base::ProducerEpoch epoch(0);
+    record::BatchBuilder builder({.base_offset = base::Offset(from),
+                                  .transactional = key == "t",
+                                  .producer_id = producer,
+                                  .producer_epoch = epoch,
+                                  .base_sequence = 0});
+    const base::BytesView view = base::as_bytes(key);
+    builder.add(0, view, sign == key[0] ? std::optional(view) : std::nullopt);
+    const base::Bytes batch = sign < 'A'
+                                  ? record::build_end_txn_marker({.commit = sign == '+'}, producer,
+                                                                 epoch, 0, base::Offset(from))
+                                  : builder.build();
+    bytes.insert(bytes.end(), batch.begin(), batch.end());
+    --count;
+  }
+  return bytes;
+}
+
+void answer_check(TombstoneCheck& check, std::string_view mirror, std::string_view source,
+                  int batches = 100, int steps = 1000) {
+  for (; steps > 0 && check.next_read(); --steps) {
+    const auto [is_source, from] = *check.next_read();
+    const std::string_view log = is_source ? source : mirror;
+    ASSERT_TRUE(
+        check.take(drawn_batches(log, from.value(), batches), base::Offset(std::ssize(log))));
+  }
+}
+
+// Goal: only a missed tombstone or marker is objected to, whatever the sizes of reads and memory.
+TEST(MissedTombstones, AreToldFromOtherGaps) {
+  struct Case {
+    std::string_view mirror, source, objection;
+  };
+  for (const auto& [mirror, source, objection] : {Case{"", "..a", ""},
+                                                  {"abc", "abc..d", ""},
+                                                  {"abc", "....cBa", ""},
+                                                  {"aAb", "..b.c", ""},
+                                                  {"..b", "aAb.c", ""},
+                                                  {"abc", "....bc", "offset 0"},
+                                                  {"abc", "....ac", "offset 1"},
+                                                  {"abc", "....ab", "offset 2"},
+                                                  {"t-a", "..a.b", ""},
+                                                  {"t+a", "..a.t+", ""},
+                                                  {"t+a", "..a.t-", "offset 0"},
+                                                  {"t+a", "..a.t", "offset 0"},
+                                                  {"at", "at.+", ""},
+                                                  {"at", "a..-", ""},
+                                                  {"at", "a..b", "producer 7"},
+                                                  {"at", "a..t+", "producer 7"}}) {
+    for (const auto& [batches, keys] : {std::pair(1, 1U), {2, 2U}, {100, 100U}}) {
+      SCOPED_TRACE(std::string(mirror) + " from " + std::string(source));
+      TombstoneCheck check(base::Offset(0), base::Offset(std::ssize(mirror)), keys);
+      answer_check(check, mirror, source, batches);
+      EXPECT_FALSE(check.next_read());
+      EXPECT_EQ(check.objection().empty(), objection.empty());
+      EXPECT_THAT(check.objection(), testing::HasSubstr(objection));
+    }
+  }
+}
+
+// Goal: the copy stops before a tombstone or marker that has gone since, and at the checked end.
+TEST(MissedTombstones, StopTheCopyAfterTheCheck) {
+  TombstoneCheck check(base::Offset(0), base::Offset(1));
+  answer_check(check, "a", "a.bAt-c");
+  for (const auto& [source, count] : {std::pair("..bA.-cd", 4), {"..b.t-c", 1}, {"..bA..c", 2}}) {
+    EXPECT_EQ(check.tail().safe_prefix(drawn_batches(source, 1, 100), base::Offset(1)).size(),
+              drawn_batches(source, 1, count).size());
+  }
+}
+
+// Goal: records that arrive during the comparison count as checked only if they have no gap.
+TEST(MissedTombstones, MayHideInAGapThatComesDuringTheCheck) {
+  for (const auto& [later, end] : {std::pair("a.bcd", 5), {"a.b.d", 3}}) {
+    TombstoneCheck check(base::Offset(0), base::Offset(1));
+    answer_check(check, "a", "a.b", 100, 3);
+    answer_check(check, "a", later);
+    EXPECT_EQ(check.tail().end, base::Offset(end));
+  }
+}
+
+// Goal: records below the source's start need no tombstone, and an empty answer proves nothing.
+TEST(MissedTombstones, AreNotNeededForDeletedRecords) {
+  TombstoneCheck check(base::Offset(0), base::Offset(2));
+  answer_check(check, "ab", ".b.c", 100, 2);
+  EXPECT_FALSE(check.take({}, base::Offset(4)));
+  EXPECT_FALSE(check.skip_deleted(base::Offset(3)));
+  EXPECT_TRUE(check.skip_deleted(base::Offset(1)));
+  answer_check(check, "ab", ".b.c");
+  EXPECT_EQ(check.objection(), "");
+}
+
+}  // namespace
+}  // namespace broker

@@ -1,0 +1,139 @@
+// MirrorSet: when a compacted mirror may have missed tombstones, and the reads that find it out.
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "broker/link/fetch/mirror_set.h"
+#include "common/admin/requests.h"
+#include "common/client/record_calls.h"
+
+namespace broker {
+
+bool MirrorSet::may_have_missed_tombstones(Item& item) {
+  const auto config = item.partition->config();
+  if (!config->compacts) return false;
+  if (!item.missed.empty()) return true;
+  const Partition::Bounds bounds = item.partition->bounds();
+  LagTracker::Copy copy{bounds.start, bounds.end};
+  if (!item.lag.has_caught_up()) {
+    const auto last = item.partition->try_log(
+        [](Log& log) { return log.largest_timestamp(log.segment_count() - 1).value_or(-1); });
+    const base::WallMs since = std::max(item.mirror().created_ms, last.value_or(-1));
+    copy.last_batch_age = std::chrono::milliseconds(node_.clock.wall_ms() - since);
+  }
+  // The feed goes by this answer until the next step.
+  return item.lag.may_have_missed_tombstones(
+      copy, std::chrono::milliseconds(config->delete_retention_ms) - kLinkReportInterval,
+      home().now());
+}
+
+void MirrorSet::on_compacted(Items::iterator at) {
+  Item& item = at->second;
+  if (item.is_in(meta::MirrorState::kResyncing) && item.emptied_attempt != item.mirror().attempt)
+    return cut(at, StartsOver{item.partition->bounds().start});
+  if (!item.missed.empty()) return halt_for_tombstones(at, item.missed);
+  enter(at, Phase::kChecking);
+  item.checked_tail = nullptr;
+}
+
+void MirrorSet::halt_for_tombstones(Items::iterator at, const std::string& why) {
+  halt(at, proto::MirrorPartitionStatus::MISSED_TOMBSTONES,
+       "The mirror was behind for longer than delete.retention.ms. " + why +
+           " Run `moldau link resync` to copy the partition again. If a copy takes longer than "
+           "that time, first raise it at the source.");
+}
+
+void MirrorSet::tend_check(Items::iterator at) {
+  Item& item = at->second;
+  // The resync has begun a new copy, and need not wait for its end.
+  if (item.is_in(meta::MirrorState::kResyncing) && has_finished_resync(item)) {
+    item.finished_attempt = item.mirror().attempt;
+    has_news_ = true;
+  }
+  // The check reads the mirror as a consumer does, so all of it must be committed.
+  const Partition::Bounds bounds = item.partition->bounds();
+  if (bounds.visible == bounds.end && std::ssize(checking_) < kChecksMax &&
+      !checking_.contains(at->first)) {
+    scope_.spawn(check_tombstones(at));
+  }
+}
+
+io::Task<void> MirrorSet::check_tombstones(Items::iterator at) {
+  const Asked asked = question_for(at);
+  const Partition::Bounds bounds = at->second.partition->bounds();
+  const base::Offset end = at->second.partition->mirror.state().fetch_offset;
+  const auto check =
+      std::make_shared<TombstoneCheck>(bounds.start == bounds.end ? end : bounds.start, end);
+  node_.diag.info("link", "checking whether a lagging mirror has missed tombstones",
+                  {{"link", link_.name}, {"partition", at->second.partition->name().to_string()}});
+  checking_.insert(asked.key);
+  client::Try<void> read;
+  for (std::uint32_t failures = 0; at != items_.end() && check->next_read();) {
+    const bool is_source = check->next_read()->is_source;
+    const base::Duration wait = loops_.throttle().wait(home().now());
+    if (is_source) co_await io::pause_for(home(), wait);
+    read = co_await read_for_check(asked, check);
+    failures = read ? 0 : failures + 1;
+    if (!read) co_await io::pause_for(home(), kMirrorPauseMax);
+    at = find(asked.key, asked.turn);
+    if (failures == kMirrorFailuresUntilProblem) break;
+  }
+  checking_.erase(asked.key);
+  step_soon();
+  if (at == items_.end()) co_return;
+  if (!read) {
+    const std::string why = "The check for missed tombstones fails: " + read.error().what + ".";
+    if (is_denied(read.error())) co_return halt_for_tombstones(at, why);
+    co_return halt(at, proto::MirrorPartitionStatus::UNAVAILABLE, why);
+  }
+  Item& item = at->second;
+  item.missed = check->objection();
+  if (!item.missed.empty()) co_return halt_for_tombstones(at, item.missed);
+  item.checked_tail = std::make_shared<CheckedTail>(check->tail());
+  enter(at, Phase::kWaiting);
+}
+
+io::Task<client::Try<void>> MirrorSet::read_for_check(Asked asked,
+                                                      std::shared_ptr<TombstoneCheck> check) {
+  const auto at = find(asked.key, asked.turn);
+  if (at == items_.end()) co_return client::Try<void>();
+  const TombstoneCheck::Read read = *check->next_read();
+  const auto& [topic, index] = asked.question.partition;
+  const base::Uuid id = read.is_source ? at->second.mirror().source_topic_id : asked.key.topic_id;
+  const ListedTopic::Partition own{node_.broker_id.value(), at->second.leader_epoch.value()};
+  const ListedTopic::Partition leader = read.is_source ? asked.question.leader : own;
+  const auto bytes = static_cast<std::int32_t>(std::min<std::int64_t>(
+      node_.config.link_fetch_max_bytes,
+      link_.bytes_per_second > 0 ? link_.bytes_per_second / kChecksMax + 1 : INT32_MAX));
+  client::FetchCall call{.request = {.max_bytes = bytes}};
+  call.add(topic, id,
+           {.partition = index,
+            .current_leader_epoch = leader.leader_epoch,
+            .fetch_offset = read.from.value(),
+            .partition_max_bytes = bytes});
+  client::Client& side = read.is_source ? parts_.clients->source() : parts_.clients->local();
+  auto reply = co_await side.try_call<wire::FetchResponse>(
+      client::Target::broker_id(leader.leader), std::move(call.request),
+      home().now() + kSourceFetchTimeout, call.versions, client::Lane::kFetch);
+  if (!reply) co_return std::unexpected(reply.error());
+  const std::string subject = "offset " + std::to_string(read.from.value()) +
+                              (read.is_source ? " at the source" : " in this cluster");
+  const auto kept = std::make_shared<client::Reply<wire::FetchResponse>>(std::move(*reply));
+  const client::FetchAnswer* answer = client::answers_in(kept->body).find(topic, id, index);
+  if (answer == nullptr) co_return std::unexpected(admin::missing_from_response(subject));
+  if (read.is_source && answer->error_code == wire::ErrorCode::kOffsetOutOfRange) {
+    std::vector<OffsetQuestion> questions{{asked.question.partition, leader, client::kEarliest}};
+    const OffsetAnswers starts = co_await read_offsets(side, std::move(questions));
+    const base::Offset start(starts.begin()->second.value_or(-1));
+    if (check->skip_deleted(start)) co_return client::Try<void>();
+  }
+  if (auto good = admin::accepted(subject, answer->error_code); !good) co_return good;
+  if (read.is_source) loops_.throttle().record(std::ssize(answer->records.bytes), home().now());
+  auto take = [check, kept, answer] {
+    return check->take(answer->records.bytes, base::Offset(answer->high_watermark));
+  };
+  if (co_await io::run_blocking(home(), std::move(take))) co_return client::Try<void>();
+  co_return std::unexpected(admin::missing_from_response(subject));
+}
+
+}  // namespace broker
