@@ -12,7 +12,7 @@ moldau_library(broker_link
 
     # sync
     core/followed_acls.cc core/followed_offsets.cc core/followed_topics.cc
-    sync/cluster_reads.cc sync/group_reads.cc sync/group_steps.cc sync/group_sync.cc
+    sync/cluster_reads.cc sync/dropped_offsets.cc sync/group_reads.cc sync/group_steps.cc sync/group_sync.cc
     sync/link_sync.cc sync/retention_raises.cc sync/topic_sync.cc in_process_net.cc
 
     # check
@@ -31,7 +31,7 @@ moldau_test(broker_link_test
     core/forward_queue_test.cc forward/forwarder_test.cc
 
     # sync
-    core/followed_test.cc in_process_net_test.cc sync/sync_passes_test.cc
+    core/followed_test.cc in_process_net_test.cc sync/dropped_offsets_test.cc sync/sync_passes_test.cc
 
     # check
     core/link_comparison_test.cc core/link_preview_test.cc core/log_comparison_test.cc core/verify_cursor_test.cc

@@ -1,5 +1,7 @@
 """Links between Moldau nodes: a failover and the way back, and the problems that a source can cause."""
 
+import shutil
+
 from confluent_kafka import Producer
 
 from harness.checks import check, equal
@@ -135,8 +137,30 @@ def outlast_tombstones(sites: Sites) -> None:
     await_verified(link)
 
 
+def replace_records(sites: Sites) -> None:
+    source, target = two_nodes(sites)
+    a, b = source.bootstrap, target.bootstrap
+    create_topic(sites, a, "orders", 1)
+    write(a, ["orders"], 10)
+    source.stop()
+    backup = shutil.copytree(source.data, f"{source.data}-backup")
+    source.start()
+    write(a, ["orders"], 10, "lost")
+    link = mirror_all(sites, a, b)
+    link.await_same_logs(a, ["orders"])
+    commit(b, "local", "orders", [20])
+    source.stop()
+    shutil.rmtree(source.data)
+    shutil.move(backup, source.data)
+    source.start()
+    await_problems(link, {"orders-0": "truncated"})
+    link.run("resync", "--yes")
+    equal([offset for offset, _ in committed(b, "local", "orders")], [10], "the offset without an epoch")
+
+
 def run_recovery(suite: Suite, sites: Sites) -> None:
     run_tests(suite, sites, {
         "recovery: a failover from a dead source, and back with only the difference": fail_over_and_return,
         "recovery: a lagging compacted mirror stops only if it has missed a tombstone": outlast_tombstones,
+        "recovery: a resync lowers the offsets in the records that it drops": replace_records,
         "recovery: deleted and recreated topics and a gap are reported and resolved": report_problems})

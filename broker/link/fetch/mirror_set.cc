@@ -148,6 +148,7 @@ void MirrorSet::step() {
   if (!is_reading_metadata_ && !reads_metadata) next = std::min(next, metadata_due);
   home().timers().set(step_timer_, next);
   if (reads_metadata) scope_.spawn(read_metadata());
+  if (!drops_.empty() && !is_lowering_) scope_.spawn(lower_and_cut());
   ask_for_offsets(are_ends_due);
 }
 

@@ -101,6 +101,13 @@ class MirrorSet {
     OffsetQuestion question;
   };
 
+  // A cut that waits until the groups' offsets beyond `kept_end` are lowered.
+  struct Drop {
+    Asked asked;
+    base::Offset kept_end;
+    TruncationReason reason;
+  };
+
   // These are in mirror_set.cc.
   io::Executor& home() { return node_.reactors[0]->executor; }
   void look_at(const meta::TopicPtr& topic, std::int32_t index);
@@ -136,6 +143,8 @@ class MirrorSet {
   void on_refusal(Items::iterator at, wire::ErrorCode error, const std::string& why);
   void on_range(Items::iterator at, OffsetRange source);
   bool is_source_behind(Items::iterator at);
+  void drop(Items::iterator at, base::Offset kept_end, const TruncationReason& reason);
+  io::Task<void> lower_and_cut();
   void cut(Items::iterator at, const TruncationReason& reason);
   void retry(Items::iterator at, Problem problem, const std::string& message);
   void halt(Items::iterator at, Problem problem, const std::string& message);
@@ -164,6 +173,8 @@ class MirrorSet {
   std::map<std::int32_t, base::Instant> confirmed_at_;
   std::set<std::int32_t> asked_replicas_;
   std::set<FollowKey> checking_;
+  std::map<FollowKey, Drop> drops_;
+  bool is_lowering_ = false;
   bool has_news_ = false;
   base::Timer step_timer_{[this] { step(); }};
   io::TaskScope scope_;

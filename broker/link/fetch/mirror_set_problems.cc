@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "broker/link/fetch/mirror_set.h"
+#include "broker/link/sync/dropped_offsets.h"
 
 namespace broker {
 namespace {
@@ -44,7 +45,8 @@ void MirrorSet::on_feed_stopped(const FollowKey& key, std::uint64_t turn, const 
       // The records would be deleted here anyway, but their producers and transactions would stay.
       return cut(at, StartsOver{bounds.end});
     case FeedStop::Kind::kLacksLast:
-      if (item.is_in(meta::MirrorState::kResyncing)) return cut(at, StartsOver{bounds.start});
+      if (item.is_in(meta::MirrorState::kResyncing))
+        return drop(at, bounds.start, StartsOver{bounds.start});
       return retry(at, Reported::UNAVAILABLE, "The resync has ended before the source answered.");
     case FeedStop::Kind::kNeedsEpoch:
       item.needs_epoch = stop.epoch;
@@ -89,16 +91,14 @@ void MirrorSet::on_refusal(Items::iterator at, wire::ErrorCode error, const std:
 
 void MirrorSet::on_divergence(Items::iterator at, EpochEnd source) {
   Item& item = at->second;
-  if (item.is_in(meta::MirrorState::kResyncing)) {
-    if (!item.partition->config()->compacts) return cut(at, EpochDiverges{source});
-    // Compaction at the source can move the end of an epoch, so it does not show where the logs
-    // part.
-    return cut(at, StartsOver{item.partition->bounds().start});
-  }
-  const base::Offset end = item.partition->bounds().end;
+  const Partition::Bounds bounds = item.partition->bounds();
   const auto ours = item.partition->end_of_epoch(source.leader_epoch);
-  halt(at, Reported::TRUNCATED,
-       truncation_message(std::min(source.end, ours ? ours->start : end), end));
+  const base::Offset from = std::min(source.end, ours ? ours->start : bounds.end);
+  if (!item.is_in(meta::MirrorState::kResyncing))
+    return halt(at, Reported::TRUNCATED, truncation_message(from, bounds.end));
+  if (!item.partition->config()->compacts) return drop(at, from, EpochDiverges{source});
+  // Compaction at the source can move the end of an epoch, so it does not show where the logs part.
+  drop(at, bounds.start, StartsOver{bounds.start});
 }
 
 void MirrorSet::on_range(Items::iterator at, OffsetRange source) {
@@ -112,7 +112,7 @@ void MirrorSet::on_range(Items::iterator at, OffsetRange source) {
   if (may_discard &&
       std::exchange(item.ranged_attempt, item.mirror().attempt) != item.mirror().attempt &&
       bounds.start == bounds.end && bounds.start >= source.start) {
-    return cut(at, start_over);
+    return bounds.start == source.start ? cut(at, start_over) : drop(at, source.start, start_over);
   }
   switch (judge_range({bounds.start, bounds.end}, source, first)) {
     case RangeVerdict::kFetchAgain:
@@ -126,7 +126,7 @@ void MirrorSet::on_range(Items::iterator at, OffsetRange source) {
                       offsets_text(std::max(bounds.end, first), source.start) +
                       " before they were copied. Run `moldau link resync` to go on without them.");
     case RangeVerdict::kTruncated:
-      if (may_discard) return cut(at, start_over);
+      if (may_discard) return drop(at, source.start, start_over);
       return halt(at, Reported::TRUNCATED, truncation_message(source.end, bounds.end));
   }
 }
@@ -152,6 +152,46 @@ bool MirrorSet::is_source_behind(Items::iterator at) {
         "lost, and the link copies the source's topic.");
   }
   return true;
+}
+
+// The offsets are lowered first, because after the cut no leader can tell where the logs parted.
+void MirrorSet::drop(Items::iterator at, base::Offset kept_end, const TruncationReason& reason) {
+  // The link's coordinator lowers the offsets for a takeover.
+  if (link_.reverse && at->second.problem != Reported::TRUNCATED) return cut(at, reason);
+  enter(at, Phase::kCutting);
+  drops_[at->first] = {question_for(at), kept_end, reason};
+}
+
+// It takes one topic at a time, so that a busy group delays no other topic.
+io::Task<void> MirrorSet::lower_and_cut() {
+  std::vector<Drop> drops;
+  client::Positions kept_ends;
+  const base::Uuid topic = drops_.begin()->first.topic_id;
+  while (!drops_.empty() && drops_.begin()->first.topic_id == topic) {
+    Drop next = std::move(drops_.extract(drops_.begin()).mapped());
+    if (find(next.asked.key, next.asked.turn) == items_.end()) continue;
+    kept_ends[next.asked.question.partition] = std::max<std::int64_t>(next.kept_end.value(), 0);
+    drops.push_back(std::move(next));
+  }
+  is_lowering_ = true;
+  const auto lowered = co_await lower_offsets_without_epochs(
+      parts_.clients->local(), parts_.clients->source(), link_, std::move(kept_ends));
+  is_lowering_ = false;
+  step_soon();
+  for (const Drop& each : drops) {
+    const auto at = find(each.asked.key, each.asked.turn);
+    if (at == items_.end()) continue;
+    if (!at->second.is_in(meta::MirrorState::kResyncing)) {
+      enter(at, Phase::kWaiting);
+    } else if (lowered) {
+      cut(at, each.reason);
+    } else {
+      at->second.ranged_attempt = 0;
+      retry(
+          at, Reported::TRUNCATED,
+          "The resync waits until it can lower the groups' offsets: " + lowered.error().what + ".");
+    }
+  }
 }
 
 void MirrorSet::cut(Items::iterator at, const TruncationReason& reason) {

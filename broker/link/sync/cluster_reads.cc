@@ -7,6 +7,7 @@
 #include "broker/link/core/limits.h"
 #include "common/admin/requests.h"
 #include "common/base/level.h"
+#include "common/meta/link_pattern.h"
 #include "common/meta/topic_name.h"
 #include "common/wire/msg/describe_acls_request.h"
 #include "common/wire/msg/describe_acls_response.h"
@@ -220,6 +221,12 @@ const ListedTopic* TopicListing::find(std::string_view name) const {
   const auto found = std::ranges::lower_bound(
       topics, name, {}, [](const ListedTopic& topic) { return std::string_view(topic.name); });
   return found != topics.end() && found->name == name ? &*found : nullptr;
+}
+
+bool TopicListing::has_offline_coordinators() const {
+  const ListedTopic* topic = find(meta::kCoordinatorTopics[0]);
+  return topic != nullptr &&
+         std::ranges::any_of(topic->partitions, [](const auto& each) { return each.leader < 0; });
 }
 
 io::Task<client::Try<TopicListing>> read_topics(client::Client& client,

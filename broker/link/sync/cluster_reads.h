@@ -31,6 +31,9 @@ struct TopicListing {
 
   // Returns null if the topic is not listed.
   const ListedTopic* find(std::string_view name) const;
+  // A partition of the offsets topic that has no leader hides its groups from ListGroups without an
+  // error.
+  bool has_offline_coordinators() const;
 };
 // Without names, it returns all topics that the user may describe; a cluster hides the others
 // without an error. A topic that is named and is denied or unknown has an `error`.

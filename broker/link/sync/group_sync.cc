@@ -11,15 +11,6 @@
 namespace broker {
 namespace {
 
-// A partition of this topic that has no leader hides its groups from ListGroups without an error.
-constexpr std::string_view kSourceOffsetsTopic = meta::kCoordinatorTopics[0];
-
-bool has_offline_coordinators(const TopicListing& listing) {
-  const ListedTopic* topic = listing.find(kSourceOffsetsTopic);
-  return topic != nullptr &&
-         std::ranges::any_of(topic->partitions, [](const auto& each) { return each.leader < 0; });
-}
-
 std::vector<FollowedGroup> reported_groups(std::vector<FollowedGroup> groups) {
   std::vector<FollowedGroup> reported;
   std::vector<FollowedGroup> others;
@@ -226,14 +217,14 @@ void GroupSync::adopt_lowered_offsets(const Group& group) {
 }
 
 io::Task<client::Try<void>> GroupSync::list(Pass& pass) {
-  std::vector<std::string> names{std::string(kSourceOffsetsTopic)};
+  std::vector<std::string> names{std::string(meta::kCoordinatorTopics[0])};
   const auto listing = co_await read_topics(host_.source(), std::move(names));
   if (!listing) co_return std::unexpected(listing.error());
   const meta::ImagePtr image = host_.image_for(pass.link);
   if (image == nullptr) co_return std::unexpected(client::cancelled());
   if (auto why = why_wrong_source(pass.link, listing->cluster_id, image->cluster_id().to_string()))
     co_return std::unexpected(client::Error{.what = std::move(*why), .retriable = false});
-  if (has_offline_coordinators(*listing)) {
+  if (listing->has_offline_coordinators()) {
     pass.on_source_error(
         client::refusal("groups of the source", wire::ErrorCode::kCoordinatorNotAvailable));
   }

@@ -67,9 +67,10 @@ struct ScriptedCluster {
     broker.serve<wire::ListGroupsRequest>([this](const auto&) { return list(); });
     broker.serve<wire::OffsetFetchRequest>([this](const auto& asked) { return fetch(asked); });
     broker.serve<wire::OffsetCommitRequest>([this](const auto& asked) { return commit(asked); });
-    broker.serve<wire::FindCoordinatorRequest>([](const wire::FindCoordinatorRequest& request) {
+    broker.serve<wire::FindCoordinatorRequest>([host](const wire::FindCoordinatorRequest& request) {
       wire::FindCoordinatorResponse response{.node_id = 1};
-      for (const auto& key : request.coordinator_keys) response.coordinators.push_back({key, 1});
+      for (const auto& key : request.coordinator_keys)
+        response.coordinators.push_back({key, 1, host, 9092});
       return response;
     });
   }

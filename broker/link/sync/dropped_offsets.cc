@@ -1,0 +1,101 @@
+#include "broker/link/sync/dropped_offsets.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "broker/group/offsets/conditional_commit.h"
+#include "broker/link/core/limits.h"
+#include "broker/link/sync/cluster_reads.h"
+#include "common/meta/link_pattern.h"
+
+namespace broker {
+namespace {
+
+constexpr std::size_t kNamedBusyGroupsMax = 5;
+
+struct OffsetLowering {
+  io::Task<void> lower_all(std::vector<admin::ListedGroup> groups) {
+    std::vector<admin::ListedGroup> followed;
+    for (const admin::ListedGroup& group : groups) {
+      if (meta::follows_group(link, group.name)) followed.push_back({.name = group.name});
+    }
+    const auto ours = co_await read_group_offsets(local, groups);
+    const auto theirs = co_await read_group_offsets(source, std::move(followed));
+    auto next = theirs.begin();
+    for (std::size_t i = 0; i < groups.size(); ++i) {
+      client::Try<GroupOffsets> there;
+      if (meta::follows_group(link, groups[i].name)) there = *next++;
+      if (!there && is_denied(there.error())) there = GroupOffsets();
+      if (ours[i]) {
+        co_await lower(groups[i], *ours[i], std::move(there));
+      } else {
+        errors.add(ours[i].error());
+      }
+    }
+  }
+
+  io::Task<void> lower(admin::ListedGroup listed, GroupOffsets here,
+                       client::Try<GroupOffsets> there) {
+    for (const client::TopicPartition& partition : here.unstable) {
+      if (kept_ends.contains(partition)) co_return name_as_busy(listed);
+    }
+    for (const auto& [partition, committed] : here.committed) {
+      if (!kept_ends.contains(partition) || committed.leader_epoch >= 0) continue;
+      std::int64_t end = kept_ends.at(partition);
+      if (committed.offset <= end) continue;
+      if (listed.state != "Empty") co_return name_as_busy(listed);
+      if (!there) co_return errors.add(there.error());
+      // Following the source would raise the offset to there again.
+      if (there->committed.contains(partition))
+        end = std::max(end, there->committed.at(partition).offset);
+      if (committed.offset <= end) continue;
+      client::Committer committer{.group = listed.name,
+                                  .member_id = std::string(group::kConditionalCommitPrefix)};
+      group::append_expected_offset(committer.member_id, committed.offset);
+      client::CommittedOffsets lowered{
+          {partition, {.offset = end, .metadata = committed.metadata}}};
+      const auto done = co_await client::try_commit_with_metadata(
+          local, std::move(committer), std::move(lowered), local.deadline());
+      if (!done) co_return errors.add(done.error());
+    }
+  }
+
+  void name_as_busy(const admin::ListedGroup& group) {
+    if (++busy_count <= kNamedBusyGroupsMax) busy += (busy.empty() ? "" : ", ") + group.name;
+    if (busy_count == kNamedBusyGroupsMax + 1) busy += " and others";
+  }
+
+  client::Client& local;
+  client::Client& source;
+  meta::Link link;
+  client::Positions kept_ends;
+  client::FirstError errors;
+  std::string busy;
+  std::size_t busy_count = 0;
+};
+
+}  // namespace
+
+io::Task<client::Try<void>> lower_offsets_without_epochs(client::Client& local,
+                                                         client::Client& source, meta::Link link,
+                                                         client::Positions kept_ends) {
+  std::vector<std::string> names{std::string(meta::kCoordinatorTopics[0])};
+  const auto topics = co_await read_topics(local, std::move(names));
+  if (!topics) co_return std::unexpected(topics.error());
+  if (topics->has_offline_coordinators())
+    co_return std::unexpected(client::refusal("groups", wire::ErrorCode::kCoordinatorNotAvailable));
+  const auto listing = co_await admin::list_groups(local);
+  if (!listing) co_return std::unexpected(listing.error());
+  if (!listing->errors.empty()) co_return std::unexpected(listing->errors.front());
+  OffsetLowering lowering{local, source, std::move(link), std::move(kept_ends)};
+  for (auto first = listing->groups.begin(); first != listing->groups.end();) {
+    const auto count = std::min(listing->groups.end() - first, std::ptrdiff_t{kGroupsPerStepMax});
+    co_await lowering.lower_all(std::vector(first, first + count));
+    first += count;
+  }
+  if (lowering.busy_count == 0) co_return lowering.errors.result();
+  co_return std::unexpected(client::Error{
+      .what = "stop the consumers of these groups, which would skip records: " + lowering.busy});
+}
+
+}  // namespace broker

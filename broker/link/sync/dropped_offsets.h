@@ -1,0 +1,18 @@
+// Lowers the offsets of this cluster's groups before a resync drops the records that they point
+// into. A consumer whose offset has a leader epoch finds the truncation by itself, but any other
+// would skip the records that replace the dropped ones.
+#pragma once
+
+#include "common/client/client.h"
+#include "common/client/group_offsets.h"
+#include "common/meta/link.h"
+
+namespace broker {
+
+// `kept_ends` says where the dropped records begin. It fails while a group that has such an offset
+// has members, and may then be repeated. The clients outlive the task.
+io::Task<client::Try<void>> lower_offsets_without_epochs(client::Client& local,
+                                                         client::Client& source, meta::Link link,
+                                                         client::Positions kept_ends);
+
+}  // namespace broker
