@@ -28,6 +28,7 @@ inline bool is_denied(const client::Error& error) { return is_denied(error.code)
 struct TopicListing {
   std::string cluster_id;
   std::vector<ListedTopic> topics;  // They are sorted by name.
+  std::vector<std::int32_t> brokers;
 
   // Returns null if the topic is not listed.
   const ListedTopic* find(std::string_view name) const;
@@ -39,6 +40,10 @@ struct TopicListing {
 // without an error. A topic that is named and is denied or unknown has an `error`.
 io::Task<client::Try<TopicListing>> read_topics(client::Client& client,
                                                 client::Client::TopicNames names = std::nullopt);
+// A broker that is cut off from its controllers does not list new topics. This asks two brokers,
+// and returns the topics that `listing` lacks. `listing` outlives the task.
+io::Task<std::set<std::string>> read_unlisted_topics(client::Client& client,
+                                                     const TopicListing* listing);
 
 // A question to the leader of one partition.
 struct OffsetQuestion {

@@ -80,6 +80,17 @@ TEST_F(LinkTopicPass, DelaysALongerTombstoneRetention) {
   }
 }
 
+// Goal: a pass that has read a stale broker's topics does not count for a promotion.
+TEST_F(LinkTopicPass, FailsIfAnotherBrokerKnowsANewTopic) {
+  there.other_host = "two";
+  ours.id = there.id;
+  ASSERT_TRUE(pass());
+  ours.topics["new"] = 1;
+  EXPECT_FALSE(pass());
+  there.topics["new"] = 1;
+  EXPECT_TRUE(pass());
+}
+
 // Goal: the first pass pins the source, and nothing is taken from another cluster.
 TEST_F(LinkTopicPass, PinsTheSource) {
   here.link.source_cluster_id.clear();

@@ -44,6 +44,7 @@ struct ScriptedCluster {
   };
 
   std::string id;
+  std::optional<std::string> other_host;      // The metadata names it as a second broker.
   std::map<std::string, std::size_t> topics;  // Each has so many partitions.
   std::set<std::string> recreated;
   std::set<std::string> without_config_permission;
@@ -78,6 +79,7 @@ struct ScriptedCluster {
  private:
   wire::MetadataResponse metadata(const std::string& host) const {
     wire::MetadataResponse response{.brokers = {{1, host, 9092}}, .cluster_id = id};
+    if (other_host) response.brokers.push_back({2, *other_host, 9092});
     for (const auto& [name, count] : topics) {
       const std::string origin = recreated.contains(name) ? "new " : "source ";
       response.topics.push_back({.name = name, .topic_id = test_topic_id(origin + name)});

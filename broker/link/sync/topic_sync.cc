@@ -107,7 +107,13 @@ io::Task<client::Try<void>> TopicSync::pass(meta::Link link) {
   raises_.keep_only(pass.mirrored);
   skipped_ = std::move(pass.skipped);
   promoted_ = std::move(pass.promoted);
+  const auto unlisted = co_await read_unlisted_topics(host_.source(), &pass.listing);
   const meta::ImagePtr latest = host_.image_for(pass.link);
+  // A promotion waits for a complete pass, and so leaves out no such topic.
+  for (const std::string& name : unlisted) {
+    if (image->topic(name) != nullptr || !meta::follows_topic(pass.link, name)) continue;
+    pass.errors.add({.what = "Only some brokers of the source list the topic " + name + "."});
+  }
   has_taken_over_all_ = pass.link.reverse && pass.errors.result() && latest != nullptr &&
                         std::ranges::all_of(pass.taken_over, [&](const std::string& name) {
                           return is_topic_of(pass.link, latest->topic(name));
