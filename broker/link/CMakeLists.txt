@@ -4,7 +4,7 @@ moldau_library(broker_link
     link_clients.cc links.cc
     # fetch
     core/mirror_progress.cc fetch/mirror_feed.cc fetch/mirror_loops.cc fetch/mirror_set.cc fetch/mirror_set_problems.cc
-    fetch/mirror_set_source.cc core/tombstone_check.cc fetch/mirror_set_tombstones.cc
+    fetch/mirror_set_source.cc fetch/mirror_set_starts.cc core/tombstone_check.cc fetch/mirror_set_tombstones.cc
 
     # forward
     core/direct_writes.cc core/forward_answer.cc core/forward_queue.cc core/mirror_write.cc

@@ -33,6 +33,10 @@ inline constexpr std::uint32_t kMirrorFailuresUntilProblem = 5;
 inline constexpr std::chrono::seconds kStaleSourceMetadataMax{30};
 // The source's end offsets that a mirror has not reached. Beyond this, the lag is less exact.
 inline constexpr std::size_t kLagSamplesMax = 64;
+// The source's followers are asked for their log start offsets at most this often. The link may be
+// unable to reach them, so it believes a leader that has told the offset for that long.
+inline constexpr std::chrono::milliseconds kStartConfirmationPause{250};
+inline constexpr std::chrono::seconds kStartConfirmationMax{15};
 // A link runs so many checks for missed tombstones at once on a broker. Each remembers so many keys
 // in one pass and about so many batches, and stops decompressing an answer after so many bytes.
 inline constexpr std::int32_t kChecksMax = 4;

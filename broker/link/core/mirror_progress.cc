@@ -48,6 +48,19 @@ bool LagTracker::may_have_missed_tombstones(const Copy& copy, std::chrono::milli
   return std::chrono::floor<std::chrono::milliseconds>(now - since.value_or(began_)) > retention;
 }
 
+void SourceStart::on_told(base::Offset start, base::Instant now) {
+  told_ = std::min(told_, start);
+  if (unconfirmed(now)) return;
+  confirm(told_);
+  told_ = start;
+  told_at_ = now;
+}
+
+std::optional<base::Offset> SourceStart::unconfirmed(base::Instant now) const {
+  if (told_ <= confirmed_ || now - told_at_ >= kStartConfirmationMax) return std::nullopt;
+  return told_;
+}
+
 RangeVerdict judge_range(OffsetRange mirror, OffsetRange source, base::Offset first_offset) {
   if (mirror.end > source.end) return RangeVerdict::kTruncated;
   if (mirror.end >= source.start) return RangeVerdict::kFetchAgain;

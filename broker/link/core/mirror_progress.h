@@ -2,6 +2,7 @@
 // can go on without losing records. It is pure.
 #pragma once
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <deque>
@@ -52,6 +53,23 @@ class LagTracker {
   std::optional<base::Instant> observed_at_;
   std::optional<base::Instant> complete_at_;  // The mirror has all that the source had then.
   std::optional<base::Instant> empty_at_;
+};
+
+// The log start offset that one leader of the source tells, and how far the mirror may follow it.
+class SourceStart {
+ public:
+  void on_told(base::Offset start, base::Instant now);
+  // All in-sync replicas of the source start here or later.
+  void confirm(base::Offset start) { confirmed_ = std::max(confirmed_, start); }
+
+  base::Offset confirmed() const { return confirmed_; }
+  // Returns the offset that the replicas should be asked about.
+  std::optional<base::Offset> unconfirmed(base::Instant now) const;
+
+ private:
+  base::Offset confirmed_{0};
+  base::Offset told_{0};  // It stays until it is confirmed, so that a rising start is followed too.
+  base::Instant told_at_;
 };
 
 // What to do after the source has refused a fetch as out of range.

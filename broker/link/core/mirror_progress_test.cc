@@ -45,6 +45,21 @@ TEST(MirrorLag, TellsWhenTombstonesMayBeMissing) {
   EXPECT_TRUE(may_miss(5, 54));
 }
 
+// Goal: a start offset counts when the followers have it, or when its leader has lasted.
+TEST(MirrorStart, WaitsForTheSourcesFollowers) {
+  SourceStart start;
+  start.on_told(base::Offset(10), second(1));
+  start.confirm(base::Offset(4));
+  start.on_told(base::Offset(20), second(2));
+  EXPECT_EQ(start.confirmed(), base::Offset(4));
+  const base::Instant later = second(1) + kStartConfirmationMax;
+  start.on_told(base::Offset(30), later);
+  EXPECT_EQ(start.confirmed(), base::Offset(10));
+  EXPECT_EQ(start.unconfirmed(later), base::Offset(30));
+  start.confirm(base::Offset(30));
+  EXPECT_FALSE(start.unconfirmed(later));
+}
+
 TEST(MirrorLag, GrowsWhileTheSourceIsSilent) {
   LagTracker tracker(second(0));
   tracker.observe(base::Offset(10), second(1));

@@ -1,5 +1,6 @@
 #include "broker/link/fetch/mirror_feed.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "broker/link/core/mirror_progress.h"
@@ -83,6 +84,7 @@ Followed MirrorFeed::take_from_leader(const LeaderAnswer& answer) {
       !MUTANT("link-keeps-source-epochs-too-high")) {
     return stop_for({.kind = Kind::kNeedsEpoch, .epoch = survey.largest_epoch});
   }
+  own.log_start = std::min(answer.log_start, options_.start_max);
   own.leader_epoch = options_.leader_epoch;
   Followed followed = options_.partition->mirror.take_from_source(own);
   switch (followed.kind) {

@@ -50,6 +50,8 @@ class MirrorFeed final : public Follower {
     // Compaction at the source can move the end of an epoch beyond a divergence. With this, the
     // logs agree only if the source has a batch of the mirror's last epoch at its end or later.
     bool needs_last_batch = false;
+    // The feed follows the source's log start offset only this far, and its owner does the rest.
+    base::Offset start_max{0};
     // These gaps are accepted in spite of refuse_compacted(). It may be null.
     std::shared_ptr<const CheckedTail> checked_tail;
     std::shared_ptr<std::atomic<std::uint64_t>> mirrored_bytes;

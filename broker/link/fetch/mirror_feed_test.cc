@@ -162,6 +162,16 @@ TEST_F(FeedFromSource, LooksForItsLastBatchInACompactedSource) {
   EXPECT_EQ(end(), base::Offset(2));
 }
 
+// Goal: the word of the source's leader alone deletes no record.
+TEST_F(FeedFromSource, LeavesANewLogStartToItsOwner) {
+  assign();
+  answer({}, batch(0, 4));
+  replicate();
+  answer({.log_start_offset = 1}, batch(1, 4));
+  EXPECT_EQ(feed->source_start(), base::Offset(1));
+  EXPECT_EQ(replicas.leader().partition->bounds().start, base::Offset(0));
+}
+
 TEST_F(FeedFromSource, FetchesOnlyOneResponseAheadOfTheFollowers) {
   assign();
   answer({}, batch(0, 4));

@@ -149,6 +149,7 @@ void MirrorSet::step() {
   home().timers().set(step_timer_, next);
   if (reads_metadata) scope_.spawn(read_metadata());
   if (!drops_.empty() && !is_lowering_) scope_.spawn(lower_and_cut());
+  if (!is_confirming_starts_) scope_.spawn(confirm_starts());
   ask_for_offsets(are_ends_due);
 }
 
@@ -166,12 +167,7 @@ void MirrorSet::tend(Items::iterator at) {
   item.feed->refuse_compacted(refuses_compacted);
   if (!item.feed->has_agreed()) return;
   set_problem(item, proto::MirrorPartitionStatus::NONE, "");
-  // The high watermark was not there yet when the source told its start.
-  if (const base::Offset start = item.feed->source_start();
-      start > item.partition->bounds().start) {
-    item.partition->mirror.take_from_source(
-        {.leader_epoch = item.leader_epoch, .log_start = start});
-  }
+  follow_start(item);
   if ((item.is_in(meta::MirrorState::kResyncing) && has_finished_resync(item)) ||
       (item.is_in(meta::MirrorState::kPromoting) && has_finished_promotion(item))) {
     item.finished_attempt = item.mirror().attempt;

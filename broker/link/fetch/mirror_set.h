@@ -74,6 +74,7 @@ class MirrorSet {
     base::Backoff backoff{kMirrorPauseMin, kMirrorPauseMax};
     ListedTopic::Partition source;
     std::vector<std::int32_t> source_isr;
+    SourceStart source_start;
     std::size_t source_partition_count = 0;  // No broker has named more during this attempt.
     std::optional<base::Instant> source_behind_since;  // Its epoch is below that of our records.
     std::shared_ptr<MirrorFeed> feed;
@@ -150,6 +151,10 @@ class MirrorSet {
   void halt(Items::iterator at, Problem problem, const std::string& message);
   void set_problem(Item& item, Problem problem, const std::string& message);
 
+  // These are in mirror_set_starts.cc.
+  void follow_start(Item& item);
+  io::Task<void> confirm_starts();
+
   // These are in mirror_set_tombstones.cc.
   bool may_have_missed_tombstones(Item& item);
   void on_compacted(Items::iterator at);
@@ -175,6 +180,7 @@ class MirrorSet {
   std::set<FollowKey> checking_;
   std::map<FollowKey, Drop> drops_;
   bool is_lowering_ = false;
+  bool is_confirming_starts_ = false;
   bool has_news_ = false;
   base::Timer step_timer_{[this] { step(); }};
   io::TaskScope scope_;

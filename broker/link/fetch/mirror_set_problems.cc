@@ -42,6 +42,10 @@ void MirrorSet::on_feed_stopped(const FollowKey& key, std::uint64_t turn, const 
       if (bounds.start == bounds.end) return cut(at, BatchDiffers{stop.batch_start});
       return halt(at, Reported::INVALID_BATCH, "The source's batch overlaps those of the mirror.");
     case FeedStop::Kind::kAllDeleted:
+      item.source_start.on_told(bounds.end, home().now());
+      if (item.source_start.confirmed() < bounds.end)
+        return retry(at, Reported::UNAVAILABLE,
+                     "The source's followers have not confirmed its log start offset.");
       // The records would be deleted here anyway, but their producers and transactions would stay.
       return cut(at, StartsOver{bounds.end});
     case FeedStop::Kind::kLacksLast:

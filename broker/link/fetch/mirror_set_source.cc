@@ -148,6 +148,7 @@ void MirrorSet::take_topic(Items::iterator at,
   }
   if (item.source.leader_epoch != partition.leader_epoch) {
     item.checked_tail = nullptr;  // Each replica of the source compacts at its own pace.
+    item.source_start = {};
   }
   item.source = {.leader = partition.leader_id, .leader_epoch = partition.leader_epoch};
   if (!is_source_behind(at)) start_fetching(at, address->second);
@@ -170,6 +171,9 @@ void MirrorSet::start_fetching(Items::iterator at, const io::Address& address) {
     item.needs_range = true;
     return;
   }
+  // An empty log may begin with a batch that the source has partly deleted.
+  if (bounds.start == bounds.end)
+    item.source_start.confirm(item.partition->mirror.state().fetch_offset);
   enter(at, Phase::kFetching);
   auto take =
       scope_.guard(std::bind_front(&MirrorSet::on_feed_stopped, this, at->first, item.turn));
@@ -185,6 +189,7 @@ void MirrorSet::start_fetching(Items::iterator at, const io::Address& address) {
       .is_throttled = link_.bytes_per_second > 0,
       .needs_last_batch =
           item.is_in(meta::MirrorState::kResyncing) && item.partition->config()->compacts,
+      .start_max = item.source_start.confirmed(),
       .checked_tail = item.checked_tail,
       .mirrored_bytes = parts_.mirrored_bytes,
       .stopped = stopped});
