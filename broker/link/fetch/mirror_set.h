@@ -87,6 +87,7 @@ class MirrorSet {
     // A TombstoneCheck leaves one of these: how far the copy may go on, or why it may not.
     std::shared_ptr<const CheckedTail> checked_tail;
     std::string missed;
+    bool has_check_failed = false;  // Its problem stays in the status during the next one.
     // In a promotion, nothing has been on its way to the source since then.
     std::optional<base::Instant> idle_since;
 

@@ -34,6 +34,7 @@ void MirrorSet::on_compacted(Items::iterator at) {
   if (!item.missed.empty()) return halt_for_tombstones(at, item.missed);
   enter(at, Phase::kChecking);
   item.checked_tail = nullptr;
+  if (!item.has_check_failed) set_problem(item, proto::MirrorPartitionStatus::NONE, "");
 }
 
 void MirrorSet::halt_for_tombstones(Items::iterator at, const std::string& why) {
@@ -69,9 +70,10 @@ io::Task<void> MirrorSet::check_tombstones(Items::iterator at) {
   checking_.insert(asked.key);
   client::Try<void> read;
   for (std::uint32_t failures = 0; at != items_.end() && check->next_read();) {
-    const bool is_source = check->next_read()->is_source;
-    const base::Duration wait = loops_.throttle().wait(home().now());
-    if (is_source) co_await io::pause_for(home(), wait);
+    // The first pause also lets the step that has started the check end.
+    do {
+      co_await io::pause_for(home(), loops_.throttle().wait(home().now()));
+    } while (loops_.throttle().wait(home().now()) > base::Duration{});
     read = co_await read_for_check(asked, check);
     failures = read ? 0 : failures + 1;
     if (!read) co_await io::pause_for(home(), kMirrorPauseMax);
@@ -81,12 +83,13 @@ io::Task<void> MirrorSet::check_tombstones(Items::iterator at) {
   checking_.erase(asked.key);
   step_soon();
   if (at == items_.end()) co_return;
+  Item& item = at->second;
+  item.has_check_failed = !read;
   if (!read) {
     const std::string why = "The check for missed tombstones fails: " + read.error().what + ".";
     if (is_denied(read.error())) co_return halt_for_tombstones(at, why);
     co_return halt(at, proto::MirrorPartitionStatus::UNAVAILABLE, why);
   }
-  Item& item = at->second;
   item.missed = check->objection();
   if (!item.missed.empty()) co_return halt_for_tombstones(at, item.missed);
   item.checked_tail = std::make_shared<CheckedTail>(check->tail());
