@@ -154,6 +154,7 @@ class MirrorSet {
 
   // These are in mirror_set_starts.cc.
   void follow_start(Item& item);
+  bool awaits_start(Items::iterator at, base::Offset start);
   io::Task<void> confirm_starts();
 
   // These are in mirror_set_tombstones.cc.

@@ -42,10 +42,7 @@ void MirrorSet::on_feed_stopped(const FollowKey& key, std::uint64_t turn, const 
       if (bounds.start == bounds.end) return cut(at, BatchDiffers{stop.batch_start});
       return halt(at, Reported::INVALID_BATCH, "The source's batch overlaps those of the mirror.");
     case FeedStop::Kind::kAllDeleted:
-      item.source_start.on_told(bounds.end, home().now());
-      if (item.source_start.confirmed() < bounds.end)
-        return retry(at, Reported::UNAVAILABLE,
-                     "The source's followers have not confirmed its log start offset.");
+      if (awaits_start(at, bounds.end)) return;
       // The records would be deleted here anyway, but their producers and transactions would stay.
       return cut(at, StartsOver{bounds.end});
     case FeedStop::Kind::kLacksLast:
@@ -118,6 +115,7 @@ void MirrorSet::on_range(Items::iterator at, OffsetRange source) {
       bounds.start == bounds.end && bounds.start >= source.start) {
     return bounds.start == source.start ? cut(at, start_over) : drop(at, source.start, start_over);
   }
+  if (source.start > bounds.end && awaits_start(at, bounds.end + 1)) return;
   switch (judge_range({bounds.start, bounds.end}, source, first)) {
     case RangeVerdict::kFetchAgain:
       return retry(at, Reported::UNAVAILABLE, "The source refuses an offset that it has.");

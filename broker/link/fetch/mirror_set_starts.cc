@@ -21,6 +21,16 @@ void MirrorSet::follow_start(Item& item) {
   item.partition->mirror.take_from_source({.leader_epoch = item.leader_epoch, .log_start = start});
 }
 
+// Returns true, and tries again later, unless the source is known to start here or later.
+bool MirrorSet::awaits_start(Items::iterator at, base::Offset start) {
+  SourceStart& known = at->second.source_start;
+  known.on_told(start, home().now());
+  if (known.confirmed() >= start) return false;
+  retry(at, proto::MirrorPartitionStatus::UNAVAILABLE,
+        "The source's followers have not confirmed its log start offset.");
+  return true;
+}
+
 // A follower refuses ListOffsets, but its answer to a consumer's Fetch has its log start offset.
 io::Task<void> MirrorSet::confirm_starts() {
   struct Question {
@@ -39,11 +49,14 @@ io::Task<void> MirrorSet::confirm_starts() {
     question = {item.topic->name, item.mirror().source_topic_id, item.source.leader_epoch, *start,
                 item.source_isr};
     std::erase(question.followers, item.source.leader);
+    // A follower tells its start only for an offset that it has.
+    const base::Offset from =
+        std::max(item.lag.source_end().value_or(*start), item.partition->bounds().end);
     for (const std::int32_t follower : question.followers) {
       calls[follower].add(question.topic, question.id,
                           {.partition = key.partition,
                            .current_leader_epoch = question.leader_epoch,
-                           .fetch_offset = item.partition->bounds().end.value()});
+                           .fetch_offset = from.value()});
     }
   }
   if (questions.empty()) co_return;

@@ -124,6 +124,20 @@ void LinkFaults::end_separation() {
   network_.heal();
 }
 
+void LinkFaults::lose_deletion(Site& site, const std::string& topic, std::int64_t offset) {
+  BrokerMachine* leader = site.leader_of(topic, 0);
+  if (leader == nullptr) return;
+  for (const std::string& peer : site.cluster.broker_hosts()) {
+    if (peer != leader->host()) network_.cut(leader->host(), peer);
+  }
+  world_.after(milliseconds(random_.between(500, 1500)), [this, leader] {
+    leader->crash(false);
+    heal_networks();
+    start_later(*leader);
+  });
+  site.delete_records(topic, 0, offset);
+}
+
 void LinkFaults::elect_stale_replica(Site& site, const std::string& topic) {
   BrokerMachine* leader = site.leader_of(topic, 0);
   if (leader == nullptr) return;

@@ -130,7 +130,9 @@ class Migration {
       case 2:
         return faults_.elect_stale_replica(target_, kUnclean);
       case 3:
-        return sites_.delete_records(source_);
+        if (random_.chance(1, 2)) return sites_.delete_records(source_);
+        return faults_.lose_deletion(source_, kOrders,
+                                     watch_.view(source_, kOrders, 0).last_stable);
       case 4:
       case 5:
         return interrupt_link();
