@@ -49,6 +49,7 @@ bool LagTracker::may_have_missed_tombstones(const Copy& copy, std::chrono::milli
 }
 
 void SourceStart::on_told(base::Offset start, base::Instant now) {
+  if (MUTANT("link-believes-any-start")) confirm(start);
   told_ = std::min(told_, start);
   if (unconfirmed(now)) return;
   confirm(told_);

@@ -5,6 +5,7 @@
 
 #include "broker/link/fetch/mirror_set.h"
 #include "common/admin/requests.h"
+#include "common/base/mutant.h"
 #include "common/client/record_calls.h"
 
 namespace broker {
@@ -90,7 +91,7 @@ io::Task<void> MirrorSet::check_tombstones(Items::iterator at) {
     if (is_denied(read.error())) co_return halt_for_tombstones(at, why);
     co_return halt(at, proto::MirrorPartitionStatus::UNAVAILABLE, why);
   }
-  item.missed = check->objection();
+  if (!MUTANT("link-misses-tombstones")) item.missed = check->objection();
   if (!item.missed.empty()) co_return halt_for_tombstones(at, item.missed);
   item.checked_tail = std::make_shared<CheckedTail>(check->tail());
   enter(at, Phase::kWaiting);
