@@ -59,7 +59,7 @@ class LagTracker {
 class SourceStart {
  public:
   void on_told(base::Offset start, base::Instant now);
-  // All in-sync replicas of the source start here or later.
+  // All replicas of the source start here or later. One outside the ISR may be elected too.
   void confirm(base::Offset start) { confirmed_ = std::max(confirmed_, start); }
 
   base::Offset confirmed() const { return confirmed_; }

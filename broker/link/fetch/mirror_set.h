@@ -74,6 +74,7 @@ class MirrorSet {
     base::Backoff backoff{kMirrorPauseMin, kMirrorPauseMax};
     ListedTopic::Partition source;
     std::vector<std::int32_t> source_isr;
+    std::vector<std::int32_t> source_replicas;
     SourceStart source_start;
     std::size_t source_partition_count = 0;  // No broker has named more during this attempt.
     std::optional<base::Instant> source_behind_since;  // Its epoch is below that of our records.

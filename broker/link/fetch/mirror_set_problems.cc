@@ -115,13 +115,13 @@ void MirrorSet::on_range(Items::iterator at, OffsetRange source) {
       bounds.start == bounds.end && bounds.start >= source.start) {
     return bounds.start == source.start ? cut(at, start_over) : drop(at, source.start, start_over);
   }
-  if (source.start > bounds.end && awaits_start(at, bounds.end + 1)) return;
   switch (judge_range({bounds.start, bounds.end}, source, first)) {
     case RangeVerdict::kFetchAgain:
       return retry(at, Reported::UNAVAILABLE, "The source refuses an offset that it has.");
     case RangeVerdict::kStartAtSource:
       return cut(at, start_over);
     case RangeVerdict::kGap:
+      if (awaits_start(at, std::max(bounds.end, std::min(first, source.start - 1)) + 1)) return;
       if (may_discard) return cut(at, start_over);
       return halt(at, Reported::GAP,
                   "The source has deleted " +

@@ -140,6 +140,8 @@ void MirrorSet::take_topic(Items::iterator at,
   if (item.phase == Phase::kWaiting || partition.leader_epoch >= item.source.leader_epoch) {
     item.source_isr = partition.isr_nodes;
     if (item.source_isr.size() > kSourceIsrMax) item.source_isr.resize(kSourceIsrMax);
+    item.source_replicas = partition.replica_nodes;
+    if (item.source_replicas.size() > kSourceIsrMax) item.source_replicas.resize(kSourceIsrMax);
   }
   if (item.phase != Phase::kWaiting && partition.leader_epoch <= item.source.leader_epoch) return;
   const auto address = brokers.find(partition.leader_id);

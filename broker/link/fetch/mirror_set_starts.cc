@@ -47,7 +47,7 @@ io::Task<void> MirrorSet::confirm_starts() {
     if (!start) continue;
     Question& question = questions[key];
     question = {item.topic->name, item.mirror().source_topic_id, item.source.leader_epoch, *start,
-                item.source_isr};
+                item.source_replicas};
     std::erase(question.followers, item.source.leader);
     // A follower tells its start only for an offset that it has.
     const base::Offset from =
