@@ -36,8 +36,9 @@ inline constexpr std::int16_t kLinkLevel = 7;
 inline constexpr std::int16_t kQueueLevel = 8;
 // Topics can keep their older segments in a bucket, and the metadata records which bucket.
 inline constexpr std::int16_t kTierLevel = 9;
+// Version 10 adds only config keys.
 // This is the newest version that this release supports.
-inline constexpr std::int16_t kLevelMax = 9;
+inline constexpr std::int16_t kLevelMax = 10;
 
 // These features of Kafka can be enabled from kQueueLevel on.
 inline constexpr std::string_view kShareFeature = "share.version";

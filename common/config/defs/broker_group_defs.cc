@@ -108,6 +108,7 @@ constexpr Def kDefs[] = {
      .type = Type::kLong,
      .default_value = "268435456",
      .allowed = {.min = 65536},
+     .level = 10,
      .documentation =
          "The size at which a partition of __consumer_offsets or __transaction_state refuses new "
          "groups or transactional IDs. Existing groups can grow to twice this size."},

@@ -216,6 +216,7 @@ constexpr Def kDefs[] = {
      .type = Type::kBoolean,
      .default_value = "true",
      .change = Change::kClusterWide,
+     .level = 10,
      .store = to<&CleanerConfig::waits_for_offline_replicas>,
      .documentation = "Whether compaction keeps tombstones and transaction markers for a replica "
                       "that is offline. If not, the replica is copied again when it returns."},
