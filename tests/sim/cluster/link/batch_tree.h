@@ -46,6 +46,7 @@ std::vector<KnownRecord> known_records_of(const record::BatchView& batch);
 bool is_copy_of(const KnownBatch& batch, const record::BatchView& stored, bool is_compacted);
 // Returns the records of the history in order, without those of aborted and open transactions.
 std::vector<KnownRecord> committed_records(const KnownBatch* last);
+std::vector<KnownRecord> known_records_of(const record::BatchView& batch);
 
 class BatchTree {
  public:

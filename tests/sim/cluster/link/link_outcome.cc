@@ -70,7 +70,8 @@ void check_consumer(Site& site, client::Client& kafka, const client::TopicPartit
   }
   std::vector<KnownRecord> expected = committed_records(view.last);
   std::erase_if(expected, [&](const KnownRecord& record) {
-    return record.offset < view.start || record.offset >= view.last_stable;
+    return record.offset < view.start || record.offset >= view.last_stable ||
+           std::ranges::count(view.lineage->never_mirrored, record) > 0;
   });
   std::vector<KnownRecord> read = std::move(consumed->records);
   if (partition.first == kKeyed) {

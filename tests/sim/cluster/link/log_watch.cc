@@ -215,6 +215,10 @@ void LogWatch::on_appended(Replica& replica, const record::BatchView& stored, bo
                          std::to_string(now.leader_epoch.value()));
     }
   }
+  if (replica.is_compacted) {
+    for (const KnownRecord& each : known_records_of(stored))
+      replica.view->stored_offsets.insert(each.offset);
+  }
   replica.last = batch;
   replica.is_last_assumed = false;
   replica.may_give_up = replica.is_resyncing;
@@ -271,6 +275,12 @@ void LogWatch::on_promoted(Replica& replica) {
   if (epoch <= view.leader_epoch || epoch <= replica.source->leader_epoch) {
     wrong(replica, "is writable in epoch " + std::to_string(epoch) +
                        ", which is not above those of the mirror and of the source");
+  }
+  if (replica.is_compacted && !replica.is_promoted_cleanly) {
+    for (KnownRecord& each : committed_records(copied)) {
+      if (!view.stored_offsets.contains(each.offset))
+        view.lineage->never_mirrored.push_back(std::move(each));
+    }
   }
   const bool is_empty_like_source =
       view.promoted_at == replica.source->start && view.promoted_at == replica.source->end;

@@ -28,6 +28,8 @@ struct PartitionLineage {
   BatchTree tree;
   std::int64_t start_max = 0;  // No leader that took writes had a later log start offset.
   bool had_gap = false;        // That was beyond the end of a mirror's leader at some time.
+  // The source had compacted these records away before they were mirrored, and a failover followed.
+  std::vector<KnownRecord> never_mirrored;
 };
 
 // A partition in one cluster, as its leader of the highest epoch has it.
@@ -51,6 +53,7 @@ struct LeadersView {
   // The first leader that took writes had this epoch and this log start offset.
   std::int32_t promoted_epoch = -1;
   std::int64_t promoted_start = 0;
+  std::set<std::int64_t> stored_offsets;  // Some replica has had a record there.
 };
 
 class LogWatch {
