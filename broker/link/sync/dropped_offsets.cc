@@ -76,9 +76,8 @@ struct OffsetLowering {
 
 }  // namespace
 
-io::Task<client::Try<void>> lower_offsets_without_epochs(client::Client& local,
-                                                         client::Client& source, meta::Link link,
-                                                         client::Positions kept_ends) {
+io::Task<client::Try<void>> lower_dropped_offsets(client::Client& local, client::Client& source,
+                                                  meta::Link link, client::Positions kept_ends) {
   std::vector<std::string> names{std::string(meta::kCoordinatorTopics[0])};
   const auto topics = co_await read_topics(local, std::move(names));
   if (!topics) co_return std::unexpected(topics.error());

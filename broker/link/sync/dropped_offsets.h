@@ -11,8 +11,7 @@ namespace broker {
 
 // `kept_ends` says where the dropped records begin. It fails while a group that has such an offset
 // has members, and may then be repeated. The clients outlive the task.
-io::Task<client::Try<void>> lower_offsets_without_epochs(client::Client& local,
-                                                         client::Client& source, meta::Link link,
-                                                         client::Positions kept_ends);
+io::Task<client::Try<void>> lower_dropped_offsets(client::Client& local, client::Client& source,
+                                                  meta::Link link, client::Positions kept_ends);
 
 }  // namespace broker

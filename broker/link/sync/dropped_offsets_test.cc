@@ -11,7 +11,7 @@ namespace {
 class OffsetsInAResync : public TestLinkClusters {
  protected:
   client::Try<void> lower() {
-    return run(lower_offsets_without_epochs(local(), source(), here.link, {{{"t", 0}, 60}}));
+    return run(lower_dropped_offsets(local(), source(), here.link, {{{"t", 0}, 60}}));
   }
   std::int64_t offset(const std::string& group) { return ours.groups.at(group).offsets.at("t"); }
 };
