@@ -40,7 +40,8 @@ struct OffsetLowering {
       if (kept_ends.contains(partition)) co_return name_as_busy(listed);
     }
     for (const auto& [partition, committed] : here.committed) {
-      if (!kept_ends.contains(partition) || committed.leader_epoch >= 0) continue;
+      if (!kept_ends.contains(partition)) continue;
+      if (committed.leader_epoch >= 0 && listed.state != "Empty") continue;
       std::int64_t end = kept_ends.at(partition);
       if (committed.offset <= end) continue;
       if (listed.state != "Empty") co_return name_as_busy(listed);

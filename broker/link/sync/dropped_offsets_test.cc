@@ -17,17 +17,19 @@ class OffsetsInAResync : public TestLinkClusters {
 };
 
 // Goal: only offsets that would skip records are lowered, and not below the source's.
-TEST_F(OffsetsInAResync, AreLoweredIfTheyHaveNoEpoch) {
+TEST_F(OffsetsInAResync, AreLoweredUnlessAMemberFindsTheTruncation) {
   here.link.groups = {"followed"};
   ours.groups = {{"ahead", {{{"t", 90}, {"other", 90}}}},
                  {"behind", {{{"t", 50}}, "Stable"}},
                  {"followed", {{{"t", 90}}}},
+                 {"stopped", {.offsets = {{"t", 90}}, .leader_epoch = 3}},
                  {"with-epoch", {.offsets = {{"t", 90}}, .state = "Stable", .leader_epoch = 3}}};
   there.groups = {{"ahead", {{{"t", 80}}}}, {"followed", {{{"t", 70}}}}};
   ASSERT_TRUE(lower());
   EXPECT_EQ(offset("ahead"), 60);
   EXPECT_EQ(offset("followed"), 70);
-  EXPECT_EQ(ours.commit_count, 2);
+  EXPECT_EQ(offset("stopped"), 60);
+  EXPECT_EQ(ours.commit_count, 3);
 }
 
 // Goal: members, open transactions, a commit in between and a partial list all delay the resync.
