@@ -80,7 +80,8 @@ bool TombstoneCheck::skip_deleted(base::Offset source_start) {
     return false;
   while (!latest_.empty()) forget(latest_.begin()->first.first, INT64_MAX);
   source_start_ = source_next_ = source_start;
-  stage_ = Stage::kMirrorHead;
+  // The source is read first, because its start may be inside a batch.
+  if (source_start == end_) stage_ = Stage::kMirrorHead;
   return true;
 }
 

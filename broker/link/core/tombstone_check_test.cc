@@ -107,6 +107,7 @@ TEST(MissedTombstones, AreNotNeededForDeletedRecords) {
   EXPECT_FALSE(check.take({}, base::Offset(4)));
   EXPECT_FALSE(check.skip_deleted(base::Offset(3)));
   EXPECT_TRUE(check.skip_deleted(base::Offset(1)));
+  EXPECT_TRUE(check.next_read().value().is_source) << "the start may be inside a batch";
   answer_check(check, "ab", ".b.c");
   EXPECT_EQ(check.objection(), "");
 }
