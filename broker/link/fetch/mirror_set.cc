@@ -165,6 +165,7 @@ void MirrorSet::tend(Items::iterator at) {
   if (item.phase == Phase::kChecking) tend_check(at);
   if (item.feed == nullptr) return;
   item.feed->refuse_compacted(refuses_compacted);
+  if (!refuses_compacted) item.check_count = 0;
   if (!item.feed->has_agreed()) return;
   set_problem(item, proto::MirrorPartitionStatus::NONE, "");
   follow_start(item);
@@ -250,6 +251,12 @@ void MirrorSet::describe(Item& item, proto::MirrorPartitionStatus& status) {
     status.set_message("The source's broker " + std::to_string(replicas.front()) +
                        " is an in-sync replica, and has not confirmed the partition's leader. A "
                        "promotion must be able to connect to it.");
+  }
+  if (item.problem == Status::NONE && item.phase == Phase::kChecking && item.check_count >= 2) {
+    status.set_problem(Status::UNAVAILABLE);
+    status.set_message(
+        "The mirror keeps checking for missed tombstones instead of catching up. Raise the link's "
+        "throttle, or delete.retention.ms at the source.");
   }
   const Forwarder::Activity activity = parts_.forwarder->activity(*item.partition);
   status.set_quiet_ms(whole_milliseconds(activity.quiet_for));

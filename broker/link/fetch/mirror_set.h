@@ -73,6 +73,7 @@ class MirrorSet {
     base::Instant retry_at{};
     base::Backoff backoff{kMirrorPauseMin, kMirrorPauseMax};
     ListedTopic::Partition source;
+    int check_count = 0;  // So many checks for tombstones have passed since it last caught up.
     std::vector<std::int32_t> source_isr;
     std::vector<std::int32_t> source_replicas;
     SourceStart source_start;
