@@ -45,9 +45,11 @@ io::Task<void> MirrorSet::confirm_starts() {
   for (const auto& [key, item] : items_) {
     const auto start = item.source_start.unconfirmed(home().now());
     if (!start) continue;
+    // A replica that is down causes no delay while a majority is in sync.
+    const bool has_majority = 2 * item.source_isr.size() > item.source_replicas.size();
     Question& question = questions[key];
     question = {item.topic->name, item.mirror().source_topic_id, item.source.leader_epoch, *start,
-                item.source_replicas};
+                has_majority ? item.source_isr : item.source_replicas};
     std::erase(question.followers, item.source.leader);
     // A follower tells its start only for an offset that it has.
     const base::Offset from =
