@@ -12,6 +12,7 @@ namespace broker {
 struct Cleaner::Survey {
   bool waits_for_offline = true;
   std::set<PartitionName> present;
+  std::map<PartitionName, std::uint64_t> bytes_held;
   std::set<PartitionName> keeping_tombstones;
   std::vector<Candidate> candidates;  // wanted, the dirtiest first
   double dirty_ratio_max = 0;
@@ -85,6 +86,7 @@ void Cleaner::look() {
   if (options_.threads == 0) return rest();
   looking_ = true;
   auto found = std::make_shared<Survey>();
+  found->bytes_held = bytes_held_;
   found->waits_for_offline = options_.waits_for_offline;
   home_.blocking([this, found] { survey(*found); },
                  [this, found] {
@@ -135,7 +137,6 @@ void Cleaner::survey_one(Survey& survey, const std::shared_ptr<CleanableLog>& lo
   survey.present.insert(name);
   Candidate candidate{.log = log, .policy = log->policy(), .view = {}, .dirty = {}};
   if (!candidate.policy.compacts) return;
-  if (log->keeps_tombstones(survey.waits_for_offline)) survey.keeping_tombstones.insert(name);
   const CompactLimits& limits = candidate.policy.limits;
   const base::Offset stable = log->stable_end();
   io::IoResult<CompactionView> view;
@@ -161,7 +162,11 @@ void Cleaner::survey_one(Survey& survey, const std::shared_ptr<CleanableLog>& lo
       find_dirty(view->facts, view->start, clean_end, stable, clock_.wall_ms(), limits);
   survey.dirty_ratio_max = std::max(survey.dirty_ratio_max, candidate.dirty.ratio);
   survey.overdue_ms_max = std::max(survey.overdue_ms_max, candidate.dirty.overdue_ms);
-  if (!candidate.dirty.wanted) return;
+  const bool waits = log->keeps_tombstones(survey.waits_for_offline);
+  // The space comes back at once, although the held records do not count as dirty.
+  const bool frees_space = survey.bytes_held[name] > candidate.dirty.clean_bytes / 10 && !waits;
+  if (waits || frees_space) survey.keeping_tombstones.insert(name);
+  if (!candidate.dirty.wanted && !frees_space) return;
   candidate.view = std::move(*view);
   survey.candidates.push_back(std::move(candidate));
 }

@@ -50,6 +50,32 @@ TEST_F(CleanerTest, CompactsWhatIsDirty) {
   EXPECT_EQ(cleaner->stats().dirty_ratio_max, 0.0);
 }
 
+// Goal: expired tombstones are counted while a replica needs them, and then go without new writes.
+TEST_F(CleanerTest, FreesHeldTombstonesWhenTheWaitEnds) {
+  const auto held = make_log("t", 0);
+  held->waits = true;
+  held->delete_retention_ms = 0;
+  for (int i = 0; i < 40; ++i) {
+    record::BatchBuilder builder;
+    builder.add(1000, base::as_bytes(std::to_string(i)), std::nullopt);
+    base::Bytes bytes = builder.build();
+    const base::MutableBytes batch = bytes;
+    ASSERT_TRUE(held->log->append({&batch, 1}, base::LeaderEpoch(0), 0));
+  }
+  start();
+  for (int round = 0; round < 2; ++round) {
+    add(*held, 60);
+    executor.advance(std::chrono::seconds(16));
+  }
+  const std::uint64_t size = held->log->size_bytes();
+  EXPECT_GT(cleaner->stats().bytes_held, size / 2);
+  held->waits = false;
+  executor.advance(std::chrono::seconds(60));
+  EXPECT_LT(held->log->size_bytes(), size / 2);
+  EXPECT_EQ(cleaner->stats().bytes_held, 0U);
+  EXPECT_EQ(cleaner->stats().rounds, 3U);
+}
+
 // Goal: a copy of a compacted log can tell where an epoch began, or it would let a former leader
 // keep uncommitted records. Method: all records of the new epoch have one key.
 TEST_F(CleanerTest, KeepsTheFirstHeaderOfEachEpoch) {

@@ -61,12 +61,17 @@ class TestLog final : public CleanableLog {
   TestLog(PartitionName name, std::unique_ptr<Log> log)
       : log(std::move(log)), name_(std::move(name)) {}
   PartitionName name() const override { return name_; }
-  Policy policy() override { return {.compacts = compacts}; }
+  Policy policy() override {
+    return {.compacts = compacts, .delete_retention_ms = delete_retention_ms};
+  }
   base::Offset stable_end() override { return log->durable_end(); }
+  bool keeps_tombstones(bool /*waits_for_offline*/) override { return waits; }
   void with_log(const std::function<void(Log&)>& use) override { use(*log); }
 
   std::unique_ptr<Log> log;
   bool compacts = true;
+  bool waits = false;
+  std::int64_t delete_retention_ms = 86'400'000;
 
  private:
   const PartitionName name_;
