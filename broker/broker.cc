@@ -233,7 +233,6 @@ void Broker::host_partitions() {
   hosting_->on_suspected([this](const PartitionName& name, base::Offset from, base::Offset until) {
     repairer_->check(name, from, until);
   });
-  hosting_->on_missing(std::bind_front(&ReplicaRepairer::look_for_segment, repairer_.get()));
   hosting_->on_moved([this](const Partition& partition) { directory_watch_->on_moved(partition); });
   hosting_->on_reopened([this](const meta::ImagePtr& image, const meta::Delta& delta) {
     groups_->on_change(image, image, delta);

@@ -273,7 +273,8 @@ bool Hosting::take_opened(Opening& opening, const meta::Image& image) {
     return false;
   }
   pending_.opened(opening.key());
-  inventory_.add(opening.key(), *opening.opened->directory(), !opening.has_gap);
+  inventory_.add(opening.key(), *opening.opened->directory(),
+                 !opening.has_gap || opening.awaits_segment);
   if (opening.needs && is_behind(image, *opening.needs, opening.role.set.leader_epoch)) {
     pending_.add_ahead(opening.key(), *opening.needs);
     opening.role.leader = meta::kNoBroker;
@@ -314,8 +315,8 @@ void Hosting::publish(std::shared_ptr<Round> round) {
   for (const auto& [id, topic] : changed) after->put(topic);
   node_.partitions->replace(std::move(after));
   for (const Opening& each : round->openings) {
-    if (each.opened && each.missing && missing_)
-      missing_(each.name, each.missing->first, each.missing->second);
+    if (each.opened && each.awaits_segment && suspected_)
+      suspected_(each.name, base::Offset(0), base::Offset(0));
   }
   image_ = round->change.image;
   apply_configs(round->change);

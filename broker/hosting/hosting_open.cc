@@ -128,7 +128,6 @@ LogDirectory* Hosting::open_there(LogDirectory& directory, Opening& opening,
                      {"why", opened->report.why}});
   }
   opening.has_gap = opened->report.gap.has_value();
-  opening.missing = opened->report.missing;
   // A full disk without a reserve loses its oldest segment before the new start is written down.
   if (opening.has_gap && !directory.health().full() &&
       inventory_.was_complete(opening.key(), directory)) {
@@ -137,6 +136,19 @@ LogDirectory* Hosting::open_there(LogDirectory& directory, Opening& opening,
       opening.error = *opened->report.gap;
       return nullptr;
     }
+    opening.awaits_segment = opening.how == PendingReplicas::Opening::kAcceptSuspect &&
+                             opening.role.set.replicas.size() > 1 &&
+                             !MUTANT("repairer-forgets-lost-segments");
+    const base::Offset first = opened->report.missing.begin()->first;
+    const std::string path = segment_path(opened->log->directory(), first, ".log");
+    // An empty segment keeps the log start offset, or the followers would delete their copies.
+    if (opening.awaits_segment && !opening.config->remote_storage_enable &&
+        first < opened->log->segment_facts(0).base && !disk_.exists(path) &&
+        disk_.replace_file(path, "")) {
+      opened->log.reset();
+      return open_there(directory, opening, log);
+    }
+    if (opening.awaits_segment) opened->log->missing() = opened->report.missing;
     node_.diag.error("log", "a segment is missing, and no other replica is known to have it",
                      {{"partition", opening.name.to_string()}, {"why", *opened->report.gap}});
   }

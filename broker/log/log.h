@@ -199,6 +199,8 @@ class Log {
   io::IoResult<void> truncate_fully_and_start_at(base::Offset offset, base::WallMs now,
                                                  const std::string& keep_in = {});
 
+  // Maps the starts of lost segments that another replica may still have to their ends.
+  std::map<base::Offset, base::Offset>& missing() { return missing_; }
   const EpochCache& epochs() const { return epochs_; }
   // The owner became leader in `leader_epoch`, or learnt of an epoch: it starts at the log's end.
   void assign_epoch(base::LeaderEpoch leader_epoch, base::Offset start);
@@ -370,6 +372,7 @@ class Log {
   std::optional<base::Offset> epochs_unsaved_from_;
   ProducerStates producers_;
   CompactionState compaction_;
+  std::map<base::Offset, base::Offset> missing_;
   RecentBatches recent_;
   // Ranges of offsets [key, value) that are known to have no abort marker; none touches another.
   // Only a truncation can make them wrong.

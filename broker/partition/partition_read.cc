@@ -122,6 +122,12 @@ void read_records(LockedPartition& locked, const ReadRequest& request, ReadAnswe
   if (request.from >= bound || (request.bytes_max == 0 && !request.at_least_one_batch)) return;
   answer.remote = request.from < answer.local_start;
   if (answer.remote) return;
+  // Consumers would skip these records, and followers would copy the gap.
+  for (const auto& [from, until] : locked.log->missing()) {
+    if (request.from < from || request.from >= until) continue;
+    answer.error = ErrorCode::kKafkaStorageError;
+    return;
+  }
   std::uint32_t bytes_max = request.bytes_max;
   answer.throttled = request.follower && is_throttled(locked, request.follower->id);
   if (answer.throttled) {

@@ -17,7 +17,7 @@ namespace broker {
 namespace {
 
 constexpr std::uint64_t kRepairStepBytes = 4 << 20;
-constexpr std::chrono::seconds kAwaitIsrEvery{2};
+constexpr std::chrono::seconds kAwaitIsrEvery{1};
 
 std::size_t min_in_sync_of(Partition& partition, const meta::Partition& state) {
   return base::min_in_sync(partition.config()->min_insync_replicas, state.replicas.size(),
@@ -46,6 +46,7 @@ struct ReplicaRepairer::Run {
   base::Offset verified{0};        // that broker's replica is intact below this offset
   std::string answers;             // what the brokers answered about the current damage
   std::optional<std::string> why;  // the first damage that stays
+  std::optional<std::pair<base::Offset, base::Offset>> missing;  // This segment is lost.
   bool differs = false;
   bool may_be_intact_elsewhere = false;  // This is about the current damage.
   bool has_verified_some = false;
@@ -62,13 +63,6 @@ void ReplicaRepairer::check(const PartitionName& name, base::Offset from, base::
   const auto [range, is_new] = job.ranges.try_emplace(from, until);
   range->second = std::max(range->second, until);
   if (is_new && (run_ == nullptr || run_->partition->name() != name)) job.due = home_.now();
-  arm();
-}
-
-void ReplicaRepairer::look_for_segment(const PartitionName& name, base::Offset from,
-                                       base::Offset until) {
-  if (stopping_ || MUTANT("repairer-forgets-lost-segments")) return;
-  jobs_[name].missing = {node_.partitions->find(name.topic, name.partition), from, until};
   arm();
 }
 
@@ -260,30 +254,47 @@ void ReplicaRepairer::replace_if_needed() {
   if (MUTANT("repairer-replaces-what-nobody-has") && !run.failed.empty()) {
     node_.hosting->replace_replica({run.partition->topic_id(), run.partition->index()}, 1);
   }
-  if (!run.failed.empty() && run.differs) return verify_sources();
-  auto& missing = jobs_.at(run.partition->name()).missing;
-  if (missing && missing->of.lock() != run.partition) missing.reset();
-  if (!missing) return end();
+  const auto missing = run.partition->try_log([](Log& log) { return log.missing(); });
+  if (missing && !missing->empty()) run.missing = *missing->begin();
+  if (!run.missing) return !run.failed.empty() && run.differs ? verify_sources() : end();
+  auto& [from, until] = *run.missing;
+  from = std::max(from, first_unique_offset(*run.partition));
+  bool may_be_elsewhere = !run.partition->bounds().is_leader;
+  for (const auto& [id, follower] : run.partition->isr.followers()) {
+    from = std::max(from, follower.log_start);
+    may_be_elsewhere = may_be_elsewhere || follower.offset.value_or(until) >= until;
+  }
+  if (from >= until || !may_be_elsewhere) return give_up_segment();
   run.brokers = sources_of_copy();
-  run.brokers.empty() ? end() : ask_for_segment();
+  if (run.brokers.empty()) return end();
+  read(run.brokers.back(), from, &ReplicaRepairer::on_segment_answer);
 }
 
-void ReplicaRepairer::ask_for_segment() {
-  const base::Offset from = jobs_.at(run_->partition->name()).missing->from;
-  read(run_->brokers.back(), std::max(from, first_unique_offset(*run_->partition)),
-       &ReplicaRepairer::on_segment_answer);
-}
-
+// No follower can have passed the gap without the records, unless all had the same files.
 void ReplicaRepairer::on_segment_answer() {
   Run& run = *run_;
-  auto& missing = jobs_.at(run.partition->name()).missing;
   const auto batch = record::BatchView::parse(run.read.records);
-  if (batch && batch->base_offset() >= missing->until) missing.reset();
-  if (!batch || !missing) return end();
-  run.brokers.pop_back();
-  if (!run.brokers.empty()) return ask_for_segment();
-  run.why = "the records before segment " + std::to_string(missing->until.value()) + " are missing";
+  if (!batch) return end();
+  if (batch->base_offset() >= run.missing->second) return give_up_segment();
+  run.why = "a segment is missing at offset " + std::to_string(run.missing->first.value());
   verify_sources();
+}
+
+void ReplicaRepairer::give_up_segment() {
+  Partition& partition = *run_->partition;
+  const auto is_last = partition.try_log([](Log& log) {
+    if (log.missing().empty()) return true;
+    const auto lost = log.missing().extract(log.missing().begin());
+    if (lost.key() <= log.start_offset() && !log.config().tiered)
+      (void)log.advance_start(lost.mapped());
+    return log.missing().empty();
+  });
+  if (is_last.value_or(false))
+    node_.hosting->accept_gaps({partition.topic_id(), partition.index()}, *partition.directory());
+  node_.diag.error("log", "no replica has a missing segment, so consumers continue behind it",
+                   {{"partition", partition.name().to_string()},
+                    {"offset", std::to_string(run_->missing->second.value())}});
+  end();
 }
 
 void ReplicaRepairer::verify_sources() {
@@ -303,7 +314,8 @@ std::vector<base::BrokerId> ReplicaRepairer::sources_of_copy() const {
   std::vector<base::BrokerId> others = state->isr;
   std::erase(others, node_.broker_id);
   const bool is_in_sync = others.size() < state->isr.size();
-  if (is_in_sync && others.size() < min_in_sync_of(*run_->partition, *state)) return {};
+  if (is_in_sync && !run_->missing && others.size() < min_in_sync_of(*run_->partition, *state))
+    return {};
   return state->leader == node_.broker_id ? others : std::vector{state->leader};
 }
 
@@ -321,7 +333,7 @@ void ReplicaRepairer::verify_next() {
       "again from an intact replica",
       {{"partition", run.partition->name().to_string()}, {"damage", run.why.value_or("")}});
   node_.hosting->replace_replica({run.partition->topic_id(), run.partition->index()},
-                                 min_in_sync_of(*run.partition, *state));
+                                 run.missing ? 1 : min_in_sync_of(*run.partition, *state));
   run.why.reset();  // the next attempt finds out whether the replica was replaced
   end();
 }
@@ -374,7 +386,7 @@ void ReplicaRepairer::end() {
   job.ranges.merge(run->failed);
   job.due = home_.now() + (has_new_range ? base::Duration{} : job.backoff.next());
   if (job.ranges.empty() && !run->why) job.due = home_.now() + kAwaitIsrEvery;
-  if (job.ranges.empty() && !job.missing) jobs_.erase(found);
+  if (job.ranges.empty() && !run->missing) jobs_.erase(found);
   arm();
 }
 

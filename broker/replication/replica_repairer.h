@@ -5,6 +5,7 @@
 //   the batch's checksum confirms a correction  ──▶ it is corrected in place
 //   a replica has other batches there, all of it is intact, and enough replicas stay in sync
 //                                               ──▶ this replica is copied again
+//   the other replicas in sync have a lost segment ──▶ this replica is copied again
 //   otherwise ──▶ the replica is served as it is, and the repair is tried again later
 //
 // The repairer stores no state. After a restart, the damage is found again.
@@ -14,7 +15,6 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -31,22 +31,14 @@ class ReplicaRepairer : public std::enable_shared_from_this<ReplicaRepairer> {
   explicit ReplicaRepairer(Node& node);
   ~ReplicaRepairer();
 
-  // Schedules a check of the partition's offsets in [from, until).
+  // Schedules a check of the partition's offsets in [from, until), and a search for its lost
+  // segments.
   void check(const PartitionName& name, base::Offset from, base::Offset until);
-  // The replica has lost the segment with these offsets. It is copied again once the others are in
-  // sync, if they have records there.
-  void look_for_segment(const PartitionName& name, base::Offset from, base::Offset until);
   // `done` is called once no work is running.
   void stop(std::move_only_function<void()> done);
 
  private:
-  struct MissingSegment {
-    std::weak_ptr<Partition> of;
-    base::Offset from;
-    base::Offset until;
-  };
   struct Job {
-    std::optional<MissingSegment> missing;
     std::map<base::Offset, base::Offset> ranges;  // maps the start of each range to its end
     base::Instant due;
     base::Backoff backoff{std::chrono::seconds(1), std::chrono::hours(1)};
@@ -67,7 +59,7 @@ class ReplicaRepairer : public std::enable_shared_from_this<ReplicaRepairer> {
   void on_restored();
   void skip_broker(base::BrokerId broker, const std::string& why);
   void replace_if_needed();
-  void ask_for_segment();
+  void give_up_segment();
   void on_segment_answer();
   void verify_sources();
   std::vector<base::BrokerId> sources_of_copy() const;

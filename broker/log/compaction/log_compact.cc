@@ -11,6 +11,7 @@ io::IoResult<CompactionView> Log::compaction_view(bool with_times) {
   collect_swap();
   CompactionView view{.start = start_, .truncations = truncations_};
   if (compaction_stopped_ || closed_ || failed_) return view;
+  if (!missing_.empty()) return view;  // Merged segments would hide the gap from the next start.
   for (std::size_t i = 0; i + 1 < segments_.size(); ++i) {
     Segment& segment = *segments_[i];
     if (!segment.sealed || !segment.exists || !segment.is_durable()) break;

@@ -3,9 +3,9 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
-#include <utility>
 
 #include "common/base/ids.h"
 #include "common/base/time.h"
@@ -35,8 +35,8 @@ struct RecoveryReport {
   bool lost_below_recovery_point = false;
   std::string why;                 // of the first cut, for operators
   std::optional<std::string> gap;  // names a segment that is missing before the newest one
-  // These are its offsets, with an exclusive end, unless it was the first segment.
-  std::optional<std::pair<base::Offset, base::Offset>> missing;
+  // This maps the first offset of each missing segment to its end.
+  std::map<base::Offset, base::Offset> missing;
 };
 
 }  // namespace broker

@@ -84,10 +84,8 @@ std::optional<base::Offset> Recovery::start_below_first_segment() const {
 // that cannot be read is left to the scrubber.
 std::optional<std::string> Recovery::find_missing_segment(base::Offset known_start) {
   const auto& segments = log_.segments_;
-  const auto missing_before = [](const Segment& segment) {
-    return "the records before segment " + std::to_string(segment.base().value()) + " are missing";
-  };
-  if (segments.front()->base() > known_start) return missing_before(*segments.front());
+  if (segments.front()->base() > known_start)
+    report_.missing[known_start] = segments.front()->base();
   for (std::size_t i = 0; i + 1 < segments.size(); ++i) {
     const Segment& segment = *segments[i];
     const base::Offset next = segments[i + 1]->base();
@@ -99,9 +97,10 @@ std::optional<std::string> Recovery::find_missing_segment(base::Offset known_sta
     if (reaches(next.value() - 1)) continue;
     const auto offsets = std::views::iota(segment.base().value(), next.value());
     report_.missing.emplace(*std::ranges::partition_point(offsets, reaches), next);
-    return missing_before(*segments[i + 1]);
   }
-  return std::nullopt;
+  if (report_.missing.empty()) return std::nullopt;
+  return "the records before segment " + std::to_string(report_.missing.begin()->second.value()) +
+         " are missing";
 }
 
 }  // namespace broker

@@ -40,7 +40,7 @@ TEST_F(MissingSegment, IsFoundInTheMiddle) {
   EXPECT_EQ(gap(), std::nullopt);
   remove_segment(second);
   EXPECT_EQ(gap(), missing_before(third));
-  EXPECT_EQ(directory->open_partition({"t", 0}, {}, 0)->report.missing, std::pair(second, third));
+  EXPECT_EQ(directory->open_partition({"t", 0}, {}, 0)->report.missing.at(second), third);
 }
 
 // Goal: a missing first segment is a gap only if the log start offset has not moved past it.

@@ -177,9 +177,10 @@ std::string verdict_text(const PartitionVerdict& verdict, const Context& context
   }
   const auto commands = verdict.rebuild_commands(context.connection_words());
   if (!commands.empty()) {
-    return text +
-           fmt::format("  To rebuild it on {}, run these commands and verify again:\n    {}\n",
-                       brokers_text(verdict.wrong_replicas()), joined(commands, "\n    "));
+    return text + fmt::format(
+                      "  A rebuild deletes the replica on {}, so check these differences first. "
+                      "Then run these commands and verify again:\n    {}\n",
+                      brokers_text(verdict.wrong_replicas()), joined(commands, "\n    "));
   }
   return text +
          (verdict.gaps.empty()

@@ -68,7 +68,7 @@ void OperatedCluster::stop(BrokerMachine& broker, bool cleanly) {
 
 void OperatedCluster::stop_all(BrokerMachine& last, bool cleanly) {
   for (const auto& each : cluster.brokers) {
-    if (each.get() != &last) stop(*each, cleanly);
+    if (each.get() != &last && each->up()) stop(*each, cleanly);
   }
   stop(last, cleanly);
 }

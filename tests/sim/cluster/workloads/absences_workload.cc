@@ -267,15 +267,23 @@ class AbsencesRun : private OperatedCluster {
     if (!admin.create({.name = topic, .configs = {{"min.insync.replicas", "1"}}})) return;
     StepProducer producer(world, admin, topic);
     for (int i = 0; i < 8; ++i) {
+      if (i == 1 && random.chance(1, 2))
+        stop(*cluster.brokers.at(static_cast<std::size_t>(last.id() % 3)), true);
       require(producer.write(std::to_string(i)), "a write fails");
       world.run_for(seconds(1));
     }
     stop_all(last, true);
-    remove_manually(last.disk, files_with(last.disk, "/" + topic + "-0/", ".log").at(2));
+    remove_manually(last.disk,
+                    files_with(last.disk, "/" + topic + "-0/", ".log").at(random.below(3)));
     last.start();
     require(producer.write("later"), "a write fails");
+    if (random.chance(1, 2)) stop(last, random.chance(1, 2));
     start_all();
     world.run_for(seconds(15));
+    compare();
+    if (world.failed()) return;
+    const auto replica = replica_on(last, topic);
+    expect(committed_values(*replica, replica->bounds().end).size() == 9, "the segment stays lost");
   }
 
   // The others have replaced values with records that the election gives up.
