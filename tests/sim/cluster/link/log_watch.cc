@@ -277,8 +277,11 @@ void LogWatch::on_promoted(Replica& replica) {
                        ", which is not above those of the mirror and of the source");
   }
   if (replica.is_compacted && !replica.is_promoted_cleanly) {
+    std::map<std::string, std::int64_t> newest;
+    for (const KnownRecord& each : committed_records(replica.source->last))
+      newest[each.key] = each.offset;
     for (KnownRecord& each : committed_records(copied)) {
-      if (!view.stored_offsets.contains(each.offset))
+      if (newest[each.key] > each.offset && !view.stored_offsets.contains(each.offset))
         view.lineage->never_mirrored.push_back(std::move(each));
     }
   }

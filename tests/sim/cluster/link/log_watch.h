@@ -28,7 +28,7 @@ struct PartitionLineage {
   BatchTree tree;
   std::int64_t start_max = 0;  // No leader that took writes had a later log start offset.
   bool had_gap = false;        // That was beyond the end of a mirror's leader at some time.
-  // The source had compacted these records away before they were mirrored, and a failover followed.
+  // The source had replaced these records before they were mirrored, and a failover followed.
   std::vector<KnownRecord> never_mirrored;
 };
 
