@@ -20,6 +20,24 @@ constexpr std::int32_t kEpochsAheadMax = 100'000;
 // could use up all IDs.
 constexpr std::int64_t kProducerIdRaisedMax = std::int64_t{1} << 62;
 
+void warn_of_truncation(base::Diag& diag, const PartitionName& name, const Log::Opened& opened) {
+  if (opened.report.truncated_bytes == 0 && opened.report.removed_segments == 0) return;
+  diag.warn("log", "recovery truncated records that were not known to be durable",
+            {{"partition", name.to_string()},
+             {"truncated_bytes", std::to_string(opened.report.truncated_bytes)},
+             {"removed_segments", std::to_string(opened.report.removed_segments)},
+             {"why", opened.report.why}});
+}
+
+// An empty segment in the place of a lost first one keeps the log start offset. Otherwise the
+// followers would delete their copies. Returns true if the log must be opened again.
+bool add_empty_first_segment(io::Disk& disk, const Log::Opened& opened) {
+  const base::Offset first = opened.report.missing.begin()->first;
+  const std::string path = segment_path(opened.log->directory(), first, ".log");
+  return first < opened.log->segment_facts(0).base && !disk.exists(path) &&
+         disk.replace_file(path, "").has_value();
+}
+
 }  // namespace
 
 void Hosting::open_one(Round& round, Opening& opening) {
@@ -120,13 +138,7 @@ LogDirectory* Hosting::open_there(LogDirectory& directory, Opening& opening,
     (void)directory.write_recovery_points();
   }
   shared_->recovered_bytes += opened->report.scanned_bytes;
-  if (opened->report.truncated_bytes > 0 || opened->report.removed_segments > 0) {
-    node_.diag.warn("log", "recovery truncated records that were not known to be durable",
-                    {{"partition", opening.name.to_string()},
-                     {"truncated_bytes", std::to_string(opened->report.truncated_bytes)},
-                     {"removed_segments", std::to_string(opened->report.removed_segments)},
-                     {"why", opened->report.why}});
-  }
+  warn_of_truncation(node_.diag, opening.name, *opened);
   opening.has_gap = opened->report.gap.has_value();
   // A full disk without a reserve loses its oldest segment before the new start is written down.
   if (opening.has_gap && !directory.health().full() &&
@@ -139,12 +151,8 @@ LogDirectory* Hosting::open_there(LogDirectory& directory, Opening& opening,
     opening.awaits_segment = opening.how == PendingReplicas::Opening::kAcceptSuspect &&
                              opening.role.set.replicas.size() > 1 &&
                              !MUTANT("repairer-forgets-lost-segments");
-    const base::Offset first = opened->report.missing.begin()->first;
-    const std::string path = segment_path(opened->log->directory(), first, ".log");
-    // An empty segment keeps the log start offset, or the followers would delete their copies.
     if (opening.awaits_segment && !opening.config->remote_storage_enable &&
-        first < opened->log->segment_facts(0).base && !disk_.exists(path) &&
-        disk_.replace_file(path, "")) {
+        add_empty_first_segment(disk_, *opened)) {
       opened->log.reset();
       return open_there(directory, opening, log);
     }

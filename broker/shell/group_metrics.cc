@@ -146,6 +146,7 @@ Awaited<GroupAnswer> ask_for_offsets(Node& node, const std::string& id, std::str
 std::vector<GroupOffsets> read_offsets(Node& node, std::vector<group::ListedGroup>& listed,
                                        const meta::Image& image) {
   std::vector<GroupOffsets> groups;
+  groups.reserve(listed.size());
   for (auto& each : listed) groups.push_back({.group = std::move(each.group_id)});
   const auto deadline = std::chrono::steady_clock::now() + kOffsetsTimeout;
   std::size_t offsets = 0;

@@ -8,6 +8,18 @@
 #include "common/client/record_calls.h"
 
 namespace broker {
+namespace {
+
+// The followers of one source partition are asked whether their logs start at `start` or later.
+struct StartQuestion {
+  std::string topic;
+  base::Uuid id;
+  std::int32_t leader_epoch = 0;
+  base::Offset start;
+  std::vector<std::int32_t> followers;
+};
+
+}  // namespace
 
 void MirrorSet::follow_start(Item& item) {
   const base::Offset told = item.feed->source_start();
@@ -33,21 +45,14 @@ bool MirrorSet::awaits_start(Items::iterator at, base::Offset start) {
 
 // A follower refuses ListOffsets, but its answer to a consumer's Fetch has its log start offset.
 io::Task<void> MirrorSet::confirm_starts() {
-  struct Question {
-    std::string topic;
-    base::Uuid id;
-    std::int32_t leader_epoch = 0;
-    base::Offset start;
-    std::vector<std::int32_t> followers;
-  };
-  std::map<FollowKey, Question> questions;
+  std::map<FollowKey, StartQuestion> questions;
   std::map<std::int32_t, client::FetchCall> calls;
   for (const auto& [key, item] : items_) {
     const auto start = item.source_start.unconfirmed(home().now());
     if (!start) continue;
     // A replica that is down causes no delay while a majority is in sync.
     const bool has_majority = 2 * item.source_isr.size() > item.source_replicas.size();
-    Question& question = questions[key];
+    StartQuestion& question = questions[key];
     question = {item.topic->name, item.mirror().source_topic_id, item.source.leader_epoch, *start,
                 has_majority ? item.source_isr : item.source_replicas};
     std::erase(question.followers, item.source.leader);
