@@ -1,6 +1,7 @@
 #include "common/host/http/http_admin.h"
 
 #include <httplib.h>
+#include <netinet/tcp.h>
 #include <poll.h>
 #include <sys/eventfd.h>
 
@@ -18,6 +19,9 @@ namespace {
 
 // Between requests a thread looks this often whether somebody else waits for it.
 constexpr std::chrono::milliseconds kIdleLook{50};
+// The kernel holds a new connection back for this long unless its first bytes arrive. A thread
+// would close it as idle as soon as others wait, and clients do not retry on a new connection.
+constexpr int kFirstBytesSeconds = 5;
 // Set on each request, as httplib sets REMOTE_ADDR. What a client sends under this name is removed.
 constexpr const char* kOverTls = "OVER_TLS";
 
@@ -128,6 +132,8 @@ io::IoResult<io::Address> HttpServer::start_all() {
   const auto socket = listening_socket(options_.address, options_.backlog);
   if (!socket) return std::unexpected(socket.error());
   socket_ = Descriptor(*socket);
+  setsockopt(*socket, IPPROTO_TCP, TCP_DEFER_ACCEPT, &kFirstBytesSeconds,
+             sizeof kFirstBytesSeconds);
   free_threads_ = options_.threads;
   for (std::size_t i = 0; i < options_.threads; ++i) threads_.emplace_back([this] { run(); });
   return local_address(*socket);

@@ -187,6 +187,15 @@ TEST_F(HttpAdminTest, IdleConnectionsYield) {
   EXPECT_THAT(ask(get("/ping")), HasSubstr("pong"));
 }
 
+TEST_F(HttpAdminTest, AnswersALateFirstRequestWhileOthersWait) {
+  make({.threads = 1});
+  start();
+  SocketClient late(address_);
+  EXPECT_THAT(ask(get("/ping")), HasSubstr("pong"));
+  late.send(get("/ping"));
+  EXPECT_THAT(late.receive(1 << 20), HasSubstr("pong"));
+}
+
 // Goal: stop does not wait for clients. Method: an idle connection and one in the middle of a
 // request, with timeouts of an hour; stop returns at once.
 TEST_F(HttpAdminTest, StopDoesNotHang) {
