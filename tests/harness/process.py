@@ -227,7 +227,11 @@ class Process:
         return self.start()
 
     def pause(self) -> None:
+        """Waits until all threads have stopped, unless one of them is blocked by a disk that hangs."""
         self.process.send_signal(signal.SIGSTOP)
+        events = os.WSTOPPED | os.WNOHANG | os.WNOWAIT
+        with contextlib.suppress(ChildProcessError):  # The process has exited.
+            poll(5, lambda: os.waitid(os.P_PID, self.process.pid, events), bool, every=0.005)
 
     def resume(self) -> None:
         self.process.send_signal(signal.SIGCONT)
