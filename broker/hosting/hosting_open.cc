@@ -20,6 +20,13 @@ constexpr std::int32_t kEpochsAheadMax = 100'000;
 // could use up all IDs.
 constexpr std::int64_t kProducerIdRaisedMax = std::int64_t{1} << 62;
 
+auto set_copy_aside(LogDirectory& directory, const PartitionName& name, const base::Uuid& topic_id,
+                    const char* why) {
+  auto moved = directory.set_aside(name, topic_id, why);
+  if (moved) --directory.partition_count();
+  return moved;
+}
+
 void warn_of_truncation(base::Diag& diag, const PartitionName& name, const Log::Opened& opened) {
   if (opened.report.truncated_bytes == 0 && opened.report.removed_segments == 0) return;
   diag.warn("log", "recovery truncated records that were not known to be durable",
@@ -115,14 +122,11 @@ LogDirectory* Hosting::open_there(LogDirectory& directory, Opening& opening,
   const auto found = opened->log->topic_id();
   if (found && *found != opening.topic_id) {
     opened->log.reset();
-    auto moved = directory.set_aside(
-        opening.name, *found,
-        "the directory belongs to another topic with the same name and is set aside");
-    if (moved) {
-      --directory.partition_count();
-    } else {
+    if (auto moved = set_copy_aside(
+            directory, opening.name, *found,
+            "the directory belongs to another topic with the same name and is set aside");
+        !moved)
       opening.fail(moved.error());
-    }
     return nullptr;
   }
   if (!found) {
@@ -198,14 +202,9 @@ bool Hosting::check_history(Opening& opening, const Log& log, bool is_adopted) c
 
 // The caller knows that other replicas have every acknowledged record.
 bool Hosting::set_damaged_aside(LogDirectory& directory, Opening& opening) {
-  auto moved =
-      directory.set_aside(opening.name, opening.topic_id,
-                          "a damaged replica is set aside and is copied again from the leader");
-  if (moved) {
-    --directory.partition_count();
-  } else {
-    opening.fail(moved.error());
-  }
+  auto moved = set_copy_aside(directory, opening.name, opening.topic_id,
+                              "a damaged replica is set aside and is copied again from the leader");
+  if (!moved) opening.fail(moved.error());
   return moved.has_value();
 }
 
@@ -213,12 +212,10 @@ bool Hosting::set_damaged_aside(LogDirectory& directory, Opening& opening) {
 // be set aside waits for the next start, and is ignored while the metadata names `held_by`.
 void Hosting::set_leftovers_aside(const LogDirectory& held_by, const Opening& opening) {
   for (LogDirectory* directory : directories_.leftovers(opening.name, held_by)) {
-    auto moved = directory->set_aside(
-        opening.name, opening.topic_id,
+    auto moved = set_copy_aside(
+        *directory, opening.name, opening.topic_id,
         "the partition is in another log directory, so this older copy is set aside");
-    if (moved) {
-      --directory->partition_count();
-    } else {
+    if (!moved) {
       node_.diag.warn("log", "an older copy of a partition could not be set aside",
                       {{"partition", opening.name.to_string()}, {"error", moved.error().what}});
     }
