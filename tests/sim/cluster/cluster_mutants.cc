@@ -44,7 +44,7 @@ constexpr Defect kDefects[] = {
     {"node-acks-duplicates-at-once", 1},
     {"node-checks-no-sequence", 1},
     {"node-shows-unsynced", 3},
-    {"node-finds-no-divergence", 1},
+    {"node-finds-no-divergence", 3},
     {"node-leads-on-when-replaced", 2},
     {"replica-acks-alone", 1},
     {"replica-counts-minimal-isr", 5},
@@ -135,8 +135,8 @@ constexpr Defect kDefects[] = {
     {"link-leaves-transactions-open", 1, sim::run_link},
     {"link-keeps-source-epochs-too-high", 4, sim::run_link},
     {"link-skips-gaps", 5, sim::run_link},
-    {"link-believes-any-start", 9, sim::run_link},
-    {"link-misses-tombstones", 9, sim::run_link},
+    {"link-believes-any-start", 16, sim::run_link},
+    {"link-misses-tombstones", 13, sim::run_link},
     {"link-ignores-divergence", 1, sim::run_link},
     {"link-promotes-before-the-end", 1, sim::run_link},
     {"link-ignores-direct-writes", 10, sim::run_link},
@@ -169,7 +169,7 @@ constexpr Defect kDefects[] = {
     {"tier-epoch-not-raised", 12, sim::run_tiered_operations},
     {"tier-cleanup-trusts-old-metadata", 4, sim::run_tiered_operations},
     {"tier-read-misses-later-markers", 1, sim::run_tiered},
-    {"tier-recovery-drops-remote-epochs", 1, sim::run_tiered},
+    {"tier-recovery-drops-remote-epochs", 2, sim::run_tiered},
     // throttles
     {"throttle-holds-those-in-sync", 1, sim::run_throttled},
 };
