@@ -141,7 +141,10 @@ Remote<void> RemoteReader::read(Partition& partition, const ReadRequest& request
   if (request.read_committed) {
     auto aborted = aborted_in(*source, partition, request.from, slice->end_bound);
     if (!aborted) return std::unexpected(std::move(aborted.error()));
-    answer.aborted = std::move(*aborted);
+    // A transaction is in the index of every segment that it overlaps.
+    std::ranges::sort(*aborted, {}, &AbortedTxn::first_offset);
+    const auto repeats = std::ranges::unique(*aborted, {}, &AbortedTxn::first_offset);
+    answer.aborted.assign(aborted->begin(), repeats.begin());
   }
   answer.slice = std::move(*slice);
   return {};

@@ -272,6 +272,15 @@ TEST_F(RemoteReads, FindsLaterAbortMarkers) {
   EXPECT_EQ(read({.bytes_max = 1 << 20, .read_committed = true})->aborted, std::vector{aborted});
 }
 
+// Goal: a transaction that was aborted before the upload counts once, whoever else knows of it.
+TEST_F(RemoteReads, KnowsTheAbortMarkersBehindItsSegment) {
+  for (int i = 0; i < 2; ++i) add_segment(2'000);
+  const AbortedTxn aborted{base::ProducerId(7), Offset(1), segments[1].entry.end, Offset(1)};
+  for (auto& each : segments) append_aborted_txn(each.aborted, aborted);
+  start();
+  EXPECT_EQ(read({.bytes_max = 1 << 20, .read_committed = true})->aborted, std::vector{aborted});
+}
+
 // Goal: a search by time reads from just before its record. Method: compare with the timestamps.
 TEST_F(RemoteReads, SearchesByTime) {
   for (const std::uint64_t size : {1'000U, 200'000U}) add_segment(size);

@@ -7,6 +7,7 @@
 #include "broker/producer/producer_states.h"
 #include "broker/tier/read/limits.h"
 #include "common/base/crc32c.h"
+#include "common/base/mutant.h"
 
 namespace broker::tier {
 namespace {
@@ -93,7 +94,11 @@ ParsedIndex parse_transactions(const RemoteSegment& segment, base::BytesView byt
         (!index.aborted.empty() && aborted->last_offset < index.aborted.back().last_offset)) {
       return std::unexpected("its transaction index is malformed");
     }
-    if (aborted->last_offset < segment.end) index.aborted.push_back(*aborted);
+    if (aborted->last_offset < segment.end) {
+      index.aborted.push_back(*aborted);
+    } else if (!snapshot->empty()) {  // A segment without one was cut, and so were these markers.
+      index.aborted_later.push_back(*aborted);
+    }
   }
   return index;
 }
@@ -161,6 +166,10 @@ base::Offset SegmentIndex::offset_before(const RemoteSegment& segment,
 
 bool SegmentIndex::add_aborted(base::Offset start, base::Offset end,
                                std::vector<AbortedTxn>& to) const {
+  // A local log that has lost a snapshot does not know where these began.
+  for (const AbortedTxn& each : aborted_later) {
+    if (each.first_offset < end && !MUTANT("tier-read-misses-later-markers")) to.push_back(each);
+  }
   for (auto each = std::ranges::lower_bound(aborted, start, {}, &AbortedTxn::last_offset);
        each != aborted.end(); ++each) {
     if (each->first_offset < end) to.push_back(*each);
@@ -171,7 +180,8 @@ bool SegmentIndex::add_aborted(base::Offset start, base::Offset end,
 
 std::size_t SegmentIndex::memory_bytes() const {
   return sizeof(*this) + (blocks.capacity() * sizeof(OffsetEntry)) +
-         (times.capacity() * sizeof(TimeEntry)) + (aborted.capacity() * sizeof(AbortedTxn));
+         (times.capacity() * sizeof(TimeEntry)) +
+         ((aborted.capacity() + aborted_later.capacity()) * sizeof(AbortedTxn));
 }
 
 }  // namespace broker::tier

@@ -53,8 +53,9 @@ struct SegmentIndex {
 
   std::vector<OffsetEntry> blocks;  // The first block, at position 0, has no entry.
   std::vector<TimeEntry> times;
-  std::vector<AbortedTxn> aborted;  // These have their markers in the segment, in that order.
-  base::Offset decided_end{0};      // No transaction from below it is open at the segment's end.
+  std::vector<AbortedTxn> aborted;        // These have their markers in the segment, in that order.
+  std::vector<AbortedTxn> aborted_later;  // These had theirs behind it when it was uploaded.
+  base::Offset decided_end{0};  // No transaction from below it is open at the segment's end.
 };
 
 }  // namespace broker::tier
