@@ -19,6 +19,7 @@
 #include "broker/membership/registrar.h"
 #include "broker/replication/broker_peers.h"
 #include "broker/replication/epoch_check.h"
+#include "broker/replication/gap_repairer.h"
 #include "broker/replication/isr_changes.h"
 #include "broker/replication/leader_check.h"
 #include "broker/replication/repairing_follower.h"
@@ -233,6 +234,10 @@ void Broker::host_partitions() {
   hosting_->on_suspected([this](const PartitionName& name, base::Offset from, base::Offset until) {
     repairer_->check(name, from, until);
   });
+  gap_repairer_ = std::make_unique<GapRepairer>(node_, *repairer_, [this](const Partition& of) {
+    return tiering_ ? tiering_->remote_end(of) : std::nullopt;
+  });
+  hosting_->on_gap(std::bind_front(&GapRepairer::repair, gap_repairer_.get()));
   hosting_->on_moved([this](const Partition& partition) { directory_watch_->on_moved(partition); });
   hosting_->on_reopened([this](const meta::ImagePtr& image, const meta::Delta& delta) {
     groups_->on_change(image, image, delta);

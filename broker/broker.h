@@ -44,6 +44,7 @@ struct InFlightTotal;
 
 class Links;
 class ReplicaRepairer;
+class GapRepairer;
 class KeySource;
 
 struct Seams {
@@ -152,6 +153,7 @@ class Broker {
   std::unique_ptr<Relocator> relocator_;
   std::unique_ptr<IsrChanges> isr_changes_;
   std::shared_ptr<ReplicaRepairer> repairer_;
+  std::unique_ptr<GapRepairer> gap_repairer_;
   std::unique_ptr<Replicator> replicator_;
   std::unique_ptr<Links> links_;
   std::unique_ptr<Tiering> tiering_;  // is null if the broker has no bucket

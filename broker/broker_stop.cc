@@ -8,6 +8,7 @@
 #include "broker/coordination/txn_coordinators.h"
 #include "broker/link/links.h"
 #include "broker/membership/metadata_follower.h"
+#include "broker/replication/gap_repairer.h"
 #include "broker/replication/replica_repairer.h"
 #include "broker/share/share_partitions.h"
 #include "broker/tier/tiering.h"
@@ -29,6 +30,7 @@ void Broker::on_every_reactor(std::function<void()> then) {
 void Broker::abandon() {
   if (directories_) directories_->abandon();
   if (replicator_) replicator_->abandon();
+  if (gap_repairer_) gap_repairer_->stop();
   if (links_) links_->abandon();
   if (tiering_) tiering_->stop();
   // Partitions and who waits for them hold each other.
@@ -64,6 +66,7 @@ void Broker::close(std::move_only_function<void()> done) {
       relocator_->stop();
       directory_watch_->stop();
       recall_->stop();
+      gap_repairer_->stop();
       repairer_->stop([this, shared_done] {
         directories_->stop_flushing(
             [this, shared_done] { hosting_->stop([shared_done] { (*shared_done)(); }); });

@@ -58,6 +58,7 @@ void each_target(const wire::FetchRequest& request, bool by_id, Visit visit) {
       target.log_start = partition.log_start_offset;
       target.generation = partition.moldau_generation;
       target.stamp = partition.moldau_stamp;
+      target.has_gap = partition.moldau_has_gap;
       target.known_high_watermark = partition.high_watermark;
       visit(std::move(target));
     }
@@ -90,6 +91,7 @@ void FetchSession::put(FetchTarget target) {
   kept.log_start = target.log_start;
   kept.generation = target.generation;
   kept.stamp = target.stamp;
+  kept.has_gap = target.has_gap;
   kept.known_high_watermark = target.known_high_watermark;
 }
 

@@ -60,6 +60,7 @@ struct FetchTarget {
   // A follower's (v18, KIP-1166); the largest value from those that do not say.
   std::int64_t known_high_watermark = INT64_MAX;
 
+  bool has_gap = false;   // The follower has lost a segment.
   bool is_quiet = false;  // See FetchSession::make_quiet().
 
   bool told = false;  // has ever been in an answer of this session

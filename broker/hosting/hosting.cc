@@ -259,9 +259,8 @@ bool Hosting::take_opened(Opening& opening, const meta::Image& image) {
   if (opening.suspect) {
     node_.diag.warn("log", "a replica may lack acknowledged records and leaves the ISR and ELR",
                     {{"partition", opening.name.to_string()}, {"why", opening.error}});
-    pending_.add_suspect(opening.key(), opening.has_gap);
+    pending_.add_suspect(opening.key());
     --shared_->to_open;  // it is counted once more
-    if (!opening.is_replaceable) unopened_.insert(opening.topic_id);
     return false;
   }
   if (opening.opened == nullptr) {
@@ -273,8 +272,7 @@ bool Hosting::take_opened(Opening& opening, const meta::Image& image) {
     return false;
   }
   pending_.opened(opening.key());
-  inventory_.add(opening.key(), *opening.opened->directory(),
-                 !opening.has_gap || opening.awaits_segment);
+  inventory_.add(opening.key(), *opening.opened->directory(), opening.is_complete);
   if (opening.needs && is_behind(image, *opening.needs, opening.role.set.leader_epoch)) {
     pending_.add_ahead(opening.key(), *opening.needs);
     opening.role.leader = meta::kNoBroker;
@@ -315,8 +313,7 @@ void Hosting::publish(std::shared_ptr<Round> round) {
   for (const auto& [id, topic] : changed) after->put(topic);
   node_.partitions->replace(std::move(after));
   for (const Opening& each : round->openings) {
-    if (each.opened && each.awaits_segment && suspected_)
-      suspected_(each.name, base::Offset(0), base::Offset(0));
+    if (each.opened && each.has_gap && gap_found_) gap_found_(each.name);
   }
   image_ = round->change.image;
   apply_configs(round->change);

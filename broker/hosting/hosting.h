@@ -98,10 +98,8 @@ class Hosting {
   using Suspected =
       std::function<void(const PartitionName& name, base::Offset from, base::Offset until)>;
   void on_suspected(Suspected suspected) { suspected_ = std::move(suspected); }
-  // No replica has the segments that this one has lost. This runs on the home executor.
-  void accept_gaps(const ReplicaKey& key, const LogDirectory& directory) {
-    inventory_.add(key, directory, /*complete=*/false);
-  }
+  // The function is called on the home executor for each log that is opened with a gap.
+  void on_gap(std::function<void(const PartitionName&)> found) { gap_found_ = std::move(found); }
   // A reader has failed on this partition's log. Any thread.
   void check_for_damage(PartitionName name);
   // Home. The replica is set aside and copied again from its leader, unless that would leave fewer
@@ -261,6 +259,7 @@ class Hosting {
   std::function<void(const Partition&)> moved_;
   Reopened reopened_;
   Suspected suspected_;
+  std::function<void(const PartitionName&)> gap_found_;
   ManifestWanted manifest_wanted_;
   TieredSpace tiered_space_;  // used while `placement_` is held
   bool wants_space_ = false;  // a directory with tiered logs has less than a tenth free

@@ -36,13 +36,15 @@ void warn_of_truncation(base::Diag& diag, const PartitionName& name, const Log::
              {"why", opened.report.why}});
 }
 
-// An empty segment in the place of a lost first one keeps the log start offset. Otherwise the
-// followers would delete their copies. Returns true if the log must be opened again.
-bool add_empty_first_segment(io::Disk& disk, const Log::Opened& opened) {
-  const base::Offset first = opened.report.missing.begin()->first;
-  const std::string path = segment_path(opened.log->directory(), first, ".log");
-  return first < opened.log->segment_facts(0).base && !disk.exists(path) &&
-         disk.replace_file(path, "").has_value();
+// Otherwise a crash before the next checkpoint would report the loss again, or take the records
+// that replace the lost ones for committed.
+void note_loss(LogDirectory& directory, const PartitionName& name, Log& log) {
+  if (directory.high_watermark_of(name) > log.end_offset()) {
+    directory.note_high_watermark(name, log.end_offset());
+    (void)directory.write_high_watermarks();
+  }
+  directory.note_recovery_point(name, log.recovery_point());
+  (void)directory.write_recovery_points();
 }
 
 }  // namespace
@@ -50,8 +52,8 @@ bool add_empty_first_segment(io::Disk& disk, const Log::Opened& opened) {
 void Hosting::open_one(Round& round, Opening& opening) {
   auto found = directories_.holding(opening.name, opening.told);
   // Which of two copies is the newer one does not matter once the leader has everything.
-  if (!found && found.error().code == EEXIST &&
-      opening.how == PendingReplicas::Opening::kRecreate) {
+  const bool catches_up = opening.how == PendingReplicas::Opening::kCatchUp;
+  if (!found && found.error().code == EEXIST && catches_up) {
     for (const auto& directory : directories_.all()) {
       if (directory->holds(opening.name) && !set_damaged_aside(*directory, opening)) return;
     }
@@ -65,6 +67,11 @@ void Hosting::open_one(Round& round, Opening& opening) {
   }
   std::unique_ptr<Log> log;
   LogDirectory* directory = *found != nullptr ? open_there(**found, opening, log) : nullptr;
+  if (opening.damaged && catches_up) {
+    opening.error.clear();
+    opening.damaged = false;
+    if (!set_damaged_aside(**found, opening)) return;
+  }
   if (directory == nullptr && !opening.error.empty()) return;
   if (directory == nullptr) directory = create(round, opening, log);
   if (directory == nullptr) return;
@@ -112,9 +119,11 @@ io::IoResult<void> Hosting::adopt(LogDirectory& directory, const Opening& openin
 // same name and has been set aside.
 LogDirectory* Hosting::open_there(LogDirectory& directory, Opening& opening,
                                   std::unique_ptr<Log>& log) {
-  auto opened =
-      directory.open_partition(opening.name, log_config(*opening.config), node_.clock.wall_ms(),
-                               opening.how == PendingReplicas::Opening::kAcceptLoss);
+  const bool accepts_loss = opening.how == PendingReplicas::Opening::kAcceptLoss ||
+                            opening.how == PendingReplicas::Opening::kCatchUp;
+  const bool was_complete = inventory_.was_complete(opening.key(), directory);
+  auto opened = directory.open_partition(opening.name, log_config(*opening.config),
+                                         node_.clock.wall_ms(), accepts_loss, was_complete);
   if (!opened) {
     opening.fail(opened.error());
     return nullptr;
@@ -136,35 +145,23 @@ LogDirectory* Hosting::open_there(LogDirectory& directory, Opening& opening,
       return nullptr;
     }
   }
-  if (opening.how == PendingReplicas::Opening::kAcceptLoss) {
-    // Otherwise a crash before the next checkpoint would report the accepted loss again.
-    directory.note_recovery_point(opening.name, opened->log->recovery_point());
-    (void)directory.write_recovery_points();
-  }
+  if (accepts_loss) note_loss(directory, opening.name, *opened->log);
   shared_->recovered_bytes += opened->report.scanned_bytes;
   warn_of_truncation(node_.diag, opening.name, *opened);
-  opening.has_gap = opened->report.gap.has_value();
-  // A full disk without a reserve loses its oldest segment before the new start is written down.
-  if (opening.has_gap && !directory.health().full() &&
-      inventory_.was_complete(opening.key(), directory)) {
-    if (opening.how == PendingReplicas::Opening::kNormal && !MUTANT("hosting-serves-gaps")) {
-      opening.suspect = true;
-      opening.error = *opened->report.gap;
-      return nullptr;
-    }
-    opening.awaits_segment = opening.how == PendingReplicas::Opening::kAcceptSuspect &&
-                             opening.role.set.replicas.size() > 1 &&
-                             !MUTANT("repairer-forgets-lost-segments");
-    if (opening.awaits_segment && !opening.config->remote_storage_enable &&
-        add_empty_first_segment(disk_, *opened)) {
-      opened->log.reset();
-      return open_there(directory, opening, log);
-    }
-    if (opening.awaits_segment) opened->log->missing() = opened->report.missing;
-    node_.diag.error("log", "a segment is missing, and no other replica is known to have it",
-                     {{"partition", opening.name.to_string()}, {"why", *opened->report.gap}});
+  const auto gap = opened->log->next_gap();
+  if (gap && opening.how == PendingReplicas::Opening::kNormal && opening.is_replaceable &&
+      !MUTANT("hosting-serves-gaps")) {
+    opening.suspect = true;
+    opening.error = *opened->report.gap;
+    return nullptr;
+  }
+  if (gap) {
+    node_.diag.error("log", "a segment is missing, and is sought on the other replicas",
+                     {{"partition", opening.name.to_string()}, {"offsets", gap->to_string()}});
   }
   if (!check_history(opening, *opened->log, !found)) return nullptr;
+  opening.has_gap = gap.has_value();
+  opening.is_complete = !opened->report.gap || (was_complete && found);
   log = std::move(opened->log);
   return &directory;
 }

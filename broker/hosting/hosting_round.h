@@ -29,11 +29,11 @@ struct Hosting::Opening {
   std::shared_ptr<const config::TopicConfig> config;
   std::shared_ptr<Partition> opened;  // null when it failed
   std::string error;
-  bool full_disk = false;       // it failed for that: worth trying again
-  bool damaged = false;         // or for that: others must lead
-  bool suspect = false;         // or for that: others lead if they can
-  bool has_gap = false;         // a segment is missing before the newest one
-  bool awaits_segment = false;  // Another replica may still have that segment.
+  bool full_disk = false;   // it failed for that: worth trying again
+  bool damaged = false;     // or for that: others must lead
+  bool suspect = false;     // or for that: others lead if they can
+  bool has_gap = false;     // The log has lost a segment before the newest one.
+  bool is_complete = true;  // Each segment ends where the next one begins, or did before the loss.
   std::optional<PendingReplicas::MetadataMinimum> needs;  // of the metadata, before it is served
 
   ReplicaKey key() const { return {topic_id, name.partition}; }

@@ -45,27 +45,19 @@ bool PendingReplicas::is_replaceable(const meta::Partition& state) const {
   return is_in_isr_or_elr(self_, state) && state.isr.size() + state.elr.size() > 1;
 }
 
-PendingReplicas::Opening PendingReplicas::opening_of_suspect(bool has_gap,
-                                                             const meta::Partition& state) const {
-  if (is_replaceable(state)) return Opening::kWait;
-  if (!has_gap || is_in_isr_or_elr(self_, state)) return Opening::kAcceptSuspect;
-  return state.leader == meta::kNoBroker ? Opening::kWait : Opening::kRecreate;
-}
-
 PendingReplicas::Opening PendingReplicas::opening_of(const ReplicaKey& key,
                                                      const meta::Partition& state) {
   const auto found = damaged_.find(key);
-  const auto suspect = suspect_.find(key);
-  if (found == damaged_.end() && suspect != suspect_.end()) {
-    return opening_of_suspect(suspect->second, state);
-  }
+  if (found == damaged_.end() && suspect_.contains(key))
+    return is_replaceable(state) ? Opening::kWait : Opening::kAcceptSuspect;
   if (found == damaged_.end() || is_needed_in_isr(key, state)) return Opening::kNormal;
   // After the replica has left the ISR and the ELR, only an unclean election can make it the
   // leader.
   if (found->second && state.leader == self_) return Opening::kAcceptLoss;
   if (is_in_isr_or_elr(self_, state)) return Opening::kWait;
   found->second = true;
-  return state.leader == meta::kNoBroker ? Opening::kWait : Opening::kRecreate;
+  if (state.leader == meta::kNoBroker) return Opening::kWait;
+  return partly_damaged_.contains(key) ? Opening::kRecreate : Opening::kCatchUp;
 }
 
 bool PendingReplicas::is_needed_in_isr(const ReplicaKey& key, const meta::Partition& state) const {
@@ -91,7 +83,7 @@ std::vector<ReplicaKey> PendingReplicas::take_reached(const meta::Image& image) 
   });
   std::erase_if(damaged_,
                 [&](const auto& each) { return find_replica_state(each.first, image) == nullptr; });
-  std::erase_if(suspect_, [&](const auto& each) { return !is_assigned(each.first, self_, image); });
+  std::erase_if(suspect_, [&](const ReplicaKey& key) { return !is_assigned(key, self_, image); });
   std::erase_if(partly_damaged_, [&](const auto& each) { return !damaged_.contains(each.first); });
   return out;
 }
@@ -108,7 +100,7 @@ void PendingReplicas::describe(proto::HeartbeatRequest& request, const meta::Ima
       continue;
     add_damaged_to(request, key, *state);
   }
-  for (const auto& [key, has_gap] : suspect_) {
+  for (const ReplicaKey& key : suspect_) {
     const meta::Partition* state = find_replica_state(key, image);
     if (state != nullptr && is_replaceable(*state)) add_damaged_to(request, key, *state);
   }

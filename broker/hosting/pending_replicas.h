@@ -2,7 +2,7 @@
 // until the metadata shows that decision. Only the home executor uses this class.
 //
 //   damaged: the log cannot be read
-//     ──▶ others are in sync: it is created again, empty, and copies their records
+//     ──▶ others are in sync: it keeps what can be read, and copies the rest
 //     ──▶ none is: it is offline until an unclean election accepts the loss
 //   suspect: the log can be read, but may lack acknowledged records
 //     ──▶ another replica is in the ISR or ELR: this one leaves them before it is opened
@@ -45,6 +45,7 @@ class PendingReplicas {
     kNormal,
     kWait,           // the controller has not decided, or no other replica has the records
     kRecreate,       // it is set aside and created empty; others have all records
+    kCatchUp,        // it keeps the records that can be read, which the leader may have lost
     kAcceptLoss,     // it is opened with the records that can be read
     kAcceptSuspect,  // it is opened as it is, although it was suspect
   };
@@ -56,8 +57,7 @@ class PendingReplicas {
     add_damaged(key);
     partly_damaged_[key] = min_in_sync;
   }
-  // A replica that only lacks its newest records catches up. One that `has_gap` is copied again.
-  void add_suspect(const ReplicaKey& key, bool has_gap) { suspect_[key] = has_gap; }
+  void add_suspect(const ReplicaKey& key) { suspect_.insert(key); }
   // The metadata counts on this replica to have every acknowledged record, and on another one too.
   bool is_replaceable(const meta::Partition& state) const;
   void opened(const ReplicaKey& key) {
@@ -84,7 +84,6 @@ class PendingReplicas {
   void describe(proto::HeartbeatRequest& request, const meta::Image& image) const;
 
  private:
-  Opening opening_of_suspect(bool has_gap, const meta::Partition& state) const;
   bool is_needed_in_isr(const ReplicaKey& key, const meta::Partition& state) const;
   static bool has_reached(const ReplicaKey& key, const MetadataMinimum& needs,
                           const meta::Image& image);
@@ -94,7 +93,7 @@ class PendingReplicas {
   std::map<ReplicaKey, bool> damaged_;
   // These are also in `damaged_`. The value is min.insync.replicas.
   std::map<ReplicaKey, std::size_t> partly_damaged_;
-  std::map<ReplicaKey, bool> suspect_;  // the value says whether it has a gap
+  std::set<ReplicaKey> suspect_;
   std::map<ReplicaKey, MetadataMinimum> ahead_;
   base::ProducerId largest_producer_{-1};
 };

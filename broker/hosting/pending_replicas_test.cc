@@ -67,7 +67,7 @@ TEST_F(Pending, DamagedReplicaStartsEmptyWhenOthersHaveAll) {
   EXPECT_EQ(told().damaged_size(), 1);
   change(2, {2});
   EXPECT_EQ(told().damaged_size(), 0);
-  EXPECT_EQ(opening(), Opening::kRecreate);
+  EXPECT_EQ(opening(), Opening::kCatchUp);
   pending.opened(kKey);
   EXPECT_TRUE(pending.empty());
   EXPECT_EQ(opening(), Opening::kNormal);
@@ -130,22 +130,20 @@ TEST_F(Pending, WornOneServesWhenItIsTheLast) {
 
 // Goal: a suspect replica is opened only once the metadata counts on another one in its place.
 TEST_F(Pending, ASuspectOneLeavesTheIsrFirst) {
-  for (const bool has_gap : {false, true}) {
-    change(1, {1, 2});
-    pending.add_suspect(kKey, has_gap);
-    EXPECT_EQ(opening(), Opening::kWait);
-    EXPECT_EQ(told().damaged_size(), 1);
-    change(2, {2});
-    EXPECT_EQ(told().damaged_size(), 0);
-    EXPECT_EQ(opening(), has_gap ? Opening::kRecreate : Opening::kAcceptSuspect);
-    pending.opened(kKey);
-    EXPECT_TRUE(pending.empty());
-  }
+  change(1, {1, 2});
+  pending.add_suspect(kKey);
+  EXPECT_EQ(opening(), Opening::kWait);
+  EXPECT_EQ(told().damaged_size(), 1);
+  change(2, {2});
+  EXPECT_EQ(told().damaged_size(), 0);
+  EXPECT_EQ(opening(), Opening::kAcceptSuspect);
+  pending.opened(kKey);
+  EXPECT_TRUE(pending.empty());
 }
 
 // Goal: a suspect replica that is the best there is does not take its partition offline.
 TEST_F(Pending, TheLastSuspectOneIsServed) {
-  pending.add_suspect(kKey, true);
+  pending.add_suspect(kKey);
   change(1, {1});
   EXPECT_EQ(told().damaged_size(), 0);
   EXPECT_EQ(opening(), Opening::kAcceptSuspect);

@@ -1,6 +1,6 @@
 moldau_library(broker_log
-  SOURCES log.cc log_append.cc log_producers.cc log_read.cc log_removal.cc log_tiers.cc log_truncate.cc
-    offset_lookup.cc compaction/compaction_state.cc
+  SOURCES log.cc log_append.cc log_gaps.cc log_producers.cc log_read.cc log_removal.cc log_tiers.cc
+    log_truncate.cc offset_lookup.cc compaction/compaction_state.cc
     compaction/cleaner.cc compaction/cleaning.cc compaction/compact_filter.cc compaction/compact_plan.cc
     compaction/compact_swap.cc compaction/key_map.cc compaction/log_compact.cc directories/left_partitions.cc
     directories/log_directories.cc directories/log_directory.cc directories/log_directory_move.cc
@@ -16,8 +16,8 @@ moldau_library(broker_log
     segments/segment_export.cc
   DEPS base io record broker_producer)
 moldau_test(broker_log_test PARSES
-  SOURCES aborted_test.cc kafka_files_test.cc log_test.cc log_tiers_test.cc lookup_test.cc producers_test.cc
-    compaction/cleaner_test.cc compaction/compaction_state_test.cc
+  SOURCES aborted_test.cc kafka_files_test.cc log_gaps_test.cc log_test.cc log_tiers_test.cc lookup_test.cc
+    producers_test.cc compaction/cleaner_test.cc compaction/compaction_state_test.cc
     compaction/compact_filter_test.cc compaction/compact_plan_test.cc compaction/key_map_test.cc
     directories/checkpoint_test.cc directories/log_directories_test.cc directories/log_directory_space_test.cc
     directories/log_directory_test.cc durability/flusher_test.cc durability/journal_test.cc

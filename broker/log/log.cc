@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "common/base/check.h"
+#include "common/base/mutant.h"
 
 namespace broker {
 namespace {
@@ -141,6 +142,10 @@ io::IoResult<std::vector<AbortedTxn>> Log::aborted_transactions(base::Offset fro
   for (base::Offset at = skip_without_aborts(from); at < end_;) {
     const std::size_t index = index_of(at);
     const Segment& segment = *segments_[index];
+    if (const auto gap = gap_in(index); gap && !MUTANT("log-misses-markers-in-gaps")) {
+      if (to > segment.stable_end) return std::unexpected(gap_error(*gap));
+      break;
+    }
     const auto content = aborted_entries(services_.disk, segment);
     if (!content) return std::unexpected(content.error());
     if (content->empty() && index + 1 < segments_.size()) {

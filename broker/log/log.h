@@ -34,6 +34,7 @@
 #include "broker/log/recovery/recovery_debt.h"
 #include "broker/log/segments/epoch_cache.h"
 #include "broker/log/segments/file_cache.h"
+#include "broker/log/segments/gap.h"
 #include "broker/log/segments/index_search.h"
 #include "broker/log/segments/recent_batches.h"
 #include "broker/log/segments/segment.h"
@@ -173,8 +174,12 @@ class Log {
   io::IoResult<void> truncate_fully_and_start_at(base::Offset offset, base::WallMs now,
                                                  const std::string& keep_in = {});
 
-  // Maps the starts of lost segments that another replica may still have to their ends.
-  std::map<base::Offset, base::Offset>& missing() { return missing_; }
+  // Returns the first gap that ends above `from`. Reads, searches and exports that reach a gap fail
+  // with ENODATA. A truncation must not end the log in or directly behind one.
+  std::optional<Gap> next_gap(base::Offset from = base::Offset(0)) const;
+  // Returns the producers' state at the base of a segment. This reads a snapshot.
+  io::IoResult<base::Bytes> snapshot_at(base::Offset offset) const;
+
   const EpochCache& epochs() const { return epochs_; }
   // The owner became leader in `leader_epoch`, or learnt of an epoch: it starts at the log's end.
   void assign_epoch(base::LeaderEpoch leader_epoch, base::Offset start);
@@ -314,7 +319,11 @@ class Log {
   base::Offset skip_without_aborts(base::Offset offset);
   void note_without_aborts(base::Offset from, base::Offset to);
 
-  io::IoResult<base::Bytes> snapshot_at(base::Offset offset) const;
+  std::optional<Gap> gap_in(std::size_t index) const;
+  io::IoError gap_error(const Gap& gap) const;
+  void insert_gap(std::size_t index, std::shared_ptr<Segment> segment);
+  io::IoResult<void> find_producers_at_gaps(base::WallMs now);
+
   void collect_local_start();
   io::IoResult<void> reset_local_start(base::Offset local_start);
 
@@ -346,7 +355,7 @@ class Log {
   std::optional<base::Offset> epochs_unsaved_from_;
   ProducerStates producers_;
   CompactionState compaction_;
-  std::map<base::Offset, base::Offset> missing_;
+  bool had_gap_ = false;  // Without it, next_gap() need not look at the segments.
   RecentBatches recent_;
   // Ranges of offsets [key, value) that are known to have no abort marker; none touches another.
   // Only a truncation can make them wrong.

@@ -56,6 +56,11 @@ io::IoResult<void> Log::rebuild_producers(base::Offset missing_from, base::WallM
   if (!from) return std::unexpected(from.error());
   if (auto done = recall_batches(*from); !done) return done;
   for (std::size_t i = index_of(*from); i < segments_.size(); ++i) {
+    // Only a snapshot knows what the producers did in a gap.
+    if (segments_[i]->is_lost && std::ranges::binary_search(snapshots_, end_of(i))) {
+      from = load_newest_snapshot(end_of(i), now);
+      if (!from) return std::unexpected(from.error());
+    }
     if (auto done = replay(i, *from, missing_from, now); !done) return done;
   }
   producers_.advance_end_offset(end_);

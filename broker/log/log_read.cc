@@ -84,6 +84,7 @@ io::IoResult<LogSlice> Log::read(const ReadSpec& spec) {
   for (std::size_t i = index_of(spec.from); i < segments_.size(); ++i) {
     const Segment& segment = *segments_[i];
     if (segment.base() >= bound) return slice;
+    if (const auto gap = gap_in(i)) return std::unexpected(gap_error(*gap));
     auto found = find_batch(i, spec.from, wait);
     if (!found) return std::unexpected(found.error());
     if (found->cold) {
@@ -127,6 +128,10 @@ OffsetLookup Log::prepare_lookup(base::WallMs timestamp, base::Offset upper_boun
   lookup.end_ = std::min(upper_bound, end_);
   std::size_t end = segments_.size();
   for (std::size_t i = index_of(start_); i < end && segments_[i]->base() < lookup.end_; ++i) {
+    if (const auto gap = gap_in(i)) {
+      lookup.gap_ = gap_error(*gap);
+      break;
+    }
     const Segment& segment = *segments_[i];
     const base::WallMs largest =
         segment.largest ? segment.largest->timestamp : segment.largest_searched.load();
@@ -145,6 +150,7 @@ OffsetLookup Log::prepare_max_timestamp(base::Offset upper_bound) const {
   lookup.end_ = std::min(upper_bound, end_);
   for (std::size_t i = index_of(start_); i < segments_.size() && segments_[i]->base() < lookup.end_;
        ++i) {
+    if (const auto gap = gap_in(i)) lookup.gap_ = gap_error(*gap);
     if (segments_[i]->size > 0) lookup.add(segments_[i]);
   }
   return lookup;

@@ -12,6 +12,8 @@ constexpr std::string_view kSuffixes[] = {".log", ".index", ".timeindex", ".txni
 }
 
 io::IoResult<base::WallMs> Log::largest_timestamp(std::size_t index) {
+  // Lost records, which another replica may have, expire with those behind them.
+  if (segments_[index]->is_lost) return largest_timestamp(index + 1);
   Segment& segment = *segments_[index];
   if (!segment.largest) {
     auto last = last_in_file(segment.times, segment.time_file());

@@ -91,6 +91,7 @@ io::IoResult<bool> Log::prepare_export(base::Offset from, base::Offset upper_bou
   collect_swap();
   from = std::max(from, local_start_offset());
   for (std::size_t i = index_of(from); i + 1 < segments_.size() && end_of(i) <= upper_bound; ++i) {
+    if (const auto gap = gap_in(i)) return std::unexpected(gap_error(*gap));
     const Segment& segment = *segments_[i];
     const auto first = find_batch(i, from, Wait::kMayBlock);
     if (!first) return std::unexpected(first.error());
@@ -109,6 +110,8 @@ io::IoResult<bool> Log::prepare_export(base::Offset from, base::Offset upper_bou
     auto aborted = aborted_transactions(out.start, out.end);
     if (!aborted) return std::unexpected(aborted.error());
     out.aborted = std::move(*aborted);
+    // A segment that has filled a gap may index markers that come after it.
+    std::ranges::sort(out.aborted, {}, &AbortedTxn::last_offset);
     out.epochs = epochs_;
     out.epochs.truncate_end(out.end);
     out.largest_timestamp = std::max(segment.created, segment.written);
@@ -132,8 +135,11 @@ std::shared_ptr<LocalStartWrite> Log::prepare_local_start(base::Offset offset) {
   // A snapshot on disk proves that the leader epochs below it are on disk too.
   std::size_t first = index_of(offset);
   while (first > 0 && !std::ranges::binary_search(snapshots_, segments_[first]->base())) --first;
-  const base::Offset local_start = segments_[first]->base();
-  if (first == 0 || local_start <= local_start_offset()) return nullptr;
+  base::Offset local_start = first == 0 ? base::Offset(0) : segments_[first]->base();
+  // A gap has no file, so the local log may start anywhere in it.
+  if (const auto gap = next_gap(); gap && offset > gap->from)
+    local_start = std::max(local_start, std::min(offset, gap->until));
+  if (local_start <= local_start_offset()) return nullptr;
   if (local_start_write_) local_start_write_->cancel();
   return local_start_write_ = std::make_shared<LocalStartWrite>(
              directory_, LocalStart{.start = durable_start_, .local_start = local_start});

@@ -122,6 +122,7 @@ Answer OffsetLookup::first_at_or_above(base::WallMs timestamp) const {
     if (!found && found.error().code == ENOENT) continue;
     if (!found || *found) return found;
   }
+  if (gap_) return std::unexpected(*gap_);
   return std::nullopt;
 }
 
@@ -153,6 +154,7 @@ io::IoResult<base::WallMs> OffsetLookup::largest_inside(const Part& part) const 
 
 io::IoResult<std::optional<TimestampedOffset>> OffsetLookup::run() const {
   if (!max_) return first_at_or_above(timestamp_);
+  if (gap_) return std::unexpected(*gap_);
   base::WallMs best = -1;
   for (const Part& part : parts_) {
     auto largest = largest_of(part);

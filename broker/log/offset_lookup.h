@@ -63,6 +63,7 @@ class OffsetLookup {
   base::Offset start_{0};
   base::Offset end_{0};
   std::vector<Part> parts_;
+  std::optional<io::IoError> gap_;  // The answer may be among lost records, unless `parts_` has it.
 };
 
 }  // namespace broker

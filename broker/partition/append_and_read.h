@@ -49,6 +49,7 @@ struct ReadRequest {
     base::Instant now;
     base::Offset log_start{-1};  // where its own log begins; -1: it does not say
     bool is_progress = false;
+    bool has_gap = false;
     std::int64_t throttled_bytes_max = INT64_MAX;  // if it is throttled: what may be sent to it
     std::optional<CopyTerms> terms;                // Followers of earlier releases show none.
   };

@@ -84,7 +84,16 @@ LogFacts LockedPartition::facts() const {
             const auto found = log->end_offset_for_epoch(asked);
             if (!found) return std::nullopt;
             return EpochEnd{found->leader_epoch, found->start};
-          }};
+          },
+          .end_of_records =
+              [this](base::Offset below) {
+                for (auto gap = log->next_gap(below - 1); gap && gap->from < below;
+                     gap = log->next_gap(below - 1)) {
+                  if (gap->until < below) break;
+                  below = gap->from;
+                }
+                return below;
+              }};
 }
 
 ReplicaBounds LockedPartition::bounds() const {

@@ -102,6 +102,7 @@ FollowState PartitionFollower::follow_state() {
       std::ranges::find(role.set.isr, locked.services.self) != role.set.isr.end();
   state.following = true;
   state.full = is_full(directory);
+  state.has_gap = locked.log->next_gap().has_value();
   state.throttled =
       (!is_in_sync || MUTANT("throttle-holds-those-in-sync")) &&
       locked.config->follower_throttled.holds(partition_.index(), locked.services.self);

@@ -84,7 +84,10 @@ void check_copy(const LockedPartition& locked, const ReadRequest& request, ReadA
                                  .removal_count = own.removal_count},
                                 copy);
   if (answer.recopy || may_be_on_abandoned_branch(locked.state, answer.log_start, copy)) {
-    answer.error = ErrorCode::kOffsetOutOfRange;
+    // The follower may have the only copy of what this log has lost.
+    if (locked.log->next_gap()) answer.recopy.reset();
+    answer.error =
+        locked.log->next_gap() ? ErrorCode::kKafkaStorageError : ErrorCode::kOffsetOutOfRange;
   }
 }
 
@@ -92,7 +95,8 @@ ErrorCode note_progress(LockedPartition& locked, const ReadRequest& request) {
   const auto taken = locked.state.leadership()->on_fetch({.id = request.follower->id,
                                                           .epoch = request.follower->epoch,
                                                           .offset = request.from,
-                                                          .log_start = request.follower->log_start},
+                                                          .log_start = request.follower->log_start,
+                                                          .has_gap = request.follower->has_gap},
                                                          request.follower->now);
   switch (taken) {
     case Leadership::Taken::kTaken:
@@ -122,12 +126,6 @@ void read_records(LockedPartition& locked, const ReadRequest& request, ReadAnswe
   if (request.from >= bound || (request.bytes_max == 0 && !request.at_least_one_batch)) return;
   answer.remote = request.from < answer.local_start;
   if (answer.remote) return;
-  // Consumers would skip these records, and followers would copy the gap.
-  for (const auto& [from, until] : locked.log->missing()) {
-    if (request.from < from || request.from >= until) continue;
-    answer.error = ErrorCode::kKafkaStorageError;
-    return;
-  }
   std::uint32_t bytes_max = request.bytes_max;
   answer.throttled = request.follower && is_throttled(locked, request.follower->id);
   if (answer.throttled) {

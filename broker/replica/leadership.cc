@@ -97,6 +97,7 @@ Leadership::Taken Leadership::on_fetch(const Fetch& fetch, base::Instant now) {
   follower.fetched_at = now_;
   follower.end_at_fetch = end_;
   follower.log_start = fetch.log_start;
+  follower.has_gap = fetch.has_gap && !MUTANT("replica-joins-with-a-gap");
   advance();
   return Taken::kTaken;
 }
@@ -164,7 +165,7 @@ bool Leadership::is_caught_up(const Progress& follower) const {
 bool Leadership::may_join(base::BrokerId id, const Progress& follower) const {
   if (MUTANT("replica-joins-behind")) return follower.offset && is_live(id, follower.epoch);
   if (follower.log_start.value() >= 0 && follower.log_start < required_start_) return false;
-  return follower.offset && *follower.offset >= high_watermark_ &&
+  return !follower.has_gap && follower.offset && *follower.offset >= high_watermark_ &&
          *follower.offset >= epoch_start_ && is_live(id, follower.epoch) && is_caught_up(follower);
 }
 
@@ -174,7 +175,7 @@ bool Leadership::may_stay(base::BrokerId id) const {
   if (found == followers_.end()) return false;
   const Progress& follower = found->second;
   const bool holds_all = follower.offset && *follower.offset >= end_;
-  return holds_all || is_caught_up(follower);
+  return !follower.has_gap && (holds_all || is_caught_up(follower));
 }
 
 std::vector<IsrMember> Leadership::wanted_isr() const {

@@ -105,6 +105,7 @@ class Leadership {
     base::BrokerEpoch epoch;  // -1 unknown
     base::Offset offset;
     base::Offset log_start{-1};  // where its log begins
+    bool has_gap = false;        // It has lost records below `offset`.
   };
   enum class Taken : std::uint8_t {
     kTaken,
@@ -136,6 +137,7 @@ class Leadership {
     std::optional<base::Instant> caught_up_at;
     base::Offset end_at_fetch{-1};  // our end then
     base::Offset log_start{-1};
+    bool has_gap = false;
   };
   const std::map<base::BrokerId, Progress>& followers() const { return followers_; }
   // Of these replicas a follower in sync that holds everything below `from`, so that a consumer may

@@ -42,6 +42,9 @@ struct LogFacts {
   std::optional<std::int32_t> min_in_sync;
   std::function<std::optional<base::LeaderEpoch>(base::Offset)> epoch_at;
   std::function<std::optional<EpochEnd>(base::LeaderEpoch)> end_of_epoch;
+  // Returns the offset, or the start of the gap that holds the offset before it. Unset means that
+  // the log has no gap.
+  std::function<base::Offset(base::Offset)> end_of_records;
 };
 
 }  // namespace broker

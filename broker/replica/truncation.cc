@@ -77,6 +77,12 @@ std::expected<Truncation, std::string> plan_truncation(const TruncationReason& r
                                                        const ReplicaState& state,
                                                        const LogFacts& log) {
   Planned planned = std::visit(TruncationPlanner{state, log}, reason);
+  // Lost records at the end of a log would never be copied again.
+  if (planned && !planned->empties && log.end_of_records) {
+    const base::Offset to = log.end_of_records(planned->to);
+    if (to < planned->to && to <= log.local_start) return Truncation{log.start, true};
+    planned->to = to;
+  }
   // Remote records cannot be truncated here. The log is emptied, and keeps its start offset.
   if (planned && !planned->empties && planned->to < log.local_start) {
     return Truncation{log.start, true};

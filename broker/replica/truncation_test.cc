@@ -46,6 +46,13 @@ TEST_F(TruncationPlan, SkipsRemoteRecords) {
   EXPECT_EQ(plan(diverges(2, 60)), "empty at 10");
 }
 
+// Goal: a truncation does not leave lost offsets at the end of the log.
+TEST_F(TruncationPlan, EndsTheLogBeforeAGap) {
+  log.end_of_records = [](Offset below) { return below == Offset(90) ? Offset(70) : Offset(10); };
+  EXPECT_EQ(plan(diverges(4, 90)), "end at 70");
+  EXPECT_EQ(plan(diverges(2, 60)), "empty at 10");
+}
+
 // Goal: a compacted mirror that loses committed records is copied again.
 TEST_F(TruncationPlan, EmptiesACompactedMirror) {
   log.is_compacted = role.is_mirror = true;

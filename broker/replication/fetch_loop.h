@@ -102,6 +102,7 @@ class FetchLoop final : public PartitionListener, public std::enable_shared_from
     std::int32_t last_fetched_epoch = -1;
     std::int64_t log_start = -1;
     bool full = false;
+    bool has_gap = false;
     CopyTerms terms;
     friend bool operator==(const Sent&, const Sent&) = default;
   };

@@ -101,14 +101,16 @@ std::optional<FetchLoop::Sent> FetchLoop::position(Items::iterator at) {
       return std::nullopt;
     }
   }
-  // Nothing else announces that the start has become durable, so the next request looks again.
-  if (state.start_is_pending) dirty_.insert(at->first);
+  // Nothing else announces that the start has become durable or a gap was filled, so the next
+  // request looks again.
+  if (state.start_is_pending || state.has_gap) dirty_.insert(at->first);
   return Sent{
       .leader_epoch = state.leader_epoch.value(),
       .fetch_offset = state.end.value(),
       .last_fetched_epoch = state.last_fetched_epoch.value_or(base::LeaderEpoch(-1)).value(),
       .log_start = options_.source ? -1 : state.log_start.value(),
       .full = state.full,
+      .has_gap = state.has_gap,
       .terms = state.terms};
 }
 
@@ -147,6 +149,7 @@ void FetchLoop::add_changed(wire::FetchRequest& request) {
     if (options_.source) continue;
     out.moldau_generation = now->terms.generation;
     out.moldau_stamp = now->terms.stamp;
+    out.moldau_has_gap = now->has_gap;
   }
 }
 

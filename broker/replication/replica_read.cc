@@ -21,7 +21,11 @@ ReplicaRead replica_read_of(const wire::FetchResponse& response) {
   ReplicaRead read{.kind = Kind::kRecords,
                    .records = {data.records.bytes.begin(), data.records.bytes.end()},
                    .log_start = base::Offset(data.log_start_offset),
-                   .high_watermark = base::Offset(data.high_watermark)};
+                   .high_watermark = base::Offset(data.high_watermark),
+                   .next_offset = base::Offset(response.moldau_replica.next_offset),
+                   .marks = {.clean_end = base::Offset(response.moldau_replica.clean_end),
+                             .removed_end = base::Offset(response.moldau_replica.removed_end)}};
+  if (data.moldau_copied_offset >= 0) read.copied = base::Offset(data.moldau_copied_offset);
   if (data.aborted_transactions) {
     for (const auto& txn : *data.aborted_transactions) {
       read.aborted.push_back({.producer_id = base::ProducerId(txn.producer_id),
@@ -39,13 +43,14 @@ ReplicaRead replica_read_of(const wire::FetchResponse& response) {
   return read;
 }
 
-enum class ReadIsolation : std::int8_t { kUncommitted = 0, kCommitted = 1 };
+enum class ReadBound : std::uint8_t { kLastStable, kHighWatermark, kLogEnd };
 
 void fetch_from_replica(Node& node, base::BrokerId broker, const Partition& partition,
-                        base::Offset from, ReadIsolation isolation,
+                        base::Offset from, ReadBound bound,
                         std::move_only_function<void(ReplicaRead)> done) {
   wire::FetchRequest request;
-  request.isolation_level = std::to_underlying(isolation);
+  request.isolation_level = bound == ReadBound::kLastStable ? 1 : 0;
+  request.moldau_fills_gap = bound == ReadBound::kLogEnd;
   request.replica_state.replica_id = -1;
   request.session_epoch = -1;
   request.max_bytes = std::min(kReplicaReadBytes, node.config.replica_fetch_response_max_bytes);
@@ -69,12 +74,22 @@ void fetch_from_replica(Node& node, base::BrokerId broker, const Partition& part
 
 void read_replica(Node& node, base::BrokerId broker, const Partition& partition, base::Offset from,
                   std::move_only_function<void(ReplicaRead)> done) {
-  fetch_from_replica(node, broker, partition, from, ReadIsolation::kUncommitted, std::move(done));
+  fetch_from_replica(node, broker, partition, from, ReadBound::kHighWatermark, std::move(done));
 }
 
 void read_replica_committed(Node& node, base::BrokerId broker, const Partition& partition,
                             base::Offset from, std::move_only_function<void(ReplicaRead)> done) {
-  fetch_from_replica(node, broker, partition, from, ReadIsolation::kCommitted, std::move(done));
+  fetch_from_replica(node, broker, partition, from, ReadBound::kLastStable, std::move(done));
+}
+
+void read_replica_for_gap(Node& node, base::BrokerId broker, const Partition& partition,
+                          base::Offset from, std::move_only_function<void(ReplicaRead)> done) {
+  fetch_from_replica(node, broker, partition, from, ReadBound::kLogEnd, std::move(done));
+}
+
+std::optional<Gap> next_gap_of(Partition& partition, base::Offset from) {
+  return partition.try_log([&](const Log& log) { return log.next_gap(from); })
+      .value_or(std::nullopt);
 }
 
 const meta::Partition* state_of(const Partition& partition, const meta::Image& image) {

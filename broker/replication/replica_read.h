@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -27,7 +28,12 @@ struct ReplicaRead {
   base::Offset log_start{-1};
   base::Offset high_watermark{-1};
   std::vector<AbortedStart> aborted;  // is set by read_replica_committed()
-  std::string why;                    // tells operators why there are no records
+  // read_replica_for_gap() sets the following. Without records, the replica has none below
+  // `next_offset`. An earlier release sets none of them, and gives only committed records.
+  base::Offset next_offset{-1};
+  CompactionMarks marks;
+  std::optional<base::Offset> copied;  // The bucket has the records below it.
+  std::string why;                     // tells operators why there are no records
 
   // Returns whether a replica that gave no committed records may have them all the same.
   bool may_have_records(bool is_in_sync) const {
@@ -41,6 +47,12 @@ void read_replica(Node& node, base::BrokerId broker, const Partition& partition,
 // This reads with read_committed, so it returns only records below the last stable offset.
 void read_replica_committed(Node& node, base::BrokerId broker, const Partition& partition,
                             base::Offset from, std::move_only_function<void(ReplicaRead)> done);
+// This reads up to the replica's log end offset, because its high watermark may be out of date.
+void read_replica_for_gap(Node& node, base::BrokerId broker, const Partition& partition,
+                          base::Offset from, std::move_only_function<void(ReplicaRead)> done);
+
+// Returns nothing while the log is being truncated.
+std::optional<Gap> next_gap_of(Partition& partition, base::Offset from = base::Offset(0));
 
 // Returns null if the topic was deleted.
 const meta::Partition* state_of(const Partition& partition, const meta::Image& image);

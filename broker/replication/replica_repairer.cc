@@ -17,7 +17,6 @@ namespace broker {
 namespace {
 
 constexpr std::uint64_t kRepairStepBytes = 4 << 20;
-constexpr std::chrono::seconds kAwaitIsrEvery{1};
 
 std::size_t min_in_sync_of(Partition& partition, const meta::Partition& state) {
   return base::min_in_sync(partition.config()->min_insync_replicas, state.replicas.size(),
@@ -46,7 +45,8 @@ struct ReplicaRepairer::Run {
   base::Offset verified{0};        // that broker's replica is intact below this offset
   std::string answers;             // what the brokers answered about the current damage
   std::optional<std::string> why;  // the first damage that stays
-  std::optional<std::pair<base::Offset, base::Offset>> missing;  // This segment is lost.
+  bool has_gap = false;
+  bool has_read_in_vain = false;
   bool differs = false;
   bool may_be_intact_elsewhere = false;  // This is about the current damage.
   bool has_verified_some = false;
@@ -63,6 +63,12 @@ void ReplicaRepairer::check(const PartitionName& name, base::Offset from, base::
   const auto [range, is_new] = job.ranges.try_emplace(from, until);
   range->second = std::max(range->second, until);
   if (is_new && (run_ == nullptr || run_->partition->name() != name)) job.due = home_.now();
+  arm();
+}
+
+void ReplicaRepairer::replace_for_gap(const PartitionName& name) {
+  if (stopping_) return;
+  jobs_[name].replaces_for_gap = true;
   arm();
 }
 
@@ -254,47 +260,9 @@ void ReplicaRepairer::replace_if_needed() {
   if (MUTANT("repairer-replaces-what-nobody-has") && !run.failed.empty()) {
     node_.hosting->replace_replica({run.partition->topic_id(), run.partition->index()}, 1);
   }
-  const auto missing = run.partition->try_log([](Log& log) { return log.missing(); });
-  if (missing && !missing->empty()) run.missing = *missing->begin();
-  if (!run.missing) return !run.failed.empty() && run.differs ? verify_sources() : end();
-  auto& [from, until] = *run.missing;
-  from = std::max(from, first_unique_offset(*run.partition));
-  bool may_be_elsewhere = !run.partition->bounds().is_leader;
-  for (const auto& [id, follower] : run.partition->isr.followers()) {
-    from = std::max(from, follower.log_start);
-    may_be_elsewhere = may_be_elsewhere || follower.offset.value_or(until) >= until;
-  }
-  if (from >= until || !may_be_elsewhere) return give_up_segment();
-  run.brokers = sources_of_copy();
-  if (run.brokers.empty()) return end();
-  read(run.brokers.back(), from, &ReplicaRepairer::on_segment_answer);
-}
-
-// No follower can have passed the gap without the records, unless all had the same files.
-void ReplicaRepairer::on_segment_answer() {
-  Run& run = *run_;
-  const auto batch = record::BatchView::parse(run.read.records);
-  if (!batch) return end();
-  if (batch->base_offset() >= run.missing->second) return give_up_segment();
-  run.why = "a segment is missing at offset " + std::to_string(run.missing->first.value());
-  verify_sources();
-}
-
-void ReplicaRepairer::give_up_segment() {
-  Partition& partition = *run_->partition;
-  const auto is_last = partition.try_log([](Log& log) {
-    if (log.missing().empty()) return true;
-    const auto lost = log.missing().extract(log.missing().begin());
-    if (lost.key() <= log.start_offset() && !log.config().tiered)
-      (void)log.advance_start(lost.mapped());
-    return log.missing().empty();
-  });
-  if (is_last.value_or(false))
-    node_.hosting->accept_gaps({partition.topic_id(), partition.index()}, *partition.directory());
-  node_.diag.error("log", "no replica has a missing segment, so consumers continue behind it",
-                   {{"partition", partition.name().to_string()},
-                    {"offset", std::to_string(run_->missing->second.value())}});
-  end();
+  run.has_gap = std::exchange(jobs_.at(run.partition->name()).replaces_for_gap, false) &&
+                next_gap_of(*run.partition).has_value();
+  run.has_gap || (!run.failed.empty() && run.differs) ? verify_sources() : end();
 }
 
 void ReplicaRepairer::verify_sources() {
@@ -314,7 +282,7 @@ std::vector<base::BrokerId> ReplicaRepairer::sources_of_copy() const {
   std::vector<base::BrokerId> others = state->isr;
   std::erase(others, node_.broker_id);
   const bool is_in_sync = others.size() < state->isr.size();
-  if (is_in_sync && !run_->missing && others.size() < min_in_sync_of(*run_->partition, *state))
+  if (is_in_sync && !run_->has_gap && others.size() < min_in_sync_of(*run_->partition, *state))
     return {};
   return state->leader == node_.broker_id ? others : std::vector{state->leader};
 }
@@ -322,18 +290,21 @@ std::vector<base::BrokerId> ReplicaRepairer::sources_of_copy() const {
 void ReplicaRepairer::verify_next() {
   Run& run = *run_;
   if (!run.brokers.empty()) {
+    if (const auto gap = next_gap_of(*run.partition, run.verified);
+        gap && gap->from <= run.verified)
+      run.verified = gap->until;
     return read(run.brokers.back(), run.verified, &ReplicaRepairer::on_verified_part);
   }
   const auto image = node_.image();
   const meta::Partition* state = state_of(*run.partition, *image);
   if (state == nullptr || sources_of_copy().empty()) return end();
-  node_.diag.warn(
-      "log",
-      "a damaged replica cannot be repaired in place, so it is set aside and copied "
-      "again from an intact replica",
-      {{"partition", run.partition->name().to_string()}, {"damage", run.why.value_or("")}});
+  node_.diag.warn("log",
+                  "a damaged replica cannot be repaired in place, so it is set aside and copied "
+                  "again from an intact replica",
+                  {{"partition", run.partition->name().to_string()},
+                   {"damage", run.why.value_or("a segment is missing")}});
   node_.hosting->replace_replica({run.partition->topic_id(), run.partition->index()},
-                                 run.missing ? 1 : min_in_sync_of(*run.partition, *state));
+                                 run.has_gap ? 1 : min_in_sync_of(*run.partition, *state));
   run.why.reset();  // the next attempt finds out whether the replica was replaced
   end();
 }
@@ -343,7 +314,9 @@ void ReplicaRepairer::on_verified_part() {
   const base::Offset before = run.verified;
   record::BatchReader reader(run.read.records);
   bool is_intact = true;
+  const auto gap = next_gap_of(*run.partition, run.verified);
   while (const auto batch = reader.next()) {
+    if (gap && run.verified >= gap->from && run.verified > before) break;
     // Only the log start offset may lie inside a batch.
     const bool rises = batch->base_offset() >= run.verified || !run.has_verified_some;
     is_intact = is_intact && batch->crc_ok() && rises && batch->next_offset() > run.verified &&
@@ -357,9 +330,10 @@ void ReplicaRepairer::on_verified_part() {
   const bool is_at_end = run.read.kind == ReplicaRead::Kind::kAtEnd ||
                          (has_answered && run.verified >= run.read.high_watermark);
   if (!is_intact || (!is_at_end && run.verified == before)) {
-    run.why = run.why.value_or("") + "; the replica of broker " +
+    run.why = run.why.value_or("a segment is missing") + "; the replica of broker " +
               std::to_string(run.brokers.back().value()) + " cannot be read at offset " +
               std::to_string(before.value()) + " or soon after";
+    run.has_read_in_vain = run.has_gap;
     return end();
   }
   if (is_at_end) {
@@ -385,8 +359,8 @@ void ReplicaRepairer::end() {
       job.ranges, [&](const auto& range) { return !run->failed.contains(range.first); });
   job.ranges.merge(run->failed);
   job.due = home_.now() + (has_new_range ? base::Duration{} : job.backoff.next());
-  if (job.ranges.empty() && !run->why) job.due = home_.now() + kAwaitIsrEvery;
-  if (job.ranges.empty() && !run->missing) jobs_.erase(found);
+  // The job of a gap keeps its backoff after the other replica was read in vain.
+  if (job.ranges.empty() && !job.replaces_for_gap && !run->has_read_in_vain) jobs_.erase(found);
   arm();
 }
 

@@ -5,7 +5,6 @@
 //   the batch's checksum confirms a correction  ──▶ it is corrected in place
 //   a replica has other batches there, all of it is intact, and enough replicas stay in sync
 //                                               ──▶ this replica is copied again
-//   the other replicas in sync have a lost segment ──▶ this replica is copied again
 //   otherwise ──▶ the replica is served as it is, and the repair is tried again later
 //
 // The repairer stores no state. After a restart, the damage is found again.
@@ -31,15 +30,18 @@ class ReplicaRepairer : public std::enable_shared_from_this<ReplicaRepairer> {
   explicit ReplicaRepairer(Node& node);
   ~ReplicaRepairer();
 
-  // Schedules a check of the partition's offsets in [from, until), and a search for its lost
-  // segments.
+  // Schedules a check of the partition's offsets in [from, until).
   void check(const PartitionName& name, base::Offset from, base::Offset until);
+  // The replica has a gap that cannot be filled in place. It is copied again if the others in sync
+  // are intact wherever it has records.
+  void replace_for_gap(const PartitionName& name);
   // `done` is called once no work is running.
   void stop(std::move_only_function<void()> done);
 
  private:
   struct Job {
     std::map<base::Offset, base::Offset> ranges;  // maps the start of each range to its end
+    bool replaces_for_gap = false;
     base::Instant due;
     base::Backoff backoff{std::chrono::seconds(1), std::chrono::hours(1)};
     std::string logged_error;  // the last reason for which it failed
@@ -59,8 +61,6 @@ class ReplicaRepairer : public std::enable_shared_from_this<ReplicaRepairer> {
   void on_restored();
   void skip_broker(base::BrokerId broker, const std::string& why);
   void replace_if_needed();
-  void give_up_segment();
-  void on_segment_answer();
   void verify_sources();
   std::vector<base::BrokerId> sources_of_copy() const;
   void verify_next();

@@ -5,6 +5,7 @@
 #include "broker/tier/backup/backups.h"
 #include "broker/tier/cleanup/cleanup.h"
 #include "broker/tier/copy/copier.h"
+#include "broker/tier/core/manifest.h"
 #include "broker/tier/read/remote_reader.h"
 #include "common/io/object_store.h"
 
@@ -86,6 +87,11 @@ void Tiering::configure_reader(const meta::Image& image, const meta::Delta& delt
                                                   .cluster = &image.cluster_configs(),
                                                   .given = &node_.config.given}));
   if (!reader_->is_started()) reader_->start();
+}
+
+std::optional<base::Offset> Tiering::remote_end(const Partition& partition) {
+  const auto found = manifests_.find(partition.topic_id(), partition.index());
+  return found.manifest ? std::optional(found.manifest->end) : std::nullopt;
 }
 
 }  // namespace broker

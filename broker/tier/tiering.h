@@ -3,6 +3,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 
 #include "broker/node/node.h"
 #include "broker/tier/copy/manifest_table.h"
@@ -35,6 +36,8 @@ class Tiering {
   void on_change(const meta::Image& image, const meta::Delta& delta);
   // Ends all work at once. It may be called twice, and after the executors were killed.
   void stop();
+  // Returns where the bucket's records of a partition that this broker leads end, once it is known.
+  std::optional<base::Offset> remote_end(const Partition& partition);
 
   // Any thread may use these.
   tier::ManifestTable& manifests() { return manifests_; }

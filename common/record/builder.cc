@@ -114,6 +114,16 @@ base::Bytes BatchBuilder::build() {
   return std::move(bytes_);
 }
 
+base::Bytes build_empty_batch(const BatchOptions& options, std::int32_t last_offset_delta,
+                              base::WallMs max_timestamp) {
+  BatchBuilder builder(options);
+  builder.set_last_offset_delta(last_offset_delta);
+  base::Bytes batch = builder.build();
+  base::store_be(batch.data() + Layout::kMaxTimestamp, max_timestamp);
+  seal(batch);
+  return batch;
+}
+
 std::expected<base::Bytes, DecompressError> recompress(const BatchView& batch, Codec codec,
                                                        Level level, std::size_t limit) {
   const std::optional<Codec> from = batch.codec();

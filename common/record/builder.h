@@ -61,6 +61,10 @@ class BatchBuilder {
   base::WallMs max_timestamp_ = kNoTimestamp;
 };
 
+// Returns a batch without records that spans the offsets to base + delta, as compaction leaves one.
+base::Bytes build_empty_batch(const BatchOptions& options, std::int32_t last_offset_delta,
+                              base::WallMs max_timestamp);
+
 // The same batch with its records in another codec; header fields as they were. Fails like
 // decompress() when the records do not decompress within `limit`.
 std::expected<base::Bytes, DecompressError> recompress(const BatchView& batch, Codec codec,

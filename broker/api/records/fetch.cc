@@ -58,6 +58,7 @@ std::vector<base::BrokerId> brokers_in(const std::string& rack, const meta::Imag
 }  // namespace
 
 void fetch(Context& context, const wire::FetchRequest& request, Reply<wire::FetchResponse> reply) {
+  if (request.moldau_fills_gap) return fetch_for_gap(context, request, std::move(reply));
   const auto follower = follower_of(context, request);
   FetchPlan plan = context.reactor.fetch_sessions->begin(
       request, context.version, context.reactor.executor.now(),
@@ -241,6 +242,7 @@ void FetchOperation::read() {
     if (follower_) {
       request.follower->throttled_bytes_max = may_send - throttled_bytes_;
       request.follower->log_start = base::Offset(item.target->log_start);
+      request.follower->has_gap = item.target->has_gap;
       if (item.target->generation >= 0) {
         request.follower->terms = {.generation = item.target->generation,
                                    .stamp = item.target->stamp};

@@ -27,6 +27,8 @@ namespace broker::api {
 class QuietPartitions;
 
 void fetch(Context& context, const wire::FetchRequest& request, Reply<wire::FetchResponse> reply);
+void fetch_for_gap(Context& context, const wire::FetchRequest& request,
+                   Reply<wire::FetchResponse> reply);
 
 // One Fetch from its arrival to its answer: reads, and if that is too little, waits for more until
 // its deadline. On the connection's reactor only.

@@ -3,6 +3,7 @@
 #include <cerrno>
 
 #include "common/base/mutant.h"
+#include "common/base/return_if_error.h"
 
 namespace broker {
 namespace {
@@ -41,10 +42,11 @@ io::IoResult<std::vector<AbortedTxn>> read_aborted(io::Disk& disk, const std::st
 }  // namespace
 
 SegmentSwap::SegmentSwap(FileCache& files, const std::string& directory,
-                         std::vector<std::shared_ptr<Segment>> olds)
+                         std::vector<std::shared_ptr<Segment>> olds,
+                         std::optional<base::Offset> base)
     : directory_(directory),
       olds_(std::move(olds)),
-      fresh_(std::make_shared<Segment>(files, directory, olds_.front()->base(),
+      fresh_(std::make_shared<Segment>(files, directory, base.value_or(olds_.front()->base()),
                                        olds_.back()->created)) {
   fresh_->start_empty();
 }
@@ -84,6 +86,7 @@ io::IoResult<void> SegmentSwap::prepare(io::Disk& disk) {
   }
   for (const auto& old : olds_) {
     for (CachedFile* file : {&old->log_file(), &old->offset_file(), &old->time_file()}) {
+      if (old->is_lost) break;
       if (auto pinned = file->pin(); !pinned) return pinned;
     }
     auto aborted = read_aborted(disk, old->path(".txnindex"));
@@ -105,6 +108,15 @@ io::IoResult<void> SegmentSwap::raise_mark(io::Disk& disk, base::Offset Compacti
 io::IoResult<void> SegmentSwap::commit(io::Disk& disk) {
   if (auto raised = raise_mark(disk, &CompactionMarks::removed_end, removed_end); !raised)
     return raised;
+  if (new_marks && *new_marks != marks) {
+    marks = *new_marks;
+    RETURN_IF_ERROR(write_compaction_marks(disk, directory_, marks));
+  }
+  for (const auto& segment : {fresh_, rest_of_gap}) {
+    if (segment && segment->snapshot && !disk.exists(segment->path(".snapshot")))
+      RETURN_IF_ERROR(
+          disk.replace_file(segment->path(".snapshot"), base::as_text(*segment->snapshot)));
+  }
   for (std::string_view suffix : kIndexes) {
     const std::string path = fresh_->path(suffix);
     if (auto renamed = rename_if_there(disk, path + ".cleaned", path + ".swap"); !renamed) {

@@ -7,6 +7,8 @@
 //   old files         removed
 //   N.*index, N.log   renamed
 //
+// The segment that fills a gap (segments/gap.h) takes the same steps.
+//
 // Made by a round of compaction (cleaning.h); run() works without the partition's lock, while the
 // log goes on reading the old segments, whose files stay open. The log takes note of the end, under
 // the lock, the next time it looks (Log::collect_swap).
@@ -44,9 +46,10 @@ class SegmentSwap {
     kAbandoned,  // nothing happened to the log
     kFailed,     // half done: only recovery can tell
   };
-  // `olds` are consecutive, rolled and sealed; the new segment takes the base of the first.
+  // `olds` are consecutive, rolled and sealed; the new segment takes the base of the first,
+  // unless it begins at `base` inside a gap.
   SegmentSwap(FileCache& files, const std::string& directory,
-              std::vector<std::shared_ptr<Segment>> olds);
+              std::vector<std::shared_ptr<Segment>> olds, std::optional<base::Offset> base = {});
 
   const std::vector<std::shared_ptr<Segment>>& olds() const { return olds_; }
   const std::shared_ptr<Segment>& fresh() const { return fresh_; }
@@ -74,6 +77,10 @@ class SegmentSwap {
   std::optional<base::Offset> removed_end;
   std::optional<base::Offset> clean_end;
   CompactionMarks marks;  // These are the log's, and run() updates them as it writes their file.
+  // These are for a gap. The segment stands for the part that stays lost, and is set before
+  // Log::begin_swap(). The marks replace the log's.
+  std::shared_ptr<Segment> rest_of_gap;
+  std::optional<CompactionMarks> new_marks;
 
  private:
   io::IoResult<void> raise_mark(io::Disk& disk, base::Offset CompactionMarks::* mark,

@@ -11,7 +11,7 @@ io::IoResult<CompactionView> Log::compaction_view(bool with_times) {
   collect_swap();
   CompactionView view{.start = start_, .truncations = truncations_};
   if (compaction_stopped_ || closed_ || failed_) return view;
-  if (!missing_.empty()) return view;  // Merged segments would hide the gap from the next start.
+  if (next_gap()) return view;  // Merged segments would hide the gap from the next start.
   for (std::size_t i = 0; i + 1 < segments_.size(); ++i) {
     Segment& segment = *segments_[i];
     if (!segment.sealed || !segment.exists || !segment.is_durable()) break;
@@ -54,6 +54,11 @@ bool Log::begin_swap(const std::shared_ptr<SegmentSwap>& swap) {
     olds[i]->aborted.set_persisted(0);
     for (const AbortedTxn& txn : swap->aborted_of_olds()[i]) olds[i]->add_aborted(txn);
   }
+  // A truncation must know of these files, even if the swap is abandoned after writing them.
+  for (const auto& segment : {swap->fresh(), swap->rest_of_gap}) {
+    if (segment && segment->snapshot && !std::ranges::binary_search(snapshots_, segment->base()))
+      snapshots_.insert(std::ranges::lower_bound(snapshots_, segment->base()), segment->base());
+  }
   swap->marks = compaction_.marks;
   swap_ = swap;
   return true;
@@ -83,7 +88,9 @@ void Log::collect_swap() {
   fresh.exists = fresh.sealed = true;
   fresh.durable_size = fresh.checkpoint_size = fresh.size;
   *first = swap->fresh();
-  segments_.erase(first + 1, first + static_cast<std::ptrdiff_t>(olds.size()));
+  const auto next = segments_.erase(first + 1, first + static_cast<std::ptrdiff_t>(olds.size()));
+  if (swap->rest_of_gap)
+    insert_gap(static_cast<std::size_t>(next - segments_.begin()), swap->rest_of_gap);
 }
 
 io::IoResult<void> Log::store_compaction_marks(const CompactionMarks& marks) {

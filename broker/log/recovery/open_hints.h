@@ -3,7 +3,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <map>
 #include <optional>
 #include <string>
 
@@ -25,6 +24,10 @@ struct OpenHints {
   // Open even if bytes below the recovery point turn out damaged (they are cut off, with all
   // behind them). Otherwise such a log is not opened: EBADMSG.
   bool tolerate_loss = false;
+  // Each segment ended where the next one begins, so a missing one is a gap (segments/gap.h).
+  bool was_complete = false;
+  // A full disk without a reserve removes its oldest segment before the new start is written down.
+  bool is_disk_full = false;
 };
 
 struct RecoveryReport {
@@ -35,8 +38,6 @@ struct RecoveryReport {
   bool lost_below_recovery_point = false;
   std::string why;                 // of the first cut, for operators
   std::optional<std::string> gap;  // names a segment that is missing before the newest one
-  // This maps the first offset of each missing segment to its end.
-  std::map<base::Offset, base::Offset> missing;
 };
 
 }  // namespace broker

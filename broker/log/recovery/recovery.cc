@@ -9,6 +9,7 @@
 #include "broker/log/segments/old_segments.h"
 #include "broker/log/segments/segment_name.h"
 #include "common/base/mutant.h"
+#include "common/base/return_if_error.h"
 
 namespace broker {
 
@@ -24,6 +25,7 @@ io::IoResult<RecoveryReport> Recovery::run() {
   if (auto done = load_segments(*names); !done) return std::unexpected(done.error());
   if (auto done = drop_below_start(); !done) return std::unexpected(done.error());
   load_topic_id();
+  if (!log_.topic_id_) hints_.was_complete = false;  // The files come from another cluster.
   // This comes before the scan, which rebuilds the leader epochs from the batches.
   const auto copied_start = start_of_copied_log();
   if (!copied_start) return std::unexpected(copied_start.error());
@@ -42,7 +44,7 @@ io::IoResult<RecoveryReport> Recovery::run() {
   if (auto done = mend_indexes(*names); !done) return std::unexpected(done.error());
   log_.start_ = std::max(hints_.log_start, log_.segments_.front()->base());
   if (*copied_start <= log_.end_) log_.start_ = std::max(log_.start_, *copied_start);
-  report_.gap = find_missing_segment(log_.topic_id_ ? hints_.log_start : log_.start_);
+  find_gaps();
   if (log_.end_ < log_.start_) {
     if (auto done = restart_at(log_.start_); !done) return std::unexpected(done.error());
   }
@@ -56,6 +58,7 @@ io::IoResult<RecoveryReport> Recovery::run() {
   if (log_.epochs_.truncate_start(log_.start_)) ++log_.epochs_version_;
   if (auto done = load_compaction_marks(*names); !done) return std::unexpected(done.error());
   if (auto done = make_durable(); !done) return std::unexpected(done.error());
+  RETURN_IF_ERROR(log_.find_producers_at_gaps(hints_.now));
   if (auto done = log_.rebuild_producers(trusted_, hints_.now); !done) {
     return std::unexpected(done.error());
   }

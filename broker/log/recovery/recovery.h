@@ -51,7 +51,7 @@ class Recovery {
 
   io::IoResult<base::Offset> start_of_copied_log() const;
   std::optional<base::Offset> start_below_first_segment() const;
-  std::optional<std::string> find_missing_segment(base::Offset known_start);
+  void find_gaps();
 
   io::IoResult<void> scan();
   io::IoResult<std::uint64_t> kept_aborted(const Segment& segment, base::Offset trusted) const;
@@ -60,7 +60,7 @@ class Recovery {
   io::IoResult<void> refuse_old_format(const Segment& segment, const io::File& file,
                                        std::uint64_t file_size) const;
   bool front_is_missing(base::Offset point) const;
-  bool gap_is_meant(base::Offset end, base::Offset next) const;
+  bool continues_behind_gap(base::Offset next, const EpochCache& stored);
   io::IoResult<void> apply_cut();
   io::IoResult<void> keep_damaged();
   io::IoResult<void> restart_at(base::Offset start);

@@ -82,25 +82,37 @@ std::optional<base::Offset> Recovery::start_below_first_segment() const {
 
 // Each segment that Moldau wrote ends where the next one begins, also after compaction. A segment
 // that cannot be read is left to the scrubber.
-std::optional<std::string> Recovery::find_missing_segment(base::Offset known_start) {
+void Recovery::find_gaps() {
   const auto& segments = log_.segments_;
-  if (segments.front()->base() > known_start)
-    report_.missing[known_start] = segments.front()->base();
+  const auto note = [&](std::size_t next, base::Offset from, bool is_lost) {
+    if (!report_.gap) {
+      report_.gap = "the records before segment " + std::to_string(segments[next]->base().value()) +
+                    " are missing";
+    }
+    if (is_lost) log_.insert_gap(next, log_.make_segment(from, hints_.now));
+  };
+  // A crash may come between emptying a log and writing down its new start.
+  const bool was_emptied = log_.size_bytes() == 0 && log_.epochs_.entries().empty();
+  if (log_.topic_id_ && segments.front()->base() > hints_.log_start && !was_emptied) {
+    note(0, hints_.log_start, hints_.was_complete && !hints_.is_disk_full);
+    log_.start_ = segments.front()->base();
+  }
   for (std::size_t i = 0; i + 1 < segments.size(); ++i) {
     const Segment& segment = *segments[i];
     const base::Offset next = segments[i + 1]->base();
-    if (next <= log_.start_ || next - segment.base() > INT32_MAX / 2) continue;
+    if (segment.is_lost || next <= log_.start_ || next - segment.base() > INT32_MAX / 2) continue;
     const auto reaches = [&](std::int64_t offset) {
       const auto found = locate(segment, segment.size, base::Offset(offset), Wait::kMayBlock);
       return !found || found->value.has_value();
     };
     if (reaches(next.value() - 1)) continue;
     const auto offsets = std::views::iota(segment.base().value(), next.value());
-    report_.missing.emplace(*std::ranges::partition_point(offsets, reaches), next);
+    const base::Offset from(*std::ranges::partition_point(offsets, reaches));
+    // A file that has lost all its bytes gives way to the gap.
+    if (hints_.was_complete && from == segment.base())
+      log_.segments_.erase(segments.begin() + static_cast<std::ptrdiff_t>(i--));
+    note(i + 1, from, hints_.was_complete);
   }
-  if (report_.missing.empty()) return std::nullopt;
-  return "the records before segment " + std::to_string(report_.missing.begin()->second.value()) +
-         " are missing";
 }
 
 }  // namespace broker

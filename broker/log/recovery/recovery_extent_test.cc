@@ -36,11 +36,15 @@ class MissingSegment : public test::DirectoryTest {
 };
 
 // Goal: a complete log has no gap, and one without a middle segment names the segment behind it.
+// That is a gap only in a log that is known to have been complete.
 TEST_F(MissingSegment, IsFoundInTheMiddle) {
   EXPECT_EQ(gap(), std::nullopt);
   remove_segment(second);
   EXPECT_EQ(gap(), missing_before(third));
-  EXPECT_EQ(directory->open_partition({"t", 0}, {}, 0)->report.missing.at(second), third);
+  EXPECT_EQ(directory->open_partition({"t", 0}, {}, 0)->log->next_gap(), std::nullopt);
+  EXPECT_EQ(
+      directory->open_partition({"t", 0}, {}, 0, false, /*was_complete=*/true)->log->next_gap(),
+      (Gap{second, third}));
 }
 
 // Goal: a missing first segment is a gap only if the log start offset has not moved past it.

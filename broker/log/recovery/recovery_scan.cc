@@ -91,6 +91,7 @@ io::IoResult<void> Recovery::scan() {
   floor_ = log_.index_of(trusted_ - 1);
   if (auto done = prepare_floor(*segments[floor_], trusted_); !done) return done;
   // What the file says of later epochs may be of a log that was truncated: the batches tell anew.
+  const EpochCache stored = log_.epochs_;
   if (log_.epochs_.truncate_end(kept_end(log_.end_, log_.local_start_))) ++log_.epochs_version_;
   for (std::size_t i = floor_; i < segments.size(); ++i) {
     Segment& segment = *segments[i];
@@ -98,7 +99,7 @@ io::IoResult<void> Recovery::scan() {
       segment.start_empty();
       segment.size = 0;
       segment.checkpoint_size = 0;
-      if (segment.base() != log_.end_ && !gap_is_meant(log_.end_, segment.base())) {
+      if (segment.base() != log_.end_ && !continues_behind_gap(segment.base(), stored)) {
         report_.why =
             "records before segment " + std::to_string(segment.base().value()) + " are missing";
         cut_ = i - 1;
@@ -133,12 +134,18 @@ bool Recovery::front_is_missing(base::Offset point) const {
 
 // Offsets may be missing between two segments of a log that Kafka compacted (ours end where the
 // next begins), or where an append went so far ahead that the segment could not count to it. A
-// snapshot of producers is written once the data below it is durable: without one, what is missing
-// was lost.
-bool Recovery::gap_is_meant(base::Offset end, base::Offset next) const {
-  if (next < end) return false;
-  const bool was_whole = std::ranges::binary_search(log_.snapshots_, next);
-  return (log_.config_.compacted && was_whole) || next - end > INT32_MAX / 2;
+// snapshot of producers is written once the data and the `stored` epochs below it are durable:
+// without one, what is missing was never durable.
+bool Recovery::continues_behind_gap(base::Offset next, const EpochCache& stored) {
+  if (next < log_.end_) return false;
+  if (next - log_.end_ > INT32_MAX / 2) return true;
+  if (!std::ranges::binary_search(log_.snapshots_, next)) return false;
+  if (!hints_.was_complete) return log_.config_.compacted;
+  for (const EpochStart& epoch : stored.entries()) {
+    if (epoch.start >= log_.end_ && epoch.start < next)
+      log_.assign_epoch(epoch.leader_epoch, epoch.start);
+  }
+  return true;
 }
 
 // How many entries of the .txnindex end below `trusted`.

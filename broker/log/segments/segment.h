@@ -54,6 +54,9 @@ class Segment {
   std::uint32_t durable_cuts = 0;
   bool exists = false;  // the .log file was created
   bool sealed = false;  // rolled, and its indexes are complete in their files
+  // It stands for a gap (gap.h). No transaction that began below `stable_end` ended in it.
+  bool is_lost = false;
+  base::Offset stable_end{0};
 
   IndexTail<OffsetEntry> offsets;
   IndexTail<TimeEntry> times;

@@ -1,0 +1,192 @@
+#include "broker/replication/gap_repairer.h"
+
+#include <algorithm>
+#include <cerrno>
+#include <chrono>
+#include <utility>
+#include <vector>
+
+#include "broker/hosting/hosting.h"
+#include "broker/hosting/partition_table.h"
+#include "broker/log/directories/log_directory.h"
+#include "broker/partition/compaction.h"
+#include "broker/replication/gap_fill.h"
+#include "common/base/mutant.h"
+
+namespace broker {
+namespace {
+
+constexpr std::chrono::seconds kAskAgainAfter{1};
+
+std::string broker_says(base::BrokerId broker, const std::string& why) {
+  return "broker " + std::to_string(broker.value()) + ": " + why + "; ";
+}
+
+// A failed write or sync takes the log directory offline, as it does everywhere else.
+void note_disk_failure(const Partition& partition, const io::IoError& error) {
+  constexpr int kPassing[] = {EBADMSG, ECANCELED, ENOENT, EMFILE, ENFILE};
+  if (!is_full_disk(error) && std::ranges::count(kPassing, error.code) == 0)
+    partition.directory()->health().fail(error);
+}
+
+}  // namespace
+
+GapRepairer::GapRepairer(Node& node, ReplicaRepairer& replacer, RemoteEnd remote_end)
+    : node_(node),
+      home_(node.reactors.front()->executor),
+      replacer_(replacer),
+      remote_end_(std::move(remote_end)) {}
+
+void GapRepairer::repair(const PartitionName& name) {
+  if (MUTANT("repairer-forgets-lost-segments")) return;
+  const bool is_running = !jobs_.empty();
+  jobs_[name].due = home_.now();
+  if (!is_running) scope_.spawn(run());
+}
+
+io::Task<void> GapRepairer::run() {
+  while (!jobs_.empty()) {
+    const auto job =
+        std::ranges::min_element(jobs_, {}, [](const auto& each) { return each.second.due; });
+    co_await io::pause_until(home_, std::min(job->second.due, home_.now() + kAskAgainAfter));
+    if (job->second.due > home_.now()) continue;
+    job->second.due = home_.now() + kAskAgainAfter;
+    const auto partition = node_.partitions->find(job->first.topic, job->first.partition);
+    std::optional<std::optional<Gap>> gap(std::in_place);
+    if (partition) gap = partition->try_log([](const Log& log) { return log.next_gap(); });
+    if (gap && !*gap) jobs_.erase(job);
+    if (!gap || !*gap) continue;
+    const Attempt tried = co_await attempt(partition, **gap);
+    if (tried.kind == Attempt::Kind::kShortened) job->second = {.due = home_.now()};
+    if (tried.kind == Attempt::Kind::kFailed)
+      job->second.due = home_.now() + job->second.backoff.next();
+    if (tried.why.empty() || std::exchange(job->second.logged, tried.why) == tried.why) continue;
+    node_.diag.error("log", "a missing segment cannot be restored at present, so reads of it fail",
+                     {{"partition", job->first.to_string()},
+                      {"offsets", (*gap)->to_string()},
+                      {"why", tried.why}});
+  }
+}
+
+io::Task<GapRepairer::Attempt> GapRepairer::attempt(std::shared_ptr<Partition> partition, Gap gap) {
+  const Partition::Bounds bounds = partition->bounds();
+  if (bounds.copied > gap.from) {
+    co_await io::wait_for<void>([&](auto done) { node_.hosting->run_retention(std::move(done)); });
+    co_return Attempt{};
+  }
+  Attempt result{.why = why_bucket_may_have(*partition, gap)};
+  base::Offset next =
+      gap.until;  // No replica that has answered has a record of the gap below this.
+  for (const base::BrokerId broker : sources_of(*partition)) {
+    ReplicaRead read = co_await read_from(broker, partition, gap.from);
+    if (read.kind == ReplicaRead::Kind::kRecords) {
+      const auto copied = co_await copy_from(broker, partition, gap, std::move(read));
+      if (copied) co_return Attempt{.kind = Attempt::Kind::kShortened};
+      if (copied.error().code == ECANCELED) co_return Attempt{};
+      if (copied.error().code == EBADMSG) replacer_.replace_for_gap(partition->name());
+      result.kind = Attempt::Kind::kFailed;
+      result.why += broker_says(broker, copied.error().what);
+    } else if (read.next_offset <= gap.from) {
+      result.why += broker_says(broker, read.why);
+    } else if (bounds.is_leader) {
+      next = std::min(next, read.next_offset);
+    } else if (read.copied > gap.from) {
+      // The leader has freed these records, and may not know yet how much more the bucket has.
+      partition->try_log([&](Log& log) { return log.set_copied(read.copied), true; });
+    }
+  }
+  if (!result.why.empty()) result.why.resize(result.why.size() - 2);
+  const bool leads = bounds.is_leader && partition->bounds().leader_epoch == bounds.leader_epoch;
+  if (!leads || !result.why.empty()) co_return result;
+  co_return co_await give_up(partition, gap, next);
+}
+
+// Replicas in sync come first, because their logs were compacted most like this one.
+std::vector<base::BrokerId> GapRepairer::sources_of(Partition& partition) const {
+  const auto image = node_.image();
+  const meta::Partition* state = state_of(partition, *image);
+  const Partition::Bounds bounds = partition.bounds();
+  if (state == nullptr || bounds.leader == meta::kNoBroker) return {};
+  std::vector<base::BrokerId> sources =
+      bounds.is_leader ? state->replicas : std::vector{bounds.leader};
+  std::erase(sources, node_.broker_id);
+  std::ranges::sort(sources, {}, [&](base::BrokerId id) {
+    return std::pair(std::ranges::count(state->isr, id) == 0, id);
+  });
+  return sources;
+}
+
+std::string GapRepairer::why_bucket_may_have(Partition& partition, const Gap& gap) const {
+  if (!partition.config()->remote_storage_enable || !partition.bounds().is_leader) return "";
+  if (MUTANT("gap-forgets-the-bucket")) return "";
+  const auto remote_end = remote_end_(partition);
+  if (!remote_end) return "the partition's manifest is not loaded from the bucket; ";
+  return *remote_end > gap.from ? "the leader has not confirmed the bucket's copy yet; " : "";
+}
+
+io::Task<ReplicaRead> GapRepairer::read_from(base::BrokerId broker,
+                                             std::shared_ptr<Partition> partition,
+                                             base::Offset from) {
+  if (std::ranges::count(other_replicas(node_, *partition), broker) == 0) {
+    co_return ReplicaRead{
+        .next_offset = base::Offset(MUTANT("gap-forgets-absent-replicas") ? INT64_MAX : -1),
+        .why = "its replica is offline"};
+  }
+  co_return co_await io::wait_for<ReplicaRead>(
+      [&](auto done) { read_replica_for_gap(node_, broker, *partition, from, std::move(done)); });
+}
+
+io::Task<io::IoResult<void>> GapRepairer::copy_from(base::BrokerId broker,
+                                                    std::shared_ptr<Partition> partition, Gap gap,
+                                                    ReplicaRead read) {
+  const auto fill =
+      std::make_shared<GapFill>(cleanable_logs({partition}).front(), gap, node_.clock.wall_ms());
+  while (read.kind == ReplicaRead::Kind::kRecords) {
+    auto add = [fill, part = std::move(read)] { return fill->add(part); };
+    if (!co_await io::run_blocking(home_, std::move(add))) break;
+    read = co_await read_from(broker, partition, fill->end());
+  }
+  const auto done = co_await io::run_blocking(home_, [fill] { return fill->commit(); });
+  if (!done) {
+    note_disk_failure(*partition, done.error());
+    co_return std::unexpected(done.error());
+  }
+  const Gap copied{gap.from, fill->end()};
+  node_.diag.info("log", "the records of a missing segment were copied from another replica",
+                  {{"partition", partition->name().to_string()},
+                   {"offsets", copied.to_string()},
+                   {"broker", std::to_string(broker.value())}});
+  co_return done;
+}
+
+// Lost records at the log's start are deleted, which consumers notice as they do after retention.
+io::Task<GapRepairer::Attempt> GapRepairer::give_up(std::shared_ptr<Partition> partition, Gap gap,
+                                                    base::Offset until) {
+  const Partition::Bounds bounds = partition->bounds();
+  std::string aborted;
+  if (gap.from == bounds.start && until <= bounds.visible) {
+    co_await io::wait_for<void>(
+        [&](auto done) { node_.hosting->move_starts({{partition, until}}, std::move(done)); });
+    if (partition->bounds().start < until) co_return Attempt{};
+  } else {
+    const auto fill =
+        std::make_shared<GapFill>(cleanable_logs({partition}).front(), gap, node_.clock.wall_ms());
+    const auto done = co_await io::run_blocking(
+        home_, [fill, until, epoch = bounds.leader_epoch] { return fill->give_up(until, epoch); });
+    if (!done && done.error().code == ECANCELED) co_return Attempt{};
+    if (!done) {
+      note_disk_failure(*partition, done.error());
+      co_return Attempt{.kind = Attempt::Kind::kFailed, .why = done.error().what};
+    }
+    for (const base::ProducerId id : *done)
+      aborted += (aborted.empty() ? "" : ",") + std::to_string(id.value());
+    until = fill->end();
+  }
+  node_.diag.error("log", "no replica has a missing segment, so consumers continue behind it",
+                   {{"partition", partition->name().to_string()},
+                    {"offsets", Gap{gap.from, until}.to_string()},
+                    {"aborted_producers", aborted.empty() ? "none" : aborted}});
+  co_return Attempt{.kind = Attempt::Kind::kShortened};
+}
+
+}  // namespace broker
