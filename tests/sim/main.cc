@@ -60,6 +60,7 @@ const std::map<std::string, std::function<void(sim::World&)>> kWorkloads = {
     {"restores", sim::run_restores},
     {"deletions", sim::run_deletions},
     {"absences", sim::run_absences},
+    {"lost-segments", sim::run_lost_segments},
     {"sick-controllers", sim::run_sick_controllers},
     {"lookups", sim::run_lookups},
     {"quiet", sim::run_quiet},

@@ -9,7 +9,7 @@ moldau_library(sim_cluster
     workloads/coordinators_workload.cc workloads/damaged_headers_workload.cc workloads/deletions_workload.cc
     workloads/frozen_controller_workload.cc workloads/lookups_workload.cc workloads/lost_leader_workload.cc
     workloads/quiet_workload.cc workloads/restores_workload.cc workloads/rot_workload.cc
-    workloads/refused_batch_workload.cc workloads/replaced_coordinator_workload.cc
+    workloads/lost_segments_workload.cc workloads/refused_batch_workload.cc workloads/replaced_coordinator_workload.cc
     workloads/sick_controllers_workload.cc workloads/slow_follower_workload.cc
     workloads/silent_leader_workload.cc workloads/throttle_workload.cc workloads/upgrade_workload.cc
   DEPS sim_node client control)

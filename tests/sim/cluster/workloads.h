@@ -63,6 +63,10 @@ void run_deletions(World& world);
 // slowly. All replicas end up with the same committed state.
 void run_absences(World& world);
 
+// Several replicas lose old segments, the last in-sync replica among them. Consumers skip only what
+// no replica and no bucket has, and never get an aborted record.
+void run_lost_segments(World& world);
+
 // One of three controllers at a time has a disk that fails, is full or hangs, or slow links, while
 // a broker dies: the other two go on, brokers find them, and the sick one comes back.
 void run_sick_controllers(World& world);

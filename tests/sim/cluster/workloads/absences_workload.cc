@@ -54,8 +54,7 @@ class AbsencesRun : private OperatedCluster {
         &AbsencesRun::stay_away,        &AbsencesRun::return_to_a_copy,
         &AbsencesRun::restore_old_copy, &AbsencesRun::copy_slowly,
         &AbsencesRun::interrupt_copy,   &AbsencesRun::change_directory,
-        &AbsencesRun::lead_uncleanly,   &AbsencesRun::crash_while_leading,
-        &AbsencesRun::lose_segment};
+        &AbsencesRun::lead_uncleanly,   &AbsencesRun::crash_while_leading};
     for (const auto& each : cluster.brokers) {
       for (const auto& [key, value] : kShortRetentions) each->given[key].value = value;
       if (!waits_) each->given["moldau.cleaner.wait.for.offline.replicas"].value = "false";
@@ -259,31 +258,6 @@ class AbsencesRun : private OperatedCluster {
         [](const auto&) { return true; });
     asked = nullptr;
     require(write_for(seconds(90), [&] { return path() == target; }), "a move never ends");
-  }
-
-  // Only replicas that are away have the records of a segment that the leader has lost.
-  void lose_segment(BrokerMachine& last) {
-    const std::string topic = "events" + std::to_string(write_count_);
-    if (!admin.create({.name = topic, .configs = {{"min.insync.replicas", "1"}}})) return;
-    StepProducer producer(world, admin, topic);
-    for (int i = 0; i < 8; ++i) {
-      if (i == 1 && random.chance(1, 2))
-        stop(*cluster.brokers.at(static_cast<std::size_t>(last.id() % 3)), true);
-      require(producer.write(std::to_string(i)), "a write fails");
-      world.run_for(seconds(1));
-    }
-    stop_all(last, true);
-    remove_manually(last.disk,
-                    files_with(last.disk, "/" + topic + "-0/", ".log").at(random.below(3)));
-    last.start();
-    require(producer.write("later"), "a write fails");
-    if (random.chance(1, 2)) stop(last, random.chance(1, 2));
-    start_all();
-    world.run_for(seconds(15));
-    compare();
-    if (world.failed()) return;
-    const auto replica = replica_on(last, topic);
-    expect(committed_values(*replica, replica->bounds().end).size() == 9, "the segment stays lost");
   }
 
   // The others have replaced values with records that the election gives up.
