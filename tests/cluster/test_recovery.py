@@ -20,6 +20,7 @@ from cluster.recovery_cluster import (
     segments,
     stop,
 )
+from cluster.test_lost_segments import give_up_segment
 from cluster.test_verify import rebuild_differing_replicas
 from harness.checks import check, equal
 from harness.cluster import Controller
@@ -271,6 +272,7 @@ TESTS = {
     "Replace a controller": replace_controller,
     "Replace a lost disk": replace_disk,
     "Repair a damaged replica": repair_replica,
+    "A segment is missing": give_up_segment,
     "Replicas differ": rebuild_differing_replicas,
     "A batch is damaged on every replica": restore_segment,
     "A coordinator's partition does not load": truncate_damaged_offsets,

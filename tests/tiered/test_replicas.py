@@ -57,6 +57,33 @@ def new_replica_needs_no_bucket(sites: TieredSites) -> None:
     until_equal("the offsets without tiering", WAIT, lambda: link.offsets(cluster.bootstrap, "events"), [(3200, 3200)])
 
 
+def last_replica_loses_segments(sites: TieredSites) -> None:
+    """The bucket has the first of the lost segments, and only a stopped follower has the second."""
+    minio = sites.start_minio()
+    cluster = sites.new_cluster(brokers=2, settings={**PROMPT_MOLDAU, **minio.settings()})
+    cluster.start()
+    events = Events(sites.commands(cluster.bootstrap), "events", "-r", "2", *KEPT_LOCALLY)
+    events.write(2500)
+    until("a segment is copied", WAIT, lambda: events.tiers().get("copied_offset"))
+    minio.kill()
+    events.write(4000)
+    for broker in cluster.brokers:
+        broker.stop()
+    follower, last = cluster.brokers
+    for path in sorted(Path(last.logs, "events-0").glob("*.log"))[:-2]:
+        for each in path.parent.glob(path.stem + ".*"):
+            each.unlink()
+    minio.start()
+    last.start()
+    until("the leader waits for the follower alone", WAIT, lambda: 'why="broker 1: its replica is' in last.log())
+    reader = Reader(last.bootstrap, events=0)
+    follower.start()
+    reader.read(events)
+    events.commands.run("topic", "alter", "events", "-c", "local.retention.ms=1")
+    events.await_upload()
+    Reader(cluster.bootstrap, events=0).read(events)
+
+
 def disk_fills(sites: TieredSites) -> None:
     """The disk has less than 48 MiB, and local retention alone would keep everything."""
     folder = Path(sites.new_folder())
@@ -109,4 +136,6 @@ def write_more_than_fits(sites: TieredSites, disk: LoopDisk) -> None:
 
 def run_replicas(suite: Suite, sites: TieredSites) -> None:
     sites.run(suite, "replicas: a new replica needs no bucket", new_replica_needs_no_bucket, long=True)
+    sites.run(suite, "replicas: lost segments come from the bucket and a follower", last_replica_loses_segments,
+              long=True)
     sites.run(suite, "replicas: a full disk frees copied segments, and then refuses or drops", disk_fills, long=True)
