@@ -13,6 +13,7 @@ void LagTracker::observe(base::Offset end, base::Instant at) {
   // After a silence, the source may have had the records since it began.
   const base::Instant before = observed_at_.value_or(began_);
   const base::Instant since = at - before < kSourceSilentAfter ? at : before;
+  distrust_after_silence(at);
   source_end_ = end;
   observed_at_ = at;
   // The source has lost records, or its new leader has a lower high watermark for now.
@@ -38,14 +39,23 @@ base::Duration LagTracker::lag(base::Offset high_watermark, base::Instant now) {
   return observed_at_ && silence < kSourceSilentAfter ? base::Duration{} : silence;
 }
 
-// The source keeps a tombstone for `retention` after it has removed the key's earlier record.
-bool LagTracker::may_have_missed_tombstones(const Copy& copy, std::chrono::milliseconds retention,
+// One replica of the source keeps a tombstone for `retention` after it has removed the key's
+// earlier record. That says nothing about a time in which the retention was another one, or
+// unknown.
+bool LagTracker::may_have_missed_tombstones(OffsetRange copy, std::chrono::milliseconds retention,
                                             base::Instant now) {
   lag(copy.end, now);
   if (copy.start == copy.end) empty_at_ = now;
+  if (std::exchange(retention_, retention) != retention) distrust_source(now);
+  distrust_after_silence(now);
   const auto since = std::max(empty_at_, complete_at_);
-  if (!since && copy.last_batch_age > retention) return true;
-  return std::chrono::floor<std::chrono::milliseconds>(now - since.value_or(began_)) > retention;
+  if (!since || *since < distrusted_at_) return true;
+  return std::chrono::floor<std::chrono::milliseconds>(now - *since) > retention;
+}
+
+void LagTracker::distrust_after_silence(base::Instant now) {
+  if (now - std::max(observed_at_, empty_at_).value_or(began_) >= kSourceSilentAfter)
+    distrust_source(now);
 }
 
 void SourceStart::on_told(base::Offset start, base::Instant now) {

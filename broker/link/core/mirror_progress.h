@@ -15,6 +15,11 @@
 
 namespace broker {
 
+struct OffsetRange {
+  base::Offset start;
+  base::Offset end;
+};
+
 // Measures the lag in time by when the source's end offsets were seen. The records' timestamps do
 // not serve, because producers choose them.
 class LagTracker {
@@ -28,31 +33,30 @@ class LagTracker {
 
   std::optional<base::Offset> source_end() const { return source_end_; }
   std::optional<base::Instant> observed_at() const { return observed_at_; }
-  // Returns whether lag() has ever found that the mirror had reached an observed end.
-  bool has_caught_up() const { return complete_at_.has_value(); }
 
-  struct Copy {
-    base::Offset start;
-    base::Offset end;
-    // A new leader takes this for the lag, until the mirror has reached an observed end.
-    std::chrono::milliseconds last_batch_age{};
-  };
   // Returns whether the source may have removed the tombstone or the marker for a record of the
   // copy. It must be called while the log is empty too, because a new copy counts from then.
-  bool may_have_missed_tombstones(const Copy& copy, std::chrono::milliseconds retention,
+  bool may_have_missed_tombstones(OffsetRange copy, std::chrono::milliseconds retention,
                                   base::Instant now);
+  // The source may have compacted on other terms than those known here. Its tombstones count as
+  // missed until the mirror has caught up again, or is empty.
+  void distrust_source(base::Instant now) { distrusted_at_ = now; }
 
  private:
   struct Sample {
     base::Offset end;
     base::Instant at;
   };
+  void distrust_after_silence(base::Instant now);
+
   base::Instant began_;
   std::deque<Sample> unreached_;  // They rise in both fields.
   std::optional<base::Offset> source_end_;
   std::optional<base::Instant> observed_at_;
   std::optional<base::Instant> complete_at_;  // The mirror has all that the source had then.
   std::optional<base::Instant> empty_at_;
+  base::Instant distrusted_at_{began_};
+  std::chrono::milliseconds retention_{};
 };
 
 // The log start offset that one leader of the source tells, and how far the mirror may follow it.
@@ -78,10 +82,6 @@ enum class RangeVerdict : std::uint8_t {
   kStartAtSource,  // The mirror is empty, and the source still has what the link began with.
   kGap,            // The source has deleted records that the mirror lacks.
   kTruncated,      // The mirror is ahead of the source.
-};
-struct OffsetRange {
-  base::Offset start;
-  base::Offset end;
 };
 RangeVerdict judge_range(OffsetRange mirror, OffsetRange source, base::Offset first_offset);
 

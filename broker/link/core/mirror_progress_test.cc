@@ -21,28 +21,47 @@ TEST(MirrorLag, IsTheAgeOfTheFirstEndThatWasNotReached) {
   tracker.observe(base::Offset(10), second(2));
   tracker.observe(base::Offset(20), second(3));
   EXPECT_EQ(tracker.lag(base::Offset(9), second(4)), std::chrono::seconds(3));
-  EXPECT_FALSE(tracker.has_caught_up());
   EXPECT_EQ(tracker.lag(base::Offset(10), second(4)), std::chrono::seconds(1));
   EXPECT_EQ(tracker.lag(base::Offset(20), second(4)), base::Duration{});
-  EXPECT_TRUE(tracker.has_caught_up());
 }
 
-// Goal: a short retention is guarded, and so is a new copy that stalls.
-TEST(MirrorLag, TellsWhenTombstonesMayBeMissing) {
-  LagTracker tracker(second(0));
-  const auto may_miss = [&](std::int64_t end, std::int64_t now) {
-    return tracker.may_have_missed_tombstones(
-        {base::Offset(0), base::Offset(end), std::chrono::hours(1)}, std::chrono::seconds(3),
-        second(now));
-  };
-  EXPECT_TRUE(may_miss(10, 0)) << "a new leader goes by the last batch";
-  tracker.observe(base::Offset(10), second(1));
-  EXPECT_FALSE(may_miss(10, 4));
-  EXPECT_TRUE(may_miss(10, 5));
-  tracker.observe(base::Offset(20), second(50));
-  EXPECT_FALSE(may_miss(0, 50));
-  EXPECT_FALSE(may_miss(5, 53));
-  EXPECT_TRUE(may_miss(5, 54));
+struct MirrorTombstones : testing::Test {
+  // A second passes, and the source says that it ends at 20.
+  bool may_miss(std::int64_t end, bool hears_source = true) {
+    if (hears_source) tracker.observe(base::Offset(20), second(now + 1));
+    return tracker.may_have_missed_tombstones({base::Offset(0), base::Offset(end)}, retention,
+                                              second(++now));
+  }
+  LagTracker tracker{second(0)};
+  std::chrono::seconds retention{5};
+  std::int64_t now = 0;
+};
+
+// Goal: a new leader knows nothing until it has caught up, and a new copy counts from its start.
+TEST_F(MirrorTombstones, MayBeMissingAfterTheRetention) {
+  EXPECT_TRUE(may_miss(10));
+  EXPECT_FALSE(may_miss(0));
+  for (int i = 0; i < 5; ++i) EXPECT_FALSE(may_miss(10));
+  EXPECT_TRUE(may_miss(10));
+  EXPECT_FALSE(may_miss(20));
+}
+
+// Goal: the retention counts only while it is known to have stayed the same, on the same replica.
+TEST_F(MirrorTombstones, MayBeMissingAfterAnyChangeOrSilence) {
+  retention = std::chrono::hours(1);
+  EXPECT_FALSE(may_miss(0));
+  retention *= 2;
+  EXPECT_TRUE(may_miss(10));
+
+  EXPECT_FALSE(may_miss(0));
+  tracker.distrust_source(second(now + 1));
+  EXPECT_TRUE(may_miss(10));
+
+  EXPECT_FALSE(may_miss(0));
+  EXPECT_FALSE(may_miss(10, /*hears_source=*/false));
+  now += kSourceSilentAfter.count();
+  EXPECT_TRUE(may_miss(10));
+  EXPECT_FALSE(may_miss(20));
 }
 
 // Goal: a start offset counts when the followers have it, or when its leader has lasted.

@@ -1,4 +1,4 @@
-// Finds out whether a compacted mirror that has lagged for longer than delete.retention.ms can go
+// Finds out whether a mirror that may have missed tombstones (mirror_progress.h) can go
 // on. The *head* is the range of offsets that the mirror has, and the *tail* is the rest of the
 // source's log. It is pure: the caller fetches what next_read() names, and passes it to take().
 //

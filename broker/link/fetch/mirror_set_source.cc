@@ -150,6 +150,7 @@ void MirrorSet::take_topic(Items::iterator at,
   }
   if (item.source.leader_epoch != partition.leader_epoch) {
     item.checked_tail = nullptr;  // Each replica of the source compacts at its own pace.
+    item.lag.distrust_source(home().now());
     item.source_start = {};
   }
   item.source = {.leader = partition.leader_id, .leader_epoch = partition.leader_epoch};

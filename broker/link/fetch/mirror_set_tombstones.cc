@@ -11,26 +11,23 @@
 namespace broker {
 
 bool MirrorSet::may_have_missed_tombstones(Item& item) {
-  const auto config = item.partition->config();
-  if (!config->compacts) return false;
   if (!item.missed.empty()) return true;
+  if (link_.paused) item.lag.distrust_source(home().now());
+  const auto config = item.partition->config();
   const Partition::Bounds bounds = item.partition->bounds();
-  LagTracker::Copy copy{bounds.start, bounds.end};
-  if (!item.lag.has_caught_up()) {
-    const auto last = item.partition->try_log(
-        [](Log& log) { return log.largest_timestamp(log.segment_count() - 1).value_or(-1); });
-    const base::WallMs since = std::max(item.mirror().created_ms, last.value_or(-1));
-    copy.last_batch_age = std::chrono::milliseconds(node_.clock.wall_ms() - since);
-  }
-  // The feed goes by this answer until the next step.
-  return item.lag.may_have_missed_tombstones(
-      copy, std::chrono::milliseconds(config->delete_retention_ms) - kLinkReportInterval,
-      home().now());
+  // The feed goes by this answer until the next step. A topic that is not compacted now may have
+  // been.
+  const auto retention = config->compacts ? std::chrono::milliseconds(config->delete_retention_ms) -
+                                                kLinkReportInterval
+                                          : std::chrono::milliseconds::max();
+  return item.lag.may_have_missed_tombstones({bounds.start, bounds.end}, retention, home().now());
 }
 
 void MirrorSet::on_compacted(Items::iterator at) {
   Item& item = at->second;
-  if (item.is_in(meta::MirrorState::kResyncing) && item.emptied_attempt != item.mirror().attempt)
+  const bool copies_again = item.partition->config()->compacts || !item.missed.empty();
+  if (copies_again && item.is_in(meta::MirrorState::kResyncing) &&
+      item.emptied_attempt != item.mirror().attempt)
     return cut(at, StartsOver{item.partition->bounds().start});
   if (!item.missed.empty()) return halt_for_tombstones(at, item.missed);
   enter(at, Phase::kChecking);
@@ -40,9 +37,9 @@ void MirrorSet::on_compacted(Items::iterator at) {
 
 void MirrorSet::halt_for_tombstones(Items::iterator at, const std::string& why) {
   halt(at, proto::MirrorPartitionStatus::MISSED_TOMBSTONES,
-       "The mirror was behind for longer than delete.retention.ms. " + why +
+       "The mirror was behind while the source compacted its log. " + why +
            " Run `moldau link resync` to copy the partition again. If a copy takes longer than "
-           "that time, first raise it at the source.");
+           "delete.retention.ms, first raise that at the source.");
 }
 
 void MirrorSet::tend_check(Items::iterator at) {

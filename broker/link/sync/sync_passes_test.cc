@@ -57,29 +57,6 @@ TEST_F(LinkTopicPass, ListsTheNameOfADeletedPromotedTopic) {
   EXPECT_EQ(topics.skipped().size(), 1U);
 }
 
-// Goal: a raise of delete.retention.ms waits for the records that the source had by then, and not
-// for later ones. A shorter time follows at once.
-TEST_F(LinkTopicPass, DelaysALongerTombstoneRetention) {
-  add_mirror("t");
-  proto::Record record;
-  record.mutable_config()->set_resource(proto::CONFIG_RESOURCE_TOPIC);
-  record.mutable_config()->set_name("t");
-  record.mutable_config()->set_key("cleanup.policy");
-  record.mutable_config()->set_value(there.cleanup_policy = "compact");
-  here.apply(record);
-  for (const auto& [value, end, source_end, follows] : {std::tuple("5", 99, 100, true),
-                                                        {"900000000", 99, 100, false},
-                                                        {"990000000", 100, 200, false},
-                                                        {"990000000", 200, 300, true}}) {
-    there.delete_retention_ms = value;
-    there.end = source_end;
-    ours.end = end;
-    ASSERT_TRUE(pass());
-    EXPECT_EQ(submitted.empty(), !follows) << value;
-    EXPECT_EQ(topics.skipped().empty(), follows) << value;
-  }
-}
-
 // Goal: a pass that has read a stale broker's topics does not count for a promotion.
 TEST_F(LinkTopicPass, FailsIfAnotherBrokerKnowsANewTopic) {
   there.other_host = "two";

@@ -49,7 +49,6 @@ struct ScriptedCluster {
   std::set<std::string> recreated;
   std::set<std::string> without_config_permission;
   std::string cleanup_policy = "delete";
-  std::optional<std::string> delete_retention_ms;
   std::int64_t start = 7;
   std::int64_t end = 100;
   std::int64_t epoch_end = 60;
@@ -118,8 +117,7 @@ struct ScriptedCluster {
       response.results.push_back(
           {.error_code = is_refused ? Code::kTopicAuthorizationFailed : Code::kNone,
            .resource_name = each.resource_name,
-           .configs = {{.name = "cleanup.policy", .value = cleanup_policy},
-                       {.name = "delete.retention.ms", .value = delete_retention_ms}}});
+           .configs = {{.name = "cleanup.policy", .value = cleanup_policy}}});
     }
     return response;
   }

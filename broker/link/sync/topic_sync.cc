@@ -104,7 +104,6 @@ io::Task<client::Try<void>> TopicSync::pass(meta::Link link) {
   }
   std::erase_if(skipped_configs_,
                 [&](const auto& each) { return !pass.mirrored.contains(each.first); });
-  raises_.keep_only(pass.mirrored);
   skipped_ = std::move(pass.skipped);
   promoted_ = std::move(pass.promoted);
   const auto unlisted = co_await read_unlisted_topics(host_.source(), &pass.listing);
@@ -267,19 +266,13 @@ io::Task<void> TopicSync::follow_topics(Pass& pass, std::vector<Wanted> topics) 
           {{topic.name, static_cast<std::int32_t>(i)}, topic.partitions[i], client::kEarliest});
     }
   }
-  auto configs = co_await read_topic_configs(host_.source(), std::move(names));
-  std::vector<RetentionRaises::Topic> described;
-  for (std::size_t i = 0; i < topics.size(); ++i) {
-    if (configs[i]) described.push_back({topics[i].topic, &*configs[i]});
-  }
-  const auto delayed = co_await raises_.delay(std::move(described), image, pass.defaults);
+  const auto configs = co_await read_topic_configs(host_.source(), std::move(names));
   const OffsetAnswers starts = co_await read_offsets(host_.source(), std::move(questions));
   image = host_.image_for(pass.link);
   if (image == nullptr) co_return;
   proto::SyncLinkRequest request;
   for (std::size_t i = 0; i < topics.size(); ++i)
     add_topic(pass, *image, topics[i], configs[i], starts, request);
-  for (const auto& [topic, item] : delayed) skipped_configs_[topic].push_back(item);
   if (request.topics().empty()) co_return;
   if (auto applied = co_await submit(pass, std::move(request)); !applied)
     pass.errors.add(std::move(applied.error()));

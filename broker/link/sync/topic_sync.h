@@ -11,7 +11,6 @@
 
 #include "broker/link/core/followed_topics.h"
 #include "broker/link/sync/cluster_reads.h"
-#include "broker/link/sync/retention_raises.h"
 #include "broker/link/sync/sync_host.h"
 
 namespace broker {
@@ -55,7 +54,6 @@ class TopicSync {
 
   SyncHost& host_;
   OnTakeOver on_take_over_;
-  RetentionRaises raises_{host_};
   std::string next_config_topic_;  // The next pass reads the configs of mirrors from this name on.
   std::set<std::string> announced_;
   bool has_taken_over_all_ = false;

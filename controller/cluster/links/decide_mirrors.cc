@@ -99,11 +99,8 @@ void MirrorSteps::look_at_coordinator() {
   }
   if (why_all_wait_ && !sync.error().empty()) *why_all_wait_ += " " + sync.error();
   for (const auto& skipped : sync.skipped()) {
-    // The coordinator delays a raise of this config, and a promoted topic would never get it.
-    const std::string& name = skipped.name();
-    const bool is_delayed = skipped.kind() == "config" && name.ends_with("/delete.retention.ms");
-    if (skipped.kind() != "topic" && !is_delayed) continue;
-    why_topic_waits_[name.substr(0, name.find('/'))] =
+    if (skipped.kind() != "topic") continue;
+    why_topic_waits_[skipped.name()] =
         "The link cannot follow the topic. " +
         meta::reportable_text(skipped.reason(), kReportedTextBytesMax);
   }

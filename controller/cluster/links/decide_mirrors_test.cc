@@ -136,20 +136,6 @@ TEST_F(DecideMirrors, WaitsForTheSourcesPartitions) {
   EXPECT_EQ(ask(Action::PROMOTE, 1), Outcome::WAITING);
 }
 
-// Goal: of the skipped configs, only the one that is still to follow delays a promotion.
-TEST_F(DecideMirrors, WaitsForADelayedTombstoneRetention) {
-  mirrors.set_validate_only(true);
-  report();
-  proto::LinkSyncStatus status;
-  status.add_skipped()->set_kind("config");
-  for (const auto& [name, outcome] :
-       {std::pair("t/unknown", Outcome::DONE), {"t/delete.retention.ms", Outcome::WAITING}}) {
-    status.mutable_skipped(0)->set_name(name);
-    report_sync(status);
-    EXPECT_EQ(ask(Action::PROMOTE), outcome) << name;
-  }
-}
-
 // Goal: a partition that is added during a promotion is checked for producers like the others.
 TEST_F(DecideMirrors, BeginsAPromotionAgainForANewPartition) {
   begin_promotion();
