@@ -168,7 +168,8 @@ void Cleaning::begin_copying() {
                                          .batch_bytes_max = options_.batch_bytes_max,
                                          .map_start = dirty_.start,
                                          .newest_bytes_max = newest_bytes(options_),
-                                         .epochs = std::move(epochs)},
+                                         .epochs = std::move(epochs),
+                                         .dirty_start = dirty_.start},
                   std::move(last));
   scanner_.reset();
   done_ = groups_.empty();

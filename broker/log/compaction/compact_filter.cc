@@ -185,9 +185,13 @@ bool CompactFilter::keeps_value(const BatchView& batch, const record::RecordView
   return record.value || !removes_expired(batch);
 }
 
+std::optional<base::WallMs> CompactFilter::own_horizon(const BatchView& batch) const {
+  return batch.base_offset() < options_.dirty_start ? batch.delete_horizon() : std::nullopt;
+}
+
 // Returns whether a tombstone or the marker of this batch goes, and notes that it does.
 bool CompactFilter::removes_expired(const BatchView& batch) {
-  const auto horizon = batch.delete_horizon();
+  const auto horizon = own_horizon(batch);
   if (!horizon || options_.now < *horizon) return false;
   if (keeps_tombstones_) {
     stats_.bytes_held += batch.total_size() / static_cast<std::size_t>(std::max(batch.count(), 1));
@@ -270,7 +274,7 @@ std::expected<base::BytesView, std::string> CompactFilter::filter(const BatchVie
     stats_.bytes_written += batch.total_size();
     return batch.bytes();
   }
-  const auto horizon = batch.delete_horizon();
+  const auto horizon = own_horizon(batch);
   // A marker outlives its transaction by delete.retention.ms, an aborted record does not.
   const bool discards =
       ended && (!batch.is_control() || batch.count() == 0 || removes_expired(batch));

@@ -124,6 +124,9 @@ class CompactFilter {
     base::Offset map_start = {};
     std::uint64_t newest_bytes_max = 0;
     EpochCache epochs = {};
+    // This log has not been compacted from here on, so a delete horizon was set in another one. It
+    // is set again, because readers of this log may only just have got the key's earlier record.
+    base::Offset dirty_start{INT64_MAX};
   };
   CompactFilter(const KeyMap& keys, const Options& options, LastOfProducers last);
 
@@ -151,6 +154,7 @@ class CompactFilter {
   std::expected<void, std::string> sift(const record::BatchView& batch);
   std::expected<void, std::string> sift_noted(const record::BatchView& batch);
   bool keeps_value(const record::BatchView& batch, const record::RecordView& record);
+  std::optional<base::WallMs> own_horizon(const record::BatchView& batch) const;
   bool removes_expired(const record::BatchView& batch);
   void write_empty(const record::BatchView& batch);
   void write_kept(const record::BatchView& batch, std::optional<base::WallMs> new_horizon);

@@ -59,6 +59,7 @@ struct Round {
   CompactStats stats;
   std::vector<AbortedTxn> kept_aborted;
   Offset cleaned_end;
+  Offset dirty_start{INT64_MAX};
 
   std::vector<base::Bytes> run() {
     KeyMap keys({.bytes_max = map_bytes});
@@ -84,8 +85,9 @@ struct Round {
   }
 
   std::vector<base::Bytes> filtered(const KeyMap& keys, std::uint64_t newest_bytes) {
-    CompactFilter filter(keys, {cleaned_end, now, kRetention, 1 << 20, Offset(from), newest_bytes},
-                         last);
+    CompactFilter filter(
+        keys, {cleaned_end, now, kRetention, 1 << 20, Offset(from), newest_bytes, {}, dirty_start},
+        last);
     filter.txns().add_aborted(aborted);
     kept_aborted.clear();
     std::vector<base::Bytes> result;
@@ -294,6 +296,19 @@ TEST(CompactFilter, ReplayEqualsAModel) {
     }
     RC_ASSERT(replayed == model);
   }));
+}
+
+// Goal: a tombstone and a marker whose horizons have passed in another log stay for the retention.
+TEST(CompactFilter, SetsACopiedHorizonAgain) {
+  const auto source =
+      Round{.batches = {batch_of({.base = 1}, {{"a", ""}}), marker_of(2, 7, true)}}.run();
+  EXPECT_TRUE((Round{.batches = source, .now = kNow + kRetention}.run().empty()));
+  const auto copy =
+      Round{.batches = source, .now = kNow + kRetention, .dirty_start = Offset(0)}.run();
+  ASSERT_EQ(text_of(copy), text_of(source));
+  for (const base::Bytes& batch : copy)
+    EXPECT_EQ(view(batch).delete_horizon(), kNow + 2 * kRetention);
+  EXPECT_EQ(view(copy[0]).max_timestamp(), 100);
 }
 
 }  // namespace
