@@ -166,6 +166,7 @@ PartitionRole Hosting::role_of(const meta::Topic& topic, std::int32_t index) con
       .live = live_for(state),
       .protected_from = is_guarded ? std::optional(state.unclean_leader_epoch) : std::nullopt,
       .is_mirror = topic.is_mirror(),
+      .is_resyncing = topic.mirror && topic.mirror->state == meta::MirrorState::kResyncing,
       .promoted_epoch = is_promoted ? std::optional(topic.mirror->promoted_epoch) : std::nullopt,
       .restored_epoch = is_restored ? std::optional(topic.tier.restored_epoch) : std::nullopt,
       .has_left_tiering = topic.tier.epoch > 0};

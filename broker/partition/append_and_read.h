@@ -100,6 +100,7 @@ struct ReplicaBounds {
   base::Offset leader_watermark{0};    // as the leader told it last; 0 when leading
   base::Offset local_start{0};         // only the bucket has the records from `start` to here
   std::optional<base::Offset> copied;  // the bucket has the records below; unset while unknown
+  bool is_resyncing = false;           // See PartitionRole.
 };
 
 }  // namespace broker

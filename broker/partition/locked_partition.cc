@@ -110,7 +110,8 @@ ReplicaBounds LockedPartition::bounds() const {
           .epoch_start = led ? led->epoch_start() : base::Offset(0),
           .leader_watermark = led ? base::Offset(0) : state.copying().leader_watermark,
           .local_start = log->local_start_offset(),
-          .copied = log->copied_offset()};
+          .copied = log->copied_offset(),
+          .is_resyncing = state.role().is_resyncing};
 }
 
 Waiters::Ends LockedPartition::ends() const {

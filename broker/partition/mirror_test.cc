@@ -355,5 +355,19 @@ TEST_F(MirrorReplicas, MarkerOfOurCoordinatorSucceedsWithoutBeingWritten) {
   EXPECT_EQ(leader().bounds().end, Offset(0));
 }
 
+// Goal: during a resync, followers go on, and consumers wait for the log that it leaves.
+TEST_F(MirrorReplicas, ServeNoConsumerDuringAResync) {
+  copy(batch(0, 3, {"a"}));
+  for (const bool is_resyncing : {true, false}) {
+    replicas.role.is_resyncing = is_resyncing;
+    replicas.announce();
+    replicate();
+    EXPECT_EQ(leader().bounds().visible, Offset(1));
+    EXPECT_EQ(leader().bounds().is_resyncing, is_resyncing);
+    EXPECT_EQ(leader().read({.from = Offset(0)}).error,
+              is_resyncing ? ErrorCode::kNotLeaderOrFollower : ErrorCode::kNone);
+  }
+}
+
 }  // namespace
 }  // namespace broker

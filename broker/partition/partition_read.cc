@@ -46,6 +46,7 @@ ErrorCode check_reader(const LockedPartition& locked, const ReadRequest& request
   if (!leads && (request.follower || !request.any_replica || !serves_consumers)) {
     return ErrorCode::kNotLeaderOrFollower;
   }
+  if (!request.follower && locked.state.role().is_resyncing) return ErrorCode::kNotLeaderOrFollower;
   answer.log_start = locked.log->start_offset();
   answer.local_start = locked.log->local_start_offset();
   answer.copied = locked.log->copied_offset();

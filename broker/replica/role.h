@@ -23,6 +23,9 @@ struct PartitionRole {
   std::optional<base::LeaderEpoch> protected_from;
   // The leader stores the batches of a cluster link's source, and takes no others.
   bool is_mirror = false;
+  // The mirror may yet drop records in this leader epoch. Consumers check their positions only when
+  // the epoch changes, so they must wait until that is done.
+  bool is_resyncing = false;
   // The topic was a mirror before this leader epoch. Earlier transactions have no coordinator here.
   std::optional<base::LeaderEpoch> promoted_epoch;
   // The topic was restored from the bucket with this leader epoch, and the same holds.

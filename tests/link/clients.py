@@ -182,11 +182,11 @@ class Reader(Client):
     If it `continues`, a partition without a valid committed offset is an error."""
 
     def __init__(self, group: str, bootstrap: str, topics: Sequence[str], protocol: str = "classic",
-                 continues: bool = False) -> None:
+                 continues: bool = False, commits: bool = True) -> None:
         super().__init__(f"the consumer of {group}")
         self.consumer = Consumer({"bootstrap.servers": bootstrap, "group.id": group, "group.protocol": protocol,
                                   "auto.offset.reset": "error" if continues else "earliest",
-                                  "auto.commit.interval.ms": 200, **READING})
+                                  "enable.auto.commit": commits, "auto.commit.interval.ms": 200, **READING})
         self.consumer.subscribe(list(topics))
 
     def step(self) -> None:

@@ -1,5 +1,6 @@
 """Links between Moldau nodes: a failover and the way back, and the problems that a source can cause."""
 
+import functools
 import shutil
 
 from confluent_kafka import Producer
@@ -117,22 +118,29 @@ def outlast_tombstones(sites: Sites) -> None:
             put(topic, "filler", "value")
         return not any(b"doomed" in batch.data for topic in topics for batch in batches(a, topic, 0))
 
-    topics = ["deleted", "replaced"]
+    topics = ["deleted", "purged", "replaced"]
     for topic in topics:
         create_topic(sites, a, topic, 1, "cleanup.policy=compact", "delete.retention.ms=0", "segment.ms=50",
                      "min.cleanable.dirty.ratio=0")
+    # The mirror of this topic never learns that it was compacted.
+    set_policy = functools.partial(sites.commands(a).run, "config", "set", "topic", "purged")
+    set_policy("cleanup.policy=delete")
+    put("purged", "doomed", "value")
     put("deleted", "doomed", "value")
     put("replaced", "key", "doomed")
     link = mirror_all(sites, a, target.bootstrap)
     link.await_same_logs(a, topics)
     target.stop()
+    set_policy("cleanup.policy=compact")
+    put("purged", "doomed", None)
     put("deleted", "doomed", None)
     put("replaced", "key", "doomed too")
     put("replaced", "key", "value")
     link.until("the compaction", is_compacted)
+    set_policy("cleanup.policy=delete")
     target.start()
-    await_problems(link, {"deleted-0": "missed-tombstones"})
-    link.run("resync", "--topics", "deleted", "--yes")
+    await_problems(link, {"deleted-0": "missed-tombstones", "purged-0": "missed-tombstones"})
+    link.run("resync", "--topics", "deleted,purged", "--yes")
     await_caught_up(link)
     await_verified(link)
 
@@ -149,18 +157,24 @@ def replace_records(sites: Sites) -> None:
     link = mirror_all(sites, a, b)
     link.await_same_logs(a, ["orders"])
     commit(b, "local", "orders", [20])
+    running = Reader("running", b, ["orders"], commits=False).start()
+    link.until("the consumer's position", lambda: len(running.records) == 20)
     source.stop()
     shutil.rmtree(source.data)
     shutil.move(backup, source.data)
     source.start()
     await_problems(link, {"orders-0": "truncated"})
+    source.restart()  # The new records get a later leader epoch, as after an election.
+    source.restart()
+    new = write(a, ["orders"], 30, "new")
     link.run("resync", "--yes")
     equal([offset for offset, _ in committed(b, "local", "orders")], [10], "the offset without an epoch")
+    check_exactly_once(running.stop_after(50)[20:], new, "a consumer that runs through the resync")
 
 
 def run_recovery(suite: Suite, sites: Sites) -> None:
     run_tests(suite, sites, {
         "recovery: a failover from a dead source, and back with only the difference": fail_over_and_return,
         "recovery: a lagging compacted mirror stops only if it has missed a tombstone": outlast_tombstones,
-        "recovery: a resync lowers the offsets in the records that it drops": replace_records,
+        "recovery: no consumer skips the records that a resync replaces": replace_records,
         "recovery: deleted and recreated topics and a gap are reported and resolved": report_problems})

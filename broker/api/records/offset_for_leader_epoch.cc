@@ -19,7 +19,10 @@ void offset_for_leader_epoch(Context& context, const wire::OffsetForLeaderEpochR
       out.partition = asked.partition;
       auto [partition, error] = find_partition(*table, topic.topic, asked.partition);
       if (partition != nullptr) {
-        error = check_leader(partition->bounds(), asked.current_leader_epoch);
+        const Partition::Bounds bounds = partition->bounds();
+        error = check_leader(bounds, asked.current_leader_epoch);
+        if (error == wire::ErrorCode::kNone && bounds.is_resyncing)
+          error = wire::ErrorCode::kNotLeaderOrFollower;
       }
       out.error_code = error;
       if (error != wire::ErrorCode::kNone || asked.leader_epoch < 0) continue;

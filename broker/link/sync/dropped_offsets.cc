@@ -41,7 +41,6 @@ struct OffsetLowering {
     }
     for (const auto& [partition, committed] : here.committed) {
       if (!kept_ends.contains(partition)) continue;
-      if (committed.leader_epoch >= 0 && listed.state != "Empty") continue;
       std::int64_t end = kept_ends.at(partition);
       if (committed.offset <= end) continue;
       if (listed.state != "Empty") co_return name_as_busy(listed);

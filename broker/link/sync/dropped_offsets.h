@@ -1,7 +1,7 @@
 // Lowers the offsets of this cluster's groups before a resync drops the records that they point
-// into. A running consumer whose offset has a leader epoch finds the truncation by itself. Any
-// other may skip the records that replace the dropped ones, as librdkafka does not validate the
-// offset from which it starts.
+// into. A consumer may otherwise skip the records that replace the dropped ones, even if it uses
+// leader epochs: librdkafka commits its old position again when it closes, and does not validate
+// the offset from which it starts.
 #pragma once
 
 #include "common/client/client.h"

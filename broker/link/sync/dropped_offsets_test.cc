@@ -17,13 +17,12 @@ class OffsetsInAResync : public TestLinkClusters {
 };
 
 // Goal: only offsets that would skip records are lowered, and not below the source's.
-TEST_F(OffsetsInAResync, AreLoweredUnlessAMemberFindsTheTruncation) {
+TEST_F(OffsetsInAResync, AreLoweredToTheDroppedRecords) {
   here.link.groups = {"followed"};
   ours.groups = {{"ahead", {{{"t", 90}, {"other", 90}}}},
                  {"behind", {{{"t", 50}}, "Stable"}},
                  {"followed", {{{"t", 90}}}},
-                 {"stopped", {.offsets = {{"t", 90}}, .leader_epoch = 3}},
-                 {"with-epoch", {.offsets = {{"t", 90}}, .state = "Stable", .leader_epoch = 3}}};
+                 {"stopped", {.offsets = {{"t", 90}}, .leader_epoch = 3}}};
   there.groups = {{"ahead", {{{"t", 80}}}}, {"followed", {{{"t", 70}}}}};
   ASSERT_TRUE(lower());
   EXPECT_EQ(offset("ahead"), 60);
@@ -34,7 +33,8 @@ TEST_F(OffsetsInAResync, AreLoweredUnlessAMemberFindsTheTruncation) {
 
 // Goal: members, open transactions, a commit in between and a partial list all delay the resync.
 TEST_F(OffsetsInAResync, DelayItWhileTheyCannotBeLowered) {
-  ours.groups = {{"a", {{{"t", 90}}, "Stable"}}, {"b", {.offsets = {{"t", 1}}, .unstable = {"t"}}}};
+  ours.groups = {{"a", {.offsets = {{"t", 90}}, .state = "Stable", .leader_epoch = 3}},
+                 {"b", {.offsets = {{"t", 1}}, .unstable = {"t"}}}};
   EXPECT_THAT(lower().error().what, testing::EndsWith(": a, b"));
   ours.groups = {{"a", {{{"t", 90}}}}};
   ours.before_commit = [this] { ours.groups["a"].offsets["t"] = 95; };
