@@ -32,6 +32,24 @@ base::BytesView CheckedTail::safe_prefix(base::BytesView records, base::Offset f
   return records.first(size);
 }
 
+// A marker gets the leader epoch of the next batch, which does not end before it at the source.
+std::optional<base::Bytes> CheckedTail::with_markers(base::BytesView records,
+                                                     base::Offset from) const {
+  if (aborted.empty() || from > gap_start) return std::nullopt;
+  const base::BytesView before = batches_below(records, gap_start);
+  const auto next = record::BatchView::parse(records.subspan(before.size()));
+  if (!next) return std::nullopt;
+  base::Bytes all(before.begin(), before.end());
+  for (base::Offset at = gap_start; const auto& [id, epoch] : aborted) {
+    const base::Bytes marker = record::build_end_txn_marker(
+        {.commit = false}, id, epoch, next->max_timestamp(), at, next->leader_epoch());
+    all.insert(all.end(), marker.begin(), marker.end());
+    at = at + 1;
+  }
+  all.insert(all.end(), records.begin() + std::ssize(before), records.end());
+  return all;
+}
+
 TombstoneCheck::TombstoneCheck(base::Offset start, base::Offset end, std::size_t keys_max)
     : start_(start), end_(end), keys_max_(keys_max), tail_{.end = end} {}
 
@@ -64,6 +82,12 @@ bool TombstoneCheck::take(base::BytesView records, base::Offset high_watermark) 
       next = std::max(next, limit);
       break;
     }
+    // The header of a removed marker may stay, and is a gap without room.
+    const bool follows_gap =
+        batch->base_offset() > next || (batch->is_control() && batch->count() == 0);
+    if (stage_ == Stage::kExplaining && !is_extending_ && follows_gap &&
+        !std::exchange(has_passed_gap_, true))
+      take_first_gap(next, batch->base_offset());
     take_batch(*batch, budget_bytes);
     next = batch->next_offset();
   }
@@ -100,9 +124,11 @@ void TombstoneCheck::take_batch(const record::BatchView& batch, std::int64_t& bu
     const std::int64_t producer =
         batch.is_transactional() ? batch.producer_id().value() : kCommitted;
     if (producer != kCommitted) {
-      // A batch of the tail may belong to the producer's next transaction, so it proves nothing.
+      // Behind a gap, a batch may belong to the producer's next transaction.
       const auto [open, is_new] = open_.try_emplace(producer);
-      if (is_mirror ? std::ranges::binary_search(source_batches_, batch.last_offset()) : is_new)
+      open->second.producer_epoch = batch.producer_epoch();
+      if (is_mirror ? std::ranges::binary_search(source_batches_, batch.last_offset())
+                    : is_new || !has_passed_gap_)
         open->second.is_at_source = true;
       if (open_.size() > kCheckedKeysMax) objection_ = "Too many transactions are open to check.";
     }
@@ -141,12 +167,29 @@ void TombstoneCheck::take_marker(const record::BatchView& batch) {
   if (!marker || !open_.contains(producer)) return;
   const Transaction ended = std::move(open_.extract(producer).mapped());
   // If this is the marker of a later transaction, it would commit records that were aborted.
-  if (stage_ == Stage::kExplaining && marker->commit && !ended.is_at_source)
+  if (has_passed_gap_ && marker->commit && !ended.is_at_source)
     objection_ = missed_marker_of(producer);
   for (const std::uint64_t key : ended.keys) {
     const auto own = latest_.extract({key, producer});
     if (own && marker->commit) take_record(key, kCommitted, own.mapped());
   }
+}
+
+void TombstoneCheck::take_first_gap(base::Offset start, base::Offset end) {
+  decltype(tail_.aborted) aborted;
+  for (const auto& [producer, transaction] : open_) {
+    if (!transaction.is_at_source) aborted.emplace_back(producer, transaction.producer_epoch);
+  }
+  // A later pass must not change what the earlier ones took for committed.
+  const bool is_as_before = aborted == tail_.aborted && start == tail_.gap_start;
+  if (aborted.empty() || std::ssize(aborted) > end - start || (first_key_ > 0 && !is_as_before))
+    return;
+  for (const auto& [id, epoch] : aborted) {
+    const auto ended = open_.extract(id.value());
+    for (const std::uint64_t key : ended.mapped().keys) latest_.erase({key, id.value()});
+  }
+  tail_.aborted = std::move(aborted);
+  tail_.gap_start = start;
 }
 
 void TombstoneCheck::forget(std::uint64_t key, std::int64_t up_to) {
@@ -193,6 +236,7 @@ void TombstoneCheck::advance(base::Offset high_watermark) {
 void TombstoneCheck::begin_pass() {
   stage_ = start_ < end_ ? Stage::kSourceHead : Stage::kDone;
   source_next_ = next_ = start_;
+  has_passed_gap_ = false;
   latest_.clear();
   open_.clear();
 }

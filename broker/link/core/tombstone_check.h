@@ -6,6 +6,10 @@
 //   2. It compares the heads. A tombstone that was gone in step 1 has left a value in the mirror
 //      that the source lacks, because a cleaner removes the value first.
 //   3. It reads the tail again, until a later record or an abort explains each such value.
+//
+// A transaction may be open in the mirror while the source has none of its records. Behind a gap,
+// its producer's next marker may then end a later transaction. The mirror therefore aborts it in
+// the gap, which hides only records that the source has removed too.
 #pragma once
 
 #include <cstddef>
@@ -30,9 +34,15 @@ struct CheckedTail {
   };
   base::Offset end;
   std::vector<Batch> needed;  // These have tombstones or markers, and are sorted.
+  // These transactions get abort markers at the offsets from `gap_start` on, which the source
+  // lacks.
+  std::vector<std::pair<base::ProducerId, base::ProducerEpoch>> aborted;
+  base::Offset gap_start{0};
 
   // Returns those of the batches, which were fetched at `from`, that may be copied.
   base::BytesView safe_prefix(base::BytesView records, base::Offset from) const;
+  // Returns the batches with those markers among them, or nothing if they do not pass that gap.
+  std::optional<base::Bytes> with_markers(base::BytesView records, base::Offset from) const;
 };
 
 class TombstoneCheck {
@@ -65,6 +75,7 @@ class TombstoneCheck {
   static constexpr std::int64_t kCommitted = -1;  // It stands in for a producer ID.
   struct Transaction {
     std::set<std::uint64_t> keys;
+    base::ProducerEpoch producer_epoch;
     bool is_at_source = false;  // The source has one of its batches, and so keeps its marker.
   };
 
@@ -72,6 +83,7 @@ class TombstoneCheck {
   void take_batch(const record::BatchView& batch, std::int64_t& budget_bytes);
   void take_record(std::uint64_t key, std::int64_t producer, Latest latest);
   void take_marker(const record::BatchView& batch);
+  void take_first_gap(base::Offset start, base::Offset end);
   void forget(std::uint64_t key, std::int64_t up_to);
   void advance(base::Offset high_watermark);
   void begin_pass();
@@ -91,6 +103,7 @@ class TombstoneCheck {
   bool can_extend_ = true;
   bool is_extending_ = false;
 
+  bool has_passed_gap_ = false;  // Step 3 has.
   base::Offset source_start_{0};
   base::Offset source_next_;
   base::Offset next_;  // The records below it have been replayed.

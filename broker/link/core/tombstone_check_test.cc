@@ -67,8 +67,12 @@ TEST(MissedTombstones, AreToldFromOtherGaps) {
                                                   {"t+a", "..a.t", "offset 0"},
                                                   {"at", "at.+", ""},
                                                   {"at", "a..-", ""},
-                                                  {"at", "a..b", "producer 7"},
-                                                  {"at", "a..t+", "producer 7"}}) {
+                                                  {"at", "a.+.t+", ""},
+                                                  {"at", "a.t.+", ""},
+                                                  {"at", "a..b", ""},
+                                                  {"at", "a..t+", ""},
+                                                  {"t+t", "....b", "offset 0"},
+                                                  {"at", "a.b", "producer 7"}}) {
     for (const auto& [batches, keys] : {std::pair(1, 1U), {2, 2U}, {100, 100U}}) {
       SCOPED_TRACE(std::string(mirror) + " from " + std::string(source));
       TombstoneCheck check(base::Offset(0), base::Offset(std::ssize(mirror)), keys);
@@ -77,6 +81,22 @@ TEST(MissedTombstones, AreToldFromOtherGaps) {
       EXPECT_EQ(check.objection().empty(), objection.empty());
       EXPECT_THAT(check.objection(), testing::HasSubstr(objection));
     }
+  }
+}
+
+// Goal: a transaction is aborted in the first gap if the source has neither its records nor, before
+// that gap, its marker.
+TEST(MissedTombstones, LeaveNoTransactionToALaterMarker) {
+  for (const auto& [source, copied] :
+       {std::pair("a.b..t+", "..b-.t+"), {"a..+", "..-+"}, {"at.+", ""}, {"a.+.t+", ""}}) {
+    TombstoneCheck check(base::Offset(0), base::Offset(2));
+    answer_check(check, "at", source);
+    EXPECT_EQ(check.tail()
+                  .with_markers(drawn_batches(source, 2, 100), base::Offset(2))
+                  .value_or(base::Bytes()),
+              drawn_batches(copied, 2, 100))
+        << source;
+    EXPECT_FALSE(check.tail().with_markers(drawn_batches(source, 4, 100), base::Offset(4)));
   }
 }
 

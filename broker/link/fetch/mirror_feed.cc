@@ -74,8 +74,8 @@ Followed MirrorFeed::take_from_leader(const LeaderAnswer& answer) {
       (is_premature && std::exchange(premature_at_, answer.fetch_offset) == answer.fetch_offset)) {
     return stop_for({.kind = Kind::kImpossible});
   }
+  const auto& tail = options_.checked_tail;
   if (survey.was_compacted && refuses_compacted_ && !looks_back_) {
-    const auto& tail = options_.checked_tail;
     own.records = tail ? tail->safe_prefix(own.records, answer.fetch_offset) : base::BytesView();
     if (own.records.empty()) return stop_for({.kind = Kind::kCompacted});
   }
@@ -84,6 +84,8 @@ Followed MirrorFeed::take_from_leader(const LeaderAnswer& answer) {
       !MUTANT("link-keeps-source-epochs-too-high")) {
     return stop_for({.kind = Kind::kNeedsEpoch, .epoch = survey.largest_epoch});
   }
+  const auto completed = tail ? tail->with_markers(own.records, answer.fetch_offset) : std::nullopt;
+  if (completed) own.records = *completed;
   own.log_start = std::min(answer.log_start, options_.start_max);
   own.leader_epoch = options_.leader_epoch;
   Followed followed = options_.partition->mirror.take_from_source(own);

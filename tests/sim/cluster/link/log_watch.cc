@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/record/control.h"
 #include "tests/sim/cluster/stored_batches.h"
 
 namespace sim {
@@ -26,6 +27,13 @@ std::int64_t promotion_offset(const LeadersView& view, const KnownBatch* last, c
   const KnownBatch* copied = last_copied(view, last);
   return std::max(copied == nullptr ? 0 : copied->end,
                   std::min(view.promoted_start, now.start.value()));
+}
+
+// Returns whether this is a mirror's own abort marker (broker/link/core/tombstone_check.h). The
+// checks of consumers show that it hides no record that is still needed.
+bool aborts_compacted_transaction(const record::BatchView& stored, const KnownBatch* known) {
+  const auto marker = stored.is_control() ? record::parse_end_txn_marker(stored) : std::nullopt;
+  return marker && !marker->commit && (known == nullptr || !is_copy_of(*known, stored, true));
 }
 
 }  // namespace
@@ -188,6 +196,11 @@ void LogWatch::on_appended(Replica& replica, const record::BatchView& stored, bo
                            const Bounds& now) {
   BatchTree& tree = replica.view->lineage->tree;
   const KnownBatch* batch = tree.find(stored);
+  if (replica.is_compacted && replica.source && aborts_compacted_transaction(stored, batch) &&
+      (is_mirror || batch != nullptr ||
+       stored.leader_epoch().value() < replica.view->promoted_epoch)) {
+    return;
+  }
   if (batch == nullptr && is_mirror) {
     return wrong(replica, "has a batch at " + std::to_string(stored.base_offset().value()) +
                               " that the source never had");
@@ -318,6 +331,9 @@ void LogWatch::check_stored(Site& site, const std::string& topic) {
       record::BatchReader reader(base::as_bytes(bytes));
       while (const auto stored = reader.next()) {
         const KnownBatch* batch = replica->view->lineage->tree.find(*stored);
+        if (replica->is_compacted && replica->source &&
+            aborts_compacted_transaction(*stored, batch))
+          continue;
         if (batch == nullptr || !is_copy_of(*batch, *stored, replica->is_compacted) ||
             !leads_to(batch, replica->view->last) ||
             (batch->offset > next && !replica->is_compacted)) {
