@@ -91,6 +91,8 @@ class LostSegmentsRun : private OwnedBucket, private OperatedCluster {
     write_while_stopping_others(last);
     if (world.failed()) return;
     lose_segments(last);
+    if (is_tiered_ && random.chance(1, 2))
+      bucket.faults.error = io::ObjectError::Kind::kUnavailable;
     last.start();
     if (!await([&] { return leader_of(kLossy) != nullptr; }, "the last replica does not lead"))
       return;
@@ -108,6 +110,8 @@ class LostSegmentsRun : private OwnedBucket, private OperatedCluster {
       any_broker().crash(random.chance(1, 2));
       start_all();
     }
+    world.run_for(seconds(5));
+    bucket.faults.error.reset();
     compare();
   }
 
@@ -121,7 +125,8 @@ class LostSegmentsRun : private OwnedBucket, private OperatedCluster {
   void start_and_create() {
     for (const auto& each : cluster.brokers) {
       each->given["transaction.state.log.min.isr"].value = "1";
-      each->given["log.cleaner.backoff.ms"].value = std::to_string(random.between(200, 8000));
+      each->given["log.cleaner.backoff.ms"].value =
+          std::to_string(random.chance(1, 4) ? 3'600'000 : random.between(200, 8000));
       each->given["moldau.cleaner.wait.for.offline.replicas"].value =
           random.chance(3, 4) ? "true" : "false";
     }
@@ -236,7 +241,7 @@ class LostSegmentsRun : private OwnedBucket, private OperatedCluster {
     has_whole_replica_ = has_whole_replica_ || whole_until >= before_.position;
   }
 
-  // Without `waits`, the consumer stops at the first storage error.
+  // Without `waits`, the consumer stops at the first storage error or empty answer.
   Consumption consume(bool waits) {
     Consumption consumed;
     for (bool is_over = false; !is_over && !world.failed();) {
@@ -251,7 +256,9 @@ class LostSegmentsRun : private OwnedBucket, private OperatedCluster {
               consumed.position = data.log_start_offset;
             } else if (data.error_code == wire::ErrorCode::kNone) {
               take_committed(data, consumed);
-              is_over = consumed.position >= data.high_watermark;
+              const bool has_records = !data.records.bytes.empty();
+              is_over = consumed.position >= data.high_watermark || (!waits && !has_records);
+              return is_over || has_records;
             } else {
               is_over = !waits && data.error_code == wire::ErrorCode::kKafkaStorageError;
               return is_over;
