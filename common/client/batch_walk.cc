@@ -81,6 +81,7 @@ class Walk {
  private:
   Try<void> take(const record::BatchView& batch) {
     if (!batch.crc_ok()) return corrupt("its checksum is wrong");
+    result_.leader_epoch = batch.leader_epoch().value();
     aborted_.reach(batch.last_offset().value());
     if (batch.is_control()) {
       auto marker = record::parse_end_txn_marker(batch);

@@ -20,7 +20,8 @@ struct AbortedRange {
 struct WalkResult {
   // Where reading goes on: behind the last batch or record seen, also when nothing was shown.
   std::int64_t next = 0;
-  bool stopped = false;  // by the sink
+  std::int32_t leader_epoch = -1;  // The record before `next` has it, if the walk has advanced.
+  bool stopped = false;            // by the sink
 };
 
 // Shows records from offset `from` on. `message` carries what is the same for all (topic,

@@ -165,6 +165,7 @@ FetchCall Fetcher::call_for(std::int32_t leader, base::Instant until) const {
       call.add(name, topic.info.id,
                {.partition = partition.index,
                 .fetch_offset = partition.range.next,
+                .last_fetched_epoch = partition.last_epoch,
                 .partition_max_bytes = kFetchPartitionBytesMax});
     }
   }
@@ -214,6 +215,7 @@ Try<void> Fetcher::read_response(std::int32_t leader, const Pending& pending, Re
         good = read_records(*topic, *partition, data, reading);
       } else if (data.error_code == wire::ErrorCode::kOffsetOutOfRange) {
         partition->is_out_of_range = true;
+        partition->last_epoch = -1;
       } else {
         good =
             tolerate(refusal(partition_name(topic->info.name, partition->index), data.error_code));
@@ -240,6 +242,16 @@ Try<void> Fetcher::read_records(const Topic& topic, Partition& partition,
   std::vector<AbortedRange> aborted;
   if (options_.read_committed) aborted = aborted_in(data);
   Range& range = partition.range;
+  if (const std::int64_t end = data.diverging_epoch.end_offset; end >= 0) {
+    if (end < range.next) {
+      warn_(partition_name(topic.info.name, partition.index) +
+            ": the log was truncated below offset " + std::to_string(range.next) +
+            "; continuing at offset " + std::to_string(end));
+    }
+    range.next = std::min(range.next, end);
+    partition.last_epoch = -1;
+    return {};
+  }
   const auto on_record = [&](const FetchedRecord& record) {
     partition.is_done = (range.end && record.offset >= *range.end) ||
                         (range.end_time && record.timestamp >= *range.end_time);
@@ -256,6 +268,7 @@ Try<void> Fetcher::read_records(const Topic& topic, Partition& partition,
     walked.error().what.insert(0, partition_name(topic.info.name, partition.index) + ": ");
     return std::unexpected(std::move(walked.error()));
   }
+  if (walked->leader_epoch >= 0) partition.last_epoch = walked->leader_epoch;
   if (!walked->stopped && walked->next > range.next) {
     reading.has_advanced = true;
     range.next = walked->next;

@@ -35,7 +35,8 @@ class Fetcher {
     std::optional<std::int64_t> end;       // Reading stops before this offset.
     std::optional<base::WallMs> end_time;  // Reading stops at the first record that is not older.
   };
-  // Gets a sentence when the fetcher skips records that were deleted before it could read them.
+  // Gets a sentence when the fetcher skips records that were deleted before it could read them, or
+  // goes back because records were replaced.
   using Warn = std::function<void(const std::string&)>;
 
   Fetcher(Client& client, Options options, Warn warn)
@@ -63,6 +64,7 @@ class Fetcher {
   struct Partition {
     std::int32_t index = 0;
     Range range;
+    std::int32_t last_epoch = -1;  // The leader tells from it whether the log was truncated.
     bool is_done = false;
     bool is_out_of_range = false;  // The next wait() finds out why.
   };

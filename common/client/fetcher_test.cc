@@ -13,7 +13,8 @@ namespace {
 class FetcherTest : public TestCluster {
  protected:
   FetcherTest() {
-    record::BatchBuilder builder({.base_offset = base::Offset(10)});
+    record::BatchBuilder builder(
+        {.base_offset = base::Offset(10), .leader_epoch = base::LeaderEpoch(3)});
     for (int i = 0; i < 3; ++i) builder.add(1, std::nullopt, std::nullopt);
     batch = builder.build();
     for (TestBroker* broker : {&one, &two}) {
@@ -21,6 +22,8 @@ class FetcherTest : public TestCluster {
         const std::int64_t offset = request.topics.at(0).partitions.at(0).fetch_offset;
         wire::FetchResponse::PartitionData data{.records = wire::Records::of(batch)};
         if (offset < 10 || offset > 13) data = {.error_code = Code::kOffsetOutOfRange};
+        if (is_truncated && request.topics.at(0).partitions.at(0).last_fetched_epoch == 3)
+          data = {.diverging_epoch = {.epoch = 3, .end_offset = 11}};
         return wire::FetchResponse{.responses = {{.topic = "t", .partitions = {data}}}};
       });
     }
@@ -48,6 +51,7 @@ class FetcherTest : public TestCluster {
 
   using Read = std::vector<std::int64_t>;
   base::Bytes batch;
+  bool is_truncated = false;
   std::vector<std::string> warnings;
   Fetcher fetcher{kafka(),
                   {.response_timeout = std::chrono::seconds(2)},
@@ -72,6 +76,16 @@ TEST_F(FetcherTest, HandlesOffsetsOutOfRange) {
   fetcher.clear();
   fetcher.assign(topic().value(), 0, {.next = 14});
   EXPECT_EQ(read(1).error().what, "partition t-0: offset 14 is beyond the end of the log");
+}
+
+// Goal: records that have replaced those that were read are not skipped.
+TEST_F(FetcherTest, GoesBackToWhereTheLogWasTruncated) {
+  fetcher.assign(topic().value(), 0, {.next = 10});
+  EXPECT_EQ(read(3).value(), (Read{10, 11, 12}));
+  is_truncated = true;
+  EXPECT_EQ(read(2).value(), (Read{11, 12}));
+  EXPECT_EQ(warnings.at(0),
+            "partition t-0: the log was truncated below offset 13; continuing at offset 11");
 }
 
 // Goal: a frozen leader does not stop the reading. Method: it is silent, and another one leads.
