@@ -9,8 +9,8 @@ moldau_library(broker_log
     directories/partition_name.cc durability/failed_sync.cc durability/flush_batch.cc durability/flusher.cc
     durability/flusher_maintenance.cc durability/journal.cc durability/journal_format.cc durability/journal_halves.cc
     durability/journal_replay.cc durability/log_flush.cc durability/sync_scope.cc durability/upkeep.cc
-    recovery/recovery.cc recovery/recovery_debt.cc recovery/recovery_extent.cc recovery/recovery_scan.cc
-    recovery/scrubber.cc retention/retention.cc retention/retention_rules.cc segments/batch_scanner.cc
+    recovery/recovery.cc recovery/recovery_aborts.cc recovery/recovery_debt.cc recovery/recovery_extent.cc
+    recovery/recovery_scan.cc recovery/scrubber.cc retention/retention.cc retention/retention_rules.cc segments/batch_scanner.cc
     segments/copy_file.cc segments/epoch_cache.cc segments/file_cache.cc segments/index_search.cc
     segments/local_start.cc segments/old_segments.cc segments/recent_batches.cc segments/segment.cc
     segments/segment_export.cc

@@ -151,7 +151,8 @@ TEST_F(KafkaFilesTest, OurFilesAreTheSame) {
       EXPECT_EQ(text(name), content) << name;
     }
   }
-  EXPECT_EQ(names().size(), kafkas.size());
+  const auto is_kafkas = [](const std::string& name) { return !name.ends_with(kHasAbortsSuffix); };
+  EXPECT_EQ(std::ranges::count_if(names(), is_kafkas), std::ssize(kafkas));
 }
 
 }  // namespace

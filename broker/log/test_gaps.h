@@ -43,7 +43,8 @@ class GapTest : public LogTest {
   // Removes every file that is named after one of these offsets, and opens the log again.
   void lose(std::initializer_list<std::int64_t> bases, bool is_clean = true) {
     for (const std::int64_t base : bases) {
-      for (const char* suffix : {".log", ".index", ".timeindex", ".txnindex", ".snapshot"})
+      for (const char* suffix :
+           {".log", ".index", ".timeindex", ".txnindex", ".aborts", ".snapshot"})
         (void)disk.remove(segment_path(directory, base::Offset(base), suffix));
     }
     open({.recovery_point = base::Offset(is_clean ? 15 : 6),

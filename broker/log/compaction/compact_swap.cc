@@ -135,6 +135,7 @@ io::IoResult<void> SegmentSwap::complete(io::Disk& disk) {
     for (std::string_view suffix : kSuffixes) {
       if (auto removed = remove_if_there(disk, (*old)->path(suffix)); !removed) return removed;
     }
+    RETURN_IF_ERROR(remove_if_there(disk, (*old)->path(kHasAbortsSuffix)));
   }
   if (auto synced = disk.sync_directory(directory_); !synced) return synced;
   for (std::string_view suffix : kIndexes) {
@@ -143,6 +144,9 @@ io::IoResult<void> SegmentSwap::complete(io::Disk& disk) {
   }
   if (auto synced = disk.sync_directory(directory_); !synced) return synced;
   if (auto renamed = disk.rename(log + ".swap", log); !renamed) return renamed;
+  // A full disk leaves this to the next start.
+  if (fresh_->aborted.count() > 0)
+    (void)disk.open(fresh_->path(kHasAbortsSuffix), io::OpenMode::kCreate);
   return disk.sync_directory(directory_);
 }
 

@@ -24,6 +24,7 @@ io::IoResult<RecoveryReport> Recovery::run() {
   if (auto done = convert_old_segments(*names); !done) return std::unexpected(done.error());
   if (auto done = load_segments(*names); !done) return std::unexpected(done.error());
   if (auto done = drop_below_start(); !done) return std::unexpected(done.error());
+  RETURN_IF_ERROR(mend_txn_indexes(*names));
   load_topic_id();
   if (!log_.topic_id_) hints_.was_complete = false;  // The files come from another cluster.
   // This comes before the scan, which rebuilds the leader epochs from the batches.
@@ -184,7 +185,8 @@ io::IoResult<void> Recovery::sweep(const Names& names) {
     if (auto done = remove(log_.directory_ + "/" + name); !done) return done;
   }
   for (const auto& [suffix, offsets] : names.indexes) {
-    const bool known = suffix == ".index" || suffix == ".timeindex" || suffix == ".txnindex";
+    const bool known = suffix == ".index" || suffix == ".timeindex" || suffix == ".txnindex" ||
+                       suffix == kHasAbortsSuffix;
     for (const base::Offset offset : offsets) {
       if (!known || names.logs.contains(offset)) continue;
       if (auto done = remove(segment_path(log_.directory_, offset, suffix)); !done) return done;
@@ -334,13 +336,9 @@ io::IoResult<bool> Recovery::read_clean_end() {
 
 // Rolled segments whose indexes are missing get them anew.
 io::IoResult<void> Recovery::mend_indexes(const Names& names) {
-  const auto has = [&](const char* suffix, base::Offset base) {
-    const auto it = names.indexes.find(suffix);
-    return it != names.indexes.end() && it->second.contains(base);
-  };
   for (std::size_t i = 0; i + 1 < log_.segments_.size() && i < floor_; ++i) {
     const auto& segment = log_.segments_[i];
-    if (has(".index", segment->base()) && has(".timeindex", segment->base())) continue;
+    if (names.has(".index", segment->base()) && names.has(".timeindex", segment->base())) continue;
     if (auto done = rebuild_index(segment); !done) return done;
   }
   return {};

@@ -30,6 +30,11 @@ class Recovery {
     std::vector<std::string> leftovers;
     bool has_local_start = false;
     bool has_compaction_marks = false;
+
+    bool has(std::string_view suffix, base::Offset base) const {
+      const auto found = indexes.find(std::string(suffix));
+      return found != indexes.end() && found->second.contains(base);
+    }
   };
   io::IoResult<Names> list() const;
   io::IoResult<void> load_local_start(const Names& names);
@@ -44,6 +49,9 @@ class Recovery {
   io::IoResult<void> load_epochs();
   io::IoResult<void> mend_indexes(const Names& names);
   io::IoResult<void> rebuild_index(const std::shared_ptr<Segment>& segment);
+  io::IoResult<void> mend_txn_indexes(const Names& names);
+  io::IoResult<bool> has_foreign_txn_index(const Segment& segment) const;
+  io::IoResult<void> rebuild_txn_index(std::size_t index, bool goes_on);
 
   // The end of a log that was closed, from its last index entry on; false when that does not add
   // up.

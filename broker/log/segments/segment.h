@@ -27,6 +27,9 @@ struct AbortedEntry {
   void encode(base::Bytes& to) const { append_aborted_txn(to, txn); }
 };
 
+// An empty file with this suffix says that the segment has a .txnindex, which most do not have.
+inline constexpr std::string_view kHasAbortsSuffix = ".aborts";
+
 // directory/00000000000000000042.suffix
 std::string segment_path(const std::string& directory, base::Offset base, std::string_view suffix);
 
