@@ -26,7 +26,7 @@ bool is_damaged_at(base::Offset offset, auto with_log) {
     if (slice && slice->bytes.length > 0) view = log.segment_view(slice->base_offset);
     epochs = log.epochs();
   });
-  if (!slice) return slice.error().code != ERANGE;
+  if (!slice) return slice.error().code != ERANGE && slice.error().code != ENODATA;
   if (!view) return slice->bytes.length > 0;
   BatchCursor cursor{.next = {.position = slice->bytes.position, .min_offset = view->facts.base}};
   const auto fault = check_batches(*slice->bytes.file, view->facts, epochs, cursor, kProbedBytes);

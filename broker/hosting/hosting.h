@@ -189,6 +189,7 @@ class Hosting {
   void mark_clean(const std::shared_ptr<Closing>& closing);
   void stop_cleaners(std::move_only_function<void()> done);
   void start_scrubber(LogDirectory& directory);
+  void probe(const PartitionName& name, base::Offset offset);
   void on_damage(const PartitionName& name, const SegmentFacts& segment, const std::string& why);
   void write_checkpoints();
   void pay_recovery_debt(LogDirectory& directory);  // worker thread

@@ -3,7 +3,6 @@
 #include <cerrno>
 #include <memory>
 
-#include "broker/hosting/damage_probe.h"
 #include "broker/hosting/hosting_round.h"
 #include "broker/hosting/partition_table.h"
 #include "broker/log/directories/partition_metadata.h"
@@ -121,7 +120,12 @@ LogDirectory* Hosting::open_there(LogDirectory& directory, Opening& opening,
                                   std::unique_ptr<Log>& log) {
   const bool accepts_loss = opening.how == PendingReplicas::Opening::kAcceptLoss ||
                             opening.how == PendingReplicas::Opening::kCatchUp;
-  const bool was_complete = inventory_.was_complete(opening.key(), directory);
+  // Only Apache Kafka's compaction leaves offsets between segments, and earlier releases took its
+  // logs over without listing them.
+  const bool was_complete = inventory_.was_complete(opening.key())
+                                .value_or(!opening.config->compacts ||
+                                          disk_.exists(directory.partition_path(opening.name) +
+                                                       "/" + std::string(kCompactionFile)));
   auto opened = directory.open_partition(opening.name, log_config(*opening.config),
                                          node_.clock.wall_ms(), accepts_loss, was_complete);
   if (!opened) {
@@ -269,20 +273,7 @@ ReplicaServices Hosting::replica_services(LogDirectory& directory) {
               },
           .follower_stalled =
               [this](PartitionName name, base::Offset offset) {
-                home_.post([this, name = std::move(name), offset] {
-                  auto partition = node_.partitions->find(name.topic, name.partition);
-                  if (stopping_ || partition == nullptr) return;
-                  auto is_damaged = std::make_shared<bool>(false);
-                  home_.blocking(
-                      [partition, offset, is_damaged] {
-                        *is_damaged =
-                            is_damaged_at(offset, [&](auto use) { partition->with_open_log(use); });
-                      },
-                      [this, name, offset, is_damaged] {
-                        if (*is_damaged && !stopping_ && suspected_)
-                          suspected_(name, offset, offset + 1);
-                      });
-                });
+                home_.post([this, name = std::move(name), offset] { probe(name, offset); });
               },
           .manifest_wanted =
               [this](std::shared_ptr<Partition> partition) {

@@ -1,6 +1,7 @@
 // Handles replicas whose old records are found damaged while they are being served.
 #include <utility>
 
+#include "broker/hosting/damage_probe.h"
 #include "broker/hosting/hosting_round.h"
 #include "broker/partition/compaction.h"
 #include "common/base/mutant.h"
@@ -27,9 +28,35 @@ void Hosting::start_scrubber(LogDirectory& directory) {
 void Hosting::on_damage(const PartitionName& name, const SegmentFacts& segment,
                         const std::string& why) {
   if (MUTANT("hosting-believes-old-records")) return;
+  probe(name, segment.base);
   node_.diag.error("log", "a closed segment has a damaged batch",
                    {{"partition", name.to_string()}, {"error", why}});
   if (suspected_) suspected_(name, segment.base, segment.end);
+}
+
+// Finds out whether a read fails because of a lost file or a damaged batch.
+void Hosting::probe(const PartitionName& name, base::Offset offset) {
+  auto partition = node_.partitions->find(name.topic, name.partition);
+  if (stopping_ || partition == nullptr) return;
+  struct Found {
+    bool is_lost = false;
+    bool is_damaged = false;
+  };
+  auto found = std::make_shared<Found>();
+  home_.blocking(
+      [partition, offset, found] {
+        partition->with_open_log([&](Log& log) { found->is_lost = log.note_lost_file(offset); });
+        found->is_damaged = is_damaged_at(offset, [&](auto use) { partition->with_open_log(use); });
+      },
+      [this, name, offset, found] {
+        if (stopping_) return;
+        if (found->is_damaged && suspected_) suspected_(name, offset, offset + 1);
+        if (!found->is_lost) return;
+        node_.diag.error(
+            "log", "the file of a segment has disappeared",
+            {{"partition", name.to_string()}, {"offset", std::to_string(offset.value())}});
+        if (gap_found_) gap_found_(name);
+      });
 }
 
 void Hosting::check_for_damage(PartitionName name) {

@@ -1,7 +1,5 @@
 #include "broker/hosting/replica_inventory.h"
 
-#include <algorithm>
-
 namespace broker {
 namespace {
 
@@ -45,9 +43,7 @@ void ReplicaInventory::add(const ReplicaKey& key, const LogDirectory& directory,
 }
 
 void ReplicaInventory::move(const ReplicaKey& key, const LogDirectory& directory) {
-  const bool complete = std::ranges::any_of(
-      files_, [&](const auto& file) { return file->get(entry_of(key)) == kComplete; });
-  add(key, directory, complete);
+  add(key, directory, was_complete(key).value_or(false));
 }
 
 void ReplicaInventory::remove(const ReplicaKey& key) {
@@ -63,18 +59,11 @@ void ReplicaInventory::retain(const std::function<bool(const ReplicaKey&)>& keep
   }
 }
 
-bool ReplicaInventory::contains(const ReplicaKey& key) const {
-  return std::ranges::any_of(
-      files_, [&](const auto& file) { return file->get(entry_of(key)).has_value(); });
-}
-
-bool ReplicaInventory::was_complete(const ReplicaKey& key, const LogDirectory& directory) const {
-  for (std::size_t place = 0; place < files_.size(); ++place) {
-    if (directories_.all()[place].get() == &directory) {
-      return files_[place]->get(entry_of(key)) == kComplete;
-    }
+std::optional<bool> ReplicaInventory::was_complete(const ReplicaKey& key) const {
+  for (const auto& file : files_) {
+    if (const auto state = file->get(entry_of(key))) return *state == kComplete;
   }
-  return false;
+  return std::nullopt;
 }
 
 }  // namespace broker

@@ -7,6 +7,7 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "broker/hosting/pending_replicas.h"
@@ -35,9 +36,9 @@ class ReplicaInventory {
   // Removes every replica for which `keeps` returns false.
   void retain(const std::function<bool(const ReplicaKey&)>& keeps);
 
-  bool contains(const ReplicaKey& key) const;
-  // Only the log directory that listed the replica has the log start offset to judge it by.
-  bool was_complete(const ReplicaKey& key, const LogDirectory& directory) const;
+  bool contains(const ReplicaKey& key) const { return was_complete(key).has_value(); }
+  // Returns nothing if the replica is not listed.
+  std::optional<bool> was_complete(const ReplicaKey& key) const;
 
  private:
   const LogDirectories& directories_;

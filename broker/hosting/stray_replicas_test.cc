@@ -119,9 +119,8 @@ TEST_F(ReplicasOnDisk, TheInventoryIsReadAgain) {
   before.write();
   ReplicaInventory after(disk, *directories);
   after.load();
-  EXPECT_TRUE(after.was_complete({{1, 1}, 0}, directory()));
-  EXPECT_TRUE(after.contains({{1, 2}, 0}));
-  EXPECT_FALSE(after.was_complete({{1, 2}, 0}, directory()));
+  EXPECT_EQ(after.was_complete({{1, 1}, 0}), true);
+  EXPECT_EQ(after.was_complete({{1, 2}, 0}), false);
   EXPECT_FALSE(after.contains({{1, 3}, 0}));
   EXPECT_FALSE(after.contains({{1, 1}, 1}));
 }

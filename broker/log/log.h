@@ -177,8 +177,14 @@ class Log {
   // Returns the first gap that ends above `from`. Reads, searches and exports that reach a gap fail
   // with ENODATA. A truncation must not end the log in or directly behind one.
   std::optional<Gap> next_gap(base::Offset from = base::Offset(0)) const;
-  // Returns the producers' state at the base of a segment. This reads a snapshot.
-  io::IoResult<base::Bytes> snapshot_at(base::Offset offset) const;
+  // Until the log is told the producers' state at a gap, any transaction may end in it. If `at` is
+  // inside the gap, that becomes two.
+  void set_producers_in_gap(base::Offset at, ProducerStates& producers);
+  bool knows_producers_at(const Gap& gap) const;
+  // Makes a gap of the rolled segment with this offset if its file is gone, and returns whether.
+  bool note_lost_file(base::Offset offset);
+  // Returns the producers' state at the base of a segment, if there is an intact snapshot of it.
+  io::IoResult<std::optional<base::Bytes>> stored_snapshot(base::Offset offset) const;
 
   const EpochCache& epochs() const { return epochs_; }
   // The owner became leader in `leader_epoch`, or learnt of an epoch: it starts at the log's end.
@@ -322,8 +328,8 @@ class Log {
   std::optional<Gap> gap_in(std::size_t index) const;
   io::IoError gap_error(const Gap& gap) const;
   void insert_gap(std::size_t index, std::shared_ptr<Segment> segment);
-  io::IoResult<void> find_producers_at_gaps(base::WallMs now);
 
+  io::IoResult<base::Bytes> snapshot_at(base::Offset offset) const;
   void collect_local_start();
   io::IoResult<void> reset_local_start(base::Offset local_start);
 

@@ -35,22 +35,31 @@ void Log::insert_gap(std::size_t index, std::shared_ptr<Segment> segment) {
   segments_.insert(segments_.begin() + static_cast<std::ptrdiff_t>(index), std::move(segment));
 }
 
-// A batch that cannot be read here is left to the scrubber.
-io::IoResult<void> Log::find_producers_at_gaps(base::WallMs now) {
-  for (std::size_t index = 0; had_gap_ && index < segments_.size(); ++index) {
-    Segment& lost = *segments_[index];
-    if (!lost.is_lost) continue;
-    const auto from = load_newest_snapshot(lost.base(), now);
-    if (!from) return std::unexpected(from.error());
-    for (std::size_t i = index_of(*from); i < index; ++i) {
-      auto replayed = replay(i, *from, end_, now);
-      if (!replayed && replayed.error().code != EBADMSG) return replayed;
-    }
-    lost.stable_end = producers_.last_stable_offset(lost.base());
-    if (!std::ranges::binary_search(snapshots_, lost.base()))
-      lost.snapshot = encode_log_snapshot(producers_, config_.tiered);
-  }
-  return {};
+void Log::set_producers_in_gap(base::Offset at, ProducerStates& producers) {
+  std::size_t index = index_of(at);
+  if (!gap_in(index)) return;
+  if (segments_[index]->base() < at) insert_gap(++index, make_segment(at, 0));
+  Segment& lost = *segments_[index];
+  producers.on_high_watermark(at);
+  lost.stable_end = producers.last_stable_offset(at);
+  lost.snapshot = encode_log_snapshot(producers, config_.tiered);
+}
+
+bool Log::knows_producers_at(const Gap& gap) const {
+  const Segment& lost = *segments_[index_of(gap.from)];
+  return lost.stable_end && (lost.base() == gap.from || gap.from == start_);
+}
+
+bool Log::note_lost_file(base::Offset offset) {
+  const auto view = segment_view(offset);
+  if (!view || swap_ || !view->segment->sealed || !view->segment->exists) return false;
+  if (!services_.disk.exists(view->segment->directory()) ||
+      services_.disk.exists(view->segment->path(".log")))
+    return false;
+  const std::size_t index = index_of(offset);
+  segments_.erase(segments_.begin() + static_cast<std::ptrdiff_t>(index));
+  insert_gap(index, make_segment(view->facts.base, 0));
+  return true;
 }
 
 }  // namespace broker

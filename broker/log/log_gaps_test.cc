@@ -24,12 +24,28 @@ TEST_F(GapTest, ReadsFailOnlyInTheGap) {
   EXPECT_TRUE(log->compaction_view(false)->segments.empty());
 }
 
-// Goal: a transaction whose marker may be lost is not reported as committed.
-TEST_F(GapTest, TransactionsThatAreOpenAtTheGapAreUndecided) {
-  lose({3});
-  EXPECT_EQ(aborted(0, 1), "");
-  EXPECT_EQ(aborted(0, 2), "fails");
-  EXPECT_EQ(aborted(6, 15), "");
+// Goal: aborted records stay aborted when a transaction index is lost. Method: it is lost alone,
+// and with every other index of a segment that an earlier release has written.
+TEST_F(GapTest, ALostTransactionIndexIsWrittenAgain) {
+  using Suffixes = std::vector<std::string_view>;
+  for (const Suffixes& lost : {Suffixes{".txnindex"}, {".txnindex", kHasAbortsSuffix, ".index"}}) {
+    for (const std::string_view suffix : lost)
+      ASSERT_TRUE(disk.remove(segment_path(directory, Offset(3), suffix)));
+    lose({});
+    EXPECT_EQ(aborted(0, 15), "7:1-4 ");
+  }
+}
+
+// Goal: a file that disappears from an open log leaves a gap, but the active segment never does.
+TEST_F(GapTest, AFileMayDisappearWhileTheLogIsOpen) {
+  lose({});
+  EXPECT_FALSE(log->note_lost_file(Offset(7)));
+  for (const std::int64_t base : {6, 12})
+    ASSERT_TRUE(disk.remove(segment_path(directory, Offset(base), ".log")));
+  EXPECT_TRUE(log->note_lost_file(Offset(7)));
+  EXPECT_FALSE(log->note_lost_file(Offset(7)));
+  EXPECT_FALSE(log->note_lost_file(Offset(12)));
+  EXPECT_EQ(log->next_gap(), gap(6, 9));
 }
 
 // Goal: a search by time fails unless it has its answer before the gap.
@@ -80,6 +96,9 @@ TEST_F(GapTest, ATieredLogUploadsNothingBehindTheGap) {
   SegmentExporter exporter;
   EXPECT_EQ(log->prepare_export(Offset(6), Offset(15), exporter).error().code, ENODATA);
   log->set_copied(Offset(9));
+  EXPECT_EQ(local_retention_start(*log, 0), Offset(0));
+  ProducerStates from_bucket({});
+  log->set_producers_in_gap(Offset(9), from_bucket);
   ASSERT_TRUE(log->prepare_local_start(local_retention_start(*log, 0))->run(disk));
   (void)log->take_removals();
   EXPECT_EQ(log->local_start_offset(), Offset(9));

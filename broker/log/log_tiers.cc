@@ -69,21 +69,25 @@ bool Log::roll_for_copy(base::WallMs now, bool leads, bool wants_space) {
   return true;
 }
 
+io::IoResult<std::optional<base::Bytes>> Log::stored_snapshot(base::Offset offset) const {
+  const Segment& segment = *segments_[index_of(offset)];
+  if (segment.base() == offset && segment.snapshot) return segment.snapshot;
+  const auto text = services_.disk.read_file(segment_path(directory_, offset, ".snapshot"));
+  if (!text && text.error().code != ENOENT) return std::unexpected(text.error());
+  if (!text || !ProducerStates({}).load_snapshot(base::as_bytes(*text), offset, 0))
+    return std::nullopt;
+  const base::BytesView content = base::as_bytes(*text);
+  return base::Bytes(content.begin(), content.end());
+}
+
 // Logs of Apache Kafka may lack a snapshot. The producers are then unknown, as after their expiry.
 io::IoResult<base::Bytes> Log::snapshot_at(base::Offset offset) const {
-  const Segment& segment = *segments_[index_of(offset)];
-  if (segment.base() == offset && segment.snapshot) return *segment.snapshot;
-  const std::string path = segment_path(directory_, offset, ".snapshot");
-  const auto text = services_.disk.read_file(path);
-  if (!text && text.error().code != ENOENT) return std::unexpected(text.error());
-  ProducerStates parsed({});
-  if (text && parsed.load_snapshot(base::as_bytes(*text), offset, 0)) {
-    const base::BytesView content = base::as_bytes(*text);
-    return base::Bytes(content.begin(), content.end());
-  }
+  auto stored = stored_snapshot(offset);
+  if (!stored) return std::unexpected(stored.error());
+  if (*stored) return std::move(**stored);
   services_.diag.warn("log", "a producer snapshot is missing or corrupt, so its copy is empty",
-                      {{"path", path}});
-  return parsed.encode_snapshot();
+                      {{"path", segment_path(directory_, offset, ".snapshot")}});
+  return ProducerStates({}).encode_snapshot();
 }
 
 io::IoResult<bool> Log::prepare_export(base::Offset from, base::Offset upper_bound,
@@ -136,9 +140,9 @@ std::shared_ptr<LocalStartWrite> Log::prepare_local_start(base::Offset offset) {
   std::size_t first = index_of(offset);
   while (first > 0 && !std::ranges::binary_search(snapshots_, segments_[first]->base())) --first;
   base::Offset local_start = first == 0 ? base::Offset(0) : segments_[first]->base();
-  // A gap has no file, so the local log may start anywhere in it.
-  if (const auto gap = next_gap(); gap && offset > gap->from)
-    local_start = std::max(local_start, std::min(offset, gap->until));
+  // The snapshot at the end of a gap may be lost too.
+  if (const auto gap = next_gap(); gap && gap->until <= offset)
+    local_start = std::max(local_start, gap->until);
   if (local_start <= local_start_offset()) return nullptr;
   if (local_start_write_) local_start_write_->cancel();
   return local_start_write_ = std::make_shared<LocalStartWrite>(

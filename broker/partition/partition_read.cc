@@ -209,6 +209,8 @@ ReadAnswer Partition::read(const ReadRequest& request) {
     if (wants_records && (answer.slice || answer.error == ErrorCode::kKafkaStorageError)) {
       if (stalled_.note_answer(request.follower->id, request.from))
         locked.later.stalled_at = request.from;
+    } else if (answer.error == ErrorCode::kKafkaStorageError && stalled_.note_failure()) {
+      locked.later.stalled_at = request.from;
     }
   }
   if (!request.follower) PartitionTiers::want_manifest(locked);

@@ -49,6 +49,8 @@ TierState PartitionTiers::state() {
   state.truncations = locked.log->truncations();
   state.local_bytes = locked.log->size_bytes();
   if (!state.is_tiered) return state;
+  state.gap = locked.log->next_gap();
+  state.knows_producers_at_gap = state.gap && locked.log->knows_producers_at(*state.gap);
   const Uncopied uncopied = locked.log->uncopied(state.last_stable);
   state.copyable_end = uncopied.copyable_end;
   state.uncopied_bytes = uncopied.bytes;

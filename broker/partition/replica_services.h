@@ -33,7 +33,7 @@ struct ReplicaServices {
   // The follower took a later log start offset from its leader, and reports it once the callee has
   // made it durable. Any thread, no lock held.
   std::function<void(std::shared_ptr<Partition>)> start_moved;
-  // A follower does not get past this offset of the leader's log. Any thread, no lock held.
+  // A follower or a consumer does not get past this offset of the log. Any thread, no lock held.
   std::function<void(PartitionName, base::Offset)> follower_stalled;
   // A client needs a leader that waits for its manifest. Any thread, no lock held.
   std::function<void(std::shared_ptr<Partition>)> manifest_wanted;

@@ -22,7 +22,11 @@ class StalledFollowers {
     return known->count == kAnswersUntilStall;
   }
 
+  // Notes a storage error for a consumer. Returns true for some, because consumers retry at once.
+  bool note_failure() { return failure_count_++ % kFailuresPerReport == 0; }
+
  private:
+  static constexpr std::uint64_t kFailuresPerReport = 16;
   // Lost connections cause a few repetitions too.
   static constexpr std::uint64_t kAnswersUntilStall = 6;
 
@@ -32,6 +36,7 @@ class StalledFollowers {
     std::uint64_t count = 0;
   };
   std::vector<Repetition> followers_;
+  std::uint64_t failure_count_ = 0;
 };
 
 }  // namespace broker

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <optional>
 
+#include "broker/log/segments/gap.h"
 #include "common/base/ids.h"
 #include "common/base/time.h"
 
@@ -29,6 +30,8 @@ struct TierState {
   base::Offset copyable_end{0};
   base::Offset last_stable{0};
   base::Offset end{0};
+  std::optional<Gap> gap;  // This is the first one.
+  bool knows_producers_at_gap = false;
   std::uint64_t truncations = 0;
   std::uint64_t local_bytes = 0;
   // The rest describes the segments that end above the copied offset.

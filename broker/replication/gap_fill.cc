@@ -3,13 +3,14 @@
 #include <algorithm>
 #include <cerrno>
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 
-#include "broker/log/segments/batch_scanner.h"
 #include "broker/producer/log_snapshot.h"
 #include "broker/replica/divergence.h"
 #include "broker/replica/recopy.h"
+#include "broker/replication/gap_producers.h"
 #include "common/base/mutant.h"
 #include "common/base/return_if_error.h"
 #include "common/record/builder.h"
@@ -37,11 +38,11 @@ GapFill::GapFill(std::shared_ptr<CleanableLog> log, Gap gap, base::WallMs now)
     : log_(std::move(log)), gap_(gap), now_(now), end_(gap.from) {}
 
 io::IoResult<void> GapFill::begin() {
-  io::IoResult<base::Bytes> snapshot;
+  io::IoResult<std::optional<base::Bytes>> snapshot;
   std::shared_ptr<Upkeep> upkeep;
   log_->with_log([&](Log& log) {
     const auto view = log.segment_view(gap_.from);
-    if (!view || log.next_gap(gap_.from) != gap_) return;
+    if (!view || log.next_gap(gap_.from) != gap_ || !log.knows_producers_at(gap_)) return;
     lost_ = view->segment;
     truncations_ = view->truncations;
     services_ = &log.services();
@@ -49,7 +50,7 @@ io::IoResult<void> GapFill::begin() {
     epochs_ = log.epochs();
     marks_ = log.compaction().marks;
     has_earlier_records_ = gap_.from > log.start_offset();
-    if (has_earlier_records_) snapshot = log.snapshot_at(gap_.from);
+    if (has_earlier_records_) snapshot = log.stored_snapshot(gap_.from);
     std::size_t before = 0;
     while (log.segment_facts(before).end < gap_.from) ++before;
     timestamp_ = log.largest_timestamp(before).value_or(now_);
@@ -59,7 +60,7 @@ io::IoResult<void> GapFill::begin() {
   if (lost_ == nullptr) return io::io_failure(ECANCELED, "the log has changed");
   if (upkeep) RETURN_IF_ERROR(upkeep->run(services_->disk));
   RETURN_IF_ERROR(snapshot);
-  if (has_earlier_records_) (void)producers_.load_snapshot(*snapshot, gap_.from, now_);
+  if (*snapshot) (void)producers_.load_snapshot(**snapshot, gap_.from, now_);
   return {};
 }
 
@@ -74,6 +75,9 @@ io::IoResult<bool> GapFill::add_batches(const ReplicaRead& read) {
   if (!source_) {
     RETURN_IF_ERROR(begin());
     source_ = compacted_of(read.marks);
+    // An earlier release does not say how far it has compacted.
+    if (!config_.compacted && source_->removed_end == base::Offset(INT64_MAX)) source_.emplace();
+    told_removed_end_ = read.marks.removed_end;
     const Compacted offered{source_->clean_end, std::min(source_->removed_end, gap_.until)};
     const Compacted own = compacted_of(marks_);
     const bool fits = (!has_earlier_records_ ||
@@ -82,7 +86,7 @@ io::IoResult<bool> GapFill::add_batches(const ReplicaRead& read) {
     if (!fits && !MUTANT("gap-mixes-any-logs")) return misfit(kCompactedDifferently, gap_.from);
   }
   // The next segment compares the logs again.
-  if (read.marks.removed_end != source_->removed_end) return false;
+  if (read.marks.removed_end != told_removed_end_) return false;
   const base::Offset before = end_;
   const base::Offset bound = std::min(gap_.until, gap_.from + kFilledOffsetsMax);
   record::BatchReader reader(read.records);
@@ -139,18 +143,28 @@ io::IoResult<void> GapFill::commit() {
 // ---- offsets that no replica has
 
 io::IoResult<std::vector<base::ProducerId>> GapFill::give_up(base::Offset until,
+                                                             std::vector<AbortedStart> open_later,
                                                              base::LeaderEpoch leader_epoch) {
   RETURN_IF_ERROR(begin());
-  io::IoResult<base::Bytes> snapshot;
-  log_->with_log([&](Log& log) { snapshot = log.snapshot_at(gap_.until); });
+  const auto add_open = [&](const ProducerStates& producers) {
+    for (const ProducerEntry* open : producers.with_open_transactions())
+      open_later.push_back({open->producer_id, *open->current_txn_first_offset});
+  };
+  io::IoResult<std::optional<base::Bytes>> snapshot;
+  log_->with_log([&](Log& log) {
+    snapshot = log.stored_snapshot(gap_.until);
+    add_open(log.producers());
+  });
   RETURN_IF_ERROR(snapshot);
   ProducerStates behind({});
-  (void)behind.load_snapshot(*snapshot, gap_.until, now_);
+  if (*snapshot && behind.load_snapshot(**snapshot, gap_.until, now_)) add_open(behind);
+  std::set<base::ProducerId> going_on;
+  for (const AbortedStart& open : open_later) {
+    if (open.first_offset < gap_.from) going_on.insert(open.producer_id);
+  }
   std::vector<base::ProducerId> aborted;
   for (const ProducerEntry* open : producers_.with_open_transactions()) {
-    const ProducerEntry* later = behind.find(open->producer_id);
-    if (later == nullptr || later->current_txn_first_offset != open->current_txn_first_offset)
-      aborted.push_back(open->producer_id);
+    if (!going_on.contains(open->producer_id)) aborted.push_back(open->producer_id);
   }
   if (MUTANT("gap-leaves-transactions-open")) aborted.clear();
   if (std::ssize(aborted) > until - end_)
@@ -219,34 +233,17 @@ io::IoResult<void> GapFill::index_later_aborts() {
     open.emplace(each->producer_id, *each->current_txn_first_offset);
   producers_.on_high_watermark(end_);
   const base::Offset stable_end = producers_.last_stable_offset(end_);
-  for (base::Offset at = end_; !open.empty();) {
-    io::IoResult<LogSlice> slice;
-    log_->with_log([&](Log& log) {
-      slice = log.read({.from = at,
-                        .upper_bound = log.end_offset(),
-                        .bytes_max = UINT32_MAX,
-                        .may_block = true});
-    });
-    if (!slice && slice.error().code == ERANGE)
-      return io::io_failure(ECANCELED, "the log has changed");
-    if (slice ? slice->bytes.length == 0 : slice.error().code == ENODATA) break;
-    RETURN_IF_ERROR(slice);
-    const io::FileSlice& bytes = slice->bytes;
-    BatchScanner scanner(*bytes.file, bytes.position, bytes.position + bytes.length);
-    while (!open.empty()) {
-      const auto item = scanner.next();
-      RETURN_IF_ERROR(item);
-      if (!*item) break;
-      const record::BatchView& batch = (*item)->view;
-      const auto marker = batch.is_control() ? record::parse_end_txn_marker(batch) : std::nullopt;
-      const auto ended = marker ? open.extract(batch.producer_id()) : decltype(open)::node_type();
-      if (ended && !marker->commit)
-        swap_->fresh()->add_aborted({ended.key(), ended.mapped(), batch.base_offset(), stable_end});
-    }
-    if (!scanner.why().empty()) return misfit("this log has a damaged batch behind the gap", at);
-    at = slice->end_bound;
-  }
-  return {};
+  if (open.empty()) return {};
+  auto scanned =
+      scan_batches(*log_, end_, base::Offset(INT64_MAX), [&](const record::BatchView& batch) {
+        const auto marker = batch.is_control() ? record::parse_end_txn_marker(batch) : std::nullopt;
+        const auto ended = marker ? open.extract(batch.producer_id()) : decltype(open)::node_type();
+        if (ended && !marker->commit)
+          swap_->fresh()->add_aborted(
+              {ended.key(), ended.mapped(), batch.base_offset(), stable_end});
+        return !open.empty();
+      });
+  return scanned || scanned.error().code == ENODATA ? io::IoResult<void>() : scanned;
 }
 
 io::IoResult<void> GapFill::swap_in() {

@@ -1,6 +1,7 @@
 // Writes one segment for the beginning of a gap (broker/log/segments/gap.h), and puts it into the
 // log, which stays in service. The segment has either the records of one other replica, or empty
 // batches for offsets that no replica has. A crash leaves the gap as it was, or shorter.
+// The log must know the producers at the gap (gap_producers.h).
 //
 // Only one thread may use an object at a time, and all functions but end() block.
 #pragma once
@@ -29,8 +30,10 @@ class GapFill {
   io::IoResult<void> commit();
 
   // Fills the gap up to `until` without records, instead of add() and commit(). Transactions whose
-  // markers may be among the lost records are aborted, and their producers are returned.
+  // markers may be among the lost records are aborted, and their producers are returned. Other
+  // replicas know that those in `open_later` go on behind `until`.
   io::IoResult<std::vector<base::ProducerId>> give_up(base::Offset until,
+                                                      std::vector<AbortedStart> open_later,
                                                       base::LeaderEpoch leader_epoch);
 
  private:
@@ -63,6 +66,7 @@ class GapFill {
   base::Offset end_;
   ProducerStates producers_{{}};  // This is their state at `end_`.
   std::optional<Compacted> source_;
+  base::Offset told_removed_end_;
   std::shared_ptr<SegmentSwap> swap_;  // It is null until the first batch.
   std::shared_ptr<io::File> file_;
   base::Bytes buffer_;  // These bytes end the segment, and are not written yet.

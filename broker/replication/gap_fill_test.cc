@@ -6,6 +6,7 @@
 #include <map>
 
 #include "broker/log/test_gaps.h"
+#include "broker/replication/gap_producers.h"
 
 namespace broker {
 namespace {
@@ -27,7 +28,14 @@ class GapFillTest : public GapTest {
     for (std::int64_t offset = 0; offset < 15; ++offset)
       batches[offset] = bytes_of(read(offset, 1));
   }
-  GapFill fill() { return {std::make_shared<Handle>(log), log->next_gap().value(), 0}; }
+  io::IoResult<void> find_producers(std::int64_t from = 0) {
+    Handle handle(log);
+    return find_producers_at(handle, log->next_gap(Offset(from)).value(), 0);
+  }
+  GapFill fill() {
+    EXPECT_TRUE(find_producers());
+    return {std::make_shared<Handle>(log), log->next_gap().value(), 0};
+  }
   // The other replica ends at `end`, and sends one batch at a time.
   io::IoResult<void> copy(std::int64_t end = 15, const CompactionMarks& marks = {}) {
     GapFill filling = fill();
@@ -45,6 +53,25 @@ class GapFillTest : public GapTest {
 
   std::map<std::int64_t, base::Bytes> batches;
 };
+
+// Goal: a transaction whose marker may be lost is not reported as committed.
+TEST_F(GapFillTest, TransactionsThatAreOpenAtTheGapAreUndecided) {
+  lose({3});
+  EXPECT_EQ(aborted(0, 1), "fails");
+  ASSERT_TRUE(find_producers());
+  EXPECT_EQ(aborted(0, 1), "");
+  EXPECT_EQ(aborted(0, 2), "fails");
+  EXPECT_EQ(aborted(6, 15), "");
+}
+
+// Goal: the producers at a gap are not guessed across an earlier gap.
+TEST_F(GapFillTest, ALaterGapNeedsASnapshotBehindTheEarlierOne) {
+  lose({3, 9});
+  EXPECT_TRUE(find_producers(9));
+  ASSERT_TRUE(disk.remove(segment_path(directory, Offset(6), ".snapshot")));
+  lose({});
+  EXPECT_EQ(find_producers(9).error().code, ENODATA);
+}
 
 // Goal: the log has its batches and aborted transactions again, also after a restart. Method: one
 // replica has the first part of the gap, and another one the rest.
@@ -99,7 +126,8 @@ TEST_F(GapFillTest, RefusesALogThatIsCompactedFurther) {
 // Goal: aborted records stay aborted although compaction has dropped their entry from the index.
 TEST_F(GapFillTest, IndexesTheMarkersBehindTheGap) {
   config.compacted = true;
-  ASSERT_TRUE(disk.remove(segment_path(directory, Offset(3), ".txnindex")));
+  for (const std::string_view suffix : {std::string_view(".txnindex"), kHasAbortsSuffix})
+    ASSERT_TRUE(disk.remove(segment_path(directory, Offset(3), suffix)));
   lose({0});
   ASSERT_TRUE(copy());
   EXPECT_EQ(aborted(0, 3), "7:1-4 ");
@@ -108,13 +136,34 @@ TEST_F(GapFillTest, IndexesTheMarkersBehindTheGap) {
 // Goal: only a transaction whose marker is lost is aborted, and each leader epoch keeps a batch.
 TEST_F(GapFillTest, GivesUpRecordsWithoutExposingAnyTransaction) {
   lose({3});
-  EXPECT_EQ(fill().give_up(Offset(6), leader_epoch), std::vector{base::ProducerId(7)});
+  EXPECT_EQ(fill().give_up(Offset(6), {}, leader_epoch), std::vector{base::ProducerId(7)});
   lose({});
   EXPECT_EQ(log->next_gap(), std::nullopt);
   EXPECT_EQ(aborted(0, 15), "7:1-3 ");
   EXPECT_EQ(offsets_of(read(3)), (std::vector<std::int64_t>{3, 4, 5}));
   EXPECT_EQ(record::BatchView::parse(bytes_of(read(5)))->leader_epoch(), base::LeaderEpoch(1));
   EXPECT_EQ(log->largest_timestamp(1), 2000);
+}
+
+// Goal: a transaction that another replica knows to go on is not aborted. Method: the snapshot
+// behind the gap is lost too.
+TEST_F(GapFillTest, KeepsATransactionThatIsOpenOnAnotherReplica) {
+  ASSERT_TRUE(disk.remove(segment_path(directory, Offset(6), ".snapshot")));
+  lose({3});
+  EXPECT_EQ(fill().give_up(Offset(6), {{base::ProducerId(8), Offset(2)}}, leader_epoch),
+            std::vector{base::ProducerId(7)});
+}
+
+// Goal: a segment that is put back from a backup does not use the index of the one that replaced
+// it.
+TEST_F(GapFillTest, ARestoredFileGetsItsOwnTransactionIndex) {
+  const std::string path = segment_path(directory, Offset(3), ".log");
+  const std::string backup = disk.read_file(path).value();
+  lose({3});
+  ASSERT_TRUE(fill().give_up(Offset(6), {}, leader_epoch));
+  ASSERT_TRUE(disk.replace_file(path, backup));
+  lose({});
+  expect_as_before();
 }
 
 // Goal: a fill does not enter a log that was truncated meanwhile.

@@ -11,6 +11,7 @@
 #include "broker/log/directories/log_directory.h"
 #include "broker/partition/compaction.h"
 #include "broker/replication/gap_fill.h"
+#include "broker/replication/gap_producers.h"
 #include "common/base/mutant.h"
 
 namespace broker {
@@ -27,6 +28,16 @@ void note_disk_failure(const Partition& partition, const io::IoError& error) {
   constexpr int kPassing[] = {EBADMSG, ECANCELED, ENOENT, EMFILE, ENFILE};
   if (!is_full_disk(error) && std::ranges::count(kPassing, error.code) == 0)
     partition.directory()->health().fail(error);
+}
+
+// A follower of an earlier release does not say what it lacks, but its fetches show where it ends.
+bool ends_before(Partition& partition, base::BrokerId broker, const ReplicaRead& read,
+                 const Gap& gap) {
+  if (read.kind == ReplicaRead::Kind::kNoAnswer || read.next_offset >= base::Offset(0))
+    return false;
+  const auto followers = partition.isr.followers();
+  const auto found = followers.find(broker);
+  return found != followers.end() && found->second.offset && *found->second.offset <= gap.from;
 }
 
 }  // namespace
@@ -56,27 +67,49 @@ io::Task<void> GapRepairer::run() {
     if (partition) gap = partition->try_log([](const Log& log) { return log.next_gap(); });
     if (gap && !*gap) jobs_.erase(job);
     if (!gap || !*gap) continue;
-    const Attempt tried = co_await attempt(partition, **gap);
-    if (tried.kind == Attempt::Kind::kShortened) job->second = {.due = home_.now()};
-    if (tried.kind == Attempt::Kind::kFailed)
-      job->second.due = home_.now() + job->second.backoff.next();
-    if (tried.why.empty() || std::exchange(job->second.logged, tried.why) == tried.why) continue;
+    co_await repair_gaps(partition, job->second);
+  }
+}
+
+// A gap that waits does not delay the later ones.
+io::Task<void> GapRepairer::repair_gaps(std::shared_ptr<Partition> partition, Job& job) {
+  bool has_failed = false;
+  for (auto gap = next_gap_of(*partition); gap; gap = next_gap_of(*partition, gap->until)) {
+    const Attempt tried = co_await attempt(partition, *gap);
+    if (tried.kind == Attempt::Kind::kShortened) {
+      job.logged.erase(gap->from);
+      job.backoff.reset();
+      job.due = home_.now();
+      co_return;
+    }
+    has_failed = has_failed || tried.kind == Attempt::Kind::kFailed;
+    if (tried.why.empty() || std::exchange(job.logged[gap->from], tried.why) == tried.why) continue;
     node_.diag.error("log", "a missing segment cannot be restored at present, so reads of it fail",
-                     {{"partition", job->first.to_string()},
-                      {"offsets", (*gap)->to_string()},
+                     {{"partition", partition->name().to_string()},
+                      {"offsets", gap->to_string()},
                       {"why", tried.why}});
   }
+  if (has_failed) job.due = home_.now() + job.backoff.next();
 }
 
 io::Task<GapRepairer::Attempt> GapRepairer::attempt(std::shared_ptr<Partition> partition, Gap gap) {
   const Partition::Bounds bounds = partition->bounds();
-  if (bounds.copied > gap.from) {
+  if (bounds.copied >= gap.until) {
     co_await io::wait_for<void>([&](auto done) { node_.hosting->run_retention(std::move(done)); });
     co_return Attempt{};
   }
-  Attempt result{.why = why_bucket_may_have(*partition, gap)};
-  base::Offset next =
-      gap.until;  // No replica that has answered has a record of the gap below this.
+  const auto known = co_await io::run_blocking(
+      home_, [log = cleanable_logs({partition}).front(), gap, now = node_.clock.wall_ms()] {
+        return find_producers_at(*log, gap, now);
+      });
+  // Only a leader reads from the bucket which transactions are open in the gap.
+  const bool needs_bucket = bounds.copied > gap.from || (!known && gap.from == bounds.local_start);
+  if (needs_bucket && !bounds.is_leader) replacer_.replace_for_gap(partition->name());
+  if (!known && known.error().code == ECANCELED) co_return Attempt{};
+  if (!known) co_return Attempt{.kind = Attempt::Kind::kFailed, .why = known.error().what};
+  if (needs_bucket) co_return Attempt{};
+  Attempt result{.why = why_others_may_have(*partition, gap)};
+  Lacking lacking{.until = gap.until};
   for (const base::BrokerId broker : sources_of(*partition)) {
     ReplicaRead read = co_await read_from(broker, partition, gap.from);
     if (read.kind == ReplicaRead::Kind::kRecords) {
@@ -87,9 +120,10 @@ io::Task<GapRepairer::Attempt> GapRepairer::attempt(std::shared_ptr<Partition> p
       result.kind = Attempt::Kind::kFailed;
       result.why += broker_says(broker, copied.error().what);
     } else if (read.next_offset <= gap.from) {
-      result.why += broker_says(broker, read.why);
+      if (!ends_before(*partition, broker, read, gap)) result.why += broker_says(broker, read.why);
     } else if (bounds.is_leader) {
-      next = std::min(next, read.next_offset);
+      lacking.until = std::min(lacking.until, read.next_offset);
+      lacking.open_later.insert(lacking.open_later.end(), read.open.begin(), read.open.end());
     } else if (read.copied > gap.from) {
       // The leader has freed these records, and may not know yet how much more the bucket has.
       partition->try_log([&](Log& log) { return log.set_copied(read.copied), true; });
@@ -98,7 +132,7 @@ io::Task<GapRepairer::Attempt> GapRepairer::attempt(std::shared_ptr<Partition> p
   if (!result.why.empty()) result.why.resize(result.why.size() - 2);
   const bool leads = bounds.is_leader && partition->bounds().leader_epoch == bounds.leader_epoch;
   if (!leads || !result.why.empty()) co_return result;
-  co_return co_await give_up(partition, gap, next);
+  co_return co_await give_up(partition, gap, std::move(lacking));
 }
 
 // Replicas in sync come first, because their logs were compacted most like this one.
@@ -116,9 +150,10 @@ std::vector<base::BrokerId> GapRepairer::sources_of(Partition& partition) const 
   return sources;
 }
 
-std::string GapRepairer::why_bucket_may_have(Partition& partition, const Gap& gap) const {
-  if (!partition.config()->remote_storage_enable || !partition.bounds().is_leader) return "";
-  if (MUTANT("gap-forgets-the-bucket")) return "";
+std::string GapRepairer::why_others_may_have(Partition& partition, const Gap& gap) const {
+  if (!partition.bounds().is_leader) return "";
+  if (partition.is_mirror()) return "only `moldau link resync` copies it from the link's source; ";
+  if (!partition.config()->remote_storage_enable || MUTANT("gap-forgets-the-bucket")) return "";
   const auto remote_end = remote_end_(partition);
   if (!remote_end) return "the partition's manifest is not loaded from the bucket; ";
   return *remote_end > gap.from ? "the leader has not confirmed the bucket's copy yet; " : "";
@@ -161,8 +196,9 @@ io::Task<io::IoResult<void>> GapRepairer::copy_from(base::BrokerId broker,
 
 // Lost records at the log's start are deleted, which consumers notice as they do after retention.
 io::Task<GapRepairer::Attempt> GapRepairer::give_up(std::shared_ptr<Partition> partition, Gap gap,
-                                                    base::Offset until) {
+                                                    Lacking lacking) {
   const Partition::Bounds bounds = partition->bounds();
+  base::Offset until = lacking.until;
   std::string aborted;
   if (gap.from == bounds.start && until <= bounds.visible) {
     co_await io::wait_for<void>(
@@ -171,8 +207,10 @@ io::Task<GapRepairer::Attempt> GapRepairer::give_up(std::shared_ptr<Partition> p
   } else {
     const auto fill =
         std::make_shared<GapFill>(cleanable_logs({partition}).front(), gap, node_.clock.wall_ms());
-    const auto done = co_await io::run_blocking(
-        home_, [fill, until, epoch = bounds.leader_epoch] { return fill->give_up(until, epoch); });
+    const auto done =
+        co_await io::run_blocking(home_, [fill, lacking, epoch = bounds.leader_epoch] {
+          return fill->give_up(lacking.until, lacking.open_later, epoch);
+        });
     if (!done && done.error().code == ECANCELED) co_return Attempt{};
     if (!done) {
       note_disk_failure(*partition, done.error());

@@ -2,11 +2,11 @@
 // lives on the home executor, and stores no state. A follower asks only its leader, and a leader
 // asks all other replicas. See docs/decisions/0046-lost-segments.md.
 //
-//   the bucket has the gap's first records     ──▶ the local log starts behind them
-//   a replica has them                         ──▶ they are copied into the gap
-//   a replica has them, but they do not fit    ──▶ this replica is copied again, if that loses
-//   nothing all replicas and the bucket lack them      ──▶ the leader gives them up otherwise ──▶
-//   readers that reach the gap fail, and the repair is tried again
+// - If the bucket has all records of the gap, the local log starts behind them.
+// - If a replica has them, they are copied into the gap.
+// - If they do not fit there, this whole replica is copied again, provided that loses nothing.
+// - If all replicas and the bucket lack them, the leader gives them up, except in a mirror.
+// - Otherwise readers that reach the gap fail, and the repair is tried again.
 #pragma once
 
 #include <functional>
@@ -14,6 +14,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "broker/replication/replica_repairer.h"
 #include "common/io/task_scope.h"
@@ -33,7 +34,7 @@ class GapRepairer {
  private:
   struct Job {
     base::Instant due;
-    std::string logged;  // This is the last reason for which the repair has waited.
+    std::map<base::Offset, std::string> logged;  // This is why each gap has waited last.
     base::Backoff backoff{std::chrono::seconds(2), std::chrono::minutes(1)};
   };
   struct Attempt {
@@ -42,16 +43,23 @@ class GapRepairer {
     std::string why;
   };
 
+  // No replica that has answered has a record of the gap below `until`.
+  struct Lacking {
+    base::Offset until;
+    std::vector<AbortedStart> open_later;
+  };
+
   io::Task<void> run();
+  io::Task<void> repair_gaps(std::shared_ptr<Partition> partition, Job& job);
   io::Task<Attempt> attempt(std::shared_ptr<Partition> partition, Gap gap);
   io::Task<io::IoResult<void>> copy_from(base::BrokerId broker,
                                          std::shared_ptr<Partition> partition, Gap gap,
                                          ReplicaRead read);
-  io::Task<Attempt> give_up(std::shared_ptr<Partition> partition, Gap gap, base::Offset until);
+  io::Task<Attempt> give_up(std::shared_ptr<Partition> partition, Gap gap, Lacking lacking);
   io::Task<ReplicaRead> read_from(base::BrokerId broker, std::shared_ptr<Partition> partition,
                                   base::Offset from);
   std::vector<base::BrokerId> sources_of(Partition& partition) const;
-  std::string why_bucket_may_have(Partition& partition, const Gap& gap) const;
+  std::string why_others_may_have(Partition& partition, const Gap& gap) const;
 
   Node& node_;
   io::Executor& home_;

@@ -26,6 +26,8 @@ ReplicaRead replica_read_of(const wire::FetchResponse& response) {
                    .marks = {.clean_end = base::Offset(response.moldau_replica.clean_end),
                              .removed_end = base::Offset(response.moldau_replica.removed_end)}};
   if (data.moldau_copied_offset >= 0) read.copied = base::Offset(data.moldau_copied_offset);
+  for (const auto& txn : response.moldau_replica.open_transactions)
+    read.open.push_back({base::ProducerId(txn.producer_id), base::Offset(txn.first_offset)});
   if (data.aborted_transactions) {
     for (const auto& txn : *data.aborted_transactions) {
       read.aborted.push_back({.producer_id = base::ProducerId(txn.producer_id),

@@ -31,6 +31,7 @@ struct ReplicaRead {
   // read_replica_for_gap() sets the following. Without records, the replica has none below
   // `next_offset`. An earlier release sets none of them, and gives only committed records.
   base::Offset next_offset{-1};
+  std::vector<AbortedStart> open;  // These transactions are open at `next_offset`.
   CompactionMarks marks;
   std::optional<base::Offset> copied;  // The bucket has the records below it.
   std::string why;                     // tells operators why there are no records

@@ -333,7 +333,7 @@ void ReplicaRepairer::on_verified_part() {
     run.why = run.why.value_or("a segment is missing") + "; the replica of broker " +
               std::to_string(run.brokers.back().value()) + " cannot be read at offset " +
               std::to_string(before.value()) + " or soon after";
-    run.has_read_in_vain = run.has_gap;
+    run.has_read_in_vain = run.has_gap && run.failed.empty();
     return end();
   }
   if (is_at_end) {
@@ -348,7 +348,7 @@ void ReplicaRepairer::end() {
   const auto run = std::exchange(run_, nullptr);
   const auto found = jobs_.find(run->partition->name());
   Job& job = found->second;
-  if (run->why && *run->why != job.logged_error) {
+  if (run->why && !run->has_read_in_vain && *run->why != job.logged_error) {
     job.logged_error = *run->why;
     node_.diag.error("log",
                      "a damaged batch cannot be repaired at present; the replica stays in service, "

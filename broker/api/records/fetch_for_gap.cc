@@ -37,7 +37,14 @@ void read_for_gap(Partition& partition, base::Offset from, GapAnswer& answer) {
                       .bytes_max = kGapReadBytes,
                       .may_block = true});
     if (!slice && slice.error().code == ENODATA) {
-      replica.next_offset = log.next_gap(from)->until.value();
+      const base::Offset until = log.next_gap(from)->until;
+      replica.next_offset = until.value();
+      ProducerStates behind({});
+      (void)behind.load_snapshot(
+          log.stored_snapshot(until).value_or(std::nullopt).value_or(base::Bytes()), until, 0);
+      for (const ProducerEntry* open : behind.with_open_transactions())
+        replica.open_transactions.push_back(
+            {open->producer_id.value(), open->current_txn_first_offset->value()});
       slice = {};
     }
   });

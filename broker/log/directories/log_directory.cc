@@ -244,8 +244,7 @@ io::IoResult<Log::Opened> LogDirectory::open_partition(const PartitionName& name
                         .now = now,
                         .synced = true,
                         .tolerate_loss = tolerate_loss,
-                        .was_complete = was_complete,
-                        .is_disk_full = health_.full()};
+                        .was_complete = was_complete};
   if (auto left = journal_.release(partition_path(name)); !left)
     return std::unexpected(left.error());
   io::IoResult<void> done;

@@ -26,8 +26,6 @@ struct OpenHints {
   bool tolerate_loss = false;
   // Each segment ended where the next one begins, so a missing one is a gap (segments/gap.h).
   bool was_complete = false;
-  // A full disk without a reserve removes its oldest segment before the new start is written down.
-  bool is_disk_full = false;
 };
 
 struct RecoveryReport {

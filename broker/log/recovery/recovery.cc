@@ -59,7 +59,6 @@ io::IoResult<RecoveryReport> Recovery::run() {
   if (log_.epochs_.truncate_start(log_.start_)) ++log_.epochs_version_;
   if (auto done = load_compaction_marks(*names); !done) return std::unexpected(done.error());
   if (auto done = make_durable(); !done) return std::unexpected(done.error());
-  RETURN_IF_ERROR(log_.find_producers_at_gaps(hints_.now));
   if (auto done = log_.rebuild_producers(trusted_, hints_.now); !done) {
     return std::unexpected(done.error());
   }

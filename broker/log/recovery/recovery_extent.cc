@@ -94,7 +94,7 @@ void Recovery::find_gaps() {
   // A crash may come between emptying a log and writing down its new start.
   const bool was_emptied = log_.size_bytes() == 0 && log_.epochs_.entries().empty();
   if (log_.topic_id_ && segments.front()->base() > hints_.log_start && !was_emptied) {
-    note(0, hints_.log_start, hints_.was_complete && !hints_.is_disk_full);
+    note(0, hints_.log_start, hints_.was_complete);
     log_.start_ = segments.front()->base();
   }
   for (std::size_t i = 0; i + 1 < segments.size(); ++i) {

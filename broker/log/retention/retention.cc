@@ -29,8 +29,7 @@ base::Offset local_retention_start(Log& log, base::WallMs now) {
   const auto copied = log.copied_offset();
   if (!copied) return log.local_start_offset();
   // Only records below the local start offset are read from the bucket.
-  if (const auto gap = log.next_gap(); gap && gap->from < *copied)
-    return std::min(gap->until, *copied);
+  if (const auto gap = log.next_gap(); gap && gap->until <= *copied) return gap->until;
   const auto start = first_retained_offset(
       log, {.limits = {.ms = config.local_retention_ms, .bytes = config.local_retention_bytes},
             .now = now,

@@ -59,7 +59,7 @@ class Segment {
   bool sealed = false;  // rolled, and its indexes are complete in their files
   // It stands for a gap (gap.h). No transaction that began below `stable_end` ended in it.
   bool is_lost = false;
-  base::Offset stable_end{0};
+  std::optional<base::Offset> stable_end;
 
   IndexTail<OffsetEntry> offsets;
   IndexTail<TimeEntry> times;

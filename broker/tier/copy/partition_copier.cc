@@ -44,7 +44,8 @@ Step PartitionCopier::next_step() {
   if (!is_running_ && !is_fenced_ && services_.objects.home.now() >= retry_at_) {
     step = choose(state);
     const Ownership& ownership = services_.objects.ownership;
-    const bool reads_only = step == Step::kLoad || step == Step::kContinue;
+    const bool reads_only =
+        step == Step::kLoad || step == Step::kContinue || step == Step::kRecallProducers;
     if (step == Step::kNone) {
       if (services_.objects.home.now() >= retry_at_) status_.error.clear();
     } else if (!ownership.may_read() || ownership.generation() == 0 ||
@@ -159,6 +160,12 @@ Step PartitionCopier::keep_up(const TierState& state) {
     // Readers must have the manifest before the log frees anything because of it.
     services_.table.put(status_, served_);
     partition_->tiers.set_copied(epoch_, manifest.end);
+  }
+
+  if (const auto& gap = state.gap;
+      gap && manifest.end > state.start && manifest.end < gap->until &&
+      (gap->from < manifest.end || (gap->from == manifest.end && !state.knows_producers_at_gap))) {
+    return Step::kRecallProducers;
   }
 
   const bool is_stored = manifest.name.sequence > 0;

@@ -74,10 +74,11 @@ class PartitionCopier {
     kNone,
     kLoad,
     kClaim,
-    kContinue,  // The log continues at the manifest's end.
-    kCut,       // The manifest loses what is not the log's.
-    kClear,     // The topic has left tiering.
-    kRewrite,   // The manifest gets this leader's name and the log's start.
+    kContinue,         // The log continues at the manifest's end.
+    kCut,              // The manifest loses what is not the log's.
+    kClear,            // The topic has left tiering.
+    kRewrite,          // The manifest gets this leader's name and the log's start.
+    kRecallProducers,  // The manifest ends in a gap of the log, which needs its producers.
     kUpload,
     kCommit,  // A manifest whose commit failed is written again.
   };
@@ -119,6 +120,7 @@ class PartitionCopier {
   io::Task<CopyResult<>> load();
   io::Task<CopyResult<>> claim();
   io::Task<CopyResult<>> continue_log();
+  io::Task<CopyResult<>> recall_producers();
   io::Task<CopyResult<>> cut_manifest();
   using Exported = io::IoResult<std::optional<SegmentExport>>;
   io::Task<Exported> export_from(base::Offset from);

@@ -40,6 +40,8 @@ io::Task<CopyResult<>> PartitionCopier::task_of(Step step) {
       return claim();
     case Step::kContinue:
       return continue_log();
+    case Step::kRecallProducers:
+      return recall_producers();
     case Step::kCut:
       return cut_manifest();
     case Step::kClear:
@@ -147,6 +149,21 @@ io::Task<CopyResult<>> PartitionCopier::continue_log() {
   } else {
     pause();
   }
+  co_return CopyResult<>();
+}
+
+io::Task<CopyResult<>> PartitionCopier::recall_producers() {
+  const std::shared_ptr<const Manifest> manifest = manifest_;
+  const auto snapshot = co_await objects_.producers_at_end(manifest);
+  if (!snapshot && !snapshot.error().is_missing_object) co_return std::unexpected(snapshot.error());
+  ProducerStates producers({});
+  if (snapshot && !MUTANT("gap-forgets-remote-producers"))
+    (void)producers.load_snapshot(*snapshot, manifest->end, services_.clock.wall_ms());
+  partition_->try_log([&](Log& log) {
+    if (log.truncations() == truncations_) log.set_producers_in_gap(manifest->end, producers);
+    return true;
+  });
+  pause();
   co_return CopyResult<>();
 }
 
