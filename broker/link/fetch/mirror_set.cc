@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "broker/hosting/partition_table.h"
+#include "broker/replication/replica_read.h"
 #include "common/base/mutant.h"
 #include "common/meta/records.h"
 
@@ -244,6 +245,12 @@ void MirrorSet::describe(Item& item, proto::MirrorPartitionStatus& status) {
   status.set_contact_age_ms(observed_at ? whole_milliseconds(now - *observed_at) : -1);
   status.set_problem(item.problem);
   status.set_message(item.message);
+  if (const auto gap = next_gap_of(*item.partition); gap && item.problem == Status::NONE) {
+    status.set_problem(Status::GAP);
+    status.set_message(
+        "The mirror has lost the segment with the offsets " + gap->to_string() +
+        ". If no other replica restores it, run `moldau link resync` to copy it from the source.");
+  }
   if (const auto replicas = unconfirmed_replicas(item);
       item.problem == Status::NONE && !replicas.empty() &&
       now - *item.idle_since > kConfirmationOverdue) {

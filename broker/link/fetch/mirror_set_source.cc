@@ -5,6 +5,7 @@
 
 #include "broker/link/core/followed_topics.h"
 #include "broker/link/fetch/mirror_set.h"
+#include "broker/replication/replica_read.h"
 #include "common/wire/msg/metadata_request.h"
 
 namespace broker {
@@ -166,8 +167,15 @@ void MirrorSet::start_fetching(Items::iterator at, const io::Address& address) {
     enter(at, Phase::kPaused);
     return;
   }
-  // An empty log has no last epoch by which the source could find that it diverges.
   const Partition::Bounds bounds = item.partition->bounds();
+  // A lost segment is copied again with all that follows it.
+  if (const auto gap = next_gap_of(*item.partition);
+      gap && item.is_in(meta::MirrorState::kResyncing)) {
+    if (item.partition->config()->compacts || gap->from == bounds.local_start)
+      return drop(at, bounds.start, StartsOver{bounds.start});
+    return drop(at, gap->from, BatchDiffers{gap->from});
+  }
+  // An empty log has no last epoch by which the source could find that it diverges.
   if (item.is_in(meta::MirrorState::kResyncing) && item.ranged_attempt != item.mirror().attempt &&
       bounds.start == bounds.end && bounds.start.value() > 0) {
     enter(at, Phase::kRanging);

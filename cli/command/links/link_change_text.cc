@@ -117,7 +117,8 @@ std::string resync_text(const MirrorTopics& topics) {
        "These mirrors discard the records that the source has lost. Those of compacted topics may\n"
        "discard all their records, and copy the source's partition again:\n"},
       {Partition::GAP,
-       "These mirrors discard all their records, and continue at the source's first one:\n"},
+       "These mirrors discard all their records, and continue at the source's first one. Those\n"
+       "that have lost a segment may keep the records before it:\n"},
       {Partition::MISSED_TOMBSTONES,
        "These mirrors discard all their records, and copy the source's partition again:\n"}};
   std::string text;
