@@ -15,6 +15,8 @@
 #include "common/wire/msg/find_coordinator_response.h"
 #include "common/wire/msg/init_producer_id_request.h"
 #include "common/wire/msg/init_producer_id_response.h"
+#include "common/wire/msg/offset_fetch_request.h"
+#include "common/wire/msg/offset_fetch_response.h"
 #include "common/wire/msg/produce_request.h"
 #include "common/wire/msg/produce_response.h"
 #include "common/wire/msg/txn_offset_commit_request.h"
@@ -216,7 +218,9 @@ void TxnProducer::commit_offsets() {
       request, static_cast<std::int16_t>(v2_ ? 5 : 3), [this](const auto* response) {
         const ErrorCode error =
             response ? response->topics.at(0).partitions.at(0).error_code : ErrorCode::kNone;
-        if (check(response != nullptr, error)) next_step([this] { end(); });
+        was_offset_stable_ = false;
+        if (check(response != nullptr, error))
+          next_step([this] { random_.chance(1, 8) ? read_stable_offset() : end(); });
       });
 }
 
@@ -258,6 +262,8 @@ void TxnProducer::ask_end(bool commit, int tries) {
         if (!check(response != nullptr, error)) return;
         transactions_.back().fate = commit ? TxnFacts::Fate::kCommitted : TxnFacts::Fate::kAborted;
         if (commit) ++committed_;
+        if (commit && was_offset_stable_)
+          facts_.wrong(id_ + ": the offset was stable before the commit");
         facts_.world.trace(commit ? "committed" : "aborted",
                            static_cast<std::uint64_t>(transactions_.back().offset));
         if (v2_) {
@@ -269,6 +275,20 @@ void TxnProducer::ask_end(bool commit, int tries) {
         }
         next_step([this] { begin(); });
       });
+}
+
+// The group's offset is stable only if this transaction has timed out.
+void TxnProducer::read_stable_offset() {
+  wire::OffsetFetchRequest request{.require_stable = true};
+  auto& asked = request.groups.emplace_back();
+  asked.group_id = group();
+  asked.topics.emplace().push_back({.name = kTopic, .partition_indexes = {0}});
+  client_.call<wire::OffsetFetchResponse>(request, 8, [this](const auto* response) {
+    was_offset_stable_ =
+        response != nullptr && response->groups.at(0).error_code == ErrorCode::kNone &&
+        response->groups.at(0).topics.at(0).partitions.at(0).error_code == ErrorCode::kNone;
+    end();
+  });
 }
 
 }  // namespace sim

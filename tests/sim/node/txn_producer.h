@@ -53,6 +53,7 @@ class TxnProducer {
                    wire::ErrorCode error);
   void commit_offsets();
   void end();
+  void read_stable_offset();
   void ask_end(bool commit, int tries);
   void next_step(std::function<void()> step);
   // True when all is well; otherwise begins anew.
@@ -74,6 +75,7 @@ class TxnProducer {
   std::uint64_t committed_ = 0;
   bool finishing_ = false;
   bool done_ = false;
+  bool was_offset_stable_ = false;
 };
 
 }  // namespace sim
