@@ -50,6 +50,8 @@ struct ReplicaRepairer::Run {
   bool differs = false;
   bool may_be_intact_elsewhere = false;  // This is about the current damage.
   bool has_verified_some = false;
+  // A high watermark may be out of date, so the records behind it are compared up to this offset.
+  std::optional<base::Offset> tail_end;
 };
 
 ReplicaRepairer::ReplicaRepairer(Node& node)
@@ -117,13 +119,13 @@ void ReplicaRepairer::blocking(std::move_only_function<void(Run&)> work, Step th
 }
 
 void ReplicaRepairer::read(base::BrokerId broker, base::Offset from, Step then) {
-  read_replica(node_, broker, *run_->partition, from,
-               [weak = weak_from_this(), then](ReplicaRead answer) {
-                 const auto self = weak.lock();
-                 if (self == nullptr || self->stopping_) return;
-                 self->run_->read = std::move(answer);
-                 (self.get()->*then)();
-               });
+  (run_->tail_end ? read_replica_for_gap : read_replica)(
+      node_, broker, *run_->partition, from, [weak = weak_from_this(), then](ReplicaRead answer) {
+        const auto self = weak.lock();
+        if (self == nullptr || self->stopping_) return;
+        self->run_->read = std::move(answer);
+        (self.get()->*then)();
+      });
 }
 
 // ---- repair in place
@@ -320,15 +322,20 @@ void ReplicaRepairer::on_verified_part() {
     // Only the log start offset may lie inside a batch.
     const bool rises = batch->base_offset() >= run.verified || !run.has_verified_some;
     is_intact = is_intact && batch->crc_ok() && rises && batch->next_offset() > run.verified &&
-                batch->next_offset() <= run.read.high_watermark;
+                (run.tail_end || batch->next_offset() <= run.read.high_watermark);
     run.has_verified_some = true;
     run.verified = batch->next_offset();
   }
   run.verified = std::max(run.verified, run.read.log_start);
   const bool has_answered =
       run.read.kind == ReplicaRead::Kind::kRecords || run.read.kind == ReplicaRead::Kind::kAtEnd;
-  const bool is_at_end = run.read.kind == ReplicaRead::Kind::kAtEnd ||
-                         (has_answered && run.verified >= run.read.high_watermark);
+  // An empty answer may also stand for a gap, or for records that the bucket has yet to deliver.
+  const bool has_no_more =
+      run.read.kind == ReplicaRead::Kind::kAtEnd &&
+      (run.read.next_offset == base::Offset(INT64_MAX) || run.read.next_offset < base::Offset(0));
+  const bool is_at_end =
+      has_answered && (run.tail_end ? has_no_more || run.verified >= *run.tail_end
+                                    : run.verified >= run.read.high_watermark);
   if (!is_intact || (!is_at_end && run.verified == before)) {
     run.why = run.why.value_or("a segment is missing") + "; the replica of broker " +
               std::to_string(run.brokers.back().value()) + " cannot be read at offset " +
@@ -336,7 +343,11 @@ void ReplicaRepairer::on_verified_part() {
     run.has_read_in_vain = run.has_gap && run.failed.empty();
     return end();
   }
-  if (is_at_end) {
+  const base::Offset own_end = run.partition->bounds().end;
+  if (is_at_end && !run.tail_end && run.verified < own_end) {
+    run.tail_end = own_end;
+  } else if (is_at_end) {
+    run.tail_end.reset();
     run.brokers.pop_back();
     run.has_verified_some = false;
     run.verified = first_unique_offset(*run.partition);

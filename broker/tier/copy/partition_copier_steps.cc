@@ -157,8 +157,7 @@ io::Task<CopyResult<>> PartitionCopier::recall_producers() {
   const auto snapshot = co_await objects_.producers_at_end(manifest);
   if (!snapshot && !snapshot.error().is_missing_object) co_return std::unexpected(snapshot.error());
   ProducerStates producers({});
-  if (snapshot && !MUTANT("gap-forgets-remote-producers"))
-    (void)producers.load_snapshot(*snapshot, manifest->end, services_.clock.wall_ms());
+  if (snapshot) (void)producers.load_snapshot(*snapshot, manifest->end, services_.clock.wall_ms());
   partition_->try_log([&](Log& log) {
     if (log.truncations() == truncations_) log.set_producers_in_gap(manifest->end, producers);
     return true;

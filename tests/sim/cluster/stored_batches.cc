@@ -11,7 +11,7 @@ namespace sim {
 std::vector<std::string> segments_of(const SimDisk& disk, const std::string& partition) {
   std::vector<std::string> segments = disk.files();
   std::erase_if(segments, [&](const std::string& path) {
-    return !path.contains("/" + partition + "/") || !path.ends_with(".log");
+    return !path.contains("/" + partition + "/0") || !path.ends_with(".log");
   });
   std::ranges::sort(segments);
   return segments;

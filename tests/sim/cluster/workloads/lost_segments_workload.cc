@@ -209,7 +209,7 @@ class LostSegmentsRun : private OwnedBucket, private OperatedCluster {
     for (std::int64_t offset = 0; base::Offset(offset) < copied; ++offset) kept_.insert(offset);
     stop_all(last, random.chance(2, 3));
     for (const auto& each : cluster.brokers) {
-      const bool loses = each.get() == &last || random.chance(1, 2);
+      const bool loses = each.get() == &last || loses_fronts_ || random.chance(1, 2);
       lose_on(*each, loses ? 1 + random.below(2) : 0, each.get() != &last && random.chance(1, 3));
     }
   }
@@ -223,6 +223,9 @@ class LostSegmentsRun : private OwnedBucket, private OperatedCluster {
     std::set<std::size_t> lost;
     for (; losses > 0 && segments.size() > 2; --losses)
       lost.insert(random.below(segments.size() - (may_lose_newest ? 0 : 2)));
+    // Only the bucket then knows which transactions are open at the start of the local log.
+    const bool loses_front = loses_fronts_ && !lost.empty();
+    for (std::size_t at = 0; loses_front && at < *lost.rbegin(); ++at) lost.insert(at);
     std::int64_t whole_until = 0;
     for (std::size_t at = 0; at < segments.size(); ++at) {
       const auto batches = batches_in(broker.disk, segments[at]);
@@ -234,7 +237,7 @@ class LostSegmentsRun : private OwnedBucket, private OperatedCluster {
       if (!lost.contains(at)) continue;
       const std::string stem = segments[at].substr(0, segments[at].rfind('.') + 1);
       for (const std::string& file :
-           files_with(broker.disk, random.chance(1, 2) ? stem : segments[at]))
+           files_with(broker.disk, loses_front || random.chance(1, 2) ? stem : segments[at]))
         remove_manually(broker.disk, file);
       world.trace("operator", broker.host() + " loses " + segments[at]);
     }
@@ -357,6 +360,7 @@ class LostSegmentsRun : private OwnedBucket, private OperatedCluster {
 
   const bool is_compacted_ = world.seed() % 3 == 1;
   const bool is_tiered_ = world.seed() % 3 == 2;
+  const bool loses_fronts_ = world.seed() % 6 == 2;
   StepProducer plain_{world, admin, kLossy};
   Consumption before_;           // A consumer has read this before the losses.
   std::set<std::int64_t> kept_;  // A replica or the bucket still has a segment for these offsets.
