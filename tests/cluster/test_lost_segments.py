@@ -66,7 +66,7 @@ def give_up_segment(procedure, site):
     lose(last, 1)
     await_wait_for_others(last)
 
-    procedure.run(cluster, blocks=1, TOPIC="orders", PARTITION="0", LEADER=str(last.id))
+    procedure.run(cluster, blocks=1, TOPIC="orders", PARTITION="0", KEPT=str(last.id))
     equal(read_committed(cluster), [COMMITTED[0], *COMMITTED[2:], *LATER], "the records that the leader has")
     check("no replica has a missing segment" in last.log(), "the leader does not log the loss")
     start_together(others)

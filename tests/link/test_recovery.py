@@ -2,6 +2,7 @@
 
 import functools
 import shutil
+from pathlib import Path
 
 from confluent_kafka import Producer
 
@@ -172,9 +173,27 @@ def replace_records(sites: Sites) -> None:
     check_exactly_once(running.stop_after(50)[20:], new, "a consumer that runs through the resync")
 
 
+def lose_mirror_segment(sites: Sites) -> None:
+    source, target = two_nodes(sites)
+    a, b = source.bootstrap, target.bootstrap
+    create_topic(sites, a, "orders", 1, "internal.segment.bytes=1000")
+    link = mirror_all(sites, a, b)
+    for part in "abcd":
+        write(a, ["orders"], 1, part * 600)
+        link.await_same_logs(a, ["orders"])
+    target.stop()
+    sorted(Path(target.partition_folder("orders", 0)).glob("*.log"))[1].unlink()
+    target.start()
+    await_problems(link, {"orders-0": "gap"})
+    link.run("resync", "--yes")
+    await_problems(link, {})
+    link.await_same_logs(a, ["orders"])
+
+
 def run_recovery(suite: Suite, sites: Sites) -> None:
     run_tests(suite, sites, {
         "recovery: a failover from a dead source, and back with only the difference": fail_over_and_return,
         "recovery: a lagging compacted mirror stops only if it has missed a tombstone": outlast_tombstones,
         "recovery: no consumer skips the records that a resync replaces": replace_records,
+        "recovery: a resync copies a segment that the mirror has lost": lose_mirror_segment,
         "recovery: deleted and recreated topics and a gap are reported and resolved": report_problems})

@@ -1,6 +1,7 @@
 """Tests the local side of tiered topics: new replicas, restarts, leaving tiering, and disks that fill."""
 
 import os
+import time
 from pathlib import Path
 from typing import Any
 
@@ -12,8 +13,9 @@ from harness.minio import TieredSites
 from harness.process import kill_all
 from harness.suite import Suite
 from harness.wait import until, until_equal
+from tiered.backups import consume
 from tiered.prompt_nodes import PROMPT_MOLDAU
-from tiered.raw_topic import WAIT
+from tiered.raw_topic import LATEST_TIERED, WAIT, RawTopic, RawTransactions
 from tiered.test_outage import TIERED, Events, Reader
 
 STORAGE_ERROR = 56
@@ -84,6 +86,35 @@ def last_replica_loses_segments(sites: TieredSites) -> None:
     Reader(cluster.bootstrap, events=0).read(events)
 
 
+def lost_marker_of_copied_transaction(sites: TieredSites) -> None:
+    """Only the bucket knows that a transaction is open where the lost records begin."""
+    minio = sites.start_minio()
+    node = sites.new_moldau({**PROMPT_MOLDAU, **minio.settings()})
+    node.start()
+    topic = RawTopic(node, "events")
+    equal(topic.create({"remote.storage.enable": "true", "internal.segment.bytes": "1000"}), 0, "creating the topic")
+    first, second = RawTransactions(topic, "first"), RawTransactions(topic, "second")
+    now = int(time.time() * 1000)
+    first.write("aborted".ljust(560), now)
+    second.write("lost".ljust(560), now)
+    first.end(commits=False)
+    until_equal("the last copied offset", WAIT, lambda: topic.offset(LATEST_TIERED), 0)
+    minio.kill()
+    second.end(commits=True)
+    for value in "one", "two":
+        first.write(value.ljust(560), now)
+        first.end(commits=True)
+    node.stop()
+    for path in Path(node.partition_folder("events", 0)).glob("0" * 19 + "[01].*"):
+        path.unlink()
+    minio.start()
+    node.start()
+    until("the leader gives up the records", WAIT, lambda: "no replica has a missing segment" in node.log())
+    check("aborted_producers=none" not in node.log(), "the open transaction gets no marker")
+    read = consume(sites.commands(node.bootstrap), "events", "--isolation", "committed")
+    equal(read.split(), ["one", "two"], "the committed records")
+
+
 def disk_fills(sites: TieredSites) -> None:
     """The disk has less than 48 MiB, and local retention alone would keep everything."""
     folder = Path(sites.new_folder())
@@ -138,4 +169,6 @@ def run_replicas(suite: Suite, sites: TieredSites) -> None:
     sites.run(suite, "replicas: a new replica needs no bucket", new_replica_needs_no_bucket, long=True)
     sites.run(suite, "replicas: lost segments come from the bucket and a follower", last_replica_loses_segments,
               long=True)
+    sites.run(suite, "replicas: a copied transaction whose marker is lost stays aborted",
+              lost_marker_of_copied_transaction, long=True)
     sites.run(suite, "replicas: a full disk frees copied segments, and then refuses or drops", disk_fills, long=True)
