@@ -244,11 +244,14 @@ Try<void> Fetcher::read_records(const Topic& topic, Partition& partition,
   Range& range = partition.range;
   if (const std::int64_t end = data.diverging_epoch.end_offset; end >= 0) {
     if (end < range.next) {
-      warn_(partition_name(topic.info.name, partition.index) +
-            ": the log was truncated below offset " + std::to_string(range.next) +
-            "; continuing at offset " + std::to_string(end));
+      const std::string what = partition_name(topic.info.name, partition.index) +
+                               ": the log was truncated below offset " + std::to_string(range.next);
+      // The rest of a range with an end is gone.
+      if (range.end) return std::unexpected(Error{.what = what, .retriable = false});
+      warn_(what + "; continuing at offset " + std::to_string(end));
+      range.next = end;
+      reading.has_advanced = true;
     }
-    range.next = std::min(range.next, end);
     partition.last_epoch = -1;
     return {};
   }

@@ -49,7 +49,7 @@ class Fetcher {
   // Asks each leader that has no open request, and waits until one has answered or `span` is over.
   // Both this and read() fail once a partition has been unreadable for the client's timeout.
   io::Task<Try<void>> wait(base::Duration span);
-  // Gives the records that have arrived to `sink`, and returns whether any position has advanced.
+  // Gives the records that have arrived to `sink`, and returns whether any position has moved.
   // A record's views are valid until the sink returns. If it returns false, reading stops after
   // that record.
   using Sink = std::function<bool(const FetchedRecord&)>;

@@ -88,6 +88,14 @@ TEST_F(FetcherTest, GoesBackToWhereTheLogWasTruncated) {
             "partition t-0: the log was truncated below offset 13; continuing at offset 11");
 }
 
+// Goal: a reader does not wait for an end that the log has lost.
+TEST_F(FetcherTest, FailsIfItsRangeIsTruncated) {
+  fetcher.assign(topic().value(), 0, {.next = 10, .end = 20});
+  ASSERT_TRUE(read(3));
+  is_truncated = true;
+  EXPECT_EQ(read(1).error().what, "partition t-0: the log was truncated below offset 13");
+}
+
 // Goal: a frozen leader does not stop the reading. Method: it is silent, and another one leads.
 TEST_F(FetcherTest, LeavesASilentLeader) {
   fetcher.assign(topic().value(), 0, {.next = 10});
