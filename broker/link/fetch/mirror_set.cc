@@ -245,7 +245,8 @@ void MirrorSet::describe(Item& item, proto::MirrorPartitionStatus& status) {
   status.set_contact_age_ms(observed_at ? whole_milliseconds(now - *observed_at) : -1);
   status.set_problem(item.problem);
   status.set_message(item.message);
-  if (const auto gap = next_gap_of(*item.partition); gap && item.problem == Status::NONE) {
+  if (const auto gap = next_gap_of(*item.partition);
+      gap && (item.problem == Status::NONE || item.problem == Status::UNAVAILABLE)) {
     status.set_problem(Status::GAP);
     status.set_message(
         "The mirror has lost the segment with the offsets " + gap->to_string() +

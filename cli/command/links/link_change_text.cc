@@ -78,8 +78,10 @@ std::string failover_text(const admin::LinkDescription& link, const MirrorTopics
   PartitionRows rows;
   std::int64_t lag = 0;
   std::int64_t unknown = 0;
+  std::int64_t gaps = 0;
   for (const admin::MirrorTopic* topic : topics) {
     for (const admin::MirrorPartition& each : topic->partitions()) {
+      gaps += each.problem() == admin::MirrorPartition::GAP ? 1 : 0;
       rows.emplace_back(topic, &each);
       lag += admin::lag_records(each).value_or(0);
       unknown += admin::lag_records(each) ? 0 : 1;
@@ -95,6 +97,9 @@ std::string failover_text(const admin::LinkDescription& link, const MirrorTopics
       "The mirrors lack {} that the source is known to have, and all that it has accepted since "
       "the last contact.",
       counted(lag, "record"));
+  if (gaps > 0)
+    summary +=
+        fmt::format(" They also lack the records in the gap of {}.", counted(gaps, "partition"));
   if (unknown > 0)
     summary += fmt::format(" The lag of {} is unknown.", counted(unknown, "partition"));
   if (link.link().groups().empty()) {
@@ -118,7 +123,8 @@ std::string resync_text(const MirrorTopics& topics) {
        "discard all their records, and copy the source's partition again:\n"},
       {Partition::GAP,
        "These mirrors discard all their records, and continue at the source's first one. Those\n"
-       "that have lost a segment may keep the records before it:\n"},
+       "that have lost a segment may keep the records before it, and groups read the rest "
+       "again:\n"},
       {Partition::MISSED_TOMBSTONES,
        "These mirrors discard all their records, and copy the source's partition again:\n"}};
   std::string text;

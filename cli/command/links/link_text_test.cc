@@ -54,11 +54,14 @@ TEST(LinkText, StatusOfManyTopicsIsShortAndShowsThoseInTrouble) {
 TEST(LinkText, FailoverTellsKnownLagFromUnknown) {
   admin::LinkDescription link = admin::test_link();
   link.mutable_sync()->set_groups_age_ms(42'000);
-  const admin::MirrorTopic& topic = admin::add_test_mirror(
-      link, "t", {{.end = 3, .report_age_ms = 300'000}, {.report_age_ms = -1}});
+  const admin::MirrorTopic& topic =
+      admin::add_test_mirror(link, "t",
+                             {{.end = 3, .report_age_ms = 300'000},
+                              {.report_age_ms = -1, .problem = admin::MirrorPartition::GAP}});
   std::string text = failover_text(link, {&topic}, false);
   std::ranges::replace(text, '\n', ' ');
-  for (const char* part : {"lack 7 records", "5 min ago", "1 partition is unknown", "42 s ago"})
+  for (const char* part : {"lack 7 records", "5 min ago", "1 partition is unknown",
+                           "the gap of 1 partition", "42 s ago"})
     EXPECT_THAT(text, HasSubstr(part));
 }
 
