@@ -110,6 +110,9 @@ void Hosting::start_chores() {
     cleaners_.push_back(std::make_unique<Cleaner>(
         *directory, disk_, node_.clock, node_.diag, home_, random_.split("cleaner"),
         [this, directory] { return logs_in(*directory); }, cleaner_options()));
+    cleaners_.back()->on_missing_file = [this](const PartitionName& name) {
+      probe(name, base::Offset(INT64_MAX));
+    };
     cleaners_.back()->start();
     start_scrubber(*directory);
   }

@@ -45,17 +45,13 @@ void Hosting::probe(const PartitionName& name, base::Offset offset) {
   auto found = std::make_shared<Found>();
   home_.blocking(
       [partition, offset, found] {
-        partition->with_open_log([&](Log& log) { found->is_lost = log.note_lost_file(offset); });
+        partition->with_open_log([&](Log& log) { found->is_lost = log.note_lost_files(); });
         found->is_damaged = is_damaged_at(offset, [&](auto use) { partition->with_open_log(use); });
       },
       [this, name, offset, found] {
         if (stopping_) return;
         if (found->is_damaged && suspected_) suspected_(name, offset, offset + 1);
-        if (!found->is_lost) return;
-        node_.diag.error(
-            "log", "the file of a segment has disappeared",
-            {{"partition", name.to_string()}, {"offset", std::to_string(offset.value())}});
-        if (gap_found_) gap_found_(name);
+        if (found->is_lost && gap_found_) gap_found_(name);
       });
 }
 
@@ -64,6 +60,7 @@ void Hosting::check_for_damage(PartitionName name) {
     const auto partition = node_.partitions->find(name.topic, name.partition);
     if (stopping_ || partition == nullptr || !suspected_) return;
     const auto bounds = partition->bounds();
+    probe(name, bounds.end);
     suspected_(name, bounds.local_start, bounds.end);
   });
 }

@@ -8,28 +8,6 @@
 #include "common/base/mutant.h"
 
 namespace broker {
-namespace {
-
-// What the segment's .txnindex holds once the entries in memory are written too.
-io::IoResult<base::Bytes> aborted_entries(io::Disk& disk, const Segment& segment) {
-  base::Bytes content;
-  const auto persisted = segment.aborted.persisted();
-  if (!persisted || *persisted > 0) {
-    auto text = disk.read_file(segment.path(".txnindex"));
-    if (!text && text.error().code != ENOENT) return std::unexpected(text.error());
-    if (text) {
-      const auto bytes = base::as_bytes(*text);
-      const std::size_t size =
-          persisted ? std::min<std::size_t>(bytes.size(), segment.aborted.file_position())
-                    : bytes.size();
-      content.assign(bytes.begin(), bytes.begin() + static_cast<std::ptrdiff_t>(size));
-    }
-  }
-  for (const AbortedEntry& entry : segment.aborted.tail()) entry.encode(content);
-  return content;
-}
-
-}  // namespace
 
 Log::Log(const LogServices& services, std::string directory, const LogConfig& config)
     : services_(services),
@@ -146,7 +124,7 @@ io::IoResult<std::vector<AbortedTxn>> Log::aborted_transactions(base::Offset fro
       if (to > segment.stable_end) return std::unexpected(gap_error(*gap));
       break;
     }
-    const auto content = aborted_entries(services_.disk, segment);
+    const auto content = segment.aborted_entries(services_.disk);
     if (!content) return std::unexpected(content.error());
     if (content->empty() && index + 1 < segments_.size()) {
       note_without_aborts(segment.base(), end_of(index));

@@ -181,8 +181,8 @@ class Log {
   // inside the gap, that becomes two.
   void set_producers_in_gap(base::Offset at, ProducerStates& producers);
   bool knows_producers_at(const Gap& gap) const;
-  // Makes a gap of the rolled segment with this offset if its file is gone, and returns whether.
-  bool note_lost_file(base::Offset offset);
+  // Makes a gap of each rolled segment whose file is gone, and returns whether there was one.
+  bool note_lost_files();
   // Returns the producers' state at the base of a segment, if there is an intact snapshot of it.
   io::IoResult<std::optional<base::Bytes>> stored_snapshot(base::Offset offset) const;
 

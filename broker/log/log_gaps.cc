@@ -30,6 +30,7 @@ io::IoError Log::gap_error(const Gap& gap) const {
 
 void Log::insert_gap(std::size_t index, std::shared_ptr<Segment> segment) {
   segment->is_lost = had_gap_ = true;
+  without_aborts_.clear();
   // The segments that upkeep has yet to seal are consecutive.
   segment->sealed = index == 0 || segments_[index - 1]->sealed;
   segments_.insert(segments_.begin() + static_cast<std::ptrdiff_t>(index), std::move(segment));
@@ -50,16 +51,31 @@ bool Log::knows_producers_at(const Gap& gap) const {
   return lost.stable_end && (lost.base() == gap.from || gap.from == start_);
 }
 
-bool Log::note_lost_file(base::Offset offset) {
-  const auto view = segment_view(offset);
-  if (!view || swap_ || !view->segment->sealed || !view->segment->exists) return false;
-  if (!services_.disk.exists(view->segment->directory()) ||
-      services_.disk.exists(view->segment->path(".log")))
-    return false;
-  const std::size_t index = index_of(offset);
-  segments_.erase(segments_.begin() + static_cast<std::ptrdiff_t>(index));
-  insert_gap(index, make_segment(view->facts.base, 0));
-  return true;
+// An open file could still be read, but its indexes may be gone with it.
+bool Log::note_lost_files() {
+  io::Disk& disk = services_.disk;
+  if (!segment_view(start_) || swap_ || !disk.exists(directory_)) return false;
+  bool has_new_gap = false;
+  for (std::size_t index = index_of(local_start_offset()); index < segments_.size(); ++index) {
+    const auto segment = segments_[index];
+    if (segment->sealed && segment->exists && !disk.exists(segment->path(".log"))) {
+      services_.diag.error("log", "the file of a segment has disappeared",
+                           {{"path", segment->path(".log")}});
+      segments_.erase(segments_.begin() + static_cast<std::ptrdiff_t>(index));
+      insert_gap(index, make_segment(segment->base(), 0));
+      has_new_gap = true;
+    } else if (segment->has_lost_txn_index || next_gap()) {
+      continue;
+    } else if (const auto entries = segment->aborted_entries(disk);
+               !entries && entries.error().code == ENOENT) {
+      segment->has_lost_txn_index = true;
+      (void)disk.open(segment->path(kHasAbortsSuffix), io::OpenMode::kCreate);
+      services_.diag.error(
+          "log", "a transaction index has disappeared; restart the broker to write it again",
+          {{"path", segment->path(".txnindex")}});
+    }
+  }
+  return has_new_gap;
 }
 
 }  // namespace broker

@@ -39,13 +39,29 @@ TEST_F(GapTest, ALostTransactionIndexIsWrittenAgain) {
 // Goal: a file that disappears from an open log leaves a gap, but the active segment never does.
 TEST_F(GapTest, AFileMayDisappearWhileTheLogIsOpen) {
   lose({});
-  EXPECT_FALSE(log->note_lost_file(Offset(7)));
+  EXPECT_FALSE(log->note_lost_files());
   for (const std::int64_t base : {6, 12})
     ASSERT_TRUE(disk.remove(segment_path(directory, Offset(base), ".log")));
-  EXPECT_TRUE(log->note_lost_file(Offset(7)));
-  EXPECT_FALSE(log->note_lost_file(Offset(7)));
-  EXPECT_FALSE(log->note_lost_file(Offset(12)));
+  EXPECT_TRUE(log->note_lost_files());
+  EXPECT_FALSE(log->note_lost_files());
   EXPECT_EQ(log->next_gap(), gap(6, 9));
+  EXPECT_EQ(log->next_gap(Offset(9)), std::nullopt);
+}
+
+// Goal: an index that disappears from an open log is not taken for an empty one. Method: it is
+// removed with its marker file, or comes back with zeros in place of its entry.
+TEST_F(GapTest, ATransactionIndexMayDisappearWhileTheLogIsOpen) {
+  const std::string path = segment_path(directory, Offset(3), ".txnindex");
+  for (const bool comes_back : {false, true}) {
+    lose({});
+    ASSERT_TRUE(disk.remove(segment_path(directory, Offset(3), kHasAbortsSuffix)));
+    ASSERT_TRUE(comes_back ? disk.replace_file(path, std::string(kAbortedTxnSize, '\0'))
+                           : disk.remove(path));
+    EXPECT_EQ(aborted(0, 3), "fails");
+    EXPECT_FALSE(log->note_lost_files());
+    lose({});
+    EXPECT_EQ(aborted(0, 3), "7:1-4 ");
+  }
 }
 
 // Goal: a search by time fails unless it has its answer before the gap.

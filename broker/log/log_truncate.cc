@@ -64,6 +64,9 @@ io::IoResult<void> Log::remove_snapshots_above(base::Offset offset) {
 
 // Index entries of batches that end at or above `end` go, in memory and in the files.
 io::IoResult<void> Log::cut_indexes(Segment& segment, base::Offset end) {
+  // A transaction index that was removed must not pass for an empty one.
+  if (const auto all = segment.aborted_entries(services_.disk); !all)
+    return std::unexpected(all.error());
   // All of a file's entries are looked at: they are few, and truncation is rare.
   const auto count_below = [&](std::string_view suffix, const auto& index,
                                auto is_below) -> io::IoResult<std::uint64_t> {

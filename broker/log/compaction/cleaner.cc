@@ -335,6 +335,7 @@ void Cleaner::note_success(const Round& round) {
 void Cleaner::note_failure(const Round& round) {
   const io::IoError& error = round.progress.error();
   Trouble& trouble = troubles_[round.name];
+  if (error.code == ENOENT && on_missing_file) on_missing_file(round.name);
   if (error.code == ENOENT || error.code == ECANCELED || error.code == EAGAIN) {
     // It went another way: nothing is wrong with it.
     trouble.retry_at = home_.now() + options_.backoff;

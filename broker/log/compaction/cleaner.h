@@ -53,6 +53,9 @@ class Cleaner {
   Cleaner(const Cleaner&) = delete;
   Cleaner& operator=(const Cleaner&) = delete;
 
+  // It is called on the home executor. Retention may have removed the file.
+  std::function<void(const PartitionName&)> on_missing_file;
+
   // Home.
   void start();
   // Home. Ends rounds where they stand; `done` on the home once nothing of it runs.

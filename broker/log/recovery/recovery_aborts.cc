@@ -16,7 +16,10 @@ io::IoResult<bool> Recovery::has_foreign_txn_index(const Segment& segment) const
   std::array<std::byte, kAbortedTxnSize> bytes{};
   const auto index = log_.services_.disk.open(segment.path(".txnindex"), io::OpenMode::kRead);
   RETURN_IF_ERROR(index);
-  RETURN_IF_ERROR((*index)->read_at(bytes, 0));
+  const auto size = (*index)->read_at(bytes, 0);
+  RETURN_IF_ERROR(size);
+  if (*size < bytes.size()) return false;
+  if (begins_with_hole(bytes)) return true;
   const auto first = read_aborted_txn(bytes);
   if (!first || first->last_offset != segment.base() || first->first_offset >= first->last_offset)
     return false;
@@ -33,10 +36,11 @@ io::IoResult<bool> Recovery::has_foreign_txn_index(const Segment& segment) const
 io::IoResult<void> Recovery::mend_txn_indexes(const Names& names) {
   std::optional<std::size_t> replayed;
   for (std::size_t index = 0; index < log_.segments_.size(); ++index) {
-    const Segment& segment = *log_.segments_[index];
+    Segment& segment = *log_.segments_[index];
     const auto has = [&](std::string_view suffix) { return names.has(suffix, segment.base()); };
     io::IoResult<bool> is_wrong = false;
-    if (has(".txnindex")) {
+    segment.had_txn_index = has(".txnindex");
+    if (segment.had_txn_index) {
       is_wrong = has_foreign_txn_index(segment);
       // A full disk leaves this to the next start.
       if (!has(kHasAbortsSuffix))
@@ -59,7 +63,7 @@ io::IoResult<void> Recovery::mend_txn_indexes(const Names& names) {
 // With `goes_on`, the log's producers are those at the segment's base already. Damage ends the
 // replay of a segment, and is left to the scan and the scrubber.
 io::IoResult<void> Recovery::rebuild_txn_index(std::size_t index, bool goes_on) {
-  const Segment& wanted = *log_.segments_[index];
+  Segment& wanted = *log_.segments_[index];
   const auto from = goes_on ? wanted.base() : log_.load_newest_snapshot(wanted.base(), hints_.now);
   RETURN_IF_ERROR(from);
   base::Bytes entries;
@@ -77,6 +81,7 @@ io::IoResult<void> Recovery::rebuild_txn_index(std::size_t index, bool goes_on) 
       if (at == index && ended && ended->aborted) append_aborted_txn(entries, ended->index_entry());
     }
   }
+  wanted.had_txn_index = !entries.empty();
   if (entries.empty()) {
     RETURN_IF_ERROR(remove(wanted.path(".txnindex")));
     return remove(wanted.path(kHasAbortsSuffix));

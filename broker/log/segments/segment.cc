@@ -1,5 +1,7 @@
 #include "broker/log/segments/segment.h"
 
+#include <algorithm>
+#include <cerrno>
 #include <cstdio>
 
 namespace broker {
@@ -43,6 +45,28 @@ Segment::Segment(FileCache& files, const std::string& directory, base::Offset ba
       log_file_(files, segment_path(directory, base, ".log")),
       offset_file_(files, segment_path(directory, base, ".index")),
       time_file_(files, segment_path(directory, base, ".timeindex")) {}
+
+io::IoResult<base::Bytes> Segment::aborted_entries(io::Disk& disk) const {
+  base::Bytes content;
+  const auto persisted = aborted.persisted();
+  if (persisted ? *persisted > 0 : had_txn_index) {
+    const auto text = disk.read_file(path(".txnindex"));
+    if (!text) return std::unexpected(text.error());
+    const auto bytes = base::as_bytes(*text).first(
+        persisted ? std::min<std::size_t>(text->size(), aborted.file_position()) : text->size());
+    if (begins_with_hole(bytes))
+      return io::io_failure(ENOENT, path(".txnindex") + " has lost its first entries");
+    content.assign(bytes.begin(), bytes.end());
+  }
+  for (const AbortedEntry& entry : aborted.tail()) entry.encode(content);
+  return content;
+}
+
+bool begins_with_hole(base::BytesView txn_index) {
+  return txn_index.size() >= kAbortedTxnSize &&
+         std::ranges::all_of(txn_index.first(kAbortedTxnSize),
+                             [](std::byte each) { return each == std::byte{0}; });
+}
 
 void Segment::start_empty() {
   offsets.set_persisted(0);

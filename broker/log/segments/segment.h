@@ -30,6 +30,9 @@ struct AbortedEntry {
 // An empty file with this suffix says that the segment has a .txnindex, which most do not have.
 inline constexpr std::string_view kHasAbortsSuffix = ".aborts";
 
+// A .txnindex that is removed while its segment is active gets the later entries behind zeros.
+bool begins_with_hole(base::BytesView txn_index);
+
 // directory/00000000000000000042.suffix
 std::string segment_path(const std::string& directory, base::Offset base, std::string_view suffix);
 
@@ -64,6 +67,8 @@ class Segment {
   IndexTail<OffsetEntry> offsets;
   IndexTail<TimeEntry> times;
   IndexTail<AbortedEntry> aborted;
+  bool had_txn_index = false;             // when the log was opened
+  bool has_lost_txn_index = false;        // and that was logged
   std::uint64_t last_index_position = 0;  // of the batch that has the newest offset entry
   std::uint64_t checkpoint_size = 0;      // the indexes in files cover this much
   // Largest timestamp so far and the first batch that has it; nothing until someone looked.
@@ -78,6 +83,9 @@ class Segment {
   std::optional<base::Bytes> snapshot;        // producers as of base(), to be written
 
   bool is_durable() const { return durable_size >= size && durable_cuts == cuts; }
+  // Returns what the .txnindex holds once the entries in memory are written too. The error ENOENT
+  // means that the file was removed.
+  io::IoResult<base::Bytes> aborted_entries(io::Disk& disk) const;
   // Begins an empty segment, with nothing in any file.
   void start_empty();
   // A batch was added at `size`: moves it on and fills the indexes as Kafka does.

@@ -219,7 +219,8 @@ io::Task<CopyResult<>> PartitionCopier::upload() {
   const base::Offset from = std::max(next.end, gap_end_);
   auto range = co_await export_from(from);
   if (!range) {
-    if (range.error().code == EBADMSG) services_.host.suspect_damage(*partition_);
+    if (range.error().code == EBADMSG || range.error().code == ENOENT)
+      services_.host.suspect_damage(*partition_);
     co_return copy_error("A local segment cannot be copied: " + range.error().what);
   }
   if (!*range || partition_->tiers.state().local_start > from) {
