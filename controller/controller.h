@@ -59,7 +59,7 @@ struct Config {
   base::Uuid cluster_id;
   // For CreateTopics with -1.
   std::int32_t default_partitions = 1;
-  // 0: min(3, live brokers).
+  // 0: min(3, assignable brokers).
   std::int16_t default_replication_factor = 0;
   // A broker whose heartbeats stay away for that long is fenced; one whose subscription breaks,
   // after this short time already (controller/node/liveness.h).

@@ -15,14 +15,6 @@ using wire::ErrorCode;
 
 constexpr std::chrono::seconds kCreateTimeout{30};
 
-std::int32_t usable_brokers(const meta::Image& image) {
-  std::int32_t count = 0;
-  for (const auto& [id, broker] : image.brokers()) {
-    if (!broker->fenced) ++count;
-  }
-  return count;
-}
-
 void add_config(proto::CreateTopicsRequest::Topic& topic, const std::string& key,
                 const std::string& value) {
   auto* config = topic.add_configs();
@@ -47,8 +39,9 @@ proto::CreateTopicsRequest CoordinatorTopic::creation() const {
   topic->set_name(shape_.name);
   topic->set_partitions(shape_.partitions);
   // A cluster that is smaller than the wish still needs its coordinators.
-  const std::int32_t replicas = std::clamp<std::int32_t>(
-      shape_.replication_factor, 1, std::max(1, usable_brokers(*node_.image())));
+  const auto brokers = static_cast<std::int32_t>(node_.image()->assignable_broker_count());
+  const auto replicas =
+      std::clamp<std::int32_t>(shape_.replication_factor, 1, std::max(1, brokers));
   topic->set_replication_factor(replicas);
   add_config(*topic, "cleanup.policy", shape_.is_compacted ? "compact" : "delete");
   if (!shape_.is_compacted) {

@@ -68,6 +68,11 @@ const Broker* Image::broker(base::BrokerId id) const {
   return found ? found->get() : nullptr;
 }
 
+std::size_t Image::assignable_broker_count() const {
+  return static_cast<std::size_t>(
+      std::ranges::count_if(brokers_, [](const auto& each) { return !each.value->draining; }));
+}
+
 bool Image::is_offline(base::BrokerId id, const Partition& partition) const {
   const Broker* found = broker(id);
   return found == nullptr || found->fenced ||

@@ -197,6 +197,9 @@ class Image {
   // Null when unknown.
   const Broker* broker(base::BrokerId id) const;
   const Brokers& brokers() const { return brokers_; }  // sorted by id
+  // Returns how many replicas a new partition can have. Brokers that are down count, because a
+  // topic keeps its replication factor after they return. Draining ones do not.
+  std::size_t assignable_broker_count() const;
   // The broker's replica serves nobody: it is not there, or its log directory has failed.
   bool is_offline(base::BrokerId id, const Partition& partition) const;
 

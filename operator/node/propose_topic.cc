@@ -13,7 +13,7 @@
 namespace kube {
 namespace {
 
-// The controller's default replication factor is the smaller of this and the live brokers.
+// The controller's default replication factor is the smaller of this and the number of brokers.
 constexpr std::int64_t kFactorDefault = 3;
 
 constexpr std::int64_t kBrokersDefault = 3;  // This is the default of spec.brokers.replicas.
@@ -94,8 +94,9 @@ std::int64_t brokers_wanted_by(const Json& cluster) {
 }
 
 // The brokers' default gives a topic as many replicas as there are brokers at that moment, up to
-// three. A topic that is created while a cluster starts or a broker is down would keep too few.
-// With a configured default the request would fail instead.
+// three. A topic that is created while a cluster starts would keep too few, and so would one that
+// an earlier release creates while a broker is down. With a configured default the request would
+// fail instead.
 bool lacks_brokers(const Json& cluster, const TopicHave& have) {
   if (find(have.resource, {"spec", "replicationFactor"})) return false;
   const Json& config = object_at(cluster, {"spec", "config"});

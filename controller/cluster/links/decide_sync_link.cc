@@ -71,8 +71,7 @@ std::int32_t epoch_above(const SourceTopic& source) {
 
 std::size_t mirror_replication_factor(const SourceTopic& source, const meta::Image& image,
                                       const Settings& settings) {
-  const auto brokers = std::ranges::count_if(
-      image.brokers(), [](const auto& each) { return !each.value->draining; });
+  const auto brokers = static_cast<std::int64_t>(image.assignable_broker_count());
   const auto wanted = std::clamp<std::int64_t>(source.source_replication_factor(), 0, brokers);
   return std::max(static_cast<std::size_t>(wanted), default_replication_factor(image, settings));
 }

@@ -89,7 +89,7 @@ Verdict<bool> lacks_restored_record(const proto::Record& record, const meta::Ima
 Verdict<void> restore_topic(const proto::BackupMetadata::Topic& topic, const meta::Image& image,
                             base::Random& random, RestoredRecords& out) {
   const std::size_t factor = std::clamp<std::size_t>(
-      live_brokers(image), 1, static_cast<std::size_t>(topic.replication_factor()));
+      image.assignable_broker_count(), 1, static_cast<std::size_t>(topic.replication_factor()));
   const auto placed =
       place_replicas(static_cast<std::size_t>(topic.partitions()), factor, image, random);
   if (!placed) return std::unexpected(placed.error());

@@ -103,6 +103,15 @@ TEST_F(Decide, TakesDefaults) {
   EXPECT_EQ(image->partition("one", 0)->replicas.size(), 1u);
 }
 
+// Goal: a topic that is created during an outage has its three replicas once the brokers return.
+TEST_F(Decide, CountsBrokersThatAreDownForTheDefaultFactor) {
+  for (int id : {1, 2, 3}) boot(id);
+  for (int id : {2, 3}) fence(id);
+  EXPECT_EQ(create(create_request("t", -1, -1)), ErrorCode::kNone);
+  EXPECT_EQ(partition().replicas.size(), 3U);
+  EXPECT_EQ(partition().isr.size(), 1U);
+}
+
 // Goal: every mistake in a manual assignment has its code; a right one is taken as it is.
 TEST_F(Decide, ChecksManualAssignments) {
   add_broker(1);

@@ -21,9 +21,6 @@ bool is_live(base::BrokerId id, const meta::Image& image) {
   return broker && broker->live();
 }
 
-// New replicas may be placed there.
-bool is_open(const meta::Broker& broker) { return broker.live() && !broker.draining; }
-
 std::unexpected<Refusal> bad_assignment(std::string why) {
   return refuse(wire::ErrorCode::kInvalidReplicaAssignment,
                 "The manual partition assignment includes " + why);
@@ -62,15 +59,10 @@ Verdict<void> check_assignment(const Replicas& replicas, std::size_t expected_co
   return {};
 }
 
-std::size_t live_brokers(const meta::Image& image) {
-  return static_cast<std::size_t>(std::ranges::count_if(
-      image.brokers(), [](const auto& each) { return is_open(*each.value); }));
-}
-
 std::size_t default_replication_factor(const meta::Image& image, const Settings& settings) {
   return settings.default_replication_factor > 0
              ? static_cast<std::size_t>(settings.default_replication_factor)
-             : std::clamp<std::size_t>(live_brokers(image), 1, 3);
+             : std::clamp<std::size_t>(image.assignable_broker_count(), 1, 3);
 }
 
 Verdict<std::vector<Replicas>> place_replicas(std::size_t partitions,

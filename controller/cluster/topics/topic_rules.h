@@ -31,8 +31,6 @@ Verdict<std::vector<Replicas>> place_replicas(std::size_t partitions,
                                               std::size_t replication_factor,
                                               const meta::Image& image, base::Random& random);
 
-// That new replicas may be placed on.
-std::size_t live_brokers(const meta::Image& image);
 std::size_t default_replication_factor(const meta::Image& image, const Settings& settings);
 
 // The record of a new partition: live replicas are in sync, the first of them leads.
