@@ -104,8 +104,9 @@ class Shard : public PartitionListener, public std::enable_shared_from_this<Shar
   typename Kind::Token await_answer(io::Executor& back, Done done);
   // Does what the core decided. Responses come last, because they may trigger the next request.
   void take(Output out);
-  // Logs at most once a minute that a request exceeded the limit in bytes.
+  // Counts a request that exceeded the limit in bytes, and logs it at most once a minute.
   void warn_of_limit(const std::string& why) {
+    node_.coordinator_refusals.fetch_add(1, std::memory_order_relaxed);
     if (executor_.now() < next_warning_at_) return;
     next_warning_at_ = executor_.now() + std::chrono::minutes(1);
     node_.diag.warn(Kind::kSubject, about("have reached their limit"),

@@ -87,6 +87,8 @@ struct Node {
   std::atomic<bool> stopping{false};
   // While a restore is under way, sessions serve only brokers.
   std::atomic<bool> restoring{false};
+  // It counts the requests that coordinators have refused at their limit in bytes.
+  std::atomic<std::uint64_t> coordinator_refusals{0};
 
   std::shared_ptr<const meta::Image> image() const;
   // Number of the reactor that owns what is keyed by `index` (coordinator shards).

@@ -70,6 +70,11 @@ void add_groups(host::Metrics& metrics, Broker& broker) {
                 [totals] { return static_cast<double>(totals().groups); });
   metrics.alias("moldau_group_coordinator_partitions", "moldau_group_shards");
   metrics.alias("moldau_group_coordinator_partitions_loading", "moldau_group_shards_loading");
+  metrics.counter(
+      "moldau_coordinator_limit_refusals_total",
+      "Requests of groups and transactional IDs that were refused because of "
+      "moldau.coordinator.partition.max.bytes.",
+      {}, [&broker] { return static_cast<double>(broker.node().coordinator_refusals.load()); });
   add_rows(metrics, group::kMetrics, [totals] { return totals().stats; });
 }
 

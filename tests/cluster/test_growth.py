@@ -68,6 +68,7 @@ def bound_coordinators(binaries: str, folder: str) -> None:
         init = string("x" * 20_000) + struct.pack(">i", 10_000)
         until("a long transactional ID is refused", 30,
               lambda: connection.ask(INIT_PRODUCER_ID, 0, init)[4:6] == struct.pack(">h", POLICY_VIOLATION))
+    equal(node.metric("moldau_coordinator_limit_refusals_total"), 2, "the refusals since the restart")
     node.stop()
     for advice in ("Delete unused groups", "shorter IDs"):
         check(f"{advice}, or raise {key}" in node.log(), f"the log lacks '{advice}'")

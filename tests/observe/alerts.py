@@ -138,6 +138,8 @@ FIRES = {
     "MoldauGroupLagUnknown": ([node("moldau_groups_without_lag", "2x60")], 15, [node("moldau_groups_without_lag", "0x60")]),
     "MoldauCoordinatorLoading": ([node("moldau_group_shards_loading", "1x60"), node("moldau_txn_shards_loading", "0x60")], 10,
                                  [node("moldau_group_shards_loading", "0x60"), node("moldau_txn_shards_loading", "0x60")]),
+    "MoldauCoordinatorFull": ([node("moldau_coordinator_limit_refusals_total", "0 0 3x58")], 2,
+                              [node("moldau_coordinator_limit_refusals_total", "3x60")]),
     "MoldauDeadLettersBlocked": ([blocked(3)], 5, [blocked(0)]),
     "MoldauShareStateFailing": ([node("moldau_share_write_failures_total", "0+6x60")], 6,
                                 [node("moldau_share_write_failures_total", "0 0 9 9x57")]),

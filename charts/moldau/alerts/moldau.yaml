@@ -275,6 +275,14 @@ groups:
           description: "Their clients get COORDINATOR_LOAD_IN_PROGRESS and retry. Check the broker's log."
           runbook: docs/operations/alerts.md#moldaucoordinatorloading
           runbook_url: docs/operations/alerts.md#moldaucoordinatorloading
+      - alert: MoldauCoordinatorFull
+        expr: sum by (namespace, moldau_cluster, pod) (increase(moldau_coordinator_limit_refusals_total[10m])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.pod }} refuses new groups or transactional IDs"
+          description: "A coordinator's partition has reached moldau.coordinator.partition.max.bytes. The broker's log names it."
+          runbook: docs/operations/alerts.md#moldaucoordinatorfull
+          runbook_url: docs/operations/alerts.md#moldaucoordinatorfull
       - alert: MoldauDeadLettersBlocked
         expr: sum by (namespace, moldau_cluster, group, topic) (moldau_share_dead_letters_blocked) > 0
         for: 5m
