@@ -20,7 +20,7 @@ SEEDS = 30
 FEWER = {"metadata-each-operation": 15, "node-moves": 5, "node-each-operation": 10, "rot": 13, "metadata": 15,
          "client": 10, "registry": 10, "link": 7, "share": 4, "tiered-restore": 3, "tiered": 4,
          "tiered-each-operation": 2, "tiered-operations": 8, "slow-follower": 3, "absences": 7,
-         "refused-batch": 3, "replaced-coordinator": 5}
+         "refused-batch": 3, "replaced-coordinator": 5, "full-coordinators": 5}
 STORAGE = ("node", "metadata", "rot", "tiered", "damaged", "deletions", "lookups", "restores", "upgrade")  # Prefixes.
 SECONDS_MAX = 1200
 IS_SANITIZED = bool(os.environ.get("MOLDAU_SANITIZER"))

@@ -45,6 +45,7 @@ const std::map<std::string, std::function<void(sim::World&)>> kWorkloads = {
     {"transactions", sim::run_transactions},
     {"cluster", sim::run_cluster},
     {"coordinators", sim::run_coordinators},
+    {"full-coordinators", sim::run_full_coordinators},
     {"interleaved", sim::run_interleaved},
     {"frozen-controller", sim::run_frozen_controller},
     {"upgrade", sim::run_upgrade},

@@ -3,7 +3,7 @@ moldau_library(sim_cluster
   SOURCES broker_machine.cc cluster.cc controller_machine.cc disk_backup.cc mischief.cc move_watch.cc
     operated_cluster.cc stored_batches.cc clients/fresh_readers.cc clients/hasty_producer.cc clients/insistent_admin.cc
     clients/keepers.cc clients/leader_client.cc clients/load.cc clients/operator_client.cc clients/tail_reader.cc
-    clients/step_producer.cc workloads/absences_workload.cc
+    clients/newcomers.cc clients/step_producer.cc workloads/absences_workload.cc
     clients/txn_keeper.cc clients/writer.cc workloads/access_workload.cc workloads/balance_workload.cc
     workloads/changing_minimum_workload.cc workloads/client_workload.cc workloads/cluster_workload.cc
     workloads/coordinators_workload.cc workloads/damaged_headers_workload.cc workloads/deletions_workload.cc

@@ -16,6 +16,10 @@ void run_cluster(World& world);
 // all runs again both are served.
 void run_coordinators(World& world);
 
+// The same restarts hit coordinators that are filled to their limit in bytes. Their topics were
+// created during an outage.
+void run_full_coordinators(World& world);
+
 // Nothing fails, but copying is throttled to almost nothing: replicas in sync stay in sync and
 // producers go on; a replica that moves takes as long as the throttle says, and arrives.
 void run_throttled(World& world);

@@ -3,8 +3,10 @@
 #include <string>
 #include <vector>
 
+#include "broker/coordination/core/byte_limit.h"
 #include "tests/sim/cluster/clients/insistent_admin.h"
 #include "tests/sim/cluster/clients/keepers.h"
+#include "tests/sim/cluster/clients/newcomers.h"
 #include "tests/sim/cluster/cluster.h"
 #include "tests/sim/cluster/workloads.h"
 
@@ -39,7 +41,49 @@ class CoordinatorsRun {
     // In some runs the partitions of coordinators are first wanted while all disks are full.
     if (random_.chance(1, 3)) fill_disks(milliseconds(random_.between(100, 5000)));
     for (auto& each : keepers_) each->start();
-    if (!confirm_again(cluster_.facts, keepers_, 5, "at first")) return;
+    if (confirm_again(cluster_.facts, keepers_, 5, "at first")) restart_brokers();
+  }
+
+  void run_to_the_limit() {
+    constexpr std::size_t kBytesMax = 65536;
+    for (auto& each : cluster_.brokers) {
+      each->coordinator_partitions = 1;
+      each->given[std::string(broker::kCoordinatorBytesKey)] = {std::to_string(kBytesMax)};
+    }
+    cluster_.start();
+    if (!admin_.create({.name = "kept"}) || !first_use_during_an_outage()) return;
+    for (const auto kind : {Newcomers::Kind::kGroups, Newcomers::Kind::kTransactionalIds}) {
+      keepers_.push_back(
+          std::make_unique<Newcomers>(cluster_.facts, kind, cluster_.broker_hosts(), kBytesMax));
+      keepers_.back()->start();
+    }
+    // The restarts begin before or after the partitions are full.
+    world_.run_for(seconds(random_.between(0, 40)));
+    restart_brokers();
+  }
+
+ private:
+  // The internal topics are created while one or two brokers are down.
+  bool first_use_during_an_outage() {
+    if (!world_.run_until([this] { return cluster_.everybody_serves(); }, seconds(30))) {
+      cluster_.facts.no_progress("the brokers do not start");
+      return false;
+    }
+    for (auto count = 1 + random_.below(2); count > 0; --count)
+      cluster_.brokers[count]->crash(false);
+    world_.run_for(seconds(6));
+    for (auto& each : keepers_) each->start();
+    world_.run_for(seconds(6));
+    cluster_.heal();
+    if (!confirm_again(cluster_.facts, keepers_, 5, "after the outage")) return false;
+    for (const std::string topic : {"__consumer_offsets", "__transaction_state"}) {
+      if (cluster_.image()->partition(topic, 0)->replicas.size() != cluster_.brokers.size())
+        cluster_.facts.wrong(topic + " has too few replicas");
+    }
+    return !world_.failed();
+  }
+
+  void restart_brokers() {
     mischief();
     world_.run_for(seconds(20));
     over_ = true;
@@ -48,7 +92,6 @@ class CoordinatorsRun {
     confirm_again(cluster_.facts, keepers_, 5, "after all healed");
   }
 
- private:
   void fill_disks(base::Duration span) {
     for (auto& each : cluster_.brokers) {
       const auto space = each->disk.space("/");
@@ -87,5 +130,9 @@ class CoordinatorsRun {
 }  // namespace
 
 void run_coordinators(World& world) { std::make_unique<CoordinatorsRun>(world)->run(); }
+
+void run_full_coordinators(World& world) {
+  std::make_unique<CoordinatorsRun>(world)->run_to_the_limit();
+}
 
 }  // namespace sim
