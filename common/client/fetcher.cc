@@ -76,7 +76,7 @@ io::Task<Try<void>> Fetcher::reset_positions() {
 }
 
 // If retention has deleted the next record, reading continues at the log start offset. An offset
-// beyond the end never existed, so it is an error.
+// beyond the end is an error, and so is a range whose end the log has lost.
 io::Task<Try<void>> Fetcher::reset_position(Topic* topic, Partition* partition) {
   // A broker refuses two queries about one partition in one request.
   std::vector<OffsetQuery> query(1, {.partition = partition->index, .timestamp = kEarliest});
@@ -94,6 +94,12 @@ io::Task<Try<void>> Fetcher::reset_position(Topic* topic, Partition* partition) 
     co_return std::unexpected(Error{.what = subject + " is beyond the end of the log",
                                     .hint = "the log start offset is " + std::to_string(start) +
                                             " and the high watermark is " + std::to_string(end),
+                                    .retriable = false});
+  }
+  if (range.end && *range.end > end) {
+    co_return std::unexpected(Error{.what = partition_name(topic->info.name, partition->index) +
+                                            ": the log was truncated below offset " +
+                                            std::to_string(*range.end),
                                     .retriable = false});
   }
   if (range.next < start) {
@@ -277,6 +283,9 @@ Try<void> Fetcher::read_records(const Topic& topic, Partition& partition,
     range.next = walked->next;
   }
   if (range.end && range.next >= *range.end) partition.is_done = true;
+  // A new leader's high watermark may only lag. ListOffsets is not answered until it has caught up.
+  if (range.end && !partition.is_done && data.high_watermark < *range.end)
+    partition.is_out_of_range = true;
   return {};
 }
 

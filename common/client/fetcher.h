@@ -32,7 +32,7 @@ class Fetcher {
   // The part of one partition that is read.
   struct Range {
     std::int64_t next = 0;
-    std::optional<std::int64_t> end;       // Reading stops before this offset.
+    std::optional<std::int64_t> end;       // Reading stops here. The log must have reached it.
     std::optional<base::WallMs> end_time;  // Reading stops at the first record that is not older.
   };
   // Gets a sentence when the fetcher skips records that were deleted before it could read them, or

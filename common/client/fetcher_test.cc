@@ -20,7 +20,8 @@ class FetcherTest : public TestCluster {
     for (TestBroker* broker : {&one, &two}) {
       broker->serve<wire::FetchRequest>([this](const wire::FetchRequest& request) {
         const std::int64_t offset = request.topics.at(0).partitions.at(0).fetch_offset;
-        wire::FetchResponse::PartitionData data{.records = wire::Records::of(batch)};
+        wire::FetchResponse::PartitionData data{.high_watermark = high_watermark,
+                                                .records = wire::Records::of(batch)};
         if (offset < 10 || offset > 13) data = {.error_code = Code::kOffsetOutOfRange};
         if (is_truncated && request.topics.at(0).partitions.at(0).last_fetched_epoch == 3)
           data = {.diverging_epoch = {.epoch = 3, .end_offset = 11}};
@@ -51,6 +52,7 @@ class FetcherTest : public TestCluster {
 
   using Read = std::vector<std::int64_t>;
   base::Bytes batch;
+  std::int64_t high_watermark = 13;
   bool is_truncated = false;
   std::vector<std::string> warnings;
   Fetcher fetcher{kafka(),
@@ -90,10 +92,23 @@ TEST_F(FetcherTest, GoesBackToWhereTheLogWasTruncated) {
 
 // Goal: a reader does not wait for an end that the log has lost.
 TEST_F(FetcherTest, FailsIfItsRangeIsTruncated) {
+  high_watermark = 20;
   fetcher.assign(topic().value(), 0, {.next = 10, .end = 20});
   ASSERT_TRUE(read(3));
   is_truncated = true;
   EXPECT_EQ(read(1).error().what, "partition t-0: the log was truncated below offset 13");
+}
+
+// Goal: the same holds if the log is cut ahead of the reader, but not if only the high watermark of
+// a new leader lags.
+TEST_F(FetcherTest, FailsIfItsEndIsTruncated) {
+  high_watermark = 11;
+  fetcher.assign(topic().value(), 0, {.next = 10, .end = 13});
+  EXPECT_EQ(read(1).value(), Read{10});
+  EXPECT_EQ(read(2).value(), (Read{11, 12}));
+  fetcher.clear();
+  fetcher.assign(topic().value(), 0, {.next = 10, .end = 20});
+  EXPECT_EQ(read(10).error().what, "partition t-0: the log was truncated below offset 20");
 }
 
 // Goal: a frozen leader does not stop the reading. Method: it is silent, and another one leads.
