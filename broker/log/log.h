@@ -181,7 +181,8 @@ class Log {
   // inside the gap, that becomes two.
   void set_producers_in_gap(base::Offset at, ProducerStates& producers);
   bool knows_producers_at(const Gap& gap) const;
-  // Makes a gap of each rolled segment whose file is gone, and returns whether there was one.
+  // Makes a gap of each rolled segment whose file is gone, and returns whether there was one. A
+  // transaction index that is gone takes the log directory offline.
   bool note_lost_files();
   // Returns the producers' state at the base of a segment, if there is an intact snapshot of it.
   io::IoResult<std::optional<base::Bytes>> stored_snapshot(base::Offset offset) const;

@@ -64,15 +64,14 @@ bool Log::note_lost_files() {
       segments_.erase(segments_.begin() + static_cast<std::ptrdiff_t>(index));
       insert_gap(index, make_segment(segment->base(), 0));
       has_new_gap = true;
-    } else if (segment->has_lost_txn_index || next_gap()) {
+    } else if (next_gap()) {
       continue;
     } else if (const auto entries = segment->aborted_entries(disk);
                !entries && entries.error().code == ENOENT) {
-      segment->has_lost_txn_index = true;
+      // Only recovery can write it again. Until then, other replicas lead and health names it.
       (void)disk.open(segment->path(kHasAbortsSuffix), io::OpenMode::kCreate);
-      services_.diag.error(
-          "log", "a transaction index has disappeared; restart the broker to write it again",
-          {{"path", segment->path(".txnindex")}});
+      services_.health.fail(
+          {ENOENT, segment->path(".txnindex") + " has disappeared; a restart writes it again"});
     }
   }
   return has_new_gap;

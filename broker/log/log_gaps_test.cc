@@ -59,6 +59,7 @@ TEST_F(GapTest, ATransactionIndexMayDisappearWhileTheLogIsOpen) {
                            : disk.remove(path));
     EXPECT_EQ(aborted(0, 3), "fails");
     EXPECT_FALSE(log->note_lost_files());
+    EXPECT_TRUE(health.failed());
     lose({});
     EXPECT_EQ(aborted(0, 3), "7:1-4 ");
   }

@@ -68,7 +68,6 @@ class Segment {
   IndexTail<TimeEntry> times;
   IndexTail<AbortedEntry> aborted;
   bool had_txn_index = false;             // when the log was opened
-  bool has_lost_txn_index = false;        // and that was logged
   std::uint64_t last_index_position = 0;  // of the batch that has the newest offset entry
   std::uint64_t checkpoint_size = 0;      // the indexes in files cover this much
   // Largest timestamp so far and the first batch that has it; nothing until someone looked.
