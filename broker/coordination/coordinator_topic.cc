@@ -15,6 +15,16 @@ using wire::ErrorCode;
 
 constexpr std::chrono::seconds kCreateTimeout{30};
 
+// A drain can still be resumed while its broker runs, so the topic waits for the outcome instead of
+// keeping too few replicas.
+std::int32_t broker_count(const meta::Image& image) {
+  const auto draining = std::ranges::count_if(image.brokers(), [](const auto& each) {
+    return each.value->draining && !each.value->fenced;
+  });
+  return static_cast<std::int32_t>(image.assignable_broker_count()) +
+         static_cast<std::int32_t>(draining);
+}
+
 void add_config(proto::CreateTopicsRequest::Topic& topic, const std::string& key,
                 const std::string& value) {
   auto* config = topic.add_configs();
@@ -39,7 +49,7 @@ proto::CreateTopicsRequest CoordinatorTopic::creation() const {
   topic->set_name(shape_.name);
   topic->set_partitions(shape_.partitions);
   // A cluster that is smaller than the wish still needs its coordinators.
-  const auto brokers = static_cast<std::int32_t>(node_.image()->assignable_broker_count());
+  const auto brokers = broker_count(*node_.image());
   const auto replicas =
       std::clamp<std::int32_t>(shape_.replication_factor, 1, std::max(1, brokers));
   topic->set_replication_factor(replicas);

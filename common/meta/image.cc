@@ -69,8 +69,10 @@ const Broker* Image::broker(base::BrokerId id) const {
 }
 
 std::size_t Image::assignable_broker_count() const {
-  return static_cast<std::size_t>(
-      std::ranges::count_if(brokers_, [](const auto& each) { return !each.value->draining; }));
+  const bool is_restoring = bucket() != nullptr && bucket()->is_restoring();
+  return static_cast<std::size_t>(std::ranges::count_if(brokers_, [&](const auto& each) {
+    return !each.value->draining && (each.value->live() || !is_restoring);
+  }));
 }
 
 bool Image::is_offline(base::BrokerId id, const Partition& partition) const {

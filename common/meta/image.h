@@ -198,7 +198,8 @@ class Image {
   const Broker* broker(base::BrokerId id) const;
   const Brokers& brokers() const { return brokers_; }  // sorted by id
   // Returns how many replicas a new partition can have. Brokers that are down count, because a
-  // topic keeps its replication factor after they return. Draining ones do not.
+  // topic keeps its replication factor after they return, and draining ones do not. A restore
+  // counts only live brokers: nobody is served, and nothing can be moved, until it has written.
   std::size_t assignable_broker_count() const;
   // The broker's replica serves nobody: it is not there, or its log directory has failed.
   bool is_offline(base::BrokerId id, const Partition& partition) const;

@@ -108,12 +108,12 @@ TEST_F(AlterBucket, PlacesTopicsOnTheNewBrokersOnce) {
   EXPECT_TRUE(alter_bucket(restoring_two_topics(), *image, random).records.empty());
 }
 
-TEST_F(AlterBucket, PlacesTopicsOnBrokersThatAreDown) {
+// Goal: a restore can write although a broker that had registered is gone.
+TEST_F(AlterBucket, PlacesTopicsOnlyOnLiveBrokers) {
   enter(RestoreStage::kMetadata);
   fence(2);
   ASSERT_EQ(send(restoring_two_topics()), ErrorCode::kNone);
-  EXPECT_EQ(partition("local", 1).replicas.size(), 2U);
-  EXPECT_EQ(partition("local", 1).isr.size(), 1U);
+  EXPECT_EQ(partition("local", 1).replicas.size(), 1U);
 }
 
 TEST_F(AlterBucket, StartsLaterPartitionsAtTheRestoredEpoch) {

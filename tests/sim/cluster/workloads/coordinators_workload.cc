@@ -1,5 +1,6 @@
 #include <algorithm>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -7,6 +8,7 @@
 #include "tests/sim/cluster/clients/insistent_admin.h"
 #include "tests/sim/cluster/clients/keepers.h"
 #include "tests/sim/cluster/clients/newcomers.h"
+#include "tests/sim/cluster/clients/operator_client.h"
 #include "tests/sim/cluster/cluster.h"
 #include "tests/sim/cluster/workloads.h"
 
@@ -63,17 +65,19 @@ class CoordinatorsRun {
   }
 
  private:
-  // The internal topics are created while one or two brokers are down.
+  // The internal topics are first needed while one or two brokers are down, or one is draining.
   bool first_use_during_an_outage() {
     if (!world_.run_until([this] { return cluster_.everybody_serves(); }, seconds(30))) {
       cluster_.facts.no_progress("the brokers do not start");
       return false;
     }
-    for (auto count = 1 + random_.below(2); count > 0; --count)
-      cluster_.brokers[count]->crash(false);
+    const auto down_count = random_.below(3);
+    for (std::size_t i = 0; i < down_count; ++i) cluster_.brokers[i]->crash(false);
+    if (down_count == 0) operator_.emplace(cluster_).drain(cluster_.brokers[0]->id());
     world_.run_for(seconds(6));
     for (auto& each : keepers_) each->start();
     world_.run_for(seconds(6));
+    if (operator_) operator_->resume(cluster_.brokers[0]->id());
     cluster_.heal();
     if (!confirm_again(cluster_.facts, keepers_, 5, "after the outage")) return false;
     for (const std::string topic : {"__consumer_offsets", "__transaction_state"}) {
@@ -123,6 +127,7 @@ class CoordinatorsRun {
   base::Random random_;
   Cluster cluster_;
   InsistentAdmin admin_;
+  std::optional<OperatorClient> operator_;
   std::vector<std::unique_ptr<Keeper>> keepers_;
   bool over_ = false;
 };
