@@ -24,7 +24,8 @@ from harness.wire import array, string
 TOPICS, PARTITIONS_PER_TOPIC = 1000, 1000
 ABSENT = (101, 102, 103)
 MESSAGE_BYTES_MAX = 64 << 20
-INCREMENTAL_ALTER_CONFIGS, GROUP, SET, DELETE, POLICY_VIOLATION = 44, 32, 0, 1, 44
+INCREMENTAL_ALTER_CONFIGS, GROUP, SET, DELETE = 44, 32, 0, 1
+REQUEST_TIMED_OUT, POLICY_VIOLATION = 7, 44
 
 
 def unsigned(value: int) -> bytes:
@@ -67,10 +68,16 @@ def extend_snapshot(controller: Controller, records: bytes) -> None:
 
 
 def alter_groups(connection: wire.Connection, batch: int, operation: int) -> int:
-    """Changes a config of 100 groups with long IDs, and returns the first error code."""
+    """Changes a config of 100 groups with long IDs, and returns the first error code.
+
+    A busy machine can cause an election. The outcome is then unknown, and a client repeats the request."""
     config = string("consumer.session.timeout.ms") + bytes([operation]) + string("50000")
     groups = [bytes([GROUP]) + string(f"{batch}-{each}-".ljust(32_000, "g")) + array([config]) for each in range(100)]
-    return int.from_bytes(connection.ask(INCREMENTAL_ALTER_CONFIGS, 0, array(groups) + b"\0")[8:10], "big")
+    for _ in range(3):
+        error = int.from_bytes(connection.ask(INCREMENTAL_ALTER_CONFIGS, 0, array(groups) + b"\0")[8:10], "big")
+        if error != REQUEST_TIMED_OUT:
+            break
+    return error
 
 
 def has_failed_over(broker: Broker) -> bool:
