@@ -184,6 +184,19 @@ TEST_F(MirrorReplicas, FollowerForgetsTheTransactionsOfADeletedBranch) {
   EXPECT_EQ(replicas.at(3).partition->bounds().last_stable, Offset(2));
 }
 
+// Goal: so does a former leader after a clean election, whose last records were never committed.
+TEST_F(MirrorReplicas, FormerLeaderForgetsItsUncommittedTransactions) {
+  copy(batch(0, 3, {"open"}, 7));
+  replicas.role.set.isr = {base::BrokerId(2)};
+  elect(2);
+  copy(batch(0, 4, {"deleted"}));
+  copy(batch(1, 4, {"new"}), 1);
+  ASSERT_EQ(leader().bounds().start, Offset(1));
+  replicate();
+  EXPECT_EQ(replicas.at(1).partition->bounds().last_stable, Offset(2));
+  EXPECT_EQ(replicas.at(1).partition->with_log([](Log& log) { return log.producers().size(); }), 0);
+}
+
 // Goal: so does an in-sync follower, also without a resync.
 TEST_F(MirrorReplicas, InSyncFollowerForgetsTransactionsWithItsLeader) {
   copy(batch(0, 3, {"open"}, 7));

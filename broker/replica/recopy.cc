@@ -66,6 +66,12 @@ std::optional<CopyTerms> demand_recopy(const ReplicaState& state, const LeaderCo
 bool may_be_on_abandoned_branch(const ReplicaState& state, base::Offset log_start,
                                 const FollowerCopy& follower) {
   const PartitionRole& role = state.role();
+  // Any election may leave uncommitted records behind. Those who may lead have dropped them, or the
+  // log start offset could not have passed them.
+  if (follower.last_epoch && follower.last_epoch < state.leader_epoch() &&
+      follower.end == log_start && !state.leadership()->may_lead(follower.id)) {
+    return true;
+  }
   if (role.protected_from <= base::LeaderEpoch(0)) return false;
   const bool shares_nothing =
       follower.last_epoch ? follower.end == log_start && follower.last_epoch < role.protected_from
