@@ -127,6 +127,10 @@ bool Cluster::fully_replicated(const std::string& topic) const {
   const meta::ImagePtr now = image();
   const meta::Topic* found = now ? now->topic(topic) : nullptr;
   if (found == nullptr) return false;
+  // A controller that has just been elected has not applied its whole log yet.
+  for (const auto& each : brokers) {
+    if (each->serving() && each->broker()->node().image()->offset() > now->offset()) return false;
+  }
   for (std::size_t i = 0; i < found->partitions.size(); ++i) {
     const meta::Partition& partition = found->partitions[i];
     if (partition.leader == meta::kNoBroker) return false;
