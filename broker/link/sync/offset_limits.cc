@@ -1,0 +1,48 @@
+// Finds out how far followed offsets may reach on this cluster, as group_pass.h declares.
+#include <utility>
+
+#include "broker/link/sync/group_pass.h"
+
+namespace broker {
+
+// The leader refuses the questions if it has another epoch, so a high watermark never includes what
+// was written after a promotion that this image lacks.
+io::Task<std::map<client::TopicPartition, OffsetLimit>> read_offset_limits(
+    client::Client& local, meta::ImagePtr image, std::set<client::TopicPartition> partitions,
+    client::FirstError* errors) {
+  std::map<client::TopicPartition, OffsetLimit> limits;
+  std::vector<OffsetQuestion> ends;
+  std::vector<OffsetQuestion> promotions;
+  for (const client::TopicPartition& each : partitions) {
+    const meta::Partition* partition = image->partition(each.first, each.second);
+    if (partition == nullptr || !image->topic(each.first)->mirror) continue;
+    const meta::Mirror& mirror = *image->topic(each.first)->mirror;
+    // A resync may drop records below the high watermark.
+    if (mirror.state == meta::MirrorState::kResyncing) continue;
+    const ListedTopic::Partition leader{partition->leader.value(), partition->leader_epoch.value()};
+    if (mirror.is_promoted()) {
+      limits[each] = {.own_epoch = mirror.promoted_epoch.value(), .is_final = true};
+      promotions.push_back({each, leader, mirror.promoted_epoch.value() - 1});
+    } else {
+      limits[each] = {.own_epoch = leader.leader_epoch};
+    }
+    ends.push_back({each, leader, client::kLatest});
+  }
+  OffsetAnswers answers = co_await read_offsets(local, std::move(ends));
+  // After a failover, an election can lower the promotion offset until the records below it are
+  // committed. A leader tells its high watermark only once they are.
+  std::erase_if(promotions, [&](const auto& each) { return !answers.at(each.partition); });
+  for (const OffsetQuestion& each : promotions) answers.erase(each.partition);
+  answers.merge(co_await read_epoch_ends(local, std::move(promotions)));
+  for (const auto& [partition, answer] : answers) {
+    if (answer) {
+      limits[partition].end = *answer;
+    } else {
+      limits.erase(partition);
+      errors->add(answer.error());
+    }
+  }
+  co_return limits;
+}
+
+}  // namespace broker
