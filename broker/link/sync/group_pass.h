@@ -65,4 +65,9 @@ struct GroupSync::Pass {
   void on_local_error(client::Error error);
 };
 
+// Returns the partitions of `asked` whose leader in `image` the controller does not confirm. A
+// broker that is cut off from it may still ask a former leader.
+io::Task<std::vector<client::TopicPartition>> unconfirmed_leaders(
+    SyncHost& host, meta::Link link, meta::ImagePtr image, std::vector<OffsetQuestion> asked);
+
 }  // namespace broker

@@ -219,6 +219,9 @@ io::Task<client::Try<GroupSync::Limits>> GroupSync::read_limits(Pass& pass,
     if (largest_here[partition] > limit.end)
       starts.push_back({partition, leaders[index], client::kEarliest});
   }
+  // An offset is lowered only to the high watermark of a leader that has not been replaced.
+  for (const auto& each : co_await unconfirmed_leaders(host_, pass.link, image, starts))
+    limits.here.erase(each);
   limits.source_ends = co_await read_offsets(host_.source(), std::move(ends));
   limits.source_starts = co_await read_offsets(host_.source(), std::move(starts));
   co_return limits;

@@ -45,4 +45,21 @@ io::Task<std::map<client::TopicPartition, OffsetLimit>> read_offset_limits(
   co_return limits;
 }
 
+io::Task<std::vector<client::TopicPartition>> unconfirmed_leaders(
+    SyncHost& host, meta::Link link, meta::ImagePtr image, std::vector<OffsetQuestion> asked) {
+  std::vector<client::TopicPartition> unconfirmed;
+  if (asked.empty()) co_return unconfirmed;
+  proto::SyncLinkRequest nothing;
+  nothing.set_source_cluster_id(link.source_cluster_id);
+  const bool has_answered = (co_await host.submit(std::move(nothing))).has_value();
+  const meta::ImagePtr latest = has_answered ? host.image_for(link) : nullptr;
+  for (const OffsetQuestion& each : asked) {
+    const auto& [topic, index] = each.partition;
+    const meta::Partition* now = latest ? latest->partition(topic, index) : nullptr;
+    if (now == nullptr || now->leader_epoch != image->partition(topic, index)->leader_epoch)
+      unconfirmed.push_back(each.partition);
+  }
+  co_return unconfirmed;
+}
+
 }  // namespace broker

@@ -221,6 +221,17 @@ TEST_F(LinkGroupPass, StaysAtTheSourcesStartInsideABatch) {
   }
 }
 
+// Goal: the old high watermark of a replaced leader does not rewind a group.
+TEST_F(LinkGroupPass, LowersAnOffsetOnlyWhileAControllerAnswers) {
+  ours.end = 40;
+  EXPECT_EQ(pass_at(90), "40 behind");
+  ours.end = 30;
+  is_cut_off = true;
+  EXPECT_EQ(pass(), "40 behind");
+  is_cut_off = false;
+  EXPECT_EQ(pass(), "30 behind");
+}
+
 // Goal: a commit here wins, also between the link's read and its commit, and with a new
 // coordinator.
 TEST_F(LinkGroupPass, NeverRewindsAConsumer) {

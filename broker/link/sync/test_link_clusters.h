@@ -188,6 +188,7 @@ class TestLinkClusters : public client::TestCluster, public SyncHost {
   meta::ImagePtr image_for(const meta::Link&) const override { return here.image; }
   io::Task<client::Try<proto::SyncLinkReply>> submit(proto::SyncLinkRequest request) override {
     submitted.push_back(std::move(request));
+    if (is_cut_off) co_return std::unexpected(client::Error{.what = "no controller answers"});
     co_return proto::SyncLinkReply();
   }
 
@@ -201,6 +202,7 @@ class TestLinkClusters : public client::TestCluster, public SyncHost {
   TestLinkImage here;
   std::shared_ptr<config::SecurityConfig> security = std::make_shared<config::SecurityConfig>();
   std::vector<proto::SyncLinkRequest> submitted;
+  bool is_cut_off = false;
 
  private:
   config::BrokerConfig config_;
