@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "broker/link/sync/group_pass.h"
+#include "proto/link.pb.h"
 
 namespace broker {
 
