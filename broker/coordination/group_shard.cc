@@ -176,7 +176,7 @@ void GroupShard::handle(GroupCaller caller, GroupRequest request, GroupDone done
   const auto growth = std::visit(group::GrowthOf{*core(), caller.client_id, topics.get()}, request);
   // A restore brings back what a cluster has accepted before, and no client is served meanwhile.
   if (const auto why = budget_->admit(growth, executor_.now()); why && !node_.restoring) {
-    warn_of_limit(*why);
+    note_refusal(*why);
     return give(*caller.back, std::move(done), over_budget(request, *why));
   }
   const group::Call call{.token = await_answer(*caller.back, std::move(done)),

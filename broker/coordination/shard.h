@@ -105,7 +105,7 @@ class Shard : public PartitionListener, public std::enable_shared_from_this<Shar
   // Does what the core decided. Responses come last, because they may trigger the next request.
   void take(Output out);
   // Counts a request that exceeded the limit in bytes, and logs it at most once a minute.
-  void warn_of_limit(const std::string& why) {
+  void note_refusal(const std::string& why) {
     node_.coordinator_refusals.fetch_add(1, std::memory_order_relaxed);
     if (executor_.now() < next_warning_at_) return;
     next_warning_at_ = executor_.now() + std::chrono::minutes(1);

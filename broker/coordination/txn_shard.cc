@@ -125,7 +125,7 @@ void TxnShard::carry_out(txn::Output& out) {
   for (const txn::Reply& reply : out.reply) {
     const auto* answer = std::get_if<txn::ProducerAnswer>(&reply.response);
     if (answer == nullptr || answer->error != ErrorCode::kPolicyViolation) continue;
-    warn_of_limit(
+    note_refusal(
         "There is no room for a new transactional ID. Use fewer or shorter IDs, or raise " +
         std::string(kCoordinatorBytesKey) + ".");
   }

@@ -68,7 +68,7 @@ io::Task<Try<void>> Fetcher::wait(base::Duration span) {
 io::Task<Try<void>> Fetcher::reset_positions() {
   for (auto& [name, topic] : topics_) {
     for (Partition& partition : topic.partitions) {
-      if (!std::exchange(partition.is_out_of_range, false)) continue;
+      if (!std::exchange(partition.needs_bounds, false)) continue;
       if (auto reset = co_await reset_position(&topic, &partition); !reset) co_return reset;
     }
   }
@@ -220,7 +220,7 @@ Try<void> Fetcher::read_response(std::int32_t leader, const Pending& pending, Re
       if (data.error_code == wire::ErrorCode::kNone) {
         good = read_records(*topic, *partition, data, reading);
       } else if (data.error_code == wire::ErrorCode::kOffsetOutOfRange) {
-        partition->is_out_of_range = true;
+        partition->needs_bounds = true;
         partition->last_epoch = -1;
       } else {
         good =
@@ -285,7 +285,7 @@ Try<void> Fetcher::read_records(const Topic& topic, Partition& partition,
   if (range.end && range.next >= *range.end) partition.is_done = true;
   // A new leader's high watermark may only lag. ListOffsets is not answered until it has caught up.
   if (range.end && !partition.is_done && data.high_watermark < *range.end)
-    partition.is_out_of_range = true;
+    partition.needs_bounds = true;
   return {};
 }
 

@@ -66,7 +66,7 @@ class Fetcher {
     Range range;
     std::int32_t last_epoch = -1;  // The leader tells from it whether the log was truncated.
     bool is_done = false;
-    bool is_out_of_range = false;  // The next wait() finds out why.
+    bool needs_bounds = false;  // The next wait() compares the range with the log.
   };
   struct Topic {
     TopicInfo info;
