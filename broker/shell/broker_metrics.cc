@@ -192,8 +192,9 @@ void add_flusher(host::Metrics& metrics, const FlusherStats& stats,
 void add_disk(host::Metrics& metrics, Broker& broker) {
   const auto add_failed = [&](const host::Metrics::Labels& labels, std::function<double()> failed) {
     metrics.gauge("moldau_log_directory_failed",
-                  "1 when the log directory is offline because a write or sync failed.", labels,
-                  std::move(failed));
+                  "1 when the log directory is offline because a write or sync failed, or a "
+                  "transaction index was lost.",
+                  labels, std::move(failed));
   };
   for (const auto& directory : broker.directories().all()) {
     const auto labels = labels_of(broker, *directory);
