@@ -140,6 +140,22 @@ bool Cluster::fully_replicated(const std::string& topic) const {
   return true;
 }
 
+bool Cluster::ends_agree(const std::string& topic) const {
+  std::map<std::int32_t, base::Offset> ends;
+  for (const auto& each : brokers) {
+    if (!each->serving()) return false;
+    const auto table = each->broker()->node().partitions->snapshot();
+    const auto* found = table->find(topic);
+    if (found == nullptr) continue;
+    for (const auto& replica : found->partitions) {
+      if (replica == nullptr) continue;
+      const base::Offset end = replica->bounds().end;
+      if (ends.try_emplace(replica->index(), end).first->second != end) return false;
+    }
+  }
+  return true;
+}
+
 void Cluster::check_replicas_equal(const std::string& topic) {
   std::map<std::int32_t, std::vector<std::pair<BrokerMachine*, std::shared_ptr<broker::Partition>>>>
       replicas;

@@ -60,6 +60,8 @@ void Load::finish() {
   if (!settles(seconds(60))) {
     return cluster_.facts.no_progress("in the end not all replicas are in sync");
   }
+  // A batch whose request has timed out may still be on its way to the followers.
+  cluster_.world.run_until([&] { return cluster_.ends_agree(topic_); }, seconds(10));
   cluster_.check_replicas_equal(topic_);
   for (std::int32_t i = 0; i < partitions_ && !cluster_.world.failed(); ++i) {
     fresh_.read(topic_, i, "fresh reader" + std::to_string(i));

@@ -126,9 +126,11 @@ class ShareRun {
   }
 
   bool create_queue() {
+    // The clocks of two brokers may be two hours apart.
     if (!admin_.create({.name = queue_.topic, .partitions = queue_.partitions}) ||
         !admin_.create({.name = kDeadLetterTopic,
-                        .configs = {{"errors.deadletterqueue.group.enable", "true"}}})) {
+                        .configs = {{"errors.deadletterqueue.group.enable", "true"},
+                                    {"message.timestamp.after.max.ms", "10800000"}}})) {
       return false;
     }
     const auto in_ms = [](base::Duration span) { return std::to_string(span / milliseconds(1)); };
