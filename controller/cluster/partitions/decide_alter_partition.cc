@@ -85,8 +85,10 @@ Verdict<Replicas> check_isr(const Asked& asked, const meta::Topic& topic,
     }
     isr.push_back(id);
   }
-  if (!contains(isr, partition.leader)) {
-    return refuse(ErrorCode::kInvalidRequest, "The ISR of " + name + " must include its leader.");
+  // A leader hands over by naming one other replica (broker/replica/handover.h).
+  if (!contains(isr, partition.leader) && isr.size() != 1) {
+    return refuse(ErrorCode::kInvalidRequest,
+                  "The ISR of " + name + " must include its leader, or be its successor alone.");
   }
   for (const auto& member : asked.isr()) {
     if (auto good = check_member(member, partition, image); !good) {
@@ -123,6 +125,7 @@ class Alteration {
     auto isr = check_isr(asked, *topic, partition, image_);
     if (!isr) return std::unexpected(isr.error());
     PartitionChange change(*topic, asked.partition());
+    if (!contains(*isr, from_)) change.lost_tail = from_;
     change.isr = std::move(*isr);
     auto record = change.decide(roster_, TopicRules::of(topic->configs, image_, settings_));
     if (record) records.push_back(std::move(*record));

@@ -47,8 +47,8 @@ class AlterPartition : public Decide {
          [&](auto& r) { part(r)->add_isr()->set_broker_id(4); }},
         {"twice", ErrorCode::kInvalidRequest,
          [&](auto& r) { *part(r)->add_isr() = part(r)->isr(0); }},
-        {"without the leader", ErrorCode::kInvalidRequest,
-         [&](auto& r) { part(r)->mutable_isr()->DeleteSubrange(0, 1); }},
+        {"two without the leader", ErrorCode::kInvalidRequest,
+         [&](auto& r) { part(r)->mutable_isr(0)->set_broker_id(3); }},
         {"empty", ErrorCode::kInvalidRequest, [&](auto& r) { part(r)->clear_isr(); }},
         {"stale member epoch", ErrorCode::kIneligibleReplica,
          [&](auto& r) { part(r)->mutable_isr(1)->set_broker_epoch(epoch_of(1) - 1); }},
@@ -103,6 +103,17 @@ TEST_F(AlterPartition, Refuses) {
     EXPECT_EQ(offset, before) << row.what;
   }
   EXPECT_EQ(alter_isr(isr_request({2, 1})), ErrorCode::kNone);
+}
+
+// Goal: a leader hands over by naming one other replica, and is then no longer eligible.
+TEST_F(AlterPartition, ElectsTheSuccessorOfALeader) {
+  ASSERT_EQ(alter_isr(isr_request({1, 3})), ErrorCode::kNone);
+  ASSERT_EQ(alter_isr(isr_request({1})), ErrorCode::kNone);
+  EXPECT_EQ(alter_isr(isr_request({2})), ErrorCode::kNewLeaderElected);
+  EXPECT_EQ(partition().leader.value(), 2);
+  EXPECT_EQ(partition().isr, ids({2}));
+  EXPECT_EQ(partition().elr, ids({3}));
+  EXPECT_EQ(partition().unclean_leader_epoch.value(), 0);
 }
 
 // Goal: a partition named twice is decided once.
