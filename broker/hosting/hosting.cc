@@ -91,6 +91,8 @@ void Hosting::begin_next() {
 
 void Hosting::plan(Round& round) {
   level_ = round.change.image->level();
+  is_current_ =
+      is_current_ || round.change.image->offset().value() >= node_.registrar->epoch().value();
   apply_live(round.change);
   const auto table = node_.partitions->snapshot();
   for (const auto& [id, topic] : round.change.delta.topics) {
@@ -169,7 +171,8 @@ PartitionRole Hosting::role_of(const meta::Topic& topic, std::int32_t index) con
       .is_resyncing = topic.mirror && topic.mirror->state == meta::MirrorState::kResyncing,
       .promoted_epoch = is_promoted ? std::optional(topic.mirror->promoted_epoch) : std::nullopt,
       .restored_epoch = is_restored ? std::optional(topic.tier.restored_epoch) : std::nullopt,
-      .has_left_tiering = topic.tier.epoch > 0};
+      .has_left_tiering = topic.tier.epoch > 0,
+      .is_current = is_current_};
 }
 
 // Before any role of the same change: who may join an ISR now.

@@ -224,7 +224,8 @@ class Hosting {
   std::shared_ptr<const LiveBrokers> live_;  // as of the last change that was begun
   // Of those, likewise, who has a log directory that cannot be written.
   std::map<base::BrokerId, meta::BrokerPtr> unwritable_;
-  std::int16_t level_ = 0;  // the feature version, as of the last change that was begun
+  std::int16_t level_ = 0;   // the feature version, as of the last change that was begun
+  bool is_current_ = false;  // That change has this process's registration.
   bool working_ = false;
   base::Offset applied_{-1};
   struct Waiter {

@@ -72,14 +72,16 @@ void Hosting::open_one(Round& round, Opening& opening) {
     if (!set_damaged_aside(**found, opening)) return;
   }
   if (directory == nullptr && !opening.error.empty()) return;
+  const bool is_recovered = directory != nullptr && !directory->was_clean();
   if (directory == nullptr) directory = create(round, opening, log);
   if (directory == nullptr) return;
   set_leftovers_aside(*directory, opening);
   const auto known = directory->high_watermark_of(opening.name);
   opening.opened = std::make_shared<Partition>(
       Partition::Identity{opening.name.topic, opening.topic_id, opening.name.partition},
-      std::move(log), opening.config, replica_services(*directory),
-      known.value_or(base::Offset(0)));
+      std::move(log), opening.config, replica_services(*directory), known.value_or(base::Offset(0)),
+      HandoverTerms{is_recovered ? LogTrust::kRecovered : LogTrust::kUnconfirmed,
+                    std::chrono::milliseconds(node_.config.handover_wait_ms)});
   ++shared_->open;
 }
 

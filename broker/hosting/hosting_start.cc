@@ -31,9 +31,8 @@ bool Hosting::may_be_stale(const ReplicaKey& key, const meta::Image& image) cons
 // An image from before this process's registration may lack topics that are on the disk.
 void Hosting::compare_with_disks(std::shared_ptr<Round> round) {
   const bool is_first = image_ == nullptr;
-  const bool is_current = round->change.image->offset().value() >= node_.registrar->epoch().value();
   home_.blocking(
-      [this, image = round->change.image, is_first, is_current] {
+      [this, image = round->change.image, is_first, is_current = is_current_] {
         if (is_first) inventory_.load();
         if (!is_current) return;
         const auto keeps = [&](const ReplicaKey& key) {
@@ -44,8 +43,8 @@ void Hosting::compare_with_disks(std::shared_ptr<Round> round) {
         strays_.set_aside(keeps, node_.clock.wall_ms());
         strays_.expire(*image, 0);  // this only counts, because removing may take long
       },
-      [this, round, is_current]() mutable {
-        compared_ = is_current;
+      [this, round]() mutable {
+        compared_ = is_current_;
         if (strays_.count() > 0) node_.registrar->tell_soon();
         if (compared_) arm(inventory_timer_, kInventoryEvery);
         start_openers(std::move(round));

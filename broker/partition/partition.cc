@@ -10,7 +10,8 @@ namespace broker {
 
 Partition::Partition(Identity identity, std::unique_ptr<Log> log,
                      std::shared_ptr<const config::TopicConfig> config,
-                     const ReplicaServices& services, base::Offset high_watermark)
+                     const ReplicaServices& services, base::Offset high_watermark,
+                     HandoverTerms handover)
     : identity_(std::move(identity)),
       services_(services),
       directory_(services.directory),
@@ -18,7 +19,7 @@ Partition::Partition(Identity identity, std::unique_ptr<Log> log,
       log_(std::move(log)),
       config_(std::move(config)),
       state_(services.self, services.lag_max,
-             std::clamp(high_watermark, log_->local_start_offset(), log_->end_offset())) {
+             std::clamp(high_watermark, log_->local_start_offset(), log_->end_offset()), handover) {
   log_->producers().on_high_watermark(state_.high_watermark());
 }
 

@@ -60,7 +60,7 @@ class Partition final : public Flushable, public std::enable_shared_from_this<Pa
   // Offline until become(). `high_watermark` is the one known from before (checkpoint).
   Partition(Identity identity, std::unique_ptr<Log> log,
             std::shared_ptr<const config::TopicConfig> config, const ReplicaServices& services,
-            base::Offset high_watermark);
+            base::Offset high_watermark, HandoverTerms handover = {});
   ~Partition() override;
 
   const std::string& topic() const { return identity_.topic; }

@@ -92,13 +92,29 @@ void check_copy(const LockedPartition& locked, const ReadRequest& request, ReadA
   }
 }
 
+Leadership::Fetch fetch_of(const ReadRequest& request) {
+  return {.id = request.follower->id,
+          .epoch = request.follower->epoch,
+          .offset = request.from,
+          .log_start = request.follower->log_start,
+          .has_gap = request.follower->has_gap};
+}
+
+// The follower is about to be told to truncate, and may have acknowledged records that we lost.
+void check_excess(LockedPartition& locked, const ReadRequest& request, ReadAnswer& answer) {
+  const base::Offset end = locked.log->end_offset();
+  const Excess excess =
+      excess_of({request.last_fetched_epoch, request.from},
+                {locked.log->epochs().epoch_at(end - 1), end}, locked.state.role().protected_from);
+  Leadership& led = *locked.state.leadership();
+  if (!led.on_excess(fetch_of(request), excess, request.follower->now)) return;
+  answer.diverging.reset();
+  answer.error = ErrorCode::kNotLeaderOrFollower;
+  locked.later.isr_change_wanted = led.wants_change();
+}
+
 ErrorCode note_progress(LockedPartition& locked, const ReadRequest& request) {
-  const auto taken = locked.state.leadership()->on_fetch({.id = request.follower->id,
-                                                          .epoch = request.follower->epoch,
-                                                          .offset = request.from,
-                                                          .log_start = request.follower->log_start,
-                                                          .has_gap = request.follower->has_gap},
-                                                         request.follower->now);
+  const auto taken = locked.state.leadership()->on_fetch(fetch_of(request), request.follower->now);
   switch (taken) {
     case Leadership::Taken::kTaken:
       return ErrorCode::kNone;
@@ -170,6 +186,8 @@ ReadAnswer Partition::read(const ReadRequest& request) {
   LockedPartition locked(*this);
   const Leadership* led = state_.leadership();
   answer.error = check_reader(locked, request, answer);
+  if (request.follower && (answer.diverging || answer.error == ErrorCode::kOffsetOutOfRange))
+    check_excess(locked, request, answer);
   const auto goes_on = [&] {
     return answer.error == ErrorCode::kNone && !answer.diverging && !answer.cold;
   };

@@ -105,7 +105,7 @@ class Replica {
                         .diag = &diag,
                         .lag_max = 10s,
                         .isr_change_wanted = [this](const auto&) { wants_isr_change = true; }},
-        directory->high_watermark_of(name).value_or(base::Offset(0)));
+        directory->high_watermark_of(name).value_or(base::Offset(0)), HandoverTerms{trust_at_boot});
   }
 
   // For a partition that moves from `store`.
@@ -165,6 +165,7 @@ class Replica {
   std::shared_ptr<Partition> partition;
   bool wants_isr_change = false;
   bool is_earlier_release = false;
+  LogTrust trust_at_boot = LogTrust::kConfirmed;
 
  private:
   std::unique_ptr<LogDirectory> open_store(const char* path, base::Random& random) {

@@ -46,6 +46,7 @@ Leadership::Leadership(const Options& options, ReplicaSet set,
 void Leadership::adopt(const ReplicaSet& set) {
   set_ = set;
   doubtful_.clear();
+  successor_.reset();  // It may not be eligible any more, and is judged again at its next fetch.
   std::erase_if(followers_, [&](const auto& each) { return !contains(set_.replicas, each.first); });
   for (const base::BrokerId id : set_.replicas) {
     if (id != options_.self) followers_.try_emplace(id);
@@ -62,6 +63,43 @@ bool Leadership::has_enough_in_sync() const {
   if (MUTANT("replica-needs-nobody-in-sync")) return true;
   return set_.isr.size() >=
          base::min_in_sync(options_.min_in_sync, set_.replicas.size(), set_.adding);
+}
+
+// ---- the handover
+
+LogTrust Leadership::trust() const {
+  const auto& [trust, wait] = options_.handover;
+  return trust == LogTrust::kRecovered && now_ - began_ >= wait ? LogTrust::kUnconfirmed : trust;
+}
+
+bool Leadership::is_eligible(base::BrokerId id) const {
+  return contains(set_.isr, id) || contains(set_.elr, id);
+}
+
+bool Leadership::is_handing_over() const {
+  return (successor_ && now_ < successor_until_) ||
+         (under_way_ && !contains(under_way_->isr, options_.self));
+}
+
+bool Leadership::awaits_comparison() const {
+  const bool waits = trust() == LogTrust::kRecovered && set_.isr.size() + set_.elr.size() > 1;
+  return (waits && !MUTANT("leader-waits-for-no-comparison")) || is_handing_over();
+}
+
+// An eligible replica may lead at any time. Another one must have everything that this log has.
+bool Leadership::on_excess(const Fetch& fetch, Excess excess, base::Instant now) {
+  now_ = std::max(now_, now);
+  if (excess == Excess::kNone || !followers_.contains(fetch.id)) return false;
+  if (is_handing_over()) return true;
+  const IsrMember follower{fetch.id, fetch.epoch};
+  const bool has_all = excess == Excess::kContinues && fetch.log_start >= required_start_;
+  if (trust() == LogTrust::kConfirmed || successor_ == follower || fetch.has_gap ||
+      (!has_all && !is_eligible(fetch.id)) || MUTANT("leader-hands-nothing-over")) {
+    return false;
+  }
+  successor_ = follower;
+  successor_until_ = now_ + std::max(options_.handover.wait, kHandoverWait);
+  return true;
 }
 
 // ---- what happens
@@ -98,6 +136,7 @@ Leadership::Taken Leadership::on_fetch(const Fetch& fetch, base::Instant now) {
   follower.end_at_fetch = end_;
   follower.log_start = fetch.log_start;
   follower.has_gap = fetch.has_gap && !MUTANT("replica-joins-with-a-gap");
+  if (is_eligible(fetch.id) && !is_handing_over()) options_.handover.trust = LogTrust::kConfirmed;
   advance();
   return Taken::kTaken;
 }
@@ -124,7 +163,7 @@ void Leadership::on_time(base::Instant now) {
 // ---- the high watermark
 
 void Leadership::advance() {
-  if (!has_enough_in_sync()) return;
+  if (!has_enough_in_sync() || is_handing_over()) return;
   base::Offset reached = MUTANT("replica-counts-unsynced-leader") ? end_ : own_;
   for (const auto& [id, follower] : followers_) {
     if (!counts(id, follower)) continue;
@@ -164,6 +203,7 @@ bool Leadership::is_caught_up(const Progress& follower) const {
 
 bool Leadership::may_join(base::BrokerId id, const Progress& follower) const {
   if (MUTANT("replica-joins-behind")) return follower.offset && is_live(id, follower.epoch);
+  if (awaits_comparison()) return false;
   if (follower.log_start.value() >= 0 && follower.log_start < required_start_) return false;
   return !follower.has_gap && follower.offset && *follower.offset >= high_watermark_ &&
          *follower.offset >= epoch_start_ && is_live(id, follower.epoch) && is_caught_up(follower);
@@ -179,6 +219,7 @@ bool Leadership::may_stay(base::BrokerId id) const {
 }
 
 std::vector<IsrMember> Leadership::wanted_isr() const {
+  if (is_handing_over()) return {*successor_};
   const auto member = [&](base::BrokerId id, base::BrokerEpoch epoch) {
     const auto live = live_->find(id);
     if (epoch.value() < 0 && live != live_->end()) epoch = live->second;
@@ -201,6 +242,7 @@ std::vector<IsrMember> Leadership::wanted_isr() const {
 bool Leadership::wants_change() const {
   if (under_way_) return to_send_;
   if (now_ < not_before_) return false;
+  if (is_handing_over()) return is_live(successor_->id, successor_->epoch);
   // Every fetch of a follower asks this for each partition, so the wanted set is not built here.
   const auto stays = [&](base::BrokerId id) { return may_stay(id); };
   const auto joins = [&](const auto& each) {

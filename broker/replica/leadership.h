@@ -23,6 +23,7 @@
 #include <span>
 #include <vector>
 
+#include "broker/replica/handover.h"
 #include "common/base/ids.h"
 #include "common/base/time.h"
 
@@ -78,6 +79,7 @@ class Leadership {
     std::optional<std::int32_t> min_in_sync = std::nullopt;  // min.insync.replicas, if it is set
     // The topic was a mirror until this leader epoch, so the source's leader came before this one.
     bool is_promoted = false;
+    HandoverTerms handover = {};
   };
   // `log_end`: where this leader epoch starts.
   Leadership(const Options& options, ReplicaSet set, std::shared_ptr<const LiveBrokers> live,
@@ -93,6 +95,9 @@ class Leadership {
   bool is_new(base::Instant now) const;
   // The committed ISR suffices for acks=all.
   bool has_enough_in_sync() const;
+  LogTrust trust() const;
+  // Returns whether nothing may be appended yet, because another replica may have more records.
+  bool awaits_comparison() const;
 
   // Our log: `end` is written, `own` counts for the high watermark (durable, where the topic's
   // durability asks for it).
@@ -113,6 +118,9 @@ class Leadership {
     kStale,       // an earlier registration of this broker
   };
   Taken on_fetch(const Fetch& fetch, base::Instant now);
+  // A follower has records that this log lacks. Returns whether it must keep them, because the
+  // controller is asked to elect it.
+  bool on_excess(const Fetch& fetch, Excess excess, base::Instant now);
 
   // The metadata, in the same leader epoch. What is older than known changes nothing.
   void on_metadata(const ReplicaSet& set);
@@ -157,6 +165,8 @@ class Leadership {
 
  private:
   void adopt(const ReplicaSet& set);
+  bool is_eligible(base::BrokerId id) const;
+  bool is_handing_over() const;
   bool may_be_member(base::BrokerId id) const;
   void advance();
   bool counts(base::BrokerId id, const Progress& follower) const;
@@ -185,6 +195,9 @@ class Leadership {
   std::vector<base::BrokerId> doubtful_;
   base::Instant doubtful_until_{};
   base::Instant not_before_{};  // after a refusal: nothing new is asked for until then
+  // The partition is handed over to this follower, unless that has not happened by the deadline.
+  std::optional<IsrMember> successor_;
+  base::Instant successor_until_{};
 };
 
 }  // namespace broker

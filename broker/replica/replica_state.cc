@@ -40,7 +40,7 @@ ReplicaState::Transition ReplicaState::enter(PartitionRole role, const LogFacts&
     led->on_live(live_);
     return transition;
   }
-  high_watermark_ = high_watermark();
+  leave_state();
   transition.changes_leadership = is_new_epoch || led != nullptr;
   transition.changes_mirroring = before.is_mirror != role_.is_mirror;
   if (is_new_epoch) copying_.other_start.reset();
@@ -48,6 +48,8 @@ ReplicaState::Transition ReplicaState::enter(PartitionRole role, const LogFacts&
     state_.emplace<Offline>();
   } else if (!is_leader) {
     state_.emplace<Following>();
+    if (role_.is_current && std::ranges::count(role_.set.isr, self_) > 0)
+      handover_.trust = LogTrust::kConfirmed;
   } else if (!may_lack_remote_records(log)) {
     lead(log, now);
     transition.changes_leadership = true;
@@ -72,7 +74,8 @@ void ReplicaState::lead(const LogFacts& log, base::Instant now) {
   Leadership begun({.self = self_,
                     .lag_max = lag_max_,
                     .min_in_sync = log.min_in_sync,
-                    .is_promoted = role_.promoted_epoch == leader_epoch()},
+                    .is_promoted = role_.promoted_epoch == leader_epoch(),
+                    .handover = handover_},
                    role_.set, live_, log.end, high_watermark_, now);
   begun.require_start(log.start);
   copying_.divergence.reset();
@@ -81,6 +84,11 @@ void ReplicaState::lead(const LogFacts& log, base::Instant now) {
   } else {
     state_.emplace<Leading>(Leading{std::move(begun)});
   }
+}
+
+void ReplicaState::leave_state() {
+  high_watermark_ = high_watermark();
+  if (const Leadership* led = leadership()) handover_.trust = led->trust();
 }
 
 void ReplicaState::on_live(std::shared_ptr<const LiveBrokers> live) {
@@ -110,7 +118,7 @@ void ReplicaState::begin_truncation() {
   Truncating truncating{.next = role_};
   if (const Leadership* led = leadership()) truncating.next.set = led->set();
   if (const auto* wait = as<AwaitingManifest>()) truncating.interrupted = *wait;
-  high_watermark_ = high_watermark();
+  leave_state();
   state_.emplace<Truncating>(std::move(truncating));
 }
 
@@ -133,7 +141,7 @@ ReplicaState::Transition ReplicaState::end_truncation(const TruncationReason& re
 
 void ReplicaState::close(wire::ErrorCode why) {
   if (as<Closed>()) return;
-  high_watermark_ = high_watermark();
+  leave_state();
   copying_.divergence.reset();
   state_.emplace<Closed>(Closed{why, is_truncating()});
 }

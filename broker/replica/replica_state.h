@@ -72,8 +72,9 @@ class ReplicaState {
     std::optional<Divergence> divergence;  // The follower refuses to truncate committed records.
   };
 
-  ReplicaState(base::BrokerId self, base::Duration lag_max, base::Offset high_watermark)
-      : self_(self), lag_max_(lag_max), high_watermark_(high_watermark) {}
+  ReplicaState(base::BrokerId self, base::Duration lag_max, base::Offset high_watermark,
+               HandoverTerms handover = {})
+      : self_(self), lag_max_(lag_max), high_watermark_(high_watermark), handover_(handover) {}
 
   // A role with an older leader epoch changes nothing. `log` is not used while the log is
   // truncated.
@@ -123,13 +124,17 @@ class ReplicaState {
   Transition enter(PartitionRole role, const LogFacts& log, base::Instant now);
   bool may_lack_remote_records(const LogFacts& log) const;
   void lead(const LogFacts& log, base::Instant now);
+  // This takes over what a Leadership has learned, before the state changes.
+  void leave_state();
 
   const base::BrokerId self_;
   const base::Duration lag_max_;
   Variant state_;
   PartitionRole role_{.set = {.leader_epoch = base::LeaderEpoch(-1)}};  // Its `live` is null.
   std::shared_ptr<const LiveBrokers> live_;
-  base::Offset high_watermark_;  // A Leadership has its own.
+  // A Leadership has its own copies of these two.
+  base::Offset high_watermark_;
+  HandoverTerms handover_;
   // In these epochs the replica last ended a wait for a manifest, and last skipped remote records
   // as the leader.
   std::optional<base::LeaderEpoch> had_manifest_in_;

@@ -32,6 +32,8 @@ struct PartitionRole {
   std::optional<base::LeaderEpoch> restored_epoch;
   // The metadata records that tiering was turned off for this topic at least once.
   bool has_left_tiering = false;
+  // The metadata has this process's registration, so its ISR does not mean an earlier process.
+  bool is_current = true;
 };
 
 // Describes a log and its topic's configs. The functions are valid under the partition's lock.

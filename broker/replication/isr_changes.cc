@@ -123,6 +123,11 @@ void IsrChanges::send() {
       const bool is_ours = member.id == options_.self || MUTANT("isr-names-its-own-epoch-for-all");
       each->set_broker_epoch(is_ours ? registrar_.epoch().value() : member.epoch.value());
     }
+    if (std::ranges::count(proposal->isr, options_.self, &IsrMember::id) == 0) {
+      diag_.warn("isr", "a follower has records that this restarted leader lacks, and takes over",
+                 {{"partition", partition->name().to_string()},
+                  {"follower", std::to_string(proposal->isr.front().id.value())}});
+    }
     asked.push_back({std::move(partition), *std::move(proposal)});
   }
   if (asked.empty()) return;

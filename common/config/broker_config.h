@@ -88,6 +88,7 @@ struct BrokerConfig {
   bool balance_new_brokers = false;            // a broker that is added gets its share
   std::int64_t scrub_interval_ms = 0;
   std::int64_t stray_retention_ms = 0;
+  std::int32_t handover_wait_ms = 0;
   std::string link_credentials_dir;
   std::int32_t link_fetchers = 0;
   std::int32_t link_fetch_max_bytes = 0;

@@ -100,6 +100,15 @@ constexpr Def kDefs[] = {
      .documentation =
          "The size of each log directory's journal, which makes small appends to many partitions "
          "durable with one write. With 0, each partition's file is synced instead."},
+    {.name = "moldau.handover.wait.ms",
+     .type = Type::kInt,
+     .default_value = "10000",
+     .allowed = {.min = 0},
+     .level = 10,
+     .store = to<&BrokerConfig::handover_wait_ms>,
+     .documentation =
+         "How long a broker that leads after its crash refuses writes until another eligible "
+         "replica has confirmed that its disk lost nothing. A clean restart ends the wait."},
     {.name = "moldau.stray.retention.ms",
      .type = Type::kLong,
      .default_value = "604800000",

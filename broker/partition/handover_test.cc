@@ -1,0 +1,136 @@
+// A restarted leader meets followers that have more records than it has.
+#include <gtest/gtest.h>
+
+#include "broker/partition/test_replicas.h"
+
+namespace broker {
+namespace {
+
+using base::BrokerId;
+using wire::ErrorCode;
+
+// Replicas 1 and 2 have "a" and "b", and replica 3 has only "a". It has crashed, and leads alone.
+class Handover : public testing::Test {
+ protected:
+  Handover() {
+    replicas.role.protected_from = base::LeaderEpoch(0);
+    write("a", {2, 3});
+    write("b", {2});
+  }
+  void write(const std::string& value, const std::vector<int>& followers) {
+    replicas.append(replicas.at(1), value);
+    replicas.flush(replicas.at(1));
+    for (const int id : followers) replicas.catch_up(replicas.at(id));
+  }
+  void restart(LogTrust trust) {
+    leader.crash();
+    leader.trust_at_boot = trust;
+    leader.boot(30);
+  }
+  void lead_with_elr(std::vector<BrokerId> elr) {
+    replicas.role.set.isr = {BrokerId(3)};
+    replicas.role.set.elr = std::move(elr);
+    replicas.elect(3);
+    replicas.announce();
+  }
+  void pass(base::Duration time) {
+    replicas.world.run_for(time);
+    leader.partition->on_time(replicas.world.now());
+  }
+  std::optional<IsrProposal> proposal() {
+    return leader.partition->isr.take_proposal(replicas.world.now());
+  }
+  ErrorCode append() { return replicas.append(leader, "c", /*acks_all=*/false).error; }
+
+  test::Replicas replicas{1, 2};
+  test::Replica& leader = replicas.at(3);
+  test::Replica& follower = replicas.at(2);
+};
+
+// Goal: a follower that continues the leader's log keeps its records and is proposed alone, even if
+// it is not eligible. The leader appends nothing meanwhile.
+TEST_F(Handover, ProposesTheFollowerWithMore) {
+  restart(LogTrust::kUnconfirmed);
+  lead_with_elr({});
+  EXPECT_FALSE(replicas.fetch(follower));
+  EXPECT_EQ(follower.content().size(), 2U);
+  EXPECT_TRUE(leader.wants_isr_change);
+  EXPECT_EQ(append(), ErrorCode::kNotEnoughReplicas);
+  EXPECT_EQ(proposal().value().isr, (std::vector<IsrMember>{{BrokerId(2), follower.epoch}}));
+  pass(2 * kHandoverWait);
+  EXPECT_EQ(append(), ErrorCode::kNotEnoughReplicas) << "the controller may still accept it";
+}
+
+// Goal: a later epoch counts only on an eligible replica, as another one may lack committed
+// records.
+TEST_F(Handover, NeedsAnEligibleReplicaForALaterEpoch) {
+  replicas.elect(1);
+  replicas.announce();
+  write("later", {2});
+  restart(LogTrust::kUnconfirmed);
+  lead_with_elr({BrokerId(2)});
+  EXPECT_TRUE(replicas.fetch(replicas.at(1)));
+  EXPECT_EQ(replicas.at(1).content().size(), 1U);
+  EXPECT_FALSE(replicas.fetch(follower));
+  EXPECT_EQ(follower.content().size(), 3U);
+}
+
+// Goal: a controller of an earlier release refuses, and the partition then works as it always did.
+TEST_F(Handover, GivesUpIfTheControllerKeepsRefusing) {
+  restart(LogTrust::kUnconfirmed);
+  lead_with_elr({BrokerId(2)});
+  replicas.fetch(follower);
+  leader.partition->isr.on_answer(proposal().value(), {.kind = IsrAnswer::Kind::kRefused});
+  pass(kHandoverWait / 2);
+  leader.partition->isr.on_answer(proposal().value(), {.kind = IsrAnswer::Kind::kRefused});
+  pass(kHandoverWait / 2);
+  EXPECT_TRUE(replicas.fetch(follower));
+  EXPECT_EQ(follower.content().size(), 1U);
+  EXPECT_EQ(append(), ErrorCode::kNone);
+}
+
+// Goal: after a crash, the leader waits a while for an eligible replica. It takes no records and no
+// other follower into the ISR, which would empty the ELR.
+TEST_F(Handover, WaitsForAnEligibleReplicaAfterACrash) {
+  replicas.elect(1);
+  replicas.announce();
+  write("later", {2});
+  restart(LogTrust::kRecovered);
+  lead_with_elr({BrokerId(1)});
+  replicas.catch_up(follower);
+  EXPECT_EQ(append(), ErrorCode::kNotEnoughReplicas);
+  EXPECT_EQ(proposal(), std::nullopt);
+  replicas.world.run_for(kHandoverWait);
+  EXPECT_EQ(append(), ErrorCode::kNone);
+  replicas.catch_up(follower);
+  EXPECT_EQ(proposal().value().isr.size(), 2U);
+}
+
+// Goal: the wait ends as soon as an eligible replica agrees.
+TEST_F(Handover, EndsTheWaitWhenAnEligibleReplicaAgrees) {
+  replicas.catch_up(leader);
+  restart(LogTrust::kRecovered);
+  lead_with_elr({BrokerId(1), BrokerId(2)});
+  replicas.fetch(follower);
+  EXPECT_EQ(append(), ErrorCode::kNone);
+}
+
+// Goal: a usual failover needs no second election, also on a broker that has crashed before.
+TEST_F(Handover, IsOverOnceTheReplicaHasJoinedAnIsr) {
+  restart(LogTrust::kRecovered);
+  replicas.announce();
+  lead_with_elr({BrokerId(2)});
+  EXPECT_EQ(append(), ErrorCode::kNone);
+}
+
+// Goal: an ISR in metadata from before the restart says nothing about the log.
+TEST_F(Handover, IgnoresAnIsrFromBeforeTheRestart) {
+  restart(LogTrust::kRecovered);
+  replicas.role.is_current = false;
+  replicas.announce();
+  lead_with_elr({BrokerId(2)});
+  EXPECT_EQ(append(), ErrorCode::kNotEnoughReplicas);
+}
+
+}  // namespace
+}  // namespace broker
