@@ -4,6 +4,7 @@
 
 #include "broker/link/fetch/mirror_set.h"
 #include "broker/link/sync/dropped_offsets.h"
+#include "common/base/mutant.h"
 
 namespace broker {
 namespace {
@@ -115,6 +116,9 @@ void MirrorSet::on_range(Items::iterator at, OffsetRange source) {
       bounds.start == bounds.end && bounds.start >= source.start) {
     return bounds.start == source.start ? cut(at, start_over) : drop(at, source.start, start_over);
   }
+  // A resync skips everything below the source's start, so an election there must not undo it.
+  const bool may_skip = may_discard && source.start > bounds.start;
+  if (may_skip && !MUTANT("link-skips-to-any-start") && awaits_start(at, source.start)) return;
   switch (judge_range({bounds.start, bounds.end}, source, first)) {
     case RangeVerdict::kFetchAgain:
       return retry(at, Reported::UNAVAILABLE, "The source refuses an offset that it has.");

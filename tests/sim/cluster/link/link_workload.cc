@@ -156,6 +156,11 @@ class Migration {
     if (random_.chance(2, 3)) sites_.delete_records(source_);
     if (pauses) admin_.set_paused(false);
     if (!pauses) faults_.end_separation();
+    // The resync for that gap meets a later start, which the source then loses.
+    if (!random_.chance(1, 3)) return;
+    world_.run_for(std::chrono::seconds(3));
+    admin_.attend();
+    faults_.lose_deletion(source_, kOrders, watch_.view(source_, kOrders, 0).last_stable);
   }
 
   void add_partition() {
