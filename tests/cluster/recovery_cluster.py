@@ -51,9 +51,14 @@ def remove_newest_segment_unnoticed(broker: Any, topic: str) -> int:
         if int(os.path.basename(path).split(".")[0]) > end:
             os.remove(path)
     for name in "recovery-point-offset-checkpoint", "replication-offset-checkpoint":
-        checkpoint = pathlib.Path(broker.logs, name)
-        checkpoint.write_text(re.sub(rf"(?m)^{topic} 0 \d+$", f"{topic} 0 {end}", checkpoint.read_text()))
+        set_checkpoint(broker, name, topic, end)
     return end
+
+
+def set_checkpoint(broker: Any, name: str, topic: str, offset: int) -> None:
+    checkpoint = pathlib.Path(broker.logs, name)
+    if checkpoint.exists():
+        checkpoint.write_text(re.sub(rf"(?m)^{topic} 0 \d+$", f"{topic} 0 {offset}", checkpoint.read_text()))
 
 
 def flip_bit(path: str, text: str) -> None:

@@ -19,6 +19,7 @@ from cluster.recovery_cluster import (
     remove_newest_segment_unnoticed,
     run_each,
     segments,
+    set_checkpoint,
     stop,
 )
 from harness import node as nodes
@@ -78,6 +79,31 @@ def check_comes_back_whole(cluster, first, others):
     equal(cluster.consume("orders"), RECORDS, "the records")
     cluster.await_healthy()
     cluster.check_replicas_hold("orders", RECORDS)
+
+
+def recent_snapshot(returning, site):
+    """The followers are killed before a checkpoint shows that the records which broker 3 loses are committed."""
+    cluster = site.cluster()
+    cluster.create("orders")
+    last = cluster.broker(3)
+    copy = os.path.join(site.folder, "copy")
+    cluster.moldau("produce", "orders", lines=RECORDS[:10])
+    last.pause()
+    shutil.copytree(last.logs, copy)
+    last.resume()
+    cluster.await_in_sync("orders", cluster.brokers)
+    cluster.moldau("produce", "orders", lines=RECORDS[10:])
+    for count in 1, 2:
+        cluster.broker(count).kill()
+        cluster.await_in_sync("orders", cluster.brokers[count:])
+        set_checkpoint(cluster.broker(count), "replication-offset-checkpoint", "orders", 10)
+    last.kill()
+    put_back(copy, last.logs)
+    last.start()
+    cluster.await_in_sync("orders", [last])
+    cluster.broker(returning).start()
+    until("the returning broker leads", WAIT, lambda: cluster.partition("orders")["leader"] == returning)
+    check_comes_back_whole(cluster, cluster.broker(3 - returning), [])
 
 
 def damaged_journal(site):
@@ -223,6 +249,8 @@ def run_operator_faults(suite, binaries):
              for name, lose in losses.items()}
     tests.update({
         "the last leader erases nothing when its journal is damaged": damaged_journal,
+        "a recent snapshot yields to an eligible replica": functools.partial(recent_snapshot, 2),
+        "a recent snapshot yields to a replica that left the ISR earlier": functools.partial(recent_snapshot, 1),
         "SIGTERM during recovery does not expose aborted records": sigterm_during_recovery,
         "moldau dev exits cleanly at SIGTERM during recovery": sigterm_during_start_of_dev,
         "an interrupted takeover does not reuse producer IDs": interrupted_takeover,

@@ -22,12 +22,17 @@ class RestoresRun : private OperatedCluster {
 
   void run() {
     using Fault = void (RestoresRun::*)();
-    static constexpr Fault kFaults[] = {
-        &RestoresRun::restore_controllers,   &RestoresRun::restore_stopped_copy,
-        &RestoresRun::restore_running_copy,  &RestoresRun::remove_directory,
-        &RestoresRun::remove_newest_segment, &RestoresRun::remove_older_segment,
-        &RestoresRun::damage_journal,        &RestoresRun::interrupt_starts,
-        &RestoresRun::repeat_a_producer_id};
+    static constexpr Fault kFaults[] = {&RestoresRun::restore_controllers,
+                                        &RestoresRun::restore_stopped_copy,
+                                        &RestoresRun::restore_running_copy,
+                                        &RestoresRun::remove_directory,
+                                        &RestoresRun::remove_newest_segment,
+                                        &RestoresRun::remove_older_segment,
+                                        &RestoresRun::damage_journal,
+                                        &RestoresRun::interrupt_starts,
+                                        &RestoresRun::repeat_a_producer_id,
+                                        &RestoresRun::restore_recent_copy,
+                                        &RestoresRun::restore_beside_a_stale_replica};
     cluster.start();
     if (!admin.create({.name = topic_, .configs = {{"segment.ms", "150"}}})) return;
     write(topic_);
@@ -104,7 +109,8 @@ class RestoresRun : private OperatedCluster {
     expect_no_leadership(broker, "its log directories were restored");
   }
 
-  // Nothing on its disk shows that this copy is old. It leads until a follower detects that.
+  // Nothing on its disk shows that this copy is old. It leads until a follower detects that, also
+  // if it has appended a record with acks=1 meanwhile.
   void restore_running_copy() {
     BrokerMachine& broker = any_broker();
     const DiskBackup backup = back_up(broker.disk);
@@ -113,6 +119,63 @@ class RestoresRun : private OperatedCluster {
     restore(broker.disk, backup);
     broker.start();
     world.run_for(std::chrono::seconds(2));
+    if (random.chance(1, 2)) append_uncommitted();
+  }
+
+  void append_uncommitted() {
+    const std::vector values{cluster.facts.new_value()};
+    cluster.facts.history(topic_, 0).sent(values.front());
+    const base::Bytes bytes = make_value_batch(values, SimClock(world).wall_ms(), 10, {});
+    expect(admin.insist<wire::ProduceResponse>(
+               produce_request(bytes, 1), 9,
+               [](const auto& answer) {
+                 return answer.responses.at(0).partition_responses.at(0).error_code ==
+                        wire::ErrorCode::kNone;
+               }),
+           "a leader that is alone takes no record with acks=1");
+  }
+
+  // The copy lacks only records that are above the high watermarks in the followers' checkpoints.
+  // Any one of the followers returns first.
+  void restore_recent_copy() {
+    BrokerMachine& broker = any_broker();
+    const DiskBackup backup = back_up(broker.disk);
+    write(topic_);
+    stop_all(broker, false);
+    restore(broker.disk, backup);
+    broker.start();
+    world.run_for(std::chrono::seconds(random.below(15)));
+    other_than(broker).start();
+    write(topic_);
+  }
+
+  // The restored broker could commit with a replica that is behind, before the third one is back.
+  void restore_beside_a_stale_replica() {
+    BrokerMachine& broker = any_broker();
+    BrokerMachine& stale = other_than(broker);
+    stop(stale, true);
+    const DiskBackup backup = back_up(broker.disk);
+    write(topic_);
+    stop_all(broker, false);
+    restore(broker.disk, backup);
+    broker.start();
+    stale.start();
+    world.after(std::chrono::seconds(5), [this] { start_all(); });
+    write(topic_);
+    world.run_for(std::chrono::seconds(5));
+  }
+
+  BrokerMachine& other_than(const BrokerMachine& broker) {
+    for (;;) {
+      if (BrokerMachine& other = any_broker(); &other != &broker) return other;
+    }
+  }
+
+  wire::ProduceRequest produce_request(const base::Bytes& batch, std::int16_t acks) const {
+    wire::ProduceRequest request{.acks = acks, .timeout_ms = 1000};
+    request.topic_data.push_back(
+        {.name = topic_, .partition_data = {{.records = wire::Records::of(batch)}}});
+    return request;
   }
 
   // With min.insync.replicas=1 the ELR is empty. The tests of real processes cover that case.
@@ -184,9 +247,6 @@ class RestoresRun : private OperatedCluster {
       PartitionHistory& history = cluster.facts.history(topic_, 0);
       history.sent(values.front());
       const base::Bytes bytes = make_value_batch(values, SimClock(world).wall_ms(), 10, identity);
-      wire::ProduceRequest request{.acks = -1, .timeout_ms = 1000};
-      request.topic_data.push_back(
-          {.name = topic_, .partition_data = {{.records = wire::Records::of(bytes)}}});
       const auto is_final = [&history, values, is_first](const wire::ProduceResponse& answer) {
         const auto& result = answer.responses.at(0).partition_responses.at(0);
         if (result.error_code != wire::ErrorCode::kNone) {
@@ -195,7 +255,8 @@ class RestoresRun : private OperatedCluster {
         history.acknowledged(values.front(), result.base_offset);
         return true;
       };
-      expect(admin.insist<wire::ProduceResponse>(request, 9, is_final), "a batch gets no answer");
+      expect(admin.insist<wire::ProduceResponse>(produce_request(bytes, -1), 9, is_final),
+             "a batch gets no answer");
     }
   }
 
