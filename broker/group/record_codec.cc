@@ -124,6 +124,7 @@ LogRecord decode_offset(wire::Reader& key, std::optional<base::BytesView> value)
   if (version < 0 || !saved.decode(in, version)) return MalformedRecord{};
   record.value = CommittedOffset{.offset = saved.offset,
                                  .leader_epoch = saved.leader_epoch,
+                                 .is_followed = saved.moldau_is_followed,
                                  .metadata = std::move(saved.metadata),
                                  .commit_ms = saved.commit_timestamp,
                                  .expire_ms = std::nullopt,
@@ -167,7 +168,8 @@ Record encode_offset(std::string_view group_id, const TopicPartition& at,
                                       .metadata = value.metadata,
                                       .commit_timestamp = value.commit_ms,
                                       .expire_timestamp = value.expire_ms.value_or(-1),
-                                      .topic_id = value.topic_id};
+                                      .topic_id = value.topic_id,
+                                      .moldau_is_followed = value.is_followed};
   // Only version 1 has room for an expiry, and it has none for the rest.
   const std::int16_t version = value.expire_ms            ? kOffsetWithExpiry
                                : value.topic_id.is_zero() ? kOffsetPlain

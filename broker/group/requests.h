@@ -83,6 +83,7 @@ struct CommitOffsets {  // OffsetCommit 2-10, after the handler took out the unk
     std::int64_t offset = 0;
     std::int32_t leader_epoch = -1;
     std::string metadata;
+    bool is_followed = false;  // See CommittedOffset.
   };
   std::string group_id;
   std::int32_t generation = -1;
@@ -158,6 +159,7 @@ struct FetchedOffset {
   std::int32_t leader_epoch = -1;
   std::string metadata;
   wire::ErrorCode error = wire::ErrorCode::kNone;
+  bool is_followed = false;
 };
 struct FetchedOffsets {
   wire::ErrorCode error = wire::ErrorCode::kNone;  // the whole group's

@@ -53,7 +53,8 @@ Sorted sort_out(const meta::Image& image, const wire::OffsetCommitRequest& reque
                                          .topic_id = known->id,
                                          .offset = partition.committed_offset,
                                          .leader_epoch = partition.committed_leader_epoch,
-                                         .metadata = partition.committed_metadata.value_or("")});
+                                         .metadata = partition.committed_metadata.value_or(""),
+                                         .is_followed = partition.moldau_is_followed});
       }
     }
   }

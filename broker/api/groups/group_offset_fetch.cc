@@ -68,6 +68,7 @@ struct Asked {
   std::int16_t version = 0;
   meta::ImagePtr image;
   bool require_stable = false;
+  bool wants_followed = false;  // Other clients get no tagged field that they do not know.
 
   bool by_id() const { return version >= kTopicIdSince; }
   const meta::Topic* find(const wire::OffsetFetchRequest::OffsetFetchRequestTopics& topic) const {
@@ -99,12 +100,13 @@ group::FetchOffsets to_fetch(const Asked& asked) {
   return fetch;
 }
 
-ResponsePartition found(const group::FetchedOffset& offset) {
+ResponsePartition found(const Asked& asked, const group::FetchedOffset& offset) {
   return {.partition_index = offset.at.partition,
           .committed_offset = offset.offset,
           .committed_leader_epoch = offset.leader_epoch,
           .metadata = offset.metadata,
-          .error_code = offset.error};
+          .error_code = offset.error,
+          .moldau_is_followed = asked.wants_followed && offset.is_followed};
 }
 
 // The answers come in the order of to_fetch().
@@ -117,7 +119,7 @@ void put_asked(const Asked& asked, const group::FetchedOffsets& fetched, Respons
     out.name = topic.name;
     out.topic_id = topic.topic_id;
     for (const std::int32_t partition : topic.partition_indexes) {
-      out.partitions.push_back(was_asked ? found(fetched.partitions[next++])
+      out.partitions.push_back(was_asked ? found(asked, fetched.partitions[next++])
                                          : nothing(partition, otherwise));
     }
   }
@@ -136,7 +138,7 @@ void put_all(const Asked& asked, const group::FetchedOffsets& fetched, ResponseG
       if (known != nullptr) out.topic_id = known->id;
       last = &offset.at.topic;
     }
-    to.topics.back().partitions.push_back(found(offset));
+    to.topics.back().partitions.push_back(found(asked, offset));
   }
 }
 
@@ -214,7 +216,8 @@ void offset_fetch(Context& context, const wire::OffsetFetchRequest& request,
     Asked asked{.request = groups[i],
                 .version = context.version,
                 .image = image,
-                .require_stable = request.require_stable};
+                .require_stable = request.require_stable,
+                .wants_followed = request.moldau_wants_followed};
     ++all->missing;
     const auto partition = context.node.groups->partition_of(groups[i].group_id);
     AskedTogether& together = by_partition[partition ? partition->index() : -1];

@@ -60,6 +60,7 @@ CommittedOffset offset_to_store(const CommitOffsets& request,
                                 const CommitOffsets::Partition& partition, base::WallMs wall_ms) {
   CommittedOffset value{.offset = partition.offset,
                         .leader_epoch = partition.leader_epoch,
+                        .is_followed = partition.is_followed,
                         .metadata = partition.metadata,
                         .commit_ms = wall_ms,
                         .expire_ms = std::nullopt,
@@ -171,7 +172,8 @@ void OffsetRules::fetch(const Call& call, const FetchOffsets& request, Turn& tur
                                    .topic_id = value.topic_id,
                                    .offset = value.offset,
                                    .leader_epoch = value.leader_epoch,
-                                   .metadata = value.metadata});
+                                   .metadata = value.metadata,
+                                   .is_followed = value.is_followed});
   };
   const GroupOffsets& offsets = store_.of(request.group_id);
   if (request.all) {

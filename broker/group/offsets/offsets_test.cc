@@ -71,6 +71,19 @@ TEST(Offsets, ConditionalCommitNeedsTheExpectedOffsetAndNoMembers) {
   EXPECT_EQ(fetch(bench, "g").offset, 20);
 }
 
+// Goal: a link's mark survives a restart, and any other commit removes it.
+TEST(Offsets, KeepsTheMarkOfALink) {
+  Bench bench;
+  auto request = commit_one("g", 42);
+  request.partitions[0].topic_id = {1, 2};
+  request.partitions[0].is_followed = true;
+  EXPECT_EQ(commit(bench, request), ErrorCode::kNone);
+  bench.restart();
+  EXPECT_TRUE(fetch(bench, "g").is_followed);
+  EXPECT_EQ(commit(bench, commit_one("g", 42)), ErrorCode::kNone);
+  EXPECT_FALSE(fetch(bench, "g").is_followed);
+}
+
 // Goal: a consumer without a group may commit while nobody else is in it, and reads back all it
 // said; what was never committed is -1.
 TEST(Offsets, SimpleConsumersStoreThem) {
