@@ -29,8 +29,8 @@ void OffsetHistory::observe(const Sighting& sighting) {
   if (present == seen_) return;
   // In a group that nobody has joined here, the source's very offset, epoch and metadata are the
   // work of another coordinator of the link.
-  is_own_ =
-      present == attempted_ || (!sighting.has_had_members && *sighting.here == *sighting.wanted);
+  is_own_ = sighting.is_marked || present == attempted_ ||
+            (!sighting.has_had_members && *sighting.here == *sighting.wanted);
   seen_ = present;
   seen_since_ = sighting.now;
   attempted_ = 0;
@@ -43,6 +43,9 @@ OffsetHistory::Step OffsetHistory::decide(const Sighting& sighting) {
     return Step::kCommit;
   }
   observe(sighting);
+  if (std::exchange(unclean_epoch_, sighting.unclean_epoch) != sighting.unclean_epoch &&
+      !sighting.is_promoted)
+    reached_ = -1;
   const FollowedOffset& here = *sighting.here;
   const FollowedOffset& wanted = *sighting.wanted;
   // A new coordinator cannot tell whether the lower offset of a group that has moved was reset

@@ -1,9 +1,9 @@
 // Decides how a group's committed offset in one partition of a mirror follows the source's. It is
 // pure.
 //
-// An offset may be lowered only while it is the link's own. A committed offset does not say who
-// wrote it, so the link's coordinator remembers that, and takes what it does not know for a
-// consumer's.
+// An offset may be lowered only while it is the link's own. The link marks its commits, and its
+// coordinator also remembers them, because brokers of earlier releases store no mark. What it does
+// not know it takes for a consumer's.
 #pragma once
 
 #include <cstdint>
@@ -39,6 +39,8 @@ class OffsetHistory {
     const FollowedOffset* wanted = nullptr;
     bool has_had_members = false;  // A consumer has joined the group here at some time.
     bool is_promoted = false;
+    bool is_marked = false;  // The group's coordinator says that a link has committed `here`.
+    std::int32_t unclean_epoch = 0;  // A resync raises it, and may lower the offset here.
     base::Instant now;
     base::Duration renew_after{};
   };
@@ -52,6 +54,7 @@ class OffsetHistory {
 
   // The offset is about to be committed. Whether that succeeded shows at the next sighting.
   void on_commit(const FollowedOffset& offset) { attempted_ = fingerprint(offset); }
+  bool is_own() const { return is_own_; }
   // Members have been in the group here, and may have committed the offset that it had.
   void disown() {
     is_own_ = false;
@@ -68,6 +71,7 @@ class OffsetHistory {
   base::Instant seen_since_;
   // The group has been here at the source's offset, or beyond it, when that was this one.
   std::int64_t reached_ = -1;
+  std::int32_t unclean_epoch_ = 0;
   bool is_own_ = false;
   bool has_looked_ = false;
 };

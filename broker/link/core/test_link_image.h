@@ -63,6 +63,13 @@ class TestLinkImage {
     apply(record);
   }
 
+  void elect_uncleanly(const std::string& name) {
+    proto::Record record;
+    meta::to_proto(test_topic_id(name), record.mutable_partition_change()->mutable_topic_id());
+    record.mutable_partition_change()->set_unclean_leader_epoch(kLeaderEpoch);
+    apply(record);
+  }
+
   void retire(const std::string& name) {
     meta::Link stored = *image->link(link.name);
     stored.retired_topics = {name};

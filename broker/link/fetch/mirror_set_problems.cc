@@ -180,8 +180,8 @@ io::Task<void> MirrorSet::lower_and_cut() {
     drops.push_back(std::move(next));
   }
   is_lowering_ = true;
-  const auto lowered = co_await lower_dropped_offsets(
-      parts_.clients->local(), parts_.clients->source(), link_, std::move(kept_ends));
+  const auto lowered =
+      co_await lower_dropped_offsets(parts_.clients->local(), std::move(kept_ends));
   is_lowering_ = false;
   step_soon();
   for (const Drop& each : drops) {

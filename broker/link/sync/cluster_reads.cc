@@ -105,14 +105,17 @@ admin::Message epoch_ends_message(std::int32_t leader, const LeaderQuestions& qu
   return admin::message(client::Target::broker_id(leader), std::move(request));
 }
 
+template <bool kWantsEpoch>
 client::Try<OffsetAnswers> epoch_ends_answers(const admin::Arrival& arrival) {
   const auto response = admin::decode<wire::OffsetForLeaderEpochResponse>(arrival);
   if (!response) return std::unexpected(response.error());
   OffsetAnswers answers;
   for (const auto& topic : response->topics) {
     if (meta::why_bad_topic_name(topic.topic)) continue;
-    for (const auto& each : topic.partitions)
-      add_offset_answer({topic.topic, each.partition}, each.error_code, each.end_offset, answers);
+    for (const auto& each : topic.partitions) {
+      add_offset_answer({topic.topic, each.partition}, each.error_code,
+                        kWantsEpoch ? each.leader_epoch : each.end_offset, answers);
+    }
   }
   return answers;
 }
@@ -282,7 +285,13 @@ io::Task<OffsetAnswers> read_offsets(client::Client& client,
 io::Task<OffsetAnswers> read_epoch_ends(client::Client& client,
                                         std::vector<OffsetQuestion> questions) {
   return ask_leaders_for_offsets(client, std::move(questions),
-                                 {epoch_ends_message, epoch_ends_answers});
+                                 {epoch_ends_message, epoch_ends_answers<false>});
+}
+
+io::Task<OffsetAnswers> read_last_epochs(client::Client& client,
+                                         std::vector<OffsetQuestion> questions) {
+  return ask_leaders_for_offsets(client, std::move(questions),
+                                 {epoch_ends_message, epoch_ends_answers<true>});
 }
 
 io::Task<std::vector<client::Try<SourceConfigs>>> read_topic_configs(

@@ -58,12 +58,15 @@ using OffsetAnswers = std::map<client::TopicPartition, client::Try<std::int64_t>
 // Appends a question for each partition of the topic.
 void ask_each_partition(const ListedTopic& topic, std::int64_t what,
                         std::vector<OffsetQuestion>& questions);
-// These two make one attempt, and return an entry for each question. A partition may be named once.
-// Returns log start offsets or high watermarks.
+// These three make one attempt, and return an entry for each question. A partition may be named
+// once. Returns log start offsets or high watermarks.
 io::Task<OffsetAnswers> read_offsets(client::Client& client, std::vector<OffsetQuestion> questions);
 // Returns the offset at which the records of later leader epochs begin.
 io::Task<OffsetAnswers> read_epoch_ends(client::Client& client,
                                         std::vector<OffsetQuestion> questions);
+// Returns the largest leader epoch of the log that is not above the one in the question.
+io::Task<OffsetAnswers> read_last_epochs(client::Client& client,
+                                         std::vector<OffsetQuestion> questions);
 
 // The results have the order of `topics`.
 io::Task<std::vector<client::Try<SourceConfigs>>> read_topic_configs(
@@ -73,7 +76,8 @@ struct GroupOffsets {
   client::CommittedOffsets committed;
   // An open transaction may still change the offsets of these partitions, so they are not above.
   std::set<client::TopicPartition> unstable;
-  std::int32_t coordinator = -1;  // This broker has answered.
+  std::set<client::TopicPartition> followed;  // A link has committed these offsets.
+  std::int32_t coordinator = -1;              // This broker has answered.
 };
 // Returns the stable offsets in the order of `groups`, in one attempt. It finds the coordinators
 // that are -1. A cluster hides the topics that the user may not describe.

@@ -6,7 +6,7 @@
 #include "broker/group/offsets/conditional_commit.h"
 #include "broker/link/core/limits.h"
 #include "broker/link/sync/cluster_reads.h"
-#include "common/meta/link_pattern.h"
+#include "common/meta/link.h"
 
 namespace broker {
 namespace {
@@ -15,40 +15,27 @@ constexpr std::size_t kNamedBusyGroupsMax = 5;
 
 struct OffsetLowering {
   io::Task<void> lower_all(std::vector<admin::ListedGroup> groups) {
-    std::vector<admin::ListedGroup> followed;
-    for (const admin::ListedGroup& group : groups) {
-      if (meta::follows_group(link, group.name)) followed.push_back({.name = group.name});
-    }
     const auto ours = co_await read_group_offsets(local, groups);
-    const auto theirs = co_await read_group_offsets(source, std::move(followed));
-    auto next = theirs.begin();
     for (std::size_t i = 0; i < groups.size(); ++i) {
-      client::Try<GroupOffsets> there;
-      if (meta::follows_group(link, groups[i].name)) there = *next++;
-      if (!there && is_denied(there.error())) there = GroupOffsets();
       if (ours[i]) {
-        co_await lower(groups[i], *ours[i], std::move(there));
+        co_await lower(groups[i], *ours[i]);
       } else {
         errors.add(ours[i].error());
       }
     }
   }
 
-  io::Task<void> lower(admin::ListedGroup listed, GroupOffsets here,
-                       client::Try<GroupOffsets> there) {
+  io::Task<void> lower(admin::ListedGroup listed, GroupOffsets here) {
     for (const client::TopicPartition& partition : here.unstable) {
       if (kept_ends.contains(partition)) co_return name_as_busy(listed);
     }
     for (const auto& [partition, committed] : here.committed) {
       if (!kept_ends.contains(partition)) continue;
-      std::int64_t end = kept_ends.at(partition);
-      if (committed.offset <= end) continue;
+      const std::int64_t end = kept_ends.at(partition);
+      const bool is_old = !promoted_epoch || here.followed.contains(partition) ||
+                          (committed.leader_epoch >= 0 && committed.leader_epoch < *promoted_epoch);
+      if (committed.offset <= end || !is_old) continue;
       if (listed.state != "Empty") co_return name_as_busy(listed);
-      if (!there) co_return errors.add(there.error());
-      // Following the source would raise the offset to there again.
-      if (there->committed.contains(partition))
-        end = std::max(end, there->committed.at(partition).offset);
-      if (committed.offset <= end) continue;
       client::Committer committer{.group = listed.name,
                                   .member_id = std::string(group::kConditionalCommitPrefix)};
       group::append_expected_offset(committer.member_id, committed.offset);
@@ -66,9 +53,8 @@ struct OffsetLowering {
   }
 
   client::Client& local;
-  client::Client& source;
-  meta::Link link;
   client::Positions kept_ends;
+  std::optional<std::int32_t> promoted_epoch;
   client::FirstError errors;
   std::string busy;
   std::size_t busy_count = 0;
@@ -76,17 +62,19 @@ struct OffsetLowering {
 
 }  // namespace
 
-io::Task<client::Try<void>> lower_dropped_offsets(client::Client& local, client::Client& source,
-                                                  meta::Link link, client::Positions kept_ends) {
+io::Task<client::Try<void>> lower_dropped_offsets(client::Client& local,
+                                                  client::Positions kept_ends,
+                                                  std::optional<std::int32_t> promoted_epoch) {
   std::vector<std::string> names{std::string(meta::kCoordinatorTopics[0])};
   const auto topics = co_await read_topics(local, std::move(names));
   if (!topics) co_return std::unexpected(topics.error());
-  if (topics->has_offline_coordinators())
-    co_return std::unexpected(client::refusal("groups", wire::ErrorCode::kCoordinatorNotAvailable));
   const auto listing = co_await admin::list_groups(local);
   if (!listing) co_return std::unexpected(listing.error());
-  if (!listing->errors.empty()) co_return std::unexpected(listing->errors.front());
-  OffsetLowering lowering{local, source, std::move(link), std::move(kept_ends)};
+  OffsetLowering lowering{local, std::move(kept_ends), promoted_epoch};
+  // The groups that can be reached do not wait for the others.
+  if (topics->has_offline_coordinators())
+    lowering.errors.add(client::refusal("groups", wire::ErrorCode::kCoordinatorNotAvailable));
+  for (const client::Error& error : listing->errors) lowering.errors.add(error);
   for (auto first = listing->groups.begin(); first != listing->groups.end();) {
     const auto count = std::min(listing->groups.end() - first, std::ptrdiff_t{kGroupsPerStepMax});
     co_await lowering.lower_all(std::vector(first, first + count));

@@ -4,15 +4,21 @@
 // the offset from which it starts.
 #pragma once
 
+#include <cstdint>
+#include <optional>
+
 #include "common/client/client.h"
 #include "common/client/group_offsets.h"
-#include "common/meta/link.h"
 
 namespace broker {
 
 // `kept_ends` says where the dropped records begin. It fails while a group that has such an offset
-// has members, and may then be repeated. The clients outlive the task.
-io::Task<client::Try<void>> lower_dropped_offsets(client::Client& local, client::Client& source,
-                                                  meta::Link link, client::Positions kept_ends);
+// has members, and may then be repeated. The client outlives the task.
+//
+// If the topics were promoted in `promoted_epoch`, other records may follow already. Only offsets
+// with an earlier leader epoch, and those that a link has committed, are then lowered.
+io::Task<client::Try<void>> lower_dropped_offsets(
+    client::Client& local, client::Positions kept_ends,
+    std::optional<std::int32_t> promoted_epoch = std::nullopt);
 
 }  // namespace broker

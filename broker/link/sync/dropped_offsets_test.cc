@@ -3,6 +3,7 @@
 
 #include <gmock/gmock.h>
 
+#include "broker/link/sync/promoted_offsets.h"
 #include "broker/link/sync/test_link_clusters.h"
 
 namespace broker {
@@ -10,13 +11,11 @@ namespace {
 
 class OffsetsInAResync : public TestLinkClusters {
  protected:
-  client::Try<void> lower() {
-    return run(lower_dropped_offsets(local(), source(), here.link, {{{"t", 0}, 60}}));
-  }
+  client::Try<void> lower() { return run(lower_dropped_offsets(local(), {{{"t", 0}, 60}})); }
   std::int64_t offset(const std::string& group) { return ours.groups.at(group).offsets.at("t"); }
 };
 
-// Goal: only offsets that would skip records are lowered, and not below the source's.
+// Goal: only offsets that would skip records are lowered, whatever the source's are.
 TEST_F(OffsetsInAResync, AreLoweredToTheDroppedRecords) {
   here.link.groups = {"followed"};
   ours.groups = {{"ahead", {{{"t", 90}, {"other", 90}}}},
@@ -26,7 +25,7 @@ TEST_F(OffsetsInAResync, AreLoweredToTheDroppedRecords) {
   there.groups = {{"ahead", {{{"t", 80}}}}, {"followed", {{{"t", 70}}}}};
   ASSERT_TRUE(lower());
   EXPECT_EQ(offset("ahead"), 60);
-  EXPECT_EQ(offset("followed"), 70);
+  EXPECT_EQ(offset("followed"), 60);
   EXPECT_EQ(offset("stopped"), 60);
   EXPECT_EQ(ours.commit_count, 3);
 }
@@ -43,6 +42,29 @@ TEST_F(OffsetsInAResync, DelayItWhileTheyCannotBeLowered) {
   EXPECT_EQ(offset("a"), 60);
   ours.list_groups_error = Code::kCoordinatorLoadInProgress;
   EXPECT_FALSE(lower());
+}
+
+// Goal: after the failover of a truncated mirror, only offsets from before it are lowered, once.
+TEST_F(OffsetsInAResync, AreLoweredToThePromotion) {
+  add_mirror("t");
+  meta::Mirror mirror = here.mirror("t", meta::MirrorState::kFailedOver);
+  mirror.promoted_epoch = base::LeaderEpoch(500);
+  here.set_mirror("t", mirror);
+  ours.groups = {{"followed", {.offsets = {{"t", 90}}, .marked = 90}},
+                 {"old", {.offsets = {{"t", 90}}, .leader_epoch = 3}},
+                 {"new", {.offsets = {{"t", 90}}, .leader_epoch = 500}},
+                 {"unknown", {.offsets = {{"t", 90}}}}};
+  PromotedOffsets promoted;
+  ASSERT_TRUE(run(promoted.pass(local(), here.link, here.image)));
+  EXPECT_EQ(ours.commit_count, 0) << "the mirror has lost nothing";
+  here.elect_uncleanly("t");
+  ASSERT_TRUE(run(promoted.pass(local(), here.link, here.image)));
+  EXPECT_EQ(offset("followed"), ours.epoch_end);
+  EXPECT_EQ(offset("old"), ours.epoch_end);
+  EXPECT_EQ(ours.commit_count, 2);
+  ours.groups["old"].offsets["t"] = 90;
+  ASSERT_TRUE(run(promoted.pass(local(), here.link, here.image)));
+  EXPECT_EQ(ours.commit_count, 2);
 }
 
 }  // namespace

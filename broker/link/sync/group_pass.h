@@ -19,12 +19,25 @@ io::Task<std::map<client::TopicPartition, OffsetLimit>> read_offset_limits(
     client::Client& local, meta::ImagePtr image, std::set<client::TopicPartition> partitions,
     client::FirstError* errors);
 
+// Lowers each limit to where the source's log has diverged from the one here, and removes those
+// for which that is not known. The arguments outlive the task.
+io::Task<void> limit_to_shared_records(SyncHost& host, meta::ImagePtr image,
+                                       const TopicListing* source,
+                                       std::map<client::TopicPartition, OffsetLimit>* limits,
+                                       client::FirstError* errors);
+
+// Returns the partitions of `asked` whose leader in `image` the controller does not confirm. A
+// broker that is cut off from it may still ask a former leader.
+io::Task<std::vector<client::TopicPartition>> unconfirmed_leaders(
+    SyncHost& host, meta::Link link, meta::ImagePtr image, std::vector<OffsetQuestion> asked);
+
 // A group that has offsets in the link's topics at the source.
 struct GroupSync::Group {
   struct Commit {
     client::TopicPartition partition;
     FollowedOffset offset;
     std::int64_t expected = -1;  // The group had this offset here when it was read.
+    bool is_own = true;          // Otherwise the link only renews a consumer's offset.
   };
   FollowedGroup status;
   client::CommittedOffsets source;
@@ -64,10 +77,5 @@ struct GroupSync::Pass {
   }
   void on_local_error(client::Error error);
 };
-
-// Returns the partitions of `asked` whose leader in `image` the controller does not confirm. A
-// broker that is cut off from it may still ask a former leader.
-io::Task<std::vector<client::TopicPartition>> unconfirmed_leaders(
-    SyncHost& host, meta::Link link, meta::ImagePtr image, std::vector<OffsetQuestion> asked);
 
 }  // namespace broker

@@ -96,6 +96,9 @@ client::Try<GroupOffsets> group_offsets_in(const std::string& group, const Entry
       } else if (each.error_code != wire::ErrorCode::kNone) {
         return std::unexpected(client::refusal("group " + group, each.error_code));
       } else if (each.committed_offset >= 0) {
+        if constexpr (requires { each.moldau_is_followed; }) {
+          if (each.moldau_is_followed) offsets.followed.insert(partition);
+        }
         offsets.committed[std::move(partition)] = {.offset = each.committed_offset,
                                                    .leader_epoch = each.committed_leader_epoch,
                                                    .metadata = each.metadata.value_or("")};
@@ -136,8 +139,10 @@ io::Task<void> fetch_from_coordinator(client::Client& client, std::int32_t coord
   const std::vector<GroupReads> parts = split_group_reads(reads, names_many);
   std::vector<admin::Message> messages;
   for (const GroupReads& part : parts) {
-    wire::OffsetFetchRequest request{
-        .group_id = part.front()->group.name, .topics = std::nullopt, .require_stable = true};
+    wire::OffsetFetchRequest request{.group_id = part.front()->group.name,
+                                     .topics = std::nullopt,
+                                     .require_stable = true,
+                                     .moldau_wants_followed = names_many};
     for (const GroupRead* read : part)
       request.groups.push_back({.group_id = read->group.name, .topics = std::nullopt});
     messages.push_back(admin::message(target, std::move(request),

@@ -71,6 +71,13 @@ bool is_beyond_source(const OffsetAnswers& ends, const client::TopicPartition& p
   return end != ends.end() && end->second && offset > *end->second;
 }
 
+// It is false too if the source's end is not known.
+bool is_within_source(const OffsetAnswers& ends, const client::TopicPartition& partition,
+                      std::int64_t offset) {
+  const auto end = ends.find(partition);
+  return end != ends.end() && end->second && offset <= *end->second;
+}
+
 // An empty mirror goes back below the source's log start offset if that lies inside a batch.
 bool may_be_at_source_start(const OffsetAnswers& starts, const client::TopicPartition& partition,
                             std::int64_t offset) {
@@ -208,15 +215,16 @@ io::Task<client::Try<GroupSync::Limits>> GroupSync::read_limits(Pass& pass,
   client::FirstError errors;
   limits.here = co_await read_offset_limits(host_.local(), image, std::move(partitions), &errors);
   if (!errors.result()) pass.on_local_error(errors.result().error());
+  co_await limit_to_shared_records(host_, image, &*listing, &limits.here, &pass.errors);
 
   std::vector<OffsetQuestion> ends;
   std::vector<OffsetQuestion> starts;
   for (const auto& [partition, limit] : limits.here) {
     const auto& leaders = listing->find(partition.first)->partitions;
     const auto index = static_cast<std::size_t>(partition.second);
-    if (limit.is_final || largest[partition] <= limit.end || index >= leaders.size()) continue;
+    if (largest[partition] <= limit.end || index >= leaders.size()) continue;
     ends.push_back({partition, leaders[index], client::kLatest});
-    if (largest_here[partition] > limit.end)
+    if (!limit.is_final && largest_here[partition] > limit.end)
       starts.push_back({partition, leaders[index], client::kEarliest});
   }
   // An offset is lowered only to the high watermark of a leader that has not been replaced.
@@ -242,16 +250,22 @@ void GroupSync::decide(Pass& pass, const meta::Image& image, const Limits& limit
     // If a takeover's resync has ended during this pass, the next would lower what this one writes.
     const bool awaits_lowering = dropped_from_.contains(topic) && image.topic(topic)->is_mirror();
     const bool has_limit = limit != limits.here.end() && !awaits_lowering;
-    if (group.here->unstable.contains(partition) ||
+    const bool is_resyncing = image.topic(topic)->mirror->state == meta::MirrorState::kResyncing;
+    if (is_resyncing || group.here->unstable.contains(partition) ||
         (!has_limit && !has_same_offset(*group.here, partition, source))) {
       group.status.behind_on.insert(topic);
       continue;
     }
-    const FollowedOffset wanted =
+    FollowedOffset wanted =
         has_limit ? clamped_offset(as_followed(source), limit->second) : as_followed(source);
     const auto committed = group.here->committed.find(partition);
     const bool has_offset = committed != group.here->committed.end();
     const FollowedOffset here = has_offset ? as_followed(committed->second) : FollowedOffset();
+    // The records below the limit may be replacements, which the group has never read.
+    if (has_offset && here.offset < wanted.offset && wanted.offset < source.offset &&
+        !is_within_source(limits.source_ends, partition, source.offset)) {
+      wanted = here;
+    }
     if (wanted.offset < std::min(here.offset, source.offset) &&
         may_be_at_source_start(limits.source_starts, partition, here.offset)) {
       group.status.behind_on.insert(topic);
@@ -260,6 +274,9 @@ void GroupSync::decide(Pass& pass, const meta::Image& image, const Limits& limit
     sighting.here = has_offset ? &here : nullptr;
     sighting.wanted = &wanted;
     sighting.is_promoted = !image.topic(topic)->is_mirror();
+    sighting.is_marked = group.here->followed.contains(partition);
+    const meta::Partition* state = image.partition(topic, partition.second);
+    sighting.unclean_epoch = state != nullptr ? state->unclean_leader_epoch.value() : 0;
 
     OffsetHistory forgotten;
     OffsetHistory& history = remember(histories, partition, forgotten);
@@ -268,7 +285,7 @@ void GroupSync::decide(Pass& pass, const meta::Image& image, const Limits& limit
       history.on_commit(wanted);
       group.commits.push_back({partition, wanted, here.offset});
     } else if (step == OffsetHistory::Step::kRenew) {
-      group.commits.push_back({partition, here, here.offset});
+      group.commits.push_back({partition, here, here.offset, history.is_own()});
     }
     const bool is_moved = step != OffsetHistory::Step::kCommit && here.offset != wanted.offset;
     const bool is_changed = step == OffsetHistory::Step::kCommit && here.offset != wanted.offset;
@@ -306,7 +323,8 @@ std::vector<wire::OffsetCommitRequest> GroupSync::Group::requests() const {
     topics.back().partitions.push_back({.partition_index = each.partition.second,
                                         .committed_offset = each.offset.offset,
                                         .committed_leader_epoch = each.offset.leader_epoch,
-                                        .committed_metadata = each.offset.metadata});
+                                        .committed_metadata = each.offset.metadata,
+                                        .moldau_is_followed = each.is_own});
     group::append_expected_offset(all.back().member_id, each.expected);
     ++count;
     size += each.offset.metadata.size();

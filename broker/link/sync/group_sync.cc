@@ -201,7 +201,7 @@ io::Task<void> GroupSync::spare_followed_offsets(Pass& pass, std::vector<Group>&
 // A lowered offset is the link's own, so it then follows the source's in both directions.
 void GroupSync::adopt_lowered_offsets(const Group& group) {
   const admin::ListedGroup& listed = *group.listed_here;
-  for (const auto& [partition, lowered, expected] : group.commits) {
+  for (const auto& [partition, lowered, expected, is_own] : group.commits) {
     History& history = histories_[listed.name];
     OffsetHistory forgotten;
     OffsetHistory& known = remember(history, partition, forgotten);

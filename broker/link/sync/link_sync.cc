@@ -6,6 +6,7 @@
 
 #include "broker/link/core/limits.h"
 #include "broker/link/sync/group_sync.h"
+#include "broker/link/sync/promoted_offsets.h"
 #include "broker/link/sync/topic_sync.h"
 #include "broker/membership/controller_client.h"
 #include "broker/membership/metadata_follower.h"
@@ -38,6 +39,7 @@ struct LinkSync::Term {
   TopicSync topics;
   Progress group_progress;
   Progress topic_progress;
+  std::shared_ptr<client::Signal> new_image = std::make_shared<client::Signal>();
   io::TaskScope scope;
 };
 
@@ -115,9 +117,11 @@ void LinkSync::on_image(const meta::Image& image) {
     term_ = std::make_unique<Term>(static_cast<SyncHost&>(*this));
     term_->scope.spawn(follow_topics(*term_));
     term_->scope.spawn(follow_groups(*term_));
+    term_->scope.spawn(limit_promoted_offsets(*term_));
     return;
   }
   if (!coordinates) return term_.reset();
+  term_->new_image->notify();
   if (!has_news) return;
   for (Progress* progress : {&term_->group_progress, &term_->topic_progress}) {
     // A pass with other settings says nothing about the present ones.
@@ -206,6 +210,20 @@ io::Task<void> LinkSync::follow_groups(Term& term) {
       if (outcome.is_complete) end_finished_reversal(term);
     }
     co_await rest(progress, began + kGroupPassInterval);
+  }
+}
+
+// This is not part of a pass over the groups, which waits for a source that does not answer.
+io::Task<void> LinkSync::limit_promoted_offsets(Term& term) {
+  PromotedOffsets offsets;
+  for (bool was_good = true;;) {
+    const client::Try<void> result = co_await offsets.pass(local(), link_, node_.image());
+    if (std::exchange(was_good, result.has_value()) && !result) {
+      node_.diag.warn("link", "cannot yet lower the offsets that point behind a promotion",
+                      {{"link", name_}, {"error", result.error().what}});
+    }
+    std::ignore = co_await local().pause(kSyncRest);
+    std::ignore = co_await local().wait(term.new_image, local().now() + kGroupPassInterval);
   }
 }
 

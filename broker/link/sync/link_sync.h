@@ -49,6 +49,7 @@ class LinkSync : private SyncHost {
 
   io::Task<void> follow_topics(Term& term);
   io::Task<void> follow_groups(Term& term);
+  io::Task<void> limit_promoted_offsets(Term& term);
   void end_finished_reversal(const Term& term);
   void on_pass(Progress& progress, base::Instant began, bool is_complete,
                const client::Try<void>& result);

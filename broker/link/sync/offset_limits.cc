@@ -1,4 +1,5 @@
 // Finds out how far followed offsets may reach on this cluster, as group_pass.h declares.
+#include <algorithm>
 #include <utility>
 
 #include "broker/link/sync/group_pass.h"
@@ -44,6 +45,51 @@ io::Task<std::map<client::TopicPartition, OffsetLimit>> read_offset_limits(
     }
   }
   co_return limits;
+}
+
+// A source that has lost records goes on at their offsets, so a group's offset there says nothing
+// about the records that this log has at them. The logs part where either ends the last epoch that
+// both have (KIP-279).
+io::Task<void> limit_to_shared_records(SyncHost& host, meta::ImagePtr image,
+                                       const TopicListing* source,
+                                       std::map<client::TopicPartition, OffsetLimit>* limits,
+                                       client::FirstError* errors) {
+  const auto here = [&](const client::TopicPartition& each, std::int64_t epoch) {
+    const meta::Partition& state = *image->partition(each.first, each.second);
+    return OffsetQuestion{each, {state.leader.value(), state.leader_epoch.value()}, epoch};
+  };
+  const auto keep_answered = [&](OffsetAnswers answers) {
+    std::map<client::TopicPartition, std::int64_t> known;
+    for (const auto& [partition, answer] : answers) {
+      if (answer) known[partition] = *answer;
+      if (!answer && limits->erase(partition) > 0) errors->add(answer.error());
+    }
+    std::erase_if(known, [&](const auto& each) { return !limits->contains(each.first); });
+    return known;
+  };
+  std::vector<OffsetQuestion> ours;
+  for (const auto& [partition, limit] : *limits)
+    ours.push_back(here(partition, limit.own_epoch - 1));
+  std::vector<OffsetQuestion> theirs;
+  const auto last_epochs =
+      keep_answered(co_await read_last_epochs(host.local(), std::exchange(ours, {})));
+  for (const auto& [partition, epoch] : last_epochs) {
+    const auto& leader =
+        source->find(partition.first)->partitions.at(static_cast<std::size_t>(partition.second));
+    // A log without records of the source repeats the epoch of the question.
+    if (epoch < limits->at(partition).own_epoch - 1 && epoch < leader.leader_epoch)
+      theirs.push_back({partition, leader, epoch});
+  }
+  for (const auto& [partition, epoch] :
+       keep_answered(co_await read_last_epochs(host.source(), theirs))) {
+    if (epoch < last_epochs.at(partition)) ours.push_back(here(partition, epoch));
+  }
+  const auto lower_to = [&](OffsetAnswers ends) {
+    for (const auto& [partition, end] : keep_answered(std::move(ends)))
+      limits->at(partition).end = std::min(limits->at(partition).end, end);
+  };
+  lower_to(co_await read_epoch_ends(host.source(), std::move(theirs)));
+  lower_to(co_await read_epoch_ends(host.local(), std::move(ours)));
 }
 
 io::Task<std::vector<client::TopicPartition>> unconfirmed_leaders(

@@ -245,6 +245,45 @@ TEST_F(LinkGroupPass, NeverRewindsAConsumer) {
   EXPECT_EQ(ours.commit_count, 1);
 }
 
+// Goal: a new coordinator follows a reset at the source, because the link has marked its offset.
+// It does not take over a consumer's offset by renewing it.
+TEST_F(LinkGroupPass, FollowsAResetAcrossCoordinators) {
+  ours.groups["g"].marked = -1;
+  EXPECT_EQ(pass_at(50), "50 behind");
+  groups.emplace(*this);
+  EXPECT_EQ(pass_at(10), "10 behind");
+  ours.groups["g"].offsets["t"] = 80;
+  EXPECT_EQ(pass(), "80 moved");
+  world.run_for(std::chrono::minutes(2));
+  EXPECT_EQ(pass(), "80 moved");
+  EXPECT_EQ(ours.commit_count, 3);
+  groups.emplace(*this);
+  EXPECT_EQ(pass(), "80 moved");
+}
+
+// Goal: an offset in records that replace lost ones at the source skips none of the lost ones here.
+TEST_F(LinkGroupPass, StopsWhereTheSourceHasDiverged) {
+  ours.epochs = {{1, 30}, {2, 100}};
+  there.leader_epoch = 3;
+  there.epochs = {{1, 30}, {2, 70}, {3, 100}};
+  EXPECT_EQ(pass_at(90), "70 behind");
+  there.epochs = {{1, 50}, {3, 100}};
+  EXPECT_EQ(pass(), "30 behind");
+  there.epochs = ours.epochs;
+  EXPECT_EQ(pass(), "90 behind");
+}
+
+// Goal: after a resync has lowered an offset, it rises again, but not to one in the lost records.
+TEST_F(LinkGroupPass, FollowsAgainAfterAResync) {
+  EXPECT_EQ(pass_at(90), "90 behind");
+  EXPECT_EQ(pass(), "90");
+  here.elect_uncleanly("t");
+  ours.groups["g"].offsets["t"] = 30;
+  ours.end = there.end = 50;
+  EXPECT_EQ(pass(), "30");
+  EXPECT_EQ(pass_at(40), "40 behind");
+}
+
 // Goal: members that came and went between two passes may have committed the link's own offset.
 TEST_F(LinkGroupPass, GivesUpAnOffsetThatMembersHaveHad) {
   EXPECT_EQ(pass_at(50), "50 behind");

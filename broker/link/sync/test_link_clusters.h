@@ -41,6 +41,8 @@ struct ScriptedCluster {
     std::set<std::string> unstable;
     Code error = Code::kNone;
     std::int32_t leader_epoch = -1;
+    // The coordinator stores marks, and has one on this offset.
+    std::optional<std::int64_t> marked = std::nullopt;
   };
 
   std::string id;
@@ -52,6 +54,9 @@ struct ScriptedCluster {
   std::int64_t start = 7;
   std::int64_t end = 100;
   std::int64_t epoch_end = 60;
+  // These are the ends of leader epochs. Any other epoch is unknown, and ends at `epoch_end`.
+  std::map<std::int32_t, std::int64_t> epochs;
+  std::int32_t leader_epoch = 0;  // Each further partition's is one more.
   std::map<std::string, Group> groups;
   Code list_groups_error = Code::kNone;
   wire::DescribeAclsResponse acls{.error_code = Code::kSecurityDisabled};
@@ -83,8 +88,10 @@ struct ScriptedCluster {
       const std::string origin = recreated.contains(name) ? "new " : "source ";
       response.topics.push_back({.name = name, .topic_id = test_topic_id(origin + name)});
       for (std::int32_t i = 0; std::cmp_less(i, count); ++i) {
-        response.topics.back().partitions.push_back(
-            {.partition_index = i, .leader_id = 1, .leader_epoch = i, .replica_nodes = {1}});
+        response.topics.back().partitions.push_back({.partition_index = i,
+                                                     .leader_id = 1,
+                                                     .leader_epoch = leader_epoch + i,
+                                                     .replica_nodes = {1}});
       }
     }
     return response;
@@ -105,8 +112,14 @@ struct ScriptedCluster {
 
   wire::OffsetForLeaderEpochResponse ends(const wire::OffsetForLeaderEpochRequest& request) const {
     wire::OffsetForLeaderEpochResponse response;
-    for (const auto& topic : request.topics)
-      response.topics.push_back({topic.topic, {{.end_offset = epoch_end}}});
+    for (const auto& topic : request.topics) {
+      std::pair<std::int32_t, std::int64_t> found(topic.partitions.at(0).leader_epoch, epoch_end);
+      if (const auto next = epochs.upper_bound(found.first); next != epochs.begin())
+        found = *std::prev(next);
+      found.first = std::max(found.first, 0);
+      response.topics.push_back(
+          {topic.topic, {{.leader_epoch = found.first, .end_offset = found.second}}});
+    }
     return response;
   }
 
@@ -141,6 +154,9 @@ struct ScriptedCluster {
            .partitions = {{.committed_offset = offset,
                            .committed_leader_epoch = group->second.leader_epoch,
                            .error_code = is_refused ? Code::kUnstableOffsetCommit : Code::kNone}}});
+      auto& partition = entry.topics.back().partitions.back();
+      if constexpr (requires { partition.moldau_is_followed; })
+        partition.moldau_is_followed = group->second.marked == offset;
     }
   }
 
@@ -164,7 +180,10 @@ struct ScriptedCluster {
     const Code code = present == request.member_id ? Code::kNone : Code::kUnknownMemberId;
     wire::OffsetCommitResponse response;
     for (const auto& topic : request.topics) {
-      if (code == Code::kNone) stored[topic.name] = topic.partitions.at(0).committed_offset;
+      const auto& asked = topic.partitions.at(0);
+      if (code == Code::kNone) stored[topic.name] = asked.committed_offset;
+      if (auto& marked = groups[request.group_id].marked; marked && code == Code::kNone)
+        marked = asked.moldau_is_followed ? asked.committed_offset : -1;
       response.topics.push_back({.name = topic.name, .partitions = {{.error_code = code}}});
     }
     return response;

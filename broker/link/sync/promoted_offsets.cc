@@ -1,0 +1,41 @@
+#include "broker/link/sync/promoted_offsets.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "broker/link/sync/dropped_offsets.h"
+#include "broker/link/sync/group_pass.h"
+
+namespace broker {
+
+io::Task<client::Try<void>> PromotedOffsets::pass(client::Client& local, meta::Link link,
+                                                  meta::ImagePtr image) {
+  client::FirstError failures;
+  std::erase_if(done_, [&](const auto& each) { return image->topic(each.first) == nullptr; });
+  for (const auto& [name, topic] : image->topics()) {
+    if (!is_topic_of(link, topic.get()) || !topic->mirror->is_promoted()) continue;
+    const base::LeaderEpoch promoted = topic->mirror->promoted_epoch;
+    base::LeaderEpoch unclean(0);
+    for (const meta::Partition& each : topic->partitions)
+      unclean = std::max(unclean, each.unclean_leader_epoch);
+    const base::LeaderEpoch latest = std::max(unclean, promoted);
+    if (unclean == base::LeaderEpoch(0) || done_[topic->id] == latest) continue;
+    std::set<client::TopicPartition> partitions;
+    for (std::int32_t i = 0; std::cmp_less(i, topic->mirror->first_offsets.size()); ++i)
+      partitions.emplace(name, i);
+    client::FirstError errors;
+    client::Positions ends;
+    for (const auto& [partition, limit] :
+         co_await read_offset_limits(local, image, std::move(partitions), &errors)) {
+      ends[partition] = limit.end;
+    }
+    if (ends.empty()) continue;
+    const auto lowered = co_await lower_dropped_offsets(local, std::move(ends), promoted.value());
+    if (lowered && errors.result()) done_[topic->id] = latest;
+    if (!lowered) failures.add(lowered.error());
+  }
+  co_return failures.result();
+}
+
+}  // namespace broker

@@ -1,0 +1,25 @@
+// An unclean election or a resync may shorten a mirror that is then failed over before it has its
+// records again. This lowers the groups' offsets that point behind the promotion, where they would
+// skip new records. It never asks the source, which is usually gone by then.
+#pragma once
+
+#include <map>
+
+#include "common/base/ids.h"
+#include "common/base/uuid.h"
+#include "common/client/client.h"
+#include "common/meta/image.h"
+
+namespace broker {
+
+class PromotedOffsets {
+ public:
+  // A topic that fails is tried again in the next pass. The client outlives the task.
+  io::Task<client::Try<void>> pass(client::Client& local, meta::Link link, meta::ImagePtr image);
+
+ private:
+  // These topics need nothing more until they have a later promotion or unclean election.
+  std::map<base::Uuid, base::LeaderEpoch> done_;
+};
+
+}  // namespace broker

@@ -1,0 +1,85 @@
+"""A followed group skips no record when its source or its mirror loses some, or when it is reset."""
+
+import shutil
+from pathlib import Path
+
+from harness.link import TIMEOUT, Sites
+from harness.suite import Suite
+from harness.wait import until_equal
+from link.clients import commit, committed, write
+from link.steps import await_caught_up, await_problems, create_topic, mirror_all, run_tests, two_nodes
+
+
+def await_offset(bootstrap: str, group: str, offset: int) -> None:
+    until_equal(f"the offset of {group}", TIMEOUT, lambda: committed(bootstrap, group, "orders")[0][0], offset)
+
+
+def truncate_the_source(sites: Sites) -> None:
+    source, target = two_nodes(sites)
+    a, b = source.bootstrap, target.bootstrap
+    create_topic(sites, a, "orders", 1)
+    write(a, ["orders"], 10)
+    source.stop()
+    backup = shutil.copytree(source.data, f"{source.data}-backup")
+    source.start()
+    write(a, ["orders"], 10, "lost")
+    commit(a, "idle", "orders", [20])
+    link = mirror_all(sites, a, b)
+    await_caught_up(link)
+    await_offset(b, "idle", 20)
+    source.stop()
+    shutil.rmtree(source.data)
+    shutil.move(backup, source.data)
+    source.start()
+    source.restart()  # The new records get a later leader epoch, as after an election.
+    source.restart()
+    await_problems(link, {"orders-0": "truncated"})
+    write(a, ["orders"], 8, "new")
+    commit(a, "idle", "orders", [20])
+    commit(a, "busy", "orders", [18])
+    await_offset(b, "busy", 10)  # A failover would keep the lost records, which it has not read.
+    link.run("resync", "--yes")
+    await_offset(b, "busy", 18)
+    link.run("promote", "--yes")
+    await_offset(b, "idle", 10)
+
+
+def truncate_the_mirror(sites: Sites) -> None:
+    source, target = two_nodes(sites)
+    a, b = source.bootstrap, target.bootstrap
+    create_topic(sites, a, "orders", 1, "internal.segment.bytes=1000")
+    link = mirror_all(sites, a, b)
+    for part in "abc":
+        write(a, ["orders"], 1, part * 600)
+    commit(a, "idle", "orders", [3])
+    await_caught_up(link)
+    await_offset(b, "idle", 3)
+    source.stop()
+    target.stop()
+    max(Path(target.partition_folder("orders", 0)).glob("*.log")).unlink()
+    target.start()
+    link.until("the election", lambda: "elected" in sites.commands(b).run(
+        "partition", "elect", "orders", "--unclean", "--yes"))
+    link.run("failover", "--yes")
+    write(b, ["orders"], 5)
+    await_offset(b, "idle", 2)
+
+
+def reset_during_a_restart(sites: Sites) -> None:
+    source, target = two_nodes(sites)
+    a, b = source.bootstrap, target.bootstrap
+    create_topic(sites, a, "orders", 1)
+    write(a, ["orders"], 20)
+    commit(a, "replay", "orders", [20])
+    await_caught_up(mirror_all(sites, a, b))
+    target.stop()
+    commit(a, "replay", "orders", [5])
+    target.start()
+    await_offset(b, "replay", 5)
+
+
+def run_groups(suite: Suite, sites: Sites) -> None:
+    run_tests(suite, sites, {
+        "groups: offsets stay where the source's log has diverged": truncate_the_source,
+        "groups: a failover lowers offsets that a truncated mirror has lost": truncate_the_mirror,
+        "groups: a reset at the source survives a restart here": reset_during_a_restart})
