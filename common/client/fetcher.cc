@@ -12,6 +12,12 @@ namespace {
 // After an error, the cluster gets this much time to elect a leader before it is asked again.
 constexpr std::chrono::milliseconds kRefreshPause{100};
 
+Error truncated_below(const std::string& topic, std::int32_t partition, std::int64_t offset) {
+  return {.what = partition_name(topic, partition) + ": the log was truncated below offset " +
+                  std::to_string(offset),
+          .retriable = false};
+}
+
 }  // namespace
 
 void Fetcher::assign(const TopicInfo& topic, std::int32_t partition, Range range) {
@@ -65,8 +71,24 @@ io::Task<Try<void>> Fetcher::wait(base::Duration span) {
   co_return co_await client_.wait(signal_, until);
 }
 
+io::Task<Try<void>> Fetcher::read_end_epochs(Topic* topic) {
+  std::vector<Partition*> asked;
+  std::vector<OffsetQuery> queries;
+  for (Partition& partition : topic->partitions) {
+    if (!partition.range.end || partition.is_done || partition.end_epoch) continue;
+    asked.push_back(&partition);
+    queries.push_back({.partition = partition.index});
+  }
+  if (asked.empty()) co_return Try<void>();
+  const auto epochs = co_await list_leader_epochs(client_, topic->info, std::move(queries));
+  if (!epochs) co_return std::unexpected(epochs.error());
+  for (std::size_t i = 0; i < asked.size(); ++i) asked[i]->end_epoch = (*epochs)[i];
+  co_return Try<void>();
+}
+
 io::Task<Try<void>> Fetcher::reset_positions() {
   for (auto& [name, topic] : topics_) {
+    if (auto read = co_await read_end_epochs(&topic); !read) co_return read;
     for (Partition& partition : topic.partitions) {
       if (!std::exchange(partition.needs_bounds, false)) continue;
       if (auto reset = co_await reset_position(&topic, &partition); !reset) co_return reset;
@@ -96,12 +118,8 @@ io::Task<Try<void>> Fetcher::reset_position(Topic* topic, Partition* partition) 
                                             " and the high watermark is " + std::to_string(end),
                                     .retriable = false});
   }
-  if (range.end && *range.end > end) {
-    co_return std::unexpected(Error{.what = partition_name(topic->info.name, partition->index) +
-                                            ": the log was truncated below offset " +
-                                            std::to_string(*range.end),
-                                    .retriable = false});
-  }
+  if (range.end && *range.end > end)
+    co_return std::unexpected(truncated_below(topic->info.name, partition->index, *range.end));
   if (range.next < start) {
     warn_(subject + " has been deleted; continuing at offset " + std::to_string(start));
     range.next = start;
@@ -250,18 +268,21 @@ Try<void> Fetcher::read_records(const Topic& topic, Partition& partition,
   Range& range = partition.range;
   if (const std::int64_t end = data.diverging_epoch.end_offset; end >= 0) {
     if (end < range.next) {
-      const std::string what = partition_name(topic.info.name, partition.index) +
-                               ": the log was truncated below offset " + std::to_string(range.next);
+      Error error = truncated_below(topic.info.name, partition.index, range.next);
       // The rest of a range with an end is gone.
-      if (range.end) return std::unexpected(Error{.what = what, .retriable = false});
-      warn_(what + "; continuing at offset " + std::to_string(end));
+      if (range.end) return std::unexpected(std::move(error));
+      warn_(error.what + "; continuing at offset " + std::to_string(end));
       range.next = end;
       reading.has_advanced = true;
     }
     partition.last_epoch = -1;
     return {};
   }
+  bool is_replaced = false;
   const auto on_record = [&](const FetchedRecord& record) {
+    is_replaced = partition.end_epoch >= 0 && record.leader_epoch > partition.end_epoch &&
+                  record.offset < range.end;
+    if (is_replaced) return false;
     partition.is_done = (range.end && record.offset >= *range.end) ||
                         (range.end_time && record.timestamp >= *range.end_time);
     if (partition.is_done) return false;
@@ -277,6 +298,8 @@ Try<void> Fetcher::read_records(const Topic& topic, Partition& partition,
     walked.error().what.insert(0, partition_name(topic.info.name, partition.index) + ": ");
     return std::unexpected(std::move(walked.error()));
   }
+  if (is_replaced)
+    return std::unexpected(truncated_below(topic.info.name, partition.index, *range.end));
   if (walked->leader_epoch >= 0) partition.last_epoch = walked->leader_epoch;
   if (!walked->stopped && walked->next > range.next) {
     reading.has_advanced = true;

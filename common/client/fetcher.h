@@ -65,6 +65,8 @@ class Fetcher {
     std::int32_t index = 0;
     Range range;
     std::int32_t last_epoch = -1;  // The leader tells from it whether the log was truncated.
+    // A record of a later leader epoch has replaced one of a range with an end. -1 allows any.
+    std::optional<std::int32_t> end_epoch;
     bool is_done = false;
     bool needs_bounds = false;  // The next wait() compares the range with the log.
   };
@@ -83,6 +85,7 @@ class Fetcher {
     bool is_stopped = false;
   };
 
+  io::Task<Try<void>> read_end_epochs(Topic* topic);
   io::Task<Try<void>> reset_positions();
   io::Task<Try<void>> reset_position(Topic* topic, Partition* partition);
   io::Task<Try<void>> refresh(base::Instant until);

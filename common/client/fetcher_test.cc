@@ -28,10 +28,11 @@ class FetcherTest : public TestCluster {
         return wire::FetchResponse{.responses = {{.topic = "t", .partitions = {data}}}};
       });
     }
-    one.serve<wire::ListOffsetsRequest>([](const wire::ListOffsetsRequest& request) {
+    one.serve<wire::ListOffsetsRequest>([this](const wire::ListOffsetsRequest& request) {
       const bool is_start = request.topics.at(0).partitions.at(0).timestamp == kEarliest;
       return wire::ListOffsetsResponse{
-          .topics = {{.partitions = {{.offset = is_start ? 10 : 13}}}}};
+          .topics = {
+              {.partitions = {{.offset = is_start ? 10 : 13, .leader_epoch = leader_epoch}}}}};
     });
   }
 
@@ -53,6 +54,7 @@ class FetcherTest : public TestCluster {
   using Read = std::vector<std::int64_t>;
   base::Bytes batch;
   std::int64_t high_watermark = 13;
+  std::int32_t leader_epoch = 3;
   bool is_truncated = false;
   std::vector<std::string> warnings;
   Fetcher fetcher{kafka(),
@@ -109,6 +111,13 @@ TEST_F(FetcherTest, FailsIfItsEndIsTruncated) {
   fetcher.clear();
   fetcher.assign(topic().value(), 0, {.next = 10, .end = 20});
   EXPECT_EQ(read(10).error().what, "partition t-0: the log was truncated below offset 20");
+}
+
+// Goal: records of a later leader do not pass for those that the range had.
+TEST_F(FetcherTest, FailsIfItsRecordsWereReplaced) {
+  leader_epoch = 2;
+  fetcher.assign(topic().value(), 0, {.next = 10, .end = 13});
+  EXPECT_EQ(read(1).error().what, "partition t-0: the log was truncated below offset 13");
 }
 
 // Goal: a frozen leader does not stop the reading. Method: it is silent, and another one leads.

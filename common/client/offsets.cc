@@ -23,10 +23,12 @@ class OffsetLookup {
         queries_(std::move(queries)),
         read_committed_(read_committed),
         offsets_(queries_.size()),
+        epochs_(queries_.size(), -1),
         is_answered_(queries_.size()),
         errors_(queries_.size()) {}
 
   const Offsets& offsets() const { return offsets_; }
+  const std::vector<std::int32_t>& epochs() const { return epochs_; }
   Try<std::optional<std::int64_t>> result(std::size_t index) const {
     if (is_answered_[index]) return offsets_[index];
     return std::unexpected(
@@ -100,6 +102,7 @@ class OffsetLookup {
             continue;
           }
           is_answered_[index] = true;
+          epochs_[index] = partition.leader_epoch;
           if (partition.offset >= 0) offsets_[index] = partition.offset;
         }
       }
@@ -119,6 +122,7 @@ class OffsetLookup {
   const std::vector<OffsetQuery> queries_;
   const bool read_committed_;
   Offsets offsets_;
+  std::vector<std::int32_t> epochs_;
   std::vector<bool> is_answered_;
   std::vector<std::optional<Error>> errors_;  // These are the latest ones.
   bool is_stale_ = false;
@@ -133,6 +137,15 @@ io::Task<Try<Offsets>> list_offsets(Client& client, TopicInfo topic,
       client.deadline(), [&](base::Instant until) { return lookup.attempt(until); });
   if (!done) co_return std::unexpected(done.error());
   co_return lookup.offsets();
+}
+
+io::Task<Try<std::vector<std::int32_t>>> list_leader_epochs(Client& client, TopicInfo topic,
+                                                            std::vector<OffsetQuery> queries) {
+  OffsetLookup lookup(client, std::move(topic), std::move(queries), false);
+  const Try<void> done = co_await client.retry(
+      client.deadline(), [&](base::Instant until) { return lookup.attempt(until); });
+  if (!done) co_return std::unexpected(done.error());
+  co_return lookup.epochs();
 }
 
 io::Task<std::vector<Try<std::optional<std::int64_t>>>> try_list_offsets(

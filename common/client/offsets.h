@@ -25,6 +25,10 @@ using Offsets = std::vector<std::optional<std::int64_t>>;
 io::Task<Try<Offsets>> list_offsets(Client& client, TopicInfo topic,
                                     std::vector<OffsetQuery> queries, bool read_committed);
 
+// Returns the epoch of the leader that answers each query for kLatest, or -1 if it tells none.
+io::Task<Try<std::vector<std::int32_t>>> list_leader_epochs(Client& client, TopicInfo topic,
+                                                            std::vector<OffsetQuery> queries);
+
 // Asks each leader once, and returns an offset or an error for each query.
 io::Task<std::vector<Try<std::optional<std::int64_t>>>> try_list_offsets(
     Client& client, TopicInfo topic, std::vector<OffsetQuery> queries, bool read_committed,
