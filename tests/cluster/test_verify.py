@@ -71,6 +71,21 @@ def lead_on_first_broker(cluster: RecoveryCluster, topic: str) -> None:
     cluster.moldau("partition", "elect", topic)
 
 
+def doubt_a_deleted_transaction(site: Site) -> None:
+    """Broker 3 was copied after the transaction's only record was deleted, so the others are not wrong."""
+    cluster = site.cluster()
+    cluster.create("orders")
+    stop(cluster.brokers)
+    for broker, first in zip(cluster.brokers, ("+a=1", "+a=1", "a=1"), strict=True):
+        replace_log(broker.partition_folder("orders", 0), [stored_batch(0, first), stored_batch(1, "b=1")])
+    start_together(cluster.brokers)
+    cluster.await_in_sync("orders", cluster.brokers)
+    until("DeleteRecords succeeds", WAIT, lambda: cluster.client("delete", "orders", "1") == "deleted")
+    report = verify(cluster, "orders")
+    equal(report["different"], [], "the differences")
+    check("first records are deleted" in str(report["not_compared"]), str(report))
+
+
 def rebuild_differing_replicas(procedure: Procedure, site: Site) -> None:
     cluster = site.cluster()
     for topic in LOGS:
@@ -202,6 +217,7 @@ def diverge_in_release(programs: Path, site: Site) -> None:
 def run_verify(suite: Suite, binaries: str) -> None:
     run_each(suite, binaries, {"verify: a replica returns after compaction": agree_after_absence,
                                "verify: only a coordinator that is cut off refuses offsets": serve_offsets_alone,
+                               "verify: a transaction below the log start blames nobody": doubt_a_deleted_transaction,
                                "verify: batches without a leader epoch are copied": copy_batches_without_epoch})
     for title, programs in releases.at_hand(suite, "verify: replicas that diverged in {}", ["7cd35a5"], False):
         run_each(suite, binaries, {title: functools.partial(diverge_in_release, programs)})
