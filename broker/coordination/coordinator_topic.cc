@@ -99,6 +99,11 @@ void CoordinatorTopic::create() {
         }
         const auto& topic = made->topics(0);
         const auto code = static_cast<ErrorCode>(topic.error().code());
+        if (code == ErrorCode::kInvalidReplicationFactor) {
+          return finish({.code = ErrorCode::kCoordinatorNotAvailable,
+                         .message = topic.error().message() +
+                                    " If a broker is being drained, resume it or stop it."});
+        }
         if (code != ErrorCode::kNone && code != ErrorCode::kTopicAlreadyExists) {
           return finish(
               {.code = ErrorCode::kCoordinatorNotAvailable, .message = topic.error().message()});
