@@ -9,9 +9,11 @@ std::int64_t FreshReaders::read(const std::string& topic, std::int32_t partition
   PartitionHistory& history = cluster_.facts.history(topic, partition);
   auto& reader = *readers_.emplace_back(std::make_unique<TailReader>(
       cluster_.facts, name, cluster_.broker_hosts(), topic, partition));
-  const auto end = history.by_offset().empty() ? 0 : history.by_offset().rbegin()->first + 1;
   reader.start();
-  const auto read = [&] { return reader.position() >= end; };
+  // Other readers may still see a record whose producer has given up on it.
+  const auto read = [&] {
+    return history.by_offset().empty() || reader.position() > history.by_offset().rbegin()->first;
+  };
   if (!cluster_.world.run_until(read, std::chrono::seconds(60))) {
     cluster_.facts.no_progress("nobody can read all of partition " + std::to_string(partition));
     return -1;
