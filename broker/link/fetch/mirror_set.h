@@ -84,7 +84,9 @@ class MirrorSet {
     std::string message;
     base::LeaderEpoch needs_epoch{0};
     std::int32_t finished_attempt = 0;
-    std::int32_t ranged_attempt = 0;   // This resync has compared the two logs' start offsets.
+    std::int32_t ranged_attempt = 0;  // This resync has compared the two logs' start offsets.
+    // The resync with this number has first seen the source start at this offset.
+    std::pair<std::int32_t, base::Offset> first_start{0, base::Offset(0)};
     std::int32_t emptied_attempt = 0;  // This resync has begun a new copy.
     // A TombstoneCheck leaves one of these: how far the copy may go on, or why it may not.
     std::shared_ptr<const CheckedTail> checked_tail;

@@ -116,9 +116,13 @@ void MirrorSet::on_range(Items::iterator at, OffsetRange source) {
       bounds.start == bounds.end && bounds.start >= source.start) {
     return bounds.start == source.start ? cut(at, start_over) : drop(at, source.start, start_over);
   }
-  // A resync skips everything below the source's start, so an election there must not undo it.
-  const bool may_skip = may_discard && source.start > bounds.start;
-  if (may_skip && !MUTANT("link-skips-to-any-start") && awaits_start(at, source.start)) return;
+  // A resync skips everything below the source's start, so an election there must not undo it. Only
+  // the first start is confirmed, because one that keeps rising would never be.
+  if (may_discard && source.start > bounds.start && !MUTANT("link-skips-to-any-start")) {
+    if (item.first_start.first != item.mirror().attempt)
+      item.first_start = {item.mirror().attempt, source.start};
+    if (awaits_start(at, std::min(item.first_start.second, source.start))) return;
+  }
   switch (judge_range({bounds.start, bounds.end}, source, first)) {
     case RangeVerdict::kFetchAgain:
       return retry(at, Reported::UNAVAILABLE, "The source refuses an offset that it has.");
