@@ -26,7 +26,8 @@ ErrorCode check_leader(const Partition::Bounds& bounds, std::int32_t epoch_of_cl
   const std::int32_t ours = bounds.leader_epoch.value();
   if (epoch_of_client >= 0 && epoch_of_client < ours) return ErrorCode::kFencedLeaderEpoch;
   if (epoch_of_client > ours) return ErrorCode::kUnknownLeaderEpoch;
-  return bounds.is_leader ? ErrorCode::kNone : ErrorCode::kNotLeaderOrFollower;
+  return bounds.is_leader && !bounds.awaits_comparison ? ErrorCode::kNone
+                                                       : ErrorCode::kNotLeaderOrFollower;
 }
 
 std::vector<base::BrokerId> in_sync_now(const meta::Image& image,

@@ -26,6 +26,7 @@ inline constexpr wire::ErrorCode kMirrorIsReadOnly = wire::ErrorCode::kPolicyVio
 struct BatchAppend {
   base::MutableBytes batch;
   bool acks_all = false;          // refused unless min.insync.replicas are in sync
+  bool acks_none = false;         // The producer gets no response.
   base::Bytes rewritten;          // what `batch` views when the batch was recompressed
   std::optional<TxnGuard> guard;  // of a batch that may begin a transaction here
   int transaction_version = 0;    // of an end-of-transaction marker
@@ -101,6 +102,7 @@ struct ReplicaBounds {
   base::Offset local_start{0};         // only the bucket has the records from `start` to here
   std::optional<base::Offset> copied;  // the bucket has the records below; unset while unknown
   bool is_resyncing = false;           // See PartitionRole.
+  bool awaits_comparison = false;      // See Leadership.
 };
 
 }  // namespace broker

@@ -89,21 +89,58 @@ TEST_F(Handover, GivesUpIfTheControllerKeepsRefusing) {
   EXPECT_EQ(append(), ErrorCode::kNone);
 }
 
-// Goal: after a crash, the leader waits a while for an eligible replica. It takes no records and no
-// other follower into the ISR, which would empty the ELR.
+// Goal: after a crash, the leader waits a while for an eligible replica. It serves nobody, and
+// takes no other follower into the ISR, which would empty the ELR.
 TEST_F(Handover, WaitsForAnEligibleReplicaAfterACrash) {
-  replicas.elect(1);
-  replicas.announce();
-  write("later", {2});
+  replicas.catch_up(leader);
   restart(LogTrust::kRecovered);
   lead_with_elr({BrokerId(1)});
   replicas.catch_up(follower);
   EXPECT_EQ(append(), ErrorCode::kNotEnoughReplicas);
+  EXPECT_EQ(leader.partition->read({}).error, ErrorCode::kNotLeaderOrFollower);
+  const auto coordinator = std::make_shared<test::Ear>();
+  EXPECT_FALSE(
+      leader.partition->await_committed(base::Offset(0), *leader.executor, coordinator, 1));
   EXPECT_EQ(proposal(), std::nullopt);
   replicas.world.run_for(kHandoverWait);
+  pass(std::chrono::seconds(1));
   EXPECT_EQ(append(), ErrorCode::kNone);
   replicas.catch_up(follower);
   EXPECT_EQ(proposal().value().isr.size(), 2U);
+  EXPECT_EQ(coordinator->heard.at(1), ErrorCode::kNone);
+}
+
+// Goal: a replica that is not eligible keeps its records during the wait, and is elected after it.
+TEST_F(Handover, PrefersAnEligibleReplica) {
+  restart(LogTrust::kRecovered);
+  lead_with_elr({BrokerId(1)});
+  EXPECT_FALSE(replicas.fetch(follower));
+  EXPECT_EQ(proposal(), std::nullopt);
+  pass(kHandoverWait);
+  EXPECT_FALSE(replicas.fetch(follower));
+  EXPECT_EQ(proposal().value().isr.at(0).id, BrokerId(2));
+}
+
+// Goal: records with acks=0 are stored during the wait, but do not prevent the handover.
+TEST_F(Handover, TakesRecordsThatNobodySendsAgain) {
+  restart(LogTrust::kRecovered);
+  lead_with_elr({BrokerId(2)});
+  base::Bytes bytes = test::one_record("c");
+  BatchAppend batch{.batch = bytes, .acks_none = true};
+  leader.partition->append(batch, 1000);
+  EXPECT_EQ(batch.error, ErrorCode::kNone);
+  EXPECT_FALSE(replicas.fetch(follower));
+  EXPECT_EQ(proposal().value().isr.at(0).id, BrokerId(2));
+}
+
+// Goal: a deletion that the leader has lost is not undone.
+TEST_F(Handover, ProposesAFollowerThatHasDeletedMore) {
+  replicas.catch_up(leader);
+  follower.partition->with_log([](Log& log) { (void)log.advance_start(base::Offset(1)); });
+  restart(LogTrust::kRecovered);
+  lead_with_elr({BrokerId(2)});
+  EXPECT_FALSE(replicas.fetch(follower));
+  EXPECT_EQ(proposal().value().isr.at(0).id, BrokerId(2));
 }
 
 // Goal: the wait ends as soon as an eligible replica agrees.

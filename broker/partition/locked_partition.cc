@@ -62,6 +62,8 @@ void LockedPartition::apply(const ReplicaState::Transition& transition) {
     }
     partition.txns.on_leadership_change(*this);
   }
+  if (const Leadership* led = state.leadership(); led && led->awaits_comparison())
+    later.isr_change_wanted = true;
   after_change();
 }
 
@@ -111,12 +113,15 @@ ReplicaBounds LockedPartition::bounds() const {
           .leader_watermark = led ? base::Offset(0) : state.copying().leader_watermark,
           .local_start = log->local_start_offset(),
           .copied = log->copied_offset(),
-          .is_resyncing = state.role().is_resyncing};
+          .is_resyncing = state.role().is_resyncing,
+          .awaits_comparison = led != nullptr && led->awaits_comparison()};
 }
 
 Waiters::Ends LockedPartition::ends() const {
   const Leadership* led = state.leadership();
-  return {.visible = state.high_watermark(),
+  // A coordinator must not load, and act on, a log that may be outdated.
+  const bool is_hidden = led != nullptr && led->awaits_comparison();
+  return {.visible = is_hidden ? base::Offset(-1) : state.high_watermark(),
           .stable = last_stable(),
           .written = log->end_offset(),
           .durable = own_end(),

@@ -34,13 +34,6 @@ bool is_early(const LockedPartition& locked, base::ProducerId producer) {
   return known == nullptr || known->last_data_offset() < locked.state.leadership()->epoch_start();
 }
 
-bool awaits_comparison(LockedPartition& locked) {
-  Leadership& led = *locked.state.leadership();
-  if (!led.awaits_comparison()) return false;
-  led.on_time(locked.services.clock->now());
-  return led.awaits_comparison();
-}
-
 bool admit_batch(LockedPartition& locked, BatchAppend& append, AppendOrigin origin) {
   append.error = locked.refusal();
   if (append.error != ErrorCode::kNone) {
@@ -53,18 +46,19 @@ bool admit_batch(LockedPartition& locked, BatchAppend& append, AppendOrigin orig
     refuse_for_mirror(locked, append, origin);
     return false;
   }
+  // A producer with acks=0 would not send its batch again. It is lost only if the leader changes.
+  if (!append.acks_none && locked.state.leadership()->awaits_comparison()) {
+    append.error = ErrorCode::kNotEnoughReplicas;
+    append.message = locked.partition.name().to_string() +
+                     " takes no records until its restarted leader has compared its log with "
+                     "another replica (moldau.handover.wait.ms)";
+    return false;
+  }
   if (append.acks_all && !locked.state.leadership()->has_enough_in_sync()) {
     append.error = ErrorCode::kNotEnoughReplicas;
     append.message = locked.partition.name().to_string() + " has " +
                      std::to_string(locked.state.leadership()->set().isr.size()) +
                      " replicas in sync, fewer than min.insync.replicas";
-    return false;
-  }
-  if (awaits_comparison(locked)) {
-    append.error = ErrorCode::kNotEnoughReplicas;
-    append.message = locked.partition.name().to_string() +
-                     " takes no records until its restarted leader has compared its log with "
-                     "another replica (moldau.handover.wait.ms)";
     return false;
   }
   append.log_start = locked.log->start_offset();

@@ -8,7 +8,9 @@ std::optional<IsrProposal> PartitionIsr::take_proposal(base::Instant now) {
   LockedPartition locked(partition_);
   Leadership* led = locked.state.leadership();
   if (led == nullptr) return std::nullopt;
+  const bool has_waited = led->awaits_comparison();
   led->on_time(now);
+  if (has_waited) locked.after_change();
   return led->propose();
 }
 

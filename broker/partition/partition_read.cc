@@ -46,7 +46,10 @@ ErrorCode check_reader(const LockedPartition& locked, const ReadRequest& request
   if (!leads && (request.follower || !request.any_replica || !serves_consumers)) {
     return ErrorCode::kNotLeaderOrFollower;
   }
-  if (!request.follower && locked.state.role().is_resyncing) return ErrorCode::kNotLeaderOrFollower;
+  if (!request.follower && (locked.state.role().is_resyncing ||
+                            (leads && locked.state.leadership()->awaits_comparison()))) {
+    return ErrorCode::kNotLeaderOrFollower;
+  }
   answer.log_start = locked.log->start_offset();
   answer.local_start = locked.log->local_start_offset();
   answer.copied = locked.log->copied_offset();
@@ -100,17 +103,24 @@ Leadership::Fetch fetch_of(const ReadRequest& request) {
           .has_gap = request.follower->has_gap};
 }
 
-// The follower is about to be told to truncate, and may have acknowledged records that we lost.
+// The follower may have acknowledged records, or an acknowledged deletion, that we have lost.
 void check_excess(LockedPartition& locked, const ReadRequest& request, ReadAnswer& answer) {
-  const base::Offset end = locked.log->end_offset();
-  const Excess excess =
-      excess_of({request.last_fetched_epoch, request.from},
-                {locked.log->epochs().epoch_at(end - 1), end}, locked.state.role().protected_from);
   Leadership& led = *locked.state.leadership();
+  // Only records with acks=0 are appended during the wait, and they do not count.
+  const base::Offset end = led.awaits_comparison() ? led.epoch_start() : locked.log->end_offset();
+  const auto protected_from = locked.state.role().protected_from;
+  Excess excess = Excess::kNone;
+  if (answer.diverging || answer.error == ErrorCode::kOffsetOutOfRange) {
+    excess = excess_of({request.last_fetched_epoch, request.from},
+                       {locked.log->epochs().epoch_at(end - 1), end}, protected_from);
+  }
+  const bool has_deleted_more = protected_from && request.follower->log_start > answer.log_start &&
+                                request.from >= end && !answer.diverging;
+  if (excess == Excess::kNone && has_deleted_more) excess = Excess::kNewer;
   if (!led.on_excess(fetch_of(request), excess, request.follower->now)) return;
   answer.diverging.reset();
   answer.error = ErrorCode::kNotLeaderOrFollower;
-  locked.later.isr_change_wanted = led.wants_change();
+  locked.later.isr_change_wanted = true;
 }
 
 ErrorCode note_progress(LockedPartition& locked, const ReadRequest& request) {
@@ -186,8 +196,10 @@ ReadAnswer Partition::read(const ReadRequest& request) {
   LockedPartition locked(*this);
   const Leadership* led = state_.leadership();
   answer.error = check_reader(locked, request, answer);
-  if (request.follower && (answer.diverging || answer.error == ErrorCode::kOffsetOutOfRange))
+  if (request.follower && led && led->trust() != LogTrust::kConfirmed &&
+      (answer.error == ErrorCode::kNone || answer.error == ErrorCode::kOffsetOutOfRange)) {
     check_excess(locked, request, answer);
+  }
   const auto goes_on = [&] {
     return answer.error == ErrorCode::kNone && !answer.diverging && !answer.cold;
   };

@@ -20,7 +20,7 @@ enum class LogTrust : std::uint8_t {
   kConfirmed,    // The replica has joined an ISR, or an eligible follower has agreed with it.
 };
 
-// A leader gives the controller at least this long to elect its successor.
+// A leader gives the controller this long to elect its successor.
 inline constexpr base::Duration kHandoverWait = std::chrono::seconds(10);
 
 struct HandoverTerms {
@@ -36,19 +36,18 @@ struct LogEnd {
 
 enum class Excess : std::uint8_t {
   kNone,
-  kContinues,   // The follower has all the leader's records, and more.
-  kLaterEpoch,  // Its last record is newer, but it may lack the leader's last ones.
+  kContinues,  // The follower has all the leader's records, and more.
+  kNewer,      // It has a newer record or deletion, but may lack the leader's last records.
 };
 
 // Records from before `protected_from` were given up in an unclean election, and do not count.
 inline Excess excess_of(const LogEnd& follower, const LogEnd& leader,
                         std::optional<base::LeaderEpoch> protected_from) {
   if (!protected_from || follower.epoch < protected_from) return Excess::kNone;
-  if (leader.epoch && follower.epoch > leader.epoch) return Excess::kLaterEpoch;
+  if (leader.epoch && follower.epoch > leader.epoch) return Excess::kNewer;
   if (follower.epoch < leader.epoch || follower.offset <= leader.offset) return Excess::kNone;
   // If all the leader's records have expired, nothing shows that the follower had the same ones.
-  return leader.epoch || leader.offset == base::Offset(0) ? Excess::kContinues
-                                                          : Excess::kLaterEpoch;
+  return leader.epoch || leader.offset == base::Offset(0) ? Excess::kContinues : Excess::kNewer;
 }
 
 }  // namespace broker

@@ -13,7 +13,7 @@ TEST(Excess, ComparesEpochsBeforeOffsets) {
   EXPECT_EQ(excess_of(at(3, 11), at(3, 10), all), Excess::kContinues);
   EXPECT_EQ(excess_of(at(3, 10), at(3, 10), all), Excess::kNone);
   EXPECT_EQ(excess_of(at(2, 99), at(3, 10), all), Excess::kNone);
-  EXPECT_EQ(excess_of(at(4, 5), at(3, 10), all), Excess::kLaterEpoch);
+  EXPECT_EQ(excess_of(at(4, 5), at(3, 10), all), Excess::kNewer);
   EXPECT_EQ(excess_of({std::nullopt, base::Offset(99)}, at(3, 10), all), Excess::kNone);
 }
 
@@ -21,7 +21,7 @@ TEST(Excess, ComparesEpochsBeforeOffsets) {
 TEST(Excess, KnowsNothingOfExpiredRecords) {
   const base::LeaderEpoch all(0);
   EXPECT_EQ(excess_of(at(3, 11), {}, all), Excess::kContinues);
-  EXPECT_EQ(excess_of(at(3, 11), {std::nullopt, base::Offset(10)}, all), Excess::kLaterEpoch);
+  EXPECT_EQ(excess_of(at(3, 11), {std::nullopt, base::Offset(10)}, all), Excess::kNewer);
   EXPECT_EQ(excess_of(at(3, 10), {std::nullopt, base::Offset(10)}, all), Excess::kNone);
 }
 

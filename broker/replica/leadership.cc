@@ -81,24 +81,28 @@ bool Leadership::is_handing_over() const {
          (under_way_ && !contains(under_way_->isr, options_.self));
 }
 
-bool Leadership::awaits_comparison() const {
-  const bool waits = trust() == LogTrust::kRecovered && set_.isr.size() + set_.elr.size() > 1;
-  return (waits && !MUTANT("leader-waits-for-no-comparison")) || is_handing_over();
+bool Leadership::awaits_eligible() const {
+  return trust() == LogTrust::kRecovered && set_.isr.size() + set_.elr.size() > 1 &&
+         !MUTANT("leader-waits-for-no-comparison");
 }
 
-// An eligible replica may lead at any time. Another one must have everything that this log has.
+bool Leadership::awaits_comparison() const { return awaits_eligible() || is_handing_over(); }
+
+// An eligible replica may lead at any time. Another one must have everything that this log has, and
+// comes second, because it would not know to wait for the eligible ones.
 bool Leadership::on_excess(const Fetch& fetch, Excess excess, base::Instant now) {
   now_ = std::max(now_, now);
   if (excess == Excess::kNone || !followers_.contains(fetch.id)) return false;
-  if (is_handing_over()) return true;
+  const bool must_wait = awaits_eligible() && !MUTANT("leader-hands-over-to-the-first");
+  if (is_handing_over() || (must_wait && !is_eligible(fetch.id))) return true;
   const IsrMember follower{fetch.id, fetch.epoch};
   const bool has_all = excess == Excess::kContinues && fetch.log_start >= required_start_;
-  if (trust() == LogTrust::kConfirmed || successor_ == follower || fetch.has_gap ||
+  if (trust() == LogTrust::kConfirmed || (successor_ == follower && !must_wait) || fetch.has_gap ||
       (!has_all && !is_eligible(fetch.id)) || MUTANT("leader-hands-nothing-over")) {
     return false;
   }
   successor_ = follower;
-  successor_until_ = now_ + std::max(options_.handover.wait, kHandoverWait);
+  successor_until_ = now_ + kHandoverWait;
   return true;
 }
 
@@ -163,7 +167,7 @@ void Leadership::on_time(base::Instant now) {
 // ---- the high watermark
 
 void Leadership::advance() {
-  if (!has_enough_in_sync() || is_handing_over()) return;
+  if (!has_enough_in_sync() || awaits_comparison()) return;
   base::Offset reached = MUTANT("replica-counts-unsynced-leader") ? end_ : own_;
   for (const auto& [id, follower] : followers_) {
     if (!counts(id, follower)) continue;

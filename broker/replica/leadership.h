@@ -96,7 +96,7 @@ class Leadership {
   // The committed ISR suffices for acks=all.
   bool has_enough_in_sync() const;
   LogTrust trust() const;
-  // Returns whether nothing may be appended yet, because another replica may have more records.
+  // Returns whether clients must wait, because another replica may have more records.
   bool awaits_comparison() const;
 
   // Our log: `end` is written, `own` counts for the high watermark (durable, where the topic's
@@ -118,8 +118,8 @@ class Leadership {
     kStale,       // an earlier registration of this broker
   };
   Taken on_fetch(const Fetch& fetch, base::Instant now);
-  // A follower has records that this log lacks. Returns whether it must keep them, because the
-  // controller is asked to elect it.
+  // A follower has records that this log lacks. Returns whether it must keep them, because it or
+  // another one may yet take over.
   bool on_excess(const Fetch& fetch, Excess excess, base::Instant now);
 
   // The metadata, in the same leader epoch. What is older than known changes nothing.
@@ -167,6 +167,7 @@ class Leadership {
   void adopt(const ReplicaSet& set);
   bool is_eligible(base::BrokerId id) const;
   bool is_handing_over() const;
+  bool awaits_eligible() const;
   bool may_be_member(base::BrokerId id) const;
   void advance();
   bool counts(base::BrokerId id, const Progress& follower) const;

@@ -100,6 +100,25 @@ void IsrChanges::send_soon() {
   });
 }
 
+void IsrChanges::rest(std::shared_ptr<Partition> partition) {
+  refused_.insert(std::move(partition));
+  if (!refused_timer_.is_set() && !MUTANT("isr-rests-for-ever")) {
+    home_.timers().set(refused_timer_, home_.now() + kRefusedRest);
+  }
+}
+
+// A partition has no timer, so it is asked until its wait has ended.
+void IsrChanges::await_comparison(std::shared_ptr<Partition> partition) {
+  if (home_.now() >= next_warning_at_) {
+    next_warning_at_ = home_.now() + std::chrono::minutes(1);
+    diag_.warn("isr",
+               "partitions serve no clients until another eligible replica is back, or "
+               "moldau.handover.wait.ms has passed, because their leader has restarted",
+               {{"example", partition->name().to_string()}});
+  }
+  rest(std::move(partition));
+}
+
 void IsrChanges::send() {
   if (sending_) return;
   std::vector<Asked> asked;
@@ -110,7 +129,10 @@ void IsrChanges::send() {
     std::shared_ptr<Partition> partition = *wanted_.begin();
     wanted_.erase(wanted_.begin());
     auto proposal = partition->isr.take_proposal(home_.now());
-    if (!proposal) continue;
+    if (!proposal) {
+      if (partition->bounds().awaits_comparison) await_comparison(std::move(partition));
+      continue;
+    }
     auto* out = request.add_partitions();
     meta::to_proto(partition->topic_id(), out->mutable_topic_id());
     out->set_partition(partition->index());
@@ -124,7 +146,7 @@ void IsrChanges::send() {
       each->set_broker_epoch(is_ours ? registrar_.epoch().value() : member.epoch.value());
     }
     if (std::ranges::count(proposal->isr, options_.self, &IsrMember::id) == 0) {
-      diag_.warn("isr", "a follower has records that this restarted leader lacks, and takes over",
+      diag_.warn("isr", "a follower has more than this restarted leader, which asks to be replaced",
                  {{"partition", partition->name().to_string()},
                   {"follower", std::to_string(proposal->isr.front().id.value())}});
     }
@@ -166,10 +188,7 @@ void IsrChanges::on_one(const Asked& asked, const proto::AlterPartitionReply::Pa
     diag_.info(
         "isr", "the controller refuses a change of in-sync replicas",
         {{"partition", asked.partition->name().to_string()}, {"error", answer.error().message()}});
-    refused_.insert(asked.partition);
-    if (!refused_timer_.is_set() && !MUTANT("isr-rests-for-ever")) {
-      home_.timers().set(refused_timer_, home_.now() + kRefusedRest);
-    }
+    rest(asked.partition);
   }
   asked.partition->isr.on_answer(asked.proposal, out);
 }

@@ -64,6 +64,8 @@ class IsrChanges {
     bool operator()(const std::shared_ptr<Partition>& a, const std::shared_ptr<Partition>& b) const;
   };
   void add(std::shared_ptr<Partition> partition);
+  void rest(std::shared_ptr<Partition> partition);
+  void await_comparison(std::shared_ptr<Partition> partition);
   void send_soon();
   void send();
   void on_reply(std::vector<Asked> asked,
@@ -80,6 +82,7 @@ class IsrChanges {
   base::Random random_;
   const Options options_;
   Stats stats_;
+  base::Instant next_warning_at_{};
   std::set<std::shared_ptr<Partition>, ByName> wanted_;
   std::set<std::shared_ptr<Partition>, ByName> refused_;  // ask again when refused_timer_ fires
   bool sending_ = false;                                  // a call is under way

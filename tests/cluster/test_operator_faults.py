@@ -83,7 +83,7 @@ def check_comes_back_whole(cluster, first, others):
 
 def recent_snapshot(returning, site):
     """The followers are killed before a checkpoint shows that the records which broker 3 loses are committed."""
-    cluster = site.cluster()
+    cluster = site.cluster(settings={"moldau.handover.wait.ms": 1000})
     cluster.create("orders")
     last = cluster.broker(3)
     copy = os.path.join(site.folder, "copy")

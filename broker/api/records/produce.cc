@@ -147,6 +147,7 @@ void ProduceOperation::check_batch(Node& node, Item& item) {
   }
   const auto view = *record::BatchView::parse(item.append.batch);
   item.append.acks_all = request_.acks == kAcksAll;
+  item.append.acks_none = request_.acks == 0;
   reactor_.stats->batches_in.add(1);
   reactor_.stats->records_in.add(static_cast<std::uint64_t>(view.count()));
   if ((item.partition->is_mirror() || item.partition->mirror.is_forwarding()) &&

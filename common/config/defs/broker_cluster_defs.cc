@@ -107,7 +107,7 @@ constexpr Def kDefs[] = {
      .level = 10,
      .store = to<&BrokerConfig::handover_wait_ms>,
      .documentation =
-         "How long a broker that leads after its crash refuses writes until another eligible "
+         "How long a broker that leads after its crash serves no clients until another eligible "
          "replica has confirmed that its disk lost nothing. A clean restart ends the wait."},
     {.name = "moldau.stray.retention.ms",
      .type = Type::kLong,

@@ -65,6 +65,7 @@ constexpr Defect kDefects[] = {
     {"follower-truncates-committed-records", 4, sim::run_restores},
     {"leader-hands-nothing-over", 1, sim::run_restores},
     {"leader-waits-for-no-comparison", 3, sim::run_restores},
+    {"leader-hands-over-to-the-first", 1, sim::run_restores},
     {"hosting-keeps-strays", 2, sim::run_deletions},
     {"recopy-ignores-removals", 1, sim::run_absences},
     {"recopy-ignores-generations", 6, sim::run_absences},

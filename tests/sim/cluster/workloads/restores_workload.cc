@@ -149,12 +149,14 @@ class RestoresRun : private OperatedCluster {
     write(topic_);
   }
 
-  // The restored broker could commit with a replica that is behind, before the third one is back.
+  // The restored broker could commit with a replica that is behind, or elect it, before the third
+  // one is back.
   void restore_beside_a_stale_replica() {
     BrokerMachine& broker = any_broker();
     BrokerMachine& stale = other_than(broker);
-    stop(stale, true);
     const DiskBackup backup = back_up(broker.disk);
+    if (random.chance(1, 2)) write(topic_);
+    stop(stale, true);
     write(topic_);
     stop_all(broker, false);
     restore(broker.disk, backup);
