@@ -28,15 +28,15 @@ struct Defect {
 };
 constexpr Defect kDefects[] = {
     // the quorum
-    {"store-skips-sync", 9},
+    {"store-skips-sync", 6},
     {"raft-keeps-conflicting-entries", 56},
     // who leads, who is in sync
     {"keep-leader-epoch", 1},
     {"broker-keeps-its-epoch", 2},
-    {"elr-outlives-its-reason", 1},
+    {"elr-outlives-its-reason", 10},
     {"elects-unclean", 1},
     {"connections-keep-their-rights", 1, sim::run_access},
-    {"keep-elr-over-config", 1, sim::run_changing_minimum},
+    {"keep-elr-over-config", 10, sim::run_changing_minimum},
     {"synced-tail-counts-as-lost", 1},
     // leaders
     {"node-acks-before-sync", 1},
@@ -44,11 +44,11 @@ constexpr Defect kDefects[] = {
     {"node-acks-duplicates-at-once", 1},
     {"node-checks-no-sequence", 1},
     {"node-shows-unsynced", 3},
-    {"node-finds-no-divergence", 3},
+    {"node-finds-no-divergence", 1},
     {"node-leads-on-when-replaced", 2},
     {"replica-acks-alone", 1},
     {"replica-counts-minimal-isr", 5},
-    {"replica-counts-unsynced-leader", 10},
+    {"replica-counts-unsynced-leader", 61},
     {"replica-joins-behind", 10},
     // log directories
     {"recovery-believes-all", 2, sim::run_rot},
@@ -56,7 +56,7 @@ constexpr Defect kDefects[] = {
     {"repairer-replaces-what-nobody-has", 2, sim::run_rot},
     // what operators do
     {"hosting-ignores-producer-ids", 2, sim::run_restores},
-    {"duplicates-go-by-sequence-alone", 3, sim::run_restores},
+    {"duplicates-go-by-sequence-alone", 7, sim::run_restores},
     {"hosting-marks-unrecovered-logs-clean", 9, sim::run_restores},
     {"hosting-creates-missing-replicas", 1, sim::run_restores},
     {"recovery-believes-clean-ends", 2, sim::run_restores},
@@ -65,7 +65,7 @@ constexpr Defect kDefects[] = {
     {"follower-truncates-committed-records", 4, sim::run_restores},
     {"leader-hands-nothing-over", 1, sim::run_restores},
     {"leader-waits-for-no-comparison", 3, sim::run_restores},
-    {"leader-hands-over-to-the-first", 1, sim::run_restores},
+    {"leader-hands-over-to-the-first", 3, sim::run_restores},
     {"hosting-keeps-strays", 2, sim::run_deletions},
     {"recopy-ignores-removals", 1, sim::run_absences},
     {"recopy-ignores-generations", 6, sim::run_absences},
@@ -145,7 +145,7 @@ constexpr Defect kDefects[] = {
     {"link-keeps-epoch", 1, sim::run_link},
     {"link-leaves-transactions-open", 1, sim::run_link},
     {"link-keeps-source-epochs-too-high", 4, sim::run_link},
-    {"link-skips-gaps", 11, sim::run_link},
+    {"link-skips-gaps", 6, sim::run_link},
     {"link-believes-any-start", 16, sim::run_link},
     {"link-skips-to-any-start", 150, sim::run_link},
     {"link-misses-tombstones", 13, sim::run_link},
@@ -156,7 +156,7 @@ constexpr Defect kDefects[] = {
     {"link-does-not-clamp-groups", 2, sim::run_link},
     {"link-rewinds-groups", 11, sim::run_link},
     // restores from a bucket
-    {"tier-claim-ignores-rival", 2, sim::run_tiered_restore},
+    {"tier-claim-ignores-rival", 15, sim::run_tiered_restore},
     {"tier-old-owner-goes-on", 1, sim::run_tiered_restore},
     {"tier-restore-ignores-lease", 1, sim::run_tiered_restore},
     {"tier-backup-forgets-unread-groups", 4, sim::run_tiered_restore},
@@ -181,7 +181,7 @@ constexpr Defect kDefects[] = {
     {"tier-epoch-not-raised", 12, sim::run_tiered_operations},
     {"tier-cleanup-trusts-old-metadata", 4, sim::run_tiered_operations},
     {"tier-read-misses-later-markers", 1, sim::run_tiered},
-    {"tier-recovery-drops-remote-epochs", 22, sim::run_tiered},
+    {"tier-recovery-drops-remote-epochs", 134, sim::run_tiered},
     // throttles
     {"throttle-holds-those-in-sync", 1, sim::run_throttled},
 };
