@@ -31,7 +31,8 @@ moldau_test(broker_link_test
     core/forward_queue_test.cc forward/forwarder_test.cc
 
     # sync
-    core/followed_test.cc in_process_net_test.cc sync/dropped_offsets_test.cc sync/sync_passes_test.cc
+    core/followed_test.cc in_process_net_test.cc sync/dropped_offsets_test.cc sync/group_sync_test.cc
+    sync/sync_passes_test.cc
 
     # check
     core/link_comparison_test.cc core/link_preview_test.cc core/log_comparison_test.cc core/verify_cursor_test.cc
