@@ -34,6 +34,19 @@ bool is_early(const LockedPartition& locked, base::ProducerId producer) {
   return known == nullptr || known->last_data_offset() < locked.state.leadership()->epoch_start();
 }
 
+std::optional<std::string> why_too_few_replicas(const LockedPartition& locked,
+                                                const BatchAppend& append) {
+  const Leadership& led = *locked.state.leadership();
+  // A producer with acks=0 would not send its batch again. It is lost only if the leader changes.
+  if (!append.acks_none && led.awaits_comparison()) {
+    return " takes no records until its restarted leader has compared its log with another "
+           "replica (moldau.handover.wait.ms)";
+  }
+  if (!append.acks_all || led.has_enough_in_sync()) return std::nullopt;
+  return " has " + std::to_string(led.set().isr.size()) +
+         " replicas in sync, fewer than min.insync.replicas";
+}
+
 bool admit_batch(LockedPartition& locked, BatchAppend& append, AppendOrigin origin) {
   append.error = locked.refusal();
   if (append.error != ErrorCode::kNone) {
@@ -46,19 +59,9 @@ bool admit_batch(LockedPartition& locked, BatchAppend& append, AppendOrigin orig
     refuse_for_mirror(locked, append, origin);
     return false;
   }
-  // A producer with acks=0 would not send its batch again. It is lost only if the leader changes.
-  if (!append.acks_none && locked.state.leadership()->awaits_comparison()) {
+  if (auto why = why_too_few_replicas(locked, append)) {
     append.error = ErrorCode::kNotEnoughReplicas;
-    append.message = locked.partition.name().to_string() +
-                     " takes no records until its restarted leader has compared its log with "
-                     "another replica (moldau.handover.wait.ms)";
-    return false;
-  }
-  if (append.acks_all && !locked.state.leadership()->has_enough_in_sync()) {
-    append.error = ErrorCode::kNotEnoughReplicas;
-    append.message = locked.partition.name().to_string() + " has " +
-                     std::to_string(locked.state.leadership()->set().isr.size()) +
-                     " replicas in sync, fewer than min.insync.replicas";
+    append.message = locked.partition.name().to_string() + *why;
     return false;
   }
   append.log_start = locked.log->start_offset();

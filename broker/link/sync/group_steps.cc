@@ -36,6 +36,11 @@ bool has_same_offset(const GroupOffsets& here, const client::TopicPartition& par
   return found != here.committed.end() && as_followed(found->second) == as_followed(source);
 }
 
+std::int32_t unclean_epoch_of(const meta::Image& image, const client::TopicPartition& partition) {
+  const meta::Partition* state = image.partition(partition.first, partition.second);
+  return state != nullptr ? state->unclean_leader_epoch.value() : 0;
+}
+
 bool is_foreign_partition(const meta::Mirror& mirror, const ListedTopic& source,
                           std::int32_t index) {
   if (source.error != wire::ErrorCode::kNone)
@@ -275,8 +280,7 @@ void GroupSync::decide(Pass& pass, const meta::Image& image, const Limits& limit
     sighting.wanted = &wanted;
     sighting.is_promoted = !image.topic(topic)->is_mirror();
     sighting.is_marked = group.here->followed.contains(partition);
-    const meta::Partition* state = image.partition(topic, partition.second);
-    sighting.unclean_epoch = state != nullptr ? state->unclean_leader_epoch.value() : 0;
+    sighting.unclean_epoch = unclean_epoch_of(image, partition);
 
     OffsetHistory forgotten;
     OffsetHistory& history = remember(histories, partition, forgotten);
