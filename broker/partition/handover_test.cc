@@ -56,7 +56,9 @@ TEST_F(Handover, ProposesTheFollowerWithMore) {
   EXPECT_EQ(follower.content().size(), 2U);
   EXPECT_TRUE(leader.wants_isr_change);
   EXPECT_EQ(append(), ErrorCode::kNotEnoughReplicas);
-  EXPECT_EQ(proposal().value().isr, (std::vector<IsrMember>{{BrokerId(2), follower.epoch}}));
+  const IsrProposal asked = proposal().value();
+  EXPECT_EQ(asked.isr, (std::vector<IsrMember>{{BrokerId(2), follower.epoch}}));
+  EXPECT_FALSE(asked.leaves_elr);
   pass(2 * kHandoverWait);
   EXPECT_EQ(append(), ErrorCode::kNotEnoughReplicas) << "the controller may still accept it";
 }
@@ -130,7 +132,7 @@ TEST_F(Handover, TakesRecordsThatNobodySendsAgain) {
   leader.partition->append(batch, 1000);
   EXPECT_EQ(batch.error, ErrorCode::kNone);
   EXPECT_FALSE(replicas.fetch(follower));
-  EXPECT_EQ(proposal().value().isr.at(0).id, BrokerId(2));
+  EXPECT_TRUE(proposal().value().leaves_elr);
 }
 
 // Goal: a deletion that the leader has lost is not undone.

@@ -38,7 +38,7 @@ std::optional<std::string> why_too_few_replicas(const LockedPartition& locked,
                                                 const BatchAppend& append) {
   const Leadership& led = *locked.state.leadership();
   // A producer with acks=0 would not send its batch again. It is lost only if the leader changes.
-  if (!append.acks_none && led.awaits_comparison()) {
+  if (append.acks_none ? led.is_handing_over() : led.awaits_comparison()) {
     return " takes no records until its restarted leader has compared its log with another "
            "replica (moldau.handover.wait.ms)";
   }

@@ -264,7 +264,8 @@ std::optional<IsrProposal> Leadership::propose() {
       return each.id != options_.self && !is_live(each.id, each.epoch);
     });
     was_lost_ = false;
-    under_way_ = IsrProposal{set_.leader_epoch, set_.partition_epoch, std::move(wanted)};
+    under_way_ = IsrProposal{set_.leader_epoch, set_.partition_epoch, std::move(wanted),
+                             is_handing_over() && end_ > epoch_start_};
   }
   to_send_ = false;
   advance();

@@ -54,6 +54,8 @@ struct IsrProposal {
   base::LeaderEpoch leader_epoch;
   std::int32_t partition_epoch = 0;  // that it was made from
   std::vector<IsrMember> isr;
+  // The leader hands over after it has appended, so its log would look newer than its successor's.
+  bool leaves_elr = false;
   friend bool operator==(const IsrProposal&, const IsrProposal&) = default;
 };
 
@@ -98,6 +100,7 @@ class Leadership {
   LogTrust trust() const;
   // Returns whether clients must wait, because another replica may have more records.
   bool awaits_comparison() const;
+  bool is_handing_over() const;
 
   // Our log: `end` is written, `own` counts for the high watermark (durable, where the topic's
   // durability asks for it).
@@ -166,7 +169,6 @@ class Leadership {
  private:
   void adopt(const ReplicaSet& set);
   bool is_eligible(base::BrokerId id) const;
-  bool is_handing_over() const;
   bool awaits_eligible() const;
   bool may_be_member(base::BrokerId id) const;
   void advance();

@@ -138,6 +138,7 @@ void IsrChanges::send() {
     out->set_partition(partition->index());
     out->set_leader_epoch(proposal->leader_epoch.value());
     out->set_partition_epoch(proposal->partition_epoch);
+    out->set_leaves_elr(proposal->leaves_elr);
     for (const IsrMember& member : proposal->isr) {
       auto* each = out->add_isr();
       each->set_broker_id(member.id.value());

@@ -125,7 +125,7 @@ class Alteration {
     auto isr = check_isr(asked, *topic, partition, image_);
     if (!isr) return std::unexpected(isr.error());
     PartitionChange change(*topic, asked.partition());
-    if (!contains(*isr, from_)) change.lost_tail = from_;
+    if (asked.leaves_elr() && !contains(*isr, from_)) change.lost_tail = from_;
     change.isr = std::move(*isr);
     auto record = change.decide(roster_, TopicRules::of(topic->configs, image_, settings_));
     if (record) records.push_back(std::move(*record));

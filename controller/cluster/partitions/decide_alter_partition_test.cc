@@ -105,14 +105,18 @@ TEST_F(AlterPartition, Refuses) {
   EXPECT_EQ(alter_isr(isr_request({2, 1})), ErrorCode::kNone);
 }
 
-// Goal: a leader hands over by naming one other replica, and is then no longer eligible.
+// Goal: a leader hands over by naming one other replica, and stays eligible unless it says no.
 TEST_F(AlterPartition, ElectsTheSuccessorOfALeader) {
   ASSERT_EQ(alter_isr(isr_request({1, 3})), ErrorCode::kNone);
   ASSERT_EQ(alter_isr(isr_request({1})), ErrorCode::kNone);
   EXPECT_EQ(alter_isr(isr_request({2})), ErrorCode::kNewLeaderElected);
   EXPECT_EQ(partition().leader.value(), 2);
   EXPECT_EQ(partition().isr, ids({2}));
-  EXPECT_EQ(partition().elr, ids({3}));
+  EXPECT_EQ(partition().elr, ids({3, 1}));
+  auto request = isr_request({3});
+  request.mutable_partitions(0)->set_leaves_elr(true);
+  EXPECT_EQ(alter_isr(request), ErrorCode::kNewLeaderElected);
+  EXPECT_EQ(partition().elr, ids({1}));
   EXPECT_EQ(partition().unclean_leader_epoch.value(), 0);
 }
 
