@@ -7,6 +7,7 @@
 
 #include "cli/client/interrupt.h"
 #include "cli/client/offsets.h"
+#include "cli/verify/running_transaction.h"
 #include "common/admin/configs.h"
 #include "common/wire/msg/fetch_request.h"
 #include "common/wire/msg/fetch_response.h"
@@ -122,13 +123,9 @@ std::int64_t PartitionCheck::find_end(BrokerIds& brokers, PartitionVerdict& verd
   for (std::size_t i = 0; i < all.size(); ++i) {
     verdict.retired_offsets = std::max(verdict.retired_offsets, start_ - bounds[i].log_start);
     if (!is_behind(bounds[i])) continue;
-    // A replica that was copied since then does not know this transaction, which may still run.
-    if (bounds[i].log_start > 0 && bounds[i].last_stable == bounds[i].log_start) {
-      throw Failure(fmt::format(
-          "broker {} has an open transaction whose first records are deleted; rebuild this replica "
-          "only if that lasts longer than transaction.max.timeout.ms",
-          all[i]));
-    }
+    // A replica that was copied since the log start passed a transaction does not know it.
+    if (has_running_transaction(cluster_, all[i], topic_.name, partition_, bounds[i].log_start))
+      throw Failure("a transaction whose first records are deleted is still running");
     verdict.add({.kind = ReplicaDifference::Kind::kOpenTransaction,
                  .brokers = {all[i]},
                  .offset = bounds[i].last_stable});

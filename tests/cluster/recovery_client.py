@@ -2,6 +2,7 @@
 
 usage: recovery_client.py idempotent BOOTSTRAP TOPIC VALUE...     each value from a new idempotent producer
        recovery_client.py transactions BOOTSTRAP TOPIC PARTITION  commits five transactions and aborts five
+       recovery_client.py unfinished BOOTSTRAP TOPIC              leaves a transaction open
        recovery_client.py delete BOOTSTRAP TOPIC OFFSET           prints whether DeleteRecords succeeded"""
 
 import sys
@@ -40,6 +41,14 @@ def transactions(bootstrap: str, topic: str, partition: str) -> None:
             end(WAIT)
 
 
+def unfinished(bootstrap: str, topic: str) -> None:
+    producer = Producer({"bootstrap.servers": bootstrap, "transactional.id": "open", "log_level": 0,
+                         "transaction.timeout.ms": 600_000})
+    producer.init_transactions(WAIT)
+    producer.begin_transaction()
+    send(producer, topic, 0, "pending")
+
+
 def delete(bootstrap: str, topic: str, offset: str) -> None:
     admin = AdminClient({"bootstrap.servers": bootstrap, "log_level": 0})
     asked = admin.delete_records([TopicPartition(topic, 0, int(offset))], operation_timeout=2, request_timeout=WAIT)
@@ -55,6 +64,7 @@ if __name__ == "__main__":
     commands: dict[str, Callable[..., None]] = {
         "idempotent": idempotent,
         "transactions": transactions,
+        "unfinished": unfinished,
         "delete": delete,
     }
     commands[sys.argv[1]](*sys.argv[2:])

@@ -75,12 +75,12 @@ def doubt_a_deleted_transaction(site: Site) -> None:
     """Broker 3 was copied after the transaction's only record was deleted, so the others are not wrong."""
     cluster = site.cluster()
     cluster.create("orders")
-    stop(cluster.brokers)
-    for broker, first in zip(cluster.brokers, ("+a=1", "+a=1", "a=1"), strict=True):
-        replace_log(broker.partition_folder("orders", 0), [stored_batch(0, first), stored_batch(1, "b=1")])
-    start_together(cluster.brokers)
-    cluster.await_in_sync("orders", cluster.brokers)
+    cluster.client("unfinished", "orders")
+    cluster.produce("orders", ["plain"])
     until("DeleteRecords succeeds", WAIT, lambda: cluster.client("delete", "orders", "1") == "deleted")
+    for replicas in "1,2", "1,2,3":
+        cluster.moldau("partition", "move", "orders", "0", "--to", replicas, "--yes")
+        cluster.await_in_sync("orders", cluster.brokers[:len(replicas.split(","))])
     report = verify(cluster, "orders")
     equal(report["different"], [], "the differences")
     check("first records are deleted" in str(report["not_compared"]), str(report))
