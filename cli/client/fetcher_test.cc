@@ -5,6 +5,8 @@
 #include "cli/client/test_broker.h"
 #include "cli/test_failure.h"
 #include "common/record/builder.h"
+#include "common/wire/msg/list_offsets_request.h"
+#include "common/wire/msg/list_offsets_response.h"
 
 namespace cli {
 namespace {
@@ -23,6 +25,9 @@ TEST(CommandFetcher, LeavesASilentLeaderAfterTheCommandsTimeout) {
     if (++fetch_count == 1) broker.fault = LoopbackBroker::Fault::kSilence;
     const wire::FetchResponse::PartitionData data{.records = wire::Records::of(batch)};
     return wire::FetchResponse{.responses = {{.topic = "t", .partitions = {data}}}};
+  });
+  broker.serve<wire::ListOffsetsRequest>([](const auto&) {
+    return wire::ListOffsetsResponse{.topics = {{.partitions = {{.offset = 11}}}}};
   });
   Cluster cluster({.bootstrap = {broker.start()}, .timeout = milliseconds(200)});
   Fetcher fetcher(cluster, {.long_poll = milliseconds(10)}, [](const std::string&) {});
