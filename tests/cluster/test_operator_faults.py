@@ -249,7 +249,6 @@ def run_operator_faults(suite, binaries):
              for name, lose in losses.items()}
     tests.update({
         "the last leader erases nothing when its journal is damaged": damaged_journal,
-        "a recent snapshot yields to an eligible replica": functools.partial(recent_snapshot, 2),
         "a recent snapshot yields to a replica that left the ISR earlier": functools.partial(recent_snapshot, 1),
         "SIGTERM during recovery does not expose aborted records": sigterm_during_recovery,
         "moldau dev exits cleanly at SIGTERM during recovery": sigterm_during_start_of_dev,

@@ -21,6 +21,7 @@ from cluster.recovery_cluster import (
     stop,
 )
 from cluster.test_lost_segments import give_up_segment
+from cluster.test_operator_faults import recent_snapshot
 from cluster.test_verify import rebuild_differing_replicas
 from harness.checks import check, equal
 from harness.cluster import Controller
@@ -279,6 +280,7 @@ TESTS = {
     "All replicas are damaged or lost": recover_partition,
     "Force an unclean leader election": elect_unclean,
     "Stray replicas": remove_strays,
+    "Restore a broker's disk from a snapshot": lambda _, site: recent_snapshot(2, site),
     "Committed records were truncated": resolve_divergence,
     "Take over another cluster's data": take_over,
 }
