@@ -42,6 +42,8 @@ OffsetHistory::Step OffsetHistory::decide(const Sighting& sighting) {
     seen_ = 0;
     return Step::kCommit;
   }
+  const bool is_new =
+      fingerprint(*sighting.here) != seen_ && fingerprint(*sighting.here) != attempted_;
   observe(sighting);
   if (std::exchange(unclean_epoch_, sighting.unclean_epoch) != sighting.unclean_epoch &&
       !sighting.is_promoted)
@@ -52,6 +54,8 @@ OffsetHistory::Step OffsetHistory::decide(const Sighting& sighting) {
   // here. To raise it would skip the rest of a replay.
   const bool may_be_reset = is_first && sighting.is_promoted && sighting.has_had_members;
   if (here.offset >= wanted.offset || may_be_reset) reached_ = wanted.offset;
+  // Another coordinator of the link may have committed it after this one has read the source.
+  if (is_new && is_own_ && wanted.offset < here.offset) return Step::kWait;
   if (here != wanted && (is_own_ || MUTANT("link-rewinds-groups"))) return Step::kCommit;
   // An offset that was reset here stays, until the group makes progress at the source again.
   if (wanted.offset > here.offset && wanted.offset > reached_) return Step::kCommit;

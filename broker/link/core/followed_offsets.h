@@ -47,6 +47,7 @@ class OffsetHistory {
   enum class Step : std::uint8_t {
     kNothing,
     kLeave,   // A consumer or an administrator has set another offset here, and that stays.
+    kWait,    // `here` may be newer than `wanted`, so the source must be read again.
     kCommit,  // `wanted` is to be committed.
     kRenew,   // `here` is to be committed again, so that it does not expire.
   };

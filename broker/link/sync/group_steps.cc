@@ -291,12 +291,12 @@ void GroupSync::decide(Pass& pass, const meta::Image& image, const Limits& limit
     } else if (step == OffsetHistory::Step::kRenew) {
       group.commits.push_back({partition, here, here.offset, history.is_own()});
     }
-    const bool is_moved = step != OffsetHistory::Step::kCommit && here.offset != wanted.offset;
-    const bool is_changed = step == OffsetHistory::Step::kCommit && here.offset != wanted.offset;
+    const bool follows = step == OffsetHistory::Step::kCommit || step == OffsetHistory::Step::kWait;
+    const bool is_changed = follows && here.offset != wanted.offset;
     const bool is_short = wanted.offset < source.offset && here.offset < source.offset &&
                           !limit->second.is_final &&
                           !is_beyond_source(limits.source_ends, partition, source.offset);
-    group.status.has_moved = group.status.has_moved || is_moved;
+    if (!follows && here.offset != wanted.offset) group.status.has_moved = true;
     if (is_changed || is_short) group.status.behind_on.insert(topic);
   }
 }

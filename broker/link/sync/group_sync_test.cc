@@ -99,7 +99,8 @@ TEST_F(LinkGroupPass, FollowsAResetAcrossCoordinators) {
   ours.groups["g"].marked = -1;
   EXPECT_EQ(pass_at(50), "50 behind");
   groups.emplace(*this);
-  EXPECT_EQ(pass_at(10), "10 behind");
+  EXPECT_EQ(pass_at(10), "50 behind") << "another coordinator may have seen a later offset";
+  EXPECT_EQ(pass(), "10 behind");
   ours.groups["g"].offsets["t"] = 80;
   EXPECT_EQ(pass(), "80 moved");
   world.run_for(std::chrono::minutes(2));
