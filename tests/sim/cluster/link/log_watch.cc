@@ -33,7 +33,9 @@ std::int64_t promotion_offset(const LeadersView& view, const KnownBatch* last, c
 // checks of consumers show that it hides no record that is still needed.
 bool aborts_compacted_transaction(const record::BatchView& stored, const KnownBatch* known) {
   const auto marker = stored.is_control() ? record::parse_end_txn_marker(stored) : std::nullopt;
-  return marker && !marker->commit && (known == nullptr || !is_copy_of(*known, stored, true));
+  // Compaction leaves the header of a producer's last marker.
+  const bool aborts = marker ? !marker->commit : stored.is_control() && stored.count() == 0;
+  return aborts && (known == nullptr || !is_copy_of(*known, stored, true));
 }
 
 }  // namespace
@@ -337,7 +339,11 @@ void LogWatch::check_stored(Site& site, const std::string& topic) {
         if (batch == nullptr || !is_copy_of(*batch, *stored, replica->is_compacted) ||
             !leads_to(batch, replica->view->last) ||
             (batch->offset > next && !replica->is_compacted)) {
-          return wrong(*replica, "differs from its history at " + std::to_string(next));
+          return wrong(*replica, "differs from its history at " + std::to_string(next) +
+                                     ", where its next batch has the offset " +
+                                     std::to_string(stored->base_offset().value()) + " and " +
+                                     std::to_string(stored->count()) +
+                                     (stored->is_control() ? " markers" : " records"));
         }
         next = batch->end;
       }
