@@ -63,14 +63,15 @@ void check_consumer(Site& site, client::Client& kafka, const client::TopicPartit
                     const LeadersView& view) {
   const std::string name = name_at(site, partition.first, partition.second);
   const auto consumed = std::make_shared<Consumed>();
-  io::spawn(consume_committed(&kafka, partition, {.next = view.start, .end = view.last_stable},
-                              consumed));
+  // The marker of the last transaction may still arrive while the consumer reads.
+  const std::int64_t end = view.last_stable;
+  io::spawn(consume_committed(&kafka, partition, {.next = view.start, .end = end}, consumed));
   if (!site.world.run_until([&] { return consumed->is_done; }, std::chrono::seconds(30))) {
     return site.cluster.facts.no_progress("a consumer does not reach the end of " + name);
   }
   std::vector<KnownRecord> expected = committed_records(view.last);
   std::erase_if(expected, [&](const KnownRecord& record) {
-    return record.offset < view.start || record.offset >= view.last_stable ||
+    return record.offset < view.start || record.offset >= end ||
            std::ranges::count(view.lineage->never_mirrored, record) > 0;
   });
   std::vector<KnownRecord> read = std::move(consumed->records);
