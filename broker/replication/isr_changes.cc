@@ -147,7 +147,9 @@ void IsrChanges::send() {
       each->set_broker_epoch(is_ours ? registrar_.epoch().value() : member.epoch.value());
     }
     if (std::ranges::count(proposal->isr, options_.self, &IsrMember::id) == 0) {
-      diag_.warn("isr", "a follower has more than this restarted leader, which asks to be replaced",
+      diag_.warn("isr",
+                 "a follower has records or deletions that this restarted leader lacks, so the "
+                 "controller is asked to elect it",
                  {{"partition", partition->name().to_string()},
                   {"follower", std::to_string(proposal->isr.front().id.value())}});
     }

@@ -219,8 +219,10 @@ io::Task<void> LinkSync::limit_promoted_offsets(Term& term) {
   for (bool was_good = true;;) {
     const client::Try<void> result = co_await offsets.pass(local(), link_, node_.image());
     if (std::exchange(was_good, result.has_value()) && !result) {
-      node_.diag.warn("link", "cannot yet lower the offsets that point behind a promotion",
-                      {{"link", name_}, {"error", result.error().what}});
+      node_.diag.warn(
+          "link",
+          "group offsets beyond the end of a truncated and promoted mirror cannot be lowered yet",
+          {{"link", name_}, {"error", result.error().what}});
     }
     std::ignore = co_await local().pause(kSyncRest);
     std::ignore = co_await local().wait(term.new_image, local().now() + kGroupPassInterval);
