@@ -37,7 +37,8 @@ bool is_early(const LockedPartition& locked, base::ProducerId producer) {
 std::optional<std::string> why_too_few_replicas(const LockedPartition& locked,
                                                 const BatchAppend& append) {
   const Leadership& led = *locked.state.leadership();
-  // A producer with acks=0 would not send its batch again. It is lost only if the leader changes.
+  // A producer with acks=0 would not send its batch again, so it is stored during the wait. A
+  // handover would drop it, and its proposal has already said whether this log has grown.
   if (append.acks_none ? led.is_handing_over() : led.awaits_comparison()) {
     return " takes no records until its restarted leader has compared its log with another "
            "replica (moldau.handover.wait.ms)";

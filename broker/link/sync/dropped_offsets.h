@@ -1,7 +1,7 @@
 // Lowers the offsets of this cluster's groups before a resync drops the records that they point
-// into. A consumer may otherwise skip the records that replace the dropped ones, even if it uses
-// leader epochs: librdkafka commits its old position again when it closes, and does not validate
-// the offset from which it starts.
+// into, or after a promotion without those records. A consumer may otherwise skip the records that
+// replace the dropped ones, even if it uses leader epochs: librdkafka commits its old position
+// again when it closes, and does not validate the offset from which it starts.
 #pragma once
 
 #include <cstdint>
