@@ -123,6 +123,22 @@ TEST_F(Handover, PrefersAnEligibleReplica) {
   EXPECT_EQ(proposal().value().isr.at(0).id, BrokerId(2));
 }
 
+// Goal: a coordinator does not wait for the next timer if a refused fetch ends the wait.
+TEST_F(Handover, EndsTheWaitWithAnyFetch) {
+  restart(LogTrust::kRecovered);
+  lead_with_elr({BrokerId(1)});
+  const auto coordinator = std::make_shared<test::Ear>();
+  EXPECT_FALSE(
+      leader.partition->await_committed(base::Offset(0), *leader.executor, coordinator, 1));
+  replicas.world.run_for(kHandoverWait + std::chrono::seconds(1));
+  const ReadRequest::Follower asker{
+      .id = BrokerId(2), .epoch = follower.epoch, .now = replicas.world.now(), .has_gap = true};
+  leader.partition->read(
+      {.from = base::Offset(2), .last_fetched_epoch = base::LeaderEpoch(0), .follower = asker});
+  replicas.world.run_for(std::chrono::milliseconds(1));
+  EXPECT_EQ(coordinator->heard.size(), 1U);
+}
+
 // Goal: records with acks=0 are stored during the wait, but do not prevent the handover.
 TEST_F(Handover, TakesRecordsThatNobodySendsAgain) {
   restart(LogTrust::kRecovered);

@@ -117,7 +117,10 @@ void check_excess(LockedPartition& locked, const ReadRequest& request, ReadAnswe
   const bool has_deleted_more = protected_from && request.follower->log_start > answer.log_start &&
                                 request.from >= end && !answer.diverging;
   if (excess == Excess::kNone && has_deleted_more) excess = Excess::kNewer;
-  if (!led.on_excess(fetch_of(request), excess, request.follower->now)) return;
+  const bool has_waited = led.awaits_comparison();
+  const bool refuses = led.on_excess(fetch_of(request), excess, request.follower->now);
+  if (has_waited) locked.after_change();  // The time of the fetch may end the wait.
+  if (!refuses) return;
   answer.diverging.reset();
   answer.error = ErrorCode::kNotLeaderOrFollower;
   locked.later.isr_change_wanted = true;
