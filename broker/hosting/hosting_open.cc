@@ -128,8 +128,11 @@ LogDirectory* Hosting::open_there(LogDirectory& directory, Opening& opening,
                                 .value_or(!opening.config->compacts ||
                                           disk_.exists(directory.partition_path(opening.name) +
                                                        "/" + std::string(kCompactionFile)));
-  auto opened = directory.open_partition(opening.name, log_config(*opening.config),
-                                         node_.clock.wall_ms(), accepts_loss, was_complete);
+  auto opened =
+      directory.open_partition(opening.name, log_config(*opening.config), node_.clock.wall_ms(),
+                               {.tolerate_loss = accepts_loss,
+                                .was_complete = was_complete,
+                                .may_lack_checksums = opening.may_lack_checksums});
   if (!opened) {
     opening.fail(opened.error());
     return nullptr;

@@ -23,8 +23,9 @@ struct Hosting::Opening {
   std::optional<base::Uuid> told;  // the directory that has it, as the metadata knows
   LogDirectory* wanted = nullptr;  // where to make it if it is not there; null: anywhere
   PendingReplicas::Opening how = PendingReplicas::Opening::kNormal;
-  bool is_at_start = false;     // the process before may have left it incomplete
-  bool is_replaceable = false;  // see PendingReplicas::is_replaceable
+  bool is_at_start = false;         // the process before may have left it incomplete
+  bool is_replaceable = false;      // see PendingReplicas::is_replaceable
+  bool may_lack_checksums = false;  // see OpenHints
   PartitionRole role;
   std::shared_ptr<const config::TopicConfig> config;
   std::shared_ptr<Partition> opened;  // null when it failed

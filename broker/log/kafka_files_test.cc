@@ -86,7 +86,8 @@ class KafkaFilesTest : public LogTest {
 // Goal: a directory that Kafka closed opens without a scan and serves. Method: as it says.
 TEST_F(KafkaFilesTest, CleanDirectoryOpensAndServes) {
   put_all();
-  const RecoveryReport report = open({.recovery_point = base::Offset(212), .clean_shutdown = true});
+  const RecoveryReport report = open(
+      {.recovery_point = base::Offset(212), .clean_shutdown = true, .may_lack_checksums = true});
   EXPECT_FALSE(report.scanned);
   check_contents();
   check_times();
@@ -106,7 +107,8 @@ TEST_F(KafkaFilesTest, CrashedDirectoryOpensAndServes) {
   put(base + ".timeindex", kafkas[base + ".timeindex"] + std::string(10'485'756 - 108, '\0'));
   put(base + ".log", kafkas[base + ".log"] + std::string(300, '\0'));
   ASSERT_TRUE(disk.remove(directory + "/00000000000000000212.snapshot"));
-  const RecoveryReport report = open({.recovery_point = base::Offset(45)});
+  const RecoveryReport report =
+      open({.recovery_point = base::Offset(45), .may_lack_checksums = true});
   EXPECT_TRUE(report.scanned);
   EXPECT_EQ(report.truncated_bytes, 300u);
   // The active segment and the end of the one before.
@@ -151,7 +153,9 @@ TEST_F(KafkaFilesTest, OurFilesAreTheSame) {
       EXPECT_EQ(text(name), content) << name;
     }
   }
-  const auto is_kafkas = [](const std::string& name) { return !name.ends_with(kHasAbortsSuffix); };
+  const auto is_kafkas = [](const std::string& name) {
+    return !name.ends_with(kTxnChecksumSuffix);
+  };
   EXPECT_EQ(std::ranges::count_if(names(), is_kafkas), std::ssize(kafkas));
 }
 

@@ -24,18 +24,6 @@ TEST_F(GapTest, ReadsFailOnlyInTheGap) {
   EXPECT_TRUE(log->compaction_view(false)->segments.empty());
 }
 
-// Goal: aborted records stay aborted when a transaction index is lost. Method: it is lost alone,
-// and with every other index of a segment that an earlier release has written.
-TEST_F(GapTest, ALostTransactionIndexIsWrittenAgain) {
-  using Suffixes = std::vector<std::string_view>;
-  for (const Suffixes& lost : {Suffixes{".txnindex"}, {".txnindex", kHasAbortsSuffix, ".index"}}) {
-    for (const std::string_view suffix : lost)
-      ASSERT_TRUE(disk.remove(segment_path(directory, Offset(3), suffix)));
-    lose({});
-    EXPECT_EQ(aborted(0, 15), "7:1-4 ");
-  }
-}
-
 // Goal: a file that disappears from an open log leaves a gap, but the active segment never does.
 TEST_F(GapTest, AFileMayDisappearWhileTheLogIsOpen) {
   lose({});
@@ -46,23 +34,6 @@ TEST_F(GapTest, AFileMayDisappearWhileTheLogIsOpen) {
   EXPECT_FALSE(log->note_lost_files());
   EXPECT_EQ(log->next_gap(), gap(6, 9));
   EXPECT_EQ(log->next_gap(Offset(9)), std::nullopt);
-}
-
-// Goal: an index that disappears from an open log is not taken for an empty one. Method: it is
-// removed with its marker file, or comes back with zeros in place of its entry.
-TEST_F(GapTest, ATransactionIndexMayDisappearWhileTheLogIsOpen) {
-  const std::string path = segment_path(directory, Offset(3), ".txnindex");
-  for (const bool comes_back : {false, true}) {
-    lose({});
-    ASSERT_TRUE(disk.remove(segment_path(directory, Offset(3), kHasAbortsSuffix)));
-    ASSERT_TRUE(comes_back ? disk.replace_file(path, std::string(kAbortedTxnSize, '\0'))
-                           : disk.remove(path));
-    EXPECT_EQ(aborted(0, 3), "fails");
-    EXPECT_FALSE(log->note_lost_files());
-    EXPECT_TRUE(health.failed());
-    lose({});
-    EXPECT_EQ(aborted(0, 3), "7:1-4 ");
-  }
 }
 
 // Goal: a search by time fails unless it has its answer before the gap.

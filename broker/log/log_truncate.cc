@@ -6,6 +6,7 @@
 #include "broker/log/durability/journal.h"
 #include "broker/log/log.h"
 #include "broker/log/segments/batch_scanner.h"
+#include "common/base/crc32c.h"
 
 namespace broker {
 
@@ -36,7 +37,7 @@ io::IoResult<void> Log::remove_newest_segment(const std::string& keep_in) {
   segment.time_file().close();
   // The data goes last: indexes without it are swept away at the next start, the other way round
   // they would be believed.
-  for (std::string_view suffix : {".index", ".timeindex", ".txnindex", ".log"}) {
+  for (std::string_view suffix : kSegmentSuffixes) {
     const std::string path = segment.path(suffix);
     auto removed =
         keep_in.empty() ? services_.disk.remove(path) : services_.health.with_reserve([&] {
@@ -65,8 +66,8 @@ io::IoResult<void> Log::remove_snapshots_above(base::Offset offset) {
 // Index entries of batches that end at or above `end` go, in memory and in the files.
 io::IoResult<void> Log::cut_indexes(Segment& segment, base::Offset end) {
   // A transaction index that was removed must not pass for an empty one.
-  if (const auto all = segment.aborted_entries(services_.disk); !all)
-    return std::unexpected(all.error());
+  const auto aborted = segment.aborted_entries(services_.disk);
+  if (!aborted) return std::unexpected(aborted.error());
   // All of a file's entries are looked at: they are few, and truncation is rare.
   const auto count_below = [&](std::string_view suffix, const auto& index,
                                auto is_below) -> io::IoResult<std::uint64_t> {
@@ -96,20 +97,17 @@ io::IoResult<void> Log::cut_indexes(Segment& segment, base::Offset end) {
   auto times = count_below(".timeindex", segment.times, [&](const std::byte* at) {
     return TimeEntry::decode(at).relative < relative;
   });
-  auto aborted = count_below(".txnindex", segment.aborted, [&](const std::byte* at) {
-    const auto txn = read_aborted_txn({at, kAbortedTxnSize});
-    return txn && txn->last_offset < end;
-  });
   if (!offsets) return std::unexpected(offsets.error());
   if (!times) return std::unexpected(times.error());
-  if (!aborted) return std::unexpected(aborted.error());
   const auto apply = [](auto& index, std::uint64_t count) {
     if (!index.persisted()) index.set_persisted(count);
     index.truncate(count);
   };
   apply(segment.offsets, *offsets);
   apply(segment.times, *times);
-  apply(segment.aborted, *aborted);
+  const base::BytesView kept = aborted_txns_below(*aborted, end);
+  segment.aborted.truncate(kept.size() / kAbortedTxnSize);
+  segment.aborted_crc = base::crc32c(kept);
   for (const auto& [suffix, size] :
        {std::pair<std::string_view, std::uint64_t>{".index", segment.offsets.file_position()},
         {".timeindex", segment.times.file_position()},

@@ -32,6 +32,14 @@ std::optional<AbortedTxn> read_aborted_txn(base::BytesView bytes) {
       .last_stable_offset = base::Offset(base::load_be<std::int64_t>(at + kLastStableOffset))};
 }
 
+base::BytesView aborted_txns_below(base::BytesView content, base::Offset end) {
+  for (std::size_t size = 0;; size += kAbortedTxnSize) {
+    const auto txn = read_aborted_txn(content.subspan(size));
+    if (!txn || txn->last_offset >= end || txn->first_offset >= txn->last_offset)
+      return content.first(size);
+  }
+}
+
 std::optional<AbortedSearch> find_aborted_txns(base::BytesView content, base::Offset start,
                                                base::Offset end) {
   AbortedSearch search;

@@ -27,6 +27,10 @@ void append_aborted_txn(base::Bytes& to, const AbortedTxn& txn);
 // The entry at the front of `bytes`; nothing when it is cut short or of an unknown version.
 std::optional<AbortedTxn> read_aborted_txn(base::BytesView bytes);
 
+// Returns the front of `content` up to the first entry whose marker is at or above `end`, or that
+// is malformed. Entries that were being written at a crash may be zeros.
+base::BytesView aborted_txns_below(base::BytesView content, base::Offset end);
+
 // Those of a file's content that overlap [start, end), in file order: what a read_committed fetch
 // of that range must tell. `complete` is set when no later segment can have more of them. Nothing
 // when the content is malformed.

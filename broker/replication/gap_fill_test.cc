@@ -126,8 +126,12 @@ TEST_F(GapFillTest, RefusesALogThatIsCompactedFurther) {
 // Goal: aborted records stay aborted although compaction has dropped their entry from the index.
 TEST_F(GapFillTest, IndexesTheMarkersBehindTheGap) {
   config.compacted = true;
-  for (const std::string_view suffix : {std::string_view(".txnindex"), kHasAbortsSuffix})
-    ASSERT_TRUE(disk.remove(segment_path(directory, Offset(3), suffix)));
+  const auto path = [&](std::string_view suffix) {
+    return segment_path(directory, Offset(3), suffix);
+  };
+  const auto checksum = TxnChecksum::of(disk.read_file(path(".log"))->size(), {}).encode();
+  ASSERT_TRUE(disk.remove(path(".txnindex")));
+  ASSERT_TRUE(disk.replace_file(path(kTxnChecksumSuffix), base::as_text(checksum)));
   lose({0});
   ASSERT_TRUE(copy());
   EXPECT_EQ(aborted(0, 3), "7:1-4 ");

@@ -59,6 +59,21 @@ def each_loses_another_segment(site):
     cluster.check_replicas_hold("orders", COMMITTED + LATER)
 
 
+def transaction_indexes_are_lost(site):
+    cluster = stopped_with_transactions(site)
+    for broker, lost in zip(cluster.brokers, (["txnindex"], ["txnindex", "aborts"], [])):
+        indexes = glob.glob(os.path.join(broker.partition_folder("orders", 0), "*.txnindex"))
+        check(indexes, "the partition has no transaction index")
+        for path in indexes:
+            os.truncate(path, 0)
+            for suffix in lost:
+                os.remove(path.removesuffix("txnindex") + suffix)
+    start_together(cluster.brokers)
+    cluster.await_in_sync("orders", cluster.brokers)
+    equal(read_committed(cluster), COMMITTED + LATER, "the committed records")
+    cluster.moldau("cluster", "verify", "orders")
+
+
 def give_up_segment(procedure, site):
     """The lost segment has the marker of the first aborted transaction."""
     cluster = stopped_with_transactions(site)
@@ -77,4 +92,5 @@ def give_up_segment(procedure, site):
 
 def run_lost_segments(suite, binaries):
     run_each(suite, binaries, {"lost segments: replicas that lack different ones complete each other":
-                               each_loses_another_segment})
+                               each_loses_another_segment,
+                               "lost segments: transaction indexes are written again": transaction_indexes_are_lost})

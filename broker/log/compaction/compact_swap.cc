@@ -8,9 +8,6 @@
 namespace broker {
 namespace {
 
-constexpr std::string_view kIndexes[] = {".index", ".timeindex", ".txnindex"};
-constexpr std::string_view kSuffixes[] = {".index", ".timeindex", ".txnindex", ".log"};
-
 io::IoResult<void> rename_if_there(io::Disk& disk, const std::string& from, const std::string& to) {
   auto renamed = disk.rename(from, to);
   if (!renamed && renamed.error().code != ENOENT) return renamed;
@@ -84,6 +81,7 @@ io::IoResult<void> SegmentSwap::prepare(io::Disk& disk) {
       return wrote;
     }
   }
+  RETURN_IF_ERROR(write_index(disk, kTxnChecksumSuffix, fresh_->txn_checksum().encode()));
   for (const auto& old : olds_) {
     for (CachedFile* file : {&old->log_file(), &old->offset_file(), &old->time_file()}) {
       if (old->is_lost) break;
@@ -117,7 +115,7 @@ io::IoResult<void> SegmentSwap::commit(io::Disk& disk) {
       RETURN_IF_ERROR(
           disk.replace_file(segment->path(".snapshot"), base::as_text(*segment->snapshot)));
   }
-  for (std::string_view suffix : kIndexes) {
+  for (std::string_view suffix : kIndexSuffixes) {
     const std::string path = fresh_->path(suffix);
     if (auto renamed = rename_if_there(disk, path + ".cleaned", path + ".swap"); !renamed) {
       return renamed;
@@ -132,21 +130,17 @@ io::IoResult<void> SegmentSwap::complete(io::Disk& disk) {
   if (auto renamed = disk.rename(log + ".cleaned", log + ".swap"); !renamed) return renamed;
   if (auto synced = disk.sync_directory(directory_); !synced) return synced;
   for (auto old = olds_.rbegin(); old != olds_.rend(); ++old) {
-    for (std::string_view suffix : kSuffixes) {
+    for (std::string_view suffix : kSegmentSuffixes) {
       if (auto removed = remove_if_there(disk, (*old)->path(suffix)); !removed) return removed;
     }
-    RETURN_IF_ERROR(remove_if_there(disk, (*old)->path(kHasAbortsSuffix)));
   }
   if (auto synced = disk.sync_directory(directory_); !synced) return synced;
-  for (std::string_view suffix : kIndexes) {
+  for (std::string_view suffix : kIndexSuffixes) {
     const std::string path = fresh_->path(suffix);
     if (auto renamed = rename_if_there(disk, path + ".swap", path); !renamed) return renamed;
   }
   if (auto synced = disk.sync_directory(directory_); !synced) return synced;
   if (auto renamed = disk.rename(log + ".swap", log); !renamed) return renamed;
-  // A full disk leaves this to the next start.
-  if (fresh_->aborted.count() > 0)
-    (void)disk.open(fresh_->path(kHasAbortsSuffix), io::OpenMode::kCreate);
   return disk.sync_directory(directory_);
 }
 
@@ -165,7 +159,7 @@ io::IoResult<void> SegmentSwap::run(io::Disk& disk) {
 }
 
 void SegmentSwap::remove_outputs(io::Disk& disk) {
-  for (std::string_view suffix : kSuffixes) {
+  for (std::string_view suffix : kSegmentSuffixes) {
     for (std::string_view stage : {".cleaned", ".swap"}) {
       (void)disk.remove(fresh_->path(suffix) + std::string(stage));
     }

@@ -52,7 +52,7 @@ bool Log::begin_swap(const std::shared_ptr<SegmentSwap>& swap) {
   for (std::size_t i = 0; i < olds.size(); ++i) {
     olds[i]->aborted = {};
     olds[i]->aborted.set_persisted(0);
-    for (const AbortedTxn& txn : swap->aborted_of_olds()[i]) olds[i]->add_aborted(txn);
+    for (const AbortedTxn& txn : swap->aborted_of_olds()[i]) olds[i]->aborted.add({txn});
   }
   // A truncation must know of these files, even if the swap is abandoned after writing them.
   for (const auto& segment : {swap->fresh(), swap->rest_of_gap}) {

@@ -237,14 +237,12 @@ io::IoResult<bool> LogDirectory::has_segments(const std::string& partition_path)
 
 io::IoResult<Log::Opened> LogDirectory::open_partition(const PartitionName& name,
                                                        const LogConfig& config, base::WallMs now,
-                                                       bool tolerate_loss, bool was_complete) {
-  const OpenHints hints{.recovery_point = recovery_points_.get(name).value_or(base::Offset(0)),
-                        .clean_shutdown = was_clean_,
-                        .log_start = starts_.get(name).value_or(base::Offset(0)),
-                        .now = now,
-                        .synced = true,
-                        .tolerate_loss = tolerate_loss,
-                        .was_complete = was_complete};
+                                                       OpenHints hints) {
+  hints.recovery_point = recovery_points_.get(name).value_or(base::Offset(0));
+  hints.clean_shutdown = was_clean_;
+  hints.log_start = starts_.get(name).value_or(base::Offset(0));
+  hints.now = now;
+  hints.synced = true;
   if (auto left = journal_.release(partition_path(name)); !left)
     return std::unexpected(left.error());
   io::IoResult<void> done;

@@ -123,9 +123,9 @@ class LogDirectory {
 
   // Sorted by name. Without what a crash left of a partition that was just being created.
   io::IoResult<std::vector<Found>> partitions() const;
+  // The directory sets those of the `hints` that its checkpoints and its last shutdown give.
   io::IoResult<Log::Opened> open_partition(const PartitionName& name, const LogConfig& config,
-                                           base::WallMs now, bool tolerate_loss = false,
-                                           bool was_complete = false);
+                                           base::WallMs now, OpenHints hints = {});
   // A new, empty partition. EEXIST: one with records is there already. kNow: durable when this
   // returns. kLater: with the next sync_created(), before which nothing may be appended; a crash
   // leaves it, nothing, or an empty directory that is made anew or adopted.

@@ -303,7 +303,7 @@ TEST_F(LogDirectoryTest, DamageBelowTheRecoveryPointIsSaid) {
   disk.flip_bit("data/topic-3/00000000000000000000.log", size / 2 + 30, 3);
   open();
   EXPECT_EQ(directory->open_partition(kName, {}, 0).error().code, EBADMSG);
-  const auto opened = directory->open_partition(kName, {}, 0, true);
+  const auto opened = directory->open_partition(kName, {}, 0, {.tolerate_loss = true});
   ASSERT_TRUE(opened);
   EXPECT_TRUE(opened->report.lost_below_recovery_point);
   EXPECT_EQ(opened->log->end_offset(), base::Offset(2));

@@ -115,8 +115,10 @@ void Log::add_indexes(Upkeep& upkeep, const std::shared_ptr<Segment>& segment, b
   if (from.aborted.count() > 0) {
     upkeep.indexes.push_back(
         {from.path(".txnindex"), from.aborted.encode_tail(), from.aborted.file_position()});
-    if (from.aborted.file_position() == 0) upkeep.indexes.push_back({from.path(kHasAbortsSuffix)});
+  } else {
+    upkeep.obsolete.push_back(from.path(".txnindex"));  // Recovery may have found a wrong one.
   }
+  upkeep.indexes.push_back({from.path(kTxnChecksumSuffix), from.txn_checksum().encode()});
   upkeep.indexes.push_back(
       {from.path(".index"), from.offsets.encode_tail(), from.offsets.file_position()});
   upkeep.persisted.push_back({.segment = segment,

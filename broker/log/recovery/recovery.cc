@@ -24,15 +24,15 @@ io::IoResult<RecoveryReport> Recovery::run() {
   if (auto done = convert_old_segments(*names); !done) return std::unexpected(done.error());
   if (auto done = load_segments(*names); !done) return std::unexpected(done.error());
   if (auto done = drop_below_start(); !done) return std::unexpected(done.error());
-  RETURN_IF_ERROR(mend_txn_indexes(*names));
   load_topic_id();
+  RETURN_IF_ERROR(load_txn_indexes(*names));
   if (!log_.topic_id_) hints_.was_complete = false;  // The files come from another cluster.
   // This comes before the scan, which rebuilds the leader epochs from the batches.
   const auto copied_start = start_of_copied_log();
   if (!copied_start) return std::unexpected(copied_start.error());
   floor_ = log_.segments_.size() - 1;
   bool clean = false;
-  if (hints_.clean_shutdown) {
+  if (hints_.clean_shutdown && !unchecked_from_) {
     auto read = read_clean_end();
     if (!read) return std::unexpected(read.error());
     // A log that ends below its recovery point has lost a segment, which the scan reports.
@@ -124,14 +124,14 @@ io::IoResult<void> Recovery::finish_swaps(Names& names) {
       end = std::max(end, (*item)->view.next_offset());
     }
     for (auto it = names.logs.lower_bound(base); it != names.logs.end() && *it < end;) {
-      for (std::string_view suffix : {".index", ".timeindex", ".txnindex", ".log"}) {
+      for (std::string_view suffix : kSegmentSuffixes) {
         if (auto done = remove(segment_path(log_.directory_, *it, suffix)); !done) return done;
         names.indexes[std::string(suffix)].erase(*it);
       }
       it = names.logs.erase(it);
     }
     if (auto synced = disk.sync_directory(log_.directory_); !synced) return synced;
-    for (std::string_view suffix : {".index", ".timeindex", ".txnindex", ".log"}) {
+    for (std::string_view suffix : kSegmentSuffixes) {
       if (suffix == ".log") {
         if (auto synced = disk.sync_directory(log_.directory_); !synced) return synced;
       }
@@ -184,8 +184,7 @@ io::IoResult<void> Recovery::sweep(const Names& names) {
     if (auto done = remove(log_.directory_ + "/" + name); !done) return done;
   }
   for (const auto& [suffix, offsets] : names.indexes) {
-    const bool known = suffix == ".index" || suffix == ".timeindex" || suffix == ".txnindex" ||
-                       suffix == kHasAbortsSuffix;
+    const bool known = std::ranges::find(kIndexSuffixes, suffix) != kIndexSuffixes.end();
     for (const base::Offset offset : offsets) {
       if (!known || names.logs.contains(offset)) continue;
       if (auto done = remove(segment_path(log_.directory_, offset, suffix)); !done) return done;
@@ -241,7 +240,7 @@ io::IoResult<void> Recovery::drop_below_start() {
     if (std::ranges::binary_search(log_.snapshots_, segments[i]->base())) count = i;
   }
   for (; count > 0; --count) {
-    for (std::string_view suffix : {".log", ".index", ".timeindex", ".txnindex"}) {
+    for (std::string_view suffix : std::views::reverse(kSegmentSuffixes)) {
       if (auto done = remove(segments.front()->path(suffix)); !done) return done;
     }
     segments.erase(segments.begin());
@@ -300,9 +299,6 @@ io::IoResult<bool> Recovery::read_clean_end() {
     if (!loaded) return std::unexpected(loaded.error());
     if (!*loaded) return false;
   }
-  auto aborted = log_.services_.disk.read_file(segment.path(".txnindex"));
-  if (!aborted && aborted.error().code != ENOENT) return std::unexpected(aborted.error());
-  segment.aborted.set_persisted(aborted ? aborted->size() / AbortedEntry::kSize : 0);
   if (segment.size == 0) return segment.largest = TimeEntry{}, true;
   auto entry = last_in_file(segment.offsets, segment.offset_file());
   if (!entry) return std::unexpected(entry.error());
@@ -347,9 +343,10 @@ io::IoResult<void> Recovery::rebuild_index(const std::shared_ptr<Segment>& segme
   auto file = segment->file();
   if (!file) return std::unexpected(file.error());
   const std::uint64_t size = segment->size;
-  auto aborted = log_.services_.disk.read_file(segment->path(".txnindex"));
+  const auto aborted = segment->aborted_entries(log_.services_.disk);
+  RETURN_IF_ERROR(aborted);
   segment->start_empty();
-  segment->aborted.set_persisted(aborted ? aborted->size() / AbortedEntry::kSize : 0);
+  segment->set_aborted(*aborted);
   segment->size = segment->last_index_position = 0;
   segment->last_time_entry = -1;
   BatchScanner scanner(**file, 0, size);

@@ -49,9 +49,11 @@ class Recovery {
   io::IoResult<void> load_epochs();
   io::IoResult<void> mend_indexes(const Names& names);
   io::IoResult<void> rebuild_index(const std::shared_ptr<Segment>& segment);
-  io::IoResult<void> mend_txn_indexes(const Names& names);
-  io::IoResult<bool> has_foreign_txn_index(const Segment& segment) const;
-  io::IoResult<void> rebuild_txn_index(std::size_t index, bool goes_on);
+  io::IoResult<void> load_txn_indexes(const Names& names);
+  io::IoResult<bool> load_txn_index(std::size_t index, const Names& names, bool may_have_grown);
+  bool is_of_other_writer(std::size_t index, const Names& names,
+                          const std::optional<TxnChecksum>& stored) const;
+  base::Offset snapshot_at_or_below(base::Offset offset) const;
 
   // The end of a log that was closed, from its last index entry on; false when that does not add
   // up.
@@ -62,12 +64,12 @@ class Recovery {
   void find_gaps();
 
   io::IoResult<void> scan();
-  io::IoResult<std::uint64_t> kept_aborted(const Segment& segment, base::Offset trusted) const;
   io::IoResult<void> prepare_floor(Segment& segment, base::Offset trusted);
   io::IoResult<void> scan_segment(Segment& segment, std::uint64_t file_size);
   io::IoResult<void> refuse_old_format(const Segment& segment, const io::File& file,
                                        std::uint64_t file_size) const;
   bool front_is_missing(base::Offset point) const;
+  io::IoResult<void> drop_all(base::Offset point);
   bool continues_behind_gap(base::Offset next, const EpochCache& stored);
   io::IoResult<void> apply_cut();
   io::IoResult<void> keep_damaged();
@@ -82,6 +84,8 @@ class Recovery {
   // below that is needed. `remote_start_` is then the log start offset.
   OpenHints hints_;
   std::optional<base::Offset> remote_start_;
+  // The transaction indexes are unknown from this offset on, so the scan must not begin later.
+  std::optional<base::Offset> unchecked_from_;
   RecoveryReport report_;
   bool changed_ = false;              // names or contents: to be synced
   base::Offset trusted_{0};           // indexes and producers below it were believed

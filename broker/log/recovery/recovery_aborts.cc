@@ -1,26 +1,22 @@
-// This part of recovery writes a segment's transaction index again if the file was lost, or does
-// not belong to the segment. Aborted records would otherwise be served as committed ones.
+// This part of recovery checks the transaction indexes that the scan would not rebuild. If one was
+// lost or changed, the scan begins at its segment. Aborted records would otherwise be served as
+// committed ones.
 #include <algorithm>
-#include <array>
 #include <cerrno>
+#include <string>
 
 #include "broker/log/recovery/recovery.h"
+#include "common/base/mutant.h"
 #include "common/base/return_if_error.h"
 #include "common/record/control.h"
 
 namespace broker {
+namespace {
 
 // A segment that has filled a gap may begin with abort markers. An operator may then have put the
 // lost file back, which has none there.
-io::IoResult<bool> Recovery::has_foreign_txn_index(const Segment& segment) const {
-  std::array<std::byte, kAbortedTxnSize> bytes{};
-  const auto index = log_.services_.disk.open(segment.path(".txnindex"), io::OpenMode::kRead);
-  RETURN_IF_ERROR(index);
-  const auto size = (*index)->read_at(bytes, 0);
-  RETURN_IF_ERROR(size);
-  if (*size < bytes.size()) return false;
-  if (begins_with_hole(bytes)) return true;
-  const auto first = read_aborted_txn(bytes);
+io::IoResult<bool> is_of_other_segment(base::BytesView index, const Segment& segment) {
+  const auto first = read_aborted_txn(index);
   if (!first || first->last_offset != segment.base() || first->first_offset >= first->last_offset)
     return false;
   const auto file = segment.file();
@@ -33,63 +29,81 @@ io::IoResult<bool> Recovery::has_foreign_txn_index(const Segment& segment) const
   return !(*item)->view.is_control() || (marker && marker->commit);
 }
 
-io::IoResult<void> Recovery::mend_txn_indexes(const Names& names) {
-  std::optional<std::size_t> replayed;
-  for (std::size_t index = 0; index < log_.segments_.size(); ++index) {
-    Segment& segment = *log_.segments_[index];
-    const auto has = [&](std::string_view suffix) { return names.has(suffix, segment.base()); };
-    io::IoResult<bool> is_wrong = false;
-    segment.had_txn_index = has(".txnindex");
-    if (segment.had_txn_index) {
-      is_wrong = has_foreign_txn_index(segment);
-      // A full disk leaves this to the next start.
-      if (!has(kHasAbortsSuffix))
-        (void)log_.services_.disk.open(segment.path(kHasAbortsSuffix), io::OpenMode::kCreate);
-    } else if (segment.exists) {
-      // A later snapshot proves that the indexes were written.
-      const bool had_indexes = !log_.snapshots_.empty() && log_.snapshots_.back() > segment.base();
-      is_wrong = has(kHasAbortsSuffix) || (had_indexes && !has(".index"));
-    }
-    RETURN_IF_ERROR(is_wrong);
-    if (!*is_wrong) continue;
-    const bool goes_on = replayed && *replayed + 1 == index &&
-                         !std::ranges::binary_search(log_.snapshots_, segment.base());
-    RETURN_IF_ERROR(rebuild_txn_index(index, goes_on));
-    replayed = index;
+}  // namespace
+
+base::Offset Recovery::snapshot_at_or_below(base::Offset offset) const {
+  const auto above = std::ranges::upper_bound(log_.snapshots_, offset);
+  return above == log_.snapshots_.begin() ? base::Offset(0) : *std::prev(above);
+}
+
+io::IoResult<void> Recovery::load_txn_indexes(const Names& names) {
+  const auto& segments = log_.segments_;
+  for (const auto& segment : segments) segment->set_aborted({});
+  const base::Offset trusted =
+      hints_.clean_shutdown
+          ? base::Offset(INT64_MAX)
+          : snapshot_at_or_below(std::max(hints_.recovery_point, hints_.log_start));
+  for (std::size_t index = 0; index < segments.size(); ++index) {
+    const Segment& segment = *segments[index];
+    if (segment.size == 0 || segment.base() >= trusted) continue;
+    const bool is_scanned = !hints_.clean_shutdown && index == log_.index_of(trusted - 1);
+    const auto is_loaded = load_txn_index(index, names, is_scanned);
+    RETURN_IF_ERROR(is_loaded);
+    if (*is_loaded || MUTANT("recovery-believes-txn-indexes")) continue;
+    log_.services_.diag.warn(
+        "log", "a transaction index or its checksum is lost or damaged, so the log is scanned",
+        {{"path", segment.path(".txnindex")}});
+    unchecked_from_ = snapshot_at_or_below(segment.base());
+    break;
   }
   return {};
 }
 
-// With `goes_on`, the log's producers are those at the segment's base already. Damage ends the
-// replay of a segment, and is left to the scan and the scrubber.
-io::IoResult<void> Recovery::rebuild_txn_index(std::size_t index, bool goes_on) {
-  Segment& wanted = *log_.segments_[index];
-  const auto from = goes_on ? wanted.base() : log_.load_newest_snapshot(wanted.base(), hints_.now);
-  RETURN_IF_ERROR(from);
-  base::Bytes entries;
-  for (std::size_t at = log_.index_of(*from); at <= index; ++at) {
-    const Segment& segment = *log_.segments_[at];
-    const auto file = segment.file();
-    RETURN_IF_ERROR(file);
-    BatchScanner scanner(**file, 0, segment.size);
-    while (true) {
-      const auto item = scanner.next();
-      RETURN_IF_ERROR(item);
-      if (!*item) break;
-      report_.scanned_bytes += (*item)->size;
-      const auto ended = log_.producers_.apply((*item)->view, hints_.now);
-      if (at == index && ended && ended->aborted) append_aborted_txn(entries, ended->index_entry());
-    }
+// Returns false if the index cannot be trusted.
+io::IoResult<bool> Recovery::load_txn_index(std::size_t index, const Names& names,
+                                            bool may_have_grown) {
+  Segment& segment = *log_.segments_[index];
+  io::Disk& disk = log_.services_.disk;
+  const auto read = [&](std::string_view suffix) -> io::IoResult<std::string> {
+    return names.has(suffix, segment.base()) ? disk.read_file(segment.path(suffix)) : "";
+  };
+  const auto text = read(".txnindex");
+  RETURN_IF_ERROR(text);
+  const auto checksum_text = read(kTxnChecksumSuffix);
+  RETURN_IF_ERROR(checksum_text);
+  base::BytesView entries = base::as_bytes(*text);
+  const auto checksum = TxnChecksum::decode(base::as_bytes(*checksum_text));
+  const bool is_new = is_of_other_writer(index, names, checksum);
+  if (!is_new && !(checksum && checksum->matches(segment.size, entries, may_have_grown)))
+    return false;
+  const auto is_foreign = is_of_other_segment(entries, segment);
+  RETURN_IF_ERROR(is_foreign);
+  if (*is_foreign) return false;
+  entries = aborted_txns_below(entries, base::Offset(INT64_MAX));
+  if (entries.size() < text->size() && !may_have_grown) return false;
+  segment.set_aborted(entries);
+  // If a full disk or a power loss prevents this, it is repeated, or the log is scanned.
+  if (is_new) {
+    const std::string path = segment.path(kTxnChecksumSuffix);
+    const auto file = disk.open(path, io::OpenMode::kCreateEmpty);
+    const base::Bytes content = segment.txn_checksum().encode();
+    if (file && !(*file)->write_at(base::BytesView(content), 0)) (void)disk.remove(path);
   }
-  wanted.had_txn_index = !entries.empty();
-  if (entries.empty()) {
-    RETURN_IF_ERROR(remove(wanted.path(".txnindex")));
-    return remove(wanted.path(kHasAbortsSuffix));
-  }
-  log_.services_.diag.warn("log", "a lost transaction index is written again",
-                           {{"path", wanted.path(".txnindex")}});
-  RETURN_IF_ERROR(log_.services_.disk.replace_file(wanted.path(kHasAbortsSuffix), ""));
-  return log_.services_.disk.replace_file(wanted.path(".txnindex"), base::as_text(entries));
+  return true;
+}
+
+// Apache Kafka and earlier releases write no checksums. Their indexes are taken as they are, since
+// a takeover or an upgrade cannot wait for a scan of all data. After a rollback, such a release has
+// added segments behind those with a checksum, and has changed the size of others.
+bool Recovery::is_of_other_writer(std::size_t index, const Names& names,
+                                  const std::optional<TxnChecksum>& stored) const {
+  const Segment& segment = *log_.segments_[index];
+  if (!log_.topic_id_) return !names.has(kTxnChecksumSuffix, segment.base());
+  if (!hints_.may_lack_checksums || !names.has(".index", segment.base())) return false;
+  if (stored) return stored->log_bytes != segment.size && index + 1 < log_.segments_.size();
+  const auto found = names.indexes.find(std::string(kTxnChecksumSuffix));
+  return found == names.indexes.end() ||
+         found->second.lower_bound(segment.base()) == found->second.end();
 }
 
 }  // namespace broker

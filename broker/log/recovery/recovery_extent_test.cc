@@ -42,9 +42,8 @@ TEST_F(MissingSegment, IsFoundInTheMiddle) {
   remove_segment(second);
   EXPECT_EQ(gap(), missing_before(third));
   EXPECT_EQ(directory->open_partition({"t", 0}, {}, 0)->log->next_gap(), std::nullopt);
-  EXPECT_EQ(
-      directory->open_partition({"t", 0}, {}, 0, false, /*was_complete=*/true)->log->next_gap(),
-      (Gap{second, third}));
+  EXPECT_EQ(directory->open_partition({"t", 0}, {}, 0, {.was_complete = true})->log->next_gap(),
+            (Gap{second, third}));
 }
 
 // Goal: a missing first segment is a gap only if the log start offset has not moved past it.

@@ -68,21 +68,10 @@ io::IoResult<void> Recovery::scan() {
   report_.scanned = true;
   auto& segments = log_.segments_;
   // What is below the start need not be there at all.
-  const base::Offset point = std::max(hints_.recovery_point, hints_.log_start);
-  if (front_is_missing(point)) {
-    report_.why = "records before segment " + std::to_string(segments.front()->base().value()) +
-                  " are missing";
-    report_.removed_segments = segments.size();
-    for (const std::uint64_t size : sizes_) report_.truncated_bytes += size;
-    log_.end_ = hints_.log_start;
-    if (hints_.recovery_point > hints_.log_start) {
-      report_.lost_below_recovery_point = true;
-      if (!hints_.tolerate_loss) return std::unexpected(damaged());
-      cut_ = 0;
-      if (auto kept = keep_damaged(); !kept) return kept;
-    }
-    return restart_at(point);
-  }
+  const base::Offset point =
+      std::max(std::min(hints_.recovery_point, unchecked_from_.value_or(hints_.recovery_point)),
+               hints_.log_start);
+  if (front_is_missing(point)) return drop_all(point);
   // A snapshot says that the indexes below it are complete. What is behind it is looked at, and the
   // end of the segment before it: a batch that was refused may have come back there.
   auto snapshot = log_.load_newest_snapshot(point, hints_.now);
@@ -132,6 +121,21 @@ bool Recovery::front_is_missing(base::Offset point) const {
   return front > point && !std::ranges::binary_search(log_.snapshots_, front);
 }
 
+io::IoResult<void> Recovery::drop_all(base::Offset point) {
+  report_.why = "records before segment " + std::to_string(log_.segments_.front()->base().value()) +
+                " are missing";
+  report_.removed_segments = log_.segments_.size();
+  for (const std::uint64_t size : sizes_) report_.truncated_bytes += size;
+  log_.end_ = hints_.log_start;
+  if (hints_.recovery_point > hints_.log_start) {
+    report_.lost_below_recovery_point = true;
+    if (!hints_.tolerate_loss) return std::unexpected(damaged());
+    cut_ = 0;
+    if (auto kept = keep_damaged(); !kept) return kept;
+  }
+  return restart_at(point);
+}
+
 // Offsets may be missing between two segments of a log that Kafka compacted (ours end where the
 // next begins), or where an append went so far ahead that the segment could not count to it. A
 // snapshot of producers is written once the data and the `stored` epochs below it are durable:
@@ -148,37 +152,19 @@ bool Recovery::continues_behind_gap(base::Offset next, const EpochCache& stored)
   return true;
 }
 
-// How many entries of the .txnindex end below `trusted`.
-io::IoResult<std::uint64_t> Recovery::kept_aborted(const Segment& segment,
-                                                   base::Offset trusted) const {
-  auto text = log_.services_.disk.read_file(segment.path(".txnindex"));
-  if (!text && text.error().code != ENOENT) return std::unexpected(text.error());
-  std::uint64_t aborted = 0;
-  const auto bytes = text ? base::as_bytes(*text) : base::BytesView{};
-  for (; (aborted + 1) * kAbortedTxnSize <= bytes.size(); ++aborted) {
-    const auto txn = read_aborted_txn(bytes.subspan(aborted * kAbortedTxnSize));
-    // Entries that were being written may be zeros.
-    if (!txn || txn->last_offset >= trusted || txn->last_offset < segment.base() ||
-        txn->first_offset >= txn->last_offset) {
-      break;
-    }
-  }
-  return aborted;
-}
-
 // What the floor's indexes say below `trusted` is kept, and scanning begins at their newest entry.
 io::IoResult<void> Recovery::prepare_floor(Segment& segment, base::Offset trusted) {
   const std::uint64_t file_size = segment.size;
+  io::Disk& disk = log_.services_.disk;
+  const auto aborted = segment.aborted_entries(disk);
+  if (!aborted) return std::unexpected(aborted.error());
   segment.start_empty();
+  segment.set_aborted(aborted_txns_below(*aborted, trusted));
   segment.size = 0;
   segment.checkpoint_size = 0;
   log_.end_ = segment.base();
   if (!segment.exists) return {};
   const std::int64_t limit = trusted - segment.base();
-  io::Disk& disk = log_.services_.disk;
-  auto aborted = kept_aborted(segment, trusted);
-  if (!aborted) return std::unexpected(aborted.error());
-  segment.aborted.set_persisted(*aborted);
   std::int32_t last_position = 0;
   auto offsets = good_entries<OffsetEntry>(disk, segment.path(".index"), [&](const auto& entry) {
     const bool good = entry.relative < limit && entry.position > last_position &&

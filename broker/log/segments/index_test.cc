@@ -46,8 +46,8 @@ TEST_F(LogTest, IndexFilesAreKafkas) {
   // Version 1, checksum, no producers.
   EXPECT_EQ(text("00000000000000000006.snapshot").size(), 10u);
   EXPECT_EQ(names(),
-            (std::vector<std::string>{"00000000000000000000.index", "00000000000000000000.log",
-                                      "00000000000000000000.timeindex",
+            (std::vector<std::string>{"00000000000000000000.aborts", "00000000000000000000.index",
+                                      "00000000000000000000.log", "00000000000000000000.timeindex",
                                       "00000000000000000006.snapshot", "leader-epoch-checkpoint"}));
 }
 

@@ -4,6 +4,8 @@
 #include <cerrno>
 #include <cstdio>
 
+#include "common/base/crc32c.h"
+
 namespace broker {
 
 void OffsetEntry::encode(base::Bytes& to) const {
@@ -48,30 +50,36 @@ Segment::Segment(FileCache& files, const std::string& directory, base::Offset ba
 
 io::IoResult<base::Bytes> Segment::aborted_entries(io::Disk& disk) const {
   base::Bytes content;
-  const auto persisted = aborted.persisted();
-  if (persisted ? *persisted > 0 : had_txn_index) {
+  if (aborted.file_position() > 0) {
     const auto text = disk.read_file(path(".txnindex"));
     if (!text) return std::unexpected(text.error());
-    const auto bytes = base::as_bytes(*text).first(
-        persisted ? std::min<std::size_t>(text->size(), aborted.file_position()) : text->size());
-    if (begins_with_hole(bytes))
-      return io::io_failure(ENOENT, path(".txnindex") + " has lost its first entries");
+    const auto bytes =
+        base::as_bytes(*text).first(std::min<std::size_t>(text->size(), aborted.file_position()));
     content.assign(bytes.begin(), bytes.end());
   }
   for (const AbortedEntry& entry : aborted.tail()) entry.encode(content);
+  if (base::crc32c(content) != aborted_crc)
+    return io::io_failure(ENOENT, path(".txnindex") + " has lost entries or is damaged");
   return content;
 }
 
-bool begins_with_hole(base::BytesView txn_index) {
-  return txn_index.size() >= kAbortedTxnSize &&
-         std::ranges::all_of(txn_index.first(kAbortedTxnSize),
-                             [](std::byte each) { return each == std::byte{0}; });
+void Segment::set_aborted(base::BytesView entries) {
+  aborted = {};
+  aborted.set_persisted(entries.size() / kAbortedTxnSize);
+  aborted_crc = base::crc32c(entries);
+}
+
+void Segment::add_aborted(const AbortedTxn& txn) {
+  base::Bytes entry;
+  append_aborted_txn(entry, txn);
+  aborted_crc = base::crc32c(entry, aborted_crc);
+  aborted.add({txn});
 }
 
 void Segment::start_empty() {
   offsets.set_persisted(0);
   times.set_persisted(0);
-  aborted.set_persisted(0);
+  set_aborted({});
   largest = TimeEntry{};
 }
 
@@ -100,6 +108,7 @@ Segment::Mark Segment::mark() const {
           .times = times.count(),
           .aborted = aborted.count(),
           .last_index_position = last_index_position,
+          .aborted_crc = aborted_crc,
           .largest = largest,
           .last_time_entry = last_time_entry,
           .first_batch_timestamp = first_batch_timestamp};
@@ -110,6 +119,7 @@ void Segment::rewind(const Mark& mark) {
   offsets.drop_to(mark.offsets);
   times.drop_to(mark.times);
   aborted.drop_to(mark.aborted);
+  aborted_crc = mark.aborted_crc;
   last_index_position = mark.last_index_position;
   largest = mark.largest;
   last_time_entry = mark.last_time_entry;

@@ -7,11 +7,13 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 
 #include "broker/log/log_config.h"
 #include "broker/log/segments/file_cache.h"
 #include "broker/log/segments/index_tail.h"
+#include "broker/log/segments/txn_checksum.h"
 #include "broker/producer/aborted.h"
 #include "common/base/ids.h"
 #include "common/base/time.h"
@@ -27,11 +29,10 @@ struct AbortedEntry {
   void encode(base::Bytes& to) const { append_aborted_txn(to, txn); }
 };
 
-// An empty file with this suffix says that the segment has a .txnindex, which most do not have.
-inline constexpr std::string_view kHasAbortsSuffix = ".aborts";
-
-// A .txnindex that is removed while its segment is active gets the later entries behind zeros.
-bool begins_with_hole(base::BytesView txn_index);
+// The files of a segment. Its data comes last, as it does when they are renamed or removed.
+inline constexpr std::string_view kSegmentSuffixes[] = {".index", ".timeindex", ".txnindex",
+                                                        kTxnChecksumSuffix, ".log"};
+inline constexpr auto kIndexSuffixes = std::span(kSegmentSuffixes).first<4>();
 
 // directory/00000000000000000042.suffix
 std::string segment_path(const std::string& directory, base::Offset base, std::string_view suffix);
@@ -67,7 +68,7 @@ class Segment {
   IndexTail<OffsetEntry> offsets;
   IndexTail<TimeEntry> times;
   IndexTail<AbortedEntry> aborted;
-  bool had_txn_index = false;             // when the log was opened
+  std::uint32_t aborted_crc = 0;          // of all those entries
   std::uint64_t last_index_position = 0;  // of the batch that has the newest offset entry
   std::uint64_t checkpoint_size = 0;      // the indexes in files cover this much
   // Largest timestamp so far and the first batch that has it; nothing until someone looked.
@@ -83,14 +84,19 @@ class Segment {
 
   bool is_durable() const { return durable_size >= size && durable_cuts == cuts; }
   // Returns what the .txnindex holds once the entries in memory are written too. The error ENOENT
-  // means that the file was removed.
+  // means that the file was removed or changed.
   io::IoResult<base::Bytes> aborted_entries(io::Disk& disk) const;
+  // The .txnindex begins with these entries, and the segment has no others.
+  void set_aborted(base::BytesView entries);
+  TxnChecksum txn_checksum() const {
+    return {size, aborted.count() * kAbortedTxnSize, aborted_crc};
+  }
   // Begins an empty segment, with nothing in any file.
   void start_empty();
   // A batch was added at `size`: moves it on and fills the indexes as Kafka does.
   void add_batch(const record::BatchView& header, std::uint64_t batch_size,
                  std::uint32_t index_interval_bytes);
-  void add_aborted(const AbortedTxn& txn) { aborted.add({txn}); }
+  void add_aborted(const AbortedTxn& txn);
   // Adds the entry that Kafka writes when a segment is rolled or closed.
   void add_final_time_entry();
   std::int32_t relative(base::Offset offset) const {
@@ -100,6 +106,7 @@ class Segment {
   // What an append that fails takes back.
   struct Mark {
     std::uint64_t size, offsets, times, aborted, last_index_position;
+    std::uint32_t aborted_crc;
     std::optional<TimeEntry> largest;
     std::int64_t last_time_entry;
     std::optional<base::WallMs> first_batch_timestamp;

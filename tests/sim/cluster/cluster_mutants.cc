@@ -51,7 +51,7 @@ constexpr Defect kDefects[] = {
     {"replica-counts-unsynced-leader", 61},
     {"replica-joins-behind", 10},
     // log directories
-    {"recovery-believes-all", 2, sim::run_rot},
+    {"recovery-believes-all", 3, sim::run_rot},
     {"hosting-believes-old-records", 1, sim::run_rot},
     {"repairer-replaces-what-nobody-has", 2, sim::run_rot},
     // what operators do
@@ -77,11 +77,12 @@ constexpr Defect kDefects[] = {
     {"move-misses-tombstones", 5, sim::run_absences},
     {"repairer-forgets-lost-segments", 1, sim::run_lost_segments},
     {"log-reads-across-gaps", 1, sim::run_lost_segments},
-    {"log-misses-markers-in-gaps", 9, sim::run_lost_segments},
-    {"replica-joins-with-a-gap", 1, sim::run_lost_segments},
-    {"gap-mixes-any-logs", 94, sim::run_lost_segments},
+    {"log-misses-markers-in-gaps", 17, sim::run_lost_segments},
+    {"replica-joins-with-a-gap", 43, sim::run_lost_segments},
+    {"recovery-believes-txn-indexes", 6, sim::run_lost_segments},
+    {"gap-mixes-any-logs", 130, sim::run_lost_segments},
     {"gap-leaves-transactions-open", 27, sim::run_lost_segments},
-    {"gap-trusts-compacted-indexes", 97, sim::run_lost_segments},
+    {"gap-trusts-compacted-indexes", 16, sim::run_lost_segments},
     {"gap-forgets-the-bucket", 14, sim::run_lost_segments},
     {"gap-forgets-absent-replicas", 3, sim::run_lost_segments},
     {"deletion-forgets-the-elr", 1, sim::run_deletions},
@@ -181,7 +182,7 @@ constexpr Defect kDefects[] = {
     {"tier-epoch-not-raised", 12, sim::run_tiered_operations},
     {"tier-cleanup-trusts-old-metadata", 4, sim::run_tiered_operations},
     {"tier-read-misses-later-markers", 1, sim::run_tiered},
-    {"tier-recovery-drops-remote-epochs", 134, sim::run_tiered},
+    {"tier-recovery-drops-remote-epochs", 23, sim::run_tiered},
     // throttles
     {"throttle-holds-those-in-sync", 1, sim::run_throttled},
 };

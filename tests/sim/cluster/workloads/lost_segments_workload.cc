@@ -1,7 +1,7 @@
 // Brokers are stopped one after another while transactions run, and several of them then lose old
-// segments of a plain, a compacted or a tiered topic. The last in-sync replica starts first. A
-// consumer never gets an aborted record, and never passes a record that a replica or the bucket
-// still has. In the end all replicas are in sync and agree.
+// segments of a plain, a compacted or a tiered topic, or a transaction index. The last in-sync
+// replica starts first. A consumer never gets an aborted record, and never passes a record that a
+// replica or the bucket still has. In the end all replicas are in sync and agree.
 #include <algorithm>
 #include <chrono>
 #include <map>
@@ -211,7 +211,23 @@ class LostSegmentsRun : private OwnedBucket, private OperatedCluster {
     for (const auto& each : cluster.brokers) {
       const bool loses = each.get() == &last || loses_fronts_ || random.chance(1, 2);
       lose_on(*each, loses ? 1 + random.below(2) : 0, each.get() != &last && random.chance(1, 3));
+      if (random.chance(1, 2)) spoil_txn_index(*each);
     }
+  }
+
+  // The index is emptied, removed, or removed with its checksum.
+  void spoil_txn_index(BrokerMachine& broker) {
+    const auto indexes = files_with(broker.disk, std::string(kLossy) + "-0/", ".txnindex");
+    if (indexes.empty()) return;
+    const std::string& path = indexes[random.below(indexes.size())];
+    const std::uint64_t how = random.below(3);
+    remove_manually(broker.disk, path);
+    if (how == 0) expect(broker.disk.replace_file(path, "").has_value(), "a file is not written");
+    for (const std::string& checksum :
+         files_with(broker.disk, path.substr(0, path.rfind('.')), ".aborts")) {
+      if (how == 1) remove_manually(broker.disk, checksum);
+    }
+    world.trace("operator", broker.host() + " loses " + path);
   }
 
   // Notes the offsets of the segments that stay. A log that loses its end keeps only those before.

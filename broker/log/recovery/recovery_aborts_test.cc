@@ -1,0 +1,154 @@
+// Aborted records stay aborted, whatever happens to a transaction index. The log is that of
+// test_gaps.h, in which only the segment at offset 3 has such an index.
+#include <gtest/gtest.h>
+
+#include <cerrno>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "broker/log/test_gaps.h"
+
+namespace broker {
+namespace {
+
+using base::Offset;
+
+class TxnIndexTest : public GapTest {
+ protected:
+  std::string path(std::int64_t base, std::string_view suffix) const {
+    return segment_path(directory, Offset(base), suffix);
+  }
+  void remove(std::int64_t base, std::string_view suffix) {
+    ASSERT_TRUE(disk.remove(path(base, suffix)));
+  }
+  void write_index(const std::string& content) {
+    ASSERT_TRUE(disk.replace_file(path(3, ".txnindex"), content));
+  }
+  void remove_checksums() {
+    for (std::int64_t base = 0; base < 15; base += 3) remove(base, kTxnChecksumSuffix);
+  }
+  io::IoResult<Log::Opened> try_open(OpenHints hints) {
+    log.reset();
+    hints.recovery_point = Offset(15);
+    hints.was_complete = true;
+    return Log::open(services, directory, config, hints);
+  }
+  // Returns whether the log was scanned.
+  bool reopen(const OpenHints& hints = {.clean_shutdown = true}) {
+    auto opened = try_open(hints).value();
+    log = std::move(opened.log);
+    return opened.report.scanned;
+  }
+
+  const std::string index = disk.read_file(path(3, ".txnindex")).value();
+  const std::vector<std::function<void()>> damages = {
+      [this] { remove(3, ".txnindex"); },
+      [this] { remove(3, ".txnindex"), remove(3, kTxnChecksumSuffix); },
+      [this] { remove(3, ".txnindex"), remove_checksums(); },
+      [this] { write_index(""); },
+      [this] { write_index(std::string(index.size(), '\0')); },
+      [this] { write_index(std::string(index).replace(9, 1, "\x08")); },  // another producer
+  };
+};
+
+// Goal: the index is written again, once, after a clean shutdown and after a crash.
+TEST_F(TxnIndexTest, ALostOrChangedIndexIsWrittenAgain) {
+  for (const bool is_clean : {true, false}) {
+    for (const auto& damage : damages) {
+      damage();
+      reopen({.clean_shutdown = is_clean});
+      EXPECT_EQ(aborted(0, 15), "7:1-4 ");
+      ASSERT_TRUE(log->close());
+      EXPECT_EQ(disk.read_file(path(3, ".txnindex")), index);
+      EXPECT_FALSE(reopen());
+    }
+  }
+}
+
+// Goal: an open log neither answers from such an index nor keeps leading.
+TEST_F(TxnIndexTest, AnOpenLogNoticesItToo) {
+  for (const auto& damage : damages) {
+    reopen();
+    damage();
+    EXPECT_EQ(aborted(0, 3), "fails");
+    EXPECT_FALSE(log->note_lost_files());
+    EXPECT_TRUE(health.failed());
+    reopen({.clean_shutdown = true, .may_lack_checksums = true});
+    EXPECT_EQ(aborted(0, 3), "7:1-4 ");
+    log.reset();
+    write_index(index);
+    for (std::int64_t base = 0; base < 15; base += 3) {
+      const auto size = disk.read_file(path(base, ".log"))->size();
+      const auto checksum = TxnChecksum::of(size, base::as_bytes(base == 3 ? index : "")).encode();
+      ASSERT_TRUE(disk.replace_file(path(base, kTxnChecksumSuffix), base::as_text(checksum)));
+    }
+  }
+}
+
+// Goal: an index that belongs to another segment does not hide committed records.
+TEST_F(TxnIndexTest, AnIndexThatShouldNotExistIsRemoved) {
+  ASSERT_TRUE(disk.replace_file(path(6, ".txnindex"), index));
+  EXPECT_TRUE(reopen());
+  EXPECT_EQ(aborted(0, 15), "7:1-4 ");
+  ASSERT_TRUE(log->close());
+  EXPECT_FALSE(reopen());
+}
+
+// Goal: an upgrade and a takeover scan nothing, and their indexes are checked from then on.
+TEST_F(TxnIndexTest, IndexesOfOtherWritersGetChecksums) {
+  remove_checksums();
+  EXPECT_FALSE(reopen({.clean_shutdown = true, .may_lack_checksums = true}));
+  EXPECT_FALSE(reopen());
+  remove_checksums();
+  ASSERT_TRUE(disk.rename(directory + "/partition.metadata", directory + "/aside"));
+  EXPECT_FALSE(reopen());
+  EXPECT_EQ(aborted(0, 15), "7:1-4 ");
+  remove(3, ".txnindex");
+  EXPECT_TRUE(reopen());
+  EXPECT_EQ(aborted(0, 15), "7:1-4 ");
+}
+
+// Goal: before the upgrade is finalized, a loss is noticed if no earlier release explains it.
+TEST_F(TxnIndexTest, AnEarlierReleaseExplainsOnlyTheNewestSegments) {
+  const OpenHints upgrading{.clean_shutdown = true, .may_lack_checksums = true};
+  remove(12, kTxnChecksumSuffix);
+  EXPECT_FALSE(reopen(upgrading));
+  remove(3, ".txnindex");
+  remove(3, kTxnChecksumSuffix);
+  EXPECT_TRUE(reopen(upgrading));
+  ASSERT_TRUE(log->close());
+  remove_checksums();
+  remove(3, ".txnindex");
+  remove(3, ".index");
+  EXPECT_TRUE(reopen(upgrading));
+  EXPECT_EQ(aborted(0, 15), "7:1-4 ");
+}
+
+// Goal: the checksum follows a truncation, so the next start scans nothing.
+TEST_F(TxnIndexTest, TheChecksumFollowsATruncation) {
+  reopen();
+  ASSERT_TRUE(log->truncate_to(Offset(4), 0));
+  append_marker(8, /*commit=*/false);
+  EXPECT_EQ(aborted(0, 5), "8:2-4 ");
+  ASSERT_TRUE(log->close());
+  const auto opened =
+      Log::open(services, directory, config, {.recovery_point = Offset(5), .clean_shutdown = true});
+  EXPECT_FALSE(opened->report.scanned);
+}
+
+// Goal: an index is not rebuilt from a part of the batches. Method: the marker is damaged, or the
+// segment with the start of the transaction is lost with the snapshot behind it.
+TEST_F(TxnIndexTest, ALogWhoseIndexCannotBeRebuiltIsDamaged) {
+  remove(3, ".txnindex");
+  const std::string data = disk.read_file(path(3, ".log")).value();
+  ASSERT_TRUE(disk.replace_file(path(3, ".log"), std::string(data).replace(90, 60, 60, '\xff')));
+  EXPECT_EQ(try_open({.clean_shutdown = true}).error().code, EBADMSG);
+  ASSERT_TRUE(disk.replace_file(path(3, ".log"), data));
+  remove(0, ".log");
+  remove(3, ".snapshot");
+  EXPECT_EQ(try_open({.clean_shutdown = true}).error().code, EBADMSG);
+}
+
+}  // namespace
+}  // namespace broker
