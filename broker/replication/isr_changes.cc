@@ -18,7 +18,7 @@ using wire::ErrorCode;
 constexpr std::size_t kPartitionsMax = 2000;
 constexpr base::Duration kTimeout = std::chrono::seconds(2);
 // A follower that may not join now (it is fenced, it registers again) may do so in a moment.
-constexpr base::Duration kRefusedRest = std::chrono::milliseconds(200);
+constexpr base::Duration kAskAgainAfter = std::chrono::milliseconds(200);
 
 IsrAnswer::Kind kind_of(ErrorCode code) {
   switch (code) {
@@ -56,9 +56,9 @@ IsrChanges::IsrChanges(io::Executor& home, ControllerClient& controller, Registr
       random_(random),
       options_(options),
       retry_([this] { send(); }),
-      refused_timer_([this] {
-        wanted_.merge(refused_);
-        refused_.clear();
+      delay_timer_([this] {
+        wanted_.merge(delayed_);
+        delayed_.clear();
         send_soon();
       }),
       lag_timer_([this] { check_lag(); }),
@@ -71,10 +71,10 @@ void IsrChanges::start() { home_.timers().set(lag_timer_, home_.now() + options_
 void IsrChanges::stop() {
   *alive_ = false;
   retry_.cancel();
-  refused_timer_.cancel();
+  delay_timer_.cancel();
   lag_timer_.cancel();
   wanted_.clear();
-  refused_.clear();
+  delayed_.clear();
 }
 
 void IsrChanges::wanted(std::shared_ptr<Partition> partition) {
@@ -84,7 +84,7 @@ void IsrChanges::wanted(std::shared_ptr<Partition> partition) {
 }
 
 void IsrChanges::add(std::shared_ptr<Partition> partition) {
-  if (refused_.contains(partition)) return;
+  if (delayed_.contains(partition)) return;
   wanted_.insert(std::move(partition));
   send_soon();
 }
@@ -100,10 +100,10 @@ void IsrChanges::send_soon() {
   });
 }
 
-void IsrChanges::rest(std::shared_ptr<Partition> partition) {
-  refused_.insert(std::move(partition));
-  if (!refused_timer_.is_set() && !MUTANT("isr-rests-for-ever")) {
-    home_.timers().set(refused_timer_, home_.now() + kRefusedRest);
+void IsrChanges::ask_later(std::shared_ptr<Partition> partition) {
+  delayed_.insert(std::move(partition));
+  if (!delay_timer_.is_set() && !MUTANT("isr-rests-for-ever")) {
+    home_.timers().set(delay_timer_, home_.now() + kAskAgainAfter);
   }
 }
 
@@ -116,7 +116,7 @@ void IsrChanges::await_comparison(std::shared_ptr<Partition> partition) {
                "moldau.handover.wait.ms has passed, because their leader has restarted",
                {{"example", partition->name().to_string()}});
   }
-  rest(std::move(partition));
+  ask_later(std::move(partition));
 }
 
 void IsrChanges::send() {
@@ -191,7 +191,7 @@ void IsrChanges::on_one(const Asked& asked, const proto::AlterPartitionReply::Pa
     diag_.info(
         "isr", "the controller refuses a change of in-sync replicas",
         {{"partition", asked.partition->name().to_string()}, {"error", answer.error().message()}});
-    rest(asked.partition);
+    ask_later(asked.partition);
   }
   asked.partition->isr.on_answer(asked.proposal, out);
 }

@@ -64,7 +64,7 @@ class IsrChanges {
     bool operator()(const std::shared_ptr<Partition>& a, const std::shared_ptr<Partition>& b) const;
   };
   void add(std::shared_ptr<Partition> partition);
-  void rest(std::shared_ptr<Partition> partition);
+  void ask_later(std::shared_ptr<Partition> partition);
   void await_comparison(std::shared_ptr<Partition> partition);
   void send_soon();
   void send();
@@ -84,12 +84,12 @@ class IsrChanges {
   Stats stats_;
   base::Instant next_warning_at_{};
   std::set<std::shared_ptr<Partition>, ByName> wanted_;
-  std::set<std::shared_ptr<Partition>, ByName> refused_;  // ask again when refused_timer_ fires
+  std::set<std::shared_ptr<Partition>, ByName> delayed_;  // ask again when delay_timer_ fires
   bool sending_ = false;                                  // a call is under way
   bool send_posted_ = false;
   base::Backoff backoff_{std::chrono::milliseconds(10), std::chrono::seconds(1)};
   base::Timer retry_;
-  base::Timer refused_timer_;
+  base::Timer delay_timer_;
   base::Timer lag_timer_;
   std::shared_ptr<bool> alive_;
 };
