@@ -147,7 +147,7 @@ void Hosting::plan_opening(Round& round, const meta::Topic& topic, std::int32_t 
                             .how = how,
                             .is_at_start = !compared_,
                             .is_replaceable = pending_.is_replaceable(state),
-                            .may_lack_checksums = level_ < base::kTxnChecksumLevel,
+                            .may_lack_summaries = level_ < base::kIndexSummaryLevel,
                             .role = role_of(topic, index),
                             .config = std::move(config)});
 }

@@ -132,7 +132,7 @@ LogDirectory* Hosting::open_there(LogDirectory& directory, Opening& opening,
       directory.open_partition(opening.name, log_config(*opening.config), node_.clock.wall_ms(),
                                {.tolerate_loss = accepts_loss,
                                 .was_complete = was_complete,
-                                .may_lack_checksums = opening.may_lack_checksums});
+                                .may_lack_summaries = opening.may_lack_summaries});
   if (!opened) {
     opening.fail(opened.error());
     return nullptr;

@@ -25,7 +25,7 @@ struct Hosting::Opening {
   PendingReplicas::Opening how = PendingReplicas::Opening::kNormal;
   bool is_at_start = false;         // the process before may have left it incomplete
   bool is_replaceable = false;      // see PendingReplicas::is_replaceable
-  bool may_lack_checksums = false;  // see OpenHints
+  bool may_lack_summaries = false;  // see OpenHints
   PartitionRole role;
   std::shared_ptr<const config::TopicConfig> config;
   std::shared_ptr<Partition> opened;  // null when it failed

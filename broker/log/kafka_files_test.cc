@@ -87,7 +87,7 @@ class KafkaFilesTest : public LogTest {
 TEST_F(KafkaFilesTest, CleanDirectoryOpensAndServes) {
   put_all();
   const RecoveryReport report = open(
-      {.recovery_point = base::Offset(212), .clean_shutdown = true, .may_lack_checksums = true});
+      {.recovery_point = base::Offset(212), .clean_shutdown = true, .may_lack_summaries = true});
   EXPECT_FALSE(report.scanned);
   check_contents();
   check_times();
@@ -108,7 +108,7 @@ TEST_F(KafkaFilesTest, CrashedDirectoryOpensAndServes) {
   put(base + ".log", kafkas[base + ".log"] + std::string(300, '\0'));
   ASSERT_TRUE(disk.remove(directory + "/00000000000000000212.snapshot"));
   const RecoveryReport report =
-      open({.recovery_point = base::Offset(45), .may_lack_checksums = true});
+      open({.recovery_point = base::Offset(45), .may_lack_summaries = true});
   EXPECT_TRUE(report.scanned);
   EXPECT_EQ(report.truncated_bytes, 300u);
   // The active segment and the end of the one before.
@@ -153,9 +153,7 @@ TEST_F(KafkaFilesTest, OurFilesAreTheSame) {
       EXPECT_EQ(text(name), content) << name;
     }
   }
-  const auto is_kafkas = [](const std::string& name) {
-    return !name.ends_with(kTxnChecksumSuffix);
-  };
+  const auto is_kafkas = [](const std::string& name) { return !name.ends_with(kSummarySuffix); };
   EXPECT_EQ(std::ranges::count_if(names(), is_kafkas), std::ssize(kafkas));
 }
 

@@ -69,7 +69,7 @@ bool Log::note_lost_files() {
     } else if (const auto entries = segment->aborted_entries(disk);
                !entries && entries.error().code == ENOENT) {
       // Only recovery can write it again. Until then, other replicas lead and health names it.
-      (void)disk.open(segment->path(kTxnChecksumSuffix), io::OpenMode::kCreateEmpty);
+      (void)disk.open(segment->path(kSummarySuffix), io::OpenMode::kCreateEmpty);
       services_.health.fail(
           {ENOENT, segment->path(".txnindex") + " is lost or damaged; a restart writes it again"});
     }

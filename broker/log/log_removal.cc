@@ -8,8 +8,8 @@
 namespace broker {
 
 namespace {
-constexpr std::string_view kSuffixes[] = {".log",      ".index",           ".timeindex",
-                                          ".txnindex", kTxnChecksumSuffix, ".snapshot"};
+constexpr std::string_view kSuffixes[] = {".log",      ".index",       ".timeindex",
+                                          ".txnindex", kSummarySuffix, ".snapshot"};
 }
 
 io::IoResult<base::WallMs> Log::largest_timestamp(std::size_t index) {

@@ -44,7 +44,7 @@ class GapTest : public LogTest {
   void lose(std::initializer_list<std::int64_t> bases, bool is_clean = true) {
     for (const std::int64_t base : bases) {
       for (const char* suffix :
-           {".log", ".index", ".timeindex", ".txnindex", ".aborts", ".snapshot"})
+           {".log", ".index", ".timeindex", ".txnindex", ".summary", ".snapshot"})
         (void)disk.remove(segment_path(directory, base::Offset(base), suffix));
     }
     open({.recovery_point = base::Offset(is_clean ? 15 : 6),

@@ -129,9 +129,9 @@ TEST_F(GapFillTest, IndexesTheMarkersBehindTheGap) {
   const auto path = [&](std::string_view suffix) {
     return segment_path(directory, Offset(3), suffix);
   };
-  const auto checksum = TxnChecksum::of(disk.read_file(path(".log"))->size(), {}).encode();
+  const auto checksum = IndexSummary::of(disk.read_file(path(".log"))->size(), {}).encode();
   ASSERT_TRUE(disk.remove(path(".txnindex")));
-  ASSERT_TRUE(disk.replace_file(path(kTxnChecksumSuffix), base::as_text(checksum)));
+  ASSERT_TRUE(disk.replace_file(path(kSummarySuffix), base::as_text(checksum)));
   lose({0});
   ASSERT_TRUE(copy());
   EXPECT_EQ(aborted(0, 3), "7:1-4 ");

@@ -37,7 +37,7 @@ inline constexpr std::int16_t kQueueLevel = 8;
 // Topics can keep their older segments in a bucket, and the metadata records which bucket.
 inline constexpr std::int16_t kTierLevel = 9;
 // Every broker writes a checksum of each transaction index, so a missing one was lost.
-inline constexpr std::int16_t kTxnChecksumLevel = 10;
+inline constexpr std::int16_t kIndexSummaryLevel = 10;
 // This is the newest version that this release supports.
 inline constexpr std::int16_t kLevelMax = 10;
 

@@ -61,7 +61,7 @@ def each_loses_another_segment(site):
 
 def transaction_indexes_are_lost(site):
     cluster = stopped_with_transactions(site)
-    for broker, lost in zip(cluster.brokers, (["txnindex"], ["txnindex", "aborts"], []), strict=True):
+    for broker, lost in zip(cluster.brokers, (["txnindex"], ["txnindex", "summary"], []), strict=True):
         indexes = glob.glob(os.path.join(broker.partition_folder("orders", 0), "*.txnindex"))
         check(indexes, "the partition has no transaction index")
         for path in indexes:

@@ -81,7 +81,7 @@ io::IoResult<void> SegmentSwap::prepare(io::Disk& disk) {
       return wrote;
     }
   }
-  RETURN_IF_ERROR(write_index(disk, kTxnChecksumSuffix, fresh_->txn_checksum().encode()));
+  RETURN_IF_ERROR(write_index(disk, kSummarySuffix, fresh_->summary().encode()));
   for (const auto& old : olds_) {
     for (CachedFile* file : {&old->log_file(), &old->offset_file(), &old->time_file()}) {
       if (old->is_lost) break;

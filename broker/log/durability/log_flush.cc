@@ -118,7 +118,7 @@ void Log::add_indexes(Upkeep& upkeep, const std::shared_ptr<Segment>& segment, b
   } else {
     upkeep.obsolete.push_back(from.path(".txnindex"));  // Recovery may have found a wrong one.
   }
-  upkeep.indexes.push_back({from.path(kTxnChecksumSuffix), from.txn_checksum().encode()});
+  upkeep.indexes.push_back({from.path(kSummarySuffix), from.summary().encode()});
   upkeep.indexes.push_back(
       {from.path(".index"), from.offsets.encode_tail(), from.offsets.file_position()});
   upkeep.persisted.push_back({.segment = segment,

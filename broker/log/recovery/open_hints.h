@@ -26,8 +26,8 @@ struct OpenHints {
   bool tolerate_loss = false;
   // Each segment ended where the next one begins, so a missing one is a gap (segments/gap.h).
   bool was_complete = false;
-  // An earlier release, which writes no checksums (segments/txn_checksum.h), may have had the log.
-  bool may_lack_checksums = false;
+  // An earlier release, which writes no checksums (segments/index_summary.h), may have had the log.
+  bool may_lack_summaries = false;
 };
 
 struct RecoveryReport {

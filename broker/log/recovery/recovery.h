@@ -52,7 +52,7 @@ class Recovery {
   io::IoResult<void> load_txn_indexes(const Names& names);
   io::IoResult<bool> load_txn_index(std::size_t index, const Names& names, bool may_have_grown);
   bool is_of_other_writer(std::size_t index, const Names& names,
-                          const std::optional<TxnChecksum>& stored) const;
+                          const std::optional<IndexSummary>& stored) const;
   base::Offset snapshot_at_or_below(base::Offset offset) const;
 
   // The end of a log that was closed, from its last index entry on; false when that does not add

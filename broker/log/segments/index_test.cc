@@ -45,10 +45,10 @@ TEST_F(LogTest, IndexFilesAreKafkas) {
   EXPECT_EQ(text("leader-epoch-checkpoint"), "0\n1\n0 0\n");
   // Version 1, checksum, no producers.
   EXPECT_EQ(text("00000000000000000006.snapshot").size(), 10u);
-  EXPECT_EQ(names(),
-            (std::vector<std::string>{"00000000000000000000.aborts", "00000000000000000000.index",
-                                      "00000000000000000000.log", "00000000000000000000.timeindex",
-                                      "00000000000000000006.snapshot", "leader-epoch-checkpoint"}));
+  EXPECT_EQ(names(), (std::vector<std::string>{
+                         "00000000000000000000.index", "00000000000000000000.log",
+                         "00000000000000000000.summary", "00000000000000000000.timeindex",
+                         "00000000000000000006.snapshot", "leader-epoch-checkpoint"}));
 }
 
 // Goal: closing adds the largest timestamp to the time index. Method: one batch, no offset entry.

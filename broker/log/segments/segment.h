@@ -12,8 +12,8 @@
 
 #include "broker/log/log_config.h"
 #include "broker/log/segments/file_cache.h"
+#include "broker/log/segments/index_summary.h"
 #include "broker/log/segments/index_tail.h"
-#include "broker/log/segments/txn_checksum.h"
 #include "broker/producer/aborted.h"
 #include "common/base/ids.h"
 #include "common/base/time.h"
@@ -31,7 +31,7 @@ struct AbortedEntry {
 
 // The files of a segment. Its data comes last, as it does when they are renamed or removed.
 inline constexpr std::string_view kSegmentSuffixes[] = {".index", ".timeindex", ".txnindex",
-                                                        kTxnChecksumSuffix, ".log"};
+                                                        kSummarySuffix, ".log"};
 inline constexpr auto kIndexSuffixes = std::span(kSegmentSuffixes).first<4>();
 
 // directory/00000000000000000042.suffix
@@ -88,9 +88,7 @@ class Segment {
   io::IoResult<base::Bytes> aborted_entries(io::Disk& disk) const;
   // The .txnindex begins with these entries, and the segment has no others.
   void set_aborted(base::BytesView entries);
-  TxnChecksum txn_checksum() const {
-    return {size, aborted.count() * kAbortedTxnSize, aborted_crc};
-  }
+  IndexSummary summary() const { return {size, aborted.count() * kAbortedTxnSize, aborted_crc}; }
   // Begins an empty segment, with nothing in any file.
   void start_empty();
   // A batch was added at `size`: moves it on and fills the indexes as Kafka does.

@@ -224,7 +224,7 @@ class LostSegmentsRun : private OwnedBucket, private OperatedCluster {
     remove_manually(broker.disk, path);
     if (how == 0) expect(broker.disk.replace_file(path, "").has_value(), "a file is not written");
     for (const std::string& checksum :
-         files_with(broker.disk, path.substr(0, path.rfind('.')), ".aborts")) {
+         files_with(broker.disk, path.substr(0, path.rfind('.')), ".summary")) {
       if (how == 1) remove_manually(broker.disk, checksum);
     }
     world.trace("operator", broker.host() + " loses " + path);

@@ -26,7 +26,7 @@ class TxnIndexTest : public GapTest {
     ASSERT_TRUE(disk.replace_file(path(3, ".txnindex"), content));
   }
   void remove_checksums() {
-    for (std::int64_t base = 0; base < 15; base += 3) remove(base, kTxnChecksumSuffix);
+    for (std::int64_t base = 0; base < 15; base += 3) remove(base, kSummarySuffix);
   }
   io::IoResult<Log::Opened> try_open(OpenHints hints) {
     log.reset();
@@ -44,7 +44,7 @@ class TxnIndexTest : public GapTest {
   const std::string index = disk.read_file(path(3, ".txnindex")).value();
   const std::vector<std::function<void()>> damages = {
       [this] { remove(3, ".txnindex"); },
-      [this] { remove(3, ".txnindex"), remove(3, kTxnChecksumSuffix); },
+      [this] { remove(3, ".txnindex"), remove(3, kSummarySuffix); },
       [this] { remove(3, ".txnindex"), remove_checksums(); },
       [this] { write_index(""); },
       [this] { write_index(std::string(index.size(), '\0')); },
@@ -74,14 +74,14 @@ TEST_F(TxnIndexTest, AnOpenLogNoticesItToo) {
     EXPECT_EQ(aborted(0, 3), "fails");
     EXPECT_FALSE(log->note_lost_files());
     EXPECT_TRUE(health.failed());
-    reopen({.clean_shutdown = true, .may_lack_checksums = true});
+    reopen({.clean_shutdown = true, .may_lack_summaries = true});
     EXPECT_EQ(aborted(0, 3), "7:1-4 ");
     log.reset();
     write_index(index);
     for (std::int64_t base = 0; base < 15; base += 3) {
       const auto size = disk.read_file(path(base, ".log"))->size();
-      const auto checksum = TxnChecksum::of(size, base::as_bytes(base == 3 ? index : "")).encode();
-      ASSERT_TRUE(disk.replace_file(path(base, kTxnChecksumSuffix), base::as_text(checksum)));
+      const auto checksum = IndexSummary::of(size, base::as_bytes(base == 3 ? index : "")).encode();
+      ASSERT_TRUE(disk.replace_file(path(base, kSummarySuffix), base::as_text(checksum)));
     }
   }
 }
@@ -98,7 +98,7 @@ TEST_F(TxnIndexTest, AnIndexThatShouldNotExistIsRemoved) {
 // Goal: an upgrade and a takeover scan nothing, and their indexes are checked from then on.
 TEST_F(TxnIndexTest, IndexesOfOtherWritersGetChecksums) {
   remove_checksums();
-  EXPECT_FALSE(reopen({.clean_shutdown = true, .may_lack_checksums = true}));
+  EXPECT_FALSE(reopen({.clean_shutdown = true, .may_lack_summaries = true}));
   EXPECT_FALSE(reopen());
   remove_checksums();
   ASSERT_TRUE(disk.rename(directory + "/partition.metadata", directory + "/aside"));
@@ -111,11 +111,11 @@ TEST_F(TxnIndexTest, IndexesOfOtherWritersGetChecksums) {
 
 // Goal: before the upgrade is finalized, a loss is noticed if no earlier release explains it.
 TEST_F(TxnIndexTest, AnEarlierReleaseExplainsOnlyTheNewestSegments) {
-  const OpenHints upgrading{.clean_shutdown = true, .may_lack_checksums = true};
-  remove(12, kTxnChecksumSuffix);
+  const OpenHints upgrading{.clean_shutdown = true, .may_lack_summaries = true};
+  remove(12, kSummarySuffix);
   EXPECT_FALSE(reopen(upgrading));
   remove(3, ".txnindex");
-  remove(3, kTxnChecksumSuffix);
+  remove(3, kSummarySuffix);
   EXPECT_TRUE(reopen(upgrading));
   ASSERT_TRUE(log->close());
   remove_checksums();

@@ -69,10 +69,10 @@ io::IoResult<bool> Recovery::load_txn_index(std::size_t index, const Names& name
   };
   const auto text = read(".txnindex");
   RETURN_IF_ERROR(text);
-  const auto checksum_text = read(kTxnChecksumSuffix);
+  const auto checksum_text = read(kSummarySuffix);
   RETURN_IF_ERROR(checksum_text);
   base::BytesView entries = base::as_bytes(*text);
-  const auto checksum = TxnChecksum::decode(base::as_bytes(*checksum_text));
+  const auto checksum = IndexSummary::decode(base::as_bytes(*checksum_text));
   const bool is_new = is_of_other_writer(index, names, checksum);
   if (!is_new && !(checksum && checksum->matches(segment.size, entries, may_have_grown)))
     return false;
@@ -84,9 +84,9 @@ io::IoResult<bool> Recovery::load_txn_index(std::size_t index, const Names& name
   segment.set_aborted(entries);
   // If a full disk or a power loss prevents this, it is repeated, or the log is scanned.
   if (is_new) {
-    const std::string path = segment.path(kTxnChecksumSuffix);
+    const std::string path = segment.path(kSummarySuffix);
     const auto file = disk.open(path, io::OpenMode::kCreateEmpty);
-    const base::Bytes content = segment.txn_checksum().encode();
+    const base::Bytes content = segment.summary().encode();
     if (file && !(*file)->write_at(base::BytesView(content), 0)) (void)disk.remove(path);
   }
   return true;
@@ -96,12 +96,12 @@ io::IoResult<bool> Recovery::load_txn_index(std::size_t index, const Names& name
 // a takeover or an upgrade cannot wait for a scan of all data. After a rollback, such a release has
 // added segments behind those with a checksum, and has changed the size of others.
 bool Recovery::is_of_other_writer(std::size_t index, const Names& names,
-                                  const std::optional<TxnChecksum>& stored) const {
+                                  const std::optional<IndexSummary>& stored) const {
   const Segment& segment = *log_.segments_[index];
-  if (!log_.topic_id_) return !names.has(kTxnChecksumSuffix, segment.base());
-  if (!hints_.may_lack_checksums || !names.has(".index", segment.base())) return false;
+  if (!log_.topic_id_) return !names.has(kSummarySuffix, segment.base());
+  if (!hints_.may_lack_summaries || !names.has(".index", segment.base())) return false;
   if (stored) return stored->log_bytes != segment.size && index + 1 < log_.segments_.size();
-  const auto found = names.indexes.find(std::string(kTxnChecksumSuffix));
+  const auto found = names.indexes.find(std::string(kSummarySuffix));
   return found == names.indexes.end() ||
          found->second.lower_bound(segment.base()) == found->second.end();
 }
