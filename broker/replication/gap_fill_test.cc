@@ -129,9 +129,11 @@ TEST_F(GapFillTest, IndexesTheMarkersBehindTheGap) {
   const auto path = [&](std::string_view suffix) {
     return segment_path(directory, Offset(3), suffix);
   };
-  const auto checksum = IndexSummary::of(disk.read_file(path(".log"))->size(), {}).encode();
+  auto summary =
+      IndexSummary::decode(base::as_bytes(disk.read_file(path(kSummarySuffix)).value())).value();
+  summary.txn_bytes = summary.txn_crc = 0;
   ASSERT_TRUE(disk.remove(path(".txnindex")));
-  ASSERT_TRUE(disk.replace_file(path(kSummarySuffix), base::as_text(checksum)));
+  ASSERT_TRUE(disk.replace_file(path(kSummarySuffix), base::as_text(summary.encode())));
   lose({0});
   ASSERT_TRUE(copy());
   EXPECT_EQ(aborted(0, 3), "7:1-4 ");

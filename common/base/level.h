@@ -36,7 +36,7 @@ inline constexpr std::int16_t kLinkLevel = 7;
 inline constexpr std::int16_t kQueueLevel = 8;
 // Topics can keep their older segments in a bucket, and the metadata records which bucket.
 inline constexpr std::int16_t kTierLevel = 9;
-// Every broker writes a checksum of each transaction index, so a missing one was lost.
+// Every broker writes a summary of each segment's indexes, so a missing one was lost.
 inline constexpr std::int16_t kIndexSummaryLevel = 10;
 // This is the newest version that this release supports.
 inline constexpr std::int16_t kLevelMax = 10;

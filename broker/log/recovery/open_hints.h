@@ -26,7 +26,7 @@ struct OpenHints {
   bool tolerate_loss = false;
   // Each segment ended where the next one begins, so a missing one is a gap (segments/gap.h).
   bool was_complete = false;
-  // An earlier release, which writes no checksums (segments/index_summary.h), may have had the log.
+  // An earlier release, which writes no summaries (segments/index_summary.h), may have had the log.
   bool may_lack_summaries = false;
 };
 

@@ -25,7 +25,7 @@ io::IoResult<RecoveryReport> Recovery::run() {
   if (auto done = load_segments(*names); !done) return std::unexpected(done.error());
   if (auto done = drop_below_start(); !done) return std::unexpected(done.error());
   load_topic_id();
-  RETURN_IF_ERROR(load_txn_indexes(*names));
+  RETURN_IF_ERROR(check_indexes(*names));
   if (!log_.topic_id_) hints_.was_complete = false;  // The files come from another cluster.
   // This comes before the scan, which rebuilds the leader epochs from the batches.
   const auto copied_start = start_of_copied_log();
@@ -348,7 +348,6 @@ io::IoResult<void> Recovery::rebuild_index(const std::shared_ptr<Segment>& segme
   segment->start_empty();
   segment->set_aborted(*aborted);
   segment->size = segment->last_index_position = 0;
-  segment->last_time_entry = -1;
   BatchScanner scanner(**file, 0, size);
   while (true) {
     auto item = scanner.next();

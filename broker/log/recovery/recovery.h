@@ -49,8 +49,8 @@ class Recovery {
   io::IoResult<void> load_epochs();
   io::IoResult<void> mend_indexes(const Names& names);
   io::IoResult<void> rebuild_index(const std::shared_ptr<Segment>& segment);
-  io::IoResult<void> load_txn_indexes(const Names& names);
-  io::IoResult<bool> load_txn_index(std::size_t index, const Names& names, bool may_have_grown);
+  io::IoResult<void> check_indexes(const Names& names);
+  io::IoResult<bool> check_indexes_of(std::size_t index, const Names& names, bool may_have_grown);
   bool is_of_other_writer(std::size_t index, const Names& names,
                           const std::optional<IndexSummary>& stored) const;
   base::Offset snapshot_at_or_below(base::Offset offset) const;
@@ -84,7 +84,7 @@ class Recovery {
   // below that is needed. `remote_start_` is then the log start offset.
   OpenHints hints_;
   std::optional<base::Offset> remote_start_;
-  // The transaction indexes are unknown from this offset on, so the scan must not begin later.
+  // The indexes cannot be trusted from this offset on, so the scan must not begin later.
   std::optional<base::Offset> unchecked_from_;
   RecoveryReport report_;
   bool changed_ = false;              // names or contents: to be synced

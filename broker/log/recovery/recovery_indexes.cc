@@ -1,6 +1,5 @@
-// This part of recovery checks the transaction indexes that the scan would not rebuild. If one was
-// lost or changed, the scan begins at its segment. Aborted records would otherwise be served as
-// committed ones.
+// This part of recovery compares the indexes that the scan would not rebuild with their summaries
+// (segments/index_summary.h). If one was lost or changed, the scan begins at its segment.
 #include <algorithm>
 #include <cerrno>
 #include <string>
@@ -36,7 +35,7 @@ base::Offset Recovery::snapshot_at_or_below(base::Offset offset) const {
   return above == log_.snapshots_.begin() ? base::Offset(0) : *std::prev(above);
 }
 
-io::IoResult<void> Recovery::load_txn_indexes(const Names& names) {
+io::IoResult<void> Recovery::check_indexes(const Names& names) {
   const auto& segments = log_.segments_;
   for (const auto& segment : segments) segment->set_aborted({});
   const base::Offset trusted =
@@ -47,21 +46,21 @@ io::IoResult<void> Recovery::load_txn_indexes(const Names& names) {
     const Segment& segment = *segments[index];
     if (segment.size == 0 || segment.base() >= trusted) continue;
     const bool is_scanned = !hints_.clean_shutdown && index == log_.index_of(trusted - 1);
-    const auto is_loaded = load_txn_index(index, names, is_scanned);
-    RETURN_IF_ERROR(is_loaded);
-    if (*is_loaded || MUTANT("recovery-believes-txn-indexes")) continue;
-    log_.services_.diag.warn(
-        "log", "a transaction index or its checksum is lost or damaged, so the log is scanned",
-        {{"path", segment.path(".txnindex")}});
+    const auto is_intact = check_indexes_of(index, names, is_scanned);
+    RETURN_IF_ERROR(is_intact);
+    if (*is_intact || MUTANT("recovery-believes-txn-indexes")) continue;
+    log_.services_.diag.warn("log",
+                             "an index or its summary is lost or damaged, so the log is scanned",
+                             {{"segment", segment.path(".log")}});
     unchecked_from_ = snapshot_at_or_below(segment.base());
     break;
   }
   return {};
 }
 
-// Returns false if the index cannot be trusted.
-io::IoResult<bool> Recovery::load_txn_index(std::size_t index, const Names& names,
-                                            bool may_have_grown) {
+// Returns false if they cannot be trusted. Otherwise the segment knows its aborted transactions.
+io::IoResult<bool> Recovery::check_indexes_of(std::size_t index, const Names& names,
+                                              bool may_have_grown) {
   Segment& segment = *log_.segments_[index];
   io::Disk& disk = log_.services_.disk;
   const auto read = [&](std::string_view suffix) -> io::IoResult<std::string> {
@@ -69,12 +68,15 @@ io::IoResult<bool> Recovery::load_txn_index(std::size_t index, const Names& name
   };
   const auto text = read(".txnindex");
   RETURN_IF_ERROR(text);
-  const auto checksum_text = read(kSummarySuffix);
-  RETURN_IF_ERROR(checksum_text);
+  const auto summary_text = read(kSummarySuffix);
+  RETURN_IF_ERROR(summary_text);
+  const auto last = last_in_file(segment.times, segment.time_file());
+  RETURN_IF_ERROR(last);
+  const base::WallMs time = last->value_or(TimeEntry{}).timestamp;
   base::BytesView entries = base::as_bytes(*text);
-  const auto checksum = IndexSummary::decode(base::as_bytes(*checksum_text));
-  const bool is_new = is_of_other_writer(index, names, checksum);
-  if (!is_new && !(checksum && checksum->matches(segment.size, entries, may_have_grown)))
+  const auto summary = IndexSummary::decode(base::as_bytes(*summary_text));
+  const bool is_new = is_of_other_writer(index, names, summary);
+  if (!is_new && !(summary && summary->matches(segment.size, entries, time, may_have_grown)))
     return false;
   const auto is_foreign = is_of_other_segment(entries, segment);
   RETURN_IF_ERROR(is_foreign);
@@ -82,6 +84,8 @@ io::IoResult<bool> Recovery::load_txn_index(std::size_t index, const Names& name
   entries = aborted_txns_below(entries, base::Offset(INT64_MAX));
   if (entries.size() < text->size() && !may_have_grown) return false;
   segment.set_aborted(entries);
+  segment.largest = *last;
+  segment.last_time_entry = time;
   // If a full disk or a power loss prevents this, it is repeated, or the log is scanned.
   if (is_new) {
     const std::string path = segment.path(kSummarySuffix);
@@ -92,9 +96,9 @@ io::IoResult<bool> Recovery::load_txn_index(std::size_t index, const Names& name
   return true;
 }
 
-// Apache Kafka and earlier releases write no checksums. Their indexes are taken as they are, since
+// Apache Kafka and earlier releases write no summaries. Their indexes are taken as they are, since
 // a takeover or an upgrade cannot wait for a scan of all data. After a rollback, such a release has
-// added segments behind those with a checksum, and has changed the size of others.
+// added segments behind those with a summary, and has changed the size of others.
 bool Recovery::is_of_other_writer(std::size_t index, const Names& names,
                                   const std::optional<IndexSummary>& stored) const {
   const Segment& segment = *log_.segments_[index];

@@ -1,12 +1,14 @@
-// Aborted records stay aborted, whatever happens to a transaction index. The log is that of
-// test_gaps.h, in which only the segment at offset 3 has such an index.
+// No record is exposed, skipped or deleted, whatever happens to an index. The log is that of
+// test_gaps.h, in which only the segment at offset 3 has a transaction index.
 #include <gtest/gtest.h>
 
 #include <cerrno>
 #include <functional>
+#include <map>
 #include <string>
 #include <vector>
 
+#include "broker/log/retention/retention.h"
 #include "broker/log/test_gaps.h"
 
 namespace broker {
@@ -14,7 +16,7 @@ namespace {
 
 using base::Offset;
 
-class TxnIndexTest : public GapTest {
+class IndexCheckTest : public GapTest {
  protected:
   std::string path(std::int64_t base, std::string_view suffix) const {
     return segment_path(directory, Offset(base), suffix);
@@ -25,7 +27,7 @@ class TxnIndexTest : public GapTest {
   void write_index(const std::string& content) {
     ASSERT_TRUE(disk.replace_file(path(3, ".txnindex"), content));
   }
-  void remove_checksums() {
+  void remove_summaries() {
     for (std::int64_t base = 0; base < 15; base += 3) remove(base, kSummarySuffix);
   }
   io::IoResult<Log::Opened> try_open(OpenHints hints) {
@@ -45,7 +47,7 @@ class TxnIndexTest : public GapTest {
   const std::vector<std::function<void()>> damages = {
       [this] { remove(3, ".txnindex"); },
       [this] { remove(3, ".txnindex"), remove(3, kSummarySuffix); },
-      [this] { remove(3, ".txnindex"), remove_checksums(); },
+      [this] { remove(3, ".txnindex"), remove_summaries(); },
       [this] { write_index(""); },
       [this] { write_index(std::string(index.size(), '\0')); },
       [this] { write_index(std::string(index).replace(9, 1, "\x08")); },  // another producer
@@ -53,7 +55,7 @@ class TxnIndexTest : public GapTest {
 };
 
 // Goal: the index is written again, once, after a clean shutdown and after a crash.
-TEST_F(TxnIndexTest, ALostOrChangedIndexIsWrittenAgain) {
+TEST_F(IndexCheckTest, ALostOrChangedIndexIsWrittenAgain) {
   for (const bool is_clean : {true, false}) {
     for (const auto& damage : damages) {
       damage();
@@ -67,7 +69,9 @@ TEST_F(TxnIndexTest, ALostOrChangedIndexIsWrittenAgain) {
 }
 
 // Goal: an open log neither answers from such an index nor keeps leading.
-TEST_F(TxnIndexTest, AnOpenLogNoticesItToo) {
+TEST_F(IndexCheckTest, AnOpenLogNoticesItToo) {
+  std::map<std::string, std::string> files_before;
+  for (const std::string& name : names()) files_before[name] = text(name);
   for (const auto& damage : damages) {
     reopen();
     damage();
@@ -77,17 +81,13 @@ TEST_F(TxnIndexTest, AnOpenLogNoticesItToo) {
     reopen({.clean_shutdown = true, .may_lack_summaries = true});
     EXPECT_EQ(aborted(0, 3), "7:1-4 ");
     log.reset();
-    write_index(index);
-    for (std::int64_t base = 0; base < 15; base += 3) {
-      const auto size = disk.read_file(path(base, ".log"))->size();
-      const auto checksum = IndexSummary::of(size, base::as_bytes(base == 3 ? index : "")).encode();
-      ASSERT_TRUE(disk.replace_file(path(base, kSummarySuffix), base::as_text(checksum)));
-    }
+    for (const auto& [name, content] : files_before)
+      ASSERT_TRUE(disk.replace_file(directory + "/" + name, content));
   }
 }
 
 // Goal: an index that belongs to another segment does not hide committed records.
-TEST_F(TxnIndexTest, AnIndexThatShouldNotExistIsRemoved) {
+TEST_F(IndexCheckTest, AnIndexThatShouldNotExistIsRemoved) {
   ASSERT_TRUE(disk.replace_file(path(6, ".txnindex"), index));
   EXPECT_TRUE(reopen());
   EXPECT_EQ(aborted(0, 15), "7:1-4 ");
@@ -95,12 +95,27 @@ TEST_F(TxnIndexTest, AnIndexThatShouldNotExistIsRemoved) {
   EXPECT_FALSE(reopen());
 }
 
+// Goal: a time index of zeros neither expires its segment nor hides it from a search. Method: it
+// is overwritten before the log is opened, and afterwards.
+TEST_F(IndexCheckTest, AWrongTimeIndexIsNotBelieved) {
+  config.retention_ms = 100;
+  const std::string zeros(TimeEntry::kSize, '\0');
+  for (const bool is_open : {false, true}) {
+    if (is_open) EXPECT_FALSE(reopen());
+    ASSERT_TRUE(disk.replace_file(path(0, ".timeindex"), zeros));
+    if (!is_open) EXPECT_TRUE(reopen());
+    EXPECT_EQ(retention_start(*log, 2000, Offset(15)), Offset(0));
+    EXPECT_EQ(log->prepare_lookup(2000, Offset(15)).run()->value().offset, Offset(2));
+    ASSERT_TRUE(log->close());
+  }
+}
+
 // Goal: an upgrade and a takeover scan nothing, and their indexes are checked from then on.
-TEST_F(TxnIndexTest, IndexesOfOtherWritersGetChecksums) {
-  remove_checksums();
+TEST_F(IndexCheckTest, IndexesOfOtherWritersGetSummaries) {
+  remove_summaries();
   EXPECT_FALSE(reopen({.clean_shutdown = true, .may_lack_summaries = true}));
   EXPECT_FALSE(reopen());
-  remove_checksums();
+  remove_summaries();
   ASSERT_TRUE(disk.rename(directory + "/partition.metadata", directory + "/aside"));
   EXPECT_FALSE(reopen());
   EXPECT_EQ(aborted(0, 15), "7:1-4 ");
@@ -110,7 +125,7 @@ TEST_F(TxnIndexTest, IndexesOfOtherWritersGetChecksums) {
 }
 
 // Goal: before the upgrade is finalized, a loss is noticed if no earlier release explains it.
-TEST_F(TxnIndexTest, AnEarlierReleaseExplainsOnlyTheNewestSegments) {
+TEST_F(IndexCheckTest, AnEarlierReleaseExplainsOnlyTheNewestSegments) {
   const OpenHints upgrading{.clean_shutdown = true, .may_lack_summaries = true};
   remove(12, kSummarySuffix);
   EXPECT_FALSE(reopen(upgrading));
@@ -118,15 +133,15 @@ TEST_F(TxnIndexTest, AnEarlierReleaseExplainsOnlyTheNewestSegments) {
   remove(3, kSummarySuffix);
   EXPECT_TRUE(reopen(upgrading));
   ASSERT_TRUE(log->close());
-  remove_checksums();
+  remove_summaries();
   remove(3, ".txnindex");
   remove(3, ".index");
   EXPECT_TRUE(reopen(upgrading));
   EXPECT_EQ(aborted(0, 15), "7:1-4 ");
 }
 
-// Goal: the checksum follows a truncation, so the next start scans nothing.
-TEST_F(TxnIndexTest, TheChecksumFollowsATruncation) {
+// Goal: the summary follows a truncation, so the next start scans nothing.
+TEST_F(IndexCheckTest, TheSummaryFollowsATruncation) {
   reopen();
   ASSERT_TRUE(log->truncate_to(Offset(4), 0));
   append_marker(8, /*commit=*/false);
@@ -139,7 +154,7 @@ TEST_F(TxnIndexTest, TheChecksumFollowsATruncation) {
 
 // Goal: an index is not rebuilt from a part of the batches. Method: the marker is damaged, or the
 // segment with the start of the transaction is lost with the snapshot behind it.
-TEST_F(TxnIndexTest, ALogWhoseIndexCannotBeRebuiltIsDamaged) {
+TEST_F(IndexCheckTest, ALogWhoseIndexCannotBeRebuiltIsDamaged) {
   remove(3, ".txnindex");
   const std::string data = disk.read_file(path(3, ".log")).value();
   ASSERT_TRUE(disk.replace_file(path(3, ".log"), std::string(data).replace(90, 60, 60, '\xff')));

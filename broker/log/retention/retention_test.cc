@@ -119,17 +119,16 @@ TEST_F(RetentionTest, EvaluatesOtherLimits) {
   EXPECT_EQ(log->segment_count(), 4u);
 }
 
-// Goal: time indexes are read only up to the first segment that stays, and one that cannot be read
-// prevents all deletion. Method: the third segment's time index fails after a restart.
-TEST_F(RetentionTest, ReadsOnlyTheTimeIndexesThatItNeeds) {
+// Goal: retention reads no time index, since the start has checked them all. Method: the third
+// segment's time index fails after a restart.
+TEST_F(RetentionTest, ReadsNoTimeIndex) {
   config.retention_ms = 5000;
   fill(4);
   ASSERT_TRUE(log->close());
   open({.recovery_point = base::Offset(4), .clean_shutdown = true, .now = 50'000});
   disk.faults.dead.insert(segment_path(directory, base::Offset(2), ".timeindex"));
   EXPECT_EQ(retention_start(*log, 6001, base::Offset(4)), base::Offset(1));
-  EXPECT_EQ(retention_start(*log, 7001, base::Offset(2)), base::Offset(2));
-  EXPECT_EQ(retention_start(*log, 7001, base::Offset(4)), base::Offset(0));
+  EXPECT_EQ(retention_start(*log, 7001, base::Offset(4)), base::Offset(2));
 }
 
 // Goal: DeleteRecords moves the start at once; a segment goes only when all of it is below a

@@ -81,6 +81,7 @@ void Segment::start_empty() {
   times.set_persisted(0);
   set_aborted({});
   largest = TimeEntry{};
+  last_time_entry = -1;
 }
 
 void Segment::add_batch(const record::BatchView& header, std::uint64_t batch_size,

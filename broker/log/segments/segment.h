@@ -88,7 +88,9 @@ class Segment {
   io::IoResult<base::Bytes> aborted_entries(io::Disk& disk) const;
   // The .txnindex begins with these entries, and the segment has no others.
   void set_aborted(base::BytesView entries);
-  IndexSummary summary() const { return {size, aborted.count() * kAbortedTxnSize, aborted_crc}; }
+  IndexSummary summary() const {
+    return {size, aborted.count() * kAbortedTxnSize, aborted_crc, last_time_entry};
+  }
   // Begins an empty segment, with nothing in any file.
   void start_empty();
   // A batch was added at `size`: moves it on and fills the indexes as Kafka does.

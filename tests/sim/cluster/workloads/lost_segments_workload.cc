@@ -215,7 +215,7 @@ class LostSegmentsRun : private OwnedBucket, private OperatedCluster {
     }
   }
 
-  // The index is emptied, removed, or removed with its checksum.
+  // The index is emptied, removed, or removed with its summary.
   void spoil_txn_index(BrokerMachine& broker) {
     const auto indexes = files_with(broker.disk, std::string(kLossy) + "-0/", ".txnindex");
     if (indexes.empty()) return;
@@ -223,9 +223,9 @@ class LostSegmentsRun : private OwnedBucket, private OperatedCluster {
     const std::uint64_t how = random.below(3);
     remove_manually(broker.disk, path);
     if (how == 0) expect(broker.disk.replace_file(path, "").has_value(), "a file is not written");
-    for (const std::string& checksum :
+    for (const std::string& summary :
          files_with(broker.disk, path.substr(0, path.rfind('.')), ".summary")) {
-      if (how == 1) remove_manually(broker.disk, checksum);
+      if (how == 1) remove_manually(broker.disk, summary);
     }
     world.trace("operator", broker.host() + " loses " + path);
   }
