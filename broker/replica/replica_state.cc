@@ -48,6 +48,7 @@ ReplicaState::Transition ReplicaState::enter(PartitionRole role, const LogFacts&
     state_.emplace<Offline>();
   } else if (!is_leader) {
     state_.emplace<Following>();
+    skipped_in_.reset();  // The leader may have running transactions of earlier epochs.
     if (role_.is_current && std::ranges::count(role_.set.isr, self_) > 0)
       handover_.trust = LogTrust::kConfirmed;
   } else if (!may_lack_remote_records(log)) {

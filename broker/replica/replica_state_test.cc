@@ -141,6 +141,9 @@ TEST(ReplicaState, SkippingRemoteRecordsEndsTheWaitOnlyOnSuccess) {
   EXPECT_EQ(letter_of(replica), 'L');
   EXPECT_EQ(state.high_watermark(), Offset(200));
   EXPECT_EQ(state.foreign_before(), LeaderEpoch(5));
+  replica.elect(2, 6);
+  replica.elect(1, 7);
+  EXPECT_EQ(state.foreign_before(), std::nullopt) << "it may have copied running transactions";
 }
 
 // Goal: a leader does not truncate while the controller may still accept a change of its ISR.
