@@ -70,7 +70,18 @@ io::IoResult<std::uint64_t> OffsetLookup::position_before(const Part& part,
   if (!entry) return std::unexpected(entry.error());
   if (!entry->value || entry->value->position < 0) return std::uint64_t{0};
   const auto position = static_cast<std::uint64_t>(entry->value->position);
-  return position < part.size ? position : 0;
+  if (position >= part.size) return std::uint64_t{0};
+  // No checksum covers the entries, so the batch that they name must have that timestamp.
+  const base::Offset named = part.segment->base() + time->value->relative;
+  const auto file = part.segment->file();
+  if (!file) return std::unexpected(file.error());
+  for (BatchScanner scanner(**file, position, part.size);;) {
+    const auto item = scanner.next();
+    if (!item) return std::unexpected(item.error());
+    if (!*item || (*item)->view.base_offset() > named) return std::uint64_t{0};
+    if ((*item)->view.last_offset() >= named)
+      return (*item)->view.max_timestamp() == time->value->timestamp ? position : 0;
+  }
 }
 
 Answer OffsetLookup::scan(const Part& part, base::WallMs timestamp) const {

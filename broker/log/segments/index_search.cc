@@ -161,9 +161,10 @@ io::IoResult<Found<BatchPlace>> locate(const Segment& segment, std::uint64_t siz
     position = static_cast<std::uint64_t>(entry->value->position);
   }
   auto found = walk(segment, position, size, target, wait);
-  const bool lost = !found && found.error().code == EBADMSG;
   // The entry's own batch may begin behind the target only if the index lies.
-  if (position == 0 || (!lost && found)) return found;
+  const bool is_behind = found && found->value && found->value->position == position &&
+                         found->value->base_offset > target;
+  if (position == 0 || (found && !is_behind)) return found;
   return walk(segment, 0, size, target, wait);
 }
 
