@@ -314,6 +314,7 @@ class Log {
   // Producers as of `end_`: the newest snapshot at or below `missing_from` that reads, then the
   // batches behind it. Aborted transactions that end at or above `missing_from` are added to their
   // segments' indexes.
+  bool is_snapshot_intact(base::Offset offset, base::WallMs now) const;
   io::IoResult<void> rebuild_producers(base::Offset missing_from, base::WallMs now);
   io::IoResult<base::Offset> load_newest_snapshot(base::Offset limit, base::WallMs now);
   // Batches of known producers that end below `before`: what a snapshot of that offset leaves out.

@@ -51,15 +51,25 @@ io::IoResult<base::Offset> Log::load_newest_snapshot(base::Offset limit, base::W
   return first;
 }
 
+bool Log::is_snapshot_intact(base::Offset offset, base::WallMs now) const {
+  if (!std::ranges::binary_search(snapshots_, offset)) return false;
+  const auto text = services_.disk.read_file(segment_path(directory_, offset, ".snapshot"));
+  return text && ProducerStates({}).load_snapshot(base::as_bytes(*text), offset, now);
+}
+
 io::IoResult<void> Log::rebuild_producers(base::Offset missing_from, base::WallMs now) {
   auto from = load_newest_snapshot(std::min(missing_from, end_), now);
   if (!from) return std::unexpected(from.error());
   if (auto done = recall_batches(*from); !done) return done;
   for (std::size_t i = index_of(*from); i < segments_.size(); ++i) {
-    // Only a snapshot knows what the producers did in a gap.
-    if (segments_[i]->is_lost && std::ranges::binary_search(snapshots_, end_of(i))) {
-      from = load_newest_snapshot(end_of(i), now);
+    // Only a snapshot knows what the producers did in a gap, or what compaction has removed.
+    const base::Offset base = segments_[i]->base();
+    const bool is_compacted = config_.compacted || base <= compaction_.marks.clean_end;
+    if (base > *from && i > 0 && (is_compacted || segments_[i - 1]->is_lost) &&
+        is_snapshot_intact(base, now)) {
+      from = load_newest_snapshot(base, now);
       if (!from) return std::unexpected(from.error());
+      if (auto done = recall_batches(*from); !done) return done;
     }
     if (auto done = replay(i, *from, missing_from, now); !done) return done;
   }

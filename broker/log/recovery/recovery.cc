@@ -169,6 +169,7 @@ io::IoResult<void> Recovery::convert_old_segments(Names& names) {
     auto done = convert_old_segment(disk, log_.directory_, base, rule);
     if (!done) return done;
     names.swaps = {base};
+    names.converted.insert(base);
     if (done = finish_swaps(names); !done) return done;
     log_.services_.diag.info("log", "a segment from before Kafka 0.11 was converted",
                              {{"log", log_.directory_}, {"segment", std::to_string(base.value())}});

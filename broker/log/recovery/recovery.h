@@ -26,6 +26,7 @@ class Recovery {
     std::set<base::Offset> logs;
     std::map<std::string, std::set<base::Offset>> indexes;  // by suffix
     std::set<base::Offset> swaps;
+    std::set<base::Offset> converted;  // These had an old format, and therefore no transactions.
     std::vector<std::string> other_swaps;  // indexes beside those, or of a swap that never was
     std::vector<std::string> leftovers;
     bool has_local_start = false;
@@ -50,9 +51,8 @@ class Recovery {
   io::IoResult<void> mend_indexes(const Names& names);
   io::IoResult<void> rebuild_index(const std::shared_ptr<Segment>& segment);
   io::IoResult<void> check_indexes(const Names& names);
-  io::IoResult<bool> check_indexes_of(std::size_t index, const Names& names, bool may_have_grown);
-  bool is_of_other_writer(std::size_t index, const Names& names,
-                          const std::optional<IndexSummary>& stored) const;
+  io::IoResult<bool> check_indexes_of(std::size_t index, const Names& names);
+  bool may_be_of_other_writer(const Segment& segment, const Names& names, bool has_summary) const;
   base::Offset snapshot_at_or_below(base::Offset offset) const;
 
   // The end of a log that was closed, from its last index entry on; false when that does not add
@@ -86,6 +86,7 @@ class Recovery {
   std::optional<base::Offset> remote_start_;
   // The indexes cannot be trusted from this offset on, so the scan must not begin later.
   std::optional<base::Offset> unchecked_from_;
+  base::Offset believed_{0};  // Without that, the batches below this would not be scanned.
   RecoveryReport report_;
   bool changed_ = false;              // names or contents: to be synced
   base::Offset trusted_{0};           // indexes and producers below it were believed

@@ -28,6 +28,17 @@ io::IoResult<bool> is_of_other_segment(base::BytesView index, const Segment& seg
   return !(*item)->view.is_control() || (marker && marker->commit);
 }
 
+io::IoResult<bool> has_batch_below(const Segment& segment, std::uint64_t position,
+                                   base::Offset end) {
+  if (position >= segment.size) return false;
+  const auto file = segment.file();
+  RETURN_IF_ERROR(file);
+  BatchScanner scanner(**file, position, segment.size);
+  const auto item = scanner.next();
+  RETURN_IF_ERROR(item);
+  return *item && (*item)->view.next_offset() <= end;
+}
+
 }  // namespace
 
 base::Offset Recovery::snapshot_at_or_below(base::Offset offset) const {
@@ -38,15 +49,13 @@ base::Offset Recovery::snapshot_at_or_below(base::Offset offset) const {
 io::IoResult<void> Recovery::check_indexes(const Names& names) {
   const auto& segments = log_.segments_;
   for (const auto& segment : segments) segment->set_aborted({});
-  const base::Offset trusted =
-      hints_.clean_shutdown
-          ? base::Offset(INT64_MAX)
-          : snapshot_at_or_below(std::max(hints_.recovery_point, hints_.log_start));
+  believed_ = hints_.clean_shutdown
+                  ? base::Offset(INT64_MAX)
+                  : snapshot_at_or_below(std::max(hints_.recovery_point, hints_.log_start));
   for (std::size_t index = 0; index < segments.size(); ++index) {
     const Segment& segment = *segments[index];
-    if (segment.size == 0 || segment.base() >= trusted) continue;
-    const bool is_scanned = !hints_.clean_shutdown && index == log_.index_of(trusted - 1);
-    const auto is_intact = check_indexes_of(index, names, is_scanned);
+    if (segment.size == 0 || segment.base() >= believed_) continue;
+    const auto is_intact = check_indexes_of(index, names);
     RETURN_IF_ERROR(is_intact);
     if (*is_intact || MUTANT("recovery-believes-txn-indexes")) continue;
     log_.services_.diag.warn("log",
@@ -59,9 +68,9 @@ io::IoResult<void> Recovery::check_indexes(const Names& names) {
 }
 
 // Returns false if they cannot be trusted. Otherwise the segment knows its aborted transactions.
-io::IoResult<bool> Recovery::check_indexes_of(std::size_t index, const Names& names,
-                                              bool may_have_grown) {
+io::IoResult<bool> Recovery::check_indexes_of(std::size_t index, const Names& names) {
   Segment& segment = *log_.segments_[index];
+  const bool may_have_grown = !hints_.clean_shutdown && index == log_.index_of(believed_ - 1);
   io::Disk& disk = log_.services_.disk;
   const auto read = [&](std::string_view suffix) -> io::IoResult<std::string> {
     return names.has(suffix, segment.base()) ? disk.read_file(segment.path(suffix)) : "";
@@ -75,8 +84,14 @@ io::IoResult<bool> Recovery::check_indexes_of(std::size_t index, const Names& na
   const base::WallMs time = last->value_or(TimeEntry{}).timestamp;
   base::BytesView entries = base::as_bytes(*text);
   const auto summary = IndexSummary::decode(base::as_bytes(*summary_text));
-  const bool is_new = is_of_other_writer(index, names, summary);
-  if (!is_new && !(summary && summary->matches(segment.size, entries, time, may_have_grown)))
+  const auto is_behind = summary ? has_batch_below(segment, summary->log_bytes, believed_) : false;
+  RETURN_IF_ERROR(is_behind);
+  const bool has_changed =
+      summary && (may_have_grown ? *is_behind : summary->log_bytes != segment.size);
+  const bool is_new =
+      (!summary || has_changed) && may_be_of_other_writer(segment, names, summary.has_value());
+  if (!is_new &&
+      (!summary || *is_behind || !summary->matches(segment.size, entries, time, may_have_grown)))
     return false;
   const auto is_foreign = is_of_other_segment(entries, segment);
   RETURN_IF_ERROR(is_foreign);
@@ -99,12 +114,12 @@ io::IoResult<bool> Recovery::check_indexes_of(std::size_t index, const Names& na
 // Apache Kafka and earlier releases write no summaries. Their indexes are taken as they are, since
 // a takeover or an upgrade cannot wait for a scan of all data. After a rollback, such a release has
 // added segments behind those with a summary, and has changed the size of others.
-bool Recovery::is_of_other_writer(std::size_t index, const Names& names,
-                                  const std::optional<IndexSummary>& stored) const {
-  const Segment& segment = *log_.segments_[index];
-  if (!log_.topic_id_) return !names.has(kSummarySuffix, segment.base());
-  if (!hints_.may_lack_summaries || !names.has(".index", segment.base())) return false;
-  if (stored) return stored->log_bytes != segment.size && index + 1 < log_.segments_.size();
+bool Recovery::may_be_of_other_writer(const Segment& segment, const Names& names,
+                                      bool has_summary) const {
+  if (log_.topic_id_ && !hints_.may_lack_summaries) return false;
+  if (names.converted.contains(segment.base())) return true;
+  if (!names.has(".index", segment.base())) return false;
+  if (has_summary) return true;
   const auto found = names.indexes.find(std::string(kSummarySuffix));
   return found == names.indexes.end() ||
          found->second.lower_bound(segment.base()) == found->second.end();

@@ -152,6 +152,80 @@ TEST_F(IndexCheckTest, TheSummaryFollowsATruncation) {
   EXPECT_FALSE(opened->report.scanned);
 }
 
+// Goal: older copies of both files are not taken for those of a segment that has grown since.
+TEST_F(IndexCheckTest, ASummaryMustReachTheTrustedSnapshot) {
+  const std::string older = text("00000000000000000012.summary");
+  reopen();
+  append({{.producer_id = 9, .sequence = 0, .transactional = true}});
+  append_marker(9, /*commit=*/false);
+  ASSERT_TRUE(log->close());
+  remove(12, ".txnindex");
+  ASSERT_TRUE(disk.replace_file(path(12, kSummarySuffix), older));
+  open({.recovery_point = Offset(17)});
+  EXPECT_EQ(aborted(15, 17), "9:15-16 ");
+}
+
+// Goal: a segment that an earlier release has extended after a rollback is not scanned.
+TEST_F(IndexCheckTest, AnEarlierReleaseMayHaveAppended) {
+  const std::string older = text("00000000000000000012.summary");
+  reopen();
+  append({{}});
+  ASSERT_TRUE(log->close());
+  ASSERT_TRUE(disk.replace_file(path(12, kSummarySuffix), older));
+  EXPECT_FALSE(reopen({.clean_shutdown = true, .may_lack_summaries = true}));
+}
+
+// Goal: the scan neither reopens a transaction whose marker compaction has removed, nor ends the
+// log at an old batch with a wrong checksum. Method: a plain batch replaces the commit marker.
+TEST_F(IndexCheckTest, TheScanChangesNothingButIndexes) {
+  config.compacted = true;
+  const std::string plain = text("00000000000000000009.log");
+  std::string without_marker = plain;
+  const std::size_t size = plain.size() / 3;
+  for (std::size_t i = 0; i < 3; ++i) without_marker[i * size + 7] = static_cast<char>(6 + i);
+  without_marker.back() ^= 1;
+  ASSERT_TRUE(disk.replace_file(path(6, ".log"), without_marker));
+  remove(3, kSummarySuffix);
+  EXPECT_TRUE(reopen());
+  EXPECT_EQ(log->end_offset(), Offset(15));
+  EXPECT_TRUE(log->producers().with_open_transactions().empty());
+}
+
+// Goal: a scan keeps a copied log that begins without a snapshot, and reports a damaged one.
+TEST_F(IndexCheckTest, ACopiedLogIsNotCutSilently) {
+  ASSERT_TRUE(disk.remove(directory + "/partition.metadata"));
+  remove(0, ".log");
+  remove(3, ".snapshot");
+  open();
+  EXPECT_EQ(log->start_offset(), Offset(3));
+  EXPECT_EQ(offsets_of(read(3)).size(), 3U);
+  log.reset();
+  ASSERT_TRUE(disk.replace_file(path(6, ".log"), text("00000000000000000006.log").substr(1)));
+  EXPECT_EQ(Log::open(services, directory, config, {}).error().code, EBADMSG);
+}
+
+// Goal: a wrong entry in the middle of an index makes no read or search skip records.
+TEST_F(LogTest, AWrongIndexEntryIsNotBelieved) {
+  config.index_interval_bytes = 1;
+  open();
+  for (base::WallMs time = 0; time < 8; ++time) append({{.timestamp = time}});
+  log->roll_for_removal(0);
+  append({{.timestamp = 8}});
+  flush();
+  ASSERT_TRUE(log->close());
+  for (const auto& [suffix, at] : {std::pair{".index", 27U}, {".timeindex", 43U}}) {
+    std::string content = text(std::string("00000000000000000000") + suffix);
+    ASSERT_EQ(content.at(at), 4);
+    content[at] = 2;
+    ASSERT_TRUE(disk.replace_file(segment_path(directory, Offset(0), suffix), content));
+  }
+  EXPECT_FALSE(open({.recovery_point = Offset(9), .clean_shutdown = true}).scanned);
+  for (std::int64_t at = 0; at < 8; ++at) {
+    EXPECT_EQ(offsets_of(read(at)).front(), at);
+    EXPECT_EQ(log->prepare_lookup(at, Offset(8)).run()->value().offset, Offset(at));
+  }
+}
+
 // Goal: an index is not rebuilt from a part of the batches. Method: the marker is damaged, or the
 // segment with the start of the transaction is lost with the snapshot behind it.
 TEST_F(IndexCheckTest, ALogWhoseIndexCannotBeRebuiltIsDamaged) {

@@ -104,7 +104,10 @@ io::IoResult<void> Recovery::scan() {
       break;
     }
   }
-  const bool lost = log_.end_ < hints_.recovery_point && hints_.recovery_point > hints_.log_start;
+  // The recovery point of a copied log has stayed behind, but its closed segments were durable.
+  const bool lost =
+      (log_.end_ < hints_.recovery_point && hints_.recovery_point > hints_.log_start) ||
+      (!log_.topic_id_ && cut_ && *cut_ + 1 < segments.size());
   if (lost) {
     report_.lost_below_recovery_point = true;
     if (!hints_.tolerate_loss) return std::unexpected(damaged());
@@ -115,8 +118,10 @@ io::IoResult<void> Recovery::scan() {
 }
 
 // The first segments were created, but their names never became durable, and those behind them are
-// there by chance. A segment that was ever flushed, and every one of Kafka's, has a snapshot.
+// there by chance. A segment that was ever flushed, and every one of Kafka's, has a snapshot. A
+// log from another cluster begins with its first segment.
 bool Recovery::front_is_missing(base::Offset point) const {
+  if (!log_.topic_id_) return false;
   const base::Offset front = log_.segments_.front()->base();
   return front > point && !std::ranges::binary_search(log_.snapshots_, front);
 }
@@ -143,7 +148,7 @@ io::IoResult<void> Recovery::drop_all(base::Offset point) {
 bool Recovery::continues_behind_gap(base::Offset next, const EpochCache& stored) {
   if (next < log_.end_) return false;
   if (next - log_.end_ > INT32_MAX / 2) return true;
-  if (!std::ranges::binary_search(log_.snapshots_, next)) return false;
+  if (log_.topic_id_ && !std::ranges::binary_search(log_.snapshots_, next)) return false;
   if (!hints_.was_complete) return log_.config_.compacted;
   for (const EpochStart& epoch : stored.entries()) {
     if (epoch.start >= log_.end_ && epoch.start < next)
@@ -236,7 +241,8 @@ io::IoResult<void> Recovery::scan_segment(Segment& segment, std::uint64_t file_s
         batch.last_offset() - segment.base() > INT32_MAX ||
         has_jumped(batch, log_.end_, **file, scanner.position())) {
       why = "the batch has an offset out of order";
-    } else {
+    } else if (!unchecked_from_ || batch.next_offset() > believed_ || batch.is_control()) {
+      // Indexes need no records but markers. Other old damage is left to readers and the scrubber.
       auto whole = scanner.checksum_ok(**item);
       if (!whole) return std::unexpected(whole.error());
       if (!*whole && !log_.services_.disk.exists(known_damage_path(log_.directory_, batch)) &&
