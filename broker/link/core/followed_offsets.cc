@@ -1,5 +1,6 @@
 #include "broker/link/core/followed_offsets.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "common/base/mutant.h"
@@ -8,11 +9,12 @@
 namespace broker {
 
 // A consumer asks the leader where its offset's leader epoch ends, and takes an earlier end for a
-// truncation. It also waits for metadata that has reached that epoch. With -1 it does neither.
+// truncation. It also waits for metadata that has reached that epoch. With -1 it does neither. So
+// a lowered offset keeps an epoch that has ended earlier, and otherwise gets the last one here.
 FollowedOffset clamped_offset(FollowedOffset source, const OffsetLimit& limit) {
   if (source.offset > limit.end && !MUTANT("link-does-not-clamp-groups")) {
     source.offset = limit.end;
-    source.leader_epoch = -1;
+    source.leader_epoch = std::min(source.leader_epoch, limit.last_epoch);
   }
   if (source.leader_epoch >= limit.own_epoch) source.leader_epoch = -1;
   return source;

@@ -25,7 +25,8 @@ struct OffsetLimit {
   std::int64_t end = 0;  // This is the high watermark, or the offset of the promotion.
   // This is the partition's leader epoch, or that of the promotion. The source's are below it.
   std::int32_t own_epoch = 0;
-  bool is_final = false;  // The topic is promoted, so `end` does not grow.
+  bool is_final = false;         // The topic is promoted, so `end` does not grow.
+  std::int32_t last_epoch = -1;  // No record below `end` has a later leader epoch.
 };
 
 // Returns the offset that the group should have here.

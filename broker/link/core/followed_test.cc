@@ -245,11 +245,12 @@ TEST_F(FollowedAclsTest, RemovesOnlyWhatItCreated) {
   EXPECT_THAT(changes({}), ElementsAre(last));
 }
 
-// Goal: an offset that a consumer could take for a truncation has no leader epoch.
-TEST(FollowedOffsets, ClampsWithoutTheLeaderEpoch) {
-  const OffsetLimit limit{.end = 50, .own_epoch = 9};
+// Goal: a consumer can tell a truncation from the leader epoch, and waits for no later one.
+TEST(FollowedOffsets, ClampsTheLeaderEpochToo) {
+  const OffsetLimit limit{.end = 50, .own_epoch = 9, .last_epoch = 6};
   EXPECT_EQ(clamped_offset({50, 8, "m"}, limit), (FollowedOffset{50, 8, "m"}));
-  EXPECT_EQ(clamped_offset({51, 8, "m"}, limit), (FollowedOffset{50, -1, "m"}));
+  EXPECT_EQ(clamped_offset({51, 8, "m"}, limit), (FollowedOffset{50, 6, "m"}));
+  EXPECT_EQ(clamped_offset({51, 2, "m"}, limit), (FollowedOffset{50, 2, "m"}));
   EXPECT_EQ(clamped_offset({40, 9, "m"}, limit), (FollowedOffset{40, -1, "m"}));
 }
 

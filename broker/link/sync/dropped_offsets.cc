@@ -40,7 +40,10 @@ struct OffsetLowering {
                                   .member_id = std::string(group::kConditionalCommitPrefix)};
       group::append_expected_offset(committer.member_id, committed.offset);
       client::CommittedOffsets lowered{
-          {partition, {.offset = end, .metadata = committed.metadata}}};
+          {partition,
+           {.offset = end,
+            .leader_epoch = promoted_epoch ? committed.leader_epoch : -1,
+            .metadata = committed.metadata}}};
       const auto done = co_await client::try_commit_with_metadata(
           local, std::move(committer), std::move(lowered), local.deadline());
       if (!done) co_return errors.add(done.error());

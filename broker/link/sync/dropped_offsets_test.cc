@@ -67,5 +67,19 @@ TEST_F(OffsetsInAResync, AreLoweredToThePromotion) {
   EXPECT_EQ(ours.commit_count, 2);
 }
 
+// Goal: without the source, the link lowers its own offsets on a truncated mirror, and no others.
+TEST_F(OffsetsInAResync, AreLoweredBeforeAFailover) {
+  add_mirror("t");
+  here.elect_uncleanly("t");
+  ours.groups = {{"followed", {.offsets = {{"t", 900}}, .marked = 900}},
+                 {"reader", {.offsets = {{"t", 900}}, .leader_epoch = 3}}};
+  PromotedOffsets promoted;
+  ASSERT_TRUE(run(promoted.pass(local(), here.link, here.image)));
+  EXPECT_EQ(ours.commit_count, 0);
+  ASSERT_TRUE(run(promoted.pass(local(), here.link, here.image, /*includes_mirrors=*/true)));
+  EXPECT_LT(offset("followed"), 900);
+  EXPECT_EQ(offset("reader"), 900);
+}
+
 }  // namespace
 }  // namespace broker

@@ -217,12 +217,14 @@ io::Task<void> LinkSync::follow_groups(Term& term) {
 io::Task<void> LinkSync::limit_promoted_offsets(Term& term) {
   PromotedOffsets offsets;
   for (bool was_good = true;;) {
-    const client::Try<void> result = co_await offsets.pass(local(), link_, node_.image());
+    const auto followed = term.group_progress.complete_since;
+    const bool is_stalled = !followed || local().now() - *followed > 2 * kGroupPassInterval;
+    const client::Try<void> result =
+        co_await offsets.pass(local(), link_, node_.image(), is_stalled);
     if (std::exchange(was_good, result.has_value()) && !result) {
-      node_.diag.warn(
-          "link",
-          "group offsets beyond the end of a truncated and promoted mirror cannot be lowered yet",
-          {{"link", name_}, {"error", result.error().what}});
+      node_.diag.warn("link",
+                      "group offsets beyond the end of a truncated mirror cannot be lowered yet",
+                      {{"link", name_}, {"error", result.error().what}});
     }
     std::ignore = co_await local().pause(kSyncRest);
     std::ignore = co_await local().wait(term.new_image, local().now() + kGroupPassInterval);

@@ -76,6 +76,7 @@ io::Task<void> limit_to_shared_records(SyncHost& host, meta::ImagePtr image,
   for (const auto& [partition, epoch] : last_epochs) {
     const auto& leader =
         source->find(partition.first)->partitions.at(static_cast<std::size_t>(partition.second));
+    limits->at(partition).last_epoch = static_cast<std::int32_t>(epoch);
     // A log without records of the source repeats the epoch of the question.
     if (epoch < limits->at(partition).own_epoch - 1 && epoch < leader.leader_epoch)
       theirs.push_back({partition, leader, epoch});

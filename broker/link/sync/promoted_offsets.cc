@@ -10,20 +10,23 @@
 namespace broker {
 
 io::Task<client::Try<void>> PromotedOffsets::pass(client::Client& local, meta::Link link,
-                                                  meta::ImagePtr image) {
+                                                  meta::ImagePtr image, bool includes_mirrors) {
   client::FirstError failures;
   std::erase_if(done_, [&](const auto& each) { return image->topic(each.first) == nullptr; });
   for (const auto& [name, topic] : image->topics()) {
-    if (!is_topic_of(link, topic.get()) || !topic->mirror->is_promoted()) continue;
-    const base::LeaderEpoch promoted = topic->mirror->promoted_epoch;
+    if (!is_topic_of(link, topic.get())) continue;
+    const bool is_promoted = topic->mirror->is_promoted();
+    if (!is_promoted && !includes_mirrors) continue;
+    const auto promoted = is_promoted ? topic->mirror->promoted_epoch : base::LeaderEpoch(0);
     base::LeaderEpoch unclean(0);
     for (const meta::Partition& each : topic->partitions)
       unclean = std::max(unclean, each.unclean_leader_epoch);
     const base::LeaderEpoch latest = std::max(unclean, promoted);
     if (unclean == base::LeaderEpoch(0) || done_[topic->id] == latest) continue;
     std::set<client::TopicPartition> partitions;
-    for (std::int32_t i = 0; std::cmp_less(i, topic->mirror->first_offsets.size()); ++i)
-      partitions.emplace(name, i);
+    const std::size_t count =
+        is_promoted ? topic->mirror->first_offsets.size() : topic->partitions.size();
+    for (std::int32_t i = 0; std::cmp_less(i, count); ++i) partitions.emplace(name, i);
     client::FirstError errors;
     client::Positions ends;
     for (const auto& [partition, limit] :

@@ -14,8 +14,10 @@ namespace broker {
 
 class PromotedOffsets {
  public:
-  // A topic that fails is tried again in the next pass. The client outlives the task.
-  io::Task<client::Try<void>> pass(client::Client& local, meta::Link link, meta::ImagePtr image);
+  // A topic that fails is tried again in the next pass. The client outlives the task. While the
+  // groups are not followed, `includes_mirrors` lowers the link's own offsets before a failover.
+  io::Task<client::Try<void>> pass(client::Client& local, meta::Link link, meta::ImagePtr image,
+                                   bool includes_mirrors = false);
 
  private:
   // These topics need nothing more until they have a later promotion or unclean election.
