@@ -37,6 +37,7 @@ class Fetcher {
 
   bool finished() const { return fetcher_.finished(); }
   client::Positions positions() const { return fetcher_.positions(); }
+  client::CommittedOffsets offsets() const { return fetcher_.offsets(); }
 
  private:
   Cluster& cluster_;

@@ -10,7 +10,7 @@ bool GroupMember::beat() {
   return Cluster::value_of(cluster_.run(member_.heartbeat())) == client::Membership::kKept;
 }
 
-bool GroupMember::commit(const client::Positions& offsets) {
+bool GroupMember::commit(const client::CommittedOffsets& offsets) {
   return Cluster::value_of(cluster_.run(member_.commit(offsets))) == client::Membership::kKept;
 }
 

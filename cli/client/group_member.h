@@ -26,7 +26,7 @@ class GroupMember {
   Assignment join();
   // These two return false if the membership is lost, and the caller must join() again.
   bool beat();
-  bool commit(const client::Positions& offsets);
+  bool commit(const client::CommittedOffsets& offsets);
 
  private:
   Cluster& cluster_;

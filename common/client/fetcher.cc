@@ -23,8 +23,9 @@ Error truncated_below(const std::string& topic, std::int32_t partition, std::int
 void Fetcher::assign(const TopicInfo& topic, std::int32_t partition, Range range) {
   Topic& entry = topics_[topic.name];
   entry.info = topic;
-  entry.partitions.push_back(
-      {.index = partition, .range = range, .is_done = range.end && range.next >= *range.end});
+  // A start with a leader epoch may turn out to lie behind a truncation.
+  const bool is_done = range.end && range.next >= *range.end && range.leader_epoch < 0;
+  entry.partitions.push_back({.index = partition, .range = range, .is_done = is_done});
 }
 
 void Fetcher::clear() {
@@ -45,6 +46,15 @@ Positions Fetcher::positions() const {
       positions[{name, partition.index}] = partition.range.next;
   }
   return positions;
+}
+
+CommittedOffsets Fetcher::offsets() const {
+  CommittedOffsets offsets;
+  for (const auto& [name, topic] : topics_) {
+    for (const Partition& each : topic.partitions)
+      offsets[{name, each.index}] = {each.range.next, each.range.leader_epoch};
+  }
+  return offsets;
 }
 
 Try<void> Fetcher::tolerate(Error error) {
@@ -189,7 +199,7 @@ FetchCall Fetcher::call_for(std::int32_t leader, base::Instant until) const {
       call.add(name, topic.info.id,
                {.partition = partition.index,
                 .fetch_offset = partition.range.next,
-                .last_fetched_epoch = partition.last_epoch,
+                .last_fetched_epoch = partition.range.leader_epoch,
                 .partition_max_bytes = kFetchPartitionBytesMax});
     }
   }
@@ -239,7 +249,7 @@ Try<void> Fetcher::read_response(std::int32_t leader, const Pending& pending, Re
         good = read_records(*topic, *partition, data, reading);
       } else if (data.error_code == wire::ErrorCode::kOffsetOutOfRange) {
         partition->needs_bounds = true;
-        partition->last_epoch = -1;
+        partition->range.leader_epoch = -1;
       } else {
         good =
             tolerate(refusal(partition_name(topic->info.name, partition->index), data.error_code));
@@ -270,14 +280,15 @@ Try<void> Fetcher::read_records(const Topic& topic, Partition& partition,
     if (end < range.next) {
       Error error = truncated_below(topic.info.name, partition.index, range.next);
       // The rest of a range with an end is gone.
-      if (range.end) return std::unexpected(std::move(error));
+      if (range.end && partition.is_confirmed) return std::unexpected(std::move(error));
       warn_(error.what + "; continuing at offset " + std::to_string(end));
       range.next = end;
       reading.has_advanced = true;
     }
-    partition.last_epoch = -1;
+    range.leader_epoch = -1;
     return {};
   }
+  partition.is_confirmed = true;
   bool is_replaced = false;
   const auto on_record = [&](const FetchedRecord& record) {
     is_replaced = partition.end_epoch >= 0 && record.leader_epoch > partition.end_epoch &&
@@ -290,6 +301,7 @@ Try<void> Fetcher::read_records(const Topic& topic, Partition& partition,
     reading.is_stopped = !reading.sink(record);
     // The position follows record by record, because the sink may ask for it.
     range.next = record.offset + 1;
+    range.leader_epoch = record.leader_epoch;
     return !reading.is_stopped;
   };
   auto walked = walk_batches(data.records.bytes, range.next, std::move(aborted),
@@ -300,7 +312,7 @@ Try<void> Fetcher::read_records(const Topic& topic, Partition& partition,
   }
   if (is_replaced)
     return std::unexpected(truncated_below(topic.info.name, partition.index, *range.end));
-  if (walked->leader_epoch >= 0) partition.last_epoch = walked->leader_epoch;
+  if (walked->leader_epoch >= 0) range.leader_epoch = walked->leader_epoch;
   if (!walked->stopped && walked->next > range.next) {
     reading.has_advanced = true;
     range.next = walked->next;

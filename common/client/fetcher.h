@@ -34,6 +34,8 @@ class Fetcher {
     std::int64_t next = 0;
     std::optional<std::int64_t> end;       // Reading stops here. The log must have reached it.
     std::optional<base::WallMs> end_time;  // Reading stops at the first record that is not older.
+    // The record before `next` has this epoch. The leader tells from it whether it was replaced.
+    std::int32_t leader_epoch = -1;
   };
   // Gets a sentence when the fetcher skips records that were deleted before it could read them, or
   // goes back because records were replaced.
@@ -57,17 +59,18 @@ class Fetcher {
 
   // Returns whether every partition has reached the end of its range.
   bool finished() const;
-  // Returns where each partition continues, which is what a group commits.
+  // Returns where each partition continues. A group commits that with the leader epochs.
   Positions positions() const;
+  CommittedOffsets offsets() const;
 
  private:
   struct Partition {
     std::int32_t index = 0;
     Range range;
-    std::int32_t last_epoch = -1;  // The leader tells from it whether the log was truncated.
     // A record of a later leader epoch has replaced one of a range with an end. -1 allows any.
     std::optional<std::int32_t> end_epoch;
     bool is_done = false;
+    bool is_confirmed = false;  // A leader has accepted the range's start.
     bool needs_bounds = false;  // The next wait() compares the range with the log.
   };
   struct Topic {

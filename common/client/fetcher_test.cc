@@ -92,6 +92,19 @@ TEST_F(FetcherTest, GoesBackToWhereTheLogWasTruncated) {
             "partition t-0: the log was truncated below offset 13; continuing at offset 11");
 }
 
+// Goal: the same holds for a group's offset, also if it is at the end of the range.
+TEST_F(FetcherTest, ChecksTheLeaderEpochOfItsStart) {
+  is_truncated = true;
+  fetcher.assign(topic().value(), 0, {.next = 13, .end = 13, .leader_epoch = 3});
+  EXPECT_EQ(read(5).value(), (Read{11, 12}));
+  EXPECT_EQ(fetcher.offsets().at({"t", 0}), (CommittedOffset{13, 3}));
+  is_truncated = false;
+  fetcher.clear();
+  fetcher.assign(topic().value(), 0, {.next = 13, .end = 13, .leader_epoch = 3});
+  EXPECT_EQ(read(5).value(), Read{});
+  EXPECT_TRUE(fetcher.finished());
+}
+
 // Goal: a reader does not wait for an end that the log has lost.
 TEST_F(FetcherTest, FailsIfItsRangeIsTruncated) {
   high_watermark = 20;

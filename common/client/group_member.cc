@@ -165,9 +165,10 @@ io::Task<Try<Membership>> GroupMember::heartbeat() {
   co_return client_->now() < session_end_ ? Membership::kKept : Membership::kLost;
 }
 
-io::Task<Try<Membership>> GroupMember::commit(Positions offsets) {
+io::Task<Try<Membership>> GroupMember::commit(CommittedOffsets offsets) {
   for (Retry pauses(*client_, client_->now(), client_->deadline());;) {
-    Try<void> done = co_await try_commit(*client_, committer(), offsets, pauses.deadline());
+    Try<void> done =
+        co_await try_commit_with_metadata(*client_, committer(), offsets, pauses.deadline());
     if (done) co_return Membership::kKept;
     if (must_rejoin_after(done.error().code)) co_return Membership::kLost;
     done = co_await pauses.after(done.error());

@@ -40,7 +40,8 @@ class GroupMember {
   // be using the member at that time.
   void move_to(Client& client) { client_ = &client; }
 
-  // Returns the member's ID and generation, with which another task can call try_commit().
+  // Returns the member's ID and generation, with which another task can call
+  // try_commit_with_metadata().
   Committer committer() const {
     return {.group = group_, .generation = generation_, .member_id = member_id_};
   }
@@ -53,7 +54,7 @@ class GroupMember {
   // Tells the coordinator that the member is alive, if that is due.
   io::Task<Try<Membership>> heartbeat();
   // Commits the offsets, unless the membership is lost.
-  io::Task<Try<Membership>> commit(Positions offsets);
+  io::Task<Try<Membership>> commit(CommittedOffsets offsets);
   // Leaves the group, so that the others need not wait for the session timeout. It makes one short
   // attempt, and ignores errors.
   io::Task<void> leave();

@@ -52,7 +52,7 @@ TEST_F(GroupMemberTest, JoinsAgainWithTheRightId) {
   EXPECT_EQ(heartbeat_after(4), Membership::kLost);
   ASSERT_TRUE(run(member.join()));
   code = Code::kUnknownMemberId;
-  EXPECT_EQ(run(member.commit({{{"t", 0}, 5}})), Membership::kLost);
+  EXPECT_EQ(run(member.commit({{{"t", 0}, {.offset = 5}}})), Membership::kLost);
   ASSERT_TRUE(run(member.join()));
   EXPECT_EQ(joined_as, (std::vector<std::string>{"", "m", "m", "", "m"}));
 }

@@ -54,6 +54,7 @@ io::Task<Try<std::string>> print_part(const ConsumedRecord& record, Part part, F
 ConsumedRecord::ConsumedRecord(const client::FetchedRecord& fetched)
     : where(fetched.topic, fetched.partition),
       offset(fetched.offset),
+      leader_epoch(fetched.leader_epoch),
       timestamp(fetched.timestamp),
       key(copy_of(fetched.key)),
       value(copy_of(fetched.value)) {

@@ -23,6 +23,7 @@ struct ConsumedRecord {
 
   client::TopicPartition where;
   std::int64_t offset = 0;
+  std::int32_t leader_epoch = -1;
   base::WallMs timestamp = -1;
   std::optional<std::string> key;
   std::optional<std::string> value;

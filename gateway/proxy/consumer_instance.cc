@@ -179,7 +179,7 @@ io::Task<Try<void>> ConsumerInstance::commit(std::optional<client::CommittedOffs
   if (!offsets) {
     offsets.emplace();
     for (const auto& [where, position] : positions_) {
-      if (position.next) (*offsets)[where].offset = *position.next;
+      if (position.next) (*offsets)[where] = {*position.next, position.leader_epoch};
     }
   }
   // The coordinator would accept another member's partition, whose offset could then move back.

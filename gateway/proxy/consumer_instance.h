@@ -81,6 +81,7 @@ class ConsumerInstance : public std::enable_shared_from_this<ConsumerInstance> {
 
   struct Position {
     std::optional<std::int64_t> next;  // It is empty until locate() has found the start.
+    std::int32_t leader_epoch = -1;    // The record before `next` has it.
     std::optional<std::int64_t> acknowledged;
     std::optional<std::int64_t> saved;  // The automatic commit skips this value of `acknowledged`.
     std::int64_t delivered_end = 0;     // It follows the last record that was delivered.

@@ -194,14 +194,14 @@ io::Task<void> ConsumerInstance::check_topics(Link link) {
 
 io::Task<void> ConsumerInstance::commit_automatically(Link link) {
   if (!config_.commits_automatically || commit_count_ > 0) co_return;
-  client::Positions offsets;
+  client::CommittedOffsets offsets;
   for (const auto& [where, position] : positions_) {
     if (position.acknowledged && position.acknowledged != position.saved)
-      offsets[where] = *position.acknowledged;
+      offsets[where] = {*position.acknowledged, position.leader_epoch};
   }
   if (offsets.empty()) co_return;
-  const auto done =
-      co_await client::try_commit(*link, committer(), offsets, now() + kCoordinatorWaitMax);
+  const auto done = co_await client::try_commit_with_metadata(*link, committer(), offsets,
+                                                              now() + kCoordinatorWaitMax);
   if (!done) {
     services_.diag.debug("proxy", "An automatic commit has failed",
                          {{"instance", config_.name}, {"error", done.error().what}});
@@ -209,8 +209,8 @@ io::Task<void> ConsumerInstance::commit_automatically(Link link) {
   }
   for (const auto& [where, offset] : offsets) {
     const auto found = positions_.find(where);
-    if (found != positions_.end() && found->second.acknowledged == offset)
-      found->second.saved = offset;
+    if (found != positions_.end() && found->second.acknowledged == offset.offset)
+      found->second.saved = offset.offset;
   }
 }
 

@@ -92,7 +92,10 @@ io::Task<Try<ConsumerInstance::Topics>> ConsumerInstance::locate(Link link) {
     const auto found = committed->find(where);
     if (position.next || position.ignores_commit || found == committed->end()) continue;
     const std::int64_t offset = found->second.offset;
-    position = {.next = offset, .acknowledged = offset, .saved = offset};
+    position = {.next = offset,
+                .leader_epoch = found->second.leader_epoch,
+                .acknowledged = offset,
+                .saved = offset};
   }
   for (const auto& [name, topic] : *topics) {
     if (epoch != epoch_) break;
@@ -163,7 +166,9 @@ io::Task<Try<void>> ConsumerInstance::begin_reading() {
   for (std::size_t i = 0; i < readable.size(); ++i) {
     const client::TopicPartition& where = readable[(first + i) % readable.size()];
     const client::TopicInfo& topic = topics->at(where.first);
-    reading->fetcher.assign(topic, where.second, {.next = *positions_.at(where).next});
+    const Position& from = positions_.at(where);
+    reading->fetcher.assign(topic, where.second,
+                            {.next = *from.next, .leader_epoch = from.leader_epoch});
     leaders.insert(topic.leader_of(where.second));
   }
   reading->leader_count = leaders.size();
@@ -248,6 +253,7 @@ io::Task<Try<std::string>> ConsumerInstance::deliver(Poll options, SchemaDecoder
     const ConsumedRecord& record = reading->records.front();
     Position& position = positions_.at(record.where);
     position.next = position.delivered_end = record.offset + 1;
+    position.leader_epoch = record.leader_epoch;
     position.is_being_processed = true;
     reading->size -= record.memory_size();
     reading->records.pop_front();
@@ -260,7 +266,10 @@ io::Task<Try<std::string>> ConsumerInstance::deliver(Poll options, SchemaDecoder
 // Once all records are delivered, the positions also pass transaction markers and aborted records.
 void ConsumerInstance::follow_fetcher() {
   if (!reading_->records.empty()) return;
-  for (const auto& [where, next] : reading_->fetcher.positions()) positions_.at(where).next = next;
+  for (const auto& [where, next] : reading_->fetcher.offsets()) {
+    positions_.at(where).next = next.offset;
+    positions_.at(where).leader_epoch = next.leader_epoch;
+  }
 }
 
 // The responses of the other leaders can arrive between two polls.

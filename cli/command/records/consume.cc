@@ -114,6 +114,7 @@ class Planner {
       auto committed = stored.find({topic.name, partitions[i]});
       range.next = committed != stored.end() ? committed->second.offset
                                              : first_offset(start, end, by_time[i]);
+      if (committed != stored.end()) range.leader_epoch = committed->second.leader_epoch;
       if (options_.exit_at_end) range.end = end;
       if (span_.until) stop(range, until[i], end);
       fetcher.assign(topic, partitions[i], range);
@@ -233,7 +234,7 @@ class GroupConsumer {
     fetcher_.poll(milliseconds(250),
                   [&](const Message& message) { return printer_.show(message); });
     printer_.flush();
-    shown_ = fetcher_.positions();
+    shown_ = fetcher_.offsets();
     if (next_commit_.passed() && !store()) return join();
     const bool has_new_topics = !bounded_ && !selection_.find_new().empty();
     if (has_new_topics) member_.subscribe(selection_.topics());
@@ -246,7 +247,7 @@ class GroupConsumer {
   // Commits what was printed. False when our place in the group is lost.
   bool store() {
     printer_.flush();
-    shown_ = fetcher_.positions();
+    shown_ = fetcher_.offsets();
     next_commit_ = Deadline::in(kCommitInterval);
     if (options_.no_commit || shown_ == committed_) return true;
     bool kept = member_.commit(shown_);
@@ -263,8 +264,8 @@ class GroupConsumer {
   Fetcher fetcher_;
   Planner planner_;
   GroupMember member_;
-  std::map<TopicPartition, std::int64_t> shown_;
-  std::map<TopicPartition, std::int64_t> committed_;
+  client::CommittedOffsets shown_;
+  client::CommittedOffsets committed_;
   Deadline next_commit_ = Deadline::in(kCommitInterval);
   bool bounded_ = false;
 };

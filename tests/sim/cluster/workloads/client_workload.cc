@@ -236,8 +236,7 @@ class ClientRun {
     while (!is_over_) {
       succeeded(co_await fetcher->wait(milliseconds(500)));
       const auto advanced = fetcher->read(on_record);
-      if (succeeded(advanced) && *advanced &&
-          is_lost(co_await member->commit(fetcher->positions())))
+      if (succeeded(advanced) && *advanced && is_lost(co_await member->commit(fetcher->offsets())))
         co_return;
       if (is_lost(co_await member->heartbeat())) co_return;
     }
