@@ -82,7 +82,8 @@ io::Task<Try<void>> try_commit_with_metadata(Client& client, Committer committer
     request.topics.back().partitions.push_back({.partition_index = where.second,
                                                 .committed_offset = offset.offset,
                                                 .committed_leader_epoch = offset.leader_epoch,
-                                                .committed_metadata = offset.metadata});
+                                                .committed_metadata = offset.metadata,
+                                                .moldau_is_followed = offset.is_followed});
   }
   const Target target = Target::coordinator(committer.group);
   const auto reply = co_await client.try_call<wire::OffsetCommitResponse>(

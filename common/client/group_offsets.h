@@ -16,6 +16,7 @@ struct CommittedOffset {
   std::int64_t offset = -1;
   std::int32_t leader_epoch = -1;
   std::string metadata;
+  bool is_followed = false;  // A cluster link marks its commits so.
   friend bool operator==(const CommittedOffset&, const CommittedOffset&) = default;
 };
 using CommittedOffsets = std::map<TopicPartition, CommittedOffset>;

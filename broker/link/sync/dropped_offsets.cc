@@ -43,7 +43,8 @@ struct OffsetLowering {
           {partition,
            {.offset = end,
             .leader_epoch = promoted_epoch ? committed.leader_epoch : -1,
-            .metadata = committed.metadata}}};
+            .metadata = committed.metadata,
+            .is_followed = here.followed.contains(partition)}}};
       const auto done = co_await client::try_commit_with_metadata(
           local, std::move(committer), std::move(lowered), local.deadline());
       if (!done) co_return errors.add(done.error());

@@ -78,6 +78,7 @@ TEST_F(OffsetsInAResync, AreLoweredBeforeAFailover) {
   EXPECT_EQ(ours.commit_count, 0);
   ASSERT_TRUE(run(promoted.pass(local(), here.link, here.image, /*includes_mirrors=*/true)));
   EXPECT_LT(offset("followed"), 900);
+  EXPECT_EQ(ours.groups.at("followed").marked, offset("followed"));
   EXPECT_EQ(offset("reader"), 900);
 }
 

@@ -18,11 +18,11 @@ io::Task<client::Try<void>> PromotedOffsets::pass(client::Client& local, meta::L
     const bool is_promoted = topic->mirror->is_promoted();
     if (!is_promoted && !includes_mirrors) continue;
     const auto promoted = is_promoted ? topic->mirror->promoted_epoch : base::LeaderEpoch(0);
-    base::LeaderEpoch unclean(0);
+    std::int64_t unclean = 0;
     for (const meta::Partition& each : topic->partitions)
-      unclean = std::max(unclean, each.unclean_leader_epoch);
-    const base::LeaderEpoch latest = std::max(unclean, promoted);
-    if (unclean == base::LeaderEpoch(0) || done_[topic->id] == latest) continue;
+      unclean += each.unclean_leader_epoch.value();
+    const std::int64_t latest = unclean + promoted.value();
+    if (unclean == 0 || done_[topic->id] == latest) continue;
     std::set<client::TopicPartition> partitions;
     const std::size_t count =
         is_promoted ? topic->mirror->first_offsets.size() : topic->partitions.size();

@@ -20,8 +20,9 @@ class PromotedOffsets {
                                    bool includes_mirrors = false);
 
  private:
-  // These topics need nothing more until they have a later promotion or unclean election.
-  std::map<base::Uuid, base::LeaderEpoch> done_;
+  // These topics need nothing more until they have a later promotion or unclean election, which
+  // raises the sum of those epochs.
+  std::map<base::Uuid, std::int64_t> done_;
 };
 
 }  // namespace broker
