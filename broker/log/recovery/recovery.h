@@ -60,6 +60,7 @@ class Recovery {
   io::IoResult<bool> read_clean_end();
 
   io::IoResult<base::Offset> start_of_copied_log() const;
+  io::IoResult<base::Offset> start_of_first_epoch() const;
   std::optional<base::Offset> start_below_first_segment() const;
   void find_gaps();
 

@@ -7,9 +7,11 @@
 #include <ranges>
 #include <string>
 
+#include "broker/log/directories/offset_checkpoint.h"
 #include "broker/log/recovery/recovery.h"
 #include "broker/log/segments/local_start.h"
 #include "common/base/mutant.h"
+#include "common/base/return_if_error.h"
 
 namespace broker {
 
@@ -44,18 +46,28 @@ io::IoResult<void> Recovery::load_local_start(const Names& names) {
   return {};
 }
 
-// The start offset of a copied log stayed behind in the other cluster's checkpoint. Both Apache
+// The operator copies the other cluster's checkpoint into the partition's folder.
+io::IoResult<base::Offset> Recovery::start_of_copied_log() const {
+  if (log_.topic_id_) return log_.segments_.front()->base();
+  const std::string& folder = log_.directory_;
+  OffsetCheckpoint copied(log_.services_.disk, folder + "/log-start-offset-checkpoint");
+  RETURN_IF_ERROR(copied.load());
+  const auto name = PartitionName::parse(folder.substr(folder.rfind('/') + 1));
+  const auto start = name ? copied.get(*name) : std::nullopt;
+  return start ? *start : start_of_first_epoch();
+}
+
+// Without that checkpoint, only the leader epochs show the start offset. Both Apache
 // Kafka and Moldau also move the first leader epoch entry up to it. Segments below the start are
 // deleted, so a start further on than the first segment means that the entries are incomplete.
-io::IoResult<base::Offset> Recovery::start_of_copied_log() const {
+io::IoResult<base::Offset> Recovery::start_of_first_epoch() const {
   const Segment& first = *log_.segments_.front();
   const auto& epochs = log_.epochs_.entries();
-  if (log_.topic_id_ || epochs.empty() || first.size == 0 || MUTANT("takeover-forgets-the-start")) {
+  if (epochs.empty() || first.size == 0 || MUTANT("takeover-forgets-the-start")) {
     return first.base();
   }
   const base::Offset start = epochs.front().start;
   if (start <= first.base()) return first.base();
-  if (log_.segments_.size() > 1 && start > log_.segments_[1]->base()) return first.base();
   auto file = first.file();
   if (!file) return std::unexpected(file.error());
   BatchScanner scanner(**file, 0, first.size);
@@ -63,6 +75,14 @@ io::IoResult<base::Offset> Recovery::start_of_copied_log() const {
   if (!item) return std::unexpected(item.error());
   // Messages from before Kafka 0.11 have no leader epoch, so no entry ever named them.
   if (!*item || (*item)->view.leader_epoch().value() < 0) return first.base();
+  if (log_.segments_.size() > 1 && start > log_.segments_[1]->base()) {
+    log_.services_.diag.warn(
+        "log",
+        "a copied log may have deleted records below its first leader epoch entry; they are "
+        "served, because log-start-offset-checkpoint was not copied or does not name it",
+        {{"log", log_.directory_}, {"offset", std::to_string(start.value())}});
+    return first.base();
+  }
   log_.services_.diag.info(
       "log", "a copied log starts at its first leader epoch entry; earlier records were deleted",
       {{"log", log_.directory_}, {"log_start_offset", std::to_string(start.value())}});

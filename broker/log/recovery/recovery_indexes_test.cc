@@ -204,6 +204,15 @@ TEST_F(IndexCheckTest, ACopiedLogIsNotCutSilently) {
   EXPECT_EQ(Log::open(services, directory, config, {}).error().code, EBADMSG);
 }
 
+// Goal: a copied log starts where the copied checkpoint says, also behind whole segments.
+TEST_F(IndexCheckTest, ACopiedLogKeepsItsStart) {
+  ASSERT_TRUE(disk.remove(directory + "/partition.metadata"));
+  ASSERT_TRUE(disk.replace_file(directory + "/log-start-offset-checkpoint",
+                                "0\n2\nother 0 2\ntopic 0 7\n"));
+  reopen();
+  EXPECT_EQ(log->start_offset(), Offset(7));
+}
+
 // Goal: a wrong entry in the middle of an index makes no read or search skip records.
 TEST_F(LogTest, AWrongIndexEntryIsNotBelieved) {
   config.index_interval_bytes = 1;
