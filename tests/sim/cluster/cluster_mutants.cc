@@ -40,11 +40,11 @@ constexpr Defect kDefects[] = {
     {"synced-tail-counts-as-lost", 1},
     // leaders
     {"node-acks-before-sync", 1},
-    {"node-acks-failed-sync", 46},
+    {"node-acks-failed-sync", 86},
     {"node-acks-duplicates-at-once", 1},
     {"node-checks-no-sequence", 1},
     {"node-shows-unsynced", 3},
-    {"node-finds-no-divergence", 1},
+    {"node-finds-no-divergence", 13},
     {"node-leads-on-when-replaced", 2},
     {"replica-acks-alone", 1},
     {"replica-counts-minimal-isr", 5},
