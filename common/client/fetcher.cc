@@ -285,7 +285,8 @@ Try<void> Fetcher::read_records(const Topic& topic, Partition& partition,
       range.next = end;
       reading.has_advanced = true;
     }
-    range.leader_epoch = -1;
+    const std::int32_t kept = data.diverging_epoch.epoch;
+    range.leader_epoch = kept < range.leader_epoch ? kept : -1;
     return {};
   }
   partition.is_confirmed = true;

@@ -179,8 +179,13 @@ io::Task<Try<void>> ConsumerInstance::commit(std::optional<client::CommittedOffs
   if (!offsets) {
     offsets.emplace();
     for (const auto& [where, position] : positions_) {
-      if (position.next) (*offsets)[where] = {*position.next, position.leader_epoch};
+      if (position.next) (*offsets)[where].offset = *position.next;
     }
+  }
+  for (auto& [where, offset] : *offsets) {
+    const auto found = positions_.find(where);
+    if (found != positions_.end() && offset.offset <= found->second.next)
+      offset.leader_epoch = found->second.leader_epoch;
   }
   // The coordinator would accept another member's partition, whose offset could then move back.
   const auto is_foreign = [this](const auto& each) {

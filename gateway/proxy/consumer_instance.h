@@ -87,6 +87,11 @@ class ConsumerInstance : public std::enable_shared_from_this<ConsumerInstance> {
     std::int64_t delivered_end = 0;     // It follows the last record that was delivered.
     bool is_being_processed = false;    // The client has records that it has not acknowledged.
     bool ignores_commit = false;        // The group's offset is beyond the end of the log.
+
+    // After a truncation, the client has not acknowledged the records that replace the lost ones.
+    void go_back_to(std::int64_t offset) {
+      if (acknowledged > offset) acknowledged = offset;
+    }
   };
   // What was fetched from the positions on. It is dropped when they change in another way.
   struct Reading {

@@ -126,10 +126,17 @@ io::Task<Try<void>> ConsumerInstance::locate_in(Link link, client::TopicInfo top
   const auto offsets =
       co_await client::list_offsets(*link, topic, queries, config_.reads_committed);
   if (!offsets) co_return fail_as_v2(offsets.error());
+  std::vector<std::int32_t> leader_epochs(queries.size(), -1);
+  if (!is_earliest) {
+    auto listed = co_await client::list_leader_epochs(*link, topic, queries);
+    if (!listed) co_return fail_as_v2(listed.error());
+    leader_epochs = std::move(*listed);
+  }
   for (std::size_t i = 0; i < queries.size() && epoch == epoch_; ++i) {
     const auto found = positions_.find({topic.name, queries[i].partition});
     if (found != positions_.end() && !found->second.next)
-      found->second = {.next = (*offsets)[i], .acknowledged = (*offsets)[i]};
+      found->second = {
+          .next = (*offsets)[i], .leader_epoch = leader_epochs[i], .acknowledged = (*offsets)[i]};
   }
   co_return Try<void>();
 }
@@ -252,6 +259,7 @@ io::Task<Try<std::string>> ConsumerInstance::deliver(Poll options, SchemaDecoder
   for (std::size_t i = 0; i < count; ++i) {
     const ConsumedRecord& record = reading->records.front();
     Position& position = positions_.at(record.where);
+    position.go_back_to(record.offset);
     position.next = position.delivered_end = record.offset + 1;
     position.leader_epoch = record.leader_epoch;
     position.is_being_processed = true;
@@ -267,6 +275,7 @@ io::Task<Try<std::string>> ConsumerInstance::deliver(Poll options, SchemaDecoder
 void ConsumerInstance::follow_fetcher() {
   if (!reading_->records.empty()) return;
   for (const auto& [where, next] : reading_->fetcher.offsets()) {
+    positions_.at(where).go_back_to(next.offset);
     positions_.at(where).next = next.offset;
     positions_.at(where).leader_epoch = next.leader_epoch;
   }

@@ -107,6 +107,7 @@ class Planner {
                        ? list(topic, partitions, span_.start->value)
                        : Offsets(partitions.size());
     auto until = span_.until ? list(topic, partitions, *span_.until) : Offsets(partitions.size());
+    const auto epochs = leader_epochs(topic, partitions);
     for (std::size_t i = 0; i < partitions.size(); ++i) {
       std::int64_t start = starts[i].value_or(0);
       std::int64_t end = ends[i].value_or(start);
@@ -115,6 +116,7 @@ class Planner {
       range.next = committed != stored.end() ? committed->second.offset
                                              : first_offset(start, end, by_time[i]);
       if (committed != stored.end()) range.leader_epoch = committed->second.leader_epoch;
+      if (range.leader_epoch < 0 && range.next <= end) range.leader_epoch = epochs[i];
       if (options_.exit_at_end) range.end = end;
       if (span_.until) stop(range, until[i], end);
       fetcher.assign(topic, partitions[i], range);
@@ -123,6 +125,16 @@ class Planner {
 
  private:
   using Offsets = std::vector<std::optional<std::int64_t>>;
+
+  // A group commits a leader epoch with its start too, in case no record follows.
+  std::vector<std::int32_t> leader_epochs(const TopicInfo& topic,
+                                          const std::vector<std::int32_t>& partitions) {
+    if (options_.group.empty()) return std::vector<std::int32_t>(partitions.size(), -1);
+    std::vector<OffsetQuery> queries;
+    for (const std::int32_t partition : partitions) queries.push_back({partition});
+    return Cluster::value_of(
+        cluster_.run(client::list_leader_epochs(cluster_.client(), topic, queries)));
+  }
 
   Offsets list(const TopicInfo& topic, const std::vector<std::int32_t>& partitions,
                std::int64_t timestamp) {
