@@ -277,6 +277,9 @@ Try<void> Fetcher::read_records(const Topic& topic, Partition& partition,
   if (options_.read_committed) aborted = aborted_in(data);
   Range& range = partition.range;
   if (const std::int64_t end = data.diverging_epoch.end_offset; end >= 0) {
+    // The same question must not be asked again.
+    const std::int32_t kept = data.diverging_epoch.epoch;
+    range.leader_epoch = end < range.next || kept < range.leader_epoch ? kept : -1;
     if (end < range.next) {
       Error error = truncated_below(topic.info.name, partition.index, range.next);
       // The rest of a range with an end is gone.
@@ -285,8 +288,6 @@ Try<void> Fetcher::read_records(const Topic& topic, Partition& partition,
       range.next = end;
       reading.has_advanced = true;
     }
-    const std::int32_t kept = data.diverging_epoch.epoch;
-    range.leader_epoch = kept < range.leader_epoch ? kept : -1;
     return {};
   }
   partition.is_confirmed = true;

@@ -23,7 +23,8 @@ class FetcherTest : public TestCluster {
         wire::FetchResponse::PartitionData data{.high_watermark = high_watermark,
                                                 .records = wire::Records::of(batch)};
         if (offset < 10 || offset > 13) data = {.error_code = Code::kOffsetOutOfRange};
-        if (is_truncated && request.topics.at(0).partitions.at(0).last_fetched_epoch == 3)
+        if (is_truncated && request.topics.at(0).partitions.at(0).last_fetched_epoch == 3 &&
+            offset > 11)
           data = {.diverging_epoch = {.epoch = 3, .end_offset = 11}};
         return wire::FetchResponse{.responses = {{.topic = "t", .partitions = {data}}}};
       });
