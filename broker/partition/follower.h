@@ -51,6 +51,7 @@ struct Followed {
   enum class Kind : std::uint8_t {
     kAppended,         // up to `end`
     kNothing,          // nothing new; high watermark and start were taken
+    kCompared,         // The next answer is needed even if it is empty.
     kStale,            // the role is another one by now: ask follow_state()
     kNeedsTruncation,  // the logs have parted: call truncate() with `truncation`
     kTruncated,        // by truncate(): ask follow_state() and fetch from there

@@ -51,8 +51,65 @@ void follow_start(LockedPartition& locked, base::Offset start) {
   locked.state.on_committed(locked.log->start_offset());
 }
 
+// A follower whose compacted log ends with mirrored records fetches the uncommitted ones again from
+// each new leader. After a failover, the records that would make two copies equal never come.
+std::optional<base::Offset> first_to_compare(LockedPartition& locked) {
+  Log& log = *locked.log;
+  const PartitionRole& role = locked.state.role();
+  if (!locked.config->compacts || MUTANT("follower-keeps-another-copy")) return std::nullopt;
+  const base::Offset from =
+      std::max({locked.state.copying().compared_until, locked.state.high_watermark(),
+                log.compaction().marks.clean_end, log.start_offset()});
+  if (from >= log.end_offset() || log.next_gap(from)) return std::nullopt;
+  const bool is_mirrored =
+      role.is_mirror || log.epochs().epoch_at(log.end_offset() - 1) < role.promoted_epoch;
+  return is_mirrored ? std::optional(from) : std::nullopt;
+}
+
+// Returns nothing if the answer counts as it would for a fetch from the end.
+std::optional<Followed> compare_with_leader(LockedPartition& locked, const LeaderAnswer& answer,
+                                            base::Offset from) {
+  Log& log = *locked.log;
+  const auto go_on_at = [&](base::Offset next) {
+    locked.state.copying().compared_until = std::min(next, log.end_offset());
+    return Followed{.kind = Followed::Kind::kCompared};
+  };
+  if (answer.fetch_offset != from) return Followed{.kind = Followed::Kind::kCompared};
+  // Nothing was committed without such a follower, so it has the leader's copy of those records.
+  const ReplicaSet& set = locked.state.role().set;
+  const bool is_eligible = std::ranges::count(set.isr, locked.services.self) +
+                               std::ranges::count(set.elr, locked.services.self) >
+                           0;
+  if (answer.diverging) return std::nullopt;
+  if (answer.log_start > from) return go_on_at(answer.log_start);
+  if (is_eligible && answer.recopy) return go_on_at(log.end_offset());
+  if (answer.out_of_range || answer.moved_to_tier) return std::nullopt;
+  if (is_eligible && answer.high_watermark > from) return go_on_at(answer.high_watermark);
+  if (answer.records.empty()) {
+    return answer.high_watermark > from ? go_on_at(from)
+                                        : ask_for_truncation(locked, answer, BatchDiffers{from});
+  }
+  const auto slice = log.read({.from = from,
+                               .upper_bound = log.end_offset(),
+                               .bytes_max = answer.records.size(),
+                               .at_least_one_batch = true,
+                               .may_block = true});
+  if (!slice) return failure(slice.error().what);
+  base::Bytes ours(slice->bytes.length);
+  if (!ours.empty()) {
+    if (const auto read = slice->bytes.file->read_at(ours, slice->bytes.position); !read)
+      return failure(read.error().what);
+  }
+  const CopyComparison compared = compare_copies(ours, answer.records, from);
+  if (!compared.differs && !ours.empty()) return go_on_at(compared.equal_until);
+  return ask_for_truncation(locked, answer, BatchDiffers{compared.equal_until});
+}
+
 Followed take_answer(LockedPartition& locked, const LeaderAnswer& answer) {
   Log& log = *locked.log;
+  if (const auto from = first_to_compare(locked); from && !is_full(locked.partition.directory())) {
+    if (auto followed = compare_with_leader(locked, answer, *from)) return std::move(*followed);
+  }
   if (answer.recopy) {
     return ask_for_truncation(locked, answer, CopiesAgain{answer.log_start, *answer.recopy});
   }
@@ -78,6 +135,7 @@ Followed take_answer(LockedPartition& locked, const LeaderAnswer& answer) {
     return ask_for_truncation(locked, answer, BatchDiffers{*accepted->parted_at});
   Followed followed = locked.append_copied(*accepted);
   if (followed.kind == Followed::Kind::kFailed) return followed;
+  locked.state.copying().compared_until = log.end_offset();
   // No further than the logs are known to agree.
   const base::Offset agreed = std::max(answer.fetch_offset, accepted->agreed);
   locked.state.on_committed(MUTANT("replica-trusts-watermark")
@@ -116,6 +174,7 @@ FollowState PartitionFollower::follow_state() {
   state.terms = {marks.removed_end, marks.generation, marks.stamp};
   // What was cut off below the start is held as well as anything.
   state.fetch_offset = std::max(locked.own_end(), start);
+  if (const auto from = first_to_compare(locked)) state.fetch_offset = state.end = *from;
   if (state.fetch_offset > start) {
     state.last_fetched_epoch =
         locked.log->epochs().epoch_at(state.fetch_offset - 1).value_or(kBeforeAllEpochs);

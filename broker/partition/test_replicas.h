@@ -303,7 +303,8 @@ class Replicas {
       world.run_for(10ms);
     }
     if (last.kind == Followed::Kind::kFailed) world.fail(sim::Verdict::kIncorrect, last.why);
-    return last.kind == Followed::Kind::kAppended || last.kind == Followed::Kind::kTruncated;
+    return last.kind == Followed::Kind::kAppended || last.kind == Followed::Kind::kTruncated ||
+           last.kind == Followed::Kind::kCompared;
   }
   // What was appended becomes durable on `replica`.
   void flush(Replica& replica) {

@@ -1,6 +1,7 @@
 #include "broker/replica/divergence.h"
 
 #include <algorithm>
+#include <tuple>
 
 #include "common/base/mutant.h"
 #include "common/record/batch_view.h"
@@ -67,6 +68,22 @@ std::expected<Accepted, std::string> accept_batches(base::BytesView records,
                            " cannot be parsed: " + std::string(to_string(*error)));
   }
   return accepted;
+}
+
+CopyComparison compare_copies(base::BytesView ours, base::BytesView theirs, base::Offset from) {
+  const auto shape = [](const record::BatchView& batch) {
+    return std::tuple(batch.base_offset(), batch.next_offset(), batch.leader_epoch(),
+                      batch.count());
+  };
+  record::BatchReader our_batches(ours);
+  record::BatchReader their_batches(theirs);
+  while (true) {
+    const auto our = our_batches.next();
+    const auto their = their_batches.next();
+    if (!our || !their) return {from, false};
+    if (shape(*our) != shape(*their)) return {from, true};
+    from = our->next_offset();
+  }
 }
 
 }  // namespace broker

@@ -63,4 +63,12 @@ struct Accepted {
 std::expected<Accepted, std::string> accept_batches(base::BytesView records,
                                                     const Acceptance& rules);
 
+// Two leaders of a mirror may have copied the same offsets before and after the source compacted
+// them. The epochs do not show that. Both arguments begin with the batch at or after `from`.
+struct CopyComparison {
+  base::Offset equal_until;
+  bool differs = false;  // Otherwise one of the two has no more whole batches.
+};
+CopyComparison compare_copies(base::BytesView ours, base::BytesView theirs, base::Offset from);
+
 }  // namespace broker

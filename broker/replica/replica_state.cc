@@ -43,7 +43,10 @@ ReplicaState::Transition ReplicaState::enter(PartitionRole role, const LogFacts&
   leave_state();
   transition.changes_leadership = is_new_epoch || led != nullptr;
   transition.changes_mirroring = before.is_mirror != role_.is_mirror;
-  if (is_new_epoch) copying_.other_start.reset();
+  if (is_new_epoch) {
+    copying_.other_start.reset();
+    copying_.compared_until = base::Offset(0);
+  }
   if (!is_leader && role_.leader.value() < 0) {
     state_.emplace<Offline>();
   } else if (!is_leader) {

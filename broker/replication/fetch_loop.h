@@ -177,6 +177,7 @@ class FetchLoop final : public PartitionListener, public std::enable_shared_from
   std::size_t in_session_ = 0;       // items with `sent`
   std::int32_t session_id_ = 0;      // 0: none
   std::int32_t session_epoch_ = 0;
+  bool needs_full_answer_ = false;
   bool asked_in_full_ = false;
   std::size_t full_requests_ = 0;  // to a source
   std::uint32_t top_errors_ = 0;   // in a row

@@ -146,6 +146,7 @@ constexpr Defect kDefects[] = {
     {"link-keeps-epoch", 1, sim::run_link},
     {"link-leaves-transactions-open", 1, sim::run_link},
     {"link-keeps-source-epochs-too-high", 4, sim::run_link},
+    {"follower-keeps-another-copy", 5364, sim::run_link},
     {"link-skips-gaps", 6, sim::run_link},
     {"link-believes-any-start", 16, sim::run_link},
     {"link-skips-to-any-start", 150, sim::run_link},

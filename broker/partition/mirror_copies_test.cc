@@ -1,0 +1,75 @@
+// Two leaders of a compacted mirror have copied the same offsets, one before and one after the
+// source compacted them.
+#include <gtest/gtest.h>
+
+#include <cstdint>
+#include <initializer_list>
+#include <map>
+#include <string>
+
+#include "broker/partition/test_replicas.h"
+
+namespace broker {
+namespace {
+
+class MirrorCopies : public testing::Test {
+ protected:
+  MirrorCopies() {
+    replicas.config->compacts = true;
+    replicas.role.is_mirror = true;
+    replicas.role.protected_from = base::LeaderEpoch(0);
+    replicas.role.set.leader_epoch = base::LeaderEpoch(100);
+    replicas.announce();
+    copy({0});
+    for (const int id : {2, 3, 2, 3}) replicas.catch_up(replicas.at(id));
+  }
+
+  // The leader copies a batch of one record at each of these offsets.
+  void copy(std::initializer_list<std::int64_t> offsets) {
+    for (const std::int64_t offset : offsets) {
+      record::BatchBuilder builder(
+          {.base_offset = base::Offset(offset), .leader_epoch = base::LeaderEpoch(3)});
+      builder.add(1000, std::nullopt, base::as_bytes("v"));
+      const base::Bytes batch = builder.build();
+      replicas.leader().partition->mirror.take_from_source(
+          {.leader_epoch = replicas.role.set.leader_epoch,
+           .records = batch,
+           .log_start = base::Offset(0)});
+    }
+    replicas.flush(replicas.leader());
+  }
+
+  // Returns whether the first leader ends up with the second one's log.
+  bool agree(std::initializer_list<std::int64_t> first,
+             std::initializer_list<std::int64_t> second) {
+    copy(first);
+    replicas.elect(2);
+    replicas.announce();
+    copy(second);
+    replicas.catch_up(replicas.at(1));
+    return !replicas.world.failed() && replicas.at(1).content() == replicas.at(2).content();
+  }
+
+  test::Replicas replicas{1};
+};
+
+TEST_F(MirrorCopies, AFollowerTakesWhatItsCopyLacks) { EXPECT_TRUE(agree({1, 3}, {1, 2, 3})); }
+
+TEST_F(MirrorCopies, AFollowerDropsWhatTheLeadersCopyLacks) {
+  EXPECT_TRUE(agree({1, 2, 3}, {1, 3, 4}));
+}
+
+TEST_F(MirrorCopies, AFollowerDropsWhatTheLeaderHasNotCopied) {
+  EXPECT_TRUE(agree({1, 2, 3}, {1}));
+}
+
+// Goal: equal copies are not truncated, since the follower may be elected next.
+TEST_F(MirrorCopies, AFollowerKeepsAnEqualCopy) {
+  EXPECT_TRUE(agree({1, 3}, {1, 3, 4}));
+  EXPECT_EQ(replicas.at(1).partition->with_log(
+                [](Log& log) { return log.compaction_view(false)->truncations; }),
+            0U);
+}
+
+}  // namespace
+}  // namespace broker
