@@ -23,7 +23,8 @@ moldau_library(cli
     command/links/link_calls.cc command/links/link_change_text.cc command/links/link_command.cc
     command/links/link_layout.cc command/links/link_mirrors.cc
     command/links/link_settings.cc command/links/link_status.cc command/links/link_text.cc
-    command/links/link_waits.cc command/records/consume.cc command/records/consume_queue.cc
+    command/links/link_waits.cc command/records/consume.cc command/records/consume_plan.cc
+    command/records/consume_queue.cc
     command/records/line_input.cc command/records/printer.cc command/records/produce.cc
     command/records/produce_input.cc command/records/topic_copy.cc command/records/topic_selection.cc
     command/records/record_encoder.cc command/records/registry_link.cc command/records/schema.cc
