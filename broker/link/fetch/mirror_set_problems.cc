@@ -197,8 +197,10 @@ io::Task<void> MirrorSet::lower_and_cut() {
       cut(at, each.reason);
     } else {
       at->second.ranged_attempt = 0;
+      const auto problem = at->second.problem;
+      const bool is_named = problem == Reported::GAP || problem == Reported::MISSED_TOMBSTONES;
       retry(
-          at, Reported::TRUNCATED,
+          at, is_named ? problem : Reported::TRUNCATED,
           "The resync waits until it can lower the groups' offsets: " + lowered.error().what + ".");
     }
   }
