@@ -60,6 +60,10 @@ struct FetchTarget {
   // A follower's (v18, KIP-1166); the largest value from those that do not say.
   std::int64_t known_high_watermark = INT64_MAX;
 
+  // A follower that fetches below its log's end, to compare records, names that end.
+  std::int64_t log_end = -1;
+  std::int32_t log_end_epoch = -1;
+
   bool has_gap = false;   // The follower has lost a segment.
   bool is_quiet = false;  // See FetchSession::make_quiet().
 

@@ -31,6 +31,8 @@ struct FollowState {
   bool start_is_pending = false;  // a later one is being made durable
   base::Offset high_watermark{0};
   CopyTerms terms;
+  // While it compares records, `end` is where it does so. The leader checks this one instead.
+  EpochEnd log_end{base::LeaderEpoch(-1), base::Offset(-1)};
 };
 
 // What a leader answered to a fetch.
@@ -51,7 +53,6 @@ struct Followed {
   enum class Kind : std::uint8_t {
     kAppended,         // up to `end`
     kNothing,          // nothing new; high watermark and start were taken
-    kCompared,         // The next answer is needed even if it is empty.
     kStale,            // the role is another one by now: ask follow_state()
     kNeedsTruncation,  // the logs have parted: call truncate() with `truncation`
     kTruncated,        // by truncate(): ask follow_state() and fetch from there

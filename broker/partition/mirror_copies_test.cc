@@ -71,5 +71,36 @@ TEST_F(MirrorCopies, AFollowerKeepsAnEqualCopy) {
             0U);
 }
 
+// Goal: an answer without records does not say that the leader has none.
+TEST_F(MirrorCopies, AFullResponseTruncatesNothing) {
+  copy({1, 2});
+  replicas.elect(2);
+  replicas.announce();
+  copy({1, 2});
+  PartitionFollower& follower = replicas.at(1).partition->follower;
+  const FollowState state = follower.follow_state();
+  EXPECT_EQ(state.fetch_offset, base::Offset(1));
+  const Followed followed = follower.take_from_leader({.leader_epoch = state.leader_epoch,
+                                                       .fetch_offset = state.fetch_offset,
+                                                       .high_watermark = base::Offset(1)});
+  EXPECT_EQ(followed.kind, Followed::Kind::kNothing);
+}
+
+// Goal: a restarted leader that lacks records learns of them during the comparison too.
+TEST_F(MirrorCopies, ALeaderWithLessHandsOver) {
+  copy({1, 2});
+  replicas.at(2).crash();
+  replicas.at(2).trust_at_boot = LogTrust::kUnconfirmed;
+  replicas.at(2).boot(30);
+  replicas.role.set.isr = {base::BrokerId(2)};
+  replicas.role.set.elr = {base::BrokerId(1)};
+  replicas.elect(2);
+  replicas.announce();
+  replicas.fetch(replicas.at(1));
+  EXPECT_EQ(replicas.at(1).content().size(), 3U);
+  EXPECT_EQ(replicas.at(2).partition->isr.take_proposal(replicas.world.now()).value().isr.at(0).id,
+            base::BrokerId(1));
+}
+
 }  // namespace
 }  // namespace broker

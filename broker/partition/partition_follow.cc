@@ -72,9 +72,9 @@ std::optional<Followed> compare_with_leader(LockedPartition& locked, const Leade
   Log& log = *locked.log;
   const auto go_on_at = [&](base::Offset next) {
     locked.state.copying().compared_until = std::min(next, log.end_offset());
-    return Followed{.kind = Followed::Kind::kCompared};
+    return Followed{.end = log.end_offset()};
   };
-  if (answer.fetch_offset != from) return Followed{.kind = Followed::Kind::kCompared};
+  if (answer.fetch_offset != from) return Followed{.end = log.end_offset()};
   // Nothing was committed without such a follower, so it has the leader's copy of those records.
   const ReplicaSet& set = locked.state.role().set;
   const bool is_eligible = std::ranges::count(set.isr, locked.services.self) +
@@ -82,13 +82,9 @@ std::optional<Followed> compare_with_leader(LockedPartition& locked, const Leade
                            0;
   if (answer.diverging) return std::nullopt;
   if (answer.log_start > from) return go_on_at(answer.log_start);
-  if (is_eligible && answer.recopy) return go_on_at(log.end_offset());
   if (answer.out_of_range || answer.moved_to_tier) return std::nullopt;
   if (is_eligible && answer.high_watermark > from) return go_on_at(answer.high_watermark);
-  if (answer.records.empty()) {
-    return answer.high_watermark > from ? go_on_at(from)
-                                        : ask_for_truncation(locked, answer, BatchDiffers{from});
-  }
+  if (answer.records.empty()) return go_on_at(from);  // The response may have had no room.
   const auto slice = log.read({.from = from,
                                .upper_bound = log.end_offset(),
                                .bytes_max = answer.records.size(),
@@ -174,7 +170,11 @@ FollowState PartitionFollower::follow_state() {
   state.terms = {marks.removed_end, marks.generation, marks.stamp};
   // What was cut off below the start is held as well as anything.
   state.fetch_offset = std::max(locked.own_end(), start);
-  if (const auto from = first_to_compare(locked)) state.fetch_offset = state.end = *from;
+  if (const auto from = first_to_compare(locked)) {
+    state.log_end = {locked.log->epochs().epoch_at(state.end - 1).value_or(kBeforeAllEpochs),
+                     state.end};
+    state.fetch_offset = state.end = *from;
+  }
   if (state.fetch_offset > start) {
     state.last_fetched_epoch =
         locked.log->epochs().epoch_at(state.fetch_offset - 1).value_or(kBeforeAllEpochs);

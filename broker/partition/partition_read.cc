@@ -192,31 +192,45 @@ void read_records(LockedPartition& locked, const ReadRequest& request, ReadAnswe
   answer.slice = std::move(*slice);
 }
 
+// A follower that compares records acknowledges only those below `from`, but its whole log is
+// checked.
+const ReadRequest& request_at_end(const ReadRequest& request, std::optional<ReadRequest>& copy) {
+  if (!request.follower || request.follower->log_end.end <= request.from) return request;
+  copy = request;
+  copy->from = request.follower->log_end.end;
+  copy->last_fetched_epoch = request.follower->log_end.leader_epoch;
+  return *copy;
+}
+
 }  // namespace
 
 ReadAnswer Partition::read(const ReadRequest& request) {
   ReadAnswer answer;
   LockedPartition locked(*this);
   const Leadership* led = state_.leadership();
-  answer.error = check_reader(locked, request, answer);
-  if (request.follower && led && led->trust() != LogTrust::kConfirmed &&
+  std::optional<ReadRequest> copy;
+  const ReadRequest& checked = request_at_end(request, copy);
+  answer.error = check_reader(locked, checked, answer);
+  if (checked.follower && led && led->trust() != LogTrust::kConfirmed &&
       (answer.error == ErrorCode::kNone || answer.error == ErrorCode::kOffsetOutOfRange)) {
-    check_excess(locked, request, answer);
+    check_excess(locked, checked, answer);
   }
   const auto goes_on = [&] {
     return answer.error == ErrorCode::kNone && !answer.diverging && !answer.cold;
   };
-  if (goes_on() && request.follower && request.follower->terms) check_copy(locked, request, answer);
-  if (goes_on() && request.follower && config_->compacts &&
-      request.last_fetched_epoch > kWithoutEpoch &&
-      request.last_fetched_epoch < state_.role().protected_from &&
-      (is_mirror() || request.from < state_.high_watermark())) {
-    check_end_of_epoch(*log_, request, answer);
+  if (goes_on() && checked.follower && checked.follower->terms) check_copy(locked, checked, answer);
+  if (goes_on() && checked.follower && config_->compacts &&
+      checked.last_fetched_epoch > kWithoutEpoch &&
+      checked.last_fetched_epoch < state_.role().protected_from &&
+      (is_mirror() || checked.from < state_.high_watermark())) {
+    check_end_of_epoch(*log_, checked, answer);
     if (answer.error != ErrorCode::kNone &&
-        stalled_.note_answer(request.follower->id, request.from)) {
-      locked.later.stalled_at = request.from - 1;
+        stalled_.note_answer(checked.follower->id, checked.from)) {
+      locked.later.stalled_at = checked.from - 1;
     }
   }
+  if (goes_on() && copy && request.from < answer.local_start)
+    answer.error = ErrorCode::kOffsetOutOfRange;
   if (goes_on() && request.follower && request.follower->is_progress) {
     answer.error = note_progress(locked, request);
     locked.after_change();

@@ -275,7 +275,8 @@ class Replicas {
                                                                 .now = world.now(),
                                                                 .log_start = state.log_start,
                                                                 .is_progress = true,
-                                                                .terms = terms}});
+                                                                .terms = terms,
+                                                                .log_end = state.log_end}});
     const base::Bytes records = bytes_of(answer);
     LeaderAnswer taken{.leader_epoch = state.leader_epoch,
                        .fetch_offset = state.fetch_offset,
@@ -303,8 +304,11 @@ class Replicas {
       world.run_for(10ms);
     }
     if (last.kind == Followed::Kind::kFailed) world.fail(sim::Verdict::kIncorrect, last.why);
+    const bool has_compared =
+        state.log_end.end > follower.partition->follower.follow_state().log_end.end ||
+        (state.log_end.end >= base::Offset(0) && !records.empty());
     return last.kind == Followed::Kind::kAppended || last.kind == Followed::Kind::kTruncated ||
-           last.kind == Followed::Kind::kCompared;
+           has_compared;
   }
   // What was appended becomes durable on `replica`.
   void flush(Replica& replica) {

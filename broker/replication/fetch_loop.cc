@@ -206,7 +206,6 @@ void FetchLoop::on_answer(wire::FetchResponse* response, const io::IoError& erro
       take(at, data);
     }
   }
-  if (std::exchange(needs_full_answer_, false)) drop_session();
   if (options_.source) wait_for_commits();
   step();
 }
@@ -276,9 +275,6 @@ void FetchLoop::take_good(Items::iterator at, const LeaderAnswer& answer) {
       at->second.failures = 0;
       dirty_.insert(at->first);  // its start may have moved
       return;
-    case Followed::Kind::kCompared:
-      needs_full_answer_ = true;
-      [[fallthrough]];
     case Followed::Kind::kStale:
     case Followed::Kind::kTruncated:
       dirty_.insert(at->first);

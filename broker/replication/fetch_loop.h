@@ -104,6 +104,8 @@ class FetchLoop final : public PartitionListener, public std::enable_shared_from
     bool full = false;
     bool has_gap = false;
     CopyTerms terms;
+    std::int64_t log_end = -1;
+    std::int32_t log_end_epoch = -1;
     friend bool operator==(const Sent&, const Sent&) = default;
   };
   struct Item {
@@ -177,7 +179,6 @@ class FetchLoop final : public PartitionListener, public std::enable_shared_from
   std::size_t in_session_ = 0;       // items with `sent`
   std::int32_t session_id_ = 0;      // 0: none
   std::int32_t session_epoch_ = 0;
-  bool needs_full_answer_ = false;
   bool asked_in_full_ = false;
   std::size_t full_requests_ = 0;  // to a source
   std::uint32_t top_errors_ = 0;   // in a row

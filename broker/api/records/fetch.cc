@@ -243,6 +243,8 @@ void FetchOperation::read() {
       request.follower->throttled_bytes_max = may_send - throttled_bytes_;
       request.follower->log_start = base::Offset(item.target->log_start);
       request.follower->has_gap = item.target->has_gap;
+      request.follower->log_end = {base::LeaderEpoch(item.target->log_end_epoch),
+                                   base::Offset(item.target->log_end)};
       if (item.target->generation >= 0) {
         request.follower->terms = {.generation = item.target->generation,
                                    .stamp = item.target->stamp};

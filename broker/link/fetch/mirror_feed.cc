@@ -93,7 +93,6 @@ Followed MirrorFeed::take_from_leader(const LeaderAnswer& answer) {
     case Followed::Kind::kAppended:
     case Followed::Kind::kNothing:
       break;
-    case Followed::Kind::kCompared:
     case Followed::Kind::kStale:
     case Followed::Kind::kTruncated:
       return stop_for({.kind = Kind::kStale});
