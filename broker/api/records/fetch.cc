@@ -6,6 +6,7 @@
 #include <string_view>
 #include <utility>
 
+#include "broker/api/records/fetch_position.h"
 #include "broker/api/records/quiet_partitions.h"
 #include "broker/hosting/partition_table.h"
 #include "broker/limits.h"
@@ -222,8 +223,7 @@ void FetchOperation::read() {
       continue;
     }
     const std::int64_t left = std::max<std::int64_t>(0, bytes_max_ - bytes_);
-    ReadRequest request;
-    request.from = base::Offset(item.target->fetch_offset);
+    ReadRequest request = read_request_of(*item.target, follower_);
     request.bytes_max =
         static_cast<std::uint32_t>(std::clamp<std::int64_t>(item.target->bytes_max, 0, left));
     // The first partition with data is served whatever the limits say (KIP-74).
@@ -231,25 +231,7 @@ void FetchOperation::read() {
     request.read_committed = read_committed_;
     request.any_replica = any_replica_;
     request.nearby = nearby_;
-    if (item.target->leader_epoch >= 0) {
-      request.leader_epoch = base::LeaderEpoch(item.target->leader_epoch);
-    }
-    if (item.target->last_fetched_epoch >= 0 ||
-        (follower_ && item.target->last_fetched_epoch == kBeforeAllEpochs.value())) {
-      request.last_fetched_epoch = base::LeaderEpoch(item.target->last_fetched_epoch);
-    }
-    request.follower = follower_;
-    if (follower_) {
-      request.follower->throttled_bytes_max = may_send - throttled_bytes_;
-      request.follower->log_start = base::Offset(item.target->log_start);
-      request.follower->has_gap = item.target->has_gap;
-      request.follower->log_end = {base::LeaderEpoch(item.target->log_end_epoch),
-                                   base::Offset(item.target->log_end)};
-      if (item.target->generation >= 0) {
-        request.follower->terms = {.generation = item.target->generation,
-                                   .stamp = item.target->stamp};
-      }
-    }
+    if (follower_) request.follower->throttled_bytes_max = may_send - throttled_bytes_;
     const auto outcome = reader_.read(*item.partition, request, item.answer);
     if (outcome != tier::TieredReader::Outcome::kAnswered) note_missing_remote();
     if (!item.answer.slice) continue;

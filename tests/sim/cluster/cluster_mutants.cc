@@ -148,7 +148,7 @@ constexpr Defect kDefects[] = {
     {"link-keeps-source-epochs-too-high", 4, sim::run_link},
     {"follower-keeps-another-copy", 5364, sim::run_link},
     {"link-skips-gaps", 6, sim::run_link},
-    {"link-believes-any-start", 16, sim::run_link},
+    {"link-believes-any-start", 8, sim::run_link},
     {"link-skips-to-any-start", 150, sim::run_link},
     {"link-misses-tombstones", 13, sim::run_link},
     {"link-ignores-divergence", 1, sim::run_link},

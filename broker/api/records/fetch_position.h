@@ -1,0 +1,30 @@
+// Turns what a Fetch request says of one partition's position into the request for that partition.
+#pragma once
+
+#include <optional>
+
+#include "broker/fetch/fetch_session.h"
+#include "broker/partition/append_and_read.h"
+
+namespace broker {
+
+// The caller adds the limits and the isolation level.
+inline ReadRequest read_request_of(const FetchTarget& target,
+                                   const std::optional<ReadRequest::Follower>& follower) {
+  ReadRequest request{.from = base::Offset(target.fetch_offset), .follower = follower};
+  if (target.leader_epoch >= 0) request.leader_epoch = base::LeaderEpoch(target.leader_epoch);
+  if (target.last_fetched_epoch >= 0 ||
+      (follower && target.last_fetched_epoch == kBeforeAllEpochs.value())) {
+    request.last_fetched_epoch = base::LeaderEpoch(target.last_fetched_epoch);
+  }
+  if (!follower) return request;
+  request.follower->log_start = base::Offset(target.log_start);
+  request.follower->has_gap = target.has_gap;
+  request.follower->log_end = {base::LeaderEpoch(target.log_end_epoch),
+                               base::Offset(target.log_end)};
+  if (target.generation >= 0)
+    request.follower->terms = {.generation = target.generation, .stamp = target.stamp};
+  return request;
+}
+
+}  // namespace broker
