@@ -32,6 +32,7 @@ struct FollowState {
   base::Offset high_watermark{0};
   CopyTerms terms;
   // While it compares records, `end` is where it does so. The leader checks this one instead.
+  // Below `end`, this says where the leader's last epoch ends in this log.
   EpochEnd log_end{base::LeaderEpoch(-1), base::Offset(-1)};
 };
 

@@ -63,16 +63,19 @@ TEST_F(Handover, ProposesTheFollowerWithMore) {
   EXPECT_EQ(append(), ErrorCode::kNotEnoughReplicas) << "the controller may still accept it";
 }
 
-// Goal: a later epoch counts only on an eligible replica, as another one may lack committed
-// records.
+// Goal: a later epoch in place of the leader's last records counts only on an eligible replica, as
+// those records may be committed.
 TEST_F(Handover, NeedsAnEligibleReplicaForALaterEpoch) {
-  replicas.elect(1);
+  write("c", {3});
+  replicas.elect(2);
   replicas.announce();
-  write("later", {2});
+  replicas.append(follower, "later", /*acks_all=*/false);
+  replicas.flush(follower);
+  replicas.catch_up(replicas.at(1));
   restart(LogTrust::kUnconfirmed);
   lead_with_elr({BrokerId(2)});
   EXPECT_TRUE(replicas.fetch(replicas.at(1)));
-  EXPECT_EQ(replicas.at(1).content().size(), 1U);
+  EXPECT_EQ(replicas.at(1).content().size(), 2U);
   EXPECT_FALSE(replicas.fetch(follower));
   EXPECT_EQ(follower.content().size(), 3U);
 }
@@ -120,6 +123,20 @@ TEST_F(Handover, PrefersAnEligibleReplica) {
   EXPECT_EQ(proposal(), std::nullopt);
   pass(kHandoverWait);
   EXPECT_FALSE(replicas.fetch(follower));
+  EXPECT_EQ(proposal().value().isr.at(0).id, BrokerId(2));
+}
+
+// Goal: a follower that is not eligible is proposed too if it continues the log in a later epoch.
+TEST_F(Handover, ProposesAFollowerThatContinuesInALaterEpoch) {
+  replicas.role.set.isr = {BrokerId(1), BrokerId(2)};
+  replicas.elect(2);
+  replicas.announce();
+  replicas.append(follower, "later", /*acks_all=*/false);
+  replicas.flush(follower);
+  restart(LogTrust::kUnconfirmed);
+  lead_with_elr({BrokerId(1)});
+  EXPECT_FALSE(replicas.fetch(follower));
+  EXPECT_EQ(follower.content().size(), 3U);
   EXPECT_EQ(proposal().value().isr.at(0).id, BrokerId(2));
 }
 

@@ -101,6 +101,21 @@ std::optional<Followed> compare_with_leader(LockedPartition& locked, const Leade
   return ask_for_truncation(locked, answer, BatchDiffers{compared.equal_until});
 }
 
+// This log may continue a restarted leader's in later epochs, which the leader cannot tell from a
+// fetch. So the follower asks once more, and says where the leader's epoch ends here.
+bool shows_epoch_first(LockedPartition& locked, const EpochEnd& diverging) {
+  const Log& log = *locked.log;
+  auto& shown = locked.state.copying().shown_epoch;
+  const auto ours = log.end_offset_for_epoch(diverging.leader_epoch);
+  if (shown || !ours || ours->leader_epoch != diverging.leader_epoch ||
+      ours->start < diverging.end || ours->start >= log.end_offset() ||
+      MUTANT("follower-hides-earlier-epochs")) {
+    return false;
+  }
+  shown = EpochEnd{ours->leader_epoch, ours->start};
+  return true;
+}
+
 Followed take_answer(LockedPartition& locked, const LeaderAnswer& answer) {
   Log& log = *locked.log;
   if (const auto from = first_to_compare(locked); from && !is_full(locked.partition.directory())) {
@@ -122,6 +137,7 @@ Followed take_answer(LockedPartition& locked, const LeaderAnswer& answer) {
   if (answer.moved_to_tier) return ask_for_truncation(locked, answer, SkipsRemote{});
   if (answer.out_of_range) return ask_for_truncation(locked, answer, StartsOver{answer.log_start});
   if (answer.diverging) {
+    if (shows_epoch_first(locked, *answer.diverging)) return {.end = log.end_offset()};
     return ask_for_truncation(locked, answer,
                               EpochDiverges{*answer.diverging, answer.high_watermark});
   }
@@ -132,6 +148,7 @@ Followed take_answer(LockedPartition& locked, const LeaderAnswer& answer) {
   Followed followed = locked.append_copied(*accepted);
   if (followed.kind == Followed::Kind::kFailed) return followed;
   locked.state.copying().compared_until = log.end_offset();
+  locked.state.copying().shown_epoch.reset();
   // No further than the logs are known to agree.
   const base::Offset agreed = std::max(answer.fetch_offset, accepted->agreed);
   locked.state.on_committed(MUTANT("replica-trusts-watermark")
@@ -174,6 +191,9 @@ FollowState PartitionFollower::follow_state() {
     state.log_end = {locked.log->epochs().epoch_at(state.end - 1).value_or(kBeforeAllEpochs),
                      state.end};
     state.fetch_offset = state.end = *from;
+  } else if (const auto shown = locked.state.copying().shown_epoch;
+             shown && shown->end < state.fetch_offset) {
+    state.log_end = *shown;
   }
   if (state.fetch_offset > start) {
     state.last_fetched_epoch =

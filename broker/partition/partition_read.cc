@@ -114,6 +114,11 @@ void check_excess(LockedPartition& locked, const ReadRequest& request, ReadAnswe
     excess = excess_of({request.last_fetched_epoch, request.from},
                        {locked.log->epochs().epoch_at(end - 1), end}, protected_from);
   }
+  const EpochEnd shown = request.follower->log_end;
+  if (excess == Excess::kNewer && shown.end >= end &&
+      shown.leader_epoch == locked.log->epochs().epoch_at(end - 1)) {
+    excess = Excess::kContinues;
+  }
   const bool has_deleted_more = protected_from && request.follower->log_start > answer.log_start &&
                                 request.from >= end && !answer.diverging;
   if (excess == Excess::kNone && has_deleted_more) excess = Excess::kNewer;

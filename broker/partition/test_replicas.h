@@ -304,6 +304,9 @@ class Replicas {
       world.run_for(10ms);
     }
     if (last.kind == Followed::Kind::kFailed) world.fail(sim::Verdict::kIncorrect, last.why);
+    const bool asks_again = taken.diverging && last.kind == Followed::Kind::kNothing;
+    if (asks_again && follower.partition->follower.follow_state().log_end.end != state.log_end.end)
+      return fetch(follower, bytes_max);
     const bool has_compared =
         state.log_end.end > follower.partition->follower.follow_state().log_end.end ||
         (state.log_end.end >= base::Offset(0) && !records.empty());

@@ -45,6 +45,7 @@ ReplicaState::Transition ReplicaState::enter(PartitionRole role, const LogFacts&
   transition.changes_mirroring = before.is_mirror != role_.is_mirror;
   if (is_new_epoch) {
     copying_.other_start.reset();
+    copying_.shown_epoch.reset();
     copying_.compared_until = base::Offset(0);
   }
   if (!is_leader && role_.leader.value() < 0) {

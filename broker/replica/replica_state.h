@@ -69,7 +69,8 @@ class ReplicaState {
     base::Offset leader_watermark{0};  // This is not limited to what the replica has.
     // The other log starts here, inside a batch. This log was emptied to start at that batch.
     std::optional<base::Offset> other_start;
-    base::Offset compared_until{0};  // Below it, the log has the same copies as this leader's.
+    std::optional<EpochEnd> shown_epoch;  // The leader is told of it before a truncation.
+    base::Offset compared_until{0};       // Below it, the log has the same copies as this leader's.
     std::optional<Divergence> divergence;  // The follower refuses to truncate committed records.
   };
 

@@ -60,6 +60,7 @@ constexpr Defect kDefects[] = {
     {"hosting-marks-unrecovered-logs-clean", 9, sim::run_restores},
     {"hosting-creates-missing-replicas", 1, sim::run_restores},
     {"recovery-believes-clean-ends", 2, sim::run_restores},
+    {"follower-hides-earlier-epochs", 845505642, sim::run_restores},
     {"hosting-serves-gaps", 6, sim::run_restores},
     {"old-copy-counts", 1, sim::run_restores},
     {"follower-truncates-committed-records", 4, sim::run_restores},
