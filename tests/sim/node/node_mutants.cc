@@ -33,7 +33,7 @@ constexpr Mutant kMutants[] = {
     {"syncfs-is-trusted-everywhere", &sim::run_node_on_other_file_systems},
     {"syncfs-covers-linked-folders", &sim::run_node_on_other_file_systems},
 };
-constexpr std::uint64_t kSeedsMax = 60;
+constexpr std::uint64_t kSeedsMax = 300;
 
 // In a child each, as a defect may well abort.
 bool fails(const Mutant& mutant, std::uint64_t seed) {
