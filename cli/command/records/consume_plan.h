@@ -74,20 +74,26 @@ class Planner {
  private:
   using Offsets = std::vector<std::optional<std::int64_t>>;
 
+  static std::vector<OffsetQuery> queries_of(const std::vector<std::int32_t>& partitions,
+                                             std::int64_t timestamp) {
+    std::vector<OffsetQuery> queries;
+    queries.reserve(partitions.size());
+    for (const std::int32_t partition : partitions) queries.push_back({partition, timestamp});
+    return queries;
+  }
+
   // A group commits a leader epoch with its start too, in case no record follows.
   std::vector<std::int32_t> leader_epochs(const TopicInfo& topic,
                                           const std::vector<std::int32_t>& partitions) {
     if (options_.group.empty()) return std::vector<std::int32_t>(partitions.size(), -1);
-    std::vector<OffsetQuery> queries;
-    for (const std::int32_t partition : partitions) queries.push_back({partition});
+    const auto queries = queries_of(partitions, kLatest);
     return Cluster::value_of(
         cluster_.run(client::list_leader_epochs(cluster_.client(), topic, queries)));
   }
 
   Offsets list(const TopicInfo& topic, const std::vector<std::int32_t>& partitions,
                std::int64_t timestamp) {
-    std::vector<OffsetQuery> queries;
-    for (std::int32_t partition : partitions) queries.push_back({partition, timestamp});
+    const auto queries = queries_of(partitions, timestamp);
     return list_offsets(cluster_, topic, queries, options_.isolation != "uncommitted");
   }
 
