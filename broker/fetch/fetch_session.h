@@ -60,7 +60,8 @@ struct FetchTarget {
   // A follower's (v18, KIP-1166); the largest value from those that do not say.
   std::int64_t known_high_watermark = INT64_MAX;
 
-  // A follower that fetches below its log's end, to compare records, names that end.
+  // A follower names where a leader epoch ends in its log. Above `fetch_offset`, that is the end
+  // of a log that it compares. Below it, that is the end of the leader's last epoch.
   std::int64_t log_end = -1;
   std::int32_t log_end_epoch = -1;
 
