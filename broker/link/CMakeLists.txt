@@ -12,7 +12,8 @@ moldau_library(broker_link
 
     # sync
     core/followed_acls.cc core/followed_offsets.cc core/followed_topics.cc
-    sync/cluster_reads.cc sync/dropped_offsets.cc sync/group_reads.cc sync/group_steps.cc sync/group_sync.cc
+    sync/cluster_reads.cc sync/dropped_offsets.cc sync/group_commits.cc sync/group_reads.cc
+    sync/group_steps.cc sync/group_sync.cc
     sync/link_sync.cc sync/offset_limits.cc sync/promoted_offsets.cc sync/topic_sync.cc in_process_net.cc
 
     # check

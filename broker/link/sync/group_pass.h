@@ -1,4 +1,4 @@
-// The state of one pass of GroupSync, which group_sync.cc and group_steps.cc share.
+// The state of one pass of GroupSync, which the files that implement it share.
 #pragma once
 
 #include <map>

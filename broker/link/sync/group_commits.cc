@@ -1,0 +1,103 @@
+// Sends the conditional commits that a pass of GroupSync has decided on.
+#include <array>
+#include <utility>
+
+#include "broker/group/offsets/conditional_commit.h"
+#include "broker/link/sync/group_pass.h"
+#include "common/admin/requests.h"
+#include "common/wire/msg/offset_commit_request.h"
+#include "common/wire/msg/offset_commit_response.h"
+
+namespace broker {
+namespace {
+
+// From version 10 on, topics are named only by their ID.
+constexpr client::Versions kOffsetCommitWithEpochs{.min = 6, .max = 9};
+
+// A broker answers the requests of one connection one after the other, and each commit waits for
+// replication. Many commits therefore share all the connections that a client can have to it.
+io::Task<void> send_offset_commit(client::Client& local, admin::Message message, std::size_t number,
+                                  admin::Arrival* arrival) {
+  constexpr std::array kLanes{client::Lane::kGeneral,     client::Lane::kGroup,
+                              client::Lane::kFetch,       client::Lane::kProduce,
+                              client::Lane::kSlowProduce, client::Lane::kWatch};
+  constexpr std::size_t kCommitsInARow = 8;
+  const base::Instant until = local.deadline();
+  auto connection = co_await local.connect(message.target, until,
+                                           kLanes.at(number / kCommitsInARow % kLanes.size()));
+  if (!connection) {
+    *arrival = std::unexpected(std::move(connection.error()));
+    co_return;
+  }
+  const auto exchange = message.start(std::move(*connection), until);
+  co_await local.finished(exchange);
+  *arrival = exchange;
+}
+
+}  // namespace
+
+std::vector<wire::OffsetCommitRequest> GroupSync::Group::requests() const {
+  std::vector<wire::OffsetCommitRequest> all;
+  std::size_t count = 0;
+  std::size_t size = 0;
+  for (const Commit& each : commits) {
+    if (all.empty() || count == kOffsetsPerCommitMax || size >= kCommitMetadataBytesMax) {
+      all.push_back(
+          {.group_id = status.name, .member_id = std::string(group::kConditionalCommitPrefix)});
+      count = 0;
+      size = 0;
+    }
+    auto& topics = all.back().topics;
+    if (topics.empty() || topics.back().name != each.partition.first)
+      topics.push_back({.name = each.partition.first});
+    topics.back().partitions.push_back({.partition_index = each.partition.second,
+                                        .committed_offset = each.offset.offset,
+                                        .committed_leader_epoch = each.offset.leader_epoch,
+                                        .committed_metadata = each.offset.metadata,
+                                        .moldau_is_followed = each.is_own});
+    group::append_expected_offset(all.back().member_id, each.expected);
+    ++count;
+    size += each.offset.metadata.size();
+  }
+  return all;
+}
+
+// A group refuses these commits if it has members, or if an offset has changed since it was read.
+io::Task<void> GroupSync::commit(Pass& pass, std::vector<Group>& groups) {
+  std::vector<admin::Message> messages;
+  std::vector<Group*> senders;
+  for (Group& group : groups) {
+    for (wire::OffsetCommitRequest& request : group.requests()) {
+      messages.push_back(admin::message(client::Target::broker_id(group.here->coordinator),
+                                        std::move(request), kOffsetCommitWithEpochs));
+      senders.push_back(&group);
+    }
+  }
+  client::Client& local = host_.local();
+  std::vector<admin::Arrival> arrivals(messages.size());
+  std::vector<io::Task<void>> tasks;
+  tasks.reserve(messages.size());
+  for (std::size_t i = 0; i < messages.size(); ++i)
+    tasks.push_back(send_offset_commit(local, std::move(messages[i]), i, &arrivals[i]));
+  co_await admin::run_all(std::move(tasks));
+  for (std::size_t i = 0; i < arrivals.size(); ++i) {
+    FollowedGroup& status = senders[i]->status;
+    const auto response = admin::decode<wire::OffsetCommitResponse>(arrivals[i]);
+    if (!response) {
+      pass.on_local_error(response.error());
+      senders[i]->mark_all_behind();
+      continue;
+    }
+    for (const auto& topic : response->topics) {
+      for (const auto& partition : topic.partitions) {
+        if (partition.error_code == wire::ErrorCode::kNone) continue;
+        status.behind_on.insert(topic.name);
+        // A consumer has come in between, and the next pass sees what it did.
+        if (partition.error_code == wire::ErrorCode::kUnknownMemberId) continue;
+        pass.on_local_error(client::refusal("group " + status.name, partition.error_code));
+      }
+    }
+  }
+}
+
+}  // namespace broker
