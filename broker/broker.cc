@@ -13,6 +13,7 @@
 #include "broker/coordination/txn_coordinators.h"
 #include "broker/dead_letter/dead_letter_writer.h"
 #include "broker/link/links.h"
+#include "broker/link/promotion_lookup.h"
 #include "broker/log/directories/log_directories.h"
 #include "broker/membership/controller_client.h"
 #include "broker/membership/metadata_follower.h"
@@ -168,6 +169,8 @@ void Broker::begin() {
   node_.leader_check = leader_check_.get();
   epoch_check_ = std::make_unique<EpochCheck>(node_, seams_.random.split("epoch check"));
   node_.epoch_check = epoch_check_.get();
+  promotions_ = std::make_unique<PromotionLookup>(node_, seams_.random.split("promotions"));
+  node_.promotions = promotions_.get();
   make_coordinators();
   links_ = std::make_unique<Links>(node_, seams_.load_source_security,
                                    accept_on(0, config_.inter_broker_listener_name),

@@ -143,6 +143,7 @@ class Broker {
   SizeReport size_report_{table_};
   std::unique_ptr<BrokerPeers> peers_;
   std::unique_ptr<EpochCheck> epoch_check_;
+  std::unique_ptr<PromotionLookup> promotions_;
   std::unique_ptr<LeaderCheck> leader_check_;
   std::unique_ptr<ShareCoordinators> share_coordinators_;
   std::unique_ptr<ShareStateClient> share_state_;

@@ -33,6 +33,7 @@ class LogDirectories;
 class Partition;
 class PartitionTable;
 class ProducerIds;
+class PromotionLookup;
 class RecentLosses;
 class Registrar;
 class Relocator;
@@ -65,6 +66,7 @@ struct Node {
   BrokerPeers* peers = nullptr;             // on any reactor
   EpochCheck* epoch_check = nullptr;        // on any reactor
   LeaderCheck* leader_check = nullptr;      // on any reactor
+  PromotionLookup* promotions = nullptr;    // on any reactor
   Hosting* hosting = nullptr;               // what is said there
   ProducerIds* producer_ids = nullptr;      // any thread
   Links* links = nullptr;                   // see its header

@@ -22,6 +22,7 @@ inline constexpr PeerVersion kPeerVersions[] = {
     {.key = 1, .version = 17, .level = 1},     // Fetch
     {.key = 2, .version = 10, .level = 1},     // ListOffsets: every release serves it
     {.key = 18, .version = 0, .level = 1},     // ApiVersions
+    {.key = 23, .version = 4, .level = 1},     // OffsetForLeaderEpoch: every release serves it
     {.key = 24, .version = 5, .level = 1},     // AddPartitionsToTxn
     {.key = 27, .version = 2, .level = 1},     // WriteTxnMarkers
     {.key = 83, .version = 0, .level = 8},     // InitializeShareGroupState

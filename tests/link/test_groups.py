@@ -3,6 +3,7 @@
 import shutil
 from pathlib import Path
 
+from harness.checks import equal
 from harness.link import TIMEOUT, Sites
 from harness.suite import Suite
 from harness.wait import until_equal
@@ -61,8 +62,9 @@ def truncate_the_mirror(sites: Sites) -> None:
     link.until("the election", lambda: "elected" in sites.commands(b).run(
         "partition", "elect", "orders", "--unclean", "--yes"))
     link.run("failover", "--yes")
+    link.run("delete", "--yes")
     write(b, ["orders"], 5)
-    await_offset(b, "idle", 2)
+    equal(committed(b, "idle", "orders")[0][0], 2, "the offset with which a consumer starts")
 
 
 def reset_during_a_restart(sites: Sites) -> None:

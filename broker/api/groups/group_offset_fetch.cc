@@ -1,10 +1,13 @@
 // OffsetFetch 1-10. Up to version 7 one group; later several, and from 10 topics by id. Null topics
 // mean all that have an offset.
+#include <algorithm>
 #include <map>
+#include <set>
 #include <utility>
 
 #include "broker/api/groups/group_ask.h"
 #include "broker/api/handlers.h"
+#include "broker/link/promotion_lookup.h"
 #include "broker/replication/epoch_check.h"
 #include "common/meta/topic_name.h"
 #include "common/wire/msg/offset_fetch_request.h"
@@ -68,7 +71,8 @@ struct Asked {
   std::int16_t version = 0;
   meta::ImagePtr image;
   bool require_stable = false;
-  bool wants_followed = false;  // Other clients get no tagged field that they do not know.
+  // A link reads the offsets as they are stored, with their marks, in order to replace them.
+  bool wants_followed = false;
 
   bool by_id() const { return version >= kTopicIdSince; }
   const meta::Topic* find(const wire::OffsetFetchRequest::OffsetFetchRequestTopics& topic) const {
@@ -165,16 +169,69 @@ void put(const Asked& asked, const GroupAnswer& answer, ResponseGroup& to) {
   }
 }
 
-struct Pending {
-  Reply<wire::OffsetFetchResponse> reply;
-  wire::OffsetFetchResponse response;
-  std::size_t missing = 1;
+// An offset whose limit is unknown is refused with an error at which consumers ask again. Tools
+// that list all offsets without requiring stable ones get the stored one.
+void limit_to_promotions(const Asked& asked, const std::set<client::TopicPartition>& looked_up,
+                         const PromotionOffsets& limits, group::FetchedOffsets& fetched) {
+  for (group::FetchedOffset& each : fetched.partitions) {
+    const client::TopicPartition partition{each.at.topic, each.at.partition};
+    if (!each.is_followed || !looked_up.contains(partition)) continue;
+    if (const auto limit = limits.find(partition); limit != limits.end()) {
+      each.offset = std::min(each.offset, limit->second);
+    } else if (asked.require_stable) {
+      each = {.at = each.at, .topic_id = each.topic_id, .error = ErrorCode::kUnstableOffsetCommit};
+    } else if (asked.request.topics) {
+      fetched.error = ErrorCode::kCoordinatorLoadInProgress;
+    }
+  }
+}
+
+struct Pending : std::enable_shared_from_this<Pending> {
+  Pending(Context& context, Reply<wire::OffsetFetchResponse> to)
+      : node(context.node), reactor(context.reactor), reply(std::move(to)) {}
+
+  void on_answer(std::size_t place, Asked asked, GroupAnswer answer) {
+    const auto is_followed = [](const group::FetchedOffset& each) { return each.is_followed; };
+    if (answer && !asked.wants_followed &&
+        std::ranges::any_of(std::get<group::FetchedOffsets>(*answer).partitions, is_followed)) {
+      followed.try_emplace(place, std::move(asked), std::move(answer));
+    } else {
+      put(asked, answer, response.groups[place]);
+    }
+    one_done();
+  }
 
   void one_done() {
     if (--missing > 0) return;
-    const bool is_batch = reply.version() >= kBatchSince;
-    reply(is_batch ? response : flattened(response));
+    if (followed.empty()) return send();
+    const auto image = node.image();
+    std::set<client::TopicPartition> needed;
+    for (const auto& [place, group] : followed) {
+      for (const auto& each : std::get<group::FetchedOffsets>(*group.second).partitions) {
+        if (each.is_followed && needs_promotion_offset(*image, {each.at.topic, each.at.partition}))
+          needed.emplace(each.at.topic, each.at.partition);
+      }
+    }
+    node.promotions->run(
+        reactor, *image, needed, [self = shared_from_this(), needed](auto& limits) {
+          for (auto& [place, group] : self->followed) {
+            auto& [asked, answer] = group;
+            limit_to_promotions(asked, needed, limits, std::get<group::FetchedOffsets>(*answer));
+            put(asked, answer, self->response.groups[place]);
+          }
+          self->send();
+        });
   }
+
+  void send() { reply(reply.version() >= kBatchSince ? response : flattened(response)); }
+
+  Node& node;
+  Reactor& reactor;
+  Reply<wire::OffsetFetchResponse> reply;
+  wire::OffsetFetchResponse response;
+  std::size_t missing = 1;
+  // These groups have offsets that a link has committed. Each has its place in the response.
+  std::map<std::size_t, std::pair<Asked, GroupAnswer>> followed;
 };
 
 // These groups have the same coordinator partition. Each has its place in the response.
@@ -191,10 +248,9 @@ void ask_confirmed(Node& node, const GroupCaller& caller, AskedTogether together
     const bool is_refused = result == EpochCheck::Result::kReplaced ||
                             (result == EpochCheck::Result::kUnknown && asked.require_stable);
     group::FetchOffsets fetch = to_fetch(asked);
-    auto done = [all, i, is_refused, kept = std::move(asked)](GroupAnswer answer) {
+    auto done = [all, i, is_refused, kept = std::move(asked)](GroupAnswer answer) mutable {
       if (answer && is_refused) answer = std::unexpected(ErrorCode::kNotCoordinator);
-      put(kept, answer, all->response.groups[i]);
-      all->one_done();
+      all->on_answer(i, std::move(kept), std::move(answer));
     };
     const std::string group_id = fetch.group_id;
     node.groups->ask(group_id, caller, std::move(fetch), std::move(done));
@@ -207,7 +263,7 @@ void offset_fetch(Context& context, const wire::OffsetFetchRequest& request,
                   Reply<wire::OffsetFetchResponse> reply) {
   const std::vector<RequestGroup> groups =
       context.version >= kBatchSince ? request.groups : std::vector{only_group(request)};
-  auto all = std::make_shared<Pending>(Pending{.reply = std::move(reply), .response = {}});
+  auto all = std::make_shared<Pending>(context, std::move(reply));
   all->response.groups.resize(groups.size());
   const auto image = context.node.image();
   std::map<std::int32_t, AskedTogether> by_partition;

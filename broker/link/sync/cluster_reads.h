@@ -79,10 +79,14 @@ struct GroupOffsets {
   std::set<client::TopicPartition> followed;  // A link has committed these offsets.
   std::int32_t coordinator = -1;              // This broker has answered.
 };
+// A consumer may get a lower offset than the stored one; see promotion_lookup.h. Only the stored
+// offsets come with their marks.
+enum class OffsetView : std::uint8_t { kConsumer, kStored };
 // Returns the stable offsets in the order of `groups`, in one attempt. It finds the coordinators
 // that are -1. A cluster hides the topics that the user may not describe.
 io::Task<std::vector<client::Try<GroupOffsets>>> read_group_offsets(
-    client::Client& client, std::vector<admin::ListedGroup> groups);
+    client::Client& client, std::vector<admin::ListedGroup> groups,
+    OffsetView view = OffsetView::kConsumer);
 
 // Returns all ACLs, or nothing if the cluster has no authorizer.
 io::Task<client::Try<std::optional<std::vector<auth::Acl>>>> read_acls(client::Client& client);

@@ -15,7 +15,7 @@ constexpr std::size_t kNamedBusyGroupsMax = 5;
 
 struct OffsetLowering {
   io::Task<void> lower_all(std::vector<admin::ListedGroup> groups) {
-    const auto ours = co_await read_group_offsets(local, groups);
+    const auto ours = co_await read_group_offsets(local, groups, OffsetView::kStored);
     for (std::size_t i = 0; i < groups.size(); ++i) {
       if (ours[i]) {
         co_await lower(groups[i], *ours[i]);

@@ -128,7 +128,7 @@ void take_group_offsets(const GroupReads& reads, const admin::Arrival& arrival, 
 }
 
 io::Task<void> fetch_from_coordinator(client::Client& client, std::int32_t coordinator,
-                                      GroupReads reads, base::Instant until) {
+                                      GroupReads reads, bool as_stored, base::Instant until) {
   const auto target = client::Target::broker_id(coordinator);
   const auto connection = co_await client.connect(target, until);
   if (!connection) co_return fail_group_reads(reads, connection.error());
@@ -142,7 +142,7 @@ io::Task<void> fetch_from_coordinator(client::Client& client, std::int32_t coord
     wire::OffsetFetchRequest request{.group_id = part.front()->group.name,
                                      .topics = std::nullopt,
                                      .require_stable = true,
-                                     .moldau_wants_followed = names_many};
+                                     .moldau_wants_followed = as_stored && names_many};
     for (const GroupRead* read : part)
       request.groups.push_back({.group_id = read->group.name, .topics = std::nullopt});
     messages.push_back(admin::message(target, std::move(request),
@@ -156,7 +156,7 @@ io::Task<void> fetch_from_coordinator(client::Client& client, std::int32_t coord
 }  // namespace
 
 io::Task<std::vector<client::Try<GroupOffsets>>> read_group_offsets(
-    client::Client& client, std::vector<admin::ListedGroup> groups) {
+    client::Client& client, std::vector<admin::ListedGroup> groups, OffsetView view) {
   const base::Instant until = client.deadline();
   std::vector<GroupRead> reads;
   reads.reserve(groups.size());
@@ -174,7 +174,8 @@ io::Task<std::vector<client::Try<GroupOffsets>>> read_group_offsets(
   std::vector<io::Task<void>> tasks;
   tasks.reserve(by_coordinator.size());
   for (auto& [coordinator, part] : by_coordinator)
-    tasks.push_back(fetch_from_coordinator(client, coordinator, std::move(part), until));
+    tasks.push_back(fetch_from_coordinator(client, coordinator, std::move(part),
+                                           view == OffsetView::kStored, until));
   co_await admin::run_all(std::move(tasks));
 
   std::vector<client::Try<GroupOffsets>> results;

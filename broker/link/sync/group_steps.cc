@@ -141,7 +141,7 @@ io::Task<void> GroupSync::read_local(Pass& pass, std::vector<Group>& groups) {
     idle.push_back(&group);
     asked.push_back(here != nullptr ? *here : admin::ListedGroup{.name = group.status.name});
   }
-  auto offsets = co_await read_group_offsets(host_.local(), std::move(asked));
+  auto offsets = co_await read_group_offsets(host_.local(), std::move(asked), OffsetView::kStored);
   for (std::size_t i = 0; i < idle.size(); ++i) {
     Group& group = *idle[i];
     if (!offsets[i]) pass.on_local_error(offsets[i].error());

@@ -107,7 +107,7 @@ io::Task<client::Try<void>> GroupSync::lower_dropped_offsets(Pass& pass) {
     const auto count = std::min(local->groups.end() - first, std::ptrdiff_t{kGroupsPerStepMax});
     const std::vector<admin::ListedGroup> step(first, first + count);
     first += count;
-    auto offsets = co_await read_group_offsets(host_.local(), step);
+    auto offsets = co_await read_group_offsets(host_.local(), step, OffsetView::kStored);
     if (host_.image_for(pass.link) == nullptr) co_return std::unexpected(client::cancelled());
     std::vector<Group> groups;
     for (std::size_t i = 0; i < step.size(); ++i) {
