@@ -26,6 +26,22 @@ std::uint64_t OffsetHistory::fingerprint(const FollowedOffset& offset) {
   return both.split(offset.metadata).next() | 1U;
 }
 
+std::int64_t OffsetHistory::within_epoch(const FollowedOffset& source, std::int64_t here,
+                                         std::int64_t epoch_end) {
+  // A consumer may commit its position in the lost records once more when it closes.
+  constexpr std::int32_t kChangesMax = 1;
+  if (source.offset <= epoch_end || here > epoch_end || MUTANT("link-ignores-offset-epochs"))
+    return source.offset;
+  const bool has_changed = std::exchange(beyond_offset_, source.offset) != source.offset;
+  if (std::exchange(beyond_epoch_, source.leader_epoch) != source.leader_epoch) {
+    beyond_changes_ = 0;
+  } else if (has_changed && beyond_changes_ <= kChangesMax) {
+    ++beyond_changes_;
+  }
+  if (beyond_changes_ > kChangesMax) return source.offset;
+  return here >= 0 ? here : epoch_end;
+}
+
 void OffsetHistory::observe(const Sighting& sighting) {
   const std::uint64_t present = fingerprint(*sighting.here);
   if (present == seen_) return;

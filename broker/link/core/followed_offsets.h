@@ -54,6 +54,13 @@ class OffsetHistory {
   };
   Step decide(const Sighting& sighting);
 
+  // Returns the offset to follow, given that the leader epoch of the source's offset ends at
+  // `epoch_end`. An offset beyond that points into lost records, and raises nothing. Sarama commits
+  // the epoch with which it started for ever, so this does not hold for an offset that keeps
+  // changing, or that is beyond that end here too. `here` is -1 if the group has no offset.
+  std::int64_t within_epoch(const FollowedOffset& source, std::int64_t here,
+                            std::int64_t epoch_end);
+
   // The offset is about to be committed. Whether that succeeded shows at the next sighting.
   void on_commit(const FollowedOffset& offset) { attempted_ = fingerprint(offset); }
   bool is_own() const { return is_own_; }
@@ -74,6 +81,10 @@ class OffsetHistory {
   // The group has been here at the source's offset, or beyond it, when that was this one.
   std::int64_t reached_ = -1;
   std::int32_t unclean_epoch_ = 0;
+  // The source's offset was last this one, and has changed so often beyond the end of this epoch.
+  std::int64_t beyond_offset_ = -1;
+  std::int32_t beyond_epoch_ = -1;
+  std::int32_t beyond_changes_ = 0;
   bool is_own_ = false;
   bool has_looked_ = false;
 };

@@ -288,6 +288,25 @@ io::Task<OffsetAnswers> read_epoch_ends(client::Client& client,
                                  {epoch_ends_message, epoch_ends_answers<false>});
 }
 
+io::Task<EpochEnds> read_many_epoch_ends(client::Client& client,
+                                         std::vector<OffsetQuestion> questions) {
+  EpochEnds ends;
+  std::vector<std::vector<OffsetQuestion>> rounds;
+  std::map<client::TopicPartition, std::size_t> counts;
+  for (OffsetQuestion& each : questions) {
+    if (!ends.try_emplace({each.partition, each.what}).second) continue;
+    const std::size_t round = counts[each.partition]++;
+    if (round == rounds.size()) rounds.emplace_back();
+    rounds[round].push_back(std::move(each));
+  }
+  for (const std::vector<OffsetQuestion>& round : rounds) {
+    const OffsetAnswers answers = co_await read_epoch_ends(client, round);
+    for (const OffsetQuestion& each : round)
+      ends[{each.partition, each.what}] = answers.at(each.partition);
+  }
+  co_return ends;
+}
+
 io::Task<OffsetAnswers> read_last_epochs(client::Client& client,
                                          std::vector<OffsetQuestion> questions) {
   return ask_leaders_for_offsets(client, std::move(questions),

@@ -68,6 +68,12 @@ io::Task<OffsetAnswers> read_epoch_ends(client::Client& client,
 io::Task<OffsetAnswers> read_last_epochs(client::Client& client,
                                          std::vector<OffsetQuestion> questions);
 
+// This does what read_epoch_ends() does, for several epochs of a partition.
+using EpochEnds =
+    std::map<std::pair<client::TopicPartition, std::int64_t>, client::Try<std::int64_t>>;
+io::Task<EpochEnds> read_many_epoch_ends(client::Client& client,
+                                         std::vector<OffsetQuestion> questions);
+
 // The results have the order of `topics`.
 io::Task<std::vector<client::Try<SourceConfigs>>> read_topic_configs(
     client::Client& client, std::vector<std::string> topics);

@@ -45,6 +45,9 @@ struct GroupSync::Group {
   std::optional<GroupOffsets> here;  // Without it, the group is not followed in this pass.
   std::vector<Commit> commits;       // They are sorted by partition.
 
+  // Adds the commit that the history decides on, if any.
+  OffsetHistory::Step take_step(const client::TopicPartition& partition, OffsetHistory& history,
+                                const OffsetHistory::Sighting& sighting);
   std::vector<wire::OffsetCommitRequest> requests() const;
   void mark_all_behind() {
     for (const auto& [partition, offset] : source) status.behind_on.insert(partition.first);
@@ -55,6 +58,8 @@ struct GroupSync::Limits {
   // The source has deleted or denies these, or its topic is not the one that the link has copied.
   std::set<client::TopicPartition> foreign;
   std::map<client::TopicPartition, OffsetLimit> here;
+  // Later records follow these leader epochs of the source's offsets.
+  std::map<EpochEnds::key_type, std::int64_t> epoch_ends;
   OffsetAnswers source_ends;    // They are read only for offsets that are beyond the mirror's end.
   OffsetAnswers source_starts;  // They are read only if an offset here is beyond that end too.
 };

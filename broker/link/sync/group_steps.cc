@@ -193,7 +193,7 @@ io::Task<client::Try<GroupSync::Limits>> GroupSync::read_limits(Pass& pass,
   limits.here = co_await read_offset_limits(host_.local(), image, std::move(partitions), &errors);
   if (!errors.result()) pass.on_local_error(errors.result().error());
   co_await limit_to_shared_records(host_, image, &*listing, &limits.here, &pass.errors);
-
+  co_await read_ended_epochs(pass, image, &*listing, groups, limits);
   std::vector<OffsetQuestion> ends;
   std::vector<OffsetQuestion> starts;
   for (const auto& [partition, limit] : limits.here) {
@@ -212,6 +212,41 @@ io::Task<client::Try<GroupSync::Limits>> GroupSync::read_limits(Pass& pass,
   co_return limits;
 }
 
+// On a partition that has never dropped records here, a group gets the offset that it has at the
+// source. Both logs are asked, because the source forgets the epochs of records that it deletes.
+io::Task<void> GroupSync::read_ended_epochs(Pass& pass, meta::ImagePtr image,
+                                            const TopicListing* source,
+                                            const std::vector<Group>& groups, Limits& limits) {
+  std::vector<OffsetQuestion> theirs;
+  std::vector<OffsetQuestion> ours;
+  for (const Group& group : groups) {
+    for (const auto& [partition, offset] : group.source) {
+      const auto limit = limits.here.find(partition);
+      const std::int32_t epoch = offset.leader_epoch;
+      if (limit == limits.here.end() || epoch < 0 || unclean_epoch_of(*image, partition) == 0)
+        continue;
+      const ListedTopic::Partition& leader =
+          source->find(partition.first)->partitions.at(static_cast<std::size_t>(partition.second));
+      const meta::Partition& here = *image->partition(partition.first, partition.second);
+      if (epoch < leader.leader_epoch) theirs.push_back({partition, leader, epoch});
+      if (epoch < limit->second.last_epoch)
+        ours.push_back({partition, {here.leader.value(), here.leader_epoch.value()}, epoch});
+    }
+  }
+  const auto keep_lowest = [&](const EpochEnds& ends) {
+    for (const auto& [asked, end] : ends) {
+      if (end) {
+        std::int64_t& lowest = limits.epoch_ends.try_emplace(asked, *end).first->second;
+        lowest = std::min(lowest, *end);
+      } else if (limits.here.erase(asked.first) > 0) {
+        pass.errors.add(end.error());
+      }
+    }
+  };
+  keep_lowest(co_await read_many_epoch_ends(host_.source(), std::move(theirs)));
+  keep_lowest(co_await read_many_epoch_ends(host_.local(), std::move(ours)));
+}
+
 void GroupSync::decide(Pass& pass, const meta::Image& image, const Limits& limits, Group& group) {
   History& histories = histories_[group.status.name];
   const std::chrono::minutes retention(host_.config().offsets_retention_minutes);
@@ -219,7 +254,7 @@ void GroupSync::decide(Pass& pass, const meta::Image& image, const Limits& limit
       .has_had_members = histories.has_had_members,
       .now = host_.local().now(),
       .renew_after = std::min<base::Duration>(kOffsetRenewalMax, base::Duration(retention) / 4)};
-  for (const auto& [partition, source] : group.source) {
+  for (auto& [partition, source] : group.source) {
     const std::string& topic = partition.first;
     if (limits.foreign.contains(partition) || !followed_topic(pass.link, image, partition))
       continue;
@@ -233,11 +268,16 @@ void GroupSync::decide(Pass& pass, const meta::Image& image, const Limits& limit
       group.status.behind_on.insert(topic);
       continue;
     }
-    FollowedOffset wanted =
-        has_limit ? clamped_offset(as_followed(source), limit->second) : as_followed(source);
     const auto committed = group.here->committed.find(partition);
     const bool has_offset = committed != group.here->committed.end();
     const FollowedOffset here = has_offset ? as_followed(committed->second) : FollowedOffset();
+    OffsetHistory forgotten;
+    OffsetHistory& history = remember(histories, partition, forgotten);
+    const auto epoch_end = limits.epoch_ends.find({partition, source.leader_epoch});
+    if (has_limit && epoch_end != limits.epoch_ends.end())
+      source.offset = history.within_epoch(as_followed(source), here.offset, epoch_end->second);
+    FollowedOffset wanted =
+        has_limit ? clamped_offset(as_followed(source), limit->second) : as_followed(source);
     // The records below the limit may be replacements, which the group has never read.
     if (has_offset && here.offset < wanted.offset && wanted.offset < source.offset &&
         !is_within_source(limits.source_ends, partition, source.offset)) {
@@ -254,15 +294,7 @@ void GroupSync::decide(Pass& pass, const meta::Image& image, const Limits& limit
     sighting.is_marked = group.here->followed.contains(partition);
     sighting.unclean_epoch = unclean_epoch_of(image, partition);
 
-    OffsetHistory forgotten;
-    OffsetHistory& history = remember(histories, partition, forgotten);
-    const OffsetHistory::Step step = history.decide(sighting);
-    if (step == OffsetHistory::Step::kCommit) {
-      history.on_commit(wanted);
-      group.commits.push_back({partition, wanted, here.offset});
-    } else if (step == OffsetHistory::Step::kRenew) {
-      group.commits.push_back({partition, here, here.offset, history.is_own()});
-    }
+    const OffsetHistory::Step step = group.take_step(partition, history, sighting);
     const bool follows = step == OffsetHistory::Step::kCommit || step == OffsetHistory::Step::kWait;
     const bool is_changed = follows && here.offset != wanted.offset;
     const bool is_short = wanted.offset < source.offset && here.offset < source.offset &&
@@ -271,6 +303,20 @@ void GroupSync::decide(Pass& pass, const meta::Image& image, const Limits& limit
     if (!follows && here.offset != wanted.offset) group.status.has_moved = true;
     if (is_changed || is_short) group.status.behind_on.insert(topic);
   }
+}
+
+OffsetHistory::Step GroupSync::Group::take_step(const client::TopicPartition& partition,
+                                                OffsetHistory& history,
+                                                const OffsetHistory::Sighting& sighting) {
+  const OffsetHistory::Step step = history.decide(sighting);
+  const std::int64_t expected = sighting.here != nullptr ? sighting.here->offset : -1;
+  if (step == OffsetHistory::Step::kCommit) {
+    history.on_commit(*sighting.wanted);
+    commits.push_back({partition, *sighting.wanted, expected});
+  } else if (step == OffsetHistory::Step::kRenew && sighting.here != nullptr) {
+    commits.push_back({partition, *sighting.here, expected, history.is_own()});
+  }
+  return step;
 }
 
 OffsetHistory& GroupSync::remember(History& group, const client::TopicPartition& partition,

@@ -80,6 +80,8 @@ class GroupSync {
                             std::vector<client::Try<GroupOffsets>> offsets);
   io::Task<void> read_local(Pass& pass, std::vector<Group>& groups);
   io::Task<client::Try<Limits>> read_limits(Pass& pass, const std::vector<Group>& groups);
+  io::Task<void> read_ended_epochs(Pass& pass, meta::ImagePtr image, const TopicListing* source,
+                                   const std::vector<Group>& groups, Limits& limits);
   void decide(Pass& pass, const meta::Image& image, const Limits& limits, Group& group);
   // Returns `otherwise` if the memory is full.
   OffsetHistory& remember(History& group, const client::TopicPartition& partition,

@@ -133,6 +133,36 @@ TEST_F(LinkGroupPass, FollowsAgainAfterAResync) {
   EXPECT_EQ(pass_at(40), "40 behind");
 }
 
+// Goal: an offset is not raised into the records that replace those of its leader epoch.
+TEST_F(LinkGroupPass, StaysAtTheEndOfItsEpochAfterAResync) {
+  there.leader_epoch = 2;
+  there.epochs = ours.epochs = {{1, 30}, {2, 100}};
+  there.groups["g"].leader_epoch = ours.groups["g"].leader_epoch = 1;
+  here.elect_uncleanly("t");
+  EXPECT_EQ(pass_at(80), "30 behind");
+  EXPECT_EQ(pass(), "30");
+  there.epochs = {{2, 100}};  // The source has deleted those records.
+  there.epoch_end = 95;
+  EXPECT_EQ(pass_at(90), "30");
+  there.groups["g"].leader_epoch = 2;
+  EXPECT_EQ(pass_at(95), "95 behind");
+}
+
+// Goal: a client that always commits the same leader epoch is followed, also by a new coordinator.
+TEST_F(LinkGroupPass, FollowsAnOffsetWithAnOutdatedEpoch) {
+  there.leader_epoch = 2;
+  there.epochs = ours.epochs = {{1, 30}, {2, 100}};
+  there.groups["g"].leader_epoch = ours.groups["g"].leader_epoch = 1;
+  EXPECT_EQ(pass_at(40), "40 behind");
+  here.elect_uncleanly("t");
+  ours.groups["g"].offsets["t"] = 30;
+  EXPECT_EQ(pass_at(50), "30");
+  EXPECT_EQ(pass_at(60), "30");
+  EXPECT_EQ(pass_at(70), "70 behind");
+  groups.emplace(*this);
+  EXPECT_EQ(pass_at(80), "80 behind");
+}
+
 // Goal: members that came and went between two passes may have committed the link's own offset.
 TEST_F(LinkGroupPass, GivesUpAnOffsetThatMembersHaveHad) {
   EXPECT_EQ(pass_at(50), "50 behind");
