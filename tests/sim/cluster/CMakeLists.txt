@@ -15,7 +15,8 @@ moldau_library(sim_cluster
   DEPS sim_node client control)
 moldau_library(sim_registry SOURCES workloads/registry_workload.cc DEPS sim_cluster gateway_schema_store)
 moldau_library(sim_link
-  SOURCES link/batch_tree.cc link/link_admin.cc link/link_faults.cc link/link_groups.cc link/link_outcome.cc
+  SOURCES link/batch_tree.cc link/link_admin.cc link/link_faults.cc link/link_groups.cc link/truncated_group.cc
+    link/link_outcome.cc
     link/link_producer.cc link/link_workload.cc link/log_watch.cc link/site.cc link/two_sites.cc
   DEPS sim_cluster)
 moldau_library(sim_share

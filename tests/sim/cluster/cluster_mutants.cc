@@ -157,6 +157,8 @@ constexpr Defect kDefects[] = {
     {"link-ignores-direct-writes", 10, sim::run_link},
     {"link-acknowledges-before-mirrored", 1, sim::run_link},
     {"link-does-not-clamp-groups", 2, sim::run_link},
+    {"link-trusts-stored-offsets", 2, sim::run_link},
+    {"link-ignores-offset-epochs", 9, sim::run_link},
     {"link-rewinds-groups", 11, sim::run_link},
     // restores from a bucket
     {"tier-claim-ignores-rival", 15, sim::run_tiered_restore},

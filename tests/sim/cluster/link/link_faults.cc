@@ -156,4 +156,15 @@ void LinkFaults::elect_stale_replica(Site& site, const std::string& topic) {
   start_later(*leader);
 }
 
+void LinkFaults::separate_and_truncate(Site& site, const std::string& topic) {
+  BrokerMachine& stale = any_broker(site);
+  stale.crash(false);
+  world_.run_for(milliseconds(random_.between(1500, 4000)));
+  separate_sites();
+  for (const auto& broker : site.cluster.brokers) broker->crash(false);
+  stale.start();
+  site.elect_uncleanly(topic, 0);
+  for (const auto& broker : site.cluster.brokers) start_later(*broker);
+}
+
 }  // namespace sim

@@ -24,6 +24,8 @@ class LinkFaults {
   void end_separation();
   // Makes a replica lead the partition that lacks its last records. It runs the world for seconds.
   void elect_stale_replica(Site& site, const std::string& topic);
+  // One broker misses committed records. It is elected uncleanly once the sites are separated.
+  void separate_and_truncate(Site& site, const std::string& topic);
   // The leader of partition 0 deletes records while its followers cannot reach it, and then dies.
   void lose_deletion(Site& site, const std::string& topic, std::int64_t offset);
 

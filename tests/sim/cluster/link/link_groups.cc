@@ -17,7 +17,8 @@ LinkGroups::LinkGroups(Site& source, Site& target, LogWatch& watch)
       source_(source),
       target_(target),
       watch_(watch),
-      random_(source.world.random(following)) {
+      random_(source.world.random(following)),
+      truncated_(source, target, watch) {
   io::spawn(commit_at_source(&source.new_client("committer")));
   io::spawn(read_at_target(&target.new_client("offset-reader")));
 }

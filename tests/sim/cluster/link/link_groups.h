@@ -12,6 +12,7 @@
 #include "common/client/group_offsets.h"
 #include "tests/sim/cluster/link/log_watch.h"
 #include "tests/sim/cluster/link/site.h"
+#include "tests/sim/cluster/link/truncated_group.h"
 
 namespace sim {
 
@@ -21,8 +22,11 @@ class LinkGroups {
   LinkGroups(Site& source, Site& target, LogWatch& watch);
 
   // The groups at the source commit nothing new while they are paused.
-  void set_paused(bool is_paused) { is_paused_ = is_paused; }
-  bool is_idle() const { return is_paused_ && is_waiting_; }
+  void set_paused(bool is_paused) {
+    is_paused_ = is_paused;
+    truncated_.set_paused(is_paused);
+  }
+  bool is_idle() const { return is_paused_ && is_waiting_ && truncated_.is_idle(); }
   // A member of the second group commits at the mirror for a while.
   void visit_target();
   // Makes the reader ask again. Once has_read() returns true, it knows offsets that are newer.
@@ -31,7 +35,10 @@ class LinkGroups {
   // Returns how the first group's offsets at the mirror differ from the source's, or "".
   std::string difference();
   // Ends all checks and commits.
-  void stop() { is_stopped_ = true; }
+  void stop() {
+    is_stopped_ = true;
+    truncated_.stop();
+  }
 
   // Both names are unique to the link's direction.
   const std::string following;
@@ -50,6 +57,7 @@ class LinkGroups {
   Site& target_;
   LogWatch& watch_;
   base::Random random_;
+  TruncatedGroup truncated_;
   bool is_paused_ = false;
   bool is_waiting_ = false;
   bool is_stopped_ = false;

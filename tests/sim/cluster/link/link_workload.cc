@@ -286,8 +286,10 @@ class Migration {
 
   // The source lives on, and its producers with it, whether or not the mirror can reach it.
   bool fail_over() {
-    if (random_.chance(2, 3)) faults_.separate_sites();
-    world_.run_for(sites_.any_span(2000));
+    const bool is_separated = random_.chance(2, 3);
+    if (is_separated && random_.chance(1, 2)) faults_.separate_and_truncate(target_, kUnclean);
+    if (is_separated) faults_.separate_sites();
+    world_.run_for(sites_.any_span(1000));
     sites_.await("the topics do not fail over", [this] { return admin_.fail_over(); });
     world_.run_for(sites_.any_span(2000));
     sites_.pause_producers(source_);
