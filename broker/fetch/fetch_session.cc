@@ -59,8 +59,8 @@ void each_target(const wire::FetchRequest& request, bool by_id, Visit visit) {
       target.generation = partition.moldau_generation;
       target.stamp = partition.moldau_stamp;
       target.has_gap = partition.moldau_has_gap;
-      target.log_end = partition.moldau_log_end;
-      target.log_end_epoch = partition.moldau_log_end_epoch;
+      target.epoch_end = partition.moldau_epoch_end;
+      target.ended_epoch = partition.moldau_ended_epoch;
       target.known_high_watermark = partition.high_watermark;
       visit(std::move(target));
     }
@@ -94,8 +94,8 @@ void FetchSession::put(FetchTarget target) {
   kept.generation = target.generation;
   kept.stamp = target.stamp;
   kept.has_gap = target.has_gap;
-  kept.log_end = target.log_end;
-  kept.log_end_epoch = target.log_end_epoch;
+  kept.epoch_end = target.epoch_end;
+  kept.ended_epoch = target.ended_epoch;
   kept.known_high_watermark = target.known_high_watermark;
 }
 

@@ -62,8 +62,8 @@ struct FetchTarget {
 
   // A follower names where a leader epoch ends in its log. Above `fetch_offset`, that is the end
   // of a log that it compares. Below it, that is the end of the leader's last epoch.
-  std::int64_t log_end = -1;
-  std::int32_t log_end_epoch = -1;
+  std::int64_t epoch_end = -1;
+  std::int32_t ended_epoch = -1;
 
   bool has_gap = false;   // The follower has lost a segment.
   bool is_quiet = false;  // See FetchSession::make_quiet().

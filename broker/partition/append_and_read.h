@@ -54,7 +54,7 @@ struct ReadRequest {
     bool has_gap = false;
     std::int64_t throttled_bytes_max = INT64_MAX;  // if it is throttled: what may be sent to it
     std::optional<CopyTerms> terms;                // Followers of earlier releases show none.
-    EpochEnd log_end{base::LeaderEpoch(-1), base::Offset(-1)};  // See FollowState.
+    EpochEnd epoch_end{base::LeaderEpoch(-1), base::Offset(-1)};  // See FollowState.
   };
   base::Offset from;
   std::uint32_t bytes_max = 0;

@@ -31,9 +31,10 @@ struct FollowState {
   bool start_is_pending = false;  // a later one is being made durable
   base::Offset high_watermark{0};
   CopyTerms terms;
-  // While it compares records, `end` is where it does so. The leader checks this one instead.
-  // Below `end`, this says where the leader's last epoch ends in this log.
-  EpochEnd log_end{base::LeaderEpoch(-1), base::Offset(-1)};
+  // This says where a leader epoch ends in this log. While the follower compares records below its
+  // end, it is the last epoch, and the leader checks it instead of `end`. Before the follower
+  // truncates, it is the leader's last epoch.
+  EpochEnd epoch_end{base::LeaderEpoch(-1), base::Offset(-1)};
 };
 
 // What a leader answered to a fetch.

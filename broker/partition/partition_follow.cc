@@ -188,12 +188,12 @@ FollowState PartitionFollower::follow_state() {
   // What was cut off below the start is held as well as anything.
   state.fetch_offset = std::max(locked.own_end(), start);
   if (const auto from = first_to_compare(locked)) {
-    state.log_end = {locked.log->epochs().epoch_at(state.end - 1).value_or(kBeforeAllEpochs),
-                     state.end};
+    state.epoch_end = {locked.log->epochs().epoch_at(state.end - 1).value_or(kBeforeAllEpochs),
+                       state.end};
     state.fetch_offset = state.end = *from;
   } else if (const auto shown = locked.state.copying().shown_epoch;
              shown && shown->end < state.fetch_offset) {
-    state.log_end = *shown;
+    state.epoch_end = *shown;
   }
   if (state.fetch_offset > start) {
     state.last_fetched_epoch =

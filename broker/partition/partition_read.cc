@@ -114,7 +114,7 @@ void check_excess(LockedPartition& locked, const ReadRequest& request, ReadAnswe
     excess = excess_of({request.last_fetched_epoch, request.from},
                        {locked.log->epochs().epoch_at(end - 1), end}, protected_from);
   }
-  const EpochEnd shown = request.follower->log_end;
+  const EpochEnd shown = request.follower->epoch_end;
   if (excess == Excess::kNewer && shown.end >= end &&
       shown.leader_epoch == locked.log->epochs().epoch_at(end - 1)) {
     excess = Excess::kContinues;
@@ -200,10 +200,10 @@ void read_records(LockedPartition& locked, const ReadRequest& request, ReadAnswe
 // A follower that compares records acknowledges only those below `from`, but its whole log is
 // checked.
 const ReadRequest& request_at_end(const ReadRequest& request, std::optional<ReadRequest>& copy) {
-  if (!request.follower || request.follower->log_end.end <= request.from) return request;
+  if (!request.follower || request.follower->epoch_end.end <= request.from) return request;
   copy = request;
-  copy->from = request.follower->log_end.end;
-  copy->last_fetched_epoch = request.follower->log_end.leader_epoch;
+  copy->from = request.follower->epoch_end.end;
+  copy->last_fetched_epoch = request.follower->epoch_end.leader_epoch;
   return *copy;
 }
 

@@ -276,7 +276,7 @@ class Replicas {
                                                                 .log_start = state.log_start,
                                                                 .is_progress = true,
                                                                 .terms = terms,
-                                                                .log_end = state.log_end}});
+                                                                .epoch_end = state.epoch_end}});
     const base::Bytes records = bytes_of(answer);
     LeaderAnswer taken{.leader_epoch = state.leader_epoch,
                        .fetch_offset = state.fetch_offset,
@@ -305,11 +305,12 @@ class Replicas {
     }
     if (last.kind == Followed::Kind::kFailed) world.fail(sim::Verdict::kIncorrect, last.why);
     const bool asks_again = taken.diverging && last.kind == Followed::Kind::kNothing;
-    if (asks_again && follower.partition->follower.follow_state().log_end.end != state.log_end.end)
+    if (asks_again &&
+        follower.partition->follower.follow_state().epoch_end.end != state.epoch_end.end)
       return fetch(follower, bytes_max);
     const bool has_compared =
-        state.log_end.end > follower.partition->follower.follow_state().log_end.end ||
-        (state.log_end.end >= base::Offset(0) && !records.empty());
+        state.epoch_end.end > follower.partition->follower.follow_state().epoch_end.end ||
+        (state.epoch_end.end >= base::Offset(0) && !records.empty());
     return last.kind == Followed::Kind::kAppended || last.kind == Followed::Kind::kTruncated ||
            has_compared;
   }

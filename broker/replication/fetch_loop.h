@@ -104,8 +104,8 @@ class FetchLoop final : public PartitionListener, public std::enable_shared_from
     bool full = false;
     bool has_gap = false;
     CopyTerms terms;
-    std::int64_t log_end = -1;
-    std::int32_t log_end_epoch = -1;
+    std::int64_t epoch_end = -1;
+    std::int32_t ended_epoch = -1;
     friend bool operator==(const Sent&, const Sent&) = default;
   };
   struct Item {

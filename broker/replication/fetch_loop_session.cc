@@ -112,8 +112,8 @@ std::optional<FetchLoop::Sent> FetchLoop::position(Items::iterator at) {
       .full = state.full,
       .has_gap = state.has_gap,
       .terms = state.terms,
-      .log_end = state.log_end.end.value(),
-      .log_end_epoch = state.log_end.leader_epoch.value()};
+      .epoch_end = state.epoch_end.end.value(),
+      .ended_epoch = state.epoch_end.leader_epoch.value()};
 }
 
 void FetchLoop::add_changed(wire::FetchRequest& request) {
@@ -152,8 +152,8 @@ void FetchLoop::add_changed(wire::FetchRequest& request) {
     out.moldau_generation = now->terms.generation;
     out.moldau_stamp = now->terms.stamp;
     out.moldau_has_gap = now->has_gap;
-    out.moldau_log_end = now->log_end;
-    out.moldau_log_end_epoch = now->log_end_epoch;
+    out.moldau_epoch_end = now->epoch_end;
+    out.moldau_ended_epoch = now->ended_epoch;
   }
 }
 

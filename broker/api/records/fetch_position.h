@@ -20,8 +20,8 @@ inline ReadRequest read_request_of(const FetchTarget& target,
   if (!follower) return request;
   request.follower->log_start = base::Offset(target.log_start);
   request.follower->has_gap = target.has_gap;
-  request.follower->log_end = {base::LeaderEpoch(target.log_end_epoch),
-                               base::Offset(target.log_end)};
+  request.follower->epoch_end = {base::LeaderEpoch(target.ended_epoch),
+                                 base::Offset(target.epoch_end)};
   if (target.generation >= 0)
     request.follower->terms = {.generation = target.generation, .stamp = target.stamp};
   return request;
