@@ -3,9 +3,8 @@
 #include <chrono>
 #include <map>
 #include <memory>
+#include <string>
 #include <utility>
-
-#include "common/client/offsets.h"
 
 namespace broker {
 namespace {
@@ -66,7 +65,7 @@ void PromotionLookup::one_done(Round& round, base::Instant now) {
     node_.diag.warn("link",
                     "consumers wait for their offset until this partition has a leader and "
                     "min.insync.replicas replicas",
-                    {{"partition", client::partition_name(topic, index)}});
+                    {{"partition", topic + "-" + std::to_string(index)}});
   }
   round.done(round.offsets);
 }

@@ -8,11 +8,21 @@ namespace broker {
 
 bool needs_promotion_offset(const meta::Image& image, const NamedPartition& partition) {
   const meta::Partition* state = image.partition(partition.first, partition.second);
-  if (state == nullptr || state->unclean_leader_epoch.value() <= 0) return false;
+  if (state == nullptr) return false;
   const auto& mirror = image.topic(partition.first)->mirror;
   if (!mirror || MUTANT("link-trusts-stored-offsets")) return false;
-  return mirror->is_promoted() ||
-         (mirror->state != meta::MirrorState::kResyncing && state->leader != meta::kNoBroker);
+  switch (mirror->state) {
+    case meta::MirrorState::kFailedOver:
+      return true;
+    case meta::MirrorState::kPromoted:
+      return state->unclean_leader_epoch > mirror->promoted_epoch;
+    case meta::MirrorState::kMirroring:
+    case meta::MirrorState::kPromoting:
+      return state->leader == meta::kNoBroker || state->unclean_leader_epoch.value() > 0;
+    case meta::MirrorState::kResyncing:
+      return state->leader == meta::kNoBroker;
+  }
+  return false;
 }
 
 void PromotionQuery::add(const meta::Topic& topic, std::int32_t index) {

@@ -8,21 +8,36 @@
 namespace broker {
 namespace {
 
-// Goal: only a partition that a link has filled, and that may have lost records, needs a lookup.
-TEST(PromotionQueries, AreNeededAfterATruncation) {
+// Goal: a lookup follows every failover. Otherwise it takes records that were or may be lost.
+TEST(PromotionQueries, AreNeededWhereRecordsMayBeLost) {
   TestLinkImage here;
+  const auto is_needed_as = [&](meta::MirrorState state, std::int32_t promoted_epoch = 0) {
+    meta::Mirror mirror = here.mirror("t", state);
+    mirror.promoted_epoch = base::LeaderEpoch(promoted_epoch);
+    here.set_mirror("t", mirror);
+    return needs_promotion_offset(*here.image, {"t", 0});
+  };
+  using enum meta::MirrorState;
   here.add_topic("own", std::nullopt);
-  here.add_topic("t", here.mirror("t", meta::MirrorState::kFailedOver));
-  EXPECT_FALSE(needs_promotion_offset(*here.image, {"t", 0}));
+  here.add_topic("t", here.mirror("t"));
+  EXPECT_FALSE(is_needed_as(kMirroring));
+  EXPECT_FALSE(is_needed_as(kPromoted, 1));
+  EXPECT_TRUE(is_needed_as(kFailedOver, 1));
+  EXPECT_FALSE(needs_promotion_offset(*here.image, {"t", 1}));
+
   here.elect_uncleanly("own");
   here.elect_uncleanly("t");
-  EXPECT_TRUE(needs_promotion_offset(*here.image, {"t", 0}));
-  EXPECT_FALSE(needs_promotion_offset(*here.image, {"t", 1}));
   EXPECT_FALSE(needs_promotion_offset(*here.image, {"own", 0}));
-  here.set_mirror("t", here.mirror("t"));
-  EXPECT_TRUE(needs_promotion_offset(*here.image, {"t", 0}));
-  here.set_mirror("t", here.mirror("t", meta::MirrorState::kResyncing));
-  EXPECT_FALSE(needs_promotion_offset(*here.image, {"t", 0}));
+  EXPECT_TRUE(is_needed_as(kMirroring));
+  EXPECT_FALSE(is_needed_as(kResyncing));
+  EXPECT_TRUE(is_needed_as(kPromoted, 1));
+  EXPECT_FALSE(is_needed_as(kPromoted, TestLinkImage::kLeaderEpoch + 1));
+
+  proto::Record offline;
+  meta::to_proto(test_topic_id("t"), offline.mutable_partition_change()->mutable_topic_id());
+  offline.mutable_partition_change()->set_leader(meta::kNoBroker.value());
+  here.apply(offline);
+  EXPECT_TRUE(is_needed_as(kResyncing));
 }
 
 // Goal: a promotion offset counts once it is committed, and a mirror's leader only confirms its
