@@ -18,7 +18,6 @@ struct LaggingPosition {
   const std::string* group = nullptr;
   client::TopicPartition partition;
   GroupPosition position;
-  std::int32_t leader_epoch = -1;  // The offset at the source has it.
 };
 
 void find_lagging_positions(const Verification& all, const std::string& group,
@@ -35,41 +34,8 @@ void find_lagging_positions(const Verification& all, const std::string& group,
     GroupPosition position{.at_source = committed.offset};
     if (const auto found = here.committed.find(partition); found != here.committed.end())
       position.here = found->second.offset;
-    if (is_group_behind(position))
-      lagging.push_back({&group, partition, position, committed.leader_epoch});
+    if (is_group_behind(position)) lagging.push_back({&group, partition, position});
   }
-}
-
-// The link does not raise an offset to one that points into records which the source has lost. A
-// position stays if the source does not tell.
-io::Task<void> remove_lost_positions(const Verification& all,
-                                     std::vector<LaggingPosition>* lagging) {
-  if (lagging->empty()) co_return;
-  std::set<std::string> names;
-  for (const LaggingPosition& each : *lagging) names.insert(each.partition.first);
-  const auto listing = co_await all.read_source_topics(std::vector(names.begin(), names.end()));
-  if (!listing) co_return;
-  const auto image = all.call.node.image();
-  std::vector<OffsetQuestion> questions;
-  for (LaggingPosition& each : *lagging) {
-    const ListedTopic* topic = listing->find(each.partition.first);
-    const meta::Partition* here = image->partition(each.partition.first, each.partition.second);
-    const auto index = static_cast<std::size_t>(each.partition.second);
-    if (topic == nullptr || here == nullptr || index >= topic->partitions.size()) continue;
-    const ListedTopic::Partition& leader = topic->partitions[index];
-    // The leader's own epoch ends where its log does.
-    if (here->unclean_leader_epoch.value() == 0 || each.leader_epoch < 0 ||
-        each.leader_epoch > leader.leader_epoch) {
-      each.leader_epoch = leader.leader_epoch;
-    }
-    questions.push_back({each.partition, leader, each.leader_epoch});
-  }
-  const EpochEnds ends = co_await read_many_epoch_ends(all.call.source(), std::move(questions));
-  std::erase_if(*lagging, [&](const LaggingPosition& each) {
-    const auto end = ends.find({each.partition, each.leader_epoch});
-    return each.position.here && end != ends.end() &&
-           each.position.at_source > end->second.value_or(INT64_MAX);
-  });
 }
 
 io::Task<void> look_at_positions(const CheckCall& call, std::vector<LaggingPosition> lagging,
@@ -149,7 +115,6 @@ io::Task<Try<void>> look_at_groups(const Verification& all, VerifyLook& look) {
       look.add_unreadable("group", name, own ? source_offsets[i].error() : own.error());
     }
   }
-  co_await remove_lost_positions(all, &lagging);
   co_await look_at_positions(call, std::move(lagging), look);
   co_return Try<void>();
 }

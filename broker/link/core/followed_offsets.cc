@@ -1,6 +1,7 @@
 #include "broker/link/core/followed_offsets.h"
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
 
 #include "common/base/mutant.h"
@@ -77,7 +78,10 @@ OffsetHistory::Step OffsetHistory::decide(const Sighting& sighting) {
   if (here != wanted && (is_own_ || MUTANT("link-rewinds-groups"))) return Step::kCommit;
   // An offset that was reset here stays, until the group makes progress at the source again.
   if (wanted.offset > here.offset && wanted.offset > reached_) return Step::kCommit;
-  if (sighting.now - seen_since_ >= sighting.renew_after) {
+  // An earlier release has stored no mark, without which OffsetFetch does not check the offset.
+  constexpr base::Duration kMarkAfter = std::chrono::seconds(5);
+  const bool lacks_mark = is_own_ && !sighting.is_marked;
+  if (sighting.now - seen_since_ >= (lacks_mark ? kMarkAfter : sighting.renew_after)) {
     seen_since_ = sighting.now;
     return Step::kRenew;
   }

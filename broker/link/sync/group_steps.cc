@@ -62,6 +62,14 @@ bool may_be_at_source_start(const OffsetAnswers& starts, const client::TopicPart
   return start != starts.end() && (!start->second || offset <= *start->second);
 }
 
+std::string why_held(const client::TopicPartition& partition, const client::CommittedOffset& source,
+                     std::int64_t here) {
+  return "Its offset " + std::to_string(source.offset) + " in " + partition.first + "-" +
+         std::to_string(partition.second) +
+         " has a leader epoch that ends earlier, so it stays at " + std::to_string(here) +
+         " here. If the source has lost no records, reset it there.";
+}
+
 }  // namespace
 
 io::Task<void> GroupSync::follow(Pass& pass, std::vector<admin::ListedGroup> listed) {
@@ -274,8 +282,11 @@ void GroupSync::decide(Pass& pass, const meta::Image& image, const Limits& limit
     OffsetHistory forgotten;
     OffsetHistory& history = remember(histories, partition, forgotten);
     const auto epoch_end = limits.epoch_ends.find({partition, source.leader_epoch});
-    if (has_limit && epoch_end != limits.epoch_ends.end())
-      source.offset = history.within_epoch(as_followed(source), here.offset, epoch_end->second);
+    if (has_limit && epoch_end != limits.epoch_ends.end()) {
+      const auto held = history.within_epoch(as_followed(source), here.offset, epoch_end->second);
+      if (held != source.offset) pass.skip(group.status.name, why_held(partition, source, held));
+      source.offset = held;
+    }
     FollowedOffset wanted =
         has_limit ? clamped_offset(as_followed(source), limit->second) : as_followed(source);
     // The records below the limit may be replacements, which the group has never read.

@@ -141,6 +141,7 @@ TEST_F(LinkGroupPass, StaysAtTheEndOfItsEpochAfterAResync) {
   here.elect_uncleanly("t");
   EXPECT_EQ(pass_at(80), "30 behind");
   EXPECT_EQ(pass(), "30");
+  EXPECT_THAT(groups->report().skipped.at(0).reason, testing::HasSubstr("offset 80 in t-0"));
   there.epochs = {{2, 100}};  // The source has deleted those records.
   there.epoch_end = 95;
   EXPECT_EQ(pass_at(90), "30");
@@ -255,12 +256,25 @@ TEST_F(LinkGroupPass, WaitsForOffsetsThatItCanTrust) {
 
 // Goal: an unchanged offset is committed again well before it would expire.
 TEST_F(LinkGroupPass, RenewsOffsets) {
+  ours.groups["g"].marked = -1;
   EXPECT_EQ(pass_at(50), "50 behind");
   EXPECT_EQ(pass(), "50");
   ASSERT_TRUE(run(source().pause(std::chrono::seconds(61))));
   EXPECT_EQ(pass(), "50");
   EXPECT_EQ(pass(), "50");
   EXPECT_EQ(ours.commit_count, 2);
+}
+
+// Goal: an offset that an earlier release has copied gets the mark without waiting for its renewal.
+TEST_F(LinkGroupPass, MarksAnAdoptedOffset) {
+  ours.groups["g"] = {.offsets = {{"t", 50}}, .marked = -1};
+  EXPECT_EQ(pass_at(50), "50");
+  for (int i = 0; i < 2; ++i) {
+    ASSERT_TRUE(run(source().pause(std::chrono::seconds(6))));
+    EXPECT_EQ(pass(), "50");
+  }
+  EXPECT_EQ(ours.groups["g"].marked, 50);
+  EXPECT_EQ(ours.commit_count, 1);
 }
 
 // Goal: a report that cannot list all groups still names each topic on which one is behind.

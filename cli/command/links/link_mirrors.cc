@@ -131,6 +131,12 @@ void MirrorStep::promote() {
     context_.remark("some topics may have been promoted; repeat the command to promote the others");
     throw;
   }
+  for (const auto& each : link_.sync().skipped()) {
+    if (each.kind() != "group") continue;
+    context_.remark("warning: the link has not copied all offsets of the groups that " +
+                    calls_.command("status") + " lists as skipped");
+    break;
+  }
   finish("promote", note_promoted(), Json::object());
 }
 
