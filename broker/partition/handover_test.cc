@@ -140,6 +140,21 @@ TEST_F(Handover, ProposesAFollowerThatContinuesInALaterEpoch) {
   EXPECT_EQ(proposal().value().isr.at(0).id, BrokerId(2));
 }
 
+// Goal: a follower that agrees does not end the handover while a third replica is away.
+TEST_F(Handover, ProposesAReplicaThatReturnsLast) {
+  write("c", {});
+  replicas.at(2).crash();
+  replicas.at(2).trust_at_boot = LogTrust::kRecovered;
+  replicas.at(2).boot(30);
+  replicas.role.set.isr = {BrokerId(2)};
+  replicas.role.set.elr = {BrokerId(3)};
+  replicas.elect(2);
+  replicas.announce();
+  replicas.catch_up(replicas.at(3));
+  EXPECT_FALSE(replicas.fetch(replicas.at(1)));
+  EXPECT_EQ(replicas.at(1).content().size(), 3U);
+}
+
 // Goal: a coordinator does not wait for the next timer if a refused fetch ends the wait.
 TEST_F(Handover, EndsTheWaitWithAnyFetch) {
   restart(LogTrust::kRecovered);

@@ -17,7 +17,9 @@ namespace broker {
 enum class LogTrust : std::uint8_t {
   kRecovered,    // The broker had crashed, so a leader first waits for an eligible replica.
   kUnconfirmed,  // A leader serves, but still hands over.
-  kConfirmed,    // The replica has joined an ISR, or an eligible follower has agreed with it.
+  // The replica has joined an ISR, or an eligible follower has agreed with it. Either all replicas
+  // have, or records were appended since the election.
+  kConfirmed,
 };
 
 // A leader gives the controller this long to elect its successor.

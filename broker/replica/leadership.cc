@@ -140,7 +140,13 @@ Leadership::Taken Leadership::on_fetch(const Fetch& fetch, base::Instant now) {
   follower.end_at_fetch = end_;
   follower.log_start = fetch.log_start;
   follower.has_gap = fetch.has_gap && !MUTANT("replica-joins-with-a-gap");
-  if (is_eligible(fetch.id) && !is_handing_over()) options_.handover.trust = LogTrust::kConfirmed;
+  if (is_eligible(fetch.id) && !is_handing_over() && trust() != LogTrust::kConfirmed) {
+    // Until records are appended, a replica that is still away may continue this log.
+    const bool has_seen_all = std::ranges::all_of(
+        followers_, [](const auto& each) { return each.second.offset.has_value(); });
+    options_.handover.trust =
+        has_seen_all || end_ > epoch_start_ ? LogTrust::kConfirmed : LogTrust::kUnconfirmed;
+  }
   advance();
   return Taken::kTaken;
 }

@@ -53,8 +53,13 @@ ReplicaState::Transition ReplicaState::enter(PartitionRole role, const LogFacts&
   } else if (!is_leader) {
     state_.emplace<Following>();
     skipped_in_.reset();  // The leader may have running transactions of earlier epochs.
-    if (role_.is_current && std::ranges::count(role_.set.isr, self_) > 0)
-      handover_.trust = LogTrust::kConfirmed;
+    if (role_.is_current && std::ranges::count(role_.set.isr, self_) > 0 &&
+        handover_.trust != LogTrust::kConfirmed) {
+      // Until records are appended, a replica that is still away may continue this log.
+      const bool is_final = role_.set.isr.size() == role_.set.replicas.size() ||
+                            log.epoch_at(log.end - 1) == leader_epoch();
+      handover_.trust = is_final ? LogTrust::kConfirmed : LogTrust::kUnconfirmed;
+    }
   } else if (!may_lack_remote_records(log)) {
     lead(log, now);
     transition.changes_leadership = true;
