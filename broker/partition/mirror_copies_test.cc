@@ -25,10 +25,10 @@ class MirrorCopies : public testing::Test {
   }
 
   // The leader copies a batch of one record at each of these offsets.
-  void copy(std::initializer_list<std::int64_t> offsets) {
+  void copy(std::initializer_list<std::int64_t> offsets, std::int32_t epoch = 3) {
     for (const std::int64_t offset : offsets) {
       record::BatchBuilder builder(
-          {.base_offset = base::Offset(offset), .leader_epoch = base::LeaderEpoch(3)});
+          {.base_offset = base::Offset(offset), .leader_epoch = base::LeaderEpoch(epoch)});
       builder.add(1000, std::nullopt, base::as_bytes("v"));
       const base::Bytes batch = builder.build();
       replicas.leader().partition->mirror.take_from_source(
@@ -61,6 +61,30 @@ TEST_F(MirrorCopies, AFollowerDropsWhatTheLeadersCopyLacks) {
 
 TEST_F(MirrorCopies, AFollowerDropsWhatTheLeaderHasNotCopied) {
   EXPECT_TRUE(agree({1, 2, 3}, {1}));
+}
+
+TEST_F(MirrorCopies, AreComparedAfterCompactionIsTurnedOff) {
+  replicas.config->compacts = false;
+  EXPECT_TRUE(agree({1, 2, 3}, {1, 3, 4}));
+}
+
+// Goal: a follower acknowledges nothing while it shows an epoch that the leader has since passed.
+TEST_F(MirrorCopies, AreComparedIfTheLeaderCopiesTheLaterEpoch) {
+  copy({1, 2, 3}, 4);
+  replicas.elect(2);
+  replicas.announce();
+  PartitionFollower& follower = replicas.at(1).partition->follower;
+  const FollowState state = follower.follow_state();
+  follower.take_from_leader({.leader_epoch = state.leader_epoch,
+                             .fetch_offset = state.fetch_offset,
+                             .diverging = EpochEnd{base::LeaderEpoch(3), base::Offset(1)}});
+  EXPECT_EQ(follower.follow_state().epoch_end.end, base::Offset(1));
+  copy({1, 3}, 4);
+  replicas.catch_up(replicas.at(3));
+  replicas.fetch(replicas.at(1));
+  EXPECT_EQ(replicas.at(2).partition->bounds().visible, base::Offset(1));
+  replicas.catch_up(replicas.at(1));
+  EXPECT_EQ(replicas.at(1).content(), replicas.at(2).content());
 }
 
 // Goal: equal copies are not truncated, since the follower may be elected next.

@@ -51,12 +51,13 @@ void follow_start(LockedPartition& locked, base::Offset start) {
   locked.state.on_committed(locked.log->start_offset());
 }
 
-// A follower whose compacted log ends with mirrored records fetches the uncommitted ones again from
-// each new leader. After a failover, the records that would make two copies equal never come.
+// A follower whose log ends with mirrored records fetches the uncommitted ones again from each new
+// leader. The source may have compacted them in between, whatever the topic's policy is now. After
+// a failover, the records that would make two copies equal never come.
 std::optional<base::Offset> first_to_compare(LockedPartition& locked) {
   Log& log = *locked.log;
   const PartitionRole& role = locked.state.role();
-  if (!locked.config->compacts || MUTANT("follower-keeps-another-copy")) return std::nullopt;
+  if (MUTANT("follower-keeps-another-copy")) return std::nullopt;
   const base::Offset from =
       std::max({locked.state.copying().compared_until, locked.state.high_watermark(),
                 log.compaction().marks.clean_end, log.start_offset()});
@@ -119,7 +120,13 @@ bool shows_epoch_first(LockedPartition& locked, const EpochEnd& diverging) {
 Followed take_answer(LockedPartition& locked, const LeaderAnswer& answer) {
   Log& log = *locked.log;
   if (const auto from = first_to_compare(locked); from && !is_full(locked.partition.directory())) {
-    if (auto followed = compare_with_leader(locked, answer, *from)) return std::move(*followed);
+    auto& shown = locked.state.copying().shown_epoch;
+    if (!shown || shown->end >= log.end_offset()) {
+      if (auto followed = compare_with_leader(locked, answer, *from)) return std::move(*followed);
+    } else if (!answer.diverging) {
+      shown.reset();  // The leader has copied that epoch meanwhile, so the comparison goes on.
+      return {.end = log.end_offset()};
+    }
   }
   if (answer.recopy) {
     return ask_for_truncation(locked, answer, CopiesAgain{answer.log_start, *answer.recopy});
@@ -187,13 +194,13 @@ FollowState PartitionFollower::follow_state() {
   state.terms = {marks.removed_end, marks.generation, marks.stamp};
   // What was cut off below the start is held as well as anything.
   state.fetch_offset = std::max(locked.own_end(), start);
-  if (const auto from = first_to_compare(locked)) {
+  if (const auto shown = locked.state.copying().shown_epoch;
+      shown && shown->end < state.fetch_offset) {
+    state.epoch_end = *shown;
+  } else if (const auto from = first_to_compare(locked)) {
     state.epoch_end = {locked.log->epochs().epoch_at(state.end - 1).value_or(kBeforeAllEpochs),
                        state.end};
     state.fetch_offset = state.end = *from;
-  } else if (const auto shown = locked.state.copying().shown_epoch;
-             shown && shown->end < state.fetch_offset) {
-    state.epoch_end = *shown;
   }
   if (state.fetch_offset > start) {
     state.last_fetched_epoch =

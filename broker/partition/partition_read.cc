@@ -207,6 +207,13 @@ const ReadRequest& request_at_end(const ReadRequest& request, std::optional<Read
   return *copy;
 }
 
+// A follower that only shows where an earlier epoch ends may not have compared its records yet.
+bool acknowledges(const ReadRequest& request) {
+  if (!request.follower || !request.follower->is_progress) return false;
+  const base::Offset shown = request.follower->epoch_end.end;
+  return shown < base::Offset(0) || shown >= request.from;
+}
+
 }  // namespace
 
 ReadAnswer Partition::read(const ReadRequest& request) {
@@ -236,7 +243,7 @@ ReadAnswer Partition::read(const ReadRequest& request) {
   }
   if (goes_on() && copy && request.from < answer.local_start)
     answer.error = ErrorCode::kOffsetOutOfRange;
-  if (goes_on() && request.follower && request.follower->is_progress) {
+  if (goes_on() && acknowledges(request)) {
     answer.error = note_progress(locked, request);
     locked.after_change();
     locked.later.isr_change_wanted = led->wants_change();
