@@ -192,6 +192,11 @@ std::string LinkAdmin::verify() {
     if (reply->error().code() != 0) return "error: " + reply->error().message();
     for (const auto& each : reply->differences()) {
       if (each.kind() == "offsets" && starts_later_than_source(each.name())) continue;
+      // A group whose offset points into lost records starts earlier here, which is a difference.
+      if (each.name() == "truncated-from-" + source_.name &&
+          watch_.view(source_, kUnclean, 0).lineage->tree.has_lost_batches(true)) {
+        continue;
+      }
       target_.cluster.facts.wrong("a good mirror differs in the " + each.kind() + " " +
                                   each.name() + ": " + each.message());
     }

@@ -156,6 +156,28 @@ void LinkFaults::elect_stale_replica(Site& site, const std::string& topic) {
   start_later(*leader);
 }
 
+void LinkFaults::copy_twice(Site& site, const std::string& topic) {
+  BrokerMachine* leader = site.leader_of(topic, 0);
+  if (leader == nullptr) return;
+  for (const std::string& peer : site.cluster.broker_hosts()) {
+    if (peer != leader->host()) network_.cut(leader->host(), peer);
+  }
+  world_.run_for(milliseconds(random_.between(500, 1500)));
+  separate_sites();
+  leader->crash(false);
+  world_.run_for(milliseconds(random_.between(3000, 5000)));
+  end_separation();
+  world_.run_for(milliseconds(random_.between(500, 3000)));
+  start_later(*leader);
+}
+
+void LinkFaults::separate_before_failover(Site& site) {
+  const std::uint64_t kind = random_.below(3);
+  if (kind == 0) return separate_and_truncate(site, kUnclean);
+  if (kind == 1) copy_twice(site, kKeyed);
+  separate_sites();
+}
+
 void LinkFaults::separate_and_truncate(Site& site, const std::string& topic) {
   BrokerMachine& stale = any_broker(site);
   stale.crash(false);

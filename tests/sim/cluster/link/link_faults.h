@@ -24,12 +24,17 @@ class LinkFaults {
   void end_separation();
   // Makes a replica lead the partition that lacks its last records. It runs the world for seconds.
   void elect_stale_replica(Site& site, const std::string& topic);
-  // One broker misses committed records. It is elected uncleanly once the sites are separated.
-  void separate_and_truncate(Site& site, const std::string& topic);
+  // Separates the sites, perhaps while the mirrors of `site` are in one of the two states below.
+  void separate_before_failover(Site& site);
   // The leader of partition 0 deletes records while its followers cannot reach it, and then dies.
   void lose_deletion(Site& site, const std::string& topic, std::int64_t offset);
 
  private:
+  // The mirror's leader copies records that no follower gets, and crashes. It returns after the
+  // next leader has copied some of them again, which the source has had the time to compact.
+  void copy_twice(Site& site, const std::string& topic);
+  // One broker misses committed records. It is elected uncleanly once the sites are separated.
+  void separate_and_truncate(Site& site, const std::string& topic);
   void step(std::uint64_t round);
   template <class Machine>
   void crash_or_freeze(Machine& machine);

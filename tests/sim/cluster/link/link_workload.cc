@@ -286,9 +286,7 @@ class Migration {
 
   // The source lives on, and its producers with it, whether or not the mirror can reach it.
   bool fail_over() {
-    const bool is_separated = random_.chance(2, 3);
-    if (is_separated && random_.chance(1, 2)) faults_.separate_and_truncate(target_, kUnclean);
-    if (is_separated) faults_.separate_sites();
+    if (random_.chance(2, 3)) faults_.separate_before_failover(target_);
     world_.run_for(sites_.any_span(1000));
     sites_.await("the topics do not fail over", [this] { return admin_.fail_over(); });
     world_.run_for(sites_.any_span(2000));

@@ -179,6 +179,7 @@ void LogWatch::on_truncated(Replica& replica, std::int64_t end, bool is_leaders_
       }
     }
   }
+  std::erase_if(replica.uncommitted_offsets, [&](std::int64_t each) { return each >= end; });
   // Nothing is left of the history if the log restarts below its former start.
   if (end <= replica.bounds.start.value()) replica.is_last_assumed = true;
   replica.last = kept;
@@ -232,7 +233,7 @@ void LogWatch::on_appended(Replica& replica, const record::BatchView& stored, bo
   }
   if (replica.is_compacted) {
     for (const KnownRecord& each : known_records_of(stored))
-      replica.view->stored_offsets.insert(each.offset);
+      replica.uncommitted_offsets.insert(each.offset);
   }
   replica.last = batch;
   replica.is_last_assumed = false;
@@ -251,6 +252,13 @@ void LogWatch::update_view(Replica& replica, bool is_mirror) {
     lineage.start_max = std::max(lineage.start_max, now.start.value());
   } else if (now.start.value() > lineage.start_max) {
     wrong(replica, "has deleted records that the source has not");
+  }
+  auto& offsets = replica.uncommitted_offsets;
+  while (!offsets.empty() && *offsets.begin() < now.visible.value()) {
+    const std::int64_t offset = offsets.extract(offsets.begin()).value();
+    if (view.stored_offsets.insert(offset).second && offset < view.promoted_at)
+      std::erase_if(lineage.never_mirrored,
+                    [&](const auto& each) { return each.offset == offset; });
   }
   view.visible_max = std::max(view.visible_max, now.visible.value());
   view.high_watermarks.insert(now.visible.value());

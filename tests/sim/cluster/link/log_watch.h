@@ -53,7 +53,7 @@ struct LeadersView {
   // The first leader that took writes had this epoch and this log start offset.
   std::int32_t promoted_epoch = -1;
   std::int64_t promoted_start = 0;
-  std::set<std::int64_t> stored_offsets;  // Some replica has had a record there.
+  std::set<std::int64_t> stored_offsets;  // Some replica has had a committed record there.
 };
 
 class LogWatch {
@@ -85,6 +85,7 @@ class LogWatch {
     // The log has restarted, and `last` is what the leader or the source has before that offset.
     bool is_last_assumed = true;
     broker::Partition::Bounds bounds{};
+    std::set<std::int64_t> uncommitted_offsets;
   };
   struct Watched {
     const Site* site = nullptr;
