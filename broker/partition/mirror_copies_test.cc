@@ -68,6 +68,16 @@ TEST_F(MirrorCopies, AreComparedAfterCompactionIsTurnedOff) {
   EXPECT_TRUE(agree({1, 2, 3}, {1, 3, 4}));
 }
 
+// Goal: a follower does not ask for records that its leader may have only in the bucket.
+TEST_F(MirrorCopies, AreNotComparedOnATieredTopic) {
+  copy({1, 2});
+  replicas.config->compacts = false;
+  replicas.config->remote_storage_enable = true;
+  replicas.elect(2);
+  replicas.announce();
+  EXPECT_EQ(replicas.at(1).partition->follower.follow_state().fetch_offset, base::Offset(3));
+}
+
 // Goal: a follower acknowledges nothing while it shows an epoch that the leader has since passed.
 TEST_F(MirrorCopies, AreComparedIfTheLeaderCopiesTheLaterEpoch) {
   copy({1, 2, 3}, 4);

@@ -57,7 +57,9 @@ void follow_start(LockedPartition& locked, base::Offset start) {
 std::optional<base::Offset> first_to_compare(LockedPartition& locked) {
   Log& log = *locked.log;
   const PartitionRole& role = locked.state.role();
-  if (MUTANT("follower-keeps-another-copy")) return std::nullopt;
+  // A tiered topic never compacts, and its leader may no longer have the records on its disk.
+  if (locked.config->remote_storage_enable || MUTANT("follower-keeps-another-copy"))
+    return std::nullopt;
   const base::Offset from =
       std::max({locked.state.copying().compared_until, locked.state.high_watermark(),
                 log.compaction().marks.clean_end, log.start_offset()});
