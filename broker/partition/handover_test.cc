@@ -155,6 +155,20 @@ TEST_F(Handover, ProposesAReplicaThatReturnsLast) {
   EXPECT_EQ(replicas.at(1).content().size(), 3U);
 }
 
+// Goal: a replica that has copied new records in the ISR leads like one that has kept running.
+TEST_F(Handover, EndsWithRecordsThatAFollowerCopies) {
+  restart(LogTrust::kRecovered);
+  replicas.catch_up(leader);
+  replicas.role.set.isr = {BrokerId(1), BrokerId(3)};
+  replicas.elect(1);
+  replicas.announce();
+  write("c", {3});
+  write("d", {});
+  lead_with_elr({BrokerId(1)});
+  EXPECT_TRUE(replicas.fetch(replicas.at(1)));
+  EXPECT_EQ(replicas.at(1).content().size(), 3U);
+}
+
 // Goal: a coordinator does not wait for the next timer if a refused fetch ends the wait.
 TEST_F(Handover, EndsTheWaitWithAnyFetch) {
   restart(LogTrust::kRecovered);

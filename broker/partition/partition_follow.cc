@@ -156,6 +156,7 @@ Followed take_answer(LockedPartition& locked, const LeaderAnswer& answer) {
     return ask_for_truncation(locked, answer, BatchDiffers{*accepted->parted_at});
   Followed followed = locked.append_copied(*accepted);
   if (followed.kind == Followed::Kind::kFailed) return followed;
+  if (followed.kind == Followed::Kind::kAppended) locked.state.on_copied();
   locked.state.copying().compared_until = log.end_offset();
   locked.state.copying().shown_epoch.reset();
   // No further than the logs are known to agree.

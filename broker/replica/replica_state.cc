@@ -56,9 +56,8 @@ ReplicaState::Transition ReplicaState::enter(PartitionRole role, const LogFacts&
     if (role_.is_current && std::ranges::count(role_.set.isr, self_) > 0 &&
         handover_.trust != LogTrust::kConfirmed) {
       // Until records are appended, a replica that is still away may continue this log.
-      const bool is_final = role_.set.isr.size() == role_.set.replicas.size() ||
-                            log.epoch_at(log.end - 1) == leader_epoch();
-      handover_.trust = is_final ? LogTrust::kConfirmed : LogTrust::kUnconfirmed;
+      const bool has_all = role_.set.isr.size() == role_.set.replicas.size();
+      handover_.trust = has_all ? LogTrust::kConfirmed : LogTrust::kUnconfirmed;
     }
   } else if (!may_lack_remote_records(log)) {
     lead(log, now);
@@ -99,6 +98,11 @@ void ReplicaState::lead(const LogFacts& log, base::Instant now) {
 void ReplicaState::leave_state() {
   high_watermark_ = high_watermark();
   if (const Leadership* led = leadership()) handover_.trust = led->trust();
+}
+
+void ReplicaState::on_copied() {
+  if (role_.is_current && std::ranges::count(role_.set.isr, self_) > 0)
+    handover_.trust = LogTrust::kConfirmed;
 }
 
 void ReplicaState::on_live(std::shared_ptr<const LiveBrokers> live) {

@@ -94,6 +94,8 @@ class ReplicaState {
                             const LogFacts& log, base::Instant now);
   void close(wire::ErrorCode why);
   // A follower has learned that these records are committed.
+  // The follower has appended records of its leader.
+  void on_copied();
   void on_committed(base::Offset end) { high_watermark_ = std::max(high_watermark_, end); }
 
   const Variant& variant() const { return state_; }
