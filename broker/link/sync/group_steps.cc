@@ -67,7 +67,7 @@ std::string why_held(const client::TopicPartition& partition, const client::Comm
   return "Its offset " + std::to_string(source.offset) + " in " + partition.first + "-" +
          std::to_string(partition.second) +
          " has a leader epoch that ends earlier, so it stays at " + std::to_string(here) +
-         " here. If the source has lost no records, reset it there.";
+         " here. If the source has lost no records, seek there with --shift-by 0.";
 }
 
 }  // namespace
@@ -284,7 +284,8 @@ void GroupSync::decide(Pass& pass, const meta::Image& image, const Limits& limit
     const auto epoch_end = limits.epoch_ends.find({partition, source.leader_epoch});
     if (has_limit && epoch_end != limits.epoch_ends.end()) {
       const auto held = history.within_epoch(as_followed(source), here.offset, epoch_end->second);
-      if (held != source.offset) pass.skip(group.status.name, why_held(partition, source, held));
+      if (held != source.offset && !std::exchange(group.status.is_held, true))
+        pass.skip(group.status.name, why_held(partition, source, held));
       source.offset = held;
     }
     FollowedOffset wanted =

@@ -301,6 +301,8 @@ void GroupSync::finish(Pass& pass) {
     history_count_ -= each.second.offsets.size();
     return true;
   });
+  std::erase_if(pass.followed,
+                [](const auto& each) { return each.is_held && each.behind_on.empty(); });
   report_.groups = reported_groups(std::move(pass.followed));
 }
 

@@ -20,6 +20,7 @@ namespace broker {
 struct FollowedGroup {
   std::string name;
   bool has_moved = false;
+  bool is_held = false;  // An offset points into lost records, so the group is among the skipped.
   std::int32_t source_members = 0;
   std::set<std::string> behind_on;  // The last pass changed offsets in these topics, or could not.
 };

@@ -18,7 +18,10 @@ class LinkGroupPass : public TestLinkClusters {
     const GroupSync::Outcome outcome = run(groups->pass(here.link));
     if (!outcome.is_complete) return "incomplete";
     EXPECT_TRUE(outcome.result) << outcome.result.error().what;
-    const FollowedGroup& group = groups->report().groups.at(0);
+    const GroupReport& report = groups->report();
+    const bool is_skipped = report.groups.empty() && report.skipped.size() == 1;
+    if (is_skipped) return std::to_string(ours.groups["g"].offsets.at("t")) + " skipped";
+    const FollowedGroup& group = report.groups.at(0);
     const char* settled = group.has_moved ? " moved" : "";
     const auto& offsets = ours.groups["g"].offsets;
     return (offsets.contains("t") ? std::to_string(offsets.at("t")) : "none") +
@@ -140,11 +143,11 @@ TEST_F(LinkGroupPass, StaysAtTheEndOfItsEpochAfterAResync) {
   there.groups["g"].leader_epoch = ours.groups["g"].leader_epoch = 1;
   here.elect_uncleanly("t");
   EXPECT_EQ(pass_at(80), "30 behind");
-  EXPECT_EQ(pass(), "30");
+  EXPECT_EQ(pass(), "30 skipped");
   EXPECT_THAT(groups->report().skipped.at(0).reason, testing::HasSubstr("offset 80 in t-0"));
   there.epochs = {{2, 100}};  // The source has deleted those records.
   there.epoch_end = 95;
-  EXPECT_EQ(pass_at(90), "30");
+  EXPECT_EQ(pass_at(90), "30 skipped");
   there.groups["g"].leader_epoch = 2;
   EXPECT_EQ(pass_at(95), "95 behind");
 }
@@ -157,8 +160,8 @@ TEST_F(LinkGroupPass, FollowsAnOffsetWithAnOutdatedEpoch) {
   EXPECT_EQ(pass_at(40), "40 behind");
   here.elect_uncleanly("t");
   ours.groups["g"].offsets["t"] = 30;
-  EXPECT_EQ(pass_at(50), "30");
-  EXPECT_EQ(pass_at(60), "30");
+  EXPECT_EQ(pass_at(50), "30 skipped");
+  EXPECT_EQ(pass_at(60), "30 skipped");
   EXPECT_EQ(pass_at(70), "70 behind");
   groups.emplace(*this);
   EXPECT_EQ(pass_at(80), "80 behind");

@@ -66,9 +66,10 @@ class MirrorStep {
   LinkWaiter waiter_;
   LinkCalls calls_;
   admin::LinkDescription link_;
-  AlterMirrorsReply reply_;             // This is the controller's last reply.
-  std::optional<std::string> failure_;  // It says why the command gave up.
-  std::vector<std::string> skipped_;    // The last warning has named these topics.
+  AlterMirrorsReply reply_;                  // This is the controller's last reply.
+  std::optional<std::string> failure_;       // It says why the command gave up.
+  std::vector<std::string> skipped_groups_;  // The command has warned of these.
+  std::vector<std::string> skipped_;         // The last warning has named these topics.
   std::set<std::string> promoted_before_;
   std::map<std::string, std::int32_t> promoted_epochs_;  // This run has promoted these topics.
 };
@@ -130,12 +131,6 @@ void MirrorStep::promote() {
     waiter_.clear();
     context_.remark("some topics may have been promoted; repeat the command to promote the others");
     throw;
-  }
-  for (const auto& each : link_.sync().skipped()) {
-    if (each.kind() != "group") continue;
-    context_.remark("warning: the link has not copied all offsets of the groups that " +
-                    calls_.command("status") + " lists as skipped");
-    break;
   }
   finish("promote", note_promoted(), Json::object());
 }
@@ -249,10 +244,13 @@ void MirrorStep::await_listing(bool is_fresh) {
 }
 
 void MirrorStep::warn_of_skipped() {
-  const std::vector<std::string> names = skipped_topics(link_, patterns_);
-  if (std::exchange(skipped_, names) == names || names.empty()) return;
-  context_.remark(fmt::format("warning: the link has skipped the topics {}; {} says why",
-                              quoted_names(names), calls_.command("status")));
+  const auto warn = [&](const char* kind, const std::vector<std::string>& names, auto& warned) {
+    if (std::exchange(warned, names) == names || names.empty()) return;
+    context_.remark(fmt::format("warning: the link has skipped the {} {}; {} says why", kind,
+                                quoted_names(names), calls_.command("status")));
+  };
+  warn("topics", skipped_topics(link_, patterns_), skipped_);
+  warn("offsets of the groups", skipped_groups(link_), skipped_groups_);
 }
 
 // Returns whether all topics are done. Otherwise it sets `failure_`.

@@ -63,6 +63,14 @@ std::vector<std::string> skipped_topics(const admin::LinkDescription& link,
   return names;
 }
 
+std::vector<std::string> skipped_groups(const admin::LinkDescription& link) {
+  std::vector<std::string> names;
+  for (const auto& each : link.sync().skipped()) {
+    if (each.kind() == "group") names.push_back(each.name());
+  }
+  return names;
+}
+
 WaitStep CatchUpWait::next(const admin::LinkDescription& link, std::int64_t waited_ms) {
   const admin::LinkSummary summary = admin::summarize(link);
   const bool is_cut_off = !summary.errors.empty() || link.link().paused();

@@ -118,6 +118,8 @@ TEST(CatchUpWait, FailsForASkippedTopicOnceTheOthersHaveCaughtUp) {
   skip("topic", "orders");
   skip("topic", "...");
   EXPECT_THAT(skipped_topics(link, {"ord*"}), testing::ElementsAre("orders", "..."));
+  skip("group", "idle");
+  EXPECT_THAT(skipped_groups(link), testing::Contains("idle"));
 }
 
 TEST(MirrorStepWait, RefusalCountsOnlyOnceItHasLasted) {
