@@ -45,6 +45,9 @@ struct GroupSync::Group {
   std::optional<GroupOffsets> here;  // Without it, the group is not followed in this pass.
   std::vector<Commit> commits;       // They are sorted by partition.
 
+  // Lowers the entry of `source` if it points into lost records, and reports the group as skipped.
+  void hold_back(Pass& pass, const Limits& limits, const client::TopicPartition& partition,
+                 OffsetHistory& history, std::int64_t offset_here);
   // Adds the commit that the history decides on, if any.
   OffsetHistory::Step take_step(const client::TopicPartition& partition, OffsetHistory& history,
                                 const OffsetHistory::Sighting& sighting);

@@ -262,7 +262,7 @@ void GroupSync::decide(Pass& pass, const meta::Image& image, const Limits& limit
       .has_had_members = histories.has_had_members,
       .now = host_.local().now(),
       .renew_after = std::min<base::Duration>(kOffsetRenewalMax, base::Duration(retention) / 4)};
-  for (auto& [partition, source] : group.source) {
+  for (const auto& [partition, source] : group.source) {
     const std::string& topic = partition.first;
     if (limits.foreign.contains(partition) || !followed_topic(pass.link, image, partition))
       continue;
@@ -281,13 +281,7 @@ void GroupSync::decide(Pass& pass, const meta::Image& image, const Limits& limit
     const FollowedOffset here = has_offset ? as_followed(committed->second) : FollowedOffset();
     OffsetHistory forgotten;
     OffsetHistory& history = remember(histories, partition, forgotten);
-    const auto epoch_end = limits.epoch_ends.find({partition, source.leader_epoch});
-    if (has_limit && epoch_end != limits.epoch_ends.end()) {
-      const auto held = history.within_epoch(as_followed(source), here.offset, epoch_end->second);
-      if (held != source.offset && !std::exchange(group.status.is_held, true))
-        pass.skip(group.status.name, why_held(partition, source, held));
-      source.offset = held;
-    }
+    if (has_limit) group.hold_back(pass, limits, partition, history, here.offset);
     FollowedOffset wanted =
         has_limit ? clamped_offset(as_followed(source), limit->second) : as_followed(source);
     // The records below the limit may be replacements, which the group has never read.
@@ -315,6 +309,18 @@ void GroupSync::decide(Pass& pass, const meta::Image& image, const Limits& limit
     if (!follows && here.offset != wanted.offset) group.status.has_moved = true;
     if (is_changed || is_short) group.status.behind_on.insert(topic);
   }
+}
+
+void GroupSync::Group::hold_back(Pass& pass, const Limits& limits,
+                                 const client::TopicPartition& partition, OffsetHistory& history,
+                                 std::int64_t offset_here) {
+  client::CommittedOffset& theirs = source.at(partition);
+  const auto epoch_end = limits.epoch_ends.find({partition, theirs.leader_epoch});
+  if (epoch_end == limits.epoch_ends.end()) return;
+  const auto held = history.within_epoch(as_followed(theirs), offset_here, epoch_end->second);
+  if (held != theirs.offset && !std::exchange(status.is_held, true))
+    pass.skip(status.name, why_held(partition, theirs, held));
+  theirs.offset = held;
 }
 
 OffsetHistory::Step GroupSync::Group::take_step(const client::TopicPartition& partition,
