@@ -1,6 +1,6 @@
 // Finds the offsets at which former mirrors were promoted, before OffsetFetch returns an offset
 // that a link has committed. A mirror that has lost records may be failed over before it has them
-// again. New records then take their offsets, and a group that starts behind the promotion would
+// again. New records then take their offsets, and a group that starts beyond the promotion would
 // skip them. The link lowers the stored offsets too, but only later, and not at all once it is
 // deleted.
 #pragma once

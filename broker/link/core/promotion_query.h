@@ -22,7 +22,7 @@ using NamedPartition = std::pair<std::string, std::int32_t>;
 // A partition that is still a mirror has the largest offset.
 using PromotionOffsets = std::map<NamedPartition, std::int64_t>;
 
-// Returns whether an offset that a link has committed may lie behind the promotion, now or after
+// Returns whether an offset that a link has committed may lie beyond the promotion, now or after
 // the election that a partition without a leader may need. A planned promotion has checked the
 // offsets. The leader of a mirror is asked because it may know of a failover that the image lacks.
 bool needs_promotion_offset(const meta::Image& image, const NamedPartition& partition);

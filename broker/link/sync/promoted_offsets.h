@@ -1,5 +1,5 @@
 // An unclean election or a resync may shorten a mirror that is then failed over before it has its
-// records again. This lowers the groups' offsets that point behind the promotion, where they would
+// records again. This lowers the groups' offsets that point beyond the promotion, where they would
 // skip new records. It never asks the source, which is usually gone by then.
 #pragma once
 

@@ -1,6 +1,7 @@
 // The consumer groups of the link workload, for one link. Both commit offsets of the topic "orders"
 // at the source. One only follows. The other also gets a member at the mirror, which commits later
 // offsets there and leaves again. A reader of the mirror's offsets checks them all the time.
+// truncated_group.h has a third group, which starts and stops with these.
 #pragma once
 
 #include <cstdint>
