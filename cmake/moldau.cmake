@@ -87,6 +87,18 @@ function(moldau_plan_batches)
   include(${CMAKE_BINARY_DIR}/batches.cmake)
 endfunction()
 
+# moldau_sources(SOURCES TESTS FOLDER...): sets the two variables to the sources and the unit tests in these folders.
+function(moldau_sources sources tests)
+  list(TRANSFORM ARGN APPEND /*.cc)
+  list(TRANSFORM ARGN REPLACE "^\\./" "")
+  file(GLOB found CONFIGURE_DEPENDS ${ARGN})
+  set(found_tests ${found})
+  list(FILTER found EXCLUDE REGEX "_test\\.cc$")
+  list(FILTER found_tests INCLUDE REGEX "_test\\.cc$")
+  set(${sources} ${found} PARENT_SCOPE)
+  set(${tests} ${found_tests} PARENT_SCOPE)
+endfunction()
+
 # moldau_library(NAME SOURCES a.cc ... DEPS other ...): a static library of one folder. DEPS are
 # its permitted includes.
 function(moldau_library name)
