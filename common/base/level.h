@@ -38,8 +38,10 @@ inline constexpr std::int16_t kQueueLevel = 8;
 inline constexpr std::int16_t kTierLevel = 9;
 // Every broker writes a summary of each segment's indexes, so a missing one was lost.
 inline constexpr std::int16_t kIndexSummaryLevel = 10;
+// The metadata records lost records, read-only restores and restores of single topics.
+inline constexpr std::int16_t kLossLevel = 11;
 // This is the newest version that this release supports.
-inline constexpr std::int16_t kLevelMax = 10;
+inline constexpr std::int16_t kLevelMax = 11;
 
 // These features of Kafka can be enabled from kQueueLevel on.
 inline constexpr std::string_view kShareFeature = "share.version";

@@ -97,6 +97,7 @@ std::expected<TierConfig, Error> TierConfig::from(const BrokerConfig& broker) {
   if (config.cache_dir.empty())
     config.cache_dir = broker.log_dirs.front() + "/remote-log-index-cache";
   config.restore = RestorePoint::parse(layers.value("moldau.s3.restore").value_or(""));
+  config.delete_delay_ms = std::max(config.delete_delay_ms, config.deleted_retention_ms);
   // Earlier releases ignored both keys, so a conflict between them must not prevent the start.
   config.retry_backoff_max_ms = std::max(config.retry_backoff_max_ms, config.retry_backoff_ms);
   if (auto good = check_tier_relations(config, layers); !good)

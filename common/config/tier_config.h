@@ -47,11 +47,14 @@ struct TierConfig {
   std::int64_t retry_backoff_ms = 0;
   std::int64_t retry_backoff_max_ms = 0;
 
+  // A restore can undo deletions for this long. The next field is at least as large.
+  std::int64_t deleted_retention_ms = 0;
   std::int64_t delete_delay_ms = 0;  // The objects of a deleted topic stay this long.
   std::int64_t delete_grace_ms = 0;  // An object that left its manifest stays this long.
   std::int64_t orphan_grace_ms = 0;  // An orphan or an unfinished upload stays this long.
   std::int64_t cleanup_interval_ms = 0;
   std::int64_t orphan_interval_ms = 0;
+  std::int32_t merge_segments = 0;  // Up to this many small segments become one.
 
   std::int64_t owner_timeout_ms = 0;
   std::int64_t backup_interval_ms = 0;
@@ -60,6 +63,7 @@ struct TierConfig {
   std::optional<RestorePoint> restore;
   std::int32_t restore_brokers = 0;
   bool restore_force = false;
+  bool restore_read_only = false;
 
   bool has_bucket() const { return !bucket.empty(); }
 

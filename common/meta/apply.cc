@@ -69,6 +69,9 @@ ApplyResult<void> Builder::apply_known(const proto::Record& record) {
       return apply_mirror(record.mirror());
     case proto::Record::kBucket:
       return apply_bucket(record.bucket());
+    case proto::Record::kLoss:
+      apply_loss(record.loss());
+      return {};
     case proto::Record::kDeletedTopic:
       remember_deleted_topic(from_proto(record.deleted_topic().topic_id()),
                              base::Offset(record.deleted_topic().offset()));

@@ -55,6 +55,7 @@ class Builder {
   ApplyResult<void> apply_link_acl(const proto::LinkAclRecord& record);
   ApplyResult<void> apply_mirror(const proto::MirrorRecord& record);
   ApplyResult<void> apply_bucket(const proto::BucketRecord& record);
+  void apply_loss(const proto::LossRecord& record);
   void remember_deleted_topic(base::Uuid id, base::Offset offset);
 
   // The topic, copied once per batch so that it can be changed; null when unknown.

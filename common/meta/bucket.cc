@@ -1,6 +1,8 @@
 // Applies BucketRecord and DeletedTopicRecord, and writes them to snapshots.
 #include "common/meta/bucket.h"
 
+#include <algorithm>
+
 #include "common/meta/records.h"
 
 namespace meta {
@@ -10,7 +12,35 @@ bool is_known_stage(int stage) {
   return stage >= 0 && stage <= std::to_underlying(RestoreStage::kDone);
 }
 
+void put_topic_restore(const TopicRestore& restore, proto::TopicRestore& out) {
+  out.set_name(restore.name);
+  to_proto(restore.topic_id, out.mutable_topic_id());
+  out.set_source_name(restore.source_name);
+  to_proto(restore.source_id, out.mutable_source_id());
+  out.set_time_ms(restore.time_ms);
+  out.mutable_configs()->Add(restore.configs.begin(), restore.configs.end());
+  out.set_stage(std::to_underlying(restore.stage));
+  out.set_message(restore.message);
+}
+
+TopicRestore topic_restore_of(const proto::TopicRestore& record) {
+  return {.name = record.name(),
+          .topic_id = from_proto(record.topic_id()),
+          .source_name = record.source_name(),
+          .source_id = from_proto(record.source_id()),
+          .time_ms = record.time_ms(),
+          .configs = {record.configs().begin(), record.configs().end()},
+          .stage = static_cast<TopicRestore::Stage>(record.stage()),
+          .message = record.message()};
+}
+
 }  // namespace
+
+bool Bucket::is_restoring_topic(std::string_view topic) const {
+  return std::ranges::any_of(topic_restores, [topic](const TopicRestore& each) {
+    return each.is_under_way() && (each.name == topic || each.source_name == topic);
+  });
+}
 
 base::BrokerId backup_broker(const Image& image) {
   for (const auto& [id, broker] : image.brokers()) {
@@ -34,6 +64,13 @@ proto::BucketRecord record_of(const Bucket& bucket) {
     ancestor->set_generation(each.generation);
     ancestor->set_until_ms(each.until_ms);
   }
+  record.set_access(std::to_underlying(bucket.access));
+  // Even an empty message would need the feature version of these fields.
+  if (!bucket.session.is_zero()) to_proto(bucket.session, record.mutable_session());
+  if (!bucket.former_session.is_zero())
+    to_proto(bucket.former_session, record.mutable_former_session());
+  for (const TopicRestore& each : bucket.topic_restores)
+    put_topic_restore(each, *record.add_topic_restores());
   return record;
 }
 
@@ -47,7 +84,12 @@ Bucket bucket_of(const proto::BucketRecord& record) {
                                      ? static_cast<RestoreStage>(record.restore_stage())
                                      : RestoreStage::kRequested,
                 .restore_backup = record.restore_backup(),
-                .restored_ms = record.restored_ms()};
+                .restored_ms = record.restored_ms(),
+                .access = static_cast<BucketAccess>(record.access()),
+                .session = from_proto(record.session()),
+                .former_session = from_proto(record.former_session())};
+  for (const proto::TopicRestore& each : record.topic_restores())
+    bucket.topic_restores.push_back(topic_restore_of(each));
   for (const proto::BucketAncestor& each : record.ancestors())
     bucket.ancestors.push_back({each.generation(), each.until_ms()});
   return bucket;

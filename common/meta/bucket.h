@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "common/base/ids.h"
@@ -37,6 +38,31 @@ struct BucketAncestor {
   friend bool operator==(const BucketAncestor&, const BucketAncestor&) = default;
 };
 
+// Says whether the cluster may write under its prefix. The numbers are stored in the metadata log.
+enum class BucketAccess : std::uint8_t {
+  kOwner = 0,
+  kReadOnly = 1,  // It was restored for a drill.
+  kClone = 2,     // It runs on a copy of the volumes of the cluster that writes there.
+};
+
+// A topic that is being copied out of the bucket's history, or has been.
+struct TopicRestore {
+  // The numbers are stored in the metadata log.
+  enum class Stage : std::uint8_t { kRequested = 0, kCopying = 1, kDone = 2, kFailed = 3 };
+
+  std::string name;  // The new topic gets this name and this ID.
+  base::Uuid topic_id;
+  std::string source_name;
+  base::Uuid source_id;  // It is zero until the topic of that time has been found.
+  base::WallMs time_ms = 0;
+  std::vector<std::string> configs;  // Each is KEY=VALUE, and overrides the config of that time.
+  Stage stage = Stage::kRequested;
+  std::string message;  // It tells the progress, the result or the cause of the failure.
+  friend bool operator==(const TopicRestore&, const TopicRestore&) = default;
+
+  bool is_under_way() const { return stage <= Stage::kCopying; }
+};
+
 struct Bucket {
   std::string name;
   std::string prefix;
@@ -47,8 +73,16 @@ struct Bucket {
   std::string restore_backup;             // This is the key of the backup that is or was restored.
   base::WallMs restored_ms = 0;           // The restore took the prefix at this time.
   std::vector<BucketAncestor> ancestors;  // The newest comes first.
+  BucketAccess access = BucketAccess::kOwner;
+  // The heartbeat in the bucket has one of these, unless a clone of the cluster has written it.
+  base::Uuid session;
+  base::Uuid former_session;
+  std::vector<TopicRestore> topic_restores;
   friend bool operator==(const Bucket&, const Bucket&) = default;
 
+  // Returns whether a topic's restore reads or writes the objects of a topic with this name. None
+  // of them may be deleted meanwhile.
+  bool is_restoring_topic(std::string_view topic) const;
   bool is_restoring() const {
     return restore_stage != RestoreStage::kNone && restore_stage != RestoreStage::kDone;
   }

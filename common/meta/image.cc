@@ -6,6 +6,7 @@
 #include "common/meta/access.h"
 #include "common/meta/bucket.h"
 #include "common/meta/features.h"
+#include "common/meta/loss.h"
 
 namespace meta {
 namespace {
@@ -29,7 +30,8 @@ bool operator==(const Image& a, const Image& b) {
   // A new member does not compile until it is compared.
   const auto& [offset, epoch, cluster, topics, by_id, collisions, brokers, broker_configs,
                group_configs, client_metrics, features, producer_id, shared_range_end, balancing,
-               partitions, relocation, access, links, bucket, deleted, later, footprint] = a;
+               partitions, relocation, access, links, bucket, deleted, losses, last_loss, later,
+               footprint] = a;
   const auto same_entry = [](const auto& x, const auto& y) {
     return x.key == y.key && x.value == y.value;
   };
@@ -44,6 +46,7 @@ bool operator==(const Image& a, const Image& b) {
          shared_range_end == b.shared_range_end_ && *links == *b.links_ &&
          (bucket && b.bucket_ ? *bucket == *b.bucket_ : bucket == b.bucket_) &&
          std::ranges::equal(deleted, b.deleted_tiered_topics_, same_entry) &&
+         same_values(losses, b.losses_) && last_loss == b.last_loss_id_ &&
          same_values(later, b.later_fields_) && footprint == b.footprint_;
 }
 

@@ -162,6 +162,7 @@ struct Footprint {
 };
 
 struct Bucket;  // bucket.h
+struct Loss;    // loss.h
 struct Access;  // access.h
 std::shared_ptr<const Access> no_access();
 
@@ -245,6 +246,10 @@ class Image {
   const Bucket* bucket() const { return bucket_.get(); }
   // The most recently deleted topics that were ever tiered, with the offsets of their deletion.
   const DeletedTopics& deleted_tiered_topics() const { return deleted_tiered_topics_; }
+  using Losses =
+      PersistentMap<std::int64_t, std::shared_ptr<const Loss>>;  // The keys are their IDs.
+  const Losses& losses() const { return losses_; }
+  std::int64_t last_loss_id() const { return last_loss_id_; }
   const LaterFields& later_fields() const { return later_fields_; }
   const Footprint& footprint() const { return footprint_; }
 
@@ -276,6 +281,8 @@ class Image {
   std::shared_ptr<const Links> links_ = std::make_shared<Links>();
   std::shared_ptr<const Bucket> bucket_;
   DeletedTopics deleted_tiered_topics_;
+  Losses losses_;
+  std::int64_t last_loss_id_ = 0;
   LaterFields later_fields_;
   Footprint footprint_;
 };

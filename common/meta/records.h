@@ -52,6 +52,7 @@ void put_cluster(const Image& image, proto::Snapshot& out);
 void put_access(const Access& access, proto::Snapshot& out);
 void put_links(const Image& image, proto::Snapshot& out);  // It must follow put_access().
 void put_bucket(const Image& image, proto::Snapshot& out);
+void put_losses(const Image& image, proto::Snapshot& out);
 void put_broker(const Broker& broker, proto::Snapshot& out);
 void put_topic(const Topic& topic, proto::Snapshot& out);
 void put_configs(proto::ConfigResource resource, const std::string& name, const Configs& configs,

@@ -37,6 +37,7 @@ void each_snapshot_part(const Image& image, const auto& take) {
   put_access(*image.access(), out);
   put_links(image, out);
   put_bucket(image, out);
+  put_losses(image, out);
   put_later_fields(image, out);
   take(out);
 }

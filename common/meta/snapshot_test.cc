@@ -146,6 +146,10 @@ bool fill(proto::Record::KindCase kind, base::Random& random, const Image& image
       return parse(out.mutable_relocation());
     case proto::Record::kBucket:
       return parse(out.mutable_bucket());
+    case proto::Record::kLoss:
+      parse(out.mutable_loss());
+      out.mutable_loss()->set_removed(random.below(2) == 0);
+      return true;
     case proto::Record::kDeletedTopic:
       return parse(out.mutable_deleted_topic());
     case proto::Record::kTopic:  // the test makes one

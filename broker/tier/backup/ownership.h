@@ -20,13 +20,15 @@ class Ownership {
  public:
   explicit Ownership(const io::Clock& clock) : clock_(clock) {}
 
-  // Any thread may call the next four.
+  // Any thread may call the next five.
 
   // Ask this before each request that writes or deletes. It turns false by itself when the
   // confirmation is not renewed.
   bool may_write() const { return clock_.now() < until_.load(); }
   // Returns whether the configured bucket and prefix are the ones that the cluster has written to.
   bool may_read() const { return may_read_; }
+  // Returns whether the cluster reads a prefix that another cluster may be writing to.
+  bool is_read_only() const { return is_read_only_; }
   // Returns the cluster's generation under the prefix, or 0 before it has one.
   std::int64_t generation() const { return generation_; }
   // Returns why may_write() is false, or an empty text if it is true.
@@ -52,6 +54,7 @@ class Ownership {
     may_read_ = false;
     generation_ = 0;
   }
+  void set_read_only(bool is_read_only) { is_read_only_ = is_read_only; }
   void grant(base::Instant until) {
     const bool was_granted = may_write();
     explain(kUnconfirmed);
@@ -76,6 +79,7 @@ class Ownership {
   const io::Clock& clock_;
   std::atomic<base::Instant> until_{base::Instant::min()};
   std::atomic<bool> may_read_{false};
+  std::atomic<bool> is_read_only_{false};
   std::atomic<std::int64_t> generation_{0};
   std::vector<std::function<void()>> listeners_;
   mutable base::Mutex mutex_;

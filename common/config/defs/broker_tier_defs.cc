@@ -143,6 +143,15 @@ constexpr Def kBrokerTierDefs[] = {
      .store = to<&TierConfig::delete_grace_ms>,
      .documentation = "How long an object stays after retention has removed it, so that reads in "
                       "progress can finish."},
+    {.name = "moldau.s3.deleted.retention.ms",
+     .type = Type::kLong,
+     .default_value = "0",
+     .allowed = {.min = 0, .max = kCenturyMs},
+     .level = 11,
+     .store = to<&TierConfig::deleted_retention_ms>,
+     .documentation = "How long the objects of deleted records and topics stay, so that a restore "
+                      "can undo the deletion. They stay at least for moldau.s3.delete.grace.ms or "
+                      "moldau.s3.delete.delay.ms."},
     {.name = "moldau.s3.endpoint",
      .type = Type::kString,
      .default_value = std::nullopt,
@@ -151,6 +160,14 @@ constexpr Def kBrokerTierDefs[] = {
      .store = to<&TierConfig::endpoint>,
      .documentation = "The URL of the S3 service, such as https://minio.example:9000. If it is "
                       "unset, the bucket is in Amazon S3."},
+    {.name = "moldau.s3.merge.segments",
+     .type = Type::kInt,
+     .default_value = "192",
+     .allowed = {.min = 1, .max = 512},
+     .level = 11,
+     .store = to<&TierConfig::merge_segments>,
+     .documentation = "The number of small segments that are merged into one, once they are older "
+                      "than moldau.s3.backup.retention.ms. With 1, none are merged."},
     {.name = "moldau.s3.orphan.grace.ms",
      .type = Type::kLong,
      .default_value = "21600000",
@@ -243,6 +260,13 @@ constexpr Def kBrokerTierDefs[] = {
      .store = to<&TierConfig::restore_force>,
      .documentation = "Whether a restore takes the prefix over although the cluster that owns it "
                       "is still running."},
+    {.name = "moldau.s3.restore.read.only",
+     .type = Type::kBoolean,
+     .default_value = "false",
+     .level = 11,
+     .store = to<&TierConfig::restore_read_only>,
+     .documentation = "Whether the restore is a drill. The cluster then serves the bucket's "
+                      "records, and never writes, deletes or claims anything there."},
     {.name = "moldau.s3.secret.key.file",
      .type = Type::kString,
      .default_value = std::nullopt,
