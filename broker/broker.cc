@@ -16,6 +16,7 @@
 #include "broker/link/promotion_lookup.h"
 #include "broker/log/directories/log_directories.h"
 #include "broker/membership/controller_client.h"
+#include "broker/membership/loss_reports.h"
 #include "broker/membership/metadata_follower.h"
 #include "broker/membership/registrar.h"
 #include "broker/replication/broker_peers.h"
@@ -146,6 +147,10 @@ void Broker::begin() {
   node_.directories = directories_.get();
   metadata_ = std::make_unique<MetadataFollower>(home(), seams_.controller, seams_.diag,
                                                  seams_.random.split("metadata"));
+  loss_reports_ = std::make_unique<LossReports>(LossReports::Services{
+      home(), node_.clock, seams_.diag, *controller_, node_.broker_id,
+      [this] { return registrar_->epoch(); }, [this] { return metadata_->image(); }});
+  node_.loss_reports = loss_reports_.get();
   producer_ids_ = std::make_unique<ProducerIds>(node_.broker_id, home(), *controller_, *registrar_);
   host_partitions();
   describe_heartbeats();

@@ -137,6 +137,7 @@ class Broker {
   std::unique_ptr<ControllerClient> controller_;
   std::unique_ptr<Registrar> registrar_;
   std::unique_ptr<MetadataFollower> metadata_;
+  std::unique_ptr<LossReports> loss_reports_;
   std::unique_ptr<ProducerIds> producer_ids_;
   std::unique_ptr<Hosting> hosting_;
   std::unique_ptr<DirectoryWatch> directory_watch_;

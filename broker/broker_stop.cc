@@ -7,6 +7,7 @@
 #include "broker/coordination/share_coordinators.h"
 #include "broker/coordination/txn_coordinators.h"
 #include "broker/link/links.h"
+#include "broker/membership/loss_reports.h"
 #include "broker/membership/metadata_follower.h"
 #include "broker/replication/gap_repairer.h"
 #include "broker/replication/replica_repairer.h"
@@ -52,6 +53,7 @@ void Broker::close(std::move_only_function<void()> done) {
   node_.stopping = true;
   auto shared_done = std::make_shared<std::move_only_function<void()>>(std::move(done));
   if (registrar_) registrar_->stop();
+  if (loss_reports_) loss_reports_->stop();
   if (hosting_ == nullptr) return (*shared_done)();
   links_->stop();
   if (tiering_) tiering_->stop();

@@ -9,6 +9,7 @@ add_subdirectory(import)
 add_subdirectory(ask)
 add_subdirectory(verify)
 
+moldau_sources(bucket_sources bucket_tests command/bucket)
 moldau_library(cli
   SOURCES app.cc command/admin_options.cc command/completion.cc command/context.cc command/help.cc command/log.cc
     command/output.cc command/progress.cc command/version.cc command/cluster/balance.cc
@@ -33,7 +34,7 @@ moldau_library(cli
     command/security/quota_setting.cc command/security/user.cc command/topics/partition.cc
     command/topics/partition_move.cc command/topics/topic.cc command/topics/topic_delete_records.cc
     command/topics/topic_describe.cc command/topics/topic_list.cc command/topics/topic_lookup.cc
-    command/topics/topic_replication.cc command/cluster/cluster_verify.cc
+    command/topics/topic_replication.cc command/cluster/cluster_verify.cc command/cluster/loss.cc ${bucket_sources}
   DEPS cli_text cli_client cli_dev cli_dev_node cli_dump cli_import cli_verify meta CLI11::CLI11 fmt::fmt
     nlohmann_json::nlohmann_json client_share)
 
@@ -45,5 +46,5 @@ moldau_test(cli_test
     command/groups/group_text_test.cc
     command/links/link_settings_test.cc command/links/link_text_test.cc command/links/link_waits_test.cc
     command/security/acl_checks_test.cc command/security/acl_options_test.cc command/security/profile_test.cc
-    command/security/quota_setting_test.cc command/topics/topic_lookup_test.cc
+    command/security/quota_setting_test.cc command/topics/topic_lookup_test.cc ${bucket_tests}
   DEPS cli)

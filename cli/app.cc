@@ -37,6 +37,7 @@ void add_commands(CLI::App& root, Context& context) {
   add_partition_commands(root, context);
   add_balance_commands(root, context);
   add_quorum_commands(root, context);
+  add_loss_commands(root, context);
   add_link_commands(root, context);
   add_user_commands(root, context);
   add_acl_commands(root, context);

@@ -7,6 +7,7 @@
 #include "common/meta/access.h"
 #include "common/meta/apply.h"
 #include "common/meta/features.h"
+#include "controller/cluster/health/decide_losses.h"
 #include "controller/cluster/health/metadata_usage.h"
 #include "controller/cluster/partitions/partition_change.h"
 #include "controller/cluster/security/access_secret.h"
@@ -14,6 +15,7 @@
 #include "controller/cluster/verdict.h"
 #include "controller/core.h"
 #include "controller/serve_method.h"
+#include "proto/loss_methods.h"
 #include "proto/tier_methods.h"
 
 namespace controller {
@@ -164,9 +166,15 @@ void Controller::Core::serve_movement() {
   });
   serve_method(proto::methods::kClusterHealth, [this](const auto& request) {
     auto decision = cluster::cluster_health(request, *state_.head(), settings_, relocation_.loads);
+    cluster::add_losses(decision.reply, *state_.head());
     cluster::add_metadata_usage(decision.reply, *state_.head());
     alerts_.add_to(decision.reply, *state_.head());
     return decision;
+  });
+  serve_method(proto::methods::kListLosses,
+               [this](const auto&) { return cluster::list_losses(*state_.head()); });
+  serve_method(proto::methods::kAcknowledgeLosses, [this](const auto& request) {
+    return cluster::acknowledge_losses(request, *state_.head());
   });
   serve_method(proto::methods::kDescribeTopics, [this](const auto& request) {
     return cluster::describe_topics(request, *state_.head());
@@ -185,6 +193,9 @@ void Controller::Core::serve_movement() {
 void Controller::Core::serve_brokers() {
   serve_method(proto::methods::kAlterBucket, [this](const auto& request) {
     return cluster::alter_bucket(request, *state_.head(), random_);
+  });
+  serve_method(proto::methods::kReportLosses, [this](const auto& request) {
+    return cluster::report_losses(request, *state_.head());
   });
   serve_method(proto::methods::kAllocateProducerIds, [this](const auto& request) {
     return cluster::allocate_producer_ids(request, *state_.head());

@@ -30,6 +30,7 @@ class EpochCheck;
 class LeaderCheck;
 class Links;
 class LogDirectories;
+class LossReports;
 class Partition;
 class PartitionTable;
 class ProducerIds;
@@ -76,6 +77,7 @@ struct Node {
   SharePartitions* shares = nullptr;
   DeadLetterWriter* dead_letters = nullptr;
   ClientMetrics* client_metrics = nullptr;
+  LossReports* loss_reports = nullptr;
   Tiering* tiering = nullptr;  // It stays null if the broker has no bucket.
   // Any reactor may use it. It is null exactly if `tiering` is.
   tier::RemoteReader* remote_reader = nullptr;

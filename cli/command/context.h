@@ -107,6 +107,7 @@ void add_broker_commands(CLI::App& root, Context& context);
 void add_partition_commands(CLI::App& root, Context& context);
 void add_balance_commands(CLI::App& root, Context& context);
 void add_quorum_commands(CLI::App& root, Context& context);
+void add_loss_commands(CLI::App& root, Context& context);
 void add_link_commands(CLI::App& root, Context& context);
 void add_group_commands(CLI::App& root, Context& context);
 void add_txn_commands(CLI::App& root, Context& context);

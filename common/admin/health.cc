@@ -40,6 +40,8 @@ std::string kind_of(proto::FindingKind kind) {
       return "replica-diverged";
     case proto::FINDING_KIND_STRAY_REPLICAS:
       return "stray-replicas";
+    case proto::FINDING_KIND_RECORDS_LOST:
+      return "records-lost";
     default:
       return "other";
   }
@@ -71,6 +73,7 @@ std::string command_for(const Finding& finding) {
       {"under-min-isr", "partition list --under-replicated"},
       {"under-replicated", "partition list --under-replicated"},
       {"replica-diverged", "partition list --under-replicated"},
+      {"records-lost", "loss list"},
       {"moving", "balance status"},
       {"broker-draining", "balance status"},
       {"leader-not-preferred", "partition elect"},
@@ -93,7 +96,8 @@ Health health_of(const proto::ClusterHealthReply& reply) {
   auto all = reply.findings();
   all.MergeFrom(reply.notices());
   for (const auto& told : all) {
-    const bool is_notice = std::ssize(health.findings) >= reply.findings_size();
+    const bool is_notice = std::ssize(health.findings) >= reply.findings_size() &&
+                           told.kind() != proto::FINDING_KIND_RECORDS_LOST;
     Finding finding{.kind = kind_of(told.kind()),
                     .bad = !is_notice && is_bad(told.kind()),
                     .message = told.message(),

@@ -11,7 +11,7 @@ moldau_library(cluster
     links/decide_mirrors.cc links/decide_sync_link.cc links/link_metrics.cc links/link_reports.cc links/link_rules.cc
     links/mirror_states.cc links/accepted_configs.cc tier/decide_alter_bucket.cc
     partitions/large_change.cc
-    capacity.cc health/metadata_usage.cc
+    capacity.cc health/decide_losses.cc health/metadata_usage.cc
   DEPS base config wire meta place proto)
 moldau_test(cluster_test
   SOURCES brokers/decide_directories_test.cc brokers/decide_fence_test.cc brokers/decide_replicas_test.cc

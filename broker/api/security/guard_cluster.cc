@@ -47,6 +47,7 @@
 #include "common/wire/msg/update_features_request.h"
 #include "common/wire/msg/update_features_response.h"
 #include "proto/link_methods.h"
+#include "proto/loss_methods.h"
 
 namespace broker::api {
 namespace {
@@ -59,7 +60,8 @@ bool is_read_only(const wire::MoldauAdminRequest& request) {
   constexpr std::string_view kReadOnlyMethods[] = {
       methods::kClusterHealth,  methods::kDescribeLinks,
       methods::kDescribeQuorum, methods::kListPartitionReassignments,
-      methods::kMayRestart,     methods::kTraffic};
+      methods::kMayRestart,     methods::kTraffic,
+      methods::kListLosses};
   return std::ranges::count(kReadOnlyMethods, request.method) > 0;
 }
 

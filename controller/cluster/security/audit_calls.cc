@@ -6,6 +6,7 @@
 
 #include "common/base/text.h"
 #include "proto/link_methods.h"
+#include "proto/loss_methods.h"
 
 namespace controller::cluster {
 namespace {
@@ -63,6 +64,7 @@ std::pair<std::string_view, ChangedBy> row_of(proto::Method<Request, Reply> meth
 const std::map<std::string_view, ChangedBy>& changing_methods() {
   namespace methods = proto::methods;
   static const std::map<std::string_view, ChangedBy> kMethods{
+      row_of(methods::kAcknowledgeLosses),
       row_of(methods::kCreateTopics),
       row_of(methods::kDeleteTopics),
       row_of(methods::kCreatePartitions),
