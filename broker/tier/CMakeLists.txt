@@ -1,9 +1,9 @@
 # Tiered storage: its formats and rules, and the nodes that use the bucket.
 moldau_sources(sources core_tests core)
-moldau_library(broker_tier_core SOURCES ${sources} DEPS base record config meta)
+moldau_library(broker_tier_core SOURCES ${sources} DEPS base record config meta broker_producer)
 
 moldau_sources(sources cleanup_tests cleanup)
-moldau_library(broker_tier_cleanup SOURCES ${sources} DEPS broker_tier_core io)
+moldau_library(broker_tier_cleanup SOURCES ${sources} DEPS broker_tier_core broker_backup io)
 
 moldau_sources(sources tests . copy undo)
 moldau_library(broker_tier SOURCES ${sources}

@@ -105,6 +105,10 @@ std::string PartitionKeys::manifests_folder() const {
   return folder_ + std::string(kManifestsFolder);
 }
 
+std::string PartitionKeys::before(base::Offset start) const {
+  return folder_ + zero_padded(start.value(), kOffsetDigits);
+}
+
 std::string PartitionKeys::generation_prefix(std::int64_t generation) const {
   return manifests_folder() + counted_down(generation) + "-";
 }
@@ -116,7 +120,7 @@ std::string PartitionKeys::manifest(const ManifestName& name) const {
 }
 
 std::string PartitionKeys::object(KeyKind kind, base::Offset start, const base::Uuid& id) const {
-  return folder_ + zero_padded(start.value(), kOffsetDigits) + "-" + id.to_string() +
+  return before(start) + "-" + id.to_string() +
          std::string(kKeySuffixes[static_cast<std::size_t>(kind)]);
 }
 

@@ -50,6 +50,8 @@ class PartitionKeys {
 
   const std::string& folder() const { return folder_; }
   std::string manifests_folder() const;
+  // The keys of the segments and pages that start at this offset or later sort after this.
+  std::string before(base::Offset start) const;
   // All manifests and claims of one generation start with this.
   std::string generation_prefix(std::int64_t generation) const;
   // Returns the key of a manifest or claim.

@@ -72,6 +72,7 @@ bool append(Manifest& manifest, const RemoteSegment& segment, std::vector<Remote
     if (segment.start < manifest.end || manifest.tail.empty()) return false;
     manifest.tail.back().end = segment.start;
   }
+  manifest.tail.reserve(manifest.tail.size() + 1);  // A leader keeps it, so it has no spare room.
   manifest.tail.push_back(segment);
   manifest.end = segment.end;
   manifest.epochs = std::move(epochs);
@@ -111,6 +112,38 @@ void cut(Manifest& manifest, base::Offset end, const std::optional<RemoteSegment
   fit_epochs(manifest);
 }
 
+void replace(Manifest& manifest, const RemoteSegment& segment,
+             const std::function<base::Uuid()>& next_id, std::size_t page_entries) {
+  std::vector<Page>& pages = manifest.pages;
+  auto first = std::ranges::upper_bound(pages, segment.start, {}, &Page::end);
+  const auto end = std::ranges::lower_bound(pages, segment.end, {}, &Page::start);
+  // Pages shrink when their segments are merged, and are joined here so that they stay few.
+  if (first != pages.begin() && std::prev(first)->segments->size() < page_entries) --first;
+  const bool reaches_tail = pages.empty() || segment.end > pages.back().end;
+  Manifest part;
+  const auto take = [&](const std::vector<RemoteSegment>& entries) {
+    for (const RemoteSegment& each : entries) {
+      if (each.end <= manifest.start || (each.start > segment.start && each.start < segment.end))
+        continue;
+      part.tail.push_back(each.start == segment.start ? segment : each);
+    }
+  };
+  for (auto page = first; page != end; ++page) take(*page->segments);
+  if (reaches_tail) take(manifest.tail);
+  while (part.tail.size() > page_entries) spill(part, next_id(), page_entries);
+  part.tail.shrink_to_fit();
+  if (reaches_tail) {
+    manifest.tail = std::move(part.tail);
+  } else {
+    part.pages.push_back(
+        {.start = part.tail.front().start,
+         .end = part.tail.back().end,
+         .id = next_id(),
+         .segments = std::make_shared<const std::vector<RemoteSegment>>(part.tail)});
+  }
+  pages.insert(pages.erase(first, end), part.pages.begin(), part.pages.end());
+}
+
 void cut_at_time(Manifest& manifest, base::WallMs time) {
   base::Offset end = manifest.start;
   manifest.for_each(manifest.start, [&](const RemoteSegment& segment) {
@@ -127,28 +160,23 @@ std::vector<std::string> dropped_keys(const Manifest& before, const Manifest& af
     const auto stamp = stamp_of(id);
     return stamp && stamp->generation >= generation_min;
   };
-  base::Offset seen_end = before.start;
   const auto drop_unless_kept = [&](const RemoteSegment& segment) {
-    seen_end = segment.end;
     const RemoteSegment* kept = after.find(std::max(segment.start, after.start));
-    if (kept != nullptr && kept->id == segment.id) return false;
-    if (!may_go(segment.id)) return true;
+    if (segment.end <= before.start || (kept != nullptr && kept->id == segment.id)) return;
+    if (!may_go(segment.id)) return;
     // Aiven's manifest goes first, because for its plugin that says that the segment exists.
     for (const KeyKind kind : {KeyKind::kSegmentManifest, KeyKind::kIndexes, KeyKind::kLog})
       dropped.push_back(keys.object(kind, segment.start, segment.id));
-    return true;
   };
-  // Segments leave only at the two ends, so those in the middle need not be visited.
-  before.for_each(before.start, drop_unless_kept);
-  before.for_each(std::max(seen_end, after.end), [&](const RemoteSegment& segment) {
-    drop_unless_kept(segment);
-    return true;
-  });
   for (const Page& page : before.pages) {
     const auto kept = std::ranges::lower_bound(after.pages, page.start, {}, &Page::start);
-    if ((kept == after.pages.end() || kept->id != page.id) && may_go(page.id))
+    const bool is_kept = kept != after.pages.end() && kept->id == page.id;
+    if (!is_kept || page.start < after.start)
+      std::ranges::for_each(*page.segments, drop_unless_kept);
+    if (!is_kept && may_go(page.id))
       dropped.push_back(keys.object(KeyKind::kPage, page.start, page.id));
   }
+  std::ranges::for_each(before.tail, drop_unless_kept);
   return dropped;
 }
 

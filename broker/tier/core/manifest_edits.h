@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -26,11 +27,15 @@ bool append(Manifest& manifest, const RemoteSegment& segment, std::vector<Remote
 bool spill(Manifest& manifest, const base::Uuid& page_id, std::size_t page_entries);
 // Drops the segments that end above `end`. `part` replaces the one that straddles it.
 void cut(Manifest& manifest, base::Offset end, const std::optional<RemoteSegment>& part = {});
+// Puts `segment` in the place of the entries that it covers, which begin and end where it does. The
+// pages that change get IDs from `next_id`.
+void replace(Manifest& manifest, const RemoteSegment& segment,
+             const std::function<base::Uuid()>& next_id, std::size_t page_entries);
 // Keeps the segments that were in the bucket at `time`.
 void cut_at_time(Manifest& manifest, base::WallMs time);
 
 // Returns the keys of the objects that `before` lists and `after` does not, except those from
-// generations below `generation_min`. `after` is the result of a cut, or of any other edits.
+// generations below `generation_min`.
 std::vector<std::string> dropped_keys(const Manifest& before, const Manifest& after,
                                       const PartitionKeys& keys, std::int64_t generation_min);
 
