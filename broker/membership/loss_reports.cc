@@ -42,6 +42,13 @@ bool LossReports::record(meta::Loss loss) {
   return is_kept_here;
 }
 
+bool LossReports::is_acknowledged(const meta::Loss& loss) {
+  record(loss);
+  const meta::ImagePtr image = services_.image();
+  const meta::Loss* known = meta::find_loss(*image, loss);
+  return known != nullptr && known->is_acknowledged;
+}
+
 void LossReports::close_gaps(const base::Uuid& topic_id, std::int32_t partition,
                              const std::function<bool(const meta::Loss&)>& is_closed) {
   const auto goes = [&](const meta::Loss& loss) {

@@ -36,6 +36,8 @@ class LossReports {
   // Returns true if the metadata has the loss. Otherwise it logs the loss once and sends it until
   // the metadata has it. Below base::kLossLevel it returns true at once, and sends the loss later.
   bool record(meta::Loss loss);
+  // Does the same, and returns whether somebody has acknowledged the loss.
+  bool is_acknowledged(const meta::Loss& loss);
   // Withdraws the partition's gaps that nobody has acknowledged and that `is_closed` selects.
   void close_gaps(const base::Uuid& topic_id, std::int32_t partition,
                   const std::function<bool(const meta::Loss&)>& is_closed);
