@@ -22,8 +22,9 @@ const std::vector<Def>& all_broker_defs() {
     for (const auto& table :
          {effective_broker_defs(), effective_broker_log_defs(), effective_broker_cluster_defs(),
           effective_broker_group_defs(), broker_share_defs(), broker_streams_defs(),
-          broker_telemetry_defs(), broker_tier_defs(), effective_broker_txn_defs(), security_defs(),
-          listener_defs(), inert_broker_defs(), inert_broker_group_defs(), harmless_broker_defs()})
+          broker_telemetry_defs(), broker_tier_defs(), broker_bucket_defs(),
+          effective_broker_txn_defs(), security_defs(), listener_defs(), inert_broker_defs(),
+          inert_broker_group_defs(), harmless_broker_defs()})
       defs.insert(defs.end(), table.begin(), table.end());
     std::ranges::sort(defs, {}, &Def::name);
     return defs;

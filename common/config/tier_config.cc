@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/base/calendar.h"
+#include "common/base/return_if_error.h"
 #include "common/base/text.h"
 #include "common/config/defs/store.h"
 #include "common/config/defs/tables.h"
@@ -30,6 +31,39 @@ std::unexpected<Error> tier_conflict(const std::string& key, const std::string& 
       Error{ErrorKind::kInvalidValue, key, "Invalid configuration " + key + ": " + why});
 }
 
+std::expected<void, Error> check_provider_relations(const TierConfig& config) {
+  const bool is_azure = config.provider == "azure";
+  if (is_azure == config.account.empty())
+    return tier_conflict("moldau.s3.account", "set it exactly if moldau.s3.provider is azure");
+  if (is_azure && !config.access_key_file.empty()) {
+    return tier_conflict("moldau.s3.access.key.file",
+                         "Azure has only one key; name its file in moldau.s3.secret.key.file");
+  }
+  if (!is_azure && config.access_key_file.empty() != config.secret_key_file.empty()) {
+    return tier_conflict("moldau.s3.access.key.file",
+                         "set both it and moldau.s3.secret.key.file, or neither");
+  }
+  if (is_azure && !config.metadata_endpoint.empty()) {
+    return tier_conflict("moldau.s3.metadata.endpoint",
+                         "on Azure, use workload identity or the key of the storage account");
+  }
+  if (config.provider != "s3" && config.checksum == "crc32c")
+    return tier_conflict("moldau.s3.checksum", "crc32c needs the provider s3");
+  if (config.provider != "s3" && !config.encryption.empty()) {
+    return tier_conflict("moldau.s3.encryption",
+                         "it needs the provider s3; give the bucket a default key instead");
+  }
+  if (!config.encryption_key.empty() && !config.encryption.starts_with("aws:kms"))
+    return tier_conflict("moldau.s3.encryption.key", "also set moldau.s3.encryption to aws:kms");
+  return {};
+}
+
+// Azure's own endpoints begin with the account. Emulators have it in the path.
+bool default_path_style(const TierConfig& config) {
+  return !config.endpoint.empty() &&
+         (config.account.empty() || !config.endpoint.contains("://" + config.account + "."));
+}
+
 std::expected<void, Error> check_tier_relations(const TierConfig& config,
                                                 const BrokerLayers& layers) {
   const std::string system = "remote.log.storage.system.enable";
@@ -40,11 +74,7 @@ std::expected<void, Error> check_tier_relations(const TierConfig& config,
   }
   if (config.restore && !config.has_bucket())
     return tier_conflict("moldau.s3.restore", "a restore needs a bucket; set moldau.s3.bucket");
-  if (config.access_key_file.empty() != config.secret_key_file.empty()) {
-    return tier_conflict("moldau.s3.access.key.file",
-                         "set both it and moldau.s3.secret.key.file, or neither");
-  }
-  return {};
+  return check_provider_relations(config);
 }
 
 // These are a tiered topic's limits in one unit, which is `ms` or `bytes`.
@@ -93,16 +123,35 @@ std::expected<TierConfig, Error> TierConfig::from(const BrokerConfig& broker) {
   fill(config, Resource::kBroker, [&](const Def& def) { return layers.value(def.name); });
   if (!config.prefix.empty() && !config.prefix.ends_with('/')) config.prefix += '/';
   if (config.endpoint.ends_with('/')) config.endpoint.pop_back();
-  if (!layers.set_value("moldau.s3.path.style")) config.path_style = !config.endpoint.empty();
+  if (!layers.set_value("moldau.s3.path.style")) config.path_style = default_path_style(config);
   if (config.cache_dir.empty())
     config.cache_dir = broker.log_dirs.front() + "/remote-log-index-cache";
   config.restore = RestorePoint::parse(layers.value("moldau.s3.restore").value_or(""));
   config.delete_delay_ms = std::max(config.delete_delay_ms, config.deleted_retention_ms);
+  config.backup_retention_ms = std::max(config.backup_retention_ms, config.deleted_retention_ms);
   // Earlier releases ignored both keys, so a conflict between them must not prevent the start.
   config.retry_backoff_max_ms = std::max(config.retry_backoff_max_ms, config.retry_backoff_ms);
   if (auto good = check_tier_relations(config, layers); !good)
     return std::unexpected(std::move(good.error()));
   return config;
+}
+
+std::expected<TierConfig, Error> TierConfig::from_settings(const Overrides& settings) {
+  RETURN_IF_ERROR(validate(Resource::kBroker, settings));
+  BrokerConfig broker = BrokerConfig::defaults();
+  for (const auto& [key, text] : settings) {
+    const Def* def = find(Resource::kBroker, key);
+    if (def != nullptr) broker.given[key] = {.value = parse_value(*def, text).value_or(text)};
+  }
+  return from(broker);
+}
+
+std::string TierConfig::location_of(std::string_view other_bucket,
+                                    std::string_view other_prefix) const {
+  std::string url = "s3://";
+  if (provider == "gcs") url = "gs://";
+  if (provider == "azure") url = "az://";
+  return url.append(other_bucket).append("/").append(other_prefix);
 }
 
 TierLimits TierLimits::resolve(const BrokerLayers& layers) {
@@ -188,6 +237,30 @@ std::optional<std::string> check_bucket_endpoint(std::string_view text) {
 std::optional<std::string> check_bucket_region(std::string_view text) {
   if (text.size() <= 63 && has_only_letters_digits_or(text, "-_")) return std::nullopt;
   return "A region is a name such as eu-central-1";
+}
+
+std::optional<std::string> check_bucket_proxy(std::string_view text) {
+  if (text == "none" || (!text.starts_with("https:") && !check_bucket_endpoint(text)))
+    return std::nullopt;
+  return "Give http://HOST:PORT or none. A proxy with a password belongs in HTTPS_PROXY";
+}
+
+std::optional<std::string> check_bucket_encryption(std::string_view text) {
+  if (text.empty() || text == "AES256" || text == "aws:kms" || text == "aws:kms:dsse")
+    return std::nullopt;
+  return "Give AES256, aws:kms or aws:kms:dsse";
+}
+
+std::optional<std::string> check_encryption_key(std::string_view text) {
+  if (text.size() <= 2048 && has_only_letters_digits_or(text, ":/._-")) return std::nullopt;
+  return "Give the ID or the ARN of a KMS key";
+}
+
+std::optional<std::string> check_storage_account(std::string_view text) {
+  if (text.size() <= 24 && has_only_letters_digits_or(text, "") &&
+      base::to_lower(std::string(text)) == text)
+    return std::nullopt;
+  return "The name of a storage account has up to 24 lower-case letters and digits";
 }
 
 std::optional<std::string> check_restore_point(std::string_view text) {

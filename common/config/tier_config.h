@@ -1,5 +1,5 @@
 // The configs of a broker for tiered storage, the backup and the restore. These are values, and any
-// thread may use them. The rows of defs/broker_tier_defs.cc have the defaults.
+// thread may use them. The rows of defs/broker_{bucket,tier}_defs.cc have the defaults.
 #pragma once
 
 #include <cstdint>
@@ -25,15 +25,22 @@ struct RestorePoint {
 
 // These values are fixed when the broker starts. BrokerConfig::tier has them.
 struct TierConfig {
-  std::string bucket;       // It is empty if the broker has no bucket.
-  std::string prefix;       // It is empty or ends with a slash.
-  std::string endpoint;     // It is a URL without a final slash, or empty for Amazon S3.
-  std::string region;       // If it is empty, AWS_REGION applies, and then us-east-1.
-  bool path_style = false;  // Unless it is set, it is true exactly if there is an endpoint.
+  std::string provider = "s3";  // It is s3, gcs or azure.
+  std::string account;   // This is the storage account on Azure, where the bucket is a container.
+  std::string bucket;    // It is empty if the broker has no bucket.
+  std::string prefix;    // It is empty or ends with a slash.
+  std::string endpoint;  // It is a URL without a final slash, or empty for the provider's own.
+  std::string region;    // If it is empty, AWS_REGION applies, and then us-east-1.
+  bool path_style = false;  // The path names the bucket, or on Azure the account.
   std::string ca_file;      // If it is empty, the system's certificates are trusted.
-  // Either both files are named or neither. Without them, the AWS_* variables apply.
+  // Either both files are named or neither, except that Azure has only a secret key.
   std::string access_key_file;
   std::string secret_key_file;
+  std::string metadata_endpoint;  // If it is empty, no metadata service is asked for credentials.
+  std::string proxy;              // It is a URL or `none`. If it is empty, HTTPS_PROXY applies.
+  std::string checksum = "auto";
+  std::string encryption;
+  std::string encryption_key;
   std::int32_t request_timeout_ms = 0;
   std::int64_t part_bytes = 0;
 
@@ -60,15 +67,25 @@ struct TierConfig {
   std::int64_t backup_interval_ms = 0;
   std::int64_t backup_retention_ms = 0;
   std::vector<std::string> backup_topics;
+  bool backup_connect = true;
   std::optional<RestorePoint> restore;
   std::int32_t restore_brokers = 0;
   bool restore_force = false;
   bool restore_read_only = false;
+  bool restore_rewind = true;
+  std::int64_t take_over_generation = 0;
+  std::string moved_from;
 
   bool has_bucket() const { return !bucket.empty(); }
+  // Names the place in messages, as in s3://BUCKET/PREFIX, gs://BUCKET/PREFIX or
+  // az://BUCKET/PREFIX.
+  std::string location() const { return location_of(bucket, prefix); }
+  std::string location_of(std::string_view other_bucket, std::string_view other_prefix) const;
 
   // `broker` has its given values and its directories already. Errors name the key.
   static std::expected<TierConfig, Error> from(const BrokerConfig& broker);
+  // This is for programs that are no broker. It checks the values, whose keys are a broker's.
+  static std::expected<TierConfig, Error> from_settings(const Overrides& settings);
 };
 
 // These values can change while the broker runs.

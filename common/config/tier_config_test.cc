@@ -49,6 +49,21 @@ TEST(TierConfig, DerivesWhatIsNotSet) {
   EXPECT_EQ(RestorePoint::parse("1970-01-01T02:00:01+01:00"), RestorePoint{3'601'000});
 }
 
+// Goal: a program without a broker gets the same checks and defaults. Method: settings for Azure.
+TEST(TierConfig, IsMadeFromSettings) {
+  const auto azure = [](const std::string& more) {
+    return TierConfig::from_settings(tier_overrides(
+        "moldau.s3.provider=azure moldau.s3.account=a moldau.s3.bucket=b moldau.s3." + more));
+  };
+  EXPECT_EQ(azure("prefix=p").value().location(), "az://b/p/");
+  EXPECT_FALSE(azure("endpoint=https://a.blob.test").value().path_style);
+  EXPECT_TRUE(azure("endpoint=http://127.0.0.1:1").value().path_style);
+  EXPECT_TRUE(azure("secret.key.file=/f"));
+  for (const char* wrong :
+       {"access.key.file=/f", "metadata.endpoint=http://m.test", "prefix=/", "typo=1"})
+    EXPECT_FALSE(azure(wrong)) << wrong;
+}
+
 // Goal: a mistake stops the start with a message that helps. Method: a table of lines.
 TEST(TierConfig, RefusesMistakes) {
   constexpr std::pair<const char*, const char*> kCases[] = {
@@ -65,6 +80,14 @@ TEST(TierConfig, RefusesMistakes) {
       {"moldau.s3.restore=yesterday", "Give latest, or a time"},
       {"moldau.s3.restore=latest", "a restore needs a bucket"},
       {"moldau.s3.secret.key.file=/f", "set both"},
+      {"moldau.s3.provider=azure", "moldau.s3.account"},
+      {"moldau.s3.account=a", "if moldau.s3.provider is azure"},
+      {"moldau.s3.account=a.b", "lower-case letters"},
+      {"moldau.s3.provider=gcs\nmoldau.s3.checksum=crc32c", "needs the provider s3"},
+      {"moldau.s3.provider=gcs\nmoldau.s3.encryption=AES256", "needs the provider s3"},
+      {"moldau.s3.encryption=yes", "Give AES256"},
+      {"moldau.s3.encryption.key=k", "to aws:kms"},
+      {"moldau.s3.proxy=https://proxy.test", "or none"},
       {"moldau.remote.upload.max.ms=0", "use -1 for no limit"},
       {"remote.log.storage.system.enable=true", "set moldau.s3.bucket"},
       {"remote.log.storage.system.enable=false\nmoldau.s3.bucket=b", "remove one of them"}};

@@ -22,6 +22,7 @@ std::span<const Def> broker_share_defs();
 std::span<const Def> broker_streams_defs();
 std::span<const Def> broker_telemetry_defs();
 std::span<const Def> broker_tier_defs();
+std::span<const Def> broker_bucket_defs();
 std::span<const Def> effective_broker_txn_defs();
 std::span<const Def> security_defs();
 std::span<const Def> listener_defs();  // those that a listener may have for itself
@@ -47,6 +48,10 @@ std::optional<std::string> check_bucket_name(std::string_view text);
 std::optional<std::string> check_bucket_prefix(std::string_view text);
 std::optional<std::string> check_bucket_endpoint(std::string_view text);
 std::optional<std::string> check_bucket_region(std::string_view text);
+std::optional<std::string> check_bucket_proxy(std::string_view text);
+std::optional<std::string> check_bucket_encryption(std::string_view text);
+std::optional<std::string> check_encryption_key(std::string_view text);
+std::optional<std::string> check_storage_account(std::string_view text);
 std::optional<std::string> check_restore_point(std::string_view text);
 std::optional<std::string> check_upload_max(std::string_view text);
 
