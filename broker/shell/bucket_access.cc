@@ -1,9 +1,9 @@
 #include "broker/shell/bucket_access.h"
 
 #include <algorithm>
-#include <chrono>
 
 #include "common/config/tier_config.h"
+#include "common/host/s3/open_store.h"
 
 namespace broker::shell {
 
@@ -12,17 +12,7 @@ std::expected<std::unique_ptr<host::S3Store>, std::string> open_bucket(
     base::Diag& diag) {
   const config::TierConfig& tier = *config.tier;
   if (!tier.has_bucket()) return nullptr;
-  auto store =
-      host::make_s3_store({.bucket = {.bucket = tier.bucket,
-                                      .endpoint = tier.endpoint,
-                                      .region = tier.region,
-                                      .path_style = tier.path_style},
-                           .ca_file = tier.ca_file,
-                           .access_key_file = tier.access_key_file,
-                           .secret_key_file = tier.secret_key_file,
-                           .request_timeout = std::chrono::milliseconds(tier.request_timeout_ms),
-                           .part_bytes = static_cast<std::uint64_t>(tier.part_bytes)},
-                          clock, diag);
+  auto store = host::open_store(tier, clock, diag);
   if (!store) return std::unexpected("cannot use the bucket " + tier.bucket + ": " + store.error());
   set_bucket_threads(**store, {.given = &config.given});
   const io::ObjectResult<void> checked = (*store)->check(tier.prefix);

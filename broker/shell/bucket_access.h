@@ -16,6 +16,7 @@ namespace broker::shell {
 // Returns null if the broker has no bucket. It blocks for a few seconds at most, and starts no
 // thread. A wrong bucket, key, region or clock is an error only for a broker that has no data yet.
 // Any other broker logs it, so that a revoked key cannot keep it from serving its local data.
+// It only lists, because nothing may be written before the cluster is known to own the prefix.
 std::expected<std::unique_ptr<host::S3Store>, std::string> open_bucket(
     const config::BrokerConfig& config, const io::Disk& disk, const io::Clock& clock,
     base::Diag& diag);

@@ -19,8 +19,9 @@ moldau_library(host
 target_link_libraries(host PRIVATE PkgConfig::cpp_httplib PkgConfig::prometheus_cpp)
 
 moldau_library(host_s3
-  SOURCES s3/credential_cache.cc s3/s3_operations.cc s3/s3_store.cc s3/s3_transport.cc s3/s3_upload.cc
-  DEPS host s3)
+  SOURCES s3/blob_lister.cc s3/body_checksum.cc s3/credential_cache.cc s3/open_store.cc s3/route.cc s3/s3_operations.cc
+    s3/s3_store.cc s3/s3_transport.cc s3/s3_upload.cc s3/upload_protocol.cc
+  DEPS config host s3)
 
 # Apart, so that programs of one process link no gRPC (docs/decisions/0009-grpc.md).
 # pkg-config needs up to a second for gRPC, and pkg_check_modules would call it twenty times.
@@ -64,6 +65,7 @@ moldau_test(host_test PARSES
     reactor/shared_port_test.cc reactor/tcp_connection_test.cc rpc/local_rpc_test.cc s3/credential_cache_test.cc
     s3/s3_store_test.cc secret_file_test.cc tls/ca_test.cc tls/certificate_test.cc tls/key_store_test.cc
     tls/tls_context_test.cc tls/tls_stream_test.cc tls/tls_watch_test.cc utf8_test.cc metrics/label_value_test.cc
+    s3/blob_lister_test.cc s3/route_test.cc
   DEPS host host_tls host_s3)
 moldau_test(host_http_client_test PARSES SOURCES http/http_client_test.cc http/http_client_tls_test.cc
   DEPS host PkgConfig::cpp_httplib)

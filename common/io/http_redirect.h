@@ -24,6 +24,11 @@ struct HttpEndpoint {
   std::string origin() const;
 };
 
+struct HttpProxy {
+  HttpEndpoint server;
+  std::string authorization;  // the header Proxy-Authorization, which is a secret, or empty
+};
+
 struct HttpUrl {
   std::string origin;  // as in "https://host:port", in lower case
   std::string target;  // the path and the query, beginning with a slash

@@ -5,17 +5,39 @@
 #include <utility>
 
 #include "common/base/calendar.h"
+#include "common/base/encoding/percent.h"
 #include "common/base/text.h"
 #include "common/io/http_redirect.h"
 #include "common/s3/address.h"
+#include "common/s3/documents.h"
 
 namespace s3 {
 namespace {
 
 using SourceKind = CredentialSource::Kind;
 
+constexpr std::uint64_t kTokenSecondsMax = 86'400;
+
+bool is_word(std::string_view text) {
+  return std::ranges::all_of(text, [](char c) { return c > ' ' && c < 127; });
+}
+
+// Returns a member that is a string, or else an empty string.
+std::string json_field(const nlohmann::json& document, const char* name) {
+  const auto member = document.find(name);
+  if (member == document.end()) return "";
+  return member->is_string() ? member->get<std::string>() : "";
+}
+
+io::HttpRequest form_request(const std::string& url, const Query& form) {
+  return {.method = "POST",
+          .url = url,
+          .headers = {{"Content-Type", "application/x-www-form-urlencoded"}},
+          .body = encode_query(form)};
+}
+
 // The token is sent in the clear only to this machine or to the agents of ECS and EKS.
-bool may_receive_container_token(const std::string& url) {
+bool may_receive_token(const std::string& url) {
   const auto server = url.contains("://") ? io::HttpUrl::split(url).server() : std::nullopt;
   if (!server) return false;
   const std::string& host = server->host;
@@ -46,24 +68,79 @@ std::expected<CredentialSource, std::string> web_identity_source(const Credentia
   const Environment& environment = options.environment;
   if (environment("AWS_ROLE_ARN").empty())
     return std::unexpected("AWS_WEB_IDENTITY_TOKEN_FILE is set, but AWS_ROLE_ARN is not");
-  const std::string url = variable_or(
-      environment, "AWS_ENDPOINT_URL_STS",
-      variable_or(environment, "AWS_ENDPOINT_URL", amazon_endpoint("sts", options.region)));
+  const auto sts_in = [&](const std::string& region) {
+    return variable_or(
+        environment, "AWS_ENDPOINT_URL_STS",
+        variable_or(environment, "AWS_ENDPOINT_URL", amazon_endpoint("sts", region)));
+  };
+  // A private network reaches only the STS of its own region. Earlier releases asked that of the
+  // bucket's region, and a firewall may allow only that one.
+  const std::string url = sts_in(variable_or(
+      environment, "AWS_REGION", variable_or(environment, "AWS_DEFAULT_REGION", options.region)));
+  const std::string fallback_url = sts_in(options.region);
   if (!url.contains("://") || !io::HttpUrl::split(url).server())
     return std::unexpected("AWS_ENDPOINT_URL_STS must have the form http[s]://HOST[:PORT]");
   return CredentialSource{.kind = SourceKind::kWebIdentity,
                           .file = environment("AWS_WEB_IDENTITY_TOKEN_FILE"),
                           .url = url,
+                          .fallback_url = fallback_url == url ? "" : fallback_url,
                           .role = environment("AWS_ROLE_ARN"),
                           .session = variable_or(environment, "AWS_ROLE_SESSION_NAME", "moldau")};
+}
+
+CredentialSource metadata_source(const CredentialOptions& options) {
+  const std::string url(base::trim_end(options.metadata_endpoint, "/"));
+  if (options.provider == Provider::kGoogle) {
+    if (!url.empty()) return {.kind = SourceKind::kGoogleMetadata, .url = url};
+    return {.advice =
+                "set moldau.s3.metadata.endpoint for Workload Identity, or "
+                "moldau.s3.access.key.file and moldau.s3.secret.key.file for an HMAC key"};
+  }
+  if (url.empty()) {
+    return {.advice =
+                "set moldau.s3.access.key.file and moldau.s3.secret.key.file, or AWS_ACCESS_KEY_ID "
+                "and AWS_SECRET_ACCESS_KEY, or use IRSA or EKS Pod Identity, or set "
+                "moldau.s3.metadata.endpoint for the role of an EC2 instance or an ECS task"};
+  }
+  const std::string path = options.environment("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI");
+  if (path.empty()) return {.kind = SourceKind::kInstanceRole, .url = url};
+  return {.kind = SourceKind::kContainer, .url = url + (path.starts_with('/') ? "" : "/") + path};
+}
+
+std::expected<CredentialSource, std::string> azure_source(const CredentialOptions& options) {
+  const Environment& environment = options.environment;
+  const std::string key = environment("AZURE_STORAGE_KEY");
+  if (!options.secret_key_file.empty() || !key.empty()) {
+    return CredentialSource{.kind = SourceKind::kAzureKey,
+                            .file = options.secret_key_file,
+                            .given = {.access_key = options.account, .secret_key = key}};
+  }
+  const std::string file = environment("AZURE_FEDERATED_TOKEN_FILE");
+  if (file.empty()) {
+    return CredentialSource{.advice =
+                                "use workload identity, which sets AZURE_FEDERATED_TOKEN_FILE, or "
+                                "set moldau.s3.secret.key.file or AZURE_STORAGE_KEY"};
+  }
+  const std::string client = environment("AZURE_CLIENT_ID");
+  const std::string tenant = environment("AZURE_TENANT_ID");
+  if (client.empty() || tenant.empty()) {
+    return std::unexpected(
+        "AZURE_FEDERATED_TOKEN_FILE is set, but AZURE_CLIENT_ID or AZURE_TENANT_ID is not");
+  }
+  std::string authority =
+      variable_or(environment, "AZURE_AUTHORITY_HOST", "login.microsoftonline.com");
+  if (!authority.contains("://")) authority.insert(0, "https://");
+  if (!may_receive_token(authority)) return std::unexpected("AZURE_AUTHORITY_HOST must use HTTPS");
+  return CredentialSource{.kind = SourceKind::kAzureIdentity,
+                          .file = file,
+                          .url = std::string(base::trim_end(authority, "/")) + "/" +
+                                 base::percent_encode(tenant) + "/oauth2/v2.0/token",
+                          .role = client};
 }
 
 }  // namespace
 
 bool Credentials::is_usable() const {
-  const auto is_word = [](std::string_view text) {
-    return std::ranges::all_of(text, [](char c) { return c > ' ' && c < 127; });
-  };
   return !access_key.empty() && !secret_key.empty() && is_word(access_key) && is_word(token);
 }
 
@@ -88,6 +165,13 @@ std::string CredentialSource::describe() const {
       return "the profile " + profile + " in " + file;
     case Kind::kContainer:
       return "the container credentials endpoint " + io::HttpUrl::split(url).origin;
+    case Kind::kInstanceRole:
+    case Kind::kGoogleMetadata:
+      return "the metadata service " + url;
+    case Kind::kAzureKey:
+      return file.empty() ? "the variable AZURE_STORAGE_KEY" : "the file " + file;
+    case Kind::kAzureIdentity:
+      return "the workload identity " + role + " at " + io::HttpUrl::split(url).origin;
   }
   std::unreachable();
 }
@@ -95,11 +179,14 @@ std::string CredentialSource::describe() const {
 std::expected<CredentialSource, std::string> choose_source(const CredentialOptions& options) {
   const Environment& environment = options.environment;
   const auto is_set = [&](const char* name) { return !environment(name).empty(); };
+  if (options.provider == Provider::kAzure) return azure_source(options);
   if (!options.access_key_file.empty()) {
     return CredentialSource{.kind = SourceKind::kKeyFiles,
                             .file = options.access_key_file,
                             .secret_key_file = options.secret_key_file};
   }
+  // The AWS_* variables of a process are not meant for Google.
+  if (options.provider == Provider::kGoogle) return metadata_source(options);
   if (is_set("AWS_ACCESS_KEY_ID") || is_set("AWS_SECRET_ACCESS_KEY"))
     return source_from_variables(environment);
   if (is_set("AWS_WEB_IDENTITY_TOKEN_FILE")) return web_identity_source(options);
@@ -111,8 +198,8 @@ std::expected<CredentialSource, std::string> choose_source(const CredentialOptio
                             .profile = variable_or(environment, "AWS_PROFILE", "default")};
   }
   const std::string url = environment("AWS_CONTAINER_CREDENTIALS_FULL_URI");
-  if (url.empty()) return CredentialSource{};
-  if (!may_receive_container_token(url)) {
+  if (url.empty()) return metadata_source(options);
+  if (!may_receive_token(url)) {
     return std::unexpected(
         "AWS_CONTAINER_CREDENTIALS_FULL_URI must use HTTPS, or name a loopback address or the "
         "address of the EKS Pod Identity Agent");
@@ -129,14 +216,35 @@ io::HttpRequest credentials_request(const CredentialSource& source, const std::s
     if (!token.empty()) request.headers.emplace_back("Authorization", token);
     return request;
   }
-  return {.method = "POST",
-          .url = source.url,
-          .headers = {{"Content-Type", "application/x-www-form-urlencoded"}},
-          .body = encode_query({{"Action", "AssumeRoleWithWebIdentity"},
-                                {"Version", "2011-06-15"},
-                                {"RoleArn", source.role},
-                                {"RoleSessionName", source.session},
-                                {"WebIdentityToken", token}})};
+  if (source.kind == SourceKind::kInstanceRole) {
+    return {.method = "PUT",
+            .url = source.url + "/latest/api/token",
+            .headers = {{"X-aws-ec2-metadata-token-ttl-seconds", "60"}}};
+  }
+  if (source.kind == SourceKind::kGoogleMetadata) {
+    return {.url = source.url + "/computeMetadata/v1/instance/service-accounts/default/token",
+            .headers = {{"Metadata-Flavor", "Google"}}};
+  }
+  if (source.kind == SourceKind::kAzureIdentity) {
+    return form_request(source.url, {{"grant_type", "client_credentials"},
+                                     {"client_id", source.role},
+                                     {"scope", "https://storage.azure.com/.default"},
+                                     {"client_assertion_type",
+                                      "urn:ietf:params:oauth:client-assertion-type:jwt-bearer"},
+                                     {"client_assertion", token}});
+  }
+  return form_request(source.url, {{"Action", "AssumeRoleWithWebIdentity"},
+                                   {"Version", "2011-06-15"},
+                                   {"RoleArn", source.role},
+                                   {"RoleSessionName", source.session},
+                                   {"WebIdentityToken", token}});
+}
+
+io::HttpRequest instance_role_request(const CredentialSource& source, std::string_view session,
+                                      std::string_view role) {
+  return {.url = source.url + "/latest/meta-data/iam/security-credentials/" +
+                 base::percent_encode(base::trim(role), "+=,.@_-"),
+          .headers = {{"X-aws-ec2-metadata-token", std::string(base::trim(session))}}};
 }
 
 std::optional<Credentials> parse_profile(std::string_view text, std::string_view profile) {
@@ -159,15 +267,32 @@ std::optional<Credentials> parse_profile(std::string_view text, std::string_view
 
 std::optional<Credentials> parse_container_credentials(std::string_view json) {
   const auto document = nlohmann::json::parse(json, nullptr, false);
-  const auto field = [&](const char* name) {
-    const auto member = document.find(name);
-    return member != document.end() && member->is_string() ? member->get<std::string>() : "";
-  };
+  const auto field = [&](const char* name) { return json_field(document, name); };
   const Credentials found{.access_key = field("AccessKeyId"),
                           .secret_key = field("SecretAccessKey"),
                           .token = field("Token"),
                           .expires_ms = base::parse_calendar(field("Expiration"))};
   return found.is_usable() ? std::optional(found) : std::nullopt;
+}
+
+std::optional<Credentials> parse_access_token(std::string_view json, base::WallMs now) {
+  const auto document = nlohmann::json::parse(json, nullptr, false);
+  const std::string token = json_field(document, "access_token");
+  const auto life = document.find("expires_in");
+  if (token.empty() || !is_word(token) || life == document.end()) return std::nullopt;
+  const auto seconds = life->is_number_unsigned() ? life->get<std::uint64_t>()
+                                                  : parse_size(json_field(document, "expires_in"));
+  if (!seconds) return std::nullopt;
+  return Credentials{
+      .token = token,
+      .expires_ms = now + static_cast<base::WallMs>(std::min(*seconds, kTokenSecondsMax) * 1000)};
+}
+
+std::string parse_token_error(std::string_view text) {
+  if (const auto error = parse_error(text)) return error->code + ": " + error->message;
+  const auto document = nlohmann::json::parse(text, nullptr, false);
+  const std::string description = json_field(document, "error_description");
+  return printable(description.empty() ? json_field(document, "error") : description);
 }
 
 }  // namespace s3

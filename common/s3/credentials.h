@@ -1,5 +1,5 @@
-// Chooses the source of the credentials for S3, and builds and parses the requests that fetch them.
-// It is pure. No message contains a secret.
+// Chooses the source of the credentials for a bucket, and builds and parses the requests that fetch
+// them. It is pure. No message contains a secret.
 #pragma once
 
 #include <cstdint>
@@ -11,16 +11,19 @@
 
 #include "common/base/time.h"
 #include "common/io/http.h"
+#include "common/s3/address.h"
 
 namespace s3 {
 
 struct Credentials {
-  std::string access_key;
+  std::string access_key;  // On Azure, it is the account.
   std::string secret_key;
   std::string token;  // Only temporary credentials have one.
   std::optional<base::WallMs> expires_ms;
   friend bool operator==(const Credentials&, const Credentials&) = default;
 
+  // An OAuth access token comes without keys.
+  bool is_bearer() const { return access_key.empty() && !token.empty(); }
   // Returns whether both keys are set, and whether a header can carry the access key and the token.
   bool is_usable() const;
   // Returns how long they are used before their source is asked again.
@@ -37,17 +40,23 @@ struct CredentialSource {
     kVariables,
     kWebIdentity,  // IAM roles for service accounts (IRSA)
     kProfile,
-    kContainer,  // EKS Pod Identity
+    kContainer,       // EKS Pod Identity, or the role of an ECS task
+    kInstanceRole,    // of EC2
+    kGoogleMetadata,  // GKE Workload Identity, or the service account of an instance
+    kAzureKey,
+    kAzureIdentity,  // Microsoft Entra Workload ID
   };
   Kind kind = Kind::kNone;
   std::string file;  // It has the access key, the profiles or the token, depending on the kind.
   std::string secret_key_file;
-  Credentials given;    // for kVariables
-  std::string profile;  // for kProfile
-  std::string url;      // for kWebIdentity and kContainer
-  std::string role;     // for kWebIdentity
-  std::string session;  // for kWebIdentity
-  std::string token;    // for kContainer without a file
+  Credentials given;         // for kVariables and kAzureKey
+  std::string profile;       // for kProfile
+  std::string url;           // for the kinds that ask a server
+  std::string fallback_url;  // for kWebIdentity, if `url` issues no credentials
+  std::string role;          // for kWebIdentity, or the client ID for kAzureIdentity
+  std::string session;       // for kWebIdentity
+  std::string token;         // for kContainer without a file
+  std::string advice;        // for kNone
 
   // Names the source in messages.
   std::string describe() const;
@@ -59,17 +68,27 @@ struct CredentialOptions {
   std::string region;
   Environment environment;
   std::function<bool(const std::string& path)> file_exists;
+  Provider provider = Provider::kS3;
+  std::string account;
+  std::string metadata_endpoint;
 };
 
-// Takes the first source that is configured, in the order of CredentialSource::Kind. It never
-// chooses an instance's metadata service. The error says what is incomplete or not allowed.
+// Takes the first source of the provider that is configured, in the order of
+// CredentialSource::Kind. No metadata service has a default address. The error says what is
+// incomplete or not allowed.
 std::expected<CredentialSource, std::string> choose_source(const CredentialOptions& options);
 
-// Returns the request for a source of the kind kWebIdentity or kContainer.
+// Returns the request for a source that has a URL. For kInstanceRole, it asks for a session.
 io::HttpRequest credentials_request(const CredentialSource& source, const std::string& token);
+// Asks for the credentials of an instance's role, or for its name if `role` is empty.
+io::HttpRequest instance_role_request(const CredentialSource& source, std::string_view session,
+                                      std::string_view role);
 
 // These return nothing unless the text has usable credentials.
 std::optional<Credentials> parse_profile(std::string_view text, std::string_view profile);
 std::optional<Credentials> parse_container_credentials(std::string_view json);
+std::optional<Credentials> parse_access_token(std::string_view json, base::WallMs now);
+// Returns the printable reason in a token service's refusal, or an empty string.
+std::string parse_token_error(std::string_view text);
 
 }  // namespace s3

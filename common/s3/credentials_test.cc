@@ -59,5 +59,57 @@ TEST(S3Credentials, ParsesProfilesAndTheAgentsResponse) {
     EXPECT_FALSE(parse_container_credentials(bad)) << bad;
 }
 
+// Goal: STS is asked in the broker's own region first. Method: a region other than the bucket's.
+TEST(S3Credentials, PrefersTheStsOfItsOwnRegion) {
+  Variables variables = {
+      {"AWS_WEB_IDENTITY_TOKEN_FILE", "/t"}, {"AWS_ROLE_ARN", "arn"}, {"AWS_REGION", "own"}};
+  const auto source = choose_source(
+      {.region = "far", .environment = [&](const char* name) { return variables[name]; }});
+  EXPECT_EQ(source.value().url, amazon_endpoint("sts", "own"));
+  EXPECT_EQ(source.value().fallback_url, amazon_endpoint("sts", "far"));
+}
+
+// Goal: a metadata service needs its address, and each provider uses only its own variables.
+// Method: choose with and without them.
+TEST(S3Credentials, ChoosesByProvider) {
+  using Kind = CredentialSource::Kind;
+  const auto kind = [](Provider provider, const std::string& endpoint, Variables variables) {
+    const auto source =
+        choose_source({.environment = [&](const char* name) { return variables[name]; },
+                       .file_exists = [](const std::string& /*path*/) { return false; },
+                       .provider = provider,
+                       .metadata_endpoint = endpoint});
+    return source ? std::optional(source->kind) : std::nullopt;
+  };
+  const Variables task = {{"AWS_CONTAINER_CREDENTIALS_RELATIVE_URI", "/v2/task"}};
+  const Variables keys = {{"AWS_ACCESS_KEY_ID", "id"}, {"AWS_SECRET_ACCESS_KEY", "secret"}};
+  EXPECT_EQ(kind(Provider::kS3, "", task), Kind::kNone);
+  EXPECT_EQ(kind(Provider::kS3, "http://m.test", task), Kind::kContainer);
+  EXPECT_EQ(kind(Provider::kS3, "http://m.test", {}), Kind::kInstanceRole);
+  EXPECT_EQ(kind(Provider::kS3, "http://m.test", keys), Kind::kVariables);
+  EXPECT_EQ(kind(Provider::kGoogle, "", keys), Kind::kNone);
+  EXPECT_EQ(kind(Provider::kGoogle, "http://m.test", keys), Kind::kGoogleMetadata);
+  EXPECT_EQ(kind(Provider::kAzure, "", keys), Kind::kNone);
+  Variables identity = {{"AZURE_FEDERATED_TOKEN_FILE", "/t"},
+                        {"AZURE_CLIENT_ID", "c"},
+                        {"AZURE_AUTHORITY_HOST", "login.test"}};
+  EXPECT_EQ(kind(Provider::kAzure, "", identity), std::nullopt);
+  identity["AZURE_TENANT_ID"] = "t";
+  EXPECT_EQ(kind(Provider::kAzure, "", identity), Kind::kAzureIdentity);
+  identity["AZURE_AUTHORITY_HOST"] = "http://login.test";
+  EXPECT_EQ(kind(Provider::kAzure, "", identity), std::nullopt);
+}
+
+// Goal: a token needs a life and must fit into a header. Method: examples.
+TEST(S3Credentials, ParsesAccessTokens) {
+  for (const char* good :
+       {R"({"access_token": "t", "expires_in": 9})", R"({"access_token": "t", "expires_in": "9"})"})
+    EXPECT_EQ(parse_access_token(good, 1), (Credentials{.token = "t", .expires_ms = 9001}));
+  for (const char* bad :
+       {"", R"({"access_token": "t"})", R"({"access_token": "t", "expires_in": -1})",
+        R"({"access_token": "t\nX", "expires_in": 9})"})
+    EXPECT_FALSE(parse_access_token(bad, 1)) << bad;
+}
+
 }  // namespace
 }  // namespace s3

@@ -6,6 +6,7 @@
 #include "common/base/calendar.h"
 #include "common/base/encoding/percent.h"
 #include "common/base/text.h"
+#include "common/s3/times.h"
 
 namespace s3 {
 namespace {
@@ -33,8 +34,16 @@ std::string_view text_of(pugi::xml_node parent, const char* child) {
 }
 
 ErrorDocument error_of(pugi::xml_node error) {
-  return {.code = printable(text_of(error, "Code")),
-          .message = printable(text_of(error, "Message")),
+  // Azure has no code of its own for a wrong clock. Its other details quote the signature.
+  const bool is_skewed =
+      text_of(error, "AuthenticationErrorDetail").starts_with("Request date header too");
+  // Azure adds lines with the request's ID and time. Google names the missing permission in
+  // Details.
+  const std::string_view text = text_of(error, "Message");
+  std::string message(text.substr(0, text.find("\nRequestId:")));
+  message.append(" ").append(text_of(error, "Details"));
+  return {.code = is_skewed ? "RequestTimeTooSkewed" : printable(text_of(error, "Code")),
+          .message = printable(message),
           .region = printable(text_of(error, "Region")),
           .key = printable(text_of(error, "Key"))};
 }
@@ -44,6 +53,12 @@ ErrorDocument error_of(pugi::xml_node error) {
 std::string key_of(pugi::xml_node parent, const char* child, bool is_encoded) {
   const std::string_view text = text_of(parent, child);
   return is_encoded ? base::percent_decode(text, true).text : std::string(text);
+}
+
+std::string blob_name_of(pugi::xml_node entry) {
+  const pugi::xml_node name = entry.child("Name");
+  return name.attribute("Encoded").as_bool() ? base::percent_decode(name.child_value(), false).text
+                                             : name.child_value();
 }
 
 std::string xml_element(std::string_view name, std::string_view text) {
@@ -85,6 +100,30 @@ std::optional<ListPage> parse_list_page(std::string_view xml) {
     page.continuation_token = text_of(root, "NextContinuationToken");
     if (page.continuation_token->empty()) return std::nullopt;
   }
+  return page;
+}
+
+std::optional<ListPage> parse_blob_page(std::string_view xml) {
+  const XmlDocument document(xml);
+  const pugi::xml_node root = document.root("EnumerationResults");
+  // The listing of an account's containers has the same root.
+  if (!root.child("Blobs")) return std::nullopt;
+  ListPage page;
+  for (const pugi::xml_node each : root.child("Blobs").children()) {
+    const std::string name = blob_name_of(each);
+    if (name.empty()) return std::nullopt;
+    const pugi::xml_node properties = each.child("Properties");
+    if (!text_of(properties, "ResourceType").empty()) page.has_directories = true;
+    if (std::string_view(each.name()) == "BlobPrefix") {
+      page.folders.push_back(name);
+      continue;
+    }
+    const auto size = parse_size(text_of(properties, "Content-Length"));
+    const auto modified = parse_header_time(text_of(properties, "Last-Modified"));
+    if (!size || !modified) return std::nullopt;
+    page.objects.push_back({name, *size, *modified});
+  }
+  if (!text_of(root, "NextMarker").empty()) page.continuation_token = text_of(root, "NextMarker");
   return page;
 }
 
@@ -160,11 +199,19 @@ std::optional<std::uint64_t> parse_size(std::string_view digits) {
 std::string complete_upload_body(std::span<const UploadedPart> parts) {
   std::string xml = "<CompleteMultipartUpload" + std::string(kXmlNamespace);
   for (std::size_t i = 0; i < parts.size(); ++i) {
-    xml += "<Part>" + xml_element("ChecksumCRC32C", parts[i].checksum) +
-           xml_element("ETag", parts[i].etag) + xml_element("PartNumber", std::to_string(i + 1)) +
-           "</Part>";
+    xml += "<Part>" + xml_element("PartNumber", std::to_string(i + 1)) +
+           xml_element("ETag", parts[i].etag);
+    if (!parts[i].checksum.empty()) xml += xml_element("ChecksumCRC32C", parts[i].checksum);
+    xml += "</Part>";
   }
   return xml + "</CompleteMultipartUpload>";
+}
+
+std::string block_list_body(std::span<const std::string> block_ids) {
+  std::string xml = R"(<?xml version="1.0" encoding="utf-8"?><BlockList>)";
+  // Latest also finds a block that an earlier attempt has committed.
+  for (const std::string& id : block_ids) xml += xml_element("Latest", id);
+  return xml + "</BlockList>";
 }
 
 std::string delete_body(std::span<const std::string> keys) {

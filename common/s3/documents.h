@@ -1,5 +1,5 @@
-// Parses and writes the XML documents of S3 and STS, and parses S3's Content-Range header. The
-// functions are pure. The parsers return nothing for text that is not what they expect.
+// Parses and writes the XML documents of S3, STS and Azure, and parses S3's Content-Range header.
+// The functions are pure. The parsers return nothing for text that is not what they expect.
 #pragma once
 
 #include <cstdint>
@@ -26,6 +26,7 @@ struct ListPage {
   std::vector<io::ObjectInfo> objects;
   std::vector<std::string> folders;
   std::optional<std::string> continuation_token;  // It is set if the listing goes on.
+  bool has_directories = false;                   // The Azure account has a hierarchical namespace.
 };
 
 struct UnfinishedUpload {
@@ -43,7 +44,7 @@ struct UploadsPage {
 
 struct UploadedPart {
   std::string etag;
-  std::string checksum;
+  std::string checksum;  // It is empty unless the upload uses CRC32C.
 };
 
 struct ContentRange {
@@ -54,6 +55,7 @@ struct ContentRange {
 
 std::optional<ErrorDocument> parse_error(std::string_view xml);
 std::optional<ListPage> parse_list_page(std::string_view xml);
+std::optional<ListPage> parse_blob_page(std::string_view xml);
 std::optional<UploadsPage> parse_uploads_page(std::string_view xml);
 std::optional<std::string> parse_upload_id(std::string_view xml);
 bool is_completed_upload(std::string_view xml);
@@ -64,6 +66,7 @@ std::optional<ContentRange> parse_content_range(std::string_view header);
 std::optional<std::uint64_t> parse_size(std::string_view digits);
 
 std::string complete_upload_body(std::span<const UploadedPart> parts);
+std::string block_list_body(std::span<const std::string> block_ids);
 std::string delete_body(std::span<const std::string> keys);
 
 // Shortens text from a server, and replaces what could forge a line of the log.

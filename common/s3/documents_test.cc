@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "common/s3/failure.h"
+#include "common/s3/times.h"
 
 namespace s3 {
 namespace {
@@ -64,6 +65,41 @@ TEST(S3Failure, ClassifiesResponses) {
                 .cause,
             "the endpoint or the region is wrong; the bucket is in the region eu-west-1 (HTTP 301 "
             "Moved: a?b)");
+}
+
+// Goal: Azure's listings and dates are understood, and no other document counts as an empty
+// listing. Method: examples.
+TEST(AzureDocuments, ParsesListings) {
+  const std::string time = "Sun, 01 Mar 2026 12:00:05 GMT";
+  const ListPage page =
+      parse_blob_page(
+          "\uFEFF<EnumerationResults><Blobs><BlobPrefix><Name>%20/</Name></BlobPrefix><Blob><Name "
+          "Encoded='true'>a+%20</Name><Properties><Content-Length>3</"
+          "Content-Length><Last-Modified>" +
+          time + "</Last-Modified></Properties></Blob></Blobs><NextMarker /></EnumerationResults>")
+          .value();
+  EXPECT_EQ(page.folders.at(0), "%20/");
+  EXPECT_EQ(page.objects.at(0).key, "a+ ");
+  EXPECT_EQ(format_header_time(page.objects.at(0).modified_ms), time);
+  EXPECT_FALSE(page.continuation_token || page.has_directories);
+  EXPECT_FALSE(parse_blob_page("<EnumerationResults><Containers/></EnumerationResults>"));
+  EXPECT_FALSE(parse_blob_page(
+      "<EnumerationResults><Blobs><Blob><Name>a</Name></Blob></Blobs></EnumerationResults>"));
+}
+
+// Goal: the details of Azure and Google name the cause. Method: an example of each.
+TEST(AzureDocuments, ErrorsUseTheirDetails) {
+  EXPECT_EQ(
+      failure_of({.status = 403,
+                  .body =
+                      "<Error><Code>AuthenticationFailed</Code><AuthenticationErrorDetail>Request "
+                      "date header too old: x</AuthenticationErrorDetail></Error>"})
+          .kind,
+      io::ObjectError::Kind::kClockSkew);
+  EXPECT_EQ(parse_error("<Error><Message>No.\nRequestId:1</Message><Details>Why.</Details></Error>")
+                .value()
+                .message,
+            "No. Why.");
 }
 
 }  // namespace

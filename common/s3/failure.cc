@@ -37,6 +37,16 @@ constexpr auto kKindsByCode = std::to_array<std::pair<std::string_view, FailureK
     {"OperationAborted", FailureKind::kUnavailable},
     {"Throttling", FailureKind::kUnavailable},
     {"IDPCommunicationError", FailureKind::kUnavailable},
+    // These are Google's.
+    {"InvalidSecurity", FailureKind::kWrongKey},
+    // These are Azure's. Another upload of the same key discards the blocks of ours.
+    {"BlobNotFound", FailureKind::kNoSuchKey},
+    {"ContainerNotFound", FailureKind::kNoSuchBucket},
+    {"AuthenticationFailed", FailureKind::kWrongKey},
+    {"KeyBasedAuthenticationNotPermitted", FailureKind::kWrongKey},
+    {"AccountRequiresHttps", FailureKind::kWrongEndpoint},
+    {"Md5Mismatch", FailureKind::kUnavailable},
+    {"InvalidBlockList", FailureKind::kUnavailable},
 });
 
 // A 404 without a code may come from a proxy, so it never means that a key does not exist.
@@ -92,6 +102,7 @@ Failure failure_of(const io::HttpError& error) {
 
 Failure failure_of(const io::HttpResponse& response) {
   ErrorDocument error = parse_error(response.body).value_or(ErrorDocument{});
+  if (error.code.empty()) error.code = printable(response.header("x-ms-error-code"));
   if (error.region.empty()) error.region = printable(response.header("x-amz-bucket-region"));
   return failure_of(response.status, error);
 }
@@ -105,7 +116,7 @@ Failure failure_of(int status, const ErrorDocument& error) {
   if (kind == FailureKind::kWrongEndpoint && !error.region.empty())
     cause += "; the bucket is in the region " + error.region;
   cause += " (HTTP " + std::to_string(status);
-  cause += error.code.empty() ? ", not a response of S3" : " " + error.code;
+  cause += error.code.empty() ? ", not a response of an object store" : " " + error.code;
   if (!error.message.empty()) cause += ": " + error.message;
   return {.kind = kind, .cause = cause + ")", .code = error.code};
 }

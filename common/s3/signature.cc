@@ -26,16 +26,18 @@ std::string sha256_hex(std::string_view bytes) {
   return lower_case_hex(auth::digest(auth::Hash::kSha256, bytes));
 }
 
-}  // namespace
+using SignedHeaders = std::map<std::string, std::string>;
 
-io::HttpRequest sign(const Request& request, const BucketAddress& address,
-                     const Credentials& credentials, base::WallMs now) {
+// This is the first version of the Blob API whose listings can carry every name.
+constexpr std::string_view kAzureVersion = "2021-02-12";
+
+void sign_for_s3(const Request& request, const BucketAddress& address,
+                 const Credentials& credentials, base::WallMs now, SignedHeaders& headers) {
   const std::string time = format_signing_time(now);
   const std::string path = address.path_of(request.key);
   const std::string query = encode_query(request.query);
   const std::string payload =
       request.pieces.empty() ? sha256_hex(request.body) : "UNSIGNED-PAYLOAD";
-  auto headers = request.headers;
   headers["host"] = address.authority;
   headers["x-amz-content-sha256"] = payload;
   headers["x-amz-date"] = time;
@@ -58,11 +60,53 @@ io::HttpRequest sign(const Request& request, const BucketAddress& address,
   headers["authorization"] = "AWS4-HMAC-SHA256 Credential=" + credentials.access_key + "/" + scope +
                              ", SignedHeaders=" + names + ", Signature=" +
                              lower_case_hex(auth::hmac(auth::Hash::kSha256, key, text));
-  return {.method = request.method,
-          .url = address.origin + path + (query.empty() ? "" : "?" + query),
-          .headers = {headers.begin(), headers.end()},
-          .body = request.body,
-          .body_pieces = request.pieces};
+}
+
+void sign_for_azure(const Request& request, const BucketAddress& address,
+                    const Credentials& credentials, std::uint64_t body_size,
+                    SignedHeaders& headers) {
+  const auto line = [&](const char* name) {
+    const auto found = headers.find(name);
+    return (found == headers.end() ? "" : found->second) + "\n";
+  };
+  std::string text = request.method + "\n" + line("content-encoding") + line("content-language") +
+                     (body_size == 0 ? "" : std::to_string(body_size)) + "\n";
+  for (const char* name : {"content-md5", "content-type", "date", "if-modified-since", "if-match",
+                           "if-none-match", "if-unmodified-since", "range"})
+    text += line(name);
+  for (const auto& [name, value] : headers) {
+    if (name.starts_with("x-ms-")) text.append(name).append(":").append(value).append("\n");
+  }
+  text += "/" + credentials.access_key + address.path_of(request.key);
+  for (const auto& [name, value] : request.query)
+    text.append("\n").append(name).append(":").append(value);
+  const std::string key = base::from_base64(credentials.secret_key).value_or("");
+  headers["authorization"] = "SharedKey " + credentials.access_key + ":" +
+                             base::to_base64(auth::hmac(auth::Hash::kSha256, key, text));
+}
+
+}  // namespace
+
+io::HttpRequest sign(const Request& request, const BucketAddress& address,
+                     const Credentials& credentials, base::WallMs now) {
+  io::HttpRequest result{.method = request.method,
+                         .url = address.url_of(request.key, request.query),
+                         .body = request.body,
+                         .body_pieces = request.pieces};
+  SignedHeaders headers = request.headers;
+  const bool is_azure = address.provider == Provider::kAzure;
+  if (is_azure) headers["x-ms-version"] = kAzureVersion;
+  if (is_azure || credentials.is_bearer())
+    headers[is_azure ? "x-ms-date" : "date"] = format_header_time(now);
+  if (credentials.is_bearer()) {
+    headers["authorization"] = "Bearer " + credentials.token;
+  } else if (is_azure) {
+    sign_for_azure(request, address, credentials, result.body_size(), headers);
+  } else {
+    sign_for_s3(request, address, credentials, now, headers);
+  }
+  result.headers.assign(headers.begin(), headers.end());
+  return result;
 }
 
 std::string format_checksum(std::uint32_t crc32c) {

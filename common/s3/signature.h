@@ -1,4 +1,5 @@
-// Signs requests to S3 with AWS Signature Version 4. It is pure.
+// Authorizes requests with AWS Signature Version 4, Azure's Shared Key or a bearer token. It is
+// pure.
 #pragma once
 
 #include <cstdint>
@@ -23,7 +24,7 @@ struct Request {
   std::vector<io::HttpBodyPiece> pieces;
 };
 
-// Returns the request with its URL, its body and all its headers, which are all signed.
+// Returns the request with its URL, its body and all its headers.
 io::HttpRequest sign(const Request& request, const BucketAddress& address,
                      const Credentials& credentials, base::WallMs now);
 

@@ -66,5 +66,18 @@ TEST(S3Signature, FormatsTimesAndChecksums) {
   EXPECT_EQ(format_checksum(0xe3069283), "4waSgw==");
 }
 
+// Goal: each provider has its public endpoint, and only Amazon's counts as Amazon S3. Method:
+// examples. No request is sent.
+TEST(BucketAddress, FollowsTheProvider) {
+  const auto address = [](Provider provider, const std::string& endpoint) {
+    return BucketAddress::from({"b", endpoint, "r", !endpoint.empty(), provider, "a"}).value();
+  };
+  EXPECT_EQ(address(Provider::kGoogle, "").url_of("k", {}), "https://storage.googleapis.com/b/k");
+  EXPECT_EQ(address(Provider::kAzure, "").url_of("k", {}), "https://a.blob.core.windows.net/b/k");
+  EXPECT_EQ(address(Provider::kAzure, "http://e.test").url_of("k", {}), "http://e.test/a/b/k");
+  EXPECT_TRUE(address(Provider::kS3, "").is_amazon());
+  EXPECT_FALSE(address(Provider::kS3, "https://s3-1.r.elb.amazonaws.com").is_amazon());
+}
+
 }  // namespace
 }  // namespace s3

@@ -13,5 +13,6 @@ namespace s3 {
 std::string format_signing_time(base::WallMs time);
 // Parses the form of the Date header, as in Sun, 01 Mar 2026 12:00:05 GMT.
 std::optional<base::WallMs> parse_header_time(std::string_view text);
+std::string format_header_time(base::WallMs time);
 
 }  // namespace s3

@@ -15,6 +15,7 @@
 #include "common/s3/credentials.h"
 #include "common/s3/documents.h"
 #include "common/s3/failure.h"
+#include "common/s3/proxy.h"
 #include "common/s3/times.h"
 
 namespace {
@@ -24,7 +25,8 @@ namespace tier = broker::tier;
 void check_s3_documents(std::string_view text) {
   const std::string cause = s3::failure_of({.status = 400, .body = std::string(text)}).cause;
   CHECK(cause.size() < 2000 && std::ranges::all_of(cause, [](char c) { return c >= ' '; }));
-  if (const auto page = s3::parse_list_page(text)) {
+  for (const auto& page : {s3::parse_list_page(text), s3::parse_blob_page(text)}) {
+    if (!page) continue;
     for (const io::ObjectInfo& object : page->objects) CHECK(!object.key.empty());
   }
   if (const auto page = s3::parse_uploads_page(text)) {
@@ -36,6 +38,13 @@ void check_s3_documents(std::string_view text) {
   for (const auto& keys : {s3::parse_web_identity_credentials(text), s3::parse_profile(text, "p"),
                            s3::parse_container_credentials(text)})
     CHECK(!keys || (keys->is_usable() && keys->renew_after(0) > base::Duration::zero()));
+  if (const auto token = s3::parse_access_token(text, 0))
+    CHECK(token->is_bearer() && token->expires_ms >= 0 && !token->token.contains('\n'));
+  const std::string reason = s3::parse_token_error(text);
+  CHECK(reason.size() < 1000 && !reason.contains('\n'));
+  if (const auto proxy = s3::parse_proxy(text))
+    CHECK(!proxy->server.has_tls && !proxy->authorization.contains('\n'));
+  s3::bypasses_proxy(text, {.host = "127.0.0.1"});
   s3::parse_delete_result(text);
   s3::is_completed_upload(text);
   s3::parse_header_time(text);

@@ -34,8 +34,9 @@ def main() -> int:
     if sys.executable != (python := deps.python()):
         os.execv(python, [python, *sys.argv])
     # Nodes must never find the credentials or the endpoints of the person who runs the tests.
-    for name in [name for name in os.environ if name.startswith("AWS_")]:
+    for name in [name for name in os.environ if name.startswith(("AWS_", "AZURE_"))]:
         del os.environ[name]
+    os.environ["no_proxy"] = f"127.0.0.1,{os.environ.get('no_proxy') or os.environ.get('NO_PROXY', '')}"
     with tempfile.TemporaryDirectory(prefix="moldau-tiered-") as folder, Suite("tiered", arguments.only) as suite:
         sites = TieredSites(Path(folder), arguments.binaries.resolve(), arguments.long)
         for path in sorted(Path(__file__).parent.glob("test_*.py")):

@@ -1,15 +1,15 @@
-// Lets tests use the real object store. The arguments are options, as in bucket=NAME. Each line of
-// the input is a command whose words are separated by tabs, and gets one such line as its answer:
-// "ok" and the results, or "error" and the message.
+// Lets tests use the real object store. The arguments are moldau.s3.* configs, as in bucket=NAME.
+// Each line of the input is a command whose words are separated by tabs, and gets one such line as
+// its answer: "ok" and the results, or "error" and the message.
 #include <csignal>
 #include <iostream>
-#include <map>
 #include <string>
 #include <vector>
 
 #include "common/base/crc32c.h"
 #include "common/base/text.h"
 #include "common/host/disk/posix_disk.h"
+#include "common/host/s3/open_store.h"
 #include "common/host/s3/s3_store.h"
 #include "common/host/s3/test_waiting.h"
 #include "common/host/system_clock.h"
@@ -92,23 +92,20 @@ Answer run(host::WaitingStore& store, const Words& words) {
 
 int main(int count, char** arguments) {
   std::signal(SIGPIPE, SIG_IGN);
-  std::map<std::string, std::string> given = {{"clock_shift_ms", "0"}, {"style", "path"}};
+  config::Overrides given = {{"moldau.s3.clock.shift.ms", "0"},
+                             {"moldau.s3.part.bytes", "5242880"}};
   for (const std::string each : std::span(arguments, static_cast<std::size_t>(count)).subspan(1))
-    given[each.substr(0, each.find('='))] = each.substr(each.find('=') + 1);
-  const ShiftedClock clock(std::stoll(given["clock_shift_ms"]));
+    given["moldau.s3." + each.substr(0, each.find('='))] = each.substr(each.find('=') + 1);
+  const ShiftedClock clock(std::stoll(given.extract("moldau.s3.clock.shift.ms").mapped()));
   base::SilentDiag diag;
+  host::S3Options settings = host::store_options(config::TierConfig::from_settings(given).value());
+  settings.first_backoff = std::chrono::milliseconds(1);
   // Whatever host name an addressing style produces, connections go to this machine.
-  const auto make_client = [](host::HttpClientOptions options) {
+  settings.make_client = [](host::HttpClientOptions options) {
     options.connect_to = "127.0.0.1";
     return host::make_http_client(std::move(options));
   };
-  const auto store = host::make_s3_store(
-      {.bucket = {given["bucket"], given["endpoint"], given["region"], given["style"] == "path"},
-       .ca_file = given["ca_file"],
-       .first_backoff = std::chrono::milliseconds(1),
-       .part_bytes = std::uint64_t{5} << 20U,
-       .make_client = make_client},
-      clock, diag);
+  const auto store = host::make_s3_store(settings, clock, diag);
   if (!store) {
     std::cout << "error\t" << store.error() << std::endl;
     return 1;

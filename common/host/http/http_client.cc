@@ -12,6 +12,7 @@
 #include <variant>
 
 #include "common/base/check.h"
+#include "common/base/return_if_error.h"
 #include "common/base/text.h"
 #include "common/host/http/http_connection.h"
 #include "common/io/http_redirect.h"
@@ -182,6 +183,23 @@ bool HttpExchange::count_framing(std::string_view bytes) {
   return fail({.kind = Kind::kTooLarge, .detail = "its headers are too long"});
 }
 
+std::expected<void, io::HttpError> open_tunnel(HttpConnection& connection,
+                                               const io::HttpProxy& proxy,
+                                               const io::HttpEndpoint& server) {
+  RETURN_IF_ERROR(connection.connect(proxy.server.host, proxy.server.port));
+  const std::string target = server.authority() + (server.port == 443 ? ":443" : "");
+  io::HttpRequest request{.method = "CONNECT", .headers = {{"Host", target}}};
+  if (!proxy.authorization.empty())
+    request.headers.emplace_back("Proxy-Authorization", proxy.authorization);
+  const io::HttpResult response =
+      HttpExchange(connection, request).run(server, target, {.keep_alive = base::Duration::max()});
+  RETURN_IF_ERROR(response);
+  if (response->status / 100 == 2) return {};
+  return std::unexpected(io::HttpError{
+      .kind = io::HttpError::Kind::kConnect,
+      .detail = "it answered with the HTTP status " + std::to_string(response->status)});
+}
+
 class RealHttpClient final : public io::HttpClient {
  public:
   explicit RealHttpClient(HttpClientOptions options) : options_(std::move(options)) {
@@ -255,6 +273,15 @@ std::optional<io::HttpError::Kind> RealHttpClient::why_invalid(const io::HttpReq
 
 std::expected<void, io::HttpError> RealHttpClient::connect(HttpConnection& connection,
                                                            const io::HttpEndpoint& server) const {
+  if (options_.proxy && server.has_tls) {
+    const auto opened = open_tunnel(connection, *options_.proxy, server);
+    if (opened) return connection.handshake(options_.tls, server.host);
+    const io::HttpError& error = opened.error();
+    return std::unexpected(io::HttpError{
+        .kind = error.kind == Kind::kCancelled ? error.kind : Kind::kConnect,
+        .detail = "the proxy " + options_.proxy->server.origin() + " opens no tunnel: " +
+                  (error.kind == Kind::kConnect ? error.detail : error.to_string())});
+  }
   auto connected = connection.connect(
       options_.connect_to.empty() ? server.host : options_.connect_to, server.port);
   if (!connected || !server.has_tls) return connected;

@@ -4,10 +4,13 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
+#include <vector>
 
 #include "common/base/time.h"
 #include "common/io/http.h"
+#include "common/io/http_redirect.h"
 
 namespace host {
 
@@ -26,6 +29,7 @@ struct HttpTlsOptions {
   std::string certificate_pem;  // the client's own certificate and its chain, if it has one
   std::string key_pem;
   std::shared_ptr<HttpTlsCache> cache;
+  std::vector<std::string> extra_ca_files;  // These are trusted too, if they can be read.
 };
 
 struct HttpClientOptions {
@@ -37,6 +41,7 @@ struct HttpClientOptions {
   // Whether spaces, non-ASCII bytes and +',; in a URL are percent-encoded. A client that follows
   // redirects needs this, because cpp-httplib decodes the Location header.
   bool escapes_urls = false;
+  std::optional<io::HttpProxy> proxy;  // HTTPS connections go through a tunnel of this proxy.
 };
 
 std::unique_ptr<io::HttpClient> make_http_client(HttpClientOptions options = {});

@@ -19,6 +19,9 @@ namespace {
 bool load_trusted_cas(SSL_CTX* context, const HttpTlsOptions& options) {
   X509_STORE* store = SSL_CTX_get_cert_store(context);
   X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN);
+  for (const std::string& file : options.extra_ca_files) {
+    if (SSL_CTX_load_verify_file(context, file.c_str()) != 1) ERR_clear_error();
+  }
   if (!options.ca_file.empty())
     return SSL_CTX_load_verify_file(context, options.ca_file.c_str()) == 1;
   if (options.ca_pem.empty()) return SSL_CTX_set_default_verify_paths(context) == 1;

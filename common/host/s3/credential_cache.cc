@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/base/base64.h"
+#include "common/base/return_if_error.h"
 #include "common/base/text.h"
 #include "common/host/secret_file.h"
 #include "common/s3/documents.h"
@@ -39,6 +41,15 @@ CredentialCache::Result read_profile(const s3::CredentialSource& source) {
   if (!text) return no_credentials(text.error());
   if (auto found = s3::parse_profile(*text, source.profile)) return *std::move(found);
   return no_credentials("the profile has no aws_access_key_id and aws_secret_access_key");
+}
+
+CredentialCache::Result read_azure_key(const s3::CredentialSource& source) {
+  const auto text = source.file.empty() ? source.given.secret_key : read_secret(source.file);
+  if (!text) return no_credentials(text.error());
+  const std::string key(base::trim(*text));
+  if (base::from_base64(key).value_or("").empty())
+    return no_credentials("it must contain only the key of the storage account, in Base64");
+  return s3::Credentials{.access_key = source.given.access_key, .secret_key = key};
 }
 
 }  // namespace
@@ -96,17 +107,20 @@ bool CredentialCache::has_valid() const {
 CredentialCache::Result CredentialCache::fetch() const {
   switch (source_.kind) {
     case CredentialKind::kNone:
-      return no_credentials(
-          "there are no credentials; set moldau.s3.access.key.file and moldau.s3.secret.key.file, "
-          "or AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or use IRSA or EKS Pod Identity");
+      return no_credentials("there are no credentials; " + source_.advice);
     case CredentialKind::kKeyFiles:
       return read_key_files(source_);
     case CredentialKind::kVariables:
       return source_.given;
     case CredentialKind::kProfile:
       return read_profile(source_);
+    case CredentialKind::kAzureKey:
+      return read_azure_key(source_);
     case CredentialKind::kWebIdentity:
     case CredentialKind::kContainer:
+    case CredentialKind::kInstanceRole:
+    case CredentialKind::kGoogleMetadata:
+    case CredentialKind::kAzureIdentity:
       return fetch_from_server();
   }
   std::unreachable();
@@ -117,23 +131,44 @@ CredentialCache::Result CredentialCache::fetch_from_server() const {
   const auto token = source_.file.empty() ? source_.token : read_secret(source_.file);
   if (!token) return no_credentials(token.error());
   io::HttpRequest request = s3::credentials_request(source_, *token);
-  request.timeout = kCredentialsTimeout;
-  request.response_bytes_max = std::size_t{64} << 10U;
-  const io::HttpResult response = client_->send(request);
-  if (!response) return std::unexpected(s3::failure_of(response.error()));
-  if (response->status != 200) {
-    const auto error = s3::parse_error(response->body);
-    const std::string cause = "it answered with the HTTP status " +
-                              std::to_string(response->status) +
-                              (error ? " (" + error->code + ": " + error->message + ")" : "");
-    if (!s3::failure_of(*response).is_retriable()) return no_credentials(cause);
-    return std::unexpected(s3::Failure{.cause = cause});
+  auto body = ask(request);
+  if (!body && !source_.fallback_url.empty()) {
+    request.url = source_.fallback_url;
+    if (auto other = ask(request)) body = std::move(other);
   }
-  auto found = source_.kind == CredentialKind::kContainer
-                   ? s3::parse_container_credentials(response->body)
-                   : s3::parse_web_identity_credentials(response->body);
+  if (body && source_.kind == CredentialKind::kInstanceRole) {
+    const auto role = ask(s3::instance_role_request(source_, *body, ""));
+    RETURN_IF_ERROR(role);
+    body = ask(s3::instance_role_request(source_, *body, *role));
+  }
+  RETURN_IF_ERROR(body);
+  std::optional<s3::Credentials> found;
+  if (source_.kind == CredentialKind::kWebIdentity) {
+    found = s3::parse_web_identity_credentials(*body);
+  } else if (source_.kind == CredentialKind::kContainer ||
+             source_.kind == CredentialKind::kInstanceRole) {
+    found = s3::parse_container_credentials(*body);
+  } else {
+    found = s3::parse_access_token(*body, clock_.wall_ms());
+  }
   if (!found) return no_credentials("its response contains no credentials");
   return *std::move(found);
+}
+
+std::expected<std::string, s3::Failure> CredentialCache::ask(io::HttpRequest request) const {
+  request.timeout = kCredentialsTimeout;
+  request.response_bytes_max = std::size_t{64} << 10U;
+  io::HttpResult response = client_->send(request);
+  if (!response) return std::unexpected(s3::failure_of(response.error()));
+  if (response->status == 200) return std::move(response->body);
+  // Google's metadata service explains in plain text, and was sent no secret that it could quote.
+  const std::string reason = source_.kind == CredentialKind::kGoogleMetadata
+                                 ? s3::printable(response->body)
+                                 : s3::parse_token_error(response->body);
+  const std::string cause = "it answered with the HTTP status " + std::to_string(response->status) +
+                            (reason.empty() ? "" : " (" + reason + ")");
+  if (!s3::failure_of(*response).is_retriable()) return no_credentials(cause);
+  return std::unexpected(s3::Failure{.cause = cause});
 }
 
 }  // namespace host

@@ -1,10 +1,12 @@
-// Fetches the credentials for S3 and renews them when they are next needed. It is thread-safe, and
-// its calls may block. While one thread renews, the others use the old credentials.
+// Fetches the credentials for a bucket and renews them when they are next needed. It is
+// thread-safe, and its calls may block. While one thread renews, the others use the old
+// credentials.
 #pragma once
 
 #include <expected>
 #include <memory>
 #include <optional>
+#include <string>
 
 #include "common/base/diag.h"
 #include "common/base/mutex.h"
@@ -34,6 +36,8 @@ class CredentialCache {
  private:
   Result fetch() const;
   Result fetch_from_server() const;
+  // Returns the body of a successful response.
+  std::expected<std::string, s3::Failure> ask(io::HttpRequest request) const;
   bool has_valid() const MOLDAU_REQUIRES(mutex_);
 
   const s3::CredentialSource source_;

@@ -63,6 +63,15 @@ TEST_F(CredentialCacheTest, RenewsRefusedCredentialsOnce) {
   EXPECT_EQ(requests, 2);
 }
 
+// Goal: the second address is asked if the first cannot be reached. Method: only the second has a
+// server.
+TEST_F(CredentialCacheTest, FallsBackToTheSecondAddress) {
+  auto cache = make({.kind = s3::CredentialSource::Kind::kContainer,
+                     .url = "http://down.test/",
+                     .fallback_url = "http://agent.test/"});
+  EXPECT_EQ(cache.get().value().access_key, "1");
+}
+
 // Goal: key files can be rotated. Method: write them late, and then replace one.
 TEST_F(CredentialCacheTest, ReadsKeyFilesAgain) {
   const TestDirectory folder;

@@ -1,14 +1,12 @@
 #include "common/host/s3/s3_operations.h"
 
-#include <openssl/evp.h>
-
 #include <algorithm>
-#include <array>
 #include <span>
 #include <utility>
 
-#include "common/base/base64.h"
-#include "common/host/s3/s3_upload.h"
+#include "common/base/return_if_error.h"
+#include "common/host/s3/body_checksum.h"
+#include "common/host/s3/upload_protocol.h"
 #include "common/s3/documents.h"
 #include "common/s3/times.h"
 
@@ -101,27 +99,13 @@ class S3Download {
   std::uint64_t written_ = 0;
 };
 
-// Returns the header Content-MD5, or nothing where OpenSSL's policy forbids MD5.
-std::optional<std::string> content_md5(std::string_view body) {
-  std::array<unsigned char, 16> md5{};
-  if (EVP_Digest(body.data(), body.size(), md5.data(), nullptr, EVP_md5(), nullptr) != 1) return {};
-  return base::to_base64(base::as_text(std::as_bytes(std::span(md5))));
-}
-
 S3Result<void> delete_one_by_one(S3Transport& transport, std::span<const std::string> keys) {
-  for (const std::string& key : keys) {
-    const auto deleted = transport.call(
-        {.operation = S3Operation::kDelete, .request = {.method = "DELETE", .key = key}});
-    if (!deleted && deleted.error().kind != io::ObjectError::Kind::kNoSuchKey)
-      return std::unexpected(deleted.error());
-  }
+  for (const std::string& key : keys) RETURN_IF_ERROR(s3_delete_one(transport, key));
   return {};
 }
 
 S3Result<void> delete_together(S3Transport& transport, std::span<const std::string> keys) {
-  std::string body = s3::delete_body(keys);
-  const auto md5 = content_md5(body);
-  if (!md5 || keys.size() == 1) return delete_one_by_one(transport, keys);
+  if (!BodyChecksum::has_md5() || keys.size() == 1) return delete_one_by_one(transport, keys);
   const auto accept = [](const io::HttpResponse& response) -> S3Result<void> {
     const auto errors = s3::parse_delete_result(response.body);
     if (!errors) return unexpected_response(response);
@@ -130,13 +114,14 @@ S3Result<void> delete_together(S3Transport& transport, std::span<const std::stri
     failure.cause = "for " + errors->front().key + ", " + failure.cause;
     return std::unexpected(std::move(failure));
   };
-  const auto deleted = transport.call(
-      {.operation = S3Operation::kDelete,
-       .request = {.method = "POST",
-                   .query = {{"delete", ""}},
-                   .headers = {{"content-md5", *md5}, {"content-type", "application/xml"}},
-                   .body = std::move(body)},
-       .accept = accept});
+  S3Call call{.operation = S3Operation::kDelete,
+              .request = {.method = "POST",
+                          .query = {{"delete", ""}},
+                          .headers = {{"content-type", "application/xml"}},
+                          .body = s3::delete_body(keys)},
+              .accept = accept};
+  BodyChecksum::add_md5(call.request);
+  const auto deleted = transport.call(call);
   if (deleted) return {};
   // Some servers delete only one object in a request.
   if (deleted.error().code == "NotImplemented") return delete_one_by_one(transport, keys);
@@ -191,7 +176,8 @@ S3Result<io::ObjectData> s3_get(S3Transport& transport, const io::GetObject& req
                                           std::uint64_t{1} << 30U})};
   if (request.start > 0 || request.length) {
     const bool has_end = request.length && *request.length <= INT64_MAX - request.start;
-    call.request.headers["range"] =
+    const bool is_azure = transport.address().provider == s3::Provider::kAzure;
+    call.request.headers[is_azure ? "x-ms-range" : "range"] =
         "bytes=" + std::to_string(request.start) + "-" +
         (has_end ? std::to_string(request.start + *request.length - 1) : "");
   }
@@ -207,7 +193,10 @@ S3Result<io::ObjectListing> s3_list(S3Transport& transport, const io::ListObject
   io::ObjectListing listing;
   S3Call call{.operation = S3Operation::kList, .is_probe = is_probe};
   s3::Query& query = call.request.query;
-  query = {{"list-type", "2"}, {"encoding-type", "url"}, {"prefix", request.prefix}};
+  query = {{"list-type", "2"}, {"prefix", request.prefix}};
+  // Our keys need no encoding, and a listing whose encoding is not recognized would have wrong
+  // keys.
+  if (transport.address().provider == s3::Provider::kS3) query["encoding-type"] = "url";
   if (!request.delimiter.empty()) query["delimiter"] = request.delimiter;
   // MinIO refuses a start that does not begin with the prefix.
   if (request.start_after.starts_with(request.prefix) && !request.start_after.empty()) {
@@ -235,6 +224,7 @@ S3Result<io::ObjectListing> s3_list(S3Transport& transport, const io::ListObject
       return listing;
     }
     query["continuation-token"] = *page->continuation_token;
+    query.erase("start-after");  // The token replaces it.
   }
   return operation_failure(io::ObjectError::Kind::kRefused, "the listing does not end");
 }
@@ -248,14 +238,22 @@ S3Result<void> s3_delete(S3Transport& transport, const io::DeleteObjects& reques
   return {};
 }
 
+S3Result<void> s3_delete_one(S3Transport& transport, const std::string& key) {
+  const auto deleted = transport.call(
+      {.operation = S3Operation::kDelete, .request = {.method = "DELETE", .key = key}});
+  if (deleted || deleted.error().kind == io::ObjectError::Kind::kNoSuchKey) return {};
+  return std::unexpected(deleted.error());
+}
+
 S3Result<std::size_t> s3_abort_uploads(S3Transport& transport, const io::AbortUploads& request,
                                        base::WallMs now) {
+  const s3::BucketAddress& address = transport.address();
+  // Azure discards the blocks of unfinished uploads by itself.
+  if (address.provider == s3::Provider::kAzure) return 0;
   const auto counts = abort_listed_uploads(transport, request, request.prefix, now);
   if (!counts) return std::unexpected(counts.error());
-  const std::string& server = transport.address().authority;
-  const bool is_amazon =
-      server.ends_with(".amazonaws.com") || server.ends_with(".amazonaws.com.cn");
-  if (counts->listed > 0 || request.prefix.empty() || is_amazon) return counts->aborted;
+  const bool may_be_minio = address.provider == s3::Provider::kS3 && !address.is_amazon();
+  if (counts->listed > 0 || request.prefix.empty() || !may_be_minio) return counts->aborted;
   // MinIO takes the prefix for a whole key, and lists other uploads only if there is no prefix. A
   // policy may allow only the listing with the prefix.
   const auto all = abort_listed_uploads(transport, request, "", now);

@@ -8,10 +8,13 @@
 #include <cstdlib>
 #include <deque>
 #include <utility>
+#include <vector>
 
 #include "common/base/check.h"
 #include "common/host/metrics/metrics.h"
 #include "common/host/reactor/blocking_pool.h"
+#include "common/host/s3/blob_lister.h"
+#include "common/host/s3/body_checksum.h"
 #include "common/host/s3/s3_operations.h"
 #include "common/host/s3/s3_transport.h"
 #include "common/host/s3/s3_upload.h"
@@ -22,6 +25,7 @@ namespace {
 // Small requests mostly wait, and a restore makes several for each partition.
 constexpr std::size_t kSmallLaneThreads = 32;
 constexpr std::size_t kTransferLaneThreads = 10;
+constexpr std::size_t kSingleDeletesAtOnce = 8;
 
 // These are the values of the label `kind`, in the order of io::ObjectError::Kind.
 constexpr std::array kObjectErrorLabels = {
@@ -72,6 +76,47 @@ class S3Lane {
   BlockingPool pool_;
 };
 
+// Deletes objects with a request each. Every request queues in the lane again, so that a long
+// deletion delays no other work. It stops at the first failure.
+class SingleDeletes : public std::enable_shared_from_this<SingleDeletes> {
+ public:
+  using Done = std::move_only_function<void(S3Result<void>)>;
+  SingleDeletes(S3Transport& transport, S3Lane& lane, std::vector<std::string> keys, Done done)
+      : transport_(transport), lane_(lane), keys_(std::move(keys)), done_(std::move(done)) {}
+
+  void start() {
+    for (std::size_t i = 0; i < kSingleDeletesAtOnce; ++i) queue_next();
+  }
+
+ private:
+  void queue_next() {
+    base::Lock lock(mutex_);
+    if (result_ && next_index_ < keys_.size()) {
+      const std::size_t index = next_index_++;
+      lock.unlock();
+      lane_.run(false, [self = shared_from_this(), index] { self->send(index); });
+    } else if (--running_count_ == 0) {
+      done_(result_);
+    }
+  }
+  void send(std::size_t index) {
+    if (auto deleted = s3_delete_one(transport_, keys_[index]); !deleted) {
+      const base::Lock lock(mutex_);
+      result_ = std::move(deleted);
+    }
+    queue_next();
+  }
+
+  S3Transport& transport_;
+  S3Lane& lane_;
+  const std::vector<std::string> keys_;
+  Done done_;
+  base::Mutex mutex_;
+  std::size_t next_index_ MOLDAU_GUARDED_BY(mutex_) = 0;
+  std::size_t running_count_ MOLDAU_GUARDED_BY(mutex_) = kSingleDeletesAtOnce;
+  S3Result<void> result_ MOLDAU_GUARDED_BY(mutex_);
+};
+
 class RealS3Store final : public S3Store {
  public:
   RealS3Store(const S3Options& options, s3::BucketAddress address, s3::CredentialSource source,
@@ -93,7 +138,7 @@ class RealS3Store final : public S3Store {
                      Done<std::size_t> done) override;
 
   io::ObjectResult<void> check(const std::string& prefix) override {
-    const auto listed = s3_list(transport_, {.prefix = prefix, .limit = 1}, true);
+    const auto listed = list_now({.prefix = prefix, .limit = 1}, true);
     if (!listed) return std::unexpected(to_error("list the objects", listed.error()));
     return {};
   }
@@ -101,6 +146,7 @@ class RealS3Store final : public S3Store {
     return {{"bucket", bucket()},
             {"endpoint", transport_.address().origin},
             {"region", transport_.address().region},
+            {"proxy", transport_.route().describe_proxy()},
             {"credentials", transport_.credential_source().describe()}};
   }
   void allow_threads(io::ObjectLane which, std::size_t count) override {
@@ -114,6 +160,11 @@ class RealS3Store final : public S3Store {
 
  private:
   S3Lane& lane(io::ObjectLane which) { return lanes_[std::to_underlying(which)]; }
+  S3Result<io::ObjectListing> list_now(const io::ListObjects& request, bool is_probe) {
+    return transport_.address().provider == s3::Provider::kAzure
+               ? blob_lister_.list(request, is_probe)
+               : s3_list(transport_, request, is_probe);
+  }
   io::ObjectError to_error(const std::string& action, const s3::Failure& failure);
 
   // Returns a function that posts a result to `done`.
@@ -137,6 +188,7 @@ class RealS3Store final : public S3Store {
   const io::Clock& clock_;
   const std::uint64_t part_bytes_;
   S3Transport transport_;
+  BlobLister blob_lister_{transport_};
   std::array<std::atomic<std::uint64_t>, kObjectErrorLabels.size()> errors_{};
   std::array<S3Lane, 3> lanes_;  // by io::ObjectLane
 };
@@ -173,7 +225,7 @@ void RealS3Store::list(io::ListObjects request, io::Executor& executor,
       answer<io::ObjectListing>("list " + request.prefix + "*", executor, std::move(done));
   lane(io::ObjectLane::kSmall)
       .run(is_urgent, [this, request = std::move(request), finish = std::move(finish)]() mutable {
-        finish(s3_list(transport_, request));
+        finish(list_now(request, false));
       });
 }
 
@@ -185,7 +237,11 @@ void RealS3Store::remove(io::DeleteObjects request, io::Executor& executor, Done
                              executor, std::move(done));
   lane(io::ObjectLane::kSmall)
       .run(false, [this, request = std::move(request), finish = std::move(finish)]() mutable {
-        finish(s3_delete(transport_, request));
+        if (transport_.address().provider == s3::Provider::kS3)
+          return finish(s3_delete(transport_, request));
+        std::make_shared<SingleDeletes>(transport_, lane(io::ObjectLane::kSmall),
+                                        std::move(request.keys), std::move(finish))
+            ->start();
       });
 }
 
@@ -236,6 +292,10 @@ void complete_s3_options(S3Options& options) {
     };
   }
   s3::BucketOptions& bucket = options.bucket;
+  if (bucket.provider != s3::Provider::kS3) {
+    if (bucket.region.empty()) bucket.region = "auto";
+    return;
+  }
   for (const char* name : {"AWS_REGION", "AWS_DEFAULT_REGION"}) {
     if (bucket.region.empty()) bucket.region = options.environment(name);
   }
@@ -247,6 +307,15 @@ void complete_s3_options(S3Options& options) {
   }
 }
 
+// CRC32C costs far less than MD5, but some servers ignore it, and others refuse it.
+UploadChecksum choose_checksum(const s3::BucketAddress& address, base::Diag& diag) {
+  if (address.provider != s3::Provider::kS3) return UploadChecksum::kMd5;
+  if (address.is_amazon()) return UploadChecksum::kCrc32c;
+  if (BodyChecksum::has_md5()) return UploadChecksum::kMd5;
+  diag.warn("s3", "OpenSSL has no MD5, so uploads carry a CRC32C, which some servers ignore", {});
+  return UploadChecksum::kCrc32c;
+}
+
 }  // namespace
 
 std::expected<std::unique_ptr<S3Store>, std::string> make_s3_store(S3Options options,
@@ -255,12 +324,18 @@ std::expected<std::unique_ptr<S3Store>, std::string> make_s3_store(S3Options opt
   complete_s3_options(options);
   auto address = s3::BucketAddress::from(options.bucket);
   if (!address) return std::unexpected(address.error());
+  if (options.checksum == UploadChecksum::kAuto) options.checksum = choose_checksum(*address, diag);
+  if (options.checksum == UploadChecksum::kMd5 && !BodyChecksum::has_md5())
+    return std::unexpected("uploads need MD5 checksums, so OpenSSL must load its default provider");
   auto source = s3::choose_source(
       {.access_key_file = options.access_key_file,
        .secret_key_file = options.secret_key_file,
        .region = options.bucket.region,
        .environment = options.environment,
-       .file_exists = [](const std::string& path) { return access(path.c_str(), F_OK) == 0; }});
+       .file_exists = [](const std::string& path) { return access(path.c_str(), F_OK) == 0; },
+       .provider = options.bucket.provider,
+       .account = options.bucket.account,
+       .metadata_endpoint = options.metadata_endpoint});
   if (!source) return std::unexpected(source.error());
   return std::make_unique<RealS3Store>(options, *std::move(address), *std::move(source), clock,
                                        diag);

@@ -1,4 +1,4 @@
-// The real io::ObjectStore, for Amazon S3 and the servers that speak its protocol. Its threads
+// The real io::ObjectStore, for S3, Google Cloud Storage and Azure Blob Storage. Its threads
 // start when requests need them. The process must ignore SIGPIPE, because sendfile raises it.
 // docs/decisions/0039-s3-client.md gives the reasons for its design.
 #pragma once
@@ -22,16 +22,24 @@ namespace host {
 
 class Metrics;
 
+enum class UploadChecksum : std::uint8_t { kAuto, kCrc32c, kMd5 };
+
 struct S3Options {
-  // An empty region or endpoint is taken from the usual AWS_* variables.
+  // For S3, an empty region or endpoint is taken from the usual AWS_* variables.
   s3::BucketOptions bucket;
-  std::string ca_file;  // If it is empty, the system's certificates are trusted.
+  std::string ca_file;  // If it is empty, the system's CAs and AWS_CA_BUNDLE are trusted.
   std::string access_key_file;
   std::string secret_key_file;
   // An attempt fails if it makes no progress for this long, and none starts after this long.
   base::Duration request_timeout = std::chrono::seconds(30);
   base::Duration first_backoff = std::chrono::milliseconds(100);
   std::uint64_t part_bytes = std::uint64_t{16} << 20U;  // Larger objects are uploaded in parts.
+  // These have the meanings of the configs with the same names.
+  std::string metadata_endpoint;
+  std::string proxy;
+  UploadChecksum checksum = UploadChecksum::kAuto;
+  std::string encryption;
+  std::string encryption_key;
 
   // Tests replace these. By default, they are the process's variables and make_http_client().
   s3::Environment environment;

@@ -24,17 +24,27 @@ constexpr std::size_t kS3DocumentBytesMax = std::size_t{8} << 20U;
 
 bool is_success_status(int status) { return status >= 200 && status < 300; }
 
+// Agents and metadata services identify their caller by its address, so they get no proxy.
+std::string proxied_url_of(const s3::CredentialSource& source) {
+  using Kind = s3::CredentialSource::Kind;
+  return source.kind == Kind::kWebIdentity || source.kind == Kind::kAzureIdentity ? source.url : "";
+}
+
 }  // namespace
 
-S3Transport::S3Transport(const S3Options& options, s3::BucketAddress address,
-                         s3::CredentialSource source, const io::Clock& clock, base::Diag& diag)
-    : options_(options),
+S3Transport::S3Transport(S3Options options, s3::BucketAddress address, s3::CredentialSource source,
+                         const io::Clock& clock, base::Diag& diag)
+    : options_(std::move(options)),
       address_(std::move(address)),
       clock_(clock),
-      client_options_{.tls = {.ca_file = options.ca_file, .cache = make_http_tls_cache()},
-                      .keep_alive = kS3KeepAlive},
-      credentials_(std::move(source), options.make_client({.tls = {.ca_file = options.ca_file}}),
-                   clock, diag),
+      bucket_route_(options_, address_.origin,
+                    {.tls = {.ca_file = options_.ca_file, .cache = make_http_tls_cache()},
+                     .keep_alive = kS3KeepAlive},
+                    diag),
+      // The token service may be a public one, or the bucket's own server.
+      token_route_(options_, proxied_url_of(source),
+                   {.tls = {.extra_ca_files = {options_.ca_file}}}, diag),
+      credentials_(std::move(source), token_route_.make_client(), clock, diag),
       random_(system_seed()) {}
 
 S3Result<io::HttpResponse> S3Transport::call(const S3Call& call) {
@@ -78,6 +88,7 @@ S3Result<io::HttpResponse> S3Transport::attempt(const S3Call& call,
   bool is_streamed = false;
   std::string document;
   request.on_head = [&](const io::HttpResponse& head) {
+    document.clear();  // The route may send the request twice.
     is_streamed = call.on_head && is_success_status(head.status);
     if (is_streamed) received = call.on_head(head);
     return received.has_value();
@@ -117,7 +128,7 @@ io::HttpResult S3Transport::send(const io::HttpRequest& request, S3Operation ope
 io::HttpClient& S3Transport::borrow_client() {
   const base::Lock lock(mutex_);
   if (idle_clients_.empty()) {
-    io::HttpClient& client = *clients_.emplace_back(options_.make_client(client_options_));
+    io::HttpClient& client = *clients_.emplace_back(bucket_route_.make_client());
     if (is_cancelled_) client.cancel();
     return client;
   }

@@ -16,6 +16,7 @@
 #include "common/base/mutex.h"
 #include "common/base/random.h"
 #include "common/host/s3/credential_cache.h"
+#include "common/host/s3/route.h"
 #include "common/host/s3/s3_store.h"
 #include "common/s3/failure.h"
 #include "common/s3/signature.h"
@@ -41,7 +42,7 @@ struct S3Call {
 
 class S3Transport {
  public:
-  S3Transport(const S3Options& options, s3::BucketAddress address, s3::CredentialSource source,
+  S3Transport(S3Options options, s3::BucketAddress address, s3::CredentialSource source,
               const io::Clock& clock, base::Diag& diag);
 
   S3Result<io::HttpResponse> call(const S3Call& call);
@@ -50,6 +51,8 @@ class S3Transport {
   bool is_cancelled() const { return is_cancelled_; }
   void add_metrics(Metrics& metrics);
 
+  const S3Options& options() const { return options_; }
+  const Route& route() const { return bucket_route_; }
   const s3::BucketAddress& address() const { return address_; }
   const s3::CredentialSource& credential_source() const { return credentials_.source(); }
 
@@ -64,7 +67,8 @@ class S3Transport {
   const S3Options options_;
   const s3::BucketAddress address_;
   const io::Clock& clock_;
-  const HttpClientOptions client_options_;
+  Route bucket_route_;
+  Route token_route_;
   CredentialCache credentials_;
   std::atomic<bool> is_cancelled_{false};
 

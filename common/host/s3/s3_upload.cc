@@ -2,9 +2,9 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <string>
 #include <utility>
-
-#include "common/base/crc32c.h"
+#include <vector>
 
 namespace host {
 namespace {
@@ -52,16 +52,16 @@ S3Upload::S3Upload(S3Transport& transport, io::PutObject request, std::uint64_t 
       size_(request_.size()),
       part_bytes_(std::max(part_bytes, size_ / kUploadPartsMax + 1)),
       done_(std::move(done)),
-      parts_((size_ + part_bytes_ - 1) / part_bytes_) {}
+      part_count_((size_ + part_bytes_ - 1) / part_bytes_),
+      protocol_(make_upload_protocol(transport, request_.key)) {}
 
 void S3Upload::run(const RunElsewhere& run_elsewhere) {
-  if (parts_.size() <= 1) {
-    const S3Result<S3Call> call = read_part(0);
-    auto result = call ? transport_.call(*call) : std::unexpected(call.error());
-    return finish(result ? S3Result<void>() : std::unexpected(std::move(result.error())));
+  if (part_count_ <= 1) {
+    S3Result<S3Call> call = read_part(0);
+    return finish(call ? protocol_->send_whole(*std::move(call)) : std::unexpected(call.error()));
   }
-  if (auto begun = begin_parts(); !begun) return finish(std::move(begun));
-  for (std::size_t i = 1; i < std::min(parts_.size(), kUploadPartsAtOnce); ++i)
+  if (auto begun = protocol_->begin_parts(part_count_); !begun) return finish(std::move(begun));
+  for (std::size_t i = 1; i < std::min(part_count_, kUploadPartsAtOnce); ++i)
     run_elsewhere([self = shared_from_this()] { self->send_parts(); });
   send_parts();
 }
@@ -75,23 +75,18 @@ S3Result<S3Call> S3Upload::read_part(std::size_t index) {
                           .headers = {{"content-type", "application/octet-stream"}},
                           .pieces = cut_body(request_.body, start, end)},
               .transfer_bytes = end - start};
-  // A server that is not S3 may answer 200 to anything, and the caller would then free its copy.
-  call.accept = [](const io::HttpResponse& response) -> S3Result<void> {
-    if (response.header("ETag").empty()) return unexpected_response(response);
-    return {};
-  };
-  std::uint32_t checksum = 0;
+  BodyChecksum checksum(transport_.options().checksum);
   for (const io::HttpBodyPiece& piece : call.request.pieces) {
     if (auto read = digest(piece, checksum); !read) return std::unexpected(std::move(read.error()));
   }
-  call.request.headers["x-amz-checksum-crc32c"] = s3::format_checksum(checksum);
+  checksum.finish(call.request);
   return call;
 }
 
-S3Result<void> S3Upload::digest(const io::HttpBodyPiece& piece, std::uint32_t& checksum) {
+S3Result<void> S3Upload::digest(const io::HttpBodyPiece& piece, BodyChecksum& checksum) {
   using Kind = io::ObjectError::Kind;
   const auto take = [&](base::BytesView bytes) -> S3Result<void> {
-    checksum = base::crc32c(bytes, checksum);
+    checksum.take(bytes);
     if (!transport_.is_cancelled() && (!request_.inspect || request_.inspect(bytes))) return {};
     return upload_failure(Kind::kCancelled, "the upload was cancelled");
   };
@@ -109,27 +104,9 @@ S3Result<void> S3Upload::digest(const io::HttpBodyPiece& piece, std::uint32_t& c
   return {};
 }
 
-S3Result<void> S3Upload::begin_parts() {
-  const auto accept = [this](const io::HttpResponse& response) -> S3Result<void> {
-    upload_id_ = s3::parse_upload_id(response.body).value_or("");
-    if (upload_id_.empty()) return unexpected_response(response);
-    return {};
-  };
-  const auto begun =
-      transport_.call({.operation = S3Operation::kPut,
-                       .request = {.method = "POST",
-                                   .key = request_.key,
-                                   .query = {{"uploads", ""}},
-                                   .headers = {{"content-type", "application/octet-stream"},
-                                               {"x-amz-checksum-algorithm", "CRC32C"}}},
-                       .accept = accept});
-  if (!begun) return std::unexpected(begun.error());
-  return {};
-}
-
 void S3Upload::send_parts() {
   base::Lock lock(mutex_);
-  while (!failure_ && next_part_ < parts_.size()) {
+  while (!failure_ && next_part_ < part_count_) {
     const std::size_t index = next_part_++;
     S3Result<S3Call> call = read_part(index);
     if (!call) {
@@ -138,13 +115,10 @@ void S3Upload::send_parts() {
     }
     ++sending_count_;
     lock.unlock();
-    call->request.query = {{"partNumber", std::to_string(index + 1)}, {"uploadId", upload_id_}};
-    const auto response = transport_.call(*call);
-    if (response)
-      parts_[index] = {response->header("ETag"), call->request.headers["x-amz-checksum-crc32c"]};
+    const S3Result<void> sent = protocol_->send_part(index, *std::move(call));
     lock.lock();
     --sending_count_;
-    if (!response && !failure_) failure_ = response.error();
+    if (!sent && !failure_) failure_ = sent.error();
   }
   if (sending_count_ > 0 || std::exchange(has_ended_, true)) return;
   const std::optional<s3::Failure> failure = failure_;
@@ -153,28 +127,13 @@ void S3Upload::send_parts() {
 }
 
 S3Result<void> S3Upload::end_parts(const std::optional<s3::Failure>& failure) {
-  const auto accept = [](const io::HttpResponse& response) -> S3Result<void> {
-    if (!s3::is_completed_upload(response.body)) return unexpected_response(response);
-    return {};
-  };
-  auto completed =
-      failure ? std::unexpected(*failure)
-              : transport_.call({.operation = S3Operation::kPut,
-                                 .request = {.method = "POST",
-                                             .key = request_.key,
-                                             .query = {{"uploadId", upload_id_}},
-                                             .headers = {{"content-type", "application/xml"}},
-                                             .body = s3::complete_upload_body(parts_)},
-                                 .accept = accept,
-                                 // Some servers copy the parts before they answer.
-                                 .transfer_bytes = size_ / 100});
+  auto completed = failure ? std::unexpected(*failure) : protocol_->complete_parts(size_);
   if (completed) return {};
   // An earlier attempt may have completed the upload, or someone has aborted it. Either way, a new
   // upload can succeed.
   if (completed.error().code == "NoSuchUpload")
     completed.error().kind = io::ObjectError::Kind::kUnavailable;
-  // If this fails too, ObjectStore::abort_uploads() finds the upload later.
-  std::ignore = abort_s3_upload(transport_, request_.key, upload_id_);
+  protocol_->abandon_parts();
   return std::unexpected(std::move(completed.error()));
 }
 
@@ -183,15 +142,6 @@ void S3Upload::finish(S3Result<void> result) {
   request_.body.clear();
   request_.inspect = nullptr;
   std::exchange(done_, nullptr)(std::move(result));
-}
-
-S3Result<void> abort_s3_upload(S3Transport& transport, const std::string& key,
-                               const std::string& upload_id) {
-  const auto aborted = transport.call(
-      {.operation = S3Operation::kDelete,
-       .request = {.method = "DELETE", .key = key, .query = {{"uploadId", upload_id}}}});
-  if (!aborted && aborted.error().code != "NoSuchUpload") return std::unexpected(aborted.error());
-  return {};
 }
 
 }  // namespace host

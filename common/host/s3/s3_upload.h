@@ -7,11 +7,11 @@
 #include <functional>
 #include <memory>
 #include <optional>
-#include <string>
-#include <vector>
 
 #include "common/base/mutex.h"
+#include "common/host/s3/body_checksum.h"
 #include "common/host/s3/s3_transport.h"
+#include "common/host/s3/upload_protocol.h"
 #include "common/io/object_store.h"
 
 namespace host {
@@ -30,8 +30,7 @@ class S3Upload : public std::enable_shared_from_this<S3Upload> {
 
  private:
   S3Result<S3Call> read_part(std::size_t index);
-  S3Result<void> digest(const io::HttpBodyPiece& piece, std::uint32_t& checksum);
-  S3Result<void> begin_parts();
+  S3Result<void> digest(const io::HttpBodyPiece& piece, BodyChecksum& checksum);
   void send_parts();
   S3Result<void> end_parts(const std::optional<s3::Failure>& failure);
   void finish(S3Result<void> result);
@@ -41,8 +40,8 @@ class S3Upload : public std::enable_shared_from_this<S3Upload> {
   const std::uint64_t size_;
   const std::uint64_t part_bytes_;
   Done done_;
-  std::string upload_id_;
-  std::vector<s3::UploadedPart> parts_;  // Each element is written by the thread that sends it.
+  const std::size_t part_count_;
+  const std::unique_ptr<UploadProtocol> protocol_;
 
   base::Mutex mutex_;  // It is held while a part is read, so that parts are inspected in order.
   std::size_t next_part_ MOLDAU_GUARDED_BY(mutex_) = 0;
@@ -50,9 +49,5 @@ class S3Upload : public std::enable_shared_from_this<S3Upload> {
   std::optional<s3::Failure> failure_ MOLDAU_GUARDED_BY(mutex_);
   bool has_ended_ MOLDAU_GUARDED_BY(mutex_) = false;
 };
-
-// An upload that does not exist is no error.
-S3Result<void> abort_s3_upload(S3Transport& transport, const std::string& key,
-                               const std::string& upload_id);
 
 }  // namespace host
