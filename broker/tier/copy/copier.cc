@@ -8,6 +8,7 @@
 
 #include "broker/hosting/hosting.h"
 #include "broker/hosting/partition_table.h"
+#include "broker/membership/loss_reports.h"
 #include "broker/tier/copy/limits.h"
 #include "broker/tier/copy/log_review.h"
 
@@ -50,7 +51,13 @@ Copier::Copier(Parts parts, base::Random random)
 }
 
 void Copier::on_change(const meta::Image& image, const meta::Delta& delta) {
-  if (image.bucket() != nullptr) bucket_ = *image.bucket();
+  const meta::Bucket* now = image.bucket();
+  const bool has_moved =
+      now != nullptr && bucket_ && bucket_->generation > 0 &&
+      (now->generation != bucket_->generation || now->access != bucket_->access ||
+       now->name != bucket_->name || now->prefix != bucket_->prefix);
+  if (now != nullptr) bucket_ = *now;
+  if (has_moved) start_again(image);
   if (!delta.broker_configs.empty()) {
     const auto limits =
         config::TierLimits::resolve({.broker = &image.broker_configs(node_.broker_id),
@@ -74,6 +81,16 @@ void Copier::on_change(const meta::Image& image, const meta::Delta& delta) {
     }
   }
   dispatch();
+}
+
+// What the copiers know of the bucket, and the objects that they would delete, may be outdated.
+void Copier::start_again(const meta::Image& image) {
+  garbage_.forget();
+  std::vector<PartitionId> ids;
+  for (auto at = led_.begin(); at != led_.end(); at = forget(at)) ids.push_back(at->first);
+  for (const auto& [id, index] : ids) {
+    if (const meta::Topic* topic = image.topic(id)) follow(*topic, index);
+  }
 }
 
 void Copier::follow(const meta::Topic& topic, std::int32_t index) {
@@ -136,9 +153,28 @@ void Copier::look_from(PartitionId first) {
     return node_.partitions->snapshot()->find(id.first, id.second) == nullptr;
   });
   if (!is_reviewing_ && home_.now() >= review_at_ && !led_.empty()) scope_.spawn(review());
-  garbage_.collect([this](const std::string& why) { report_failure("", why); });
+  want_audits(now);
+  if (!bucket_ || std::ranges::none_of(bucket_->topic_restores, &meta::TopicRestore::is_under_way))
+    garbage_.collect([this](const std::string& why) { report_failure("", why); });
   const base::Duration interval = std::chrono::milliseconds(services_.config.task_interval_ms);
   home_.timers().set(tick_, home_.now() + std::min(interval, kCopyTickMax));
+}
+
+// An audit finds out why reads fail, and withdraws the gaps whose objects have come back.
+void Copier::want_audits(base::WallMs now) {
+  const auto want_audit = [this](const auto& of) {
+    const auto at = led_.find({of.topic_id, of.partition});
+    if (at != led_.end()) at->second.copier->want_audit();
+  };
+  std::ranges::for_each(services_.table.failed_reads(std::exchange(reads_seen_ms_, now)),
+                        want_audit);
+  const meta::ImagePtr image = node_.image();
+  for (const auto& [id, loss] : image->losses()) {
+    if (loss->kind == meta::LossKind::kGap && !loss->is_acknowledged) want_audit(*loss);
+  }
+  for (const meta::Loss& loss : node_.loss_reports->unrecorded()) {
+    if (loss.kind == meta::LossKind::kGap) want_audit(loss);
+  }
 }
 
 io::Task<void> Copier::review() {
@@ -176,6 +212,8 @@ io::Task<void> Copier::review() {
 Copier::Queue Copier::queue_of(const PartitionCopier& copier, PartitionCopier::Step step) {
   using enum PartitionCopier::Step;
   if (step == kUpload) return kUploads;
+  if (step == kAudit) return kAudits;
+  if (step == kMerge) return kMerges;
   if (copier.is_wanted()) return kWanted;
   return step == kLoad || step == kContinue ? kLoads : kWrites;
 }
@@ -189,12 +227,14 @@ void Copier::consider(const PartitionId& id, Led& led) {
 
 bool Copier::has_room(Queue queue) const {
   if (queue == kUploads) return std::cmp_less(running_[kUploads], limits_.copier_threads);
+  if (queue == kAudits) return running_[kAudits] < kAuditsMax;
+  if (queue == kMerges) return running_[kMerges] == 0;
   if (queue == kWanted) return running_[kWanted] < kManifestStepsMax;
   return running_[kLoads] + running_[kWrites] < kManifestStepsMax;
 }
 
 void Copier::dispatch() {
-  for (const Queue queue : {kWanted, kLoads, kWrites, kUploads}) {
+  for (const Queue queue : {kWanted, kLoads, kWrites, kUploads, kAudits, kMerges}) {
     while (!queues_[queue].empty() && has_room(queue)) {
       const PartitionId id = queues_[queue].front();
       queues_[queue].pop_front();
@@ -238,6 +278,18 @@ void Copier::flush_starts() {
   is_moving_starts_ = !moves.empty();
   if (moves.empty()) return;
   node_.hosting->move_starts(std::move(moves), scope_.guard([this] { flush_starts(); }));
+}
+
+bool Copier::record_loss(meta::Loss loss) { return node_.loss_reports->record(std::move(loss)); }
+
+std::vector<meta::Loss> Copier::losses_of(const base::Uuid& topic_id,
+                                          std::int32_t partition) const {
+  return node_.loss_reports->of(topic_id, partition);
+}
+
+void Copier::close_gaps(const base::Uuid& topic_id, std::int32_t partition,
+                        const std::function<bool(const meta::Loss&)>& is_closed) {
+  node_.loss_reports->close_gaps(topic_id, partition, is_closed);
 }
 
 void Copier::raise_epoch(const Partition& partition, base::LeaderEpoch at_least) {

@@ -41,7 +41,7 @@ class Copier final : private CopyHost {
 
  private:
   // Steps wait in separate queues, so that uploads do not delay loads. Earlier queues go first.
-  enum Queue : std::uint8_t { kWanted, kLoads, kWrites, kUploads, kQueueCount };
+  enum Queue : std::uint8_t { kWanted, kLoads, kWrites, kUploads, kAudits, kMerges, kQueueCount };
   struct Led {
     std::unique_ptr<PartitionCopier> copier;
     std::uint64_t serial = 0;  // tells apart the copiers of one partition
@@ -50,9 +50,11 @@ class Copier final : private CopyHost {
   };
   using LedById = std::map<PartitionId, Led>;
 
+  void start_again(const meta::Image& image);
   void follow(const meta::Topic& topic, std::int32_t index);
   LedById::iterator forget(LedById::iterator at);
   void look_from(PartitionId first);
+  void want_audits(base::WallMs now);
   io::Task<void> review();
   static Queue queue_of(const PartitionCopier& copier, PartitionCopier::Step step);
   void consider(const PartitionId& id, Led& led);
@@ -63,6 +65,12 @@ class Copier final : private CopyHost {
   void soon(io::Executor::Work work) { home_.post(scope_.guard(std::move(work))); }
 
   const meta::Bucket* bucket() const override { return bucket_ ? &*bucket_ : nullptr; }
+  std::int16_t level() const override { return node_.image()->level(); }
+  bool record_loss(meta::Loss loss) override;
+  std::vector<meta::Loss> losses_of(const base::Uuid& topic_id,
+                                    std::int32_t partition) const override;
+  void close_gaps(const base::Uuid& topic_id, std::int32_t partition,
+                  const std::function<bool(const meta::Loss&)>& is_closed) override;
   void move_start(std::shared_ptr<Partition> partition, base::Offset start) override;
   void raise_epoch(const Partition& partition, base::LeaderEpoch at_least) override;
   void suspect_damage(const Partition& partition) override;
@@ -87,6 +95,7 @@ class Copier final : private CopyHost {
   bool is_moving_starts_ = false;
   bool is_reviewing_ = false;
   base::Instant review_at_ = base::Instant::min();
+  base::WallMs reads_seen_ms_ = 0;
   base::Instant quota_free_at_ = base::Instant::min();
   base::Instant warn_at_ = base::Instant::min();
   std::uint64_t unlogged_failures_ = 0;

@@ -14,7 +14,7 @@ void Garbage::add(std::vector<std::string> keys, base::Duration grace) {
 }
 
 void Garbage::collect(std::function<void(const std::string& why)> failed) {
-  if (is_deleting_ || home_.now() < retry_at_ || !ownership_.may_write()) return;
+  if (deleting_count_ > 0 || home_.now() < retry_at_ || !ownership_.may_write()) return;
   io::DeleteObjects request;
   for (const auto& [due, key] : waiting_) {
     if (due > home_.now() || request.keys.size() == io::ListObjects::kLimitMax) break;
@@ -22,9 +22,9 @@ void Garbage::collect(std::function<void(const std::string& why)> failed) {
   }
   const std::size_t count = request.keys.size();
   if (count == 0) return;
-  is_deleting_ = true;
+  deleting_count_ = count;
   auto take = [this, count, failed = std::move(failed)](const io::ObjectResult<void>& done) {
-    is_deleting_ = false;
+    deleting_count_ = 0;
     if (!done) {
       retry_at_ = home_.now() + backoff_.next();
       return failed(done.error().message);

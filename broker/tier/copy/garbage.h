@@ -24,6 +24,7 @@ class Garbage {
       : store_(store), home_(home), ownership_(ownership), stats_(stats) {}
 
   void add(std::vector<std::string> keys, base::Duration grace);
+  void forget() { waiting_.resize(deleting_count_); }
   // Deletes what is due. After a failure it calls `failed`, and a later call tries again.
   void collect(std::function<void(const std::string& why)> failed);
 
@@ -33,7 +34,7 @@ class Garbage {
   const Ownership& ownership_;
   CopyStats& stats_;
   std::deque<std::pair<base::Instant, std::string>> waiting_;  // with the time when each is due
-  bool is_deleting_ = false;
+  std::size_t deleting_count_ = 0;  // A request for so many of the first keys is under way.
   base::Backoff backoff_{std::chrono::seconds(1), std::chrono::minutes(1)};
   base::Instant retry_at_ = base::Instant::min();
   io::TaskScope scope_;

@@ -22,6 +22,14 @@ inline constexpr int kExportsMax = 2;
 inline constexpr base::Duration kExportPause = std::chrono::milliseconds(5);
 // One partition reads this many pages at once.
 inline constexpr std::size_t kPageReadsMax = 8;
+// A merge reads this many segments at once, and leaves the rest of the store's lane to consumers.
+inline constexpr std::size_t kMergeReadsMax = 4;
+// This many partitions compare their manifests with their objects at once.
+inline constexpr std::size_t kAuditsMax = 4;
+// A partition reports this many runs of missing segments, and further ones once those are settled.
+inline constexpr std::size_t kMissingRunsMax = 20;
+// A manifest counts as lost after so many attempts, since it may be replaced while it is read.
+inline constexpr int kLossConfirmations = 3;
 // A segment without a producer snapshot is read in pieces of this size, unless a batch is larger.
 inline constexpr std::uint64_t kReplayBytes = 8 << 20;
 // The first listing of a partition's manifests has this many names. More are rarely needed.

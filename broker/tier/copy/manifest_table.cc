@@ -55,6 +55,25 @@ std::vector<CopyStatus> ManifestTable::by_topic() const {
   return sums;
 }
 
+void ManifestTable::note_failed_read(const PartitionId& id, const std::string& why,
+                                     base::WallMs now) {
+  const base::Lock lock(mutex_);
+  const auto at = entries_.find(id);
+  if (at == entries_.end()) return;
+  at->second.read_error = why;
+  at->second.read_failed_ms = now;
+}
+
+std::vector<CopyStatus> ManifestTable::failed_reads(base::WallMs since_ms) const {
+  std::vector<CopyStatus> found;
+  const base::Lock lock(mutex_);
+  for (const auto& [id, entry] : entries_) {
+    if (!entry.read_error.empty() && entry.read_failed_ms >= since_ms)
+      found.emplace_back(entry.status).error = entry.read_error;
+  }
+  return found;
+}
+
 void ManifestTable::put(const CopyStatus& status, std::shared_ptr<const Manifest> manifest) {
   const base::Lock lock(mutex_);
   Entry& entry = entries_[{status.topic_id, status.partition}];

@@ -43,6 +43,7 @@ struct CopyStats {
   Counter copied_segments{0};
   Counter errors{0};
   Counter deleted_objects{0};
+  Counter merges{0};
 };
 inline constexpr base::MetricRow<CopyStats, CopyStats::Counter> kCopyMetrics[] = {
     {"moldau_tier_copied_bytes_total", "Bytes of records that were copied to the bucket.",
@@ -54,6 +55,8 @@ inline constexpr base::MetricRow<CopyStats, CopyStats::Counter> kCopyMetrics[] =
      &CopyStats::errors},
     {"moldau_tier_deleted_objects_total", "Objects that were deleted after they left a manifest.",
      &CopyStats::deleted_objects},
+    {"moldau_tier_merges_total", "Segments that were written in the place of several small ones.",
+     &CopyStats::merges},
 };
 
 class ManifestTable {
@@ -70,6 +73,11 @@ class ManifestTable {
   // Returns the sums of each topic's partitions, with the longest `lag_ms`.
   std::vector<CopyStatus> by_topic() const;
 
+  // Notes that a consumer could not read a partition's objects, and not because of an outage.
+  void note_failed_read(const PartitionId& id, const std::string& why, base::WallMs now);
+  // Returns the partitions that have had such a read since that time, with its cause as `error`.
+  std::vector<CopyStatus> failed_reads(base::WallMs since_ms) const;
+
   // The copier calls the rest. `wanted` is set first, and runs on the thread that calls find().
   void on_wanted(std::function<void(const PartitionId&)> wanted) { wanted_ = std::move(wanted); }
   void put(const CopyStatus& status, std::shared_ptr<const Manifest> manifest);
@@ -80,6 +88,8 @@ class ManifestTable {
     CopyStatus status;
     std::shared_ptr<const Manifest> manifest;
     bool is_wanted = false;
+    std::string read_error;
+    base::WallMs read_failed_ms = 0;
   };
 
   std::function<void(const PartitionId&)> wanted_;

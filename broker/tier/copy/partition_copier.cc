@@ -22,6 +22,7 @@ PartitionCopier::PartitionCopier(const CopyServices& services, std::shared_ptr<P
       status_{.topic = partition_->topic(),
               .topic_id = partition_->topic_id(),
               .partition = partition_->index()},
+      losses_(services.host, status_.topic, status_.topic_id, status_.partition),
       objects_(services.objects, services.config.prefix,
                {.topic = status_.topic,
                 .topic_id = status_.topic_id,
@@ -29,23 +30,31 @@ PartitionCopier::PartitionCopier(const CopyServices& services, std::shared_ptr<P
                 .broker = services.self}) {
   serve(std::move(earlier.manifest));
   reused_epoch_start_ = earlier.reused_epoch_start;
+  // The partitions of a broker that has just started take their turns over the whole interval.
+  const std::int64_t interval_ms = services.config.orphan_interval_ms;
+  audit_at_ = services.objects.home.now() +
+              std::chrono::milliseconds(services.random.between(interval_ms / 10, interval_ms));
 }
 
 PartitionCopier::Handover PartitionCopier::hand_over(base::LeaderEpoch next_epoch) const {
   // If epochs were skipped, another broker may have led in between.
-  return {.manifest = next_epoch == epoch_ + 1 ? served_ : nullptr,
+  const bool is_stored_so = manifest_ == nullptr || served_ == manifest_;
+  return {.manifest = next_epoch == epoch_ + 1 && is_stored_so ? served_ : nullptr,
           .reused_epoch_start = reused_epoch_start_};
 }
 
 Step PartitionCopier::next_step() {
   const TierState state = partition_->tiers.state();
   if (state.is_unavailable || !state.leads || state.leader_epoch != epoch_) return Step::kNone;
+  // A full disk drops records during an outage, when no step succeeds.
+  if (agrees_ && state.is_tiered && !pass_gap(state)) agrees_ = false;
   Step step = Step::kNone;
   if (!is_running_ && !is_fenced_ && services_.objects.home.now() >= retry_at_) {
     step = choose(state);
     const Ownership& ownership = services_.objects.ownership;
-    const bool reads_only =
-        step == Step::kLoad || step == Step::kContinue || step == Step::kRecallProducers;
+    const bool reads_only = step == Step::kLoad || step == Step::kContinue ||
+                            step == Step::kRewind || step == Step::kRecallProducers ||
+                            step == Step::kAudit;
     if (step == Step::kNone) {
       if (services_.objects.home.now() >= retry_at_) status_.error.clear();
     } else if (!ownership.may_read() || ownership.generation() == 0 ||
@@ -60,14 +69,15 @@ Step PartitionCopier::next_step() {
 }
 
 Step PartitionCopier::choose(const TierState& state) {
-  if (pending_ != nullptr) return Step::kCommit;
-  if (manifest_ == nullptr) return Step::kLoad;
+  const bool is_read_only = services_.objects.ownership.is_read_only();
+  if (pending_ != nullptr && !is_read_only) return Step::kCommit;
+  if (manifest_ == nullptr || awaits_objects_) return Step::kLoad;
   if (!state.is_tiered) {
     agrees_ = false;
     serve(nullptr);
     // The partition gives up its remote offsets by itself, and only then may their objects go.
     const bool has_segments = manifest_->start < manifest_->end;
-    if (!has_segments || state.start < state.local_start) return Step::kNone;
+    if (!has_segments || is_read_only || state.start < state.local_start) return Step::kNone;
     lower_copied(state, state.start);
     return after_claim(Step::kClear);
   }
@@ -75,7 +85,15 @@ Step PartitionCopier::choose(const TierState& state) {
     const Step step = reconcile(state);
     if (!agrees_) return step;
   }
-  return keep_up(state);
+  if (state.rewind_to) return Step::kRewind;
+  const Step step = is_read_only ? Step::kNone : keep_up(state);
+  // A partition that always has a segment to upload gets its audits too.
+  if (step != Step::kNone && step != Step::kUpload) return step;
+  if (const Step mend = is_read_only ? Step::kNone : mend_missing(state); mend != Step::kNone)
+    return after_claim(mend);
+  if (services_.objects.home.now() >= audit_at_) return Step::kAudit;
+  if (step != Step::kNone || is_read_only || segments_to_merge().empty()) return step;
+  return after_claim(Step::kMerge);
 }
 
 Step PartitionCopier::reconcile(const TierState& state) {
@@ -94,11 +112,14 @@ Step PartitionCopier::reconcile(const TierState& state) {
   log->was_truncated = has_agreed_ || (partition_->is_mirror() && !state.awaits_manifest &&
                                        log->end > base::Offset(0));
   const Lineage lineage = compare_lineage(*manifest_, *log);
+  if (services_.objects.ownership.is_read_only()) return serve_read_only(state, lineage);
   if (lineage.kind != Lineage::Kind::kBehind) partition_->tiers.end_manifest_wait(epoch_);
   switch (lineage.kind) {
     case Lineage::Kind::kAgrees:
+    case Lineage::Kind::kGap:
       break;
     case Lineage::Kind::kBehind:
+      partition_->tiers.hold_for_manifest(epoch_);
       // The cluster of an earlier generation has stopped for good, so a restore need not wait for
       // a claim.
       return manifest_->name.generation < generation_ && log->end == base::Offset(0)
@@ -108,44 +129,49 @@ Step PartitionCopier::reconcile(const TierState& state) {
       serve(nullptr);
       lower_copied(state, lineage.offset);
       diverged_at_ = lineage.offset;
-      return after_claim(Step::kCut);
-    case Lineage::Kind::kGap:
-      if (const auto step = bridge_gap(state)) return *step;
-      break;
+      if (!is_claimed_) return Step::kClaim;
+      // A mirror only follows its source, or a command.
+      return (partition_->is_mirror() && log->was_truncated) || partition_->bounds().is_resyncing ||
+                     losses_.record_cut(*manifest_, lineage.offset)
+                 ? Step::kCut
+                 : Step::kNone;
+  }
+  serve(manifest_);
+  if (!pass_gap(state)) {
+    report_gap(state);
+    return Step::kNone;
   }
   agrees_ = has_agreed_ = true;
   reused_epoch_start_.reset();
   is_wanted_ = false;
-  serve(manifest_);
   return Step::kNone;
 }
 
-// Returns nothing if copying goes on behind the gap.
-std::optional<Step> PartitionCopier::bridge_gap(const TierState& state) {
-  lower_copied(state, manifest_->end);
-  const std::string local_start = std::to_string(state.local_start.value());
-  if (manifest_->name.sequence == 0) {
-    // Someone may still bring the objects back, so only a person may give them up.
-    serve(nullptr);
-    manifest_ = nullptr;
-    fail("The bucket has no manifest under " + objects_.keys().manifests_folder() +
-         ", although the records below offset " + local_start +
-         " were copied there. Put the objects back, or delete the records below that offset.");
-    return Step::kNone;
+// The cluster that owns the prefix goes on writing, and its later records are not this log's.
+Step PartitionCopier::serve_read_only(const TierState& state, const Lineage& lineage) {
+  if (lineage.kind == Lineage::Kind::kBehind && state.awaits_manifest &&
+      manifest_->name.generation < generation_ && state.end == base::Offset(0))
+    return Step::kContinue;
+  partition_->tiers.end_manifest_wait(epoch_);
+  base::Offset end = std::max(state.local_start, state.copied.value_or(state.start));
+  if (lineage.kind == Lineage::Kind::kDiverged) end = std::min(end, lineage.offset);
+  if (end < manifest_->end) {
+    Manifest shared = *manifest_;
+    std::optional<RemoteSegment> part;
+    if (const RemoteSegment* last = shared.find(end); last != nullptr && last->start < end) {
+      part = *last;
+      part->end = end;
+    }
+    cut(shared, end, part);
+    manifest_ = std::make_shared<const Manifest>(std::move(shared));
   }
-  if (!is_claimed_) return Step::kClaim;
-  if (std::exchange(gap_end_, state.local_start) != state.local_start) {
-    ++services_.stats.errors;
-    services_.diag.error(
-        "tier",
-        "records are neither in the bucket nor on the leader's disk, so consumers skip them",
-        {{"partition", partition_->name().to_string()},
-         {"from_offset", std::to_string(manifest_->end.value())},
-         {"end_offset", local_start}});
-  }
-  // The segments before the gap stay, and the next one is appended to them.
-  if (std::max(state.start, manifest_->start) < manifest_->end) return std::nullopt;
-  services_.host.move_start(partition_, state.local_start);
+  lower_copied(state, std::min(end, manifest_->end));
+  if (const auto start = std::min(manifest_->start, state.local_start); start > state.start)
+    services_.host.move_start(partition_, start);
+  serve(manifest_);
+  agrees_ = pass_gap(state);
+  if (!agrees_) report_gap(state);
+  is_wanted_ = false;
   return Step::kNone;
 }
 
@@ -153,10 +179,21 @@ Step PartitionCopier::keep_up(const TierState& state) {
   const Manifest& manifest = *manifest_;
   // An earlier leader has deleted these records, and this replica had not heard of it.
   if (manifest.start > state.start) services_.host.move_start(partition_, manifest.start);
-  lower_copied(state, manifest.end);
+  if (state.copied > manifest.end) {
+    const base::Offset from = std::max(manifest.end, state.start);
+    const base::Offset dropped_end = losses_.given_up_end(from);
+    lower_copied(state, dropped_end > from ? dropped_end : manifest.end);
+  }
   const bool is_untold = manifest.end > std::max(state.start, state.copied.value_or(state.start));
-  // A new leader's high watermark may lag behind what an earlier leader has copied.
-  if (is_untold && is_committed_ && manifest.end <= state.last_stable) {
+  // The disks keep what they have of segments whose objects are missing or cannot be read.
+  const bool lacks_local = std::ranges::any_of(
+      missing_, [&](const OffsetRange& run) { return run.end > state.local_start; });
+  const Ownership& ownership = services_.objects.ownership;
+  if (lacks_local || ownership.is_read_denied()) {
+    lower_copied(state, state.local_start);
+  } else if (is_untold && is_committed_ && ownership.may_free() &&
+             manifest.end <= state.last_stable) {
+    // A new leader's high watermark may lag behind what an earlier leader has copied.
     // Readers must have the manifest before the log frees anything because of it.
     services_.table.put(status_, served_);
     partition_->tiers.set_copied(epoch_, manifest.end);
@@ -168,12 +205,16 @@ Step PartitionCopier::keep_up(const TierState& state) {
     return Step::kRecallProducers;
   }
 
+  if (may_lack_markers()) return after_claim(Step::kEndTransactions);
+
   const bool is_stored = manifest.name.sequence > 0;
-  if (!is_committed_ && (is_untold || (is_stored && manifest.name.generation < generation_)))
+  if (!is_committed_ &&
+      (is_untold || replaces_manifest_ || (is_stored && manifest.name.generation < generation_)))
     return after_claim(Step::kRewrite);
+  // The first manifest is empty, so that segments without any manifest always mean a lost one.
   if (std::min(state.copyable_end, due_end(state)) >
       std::max({manifest.end, state.start, gap_end_}))
-    return after_claim(Step::kUpload);
+    return after_claim(is_stored ? Step::kUpload : Step::kRewrite);
   // The cleanup of orphans leaves a partition alone while its newest name is a claim.
   const bool has_open_claim = !is_committed_ && !names_.empty() && names_.front().is_claim();
   const auto interval = std::chrono::milliseconds(services_.config.task_interval_ms);
@@ -189,7 +230,8 @@ void PartitionCopier::lower_copied(const TierState& state, base::Offset copied) 
 
 base::Offset PartitionCopier::due_end(const TierState& state) const {
   const auto config = partition_->config();
-  if (config->remote_copy_disable) return base::Offset(0);
+  if (config->remote_copy_disable || services_.objects.ownership.is_read_only())
+    return base::Offset(0);
   return copies_at_once(*config) || state.is_short_of_space ? state.end : due_end_;
 }
 
@@ -206,6 +248,14 @@ void PartitionCopier::publish(const TierState& state) {
   if (!state.is_tiered) return services_.table.erase({status_.topic_id, status_.partition});
   const base::WallMs now = services_.clock.wall_ms();
   const base::Offset from = std::max(state.local_start, state.copied.value_or(state.start));
+  const Ownership& ownership = services_.objects.ownership;
+  partition_->tiers.report(
+      epoch_,
+      {.is_bucket_failing = ownership.may_write()
+                                ? failed_after_segments_ == services_.stats.copied_segments.load()
+                                : ownership.is_bucket_failing(),
+       .has_problem = !status_.error.empty(),
+       .agrees_after = agrees_ ? std::optional(truncations_) : std::nullopt});
   status_.lag_bytes = state.uncopied_bytes;
   status_.lag_ms = 0;
   if (state.closed_at && due_end(state) > from) {

@@ -20,6 +20,7 @@
 #include "broker/partition/tier_state.h"
 #include "broker/tier/copy/garbage.h"
 #include "broker/tier/copy/manifest_table.h"
+#include "broker/tier/copy/partition_losses.h"
 #include "broker/tier/copy/partition_objects.h"
 #include "broker/tier/core/manifest_edits.h"
 #include "common/base/backoff.h"
@@ -30,9 +31,10 @@ namespace broker::tier {
 
 // What the copiers of all partitions ask of their broker. Everything is called on the home executor
 // and must not call back at once.
-class CopyHost {
+class CopyHost : public LossHost {
  public:
-  virtual ~CopyHost() = default;
+  // Returns the cluster's feature version.
+  virtual std::int16_t level() const = 0;
   // Returns null while the metadata has none.
   virtual const meta::Bucket* bucket() const = 0;
   // Makes the new log start offset durable later. It is asked again if that fails.
@@ -75,12 +77,17 @@ class PartitionCopier {
     kLoad,
     kClaim,
     kContinue,         // The log continues at the manifest's end.
+    kRewind,           // A mirror's log is truncated among its remote records.
     kCut,              // The manifest loses what is not the log's.
     kClear,            // The topic has left tiering.
     kRewrite,          // The manifest gets this leader's name and the log's start.
     kRecallProducers,  // The manifest ends in a gap of the log, which needs its producers.
+    kEndTransactions,  // Their markers may have been in a gap that is given up.
     kUpload,
     kCommit,  // A manifest whose commit failed is written again.
+    kAudit,   // The manifest is compared with the objects that the bucket has.
+    kBridge,  // The manifest loses missing segments that somebody has given up.
+    kMerge,
   };
   // Looks at the log, does what needs no request, and updates the table. It returns kNone while a
   // step runs, and during the backoff after a failure.
@@ -99,12 +106,14 @@ class PartitionCopier {
   // A client waits for the manifest. This lasts until it is loaded and agrees with the log.
   void set_wanted() { is_wanted_ = true; }
   bool is_wanted() const { return is_wanted_; }
+  // A read has failed, or the metadata has a gap of this partition.
+  void want_audit();
 
  private:
   // partition_copier.cc decides.
   Step choose(const TierState& state);
   Step reconcile(const TierState& state);
-  std::optional<Step> bridge_gap(const TierState& state);
+  Step serve_read_only(const TierState& state, const Lineage& lineage);
   Step keep_up(const TierState& state);
   Step after_claim(Step step) const { return is_claimed_ ? step : Step::kClaim; }
   void lower_copied(const TierState& state, base::Offset copied);
@@ -114,12 +123,35 @@ class PartitionCopier {
   void note_problem(std::string why);
   void fail(const std::string& why);
 
+  // partition_copier_gaps.cc deals with what is missing from the bucket.
+  using Loaded = PartitionObjects::Loaded;
+  io::Task<CopyResult<Loaded>> load_complete(std::vector<meta::BucketAncestor> generations);
+  CopyResult<Loaded> reach_restored_end(Loaded loaded);
+  bool pass_gap(const TierState& state);
+  void report_gap(const TierState& state);
+  Step mend_missing(const TierState& state);
+  io::Task<CopyResult<>> audit();
+
+  // partition_copier_markers.cc ends the transactions of gaps that are given up.
+  bool may_lack_markers() const;
+  io::Task<CopyResult<>> end_transactions();
+  io::Task<CopyResult<>> bridge();
+  io::Task<CopyResult<std::optional<RemoteSegment>>> put_markers(
+      std::shared_ptr<const Manifest> before, LogBase after, std::vector<AbortedTxn> overlapping);
+
+  // partition_copier_merge.cc merges small segments.
+  std::vector<RemoteSegment> segments_to_merge();
+  io::Task<CopyResult<>> merge();
+
   // partition_copier_steps.cc acts.
   io::Task<void> run_and_report(Step step, std::function<void()> done);
   io::Task<CopyResult<>> task_of(Step step);
   io::Task<CopyResult<>> load();
   io::Task<CopyResult<>> claim();
   io::Task<CopyResult<>> continue_log();
+  io::Task<CopyResult<>> rewind_log();
+  io::Task<CopyResult<>> continue_behind(std::shared_ptr<const Manifest> manifest);
+  io::Task<CopyResult<Manifest>> manifest_below(base::Offset end);
   io::Task<CopyResult<>> recall_producers();
   io::Task<CopyResult<>> cut_manifest();
   using Exported = io::IoResult<std::optional<SegmentExport>>;
@@ -129,6 +161,7 @@ class PartitionCopier {
   io::Task<CopyResult<>> commit(Manifest next);
   io::Task<CopyResult<>> write_pending();
   void discard_superseded(const Manifest& next);
+  bool keeps_cut_records() const;
   void pause();
   void discard(std::vector<std::string> keys);
   std::unexpected<CopyError> yield_to(const ManifestName& newer);
@@ -157,19 +190,32 @@ class PartitionCopier {
   // The bucket had seen the epoch in which this broker appended from here on, so the metadata was
   // rolled back.
   std::optional<base::Offset> reused_epoch_start_;
-  base::Offset gap_end_{0};  // The records between the manifest's end and this offset are lost.
+  base::Offset gap_end_{0};       // The records between the manifest's end and here are given up.
   base::Offset compared_end_{0};  // The log ended here when it was last compared.
   base::Instant committed_at_ = base::Instant::min();
+
+  bool awaits_objects_ = false;       // A later manifest may still arrive, so it is loaded again.
+  int lossy_loads_ = 0;               // So many loads in a row have found a manifest missing.
+  bool replaces_manifest_ = false;    // Somebody has given up the one in the bucket.
+  std::vector<OffsetRange> missing_;  // The last audit has not found the objects of these.
+  base::Instant audited_at_ = base::Instant::min();
+  base::Instant audit_at_ = base::Instant::max();
+  base::Offset merge_from_{0};
+  base::Instant merge_at_ = base::Instant::min();
 
   base::Offset due_end_{0};
   base::Offset due_from_{-1};  // The segment with this offset has been due since `due_since_ms_`.
   base::WallMs due_since_ms_ = 0;
   bool is_wanted_ = false;
   bool is_running_ = false;
+  // The bucket has failed the last step, when the broker had copied this many segments.
+  std::optional<std::uint64_t> failed_after_segments_;
+  OffsetRange without_markers_{};  // No transaction of the manifest ends in this gap.
   base::Backoff backoff_;
   base::Instant retry_at_ = base::Instant::min();
   CopyStatus status_;
 
+  PartitionLosses losses_;
   PartitionObjects objects_;
   io::TaskScope scope_;
 };

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "broker/log/segments/log_base.h"
+#include "broker/tier/backup/prefix_history.h"
 #include "broker/tier/copy/limits.h"
 #include "broker/tier/copy/partition_copier.h"
 #include "common/base/mutant.h"
@@ -19,6 +20,9 @@ void PartitionCopier::run(Step step, std::function<void()> done) {
 
 io::Task<void> PartitionCopier::run_and_report(Step step, std::function<void()> done) {
   const CopyResult<> result = co_await task_of(step);
+  failed_after_segments_.reset();
+  if (!result && result.error().is_failed_request)
+    failed_after_segments_ = services_.stats.copied_segments;
   status_.is_unreadable = step == Step::kLoad && !result && !result.error().is_passing;
   if (!result) {
     fail(result.error().message);
@@ -40,6 +44,10 @@ io::Task<CopyResult<>> PartitionCopier::task_of(Step step) {
       return claim();
     case Step::kContinue:
       return continue_log();
+    case Step::kRewind:
+      return rewind_log();
+    case Step::kEndTransactions:
+      return end_transactions();
     case Step::kRecallProducers:
       return recall_producers();
     case Step::kCut:
@@ -51,6 +59,12 @@ io::Task<CopyResult<>> PartitionCopier::task_of(Step step) {
       return upload();
     case Step::kCommit:
       return write_pending();
+    case Step::kAudit:
+      return audit();
+    case Step::kBridge:
+      return bridge();
+    case Step::kMerge:
+      return merge();
   }
   return load();
 }
@@ -66,14 +80,20 @@ io::Task<CopyResult<>> PartitionCopier::load() {
     co_return copy_error("The prefix has had more than " + std::to_string(kGenerationMax) +
                          " owners. Use another prefix.");
   }
-  std::vector<meta::BucketAncestor> generations = {{.generation = generation_}};
-  if (is_restored_)
-    generations.insert(generations.end(), bucket->ancestors.begin(), bucket->ancestors.end());
-  auto loaded = co_await objects_.load(std::move(generations), manifest_ ? manifest_ : served_);
+  auto loaded = co_await load_complete(generations_of(*bucket, is_restored_));
+  if (loaded && is_restored_) loaded = reach_restored_end(std::move(*loaded));
   if (!loaded) co_return std::unexpected(loaded.error());
+  if (manifest_ != nullptr && manifest_->name != loaded->manifest->name && !missing_.empty()) {
+    missing_.clear();
+    want_audit();
+  }
   const bool is_first = std::exchange(manifest_, std::move(loaded->manifest)) == nullptr;
   names_ = std::move(loaded->names);
-  agrees_ = false;
+  agrees_ = awaits_objects_ = false;
+  // The bucket of a restore may be an incomplete copy.
+  if (is_first && !manifest_->name.is_claim() && manifest_->name.generation < generation_)
+    want_audit();
+  if (services_.objects.ownership.is_read_only()) co_return CopyResult<>();
   // A cluster that has lost the prefix may still read, but a leader that is behind must not.
   const auto own = std::ranges::find(names_, generation_, &ManifestName::generation);
   if (own == names_.end() || own->leader_epoch < epoch_) co_return CopyResult<>();
@@ -130,6 +150,21 @@ io::Task<CopyResult<>> PartitionCopier::continue_log() {
   const std::shared_ptr<const Manifest> manifest = manifest_;
   if (manifest->name.leader_epoch >= epoch_ && manifest->name.generation < generation_)
     co_return yield_to(manifest->name);
+  co_return co_await continue_behind(manifest);
+}
+
+// The stored manifest is cut afterwards, as it is after any truncation of a mirror.
+io::Task<CopyResult<>> PartitionCopier::rewind_log() {
+  const TierState state = partition_->tiers.state();
+  if (!state.rewind_to) co_return CopyResult<>();
+  compared_end_ = state.end;
+  auto kept = co_await manifest_below(*state.rewind_to);
+  if (!kept) co_return std::unexpected(kept.error());
+  trim(*kept, state.start);
+  co_return co_await continue_behind(std::make_shared<const Manifest>(std::move(*kept)));
+}
+
+io::Task<CopyResult<>> PartitionCopier::continue_behind(std::shared_ptr<const Manifest> manifest) {
   LogBase from{.start = manifest->start, .local_start = manifest->end};
   for (const RemoteEpoch& each : manifest->epochs)
     from.epochs.assign(each.leader_epoch, each.start);
@@ -166,9 +201,8 @@ io::Task<CopyResult<>> PartitionCopier::recall_producers() {
   co_return CopyResult<>();
 }
 
-io::Task<CopyResult<>> PartitionCopier::cut_manifest() {
+io::Task<CopyResult<Manifest>> PartitionCopier::manifest_below(base::Offset end) {
   Manifest next = *manifest_;
-  const base::Offset end = diverged_at_;
   const base::Offset log_start = partition_->tiers.state().start;
   std::optional<RemoteSegment> part;
   // The local log may start inside this segment, so its first part is needed.
@@ -179,16 +213,23 @@ io::Task<CopyResult<>> PartitionCopier::cut_manifest() {
     if (first) part = *first;
   }
   cut(next, end, part);
-  next.cut_ms = services_.clock.wall_ms();
   if (next.start == next.end) clear(next, std::min(log_start, end));
-  services_.diag.warn("tier",
-                      "the bucket has records that the leader lacks; they leave the log, and their "
-                      "objects stay for moldau.s3.backup.retention.ms",
-                      {{"partition", partition_->name().to_string()},
-                       {"folder", objects_.keys().folder()},
-                       {"last_manifest", objects_.keys().manifest(manifest_->name)},
-                       {"from_offset", std::to_string(end.value())},
-                       {"end_offset", std::to_string(manifest_->end.value())}});
+  co_return next;
+}
+
+io::Task<CopyResult<>> PartitionCopier::cut_manifest() {
+  const base::Offset end = diverged_at_;
+  auto kept = co_await manifest_below(end);
+  if (!kept) co_return std::unexpected(kept.error());
+  Manifest& next = *kept;
+  next.cut_ms = services_.clock.wall_ms();
+  services_.diag.warn(
+      "tier", "the manifest is cut, and its later objects stay for moldau.s3.backup.retention.ms",
+      {{"partition", partition_->name().to_string()},
+       {"folder", objects_.keys().folder()},
+       {"last_manifest", objects_.keys().manifest(manifest_->name)},
+       {"from_offset", std::to_string(end.value())},
+       {"end_offset", std::to_string(manifest_->end.value())}});
   co_return co_await commit(std::move(next));
 }
 
@@ -197,6 +238,7 @@ io::Task<CopyResult<>> PartitionCopier::rewrite(bool clears) {
   const base::Offset start = partition_->bounds().start;
   if (clears) clear(next, start);
   trim(next, start);
+  if (replaces_manifest_) next.cut_ms = services_.clock.wall_ms();
   return commit(std::move(next));
 }
 
@@ -233,6 +275,7 @@ io::Task<CopyResult<>> PartitionCopier::upload() {
   while (true) {
     const base::Duration wait = services_.host.take_quota(exported->bytes.length);
     if (wait == base::Duration::zero()) break;
+    failed_after_segments_.reset();
     co_await io::pause_for(services_.objects.home, std::min(wait, kCopyTickMax));
   }
 
@@ -244,7 +287,8 @@ io::Task<CopyResult<>> PartitionCopier::upload() {
     std::vector<std::string> keys;
     for (const KeyKind kind : {KeyKind::kSegmentManifest, KeyKind::kIndexes, KeyKind::kLog})
       keys.push_back(objects_.keys().object(kind, exported->start, id));
-    discard(std::move(keys));
+    // A rebuilt manifest may list a complete segment, so that is left to the cleanup of orphans.
+    if (!segment && !segment.error().may_be_complete) discard(std::move(keys));
     if (!segment) co_return std::unexpected(segment.error());
     co_return copy_error("The log was truncated while a segment was being copied.");
   }
@@ -279,6 +323,8 @@ io::Task<CopyResult<>> PartitionCopier::write_pending() {
   names_ = {own};
   sequence_ = own.sequence;
   is_committed_ = true;
+  replaces_manifest_ = false;
+  merge_from_ = std::min(merge_from_, manifest_->end);
   reused_epoch_start_.reset();
   committed_at_ = services_.objects.home.now();
   if (agrees_) serve(manifest_);
@@ -288,18 +334,27 @@ io::Task<CopyResult<>> PartitionCopier::write_pending() {
 void PartitionCopier::discard_superseded(const Manifest& next) {
   // The cleanup of orphans deletes what a cut has dropped, and the manifest that lists it.
   if (next.cut_ms != manifest_->cut_ms) return;
+  // It also deletes what stays for longer than this process may run.
+  if (services_.config.deleted_retention_ms > services_.config.delete_grace_ms) return;
   // Another restore may still need the objects of earlier generations.
   const meta::Bucket* bucket = services_.host.bucket();
   const bool keeps_inherited =
       bucket == nullptr ||
       services_.clock.wall_ms() - bucket->restored_ms < services_.config.backup_retention_ms;
-  std::vector<std::string> keys =
-      dropped_keys(*manifest_, next, objects_.keys(), keeps_inherited ? generation_ : 0);
+  // The manifests go first, so that none is left that lists deleted objects.
+  std::vector<std::string> keys;
   for (const ManifestName& name : names_) {
-    if (name.generation == generation_ && name < next.name)
+    const bool may_precede_cut = keeps_cut_records() && !name.is_claim() && name < manifest_->name;
+    if (name.generation == generation_ && name < next.name && !may_precede_cut)
       keys.push_back(objects_.keys().manifest(name));
   }
   discard(std::move(keys));
+  discard(dropped_keys(*manifest_, next, objects_.keys(), keeps_inherited ? generation_ : 0));
+}
+
+bool PartitionCopier::keeps_cut_records() const {
+  return manifest_->cut_ms != 0 &&
+         services_.clock.wall_ms() - manifest_->cut_ms < services_.config.backup_retention_ms;
 }
 
 // The next step begins with the next tick, and not at once.

@@ -12,42 +12,8 @@ namespace {
 using namespace std::chrono_literals;
 using base::Offset;
 using sim::SimBucket;
+using test::Copying;
 using test::TestCopier;
-
-class Copying : public ::testing::Test, protected test::CopiedReplicas {
- protected:
-  ~Copying() override { EXPECT_FALSE(world.failed()) << world.why(); }
-
-  // The first leader commits `count` records and copies their closed segments.
-  TestCopier& copy_first(int count) {
-    commit(count);
-    TestCopier& copier = start_copier();
-    run(copier);
-    return copier;
-  }
-  TestCopier& elect_and_start(int id) {
-    elect(id);
-    announce();
-    replicate();
-    return start_copier();
-  }
-  // Replica 3 is empty, and leads in a new cluster.
-  TestCopier& restore(int epoch, base::WallMs until_ms) {
-    copiers.clear();
-    owned = {.generation = 2, .ancestors = {{.generation = 1, .until_ms = until_ms}}};
-    role.leader = base::BrokerId(3);
-    role.set.isr = {role.leader};
-    role.restored_epoch = role.set.leader_epoch = base::LeaderEpoch(epoch);
-    ++role.set.partition_epoch;
-    tell(leader());
-    return start_copier();
-  }
-  std::string extent() {
-    const Partition::Bounds bounds = leader().partition->bounds();
-    return std::to_string(bounds.start.value()) + " " + std::to_string(bounds.local_start.value()) +
-           " " + std::to_string(bounds.end.value());
-  }
-};
 
 TEST_F(Copying, CopiesClosedSegmentsAndDeletesOldManifests) {
   TestCopier& copier = copy_first(11);
@@ -267,7 +233,12 @@ TEST_F(Copying, AnUncleanLeaderThatHasDivergedKeepsOnlyTheSharedPart) {
   for (const char* value : {"x", "y", "z", "z"}) append(leader(), value);
   replicate();
   TestCopier& copier = start_copier();
+  copier.reaches_controller = false;
   run(copier);
+  EXPECT_EQ(count_keys(".log"), 5U) << "Nothing is cut before the loss is recorded.";
+  copier.reaches_controller = true;
+  run(copier);
+  EXPECT_EQ(open_losses(), "cut: t-0, offsets 5 to 9");
   auto expected = numbered(0, 5);
   expected.insert({{5, "x"}, {6, "y"}, {7, "z"}});
   EXPECT_EQ(remote_records(copier), expected);
@@ -300,24 +271,6 @@ TEST_F(Copying, RecordsOfAnEpochThatWasUsedTwiceAreNotTakenForTheBuckets) {
   expected.insert({{4, "x"}, {5, "y"}});
   EXPECT_EQ(remote_records(second), expected);
   EXPECT_EQ(extent(), "0 0 7");
-}
-
-TEST_F(Copying, TheSegmentsBeforeAGapStay) {
-  TestCopier& first = copy_first(5);
-  const auto objects = bucket.objects;
-  commit(4);
-  run(first);
-  replicate();
-  free_copied(at(2));
-  bucket.objects = objects;
-  TestCopier& copier = elect_and_start(2);
-  commit(2);
-  run(copier);
-  auto expected = numbered(0, 4);
-  expected.merge(numbered(8, 10));
-  EXPECT_EQ(remote_records(copier), expected);
-  EXPECT_EQ(extent(), "0 8 11");
-  EXPECT_EQ(copier.stats.errors, 1U);
 }
 
 TEST_F(Copying, ARestoreContinuesAtTheChosenTimeAndKeepsTheOldObjects) {

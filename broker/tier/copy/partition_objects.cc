@@ -5,22 +5,10 @@
 
 #include "broker/producer/log_snapshot.h"
 #include "broker/tier/copy/limits.h"
-#include "broker/tier/core/manifest_edits.h"
 #include "common/io/task_scope.h"
 
 namespace broker::tier {
 namespace {
-
-std::unexpected<CopyError> from_store(const io::ObjectError& error) {
-  return std::unexpected(
-      CopyError{.message = error.message,
-                .is_missing_object = error.kind == io::ObjectError::Kind::kNoSuchKey,
-                .is_passing = error.kind == io::ObjectError::Kind::kUnavailable});
-}
-
-std::unexpected<CopyError> unreadable_object(const std::string& key, const std::string& why) {
-  return copy_error("The object " + key + " cannot be read because " + why + ".");
-}
 
 // Returns the size of the batches that are complete, or nothing if one is damaged.
 std::optional<std::uint64_t> apply_whole_batches(base::BytesView bytes, ProducerStates& producers) {
@@ -33,20 +21,21 @@ std::optional<std::uint64_t> apply_whole_batches(base::BytesView bytes, Producer
   return reader.position();
 }
 
-// Fills in the pages that `known` has, and returns the others.
-std::vector<Page*> share_pages(Manifest& manifest, const Manifest* known) {
-  std::vector<Page*> missing;
-  for (Page& page : manifest.pages) {
-    if (known != nullptr) {
-      const auto same = std::ranges::lower_bound(known->pages, page.start, {}, &Page::start);
-      if (same != known->pages.end() && same->id == page.id) page.segments = same->segments;
-    }
-    if (page.segments == nullptr) missing.push_back(&page);
-  }
-  return missing;
+}  // namespace
+
+std::unexpected<CopyError> from_store(const io::ObjectError& error) {
+  return std::unexpected(
+      CopyError{.message = error.message,
+                .is_missing_object = error.kind == io::ObjectError::Kind::kNoSuchKey,
+                .is_passing = error.kind == io::ObjectError::Kind::kUnavailable,
+                .is_failed_request = error.kind != io::ObjectError::Kind::kNoSuchKey});
 }
 
-}  // namespace
+std::unexpected<CopyError> unreadable_object(const std::string& key, const std::string& why) {
+  return std::unexpected(
+      CopyError{.message = "The object " + key + " cannot be read because " + why + ".",
+                .is_damaged_object = true});
+}
 
 std::vector<RemoteEpoch> remote_epochs(const EpochCache& epochs) {
   std::vector<RemoteEpoch> all;
@@ -61,105 +50,6 @@ PartitionObjects::PartitionObjects(Services services, const std::string& prefix,
       origin_(std::move(origin)),
       keys_(prefix, origin_.topic, origin_.topic_id, origin_.partition),
       prefix_(prefix) {}
-
-io::Task<CopyResult<PartitionObjects::Loaded>> PartitionObjects::load(
-    std::vector<meta::BucketAncestor> generations, std::shared_ptr<const Manifest> known) {
-  Loaded loaded;
-  std::optional<ManifestName> found;
-  base::WallMs until_ms = 0;
-  for (std::optional<std::string> next = ""; next && !found;) {
-    auto listed = co_await list_names(
-        *next, next->empty() ? kManifestNamesListed : io::ListObjects::kLimitMax);
-    if (!listed) co_return std::unexpected(listed.error());
-    for (const ManifestName& name : listed->names) {
-      const auto counted =
-          std::ranges::find(generations, name.generation, &meta::BucketAncestor::generation);
-      if (name.is_claim() || counted == generations.end()) continue;
-      found = name;
-      until_ms = counted->until_ms;
-      break;
-    }
-    if (loaded.names.empty()) loaded.names = std::move(listed->names);
-    next = std::move(listed->next);
-  }
-  if (found && known != nullptr && known->name == *found) {
-    loaded.manifest = std::move(known);
-    co_return loaded;
-  }
-  CopyResult<Manifest> manifest =
-      Manifest{.topic_id = origin_.topic_id, .partition = origin_.partition};
-  if (found) manifest = co_await read_manifest(*found);
-  if (!manifest) co_return std::unexpected(manifest.error());
-  const auto read = co_await read_pages(share_pages(*manifest, known.get()));
-  if (!read) co_return std::unexpected(read.error());
-  if (until_ms != 0) cut_at_time(*manifest, until_ms);
-  loaded.manifest = std::make_shared<const Manifest>(std::move(*manifest));
-  co_return loaded;
-}
-
-io::Task<CopyResult<PartitionObjects::Names>> PartitionObjects::list_names(std::string start_after,
-                                                                           std::size_t limit) {
-  io::ListObjects request{.prefix = keys_.manifests_folder(),
-                          .start_after = std::move(start_after),
-                          .limit = limit,
-                          .is_urgent = is_urgent_};
-  auto listed = co_await io::list_objects(services_.store, services_.home, std::move(request));
-  if (!listed) co_return from_store(listed.error());
-  Names names{.next = std::move(listed->next)};
-  for (const io::ObjectInfo& object : listed->objects) {
-    if (const auto key = parse_key(prefix_, object.key)) names.names.push_back(key->name);
-  }
-  co_return names;
-}
-
-io::Task<CopyResult<std::optional<ManifestName>>> PartitionObjects::newest_name() {
-  // Only keys that someone else has put into the folder make this go on.
-  for (std::optional<std::string> next = ""; next;) {
-    auto listed = co_await list_names(*next, next->empty() ? 1 : io::ListObjects::kLimitMax);
-    if (!listed) co_return std::unexpected(listed.error());
-    if (!listed->names.empty()) co_return listed->names.front();
-    next = std::move(listed->next);
-  }
-  co_return std::nullopt;
-}
-
-io::Task<CopyResult<Manifest>> PartitionObjects::read_manifest(ManifestName name) {
-  const std::string key = keys_.manifest(name);
-  const auto bytes = co_await get({.key = key, .bytes_max = kManifestBytesMax});
-  if (!bytes) co_return std::unexpected(bytes.error());
-  auto manifest = decode_manifest(*bytes);
-  if (!manifest) co_return unreadable_object(key, manifest.error());
-  if (manifest->name != name || manifest->topic_id != origin_.topic_id ||
-      manifest->partition != origin_.partition)
-    co_return unreadable_object(key, "it was written under another key");
-  co_return std::move(*manifest);
-}
-
-io::Task<CopyResult<>> PartitionObjects::read_pages(std::vector<Page*> pages) {
-  for (std::size_t first = 0; first < pages.size(); first += kPageReadsMax) {
-    std::vector<CopyResult<>> results(std::min(kPageReadsMax, pages.size() - first));
-    io::TaskScope reads;
-    for (std::size_t i = 0; i < results.size(); ++i)
-      reads.spawn(read_page(*pages[first + i], results[i]));
-    co_await reads.join();
-    for (const CopyResult<>& result : results) {
-      if (!result) co_return result;
-    }
-  }
-  co_return CopyResult<>();
-}
-
-io::Task<void> PartitionObjects::read_page(Page& page, CopyResult<>& result) {
-  const std::string key = keys_.object(KeyKind::kPage, page.start, page.id);
-  const auto bytes = co_await get({.key = key, .bytes_max = kManifestBytesMax});
-  if (!bytes) {
-    result = std::unexpected(bytes.error());
-  } else if (auto segments = decode_page(*bytes, page)) {
-    page.segments = std::make_shared<const std::vector<RemoteSegment>>(std::move(*segments));
-  } else {
-    result = unreadable_object(key, segments.error());
-  }
-}
 
 io::Task<CopyResult<>> PartitionObjects::write_claim(ManifestName name) {
   return put(keys_.manifest(name), std::string());
@@ -187,9 +77,6 @@ io::Task<CopyResult<RemoteSegment>> PartitionObjects::upload(
                         .size = exported->bytes.length,
                         .max_timestamp = exported->largest_timestamp,
                         .copied_ms = now};
-  auto written = co_await put(keys_.log(segment), exported->bytes);
-  if (!written) co_return std::unexpected(written.error());
-
   base::Bytes aborted;
   for (const AbortedTxn& txn : exported->aborted) append_aborted_txn(aborted, txn);
   const std::string epochs = exported->epochs.encode();
@@ -199,15 +86,67 @@ io::Task<CopyResult<RemoteSegment>> PartitionObjects::upload(
                                       .epochs = base::as_bytes(epochs),
                                       .aborted = aborted},
                                      segment.indexes);
-  written = co_await put(keys_.indexes(segment), std::move(indexes));
-  if (!written) co_return std::unexpected(written.error());
-
-  SegmentOrigin origin = origin_;
-  origin.epochs = remote_epochs(exported->epochs);
-  written = co_await put(keys_.object(KeyKind::kSegmentManifest, segment.start, id),
-                         encode_segment_manifest(segment, origin));
+  const auto written = co_await put_segment(segment, exported->bytes, std::move(indexes),
+                                            remote_epochs(exported->epochs));
   if (!written) co_return std::unexpected(written.error());
   co_return segment;
+}
+
+io::Task<CopyResult<>> PartitionObjects::put_segment(RemoteSegment segment,
+                                                     io::PutObject::Piece log, std::string indexes,
+                                                     std::vector<RemoteEpoch> epochs) {
+  const bool is_merged = !std::holds_alternative<io::FileSlice>(log);
+  auto written = co_await put(keys_.log(segment), std::move(log));
+  if (written) written = co_await put(keys_.indexes(segment), std::move(indexes));
+  if (!written) co_return written;
+  SegmentOrigin origin = origin_;
+  origin.epochs = std::move(epochs);
+  // A rebuild tells a merge from a second upload by this.
+  if (is_merged) origin.broker = base::BrokerId(-1);
+  written = co_await put(keys_.object(KeyKind::kSegmentManifest, segment.start, segment.id),
+                         encode_segment_manifest(segment, origin));
+  if (!written) written.error().may_be_complete = true;
+  co_return written;
+}
+
+io::Task<CopyResult<std::optional<RemoteSegment>>> PartitionObjects::merge(
+    std::vector<RemoteSegment> parts, base::Uuid id, std::vector<RemoteEpoch> epochs) {
+  const auto merger = std::make_shared<SegmentMerger>();
+  for (std::size_t first = 0; first < parts.size() && merger->count() == first;
+       first += kMergeReadsMax) {
+    const std::size_t count = std::min(kMergeReadsMax, parts.size() - first);
+    std::vector<CopyResult<std::string>> logs(count);
+    std::vector<CopyResult<std::string>> indexes(count);
+    io::TaskScope reads;
+    for (std::size_t i = 0; i < count; ++i) {
+      const RemoteSegment& part = parts[first + i];
+      reads.spawn(get_into({.key = keys_.log(part), .lane = io::ObjectLane::kRead}, logs[i]));
+      reads.spawn(
+          get_into({.key = keys_.indexes(part), .lane = io::ObjectLane::kRead}, indexes[i]));
+    }
+    co_await reads.join();
+    for (std::size_t i = 0; i < count && merger->count() == first + i; ++i) {
+      if (!logs[i] || !indexes[i]) {
+        const CopyError& error = logs[i] ? indexes[i].error() : logs[i].error();
+        if (error.is_missing_object) break;
+        co_return std::unexpected(error);
+      }
+      auto add = [merger, part = parts[first + i], log = std::move(*logs[i]),
+                  index = std::move(*indexes[i])] { return merger->add(part, log, index); };
+      co_await io::run_blocking(services_.home, std::move(add));
+    }
+  }
+  if (merger->count() < 2) co_return std::nullopt;
+  SegmentMerger::Merged merged = std::move(*merger).finish();
+  merged.segment.id = id;
+  const auto written = co_await put_segment(merged.segment, std::move(merged.log),
+                                            std::move(merged.indexes), std::move(epochs));
+  if (!written) co_return std::unexpected(written.error());
+  co_return merged.segment;
+}
+
+io::Task<void> PartitionObjects::get_into(io::GetObject request, CopyResult<std::string>& result) {
+  result = co_await get(std::move(request));
 }
 
 io::Task<CopyResult<base::Bytes>> PartitionObjects::producers_at_end(

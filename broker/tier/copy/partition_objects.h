@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <expected>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -14,6 +15,8 @@
 #include "broker/producer/producer_states.h"
 #include "broker/tier/backup/ownership.h"
 #include "broker/tier/core/manifest.h"
+#include "broker/tier/core/manifest_history.h"
+#include "broker/tier/core/merge.h"
 #include "broker/tier/core/segment_objects.h"
 #include "common/io/object_store.h"
 #include "common/io/task.h"
@@ -25,6 +28,11 @@ struct CopyError {
   std::string message;
   bool is_missing_object = false;
   bool is_passing = false;  // It ends by itself, as an outage of the bucket does.
+  bool is_damaged_object = false;
+  bool may_be_complete = false;    // An upload has failed at its last object.
+  bool is_failed_request = false;  // The bucket has not answered, or has refused.
+
+  bool is_lost_object() const { return is_missing_object || is_damaged_object; }
 };
 template <class T = void>
 using CopyResult = std::expected<T, CopyError>;
@@ -32,6 +40,10 @@ using CopyResult = std::expected<T, CopyError>;
 inline std::unexpected<CopyError> copy_error(std::string message) {
   return std::unexpected(CopyError{.message = std::move(message)});
 }
+
+std::unexpected<CopyError> from_store(const io::ObjectError& error);
+// `why` completes "The object cannot be read because".
+std::unexpected<CopyError> unreadable_object(const std::string& key, const std::string& why);
 
 class PartitionObjects {
  public:
@@ -51,12 +63,19 @@ class PartitionObjects {
     // The name's sequence is 0 if the bucket has no manifest. It is not null.
     std::shared_ptr<const Manifest> manifest;
     std::vector<ManifestName> names;  // are the newest manifests and claims, newest first
+    bool is_newest = true;            // Its generation has no later manifest.
   };
-  // Loads the newest manifest of the first of `generations` that has one, and cuts it at that
-  // generation's time. It takes what it can from `known`, which may be null.
+  // Loads a manifest of the first of `generations` that has one: the newest, or the one that was
+  // current at that generation's time. It takes what it can from `known`, which may be null.
   io::Task<CopyResult<Loaded>> load(std::vector<meta::BucketAncestor> generations,
                                     std::shared_ptr<const Manifest> known);
   io::Task<CopyResult<std::optional<ManifestName>>> newest_name();
+  // Returns whether the segments of these generations show that a later manifest is missing.
+  io::Task<CopyResult<bool>> lacks_later_manifest(std::shared_ptr<const Manifest> manifest,
+                                                  std::vector<meta::BucketAncestor> generations);
+  // Returns the offsets of the listed segments whose objects are not in the bucket.
+  io::Task<CopyResult<std::vector<OffsetRange>>> find_missing(
+      std::shared_ptr<const Manifest> manifest);
   io::Task<CopyResult<>> write_claim(ManifestName name);
   // Also writes the pages that this manifest is the first to list. It writes nothing
   // unless the manifest passes check_manifest().
@@ -65,13 +84,17 @@ class PartitionObjects {
   // Writes the three objects. `copied_ms` is left to the caller.
   io::Task<CopyResult<RemoteSegment>> upload(std::shared_ptr<const SegmentExport> exported,
                                              base::Uuid id, base::WallMs now);
+  // Writes one segment with the records of `parts`, or of as many of the first ones as can be
+  // joined. Returns nothing if those are fewer than two.
+  io::Task<CopyResult<std::optional<RemoteSegment>>> merge(std::vector<RemoteSegment> parts,
+                                                           base::Uuid id,
+                                                           std::vector<RemoteEpoch> epochs);
   // Returns the producer snapshot at the manifest's end. Segments that were cut have none, so their
   // batches are read.
   io::Task<CopyResult<base::Bytes>> producers_at_end(std::shared_ptr<const Manifest> manifest);
   // Returns the entry for the segment's records below `end`.
   io::Task<CopyResult<RemoteSegment>> first_part(RemoteSegment segment, base::Offset end);
 
- private:
   struct Names {
     std::vector<ManifestName> names;
     std::optional<std::string> next;
@@ -79,11 +102,21 @@ class PartitionObjects {
   io::Task<CopyResult<Names>> list_names(std::string start_after, std::size_t limit);
   io::Task<CopyResult<Manifest>> read_manifest(ManifestName name);
   io::Task<CopyResult<>> read_pages(std::vector<Page*> pages);
+  io::Task<CopyResult<std::string>> get(io::GetObject request);
+  io::Task<CopyResult<>> put(std::string key, io::PutObject::Piece body);
+  io::Task<CopyResult<>> put_segment(RemoteSegment segment, io::PutObject::Piece log,
+                                     std::string indexes, std::vector<RemoteEpoch> epochs);
+
+ private:
+  // Visits the objects of segments and pages that start at `from` or later, until it gets false.
+  io::Task<CopyResult<>> list_segments(
+      base::Offset from, std::function<bool(const ParsedKey& key, std::uint64_t size)> visit);
+  io::Task<CopyResult<Manifest>> read_manifest_at(std::vector<ManifestName> names,
+                                                  base::WallMs time);
+  io::Task<void> get_into(io::GetObject request, CopyResult<std::string>& result);
   io::Task<void> read_page(Page& page, CopyResult<>& result);
   io::Task<CopyResult<base::Bytes>> read_producers(RemoteSegment segment);
   io::Task<CopyResult<>> replay(RemoteSegment segment, std::shared_ptr<ProducerStates> producers);
-  io::Task<CopyResult<std::string>> get(io::GetObject request);
-  io::Task<CopyResult<>> put(std::string key, io::PutObject::Piece body);
 
   const Services services_;
   const SegmentOrigin origin_;

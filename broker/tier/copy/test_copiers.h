@@ -7,9 +7,11 @@
 #include <list>
 #include <map>
 #include <string>
+#include <vector>
 
 #include "broker/partition/test_tiers.h"
 #include "broker/tier/copy/partition_copier.h"
+#include "common/base/level.h"
 #include "tests/sim/sim_object_store.h"
 
 namespace broker::test {
@@ -17,10 +19,12 @@ namespace broker::test {
 class TestCopier final : public tier::CopyHost {
  public:
   TestCopier(sim::SimBucket& objects, Replica& replica, const meta::Bucket& owned,
-             base::LeaderEpoch epoch, tier::PartitionCopier::Handover earlier)
+             std::vector<meta::Loss>& losses, base::LeaderEpoch epoch,
+             tier::PartitionCopier::Handover earlier)
       : replica(replica),
         ownership(replica.clock),
         owned_(owned),
+        losses_(losses),
         store_(objects, std::to_string(replica.id)),
         garbage(store_, *replica.executor, ownership, stats),
         services_{.objects = {store_, *replica.executor, ownership},
@@ -47,6 +51,23 @@ class TestCopier final : public tier::CopyHost {
   tier::CopyStatus status() const { return table.status({1, 1}, 0).value(); }
 
   const meta::Bucket* bucket() const override { return &owned_; }
+  std::int16_t level() const override { return base::kLevelMax; }
+  bool record_loss(meta::Loss loss) override {
+    if (std::ranges::any_of(losses_, [&](const auto& each) { return each.covers(loss); }))
+      return true;
+    if (reaches_controller) losses_.push_back(std::move(loss));
+    return false;
+  }
+  std::vector<meta::Loss> losses_of(const base::Uuid& /*topic_id*/,
+                                    std::int32_t /*partition*/) const override {
+    return losses_;
+  }
+  void close_gaps(const base::Uuid& /*topic_id*/, std::int32_t /*partition*/,
+                  const std::function<bool(const meta::Loss&)>& is_closed) override {
+    std::erase_if(losses_, [&](const meta::Loss& each) {
+      return each.kind == meta::LossKind::kGap && !each.is_acknowledged && is_closed(each);
+    });
+  }
   void move_start(std::shared_ptr<Partition> partition, base::Offset start) override {
     partition->with_log([&](Log& log) { EXPECT_TRUE(log.advance_start(start)); });
   }
@@ -64,16 +85,19 @@ class TestCopier final : public tier::CopyHost {
                             .retry_backoff_ms = 20,
                             .retry_backoff_max_ms = 100,
                             .delete_grace_ms = 500,
+                            .orphan_interval_ms = 86'400'000,
                             .backup_retention_ms = INT64_MAX};
   tier::Ownership ownership;
   tier::ManifestTable table;
   tier::CopyStats stats;
   int raised_to = -1;
+  bool reaches_controller = true;
   bool suspects_damage = false;
   base::Duration quota_wait{};
 
  private:
   meta::Bucket owned_;
+  std::vector<meta::Loss>& losses_;
   base::Random random_{1};
   sim::SimObjectStore store_;
 
@@ -90,7 +114,8 @@ class TestCopier final : public tier::CopyHost {
 class CopiedReplicas : public TieredReplicas {
  public:
   TestCopier& start_copier(tier::PartitionCopier::Handover earlier = {}) {
-    return copiers.emplace_back(bucket, leader(), owned, role.set.leader_epoch, std::move(earlier));
+    return copiers.emplace_back(bucket, leader(), owned, losses, role.set.leader_epoch,
+                                std::move(earlier));
   }
   // Runs one copier for this long. The steps that others have begun go on too.
   void run(TestCopier& copier, base::Duration duration = 3s) {
@@ -126,7 +151,50 @@ class CopiedReplicas : public TieredReplicas {
   const tier::PartitionKeys keys{"", "t", {1, 1}, 0};
   sim::SimBucket bucket{world};
   meta::Bucket owned{.generation = 1};
+  std::vector<meta::Loss> losses;
   std::list<TestCopier> copiers;
+};
+
+class Copying : public ::testing::Test, protected CopiedReplicas {
+ protected:
+  ~Copying() override { EXPECT_FALSE(world.failed()) << world.why(); }
+
+  // The first leader commits `count` records and copies their closed segments.
+  TestCopier& copy_first(int count) {
+    commit(count);
+    TestCopier& copier = start_copier();
+    run(copier);
+    return copier;
+  }
+  TestCopier& elect_and_start(int id) {
+    elect(id);
+    announce();
+    replicate();
+    return start_copier();
+  }
+  // Replica 3 is empty, and leads in a new cluster.
+  TestCopier& restore(int epoch, base::WallMs until_ms) {
+    copiers.clear();
+    owned = {.generation = 2, .ancestors = {{.generation = 1, .until_ms = until_ms}}};
+    role.leader = base::BrokerId(3);
+    role.set.isr = {role.leader};
+    role.restored_epoch = role.set.leader_epoch = base::LeaderEpoch(epoch);
+    ++role.set.partition_epoch;
+    tell(leader());
+    return start_copier();
+  }
+  std::string open_losses() const {
+    std::string all;
+    for (const meta::Loss& each : losses) {
+      if (!each.is_acknowledged) all += std::string(name_of(each.kind)) + ": " + each.subject();
+    }
+    return all;
+  }
+  std::string extent() {
+    const Partition::Bounds bounds = leader().partition->bounds();
+    return std::to_string(bounds.start.value()) + " " + std::to_string(bounds.local_start.value()) +
+           " " + std::to_string(bounds.end.value());
+  }
 };
 
 }  // namespace broker::test

@@ -112,20 +112,22 @@ void cut(Manifest& manifest, base::Offset end, const std::optional<RemoteSegment
   fit_epochs(manifest);
 }
 
-void replace(Manifest& manifest, const RemoteSegment& segment,
+void replace(Manifest& manifest, const std::vector<RemoteSegment>& segments,
              const std::function<base::Uuid()>& next_id, std::size_t page_entries) {
+  const base::Offset from = segments.front().start;
+  const base::Offset until = segments.back().end;
   std::vector<Page>& pages = manifest.pages;
-  auto first = std::ranges::upper_bound(pages, segment.start, {}, &Page::end);
-  const auto end = std::ranges::lower_bound(pages, segment.end, {}, &Page::start);
+  auto first = std::ranges::upper_bound(pages, from, {}, &Page::end);
+  const auto end = std::ranges::lower_bound(pages, until, {}, &Page::start);
   // Pages shrink when their segments are merged, and are joined here so that they stay few.
   if (first != pages.begin() && std::prev(first)->segments->size() < page_entries) --first;
-  const bool reaches_tail = pages.empty() || segment.end > pages.back().end;
+  const bool reaches_tail = pages.empty() || until > pages.back().end;
   Manifest part;
   const auto take = [&](const std::vector<RemoteSegment>& entries) {
     for (const RemoteSegment& each : entries) {
-      if (each.end <= manifest.start || (each.start > segment.start && each.start < segment.end))
-        continue;
-      part.tail.push_back(each.start == segment.start ? segment : each);
+      if (each.start == from) part.tail.insert(part.tail.end(), segments.begin(), segments.end());
+      if (each.end > manifest.start && (each.start < from || each.start >= until))
+        part.tail.push_back(each);
     }
   };
   for (auto page = first; page != end; ++page) take(*page->segments);

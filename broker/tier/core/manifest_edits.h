@@ -27,9 +27,9 @@ bool append(Manifest& manifest, const RemoteSegment& segment, std::vector<Remote
 bool spill(Manifest& manifest, const base::Uuid& page_id, std::size_t page_entries);
 // Drops the segments that end above `end`. `part` replaces the one that straddles it.
 void cut(Manifest& manifest, base::Offset end, const std::optional<RemoteSegment>& part = {});
-// Puts `segment` in the place of the entries that it covers, which begin and end where it does. The
-// pages that change get IDs from `next_id`.
-void replace(Manifest& manifest, const RemoteSegment& segment,
+// Puts `segments` in the place of the entries that they cover, which begin and end where they do.
+// The pages that change get IDs from `next_id`.
+void replace(Manifest& manifest, const std::vector<RemoteSegment>& segments,
              const std::function<base::Uuid()>& next_id, std::size_t page_entries);
 // Keeps the segments that were in the bucket at `time`.
 void cut_at_time(Manifest& manifest, base::WallMs time);

@@ -39,7 +39,7 @@ struct SlowPartition {
     RemoteSegment merged = parts.back();
     merged.start = parts.front().start;
     merged.id = merged_id(next_id());
-    replace(manifest, merged, [this] { return next_id(); }, page_entries);
+    replace(manifest, {merged}, [this] { return next_id(); }, page_entries);
     return parts;
   }
   base::Uuid next_id() { return stamped_id({.sequence = ++ids}, 0); }

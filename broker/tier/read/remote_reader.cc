@@ -60,6 +60,7 @@ RemoteReader::RemoteReader(Services services, const config::TierConfig& config,
                            const CacheLocation& location, const config::TierLimits& limits)
     : home_(services.home),
       find_manifest_(std::move(services.find_manifest)),
+      on_failure_(std::move(services.on_failure)),
       prefix_(config.prefix),
       chunk_bytes_(chunk_bytes_of(config)),
       ahead_bytes_(std::min({static_cast<std::uint64_t>(config.read_ahead_bytes),
@@ -92,6 +93,11 @@ void RemoteReader::sweep() {
 void RemoteReader::configure(const config::TierLimits& limits) { downloads_->configure(limits); }
 config::TierLimits RemoteReader::limits() const { return downloads_->limits(); }
 ReadStats& RemoteReader::stats() const { return downloads_->stats(); }
+
+std::unexpected<Missing> RemoteReader::failed(const Partition& partition, Missing missing) const {
+  if (on_failure_ && !missing.failure.empty()) on_failure_(partition, missing.failure);
+  return std::unexpected(std::move(missing));
+}
 
 // A manifest that lacks the offset is older or newer than what the caller has seen of the log.
 Remote<RemoteReader::Source> RemoteReader::source_of(const Partition& partition,
@@ -127,7 +133,7 @@ Remote<void> RemoteReader::read(Partition& partition, const ReadRequest& request
        .at_least_one_batch = request.at_least_one_batch,
        .may_block = request.may_block},
       answer.local_start);
-  if (!slice) return std::unexpected(std::move(slice.error()));
+  if (!slice) return failed(partition, std::move(slice.error()));
   if (slice->bytes.length == 0 && slice->end_bound == source->manifest->end) {
     // The bucket ends in a gap, so the next batch is in the local log.
     ReadRequest behind = request;
@@ -140,7 +146,7 @@ Remote<void> RemoteReader::read(Partition& partition, const ReadRequest& request
   if (slice->cold || slice->bytes.length == 0) return {};
   if (request.read_committed) {
     auto aborted = aborted_in(*source, partition, request.from, slice->end_bound);
-    if (!aborted) return std::unexpected(std::move(aborted.error()));
+    if (!aborted) return failed(partition, std::move(aborted.error()));
     // A transaction is in the index of every segment that it overlaps.
     std::ranges::sort(*aborted, {}, &AbortedTxn::first_offset);
     const auto repeats = std::ranges::unique(*aborted, {}, &AbortedTxn::first_offset);
@@ -241,7 +247,7 @@ Remote<LogSlice> RemoteReader::read_for_search(const Partition& partition, base:
   // Both indexes are downloaded at the same time.
   (void)indexes_->find(source->ask(*segment), IndexPart::kOffsets);
   const auto times = indexes_->find(source->ask(*segment), IndexPart::kTimes);
-  if (!times) return std::unexpected(times.error());
+  if (!times) return failed(partition, times.error());
   from = std::max(from, (*times)->offset_before(*segment, timestamp));
   if (from >= end) return LogSlice{};
   return read_slice(*source,

@@ -33,6 +33,8 @@ class RemoteReader {
  public:
   // Returns null while the manifest is not loaded, or why that will last. Any thread calls it.
   using FindManifest = std::function<Remote<std::shared_ptr<const Manifest>>(const Partition&)>;
+  // Hears of a read that has failed, and not because of an outage. Any thread calls it.
+  using OnFailure = std::function<void(const Partition&, const std::string& why)>;
   struct CacheLocation {
     std::string name;  // No other broker of any cluster has the same.
     // If there are any, the cache is in one of these, and not in the config's `cache_dir`.
@@ -44,6 +46,7 @@ class RemoteReader {
     base::Diag& diag;
     io::Executor& home;  // starts and stops the reader
     FindManifest find_manifest;
+    OnFailure on_failure;  // It may be empty.
   };
   RemoteReader(Services services, const config::TierConfig& config, const CacheLocation& location,
                const config::TierLimits& limits);
@@ -81,10 +84,12 @@ class RemoteReader {
                   std::uint64_t bytes, base::Offset end);
   Remote<std::vector<AbortedTxn>> aborted_in(const Source& source, Partition& partition,
                                              base::Offset start, base::Offset end);
+  std::unexpected<Missing> failed(const Partition& partition, Missing missing) const;
   void sweep();
 
   io::Executor& home_;
   const FindManifest find_manifest_;
+  const OnFailure on_failure_;
   const std::string prefix_;
   const std::uint64_t chunk_bytes_;
   const std::uint64_t ahead_bytes_;

@@ -1,0 +1,171 @@
+// Copiers of real partitions against a simulated bucket that lacks objects, or that they only read.
+#include <gtest/gtest.h>
+
+#include "broker/tier/copy/test_copiers.h"
+
+namespace broker::tier {
+namespace {
+
+using base::Offset;
+using test::TestCopier;
+
+class Gaps : public test::Copying {
+ protected:
+  // The bucket lacks the offsets 4 to 7, which the new leader has freed. `complete_` has them.
+  TestCopier& lead_with_outdated_bucket() {
+    TestCopier& first = copy_first(5);
+    const auto outdated = bucket.objects;
+    commit(4);
+    run(first);
+    replicate();
+    free_copied(at(2));
+    complete_ = std::exchange(bucket.objects, outdated);
+    TestCopier& copier = elect_and_start(2);
+    commit(2);
+    return copier;
+  }
+  void erase_segment(TestCopier& copier, std::int64_t offset) {
+    bucket.objects.erase(keys.log(*copier.copier.manifest()->find(Offset(offset))));
+    copier.copier.want_audit();
+  }
+  void erase_manifests() {
+    complete_ = bucket.objects;
+    std::erase_if(bucket.objects,
+                  [](const auto& each) { return each.first.ends_with(".manifest"); });
+  }
+  static auto all_but(std::int64_t start, std::int64_t end) {
+    auto records = numbered(0, start);
+    records.merge(numbered(end, 10));
+    return records;
+  }
+
+  decltype(sim::SimBucket::objects) complete_;
+};
+
+TEST_F(Gaps, ObjectsThatArriveLateCloseTheGap) {
+  TestCopier& copier = lead_with_outdated_bucket();
+  run(copier);
+  EXPECT_EQ(open_losses(), "gap: t-0, offsets 4 to 7");
+  EXPECT_EQ(copier.copier.manifest()->end, Offset(4));
+  bucket.objects.merge(complete_);
+  run(copier);
+  EXPECT_EQ(remote_records(copier), numbered(0, 10));
+  EXPECT_EQ(open_losses(), "");
+}
+
+TEST_F(Gaps, CopyingGoesOnOnceTheGapIsGivenUp) {
+  TestCopier& copier = lead_with_outdated_bucket();
+  run(copier);
+  losses.at(0).is_acknowledged = true;
+  run(copier);
+  EXPECT_EQ(remote_records(copier), all_but(4, 8));
+  EXPECT_EQ(extent(), "0 8 11");
+}
+
+TEST_F(Gaps, ADropExcusesOnlyItsOwnOffsets) {
+  TestCopier& copier = lead_with_outdated_bucket();
+  losses = {{.kind = meta::LossKind::kDropped,
+             .start = Offset(4),
+             .end = Offset(6),
+             .is_acknowledged = true}};
+  run(copier);
+  EXPECT_EQ(open_losses(), "gap: t-0, offsets 6 to 7");
+  losses.front().end = Offset(8);
+  run(copier);
+  EXPECT_EQ(remote_records(copier), all_but(4, 8));
+}
+
+TEST_F(Gaps, AMissingSegmentIsSkippedOnlyOnceItIsGivenUp) {
+  TestCopier& copier = copy_first(11);
+  free_copied(leader());
+  erase_segment(copier, 4);
+  run(copier);
+  EXPECT_EQ(open_losses(), "gap: t-0, offsets 4 to 5");
+  EXPECT_EQ(copier.status().remote_segments, 5U);
+  losses.at(0).is_acknowledged = true;
+  run(copier);
+  EXPECT_EQ(remote_records(copier), all_but(4, 6));
+}
+
+TEST_F(Gaps, TheLeaderWritesAgainWhatItStillHas) {
+  TestCopier& copier = copy_first(11);
+  erase_segment(copier, 4);
+  erase_manifests();
+  run(copier);
+  EXPECT_EQ(remote_records(copier), numbered(0, 10));
+  EXPECT_EQ(std::tuple(open_losses(), copied(leader())), std::tuple("", 10));
+}
+
+TEST_F(Gaps, ARestoreDoesNotTakeSegmentsWithoutAManifestForAnEmptyLog) {
+  shrink_isr(3);
+  copy_first(3);
+  erase_manifests();
+  TestCopier& copier = restore(1000, 0);
+  run(copier);
+  EXPECT_EQ(open_losses(), "gap: t-0, offsets from 0");
+  EXPECT_FALSE(leader().partition->bounds().is_leader);
+  bucket.objects.merge(complete_);
+  run(copier);
+  EXPECT_EQ(std::tuple(open_losses(), extent()), std::tuple("", "0 2 2"));
+}
+
+TEST_F(Gaps, ARestoredPartitionServesOnceItsDamagedManifestIsGivenUp) {
+  shrink_isr(3);
+  copy_first(5);
+  bucket.objects.rbegin()->second.bytes.back() ^= 1;
+  TestCopier& copier = restore(1000, 0);
+  run(copier);
+  losses.at(0).is_acknowledged = true;
+  losses.push_back({.end = Offset(4), .message = "The backup knows these records."});
+  run(copier);
+  EXPECT_FALSE(leader().partition->bounds().is_leader);
+  losses.at(1).is_acknowledged = true;
+  run(copier);
+  EXPECT_EQ(extent(), "4 4 4");
+  EXPECT_TRUE(leader().partition->bounds().is_leader);
+  EXPECT_EQ(std::tuple(open_losses(), copier.status().error), std::tuple("", ""));
+}
+
+TEST_F(Gaps, ARestoreToATimeUndoesADeletionWhileItsObjectsAreKept) {
+  shrink_isr(3);
+  TestCopier& old = copy_first(7);
+  old.config.deleted_retention_ms = 60'000;
+  const base::WallMs time = leader().clock.wall_ms();
+  commit(4);
+  run(old);
+  old.move_start(leader().partition, Offset(10));
+  run(old);
+  ASSERT_EQ(old.status().remote_segments, 0U);
+  TestCopier& copier = restore(1000, time);
+  run(copier);
+  EXPECT_EQ(remote_records(copier), numbered(0, 6));
+}
+
+TEST_F(Gaps, ADrillWritesNothingAndFollowsTheOwnersMerges) {
+  shrink_isr(3);
+  TestCopier& owner = copy_first(11);
+  const base::WallMs time = leader().clock.wall_ms();
+  const auto unmerged = bucket.objects;
+  owner.config.merge_segments = 4;
+  owner.config.backup_retention_ms = 0;
+  commit(2);
+  run(owner);
+  EXPECT_EQ(remote_records(owner), numbered(0, 12));
+  EXPECT_EQ(count_keys(".log"), 3U);
+  const auto merged = std::exchange(bucket.objects, unmerged);
+
+  TestCopier& drill = restore(1000, time);
+  drill.ownership.set_read_only(true);
+  const auto puts = bucket.count(sim::SimBucket::Operation::kPut);
+  run(drill);
+  commit(4);
+  bucket.objects = merged;
+  drill.copier.want_audit();
+  run(drill);
+  EXPECT_EQ(remote_records(drill), numbered(0, 10));
+  EXPECT_EQ(std::tuple(open_losses(), drill.status().error), std::tuple("", ""));
+  EXPECT_EQ(bucket.count(sim::SimBucket::Operation::kPut), puts);
+}
+
+}  // namespace
+}  // namespace broker::tier

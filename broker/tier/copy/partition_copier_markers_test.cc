@@ -1,0 +1,82 @@
+// The markers that a gap has taken from transactions in the bucket.
+#include <gtest/gtest.h>
+
+#include "broker/tier/copy/test_copiers.h"
+#include "common/record/control.h"
+
+namespace broker::tier {
+namespace {
+
+class LostMarkers : public broker::test::Copying {
+ protected:
+  void write(base::Bytes bytes) {
+    BatchAppend batch{.batch = bytes};
+    leader().partition->append(batch, 1000, AppendOrigin::kCoordinator);
+    ASSERT_EQ(batch.error, wire::ErrorCode::kNone);
+  }
+  void begin(int producer) {
+    record::BatchBuilder builder({.transactional = true,
+                                  .producer_id = base::ProducerId(producer),
+                                  .producer_epoch = base::ProducerEpoch(0),
+                                  .base_sequence = 0});
+    builder.add(1000, std::nullopt, base::as_bytes("t"));
+    write(builder.build());
+  }
+  void end(int producer, bool commits) {
+    write(record::build_end_txn_marker({.commit = commits}, base::ProducerId(producer),
+                                       base::ProducerEpoch(0), 1000));
+  }
+  std::string markers_at(broker::test::TestCopier& copier, std::int64_t offset) {
+    std::string markers;
+    const std::string key = keys.log(*copier.copier.manifest()->find(base::Offset(offset)));
+    record::BatchReader reader(base::as_bytes(bucket.objects.at(key).bytes));
+    while (const auto batch = reader.next()) {
+      markers += std::to_string(batch->base_offset().value()) +
+                 (record::parse_end_txn_marker(*batch).value().commit ? " commits " : " aborts ") +
+                 std::to_string(batch->producer_id().value()) + "; ";
+    }
+    return markers;
+  }
+};
+
+// Goal: each transaction ends as it did. Method: a third one keeps the markers of the first two
+// from being copied, and then they are dropped.
+TEST_F(LostMarkers, ReturnAtTheEndOfTheGap) {
+  for (const int producer : {1, 2, 3}) begin(producer);
+  end(1, false);
+  end(2, true);
+  auto& copier = copy_first(1);
+  ASSERT_EQ(copied(leader()), 2);
+  end(3, true);
+  commit(2);
+  losses = {{.kind = meta::LossKind::kDropped, .start = base::Offset(2), .end = base::Offset(8)}};
+  set_copied(8);
+  free_copied(leader());
+  ASSERT_EQ(extent(), "0 8 9");
+  copier.poll();
+  EXPECT_EQ(copier.copier.manifest()->end, base::Offset(2));
+  run(copier);
+
+  EXPECT_EQ(markers_at(copier, 7), "6 aborts 1; 7 commits 2; ");
+}
+
+// Goal: the same holds for segments that were copied, went missing and are given up.
+TEST_F(LostMarkers, TakeThePlaceOfMissingSegments) {
+  for (const int producer : {1, 2}) begin(producer);
+  end(1, false);
+  end(2, true);
+  auto& copier = copy_first(7);
+  free_copied(leader());
+  for (const int offset : {2, 3})
+    bucket.objects.erase(keys.log(*copier.copier.manifest()->find(base::Offset(offset))));
+  copier.copier.want_audit();
+  run(copier);
+  ASSERT_EQ(open_losses(), "gap: t-0, offsets 2 to 4");
+  losses.front().is_acknowledged = true;
+  run(copier);
+  EXPECT_EQ(markers_at(copier, 4), "3 aborts 1; 4 commits 2; ");
+  EXPECT_EQ(open_losses(), "");
+}
+
+}  // namespace
+}  // namespace broker::tier

@@ -1,0 +1,98 @@
+#include "broker/tier/copy/partition_losses.h"
+
+#include <algorithm>
+#include <string_view>
+#include <utility>
+
+#include "common/meta/reportable_text.h"
+#include "common/text/when.h"
+
+namespace broker::tier {
+
+using meta::Loss;
+using meta::LossKind;
+
+PartitionLosses::PartitionLosses(LossHost& host, std::string topic, const base::Uuid& topic_id,
+                                 std::int32_t partition)
+    : host_(host), topic_(std::move(topic)), topic_id_(topic_id), partition_(partition) {}
+
+base::Offset PartitionLosses::given_up_end(base::Offset from) const {
+  std::vector<Loss> losses = host_.losses_of(topic_id_, partition_);
+  std::ranges::sort(losses, {}, &Loss::start);
+  for (const Loss& loss : losses) {
+    // A gap without an end was at the end of the log, whose offsets have been used again.
+    const bool is_given_up = loss.kind == LossKind::kDropped || loss.kind == LossKind::kSkipped ||
+                             (loss.kind == LossKind::kGap && loss.is_acknowledged);
+    if (is_given_up && loss.start <= from && loss.end != Loss::kUnknownEnd)
+      from = std::max(from, loss.end);
+  }
+  return from;
+}
+
+std::optional<base::Offset> PartitionLosses::end_of_gaps(base::Offset from) const {
+  base::Offset end = from;
+  for (const Loss& loss : host_.losses_of(topic_id_, partition_)) {
+    if (loss.kind != LossKind::kGap || loss.end <= from || loss.end == Loss::kUnknownEnd) continue;
+    if (!loss.is_acknowledged) return std::nullopt;
+    end = std::max(end, loss.end);
+  }
+  return end;
+}
+
+void PartitionLosses::set_gaps(const std::vector<OffsetRange>& gaps, const std::string& why) {
+  std::vector<Loss> open;
+  open.reserve(gaps.size());
+  for (const OffsetRange& gap : gaps) open.push_back(gap_of(gap, why));
+  bool is_recorded = true;
+  for (const Loss& gap : open) is_recorded = host_.record_loss(gap) && is_recorded;
+  // The others go afterwards, so that the cluster is not healthy in between.
+  if (!is_recorded) return;
+  host_.close_gaps(topic_id_, partition_, [&](const Loss& known) {
+    return std::ranges::none_of(open, [&](const Loss& gap) { return known.covers(gap); });
+  });
+}
+
+bool PartitionLosses::is_given_up(const OffsetRange& gap, const std::string& why) const {
+  const Loss reported = gap_of(gap, why);
+  return std::ranges::any_of(host_.losses_of(topic_id_, partition_), [&](const Loss& known) {
+    return known.is_acknowledged && known.covers(reported);
+  });
+}
+
+bool PartitionLosses::record_cut(const Manifest& manifest, base::Offset from) {
+  from = std::max(from, manifest.start);
+  if (from >= manifest.end) return true;
+  return host_.record_loss(loss_of(
+      LossKind::kCut, {from, manifest.end},
+      "The bucket had records that the leader's log lacks, so new records take their offsets. "
+      "Within moldau.s3.backup.retention.ms, `moldau topic restore " +
+          topic_ + " --time " + text::format_when(manifest.written_ms) +
+          " --as NAME` copies them into another topic."));
+}
+
+void PartitionLosses::record_drop(const OffsetRange& range) {
+  host_.record_loss(loss_of(LossKind::kDropped, range,
+                            "Neither the bucket nor the leader has these records. The topic has "
+                            "moldau.remote.when.full=drop-oldest, so consumers skip them."));
+}
+
+Loss PartitionLosses::loss_of(LossKind kind, const OffsetRange& range, std::string message) const {
+  return {.kind = kind,
+          .topic = topic_,
+          .topic_id = topic_id_,
+          .partition = partition_,
+          .start = range.start,
+          .end = range.end,
+          .message = std::move(message)};
+}
+
+Loss PartitionLosses::gap_of(const OffsetRange& range, const std::string& why) const {
+  constexpr std::string_view kRemedy =
+      " Consumers wait. Put the objects back, see what `moldau bucket verify` can rebuild, or give "
+      "the records up with `moldau loss acknowledge ID --give-up`.";
+  return loss_of(
+      LossKind::kGap, range,
+      meta::reportable_text(why, meta::kLossTextBytesMax - kRemedy.size()).append(kRemedy));
+}
+
+}  // namespace broker::tier
