@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "broker/tier/core/backup.h"
 #include "broker/tier/core/orphans.h"
 #include "common/base/level.h"
 #include "common/meta/apply.h"
@@ -27,7 +28,7 @@ class CleanupTest : public testing::Test {
     proto::RecordBatch batch;
     auto& feature = *batch.add_records()->mutable_feature();
     feature.set_name("moldau.version");
-    feature.set_level(base::kTierLevel);
+    feature.set_level(base::kLossLevel);
     batch.add_records()->mutable_broker()->set_broker_id(1);
     apply(batch);
     set_bucket({.generation = 2});
@@ -36,7 +37,11 @@ class CleanupTest : public testing::Test {
 
   void start() {
     cleanup_.start({store_, executor_, clock_, diag_, config_, base::BrokerId(1),
-                    [this] { return image_; }, [this] { return may_write_; }});
+                    [this] { return image_; }, [this] { return may_write_; },
+                    [this](const meta::Loss& loss) {
+                      reported_ = loss.topic;
+                      return is_acknowledged_;
+                    }});
   }
   void apply(const proto::RecordBatch& batch) {
     image_ =
@@ -118,6 +123,8 @@ class CleanupTest : public testing::Test {
   const PartitionKeys keys_{"p/", "t", kId, 0};
   meta::ImagePtr image_ = std::make_shared<const meta::Image>();
   bool may_write_ = true;
+  bool is_acknowledged_ = true;
+  std::string reported_;
   Cleanup cleanup_;
 };
 
@@ -161,6 +168,36 @@ TEST_F(CleanupTest, ReportsAnUnknownTopicAndWaitsForTheBackupRetention) {
   EXPECT_EQ(cleanup_.stats().unknown_topics, 1);
   world_.run_for(seconds(10));
   EXPECT_TRUE(bucket_.objects.empty());
+}
+
+// Goal: nobody has asked to delete an unknown topic, so it stays until that is acknowledged.
+TEST_F(CleanupTest, KeepsAnUnknownTopicUntilItsLossIsAcknowledged) {
+  is_acknowledged_ = false;
+  const auto ours = put_manifest(name(2, 0, 1));
+  world_.run_for(seconds(200));
+  EXPECT_EQ(count_present(ours), ours.size());
+  EXPECT_EQ(reported_, "t");
+  is_acknowledged_ = true;
+  world_.run_for(seconds(10));
+  EXPECT_TRUE(bucket_.objects.empty());
+}
+
+// Goal: deleted objects stay for their retention, counted from the manifest that dropped them, and
+// for as long as their topic is being restored.
+TEST_F(CleanupTest, KeepsWhatARestoreToAnEarlierTimeNeeds) {
+  config_.deleted_retention_ms = 60'000;
+  create_topic();
+  const auto deleted = put_manifest(name(2, 0, 1));
+  world_.run_for(seconds(100));
+  const auto current = put_manifest(name(2, 0, 2));
+  world_.run_for(seconds(59));
+  set_bucket({.generation = 2, .topic_restores = {{.name = "copy", .source_name = "t"}}});
+  world_.run_for(seconds(60));
+  EXPECT_EQ(count_present(deleted), deleted.size());
+  set_bucket({.generation = 2});
+  world_.run_for(seconds(30));
+  EXPECT_EQ(count_present(deleted), 0);
+  EXPECT_EQ(count_present(current), current.size());
 }
 
 // Goal: a topic that returns, as after a restore of the controllers, keeps its objects.
@@ -283,6 +320,7 @@ TEST_F(CleanupTest, DeletesWhatWasNotRestored) {
     create_topic(is_tiered ? 1000 : 0);
     set_bucket({.generation = 2,
                 .restore_stage = meta::RestoreStage::kDone,
+                .restore_backup = backup_key("", {1, 1}),
                 .restored_ms = bucket_.wall_ms(),
                 .ancestors = {{.generation = 1}}});
     const auto first = put_manifest(name(1, 9, 9));

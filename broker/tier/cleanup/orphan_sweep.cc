@@ -6,6 +6,7 @@
 #include <memory>
 #include <utility>
 
+#include "broker/tier/backup/prefix_history.h"
 #include "broker/tier/cleanup/limits.h"
 #include "broker/tier/core/orphans.h"
 #include "common/io/task_scope.h"
@@ -58,7 +59,8 @@ io::Task<Swept<>> OrphanSweep::visit(std::string folder) {
 io::Task<Swept<>> OrphanSweep::delete_unrestored(std::string folder, meta::TopicPtr topic) {
   const meta::ImagePtr image = context_.image();
   if (image->bucket()->ancestors.empty() || context_.generation_min() > 0) co_return Swept<>();
-  const std::int64_t generation = image->bucket()->generation;
+  // A cluster that has taken its prefix back has earlier generations of its own.
+  const std::int64_t generation = generations_of(*image->bucket(), false).back().generation;
   if (topic->tier.restored_epoch == base::LeaderEpoch(0)) {
     co_return co_await delete_earlier_generations(folder, generation);
   }
@@ -89,7 +91,10 @@ io::Task<Swept<>> OrphanSweep::delete_earlier_generations(std::string folder,
     for (const io::ObjectInfo& object : listing->objects) {
       const auto key = parse_key(context_.config.prefix, object.key);
       const auto origin = key ? origin_of(*key) : std::nullopt;
-      if (origin && origin->generation < generation) keys.push_back(object.key);
+      if (!origin || origin->generation >= generation) continue;
+      if (keys.empty() && !context_.may_delete_unknown(key->topic, key->topic_id))
+        co_return Swept<>();
+      keys.push_back(object.key);
     }
     count += keys.size();
     if (const auto removed = co_await context_.remove(std::move(keys)); !removed) co_return removed;
@@ -142,14 +147,26 @@ io::Task<Swept<std::vector<std::string>>> OrphanSweep::find_orphans(PartitionKey
   if (manifest->cut_ms != 0 &&
       !has_passed(config.backup_retention_ms, manifest->cut_ms, context_.bucket_time_ms()))
     co_return orphans;
-  const OrphanRule rule(*manifest, context_.generation_min());
+  std::vector<OrphanRule> rules = {OrphanRule(*manifest, context_.generation_min())};
+  if (config.deleted_retention_ms > config.delete_grace_ms) {
+    const auto oldest = co_await oldest_kept(partition, bucket.generation);
+    if (!oldest) co_return std::unexpected(oldest.error());
+    if (oldest->empty()) co_return orphans;
+    for (const ManifestName& name : *oldest) {
+      if (name == newest->name) continue;
+      const auto earlier = co_await read_manifest(partition, name);
+      if (!earlier) co_return std::unexpected(earlier.error());
+      rules.emplace_back(*earlier, context_.generation_min());
+    }
+  }
   for (std::optional<std::string> after = ""; after && orphans.size() < kWaitingOrphansMax;) {
     const auto listing =
         co_await context_.list({.prefix = partition.folder(), .start_after = *after});
     if (!listing) co_return std::unexpected(listing.error());
     for (const io::ObjectInfo& object : listing->objects) {
       const auto key = parse_key(config.prefix, object.key);
-      if (key && rule.is_orphan(*key) &&
+      const auto is_orphan = [&](const OrphanRule& rule) { return rule.is_orphan(*key); };
+      if (key && std::ranges::all_of(rules, is_orphan) &&
           has_passed(config.orphan_grace_ms, object.modified_ms, context_.bucket_time_ms())) {
         orphans.push_back(object.key);
       }
@@ -158,6 +175,27 @@ io::Task<Swept<std::vector<std::string>>> OrphanSweep::find_orphans(PartitionKey
   }
   std::ranges::sort(orphans);
   co_return orphans;
+}
+
+io::Task<Swept<std::vector<ManifestName>>> OrphanSweep::oldest_kept(PartitionKeys partition,
+                                                                    std::int64_t generation) {
+  std::vector<ManifestName> names;
+  for (std::optional<std::string> after = ""; after;) {
+    const auto listing = co_await context_.list(
+        {.prefix = partition.generation_prefix(generation), .start_after = *after});
+    if (!listing) co_return std::unexpected(listing.error());
+    for (const io::ObjectInfo& object : listing->objects) {
+      const auto key = parse_key(context_.config.prefix, object.key);
+      if (!key || key->kind != KeyKind::kManifest) continue;
+      if (names.size() == 2) names.erase(names.begin());
+      names.push_back(key->name);
+      if (has_passed(context_.config.deleted_retention_ms, object.modified_ms,
+                     context_.bucket_time_ms()))
+        co_return names;
+    }
+    after = listing->next;
+  }
+  co_return std::vector<ManifestName>();
 }
 
 io::Task<Swept<Manifest>> OrphanSweep::read_manifest(PartitionKeys partition, ManifestName name) {

@@ -37,6 +37,10 @@ class OrphanSweep {
   io::Task<Swept<>> delete_suspects(std::size_t count_max);
   // Returns sorted keys, and stops listing once it has kWaitingOrphansMax.
   io::Task<Swept<std::vector<std::string>>> find_orphans(PartitionKeys partition);
+  // Returns the manifest that was current moldau.s3.deleted.retention.ms ago, or none if all are
+  // younger. It adds the next one, which builds on another if a deposed leader wrote the first.
+  io::Task<Swept<std::vector<ManifestName>>> oldest_kept(PartitionKeys partition,
+                                                         std::int64_t generation);
   io::Task<Swept<Manifest>> read_manifest(PartitionKeys partition, ManifestName name);
 
   SweepContext& context_;

@@ -30,6 +30,17 @@ std::int64_t SweepContext::generation_min() const {
   return has_expired ? 0 : bucket.generation;
 }
 
+bool SweepContext::may_delete_unknown(const std::string& topic, const base::Uuid& topic_id) const {
+  return is_acknowledged(
+      {.kind = meta::LossKind::kNotRestored,
+       .topic = topic,
+       .topic_id = topic_id,
+       .message = "The bucket has records that are not part of this cluster, because its metadata "
+                  "was restored to an earlier time. `moldau topic restore` may bring them back. "
+                  "They are deleted once this is acknowledged and "
+                  "moldau.s3.backup.retention.ms has passed."});
+}
+
 template <class T>
 io::Task<Swept<T>> SweepContext::send(io::Task<io::ObjectResult<T>> request) {
   if (!is_in_charge()) co_return std::unexpected(SweepFailure::kInterrupted);
@@ -80,6 +91,10 @@ io::Task<Swept<>> SweepContext::put_empty(std::string key) {
 io::Task<Swept<>> SweepContext::remove(std::vector<std::string> keys) {
   const std::size_t count = keys.size();
   if (count == 0) co_return Swept<>();
+  if (const auto key = parse_key(config.prefix, keys.front());
+      key && image()->bucket()->is_restoring_topic(key->topic)) {
+    co_return std::unexpected(SweepFailure::kSkipped);
+  }
   const auto removed = co_await send(io::delete_objects(store, executor, {std::move(keys)}));
   if (removed) stats.deleted_objects += count;
   co_return removed;

@@ -18,6 +18,7 @@
 #include "common/io/object_store.h"
 #include "common/io/task.h"
 #include "common/meta/image.h"
+#include "common/meta/loss.h"
 
 namespace broker::tier {
 
@@ -41,6 +42,8 @@ struct CleanupSetup {
   base::BrokerId broker_id;
   std::function<meta::ImagePtr()> image;
   std::function<bool()> may_write;  // The cluster has recently confirmed that it owns the prefix.
+  // Reports the loss, and returns whether somebody has acknowledged it.
+  std::function<bool(const meta::Loss&)> is_acknowledged;
 };
 
 // Says why a step of a sweep was not completed. The cause has been logged and counted.
@@ -74,10 +77,15 @@ class SweepContext : public CleanupSetup {
   // repeated for as long as the backups are kept, and needs the earlier generations.
   std::int64_t generation_min() const;
 
+  // Returns whether objects may be deleted that the metadata does not know. Nobody has asked for
+  // that, so they are reported as a loss first.
+  bool may_delete_unknown(const std::string& topic, const base::Uuid& topic_id) const;
+
   // These fail without a request unless is_in_charge().
   io::Task<Swept<io::ObjectListing>> list(io::ListObjects request);
   io::Task<Swept<std::string>> get(std::string key, std::uint64_t bytes_max);
   io::Task<Swept<>> put_empty(std::string key);
+  // The keys belong to at most one topic, and stay while a restore of that topic is under way.
   io::Task<Swept<>> remove(std::vector<std::string> keys);
   io::Task<Swept<>> abort_uploads(std::string folder, std::int64_t age_min_ms);
 

@@ -1,5 +1,6 @@
 #include "broker/tier/cleanup/topic_sweep.h"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -45,6 +46,7 @@ io::Task<Swept<>> TopicSweep::read_markers() {
       const auto marker = AbsenceMarker::parse(prefix, object.key);
       if (marker && marker->generation <= pass_.generation) {
         pass_.markers.emplace(object.key, object.modified_ms);
+        if (marker->is_deleted) pass_.deleted.insert(marker->topic_id);
       }
     }
     after = listing->next;
@@ -60,10 +62,14 @@ io::Task<Swept<>> TopicSweep::visit(std::string folder, TopicFolder topic) {
     spared_folders_.erase(folder);
     co_return Swept<>();
   }
+  // A topic's restore fills its folder before the topic exists, and leaves it behind if it fails.
+  const auto& restores = image->bucket()->topic_restores;
+  const auto restore = std::ranges::find(restores, topic.topic_id, &meta::TopicRestore::topic_id);
+  if (restore != restores.end() && restore->is_under_way()) co_return Swept<>();
   // The metadata forgets old deletions, but their markers stay.
   AbsenceMarker marker{pass_.generation, topic.topic_id, true};
   marker.is_deleted = image->deleted_tiered_topics().find(topic.topic_id) != nullptr ||
-                      pass_.markers.contains(marker.key(config.prefix)) ||
+                      pass_.deleted.contains(topic.topic_id) || restore != restores.end() ||
                       MUTANT("tier-cleanup-trusts-old-metadata");
   const std::int64_t wait_ms =
       marker.is_deleted ? config.delete_delay_ms : config.backup_retention_ms;
@@ -72,6 +78,9 @@ io::Task<Swept<>> TopicSweep::visit(std::string folder, TopicFolder topic) {
 
   if (auto found = pass_.markers.extract(marker.key(config.prefix))) {
     ++waiting_count;
+    // At the first pass, this broker may not have heard of a new topic yet.
+    if (!marker.is_deleted && !context_.may_delete_unknown(topic.topic, topic.topic_id))
+      co_return Swept<>();
     if (!has_passed(wait_ms, found.mapped(), context_.bucket_time_ms())) co_return Swept<>();
     if (spared_folders_.contains(folder)) co_return Swept<>();
     const auto purged = co_await purge(folder, topic.topic_id);
@@ -87,14 +96,7 @@ io::Task<Swept<>> TopicSweep::visit(std::string folder, TopicFolder topic) {
   if (!is_ours) co_return std::unexpected(is_ours.error());
   if (!*is_ours) co_return Swept<>();
   ++waiting_count;
-  const auto marked = co_await context_.put_empty(marker.key(config.prefix));
-  if (marked && !marker.is_deleted) {
-    context_.diag.warn("tier",
-                       "The bucket has a topic that the metadata does not know. Its objects will "
-                       "be deleted after moldau.s3.backup.retention.ms.",
-                       details);
-  }
-  co_return marked;
+  co_return co_await context_.put_empty(marker.key(config.prefix));
 }
 
 io::Task<Swept<bool>> TopicSweep::has_our_objects(std::string folder) {

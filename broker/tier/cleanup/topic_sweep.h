@@ -25,6 +25,7 @@ class TopicSweep {
     std::int64_t generation = 0;
     // These are the markers, with their times, for which no folder has been found yet.
     std::map<std::string, base::WallMs> markers;
+    std::set<base::Uuid> deleted;  // A marker of any generation says that these were deleted.
     std::uint64_t deleted_count = 0;
     std::uint64_t unknown_count = 0;
   };
