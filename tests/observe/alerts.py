@@ -83,8 +83,8 @@ def connector(metric: str, values: str, state: str = "", name: str = "orders") -
     return operator(f"moldau_operator_connector_{metric}", values, more)
 
 
-def tier(metric: str, values: str) -> tuple[str, str]:
-    return (f"moldau_{metric}{{{NODE}}}", values)
+def tier(metric: str, values: str, labels: str = "") -> tuple[str, str]:
+    return (f"moldau_{metric}{{{NODE}{labels}}}", values)
 
 
 def filling(free: int, delay: str) -> list[tuple[str, str]]:
@@ -168,6 +168,10 @@ FIRES = {
                                [tier("tier_read_errors_total", "0 0 9 9x57")]),
     "MoldauTierUnknownTopics": ([tier("tier_unknown_topics", "2x60")], 15, [tier("tier_unknown_topics", "0x60")]),
     "MoldauBucketNotOwned": ([tier("s3_owner", "0x60")], 5, [tier("s3_owner", "0 0 1x58")]),
+    "MoldauBucketPermissionMissing": ([tier("s3_permission_missing", "1x60", ',operation="read"')], 5,
+                                      [tier("s3_permission_missing", "0x60", ',operation="read"')]),
+    "MoldauRecordsLost": ([tier("unacknowledged_losses", "1x60", ',kind="gap"')], 1,
+                          [tier("unacknowledged_losses", "0x60", ',kind="gap"')]),
     "MoldauBackupStale": ([tier("backup_age_seconds", "901x60")], 5, [tier("s3_backup_age_seconds", "60x60")]),
     "MoldauOperatorDown": ([operator("moldau_operator_leader", "0x60")], 5, [operator("moldau_operator_leader", "1x60")]),
     "MoldauReconcileFailing": ([operator("moldau_operator_reconcile_errors_total", "0+2x60", ',kind="Cluster"')], 17,

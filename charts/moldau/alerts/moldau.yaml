@@ -455,7 +455,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The bucket has {{ $value }} topics that {{ $labels.moldau_cluster }} does not know"
-          description: "Their objects are deleted after moldau.s3.backup.retention.ms."
+          description: "Their objects stay until somebody acknowledges the loss."
           runbook: docs/operations/alerts.md#moldautierunknowntopics
           runbook_url: docs/operations/alerts.md#moldautierunknowntopics
       - alert: MoldauBucketNotOwned
@@ -467,6 +467,24 @@ groups:
           description: "The bucket is unreachable, or another cluster owns the prefix. Nothing is uploaded or backed up."
           runbook: docs/operations/alerts.md#moldaubucketnotowned
           runbook_url: docs/operations/alerts.md#moldaubucketnotowned
+      - alert: MoldauBucketPermissionMissing
+        expr: count by (namespace, moldau_cluster, operation) (moldau_s3_permission_missing == 1) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Brokers of {{ $labels.moldau_cluster }} may not {{ $labels.operation }} objects in their bucket"
+          description: "Without reading or writing, the disks fill. Without deleting, expired records stay in the bucket."
+          runbook: docs/operations/alerts.md#moldaubucketpermissionmissing
+          runbook_url: docs/operations/alerts.md#moldaubucketpermissionmissing
+      - alert: MoldauRecordsLost
+        expr: max by (namespace, moldau_cluster, kind) (moldau_unacknowledged_losses) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.moldau_cluster }} has {{ $value }} unacknowledged losses of the kind {{ $labels.kind }}"
+          description: "Records are missing or were given up. `moldau loss list` names them."
+          runbook: docs/operations/alerts.md#moldaurecordslost
+          runbook_url: docs/operations/alerts.md#moldaurecordslost
       - alert: MoldauBackupStale
         expr: max by (namespace, moldau_cluster) (moldau_backup_age_seconds) > 900
         for: 5m
