@@ -10,6 +10,9 @@ spec:
     prefix: demo
     region: eu-central-1
     credentials: {secretName: s3-credentials}
+  config:
+    # For a week, a restore can undo the deletion of records and topics.
+    moldau.s3.deleted.retention.ms: 604800000
 ---
 apiVersion: moldau.dev/v1
 kind: Topic

@@ -38,6 +38,8 @@ BucketSeen seen(const proto::BucketRecord& record) {
   return {.location = record.name() + "/" + record.prefix(),
           .is_owned = record.generation() > 0,
           .is_superseded = record.superseded(),
+          .is_drill = record.access() == std::to_underlying(meta::BucketAccess::kReadOnly),
+          .is_clone = record.access() == std::to_underlying(meta::BucketAccess::kClone),
           .restore = is_at(meta::RestoreStage::kNone)   ? kNone
                      : is_at(meta::RestoreStage::kDone) ? kDone
                                                         : kUnderWay};

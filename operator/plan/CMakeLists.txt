@@ -1,5 +1,6 @@
 moldau_library(operator_plan
-  SOURCES action.cc names.cc ownership.cc readiness.cc request.cc secret.cc status.cc cluster/change_online.cc
+  SOURCES action.cc drill.cc
+    names.cc ownership.cc readiness.cc request.cc secret.cc status.cc cluster/change_online.cc
     cluster/bucket.cc render/render_bucket.cc
     cluster/check_change.cc cluster/cluster.cc cluster/cluster_status.cc cluster/decide_brokers.cc
     cluster/decide_controllers.cc cluster/disruption_budgets.cc cluster/draft.cc cluster/even_out.cc

@@ -52,6 +52,9 @@ inline constexpr const char* kSavedState = "moldau.dev/record";
 inline constexpr const char* kRestart = "moldau.dev/restart";
 // Put by people on a Cluster: with "true" the operator writes nothing but the status.
 inline constexpr const char* kPause = "moldau.dev/pause-reconciliation";
+// Put by people on a ClusterLink or a Connect: with "true" it starts although its Cluster is a
+// drill.
+inline constexpr const char* kRunInDrill = "moldau.dev/run-in-drill";
 // Put by people on a Cluster: the brokers that a scale-down removes first, such as "2,5".
 inline constexpr const char* kRemoveBrokers = "moldau.dev/remove-brokers";
 }  // namespace annotation

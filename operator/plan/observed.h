@@ -85,6 +85,8 @@ struct BucketSeen {
   std::string location;   // It is "BUCKET/PREFIX", which ends with a slash, or it is empty.
   bool is_owned = false;  // The cluster has claimed the prefix at some time.
   bool is_superseded = false;
+  bool is_drill = false;
+  bool is_clone = false;
   Restore restore = Restore::kNone;
   bool has_no_tiered_topics = false;  // It is false unless ClusterQuestions has asked.
 };

@@ -83,11 +83,16 @@ struct GatewaySpec {
   Json fields = Json::object();  // These are all fields, as in the spec.
 };
 
+// Returns whether spec.config forbids writing to the bucket, as on copies of another Cluster's
+// volumes.
+bool has_read_only_config(const Json& spec);
+
 // spec.tieredStorage, together with spec.restore.
 struct TieredStorageSpec {
   std::map<std::string, std::string> config;   // These broker configs describe the bucket.
   std::map<std::string, std::string> restore;  // It is empty without spec.restore.
   Json fields = Json::object();                // These are all fields of spec.tieredStorage.
+  std::int16_t feature_version = 0;  // Brokers of older releases would refuse these settings.
 };
 
 struct ClusterSpec {

@@ -12,11 +12,18 @@ constexpr ReasonMeaning kMeanings[] = {
      "Put a new CA certificate and key into its Secret."},
     {reason::kBucketChanged, "Cluster",
      "The spec names another bucket or prefix than the one that has the cluster's objects.",
-     "Change spec.tieredStorage back, or turn tiering off for all topics."},
+     "Change spec.tieredStorage back, or copy all objects and set moldau.s3.moved.from in "
+     "spec.config."},
+    {reason::kBucketCloned, "Cluster",
+     "A cluster on copies of the same volumes writes under the prefix, so this one neither uploads "
+     "nor makes backups.",
+     "If this is the copy, set moldau.s3.restore.read.only in spec.config. Otherwise stop the "
+     "other cluster, and follow `moldau cluster health`."},
     {reason::kBucketTaken, "Cluster",
      "A restored cluster has taken over the prefix, so this one no longer uploads or makes "
      "backups.",
-     "Move the clients to the restored cluster, and delete this one."},
+     "Move the clients to the restored cluster, and delete this one. To take the prefix back "
+     "instead, follow `moldau cluster health`."},
     {reason::kCatchingUp, "ClusterLink",
      "Some mirrors are more than 5 seconds behind their source.",
      "Wait. If the lag keeps growing, check spec.throttleBytesPerSecond and the network."},
@@ -162,6 +169,10 @@ constexpr ReasonMeaning kMeanings[] = {
     {reason::kQuorumNotCaughtUp, "Cluster",
      "A controller cannot restart, because another one is lagging.",
      "If it takes long, check the controller Pods."},
+    {reason::kReadOnly, "Cluster, ClusterLink, Connect",
+     "The Cluster is a drill or a clone, which only reads its bucket. Its ClusterLinks and "
+     "Connects do not start, because they could write to production.",
+     "To start one anyway, annotate it with moldau.dev/run-in-drill=true."},
     {reason::kReady, "all", "The resource is ready for use.", ""},
     {reason::kReassigning, "Topic", "Replicas are being added or removed.", "Wait."},
     {reason::kRebalancing, "Connector",

@@ -79,6 +79,8 @@ inline constexpr std::string_view kPermissionMissing = "PermissionMissing";
 inline constexpr std::string_view kWaitingForBucket = "WaitingForBucket";
 inline constexpr std::string_view kBucketChanged = "BucketChanged";
 inline constexpr std::string_view kBucketTaken = "BucketTaken";
+inline constexpr std::string_view kBucketCloned = "BucketCloned";
+inline constexpr std::string_view kReadOnly = "ReadOnly";
 inline constexpr std::string_view kRestoring = "Restoring";
 inline constexpr std::string_view kRestoreIgnored = "RestoreIgnored";
 // Of a Topic.

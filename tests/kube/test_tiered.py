@@ -10,7 +10,7 @@ from harness.minio import ACCESS_KEY, SECRET_KEY, minio_program
 from kube import kafka_image
 from kube.kafka_image import oci, programs
 from kube.steps import Resource, cluster, cluster_condition, expect, try_client, wait
-from kube.test_links import Links
+from kube.test_links import Links, link
 from kube.world import World
 
 MINIO = "localhost/minio:1"
@@ -37,10 +37,10 @@ def start_minio(world: World, namespace: str) -> None:
                       f"--from-literal=AWS_SECRET_ACCESS_KEY={SECRET_KEY}")
 
 
-def tiered_cluster(namespace: str, brokers: int, **spec: Resource) -> Resource:
+def tiered_cluster(namespace: str, brokers: int, name: str = "demo", **spec: Resource) -> Resource:
     storage = {"bucket": "moldau", "prefix": "demo", "endpoint": f"http://minio.{namespace}.svc:9000",
                "credentials": {"secretName": "s3"}, "serviceAccount": {"annotations": {"example.com/role": "kafka"}}}
-    return cluster(namespace, controllers=1, brokers=brokers, security={}, deletionPolicy="Delete", config=QUICK,
+    return cluster(namespace, name, controllers=1, brokers=brokers, security={}, deletionPolicy="Delete", config=QUICK,
                    tieredStorage=storage, **spec)
 
 
@@ -50,8 +50,26 @@ def has_uploaded(world: World, namespace: str) -> bool:
     return any(re.search(r'^moldau_tier_remote_segments\{topic="orders"\} [1-9]', page, re.M) for page in pages)
 
 
+def drill(world: World, namespace: str, ends: str) -> None:
+    """Restores a second Cluster from the prefix of the running one, which must keep it."""
+    steps = Links(world, namespace)
+    world.api.apply(tiered_cluster(namespace, 1, "drill", restore={"readOnly": True}))
+    world.api.apply(link(namespace, "held", "drill", "demo"))
+    steps.await_reason("Cluster", "drill", "Restored", "AsWanted")
+    world.await_settled(namespace, "drill", 300)
+    equal(cluster_condition(world, namespace, "BucketReady", "drill")[:2], ("True", "ReadOnly"), "BucketReady")
+    equal(cluster_condition(world, namespace, "Degraded", "drill")[0], "False", "the drill's Degraded")
+    steps.await_reason("ClusterLink", "held", "Ready", "ReadOnly")
+    world.user(namespace, "auditor", clusterRef={"name": "drill"})
+    wait(world, namespace, "the drill has the records", lambda: steps.end_offsets("auditor") == ends)
+    for kind, name in ("ClusterLink", "held"), ("User", "auditor"), ("Cluster", "drill"):
+        world.api.delete(kind, name, namespace)
+        steps.await_gone(kind, name)
+    equal(cluster_condition(world, namespace, "BucketReady")[:2], ("True", "Ready"), "BucketReady after the drill")
+
+
 def tiered_restore(world: World, namespace: str) -> str:
-    """A secured Cluster uploads a topic, loses all its volumes, and is restored with another number of brokers."""
+    """A secured Cluster uploads a topic, has a drill, loses all its volumes, and is restored with more brokers."""
     steps = Links(world, namespace)
     start_minio(world, namespace)
     world.api.apply(tiered_cluster(namespace, 2))
@@ -64,6 +82,7 @@ def tiered_restore(world: World, namespace: str) -> str:
     expect(try_client(world, namespace, "app", "orders"), "written")
     ends = steps.end_offsets("app")
     wait(world, namespace, "the record is in the bucket", lambda: has_uploaded(world, namespace))
+    drill(world, namespace, ends)
 
     world.api.delete("Cluster", "demo", namespace)
     wait(world, namespace, "the volumes are gone", lambda: not world.api.list("PersistentVolumeClaim", namespace))

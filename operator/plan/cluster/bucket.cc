@@ -68,58 +68,97 @@ bool is_claim_overdue(Draft& draft) {
   });
 }
 
-// The brokers accept another bucket or prefix while nothing depends on the present one.
+// The brokers accept another bucket or prefix if it has a copy of the objects, or while nothing
+// depends on the present one.
 bool may_change_bucket(Draft& draft) {
   const BucketSeen& seen = draft.control->bucket;
-  if (seen.restore == BucketSeen::Restore::kUnderWay) return false;
+  if (seen.restore == BucketSeen::Restore::kUnderWay || seen.is_drill) return false;
+  const std::string former =
+      draft.feature_versions.allowed(draft.spec.config)["moldau.s3.moved.from"];
+  if (seen.location == former || seen.location == former + "/") return true;
   draft.questions.tiered_topics = true;
   // The other questions are asked as if the answer were yes.
   return draft.now == 0 || seen.has_no_tiered_topics;
 }
 
+Condition bucket_not_ready(std::vector<Note>& notes, std::string_view why, std::string message) {
+  notes.push_back({why, message});
+  return {condition::kBucketReady, false, why, std::move(message)};
+}
+
+Condition change_condition(Draft& draft, const std::string& wanted) {
+  const BucketSeen& seen = draft.control->bucket;
+  if (may_change_bucket(draft)) {
+    return bucket_not_ready(draft.progress, reason::kWaitingForBucket,
+                            "The cluster is changing from " + seen.location + " to " + wanted +
+                                "." + complaint_of_brokers(draft));
+  }
+  hold_bucket_change(draft);
+  const std::string advice =
+      seen.is_drill || seen.restore == BucketSeen::Restore::kUnderWay
+          ? "during a restore or a drill."
+          : "while a topic is tiered. To move, copy all objects and set moldau.s3.moved.from to " +
+                seen.location + " in spec.config.";
+  return bucket_not_ready(draft.degraded, reason::kBucketChanged,
+                          "The cluster's objects are in " + seen.location +
+                              ", but the spec names " + wanted +
+                              ". The brokers keep their settings " + advice);
+}
+
 Condition bucket_condition(Draft& draft) {
-  const auto is_not = [](std::vector<Note>& notes, std::string_view why, std::string message) {
-    notes.push_back({why, message});
-    return Condition{condition::kBucketReady, false, why, std::move(message)};
-  };
+  const std::int16_t needed = draft.spec.tiered_storage->feature_version;
+  const bool is_too_old = draft.feature_versions.finalized() < needed;
+  // The bucket can be left out as a whole, but with a part of its settings the brokers would write
+  // to another service, without encryption, or in a drill.
+  if (is_too_old && needed > base::kTierLevel) hold_bucket_change(draft);
   if (draft.control == nullptr) {
     return {condition::kBucketReady, false, reason::kControllersUnreachable,
             "No active controller is reachable."};
   }
-  if (draft.feature_versions.finalized() < base::kTierLevel) {
-    return is_not(draft.blocked, reason::kConfigNeedsLevel,
-                  "spec.tieredStorage is not applied yet, because it requires feature version " +
-                      std::to_string(base::kTierLevel) + ".");
+  if (is_too_old) {
+    return bucket_not_ready(
+        draft.blocked, reason::kConfigNeedsLevel,
+        "spec.tieredStorage is not applied yet, because it requires feature version " +
+            std::to_string(needed) +
+            (needed > base::kTierLevel ? ". Upgrade the cluster without the new settings first."
+                                       : "."));
   }
   const Json& fields = draft.spec.tiered_storage->fields;
   std::string wanted = text_at(fields, {"bucket"}) + "/" + text_at(fields, {"prefix"});
   if (!wanted.ends_with('/')) wanted += '/';
   const BucketSeen& seen = draft.control->bucket;
+  if (seen.location != wanted && seen.is_owned) return change_condition(draft, wanted);
+  if (seen.is_drill && !seen.is_owned) {
+    return bucket_not_ready(
+        draft.progress, reason::kWaitingForBucket,
+        "The drill has not read " + wanted + " yet." + complaint_of_brokers(draft));
+  }
+  if (seen.is_drill || (seen.is_owned && has_read_only_config(draft.fields))) {
+    return {condition::kBucketReady, true, reason::kReadOnly,
+            "The cluster only reads " + wanted + ". Nothing is uploaded or backed up."};
+  }
   if (!seen.is_owned && seen.location == wanted && is_claim_overdue(draft)) {
-    return is_not(draft.degraded, reason::kWaitingForBucket,
-                  "The brokers cannot claim " + wanted +
-                      ", so nothing is uploaded or backed up. Either they cannot reach the bucket, "
-                      "or another cluster owns the prefix; their logs say which. Choose another "
-                      "prefix, or restore that cluster into a new Cluster with spec.restore.");
+    return bucket_not_ready(
+        draft.degraded, reason::kWaitingForBucket,
+        "The brokers cannot claim " + wanted +
+            ", so nothing is uploaded or backed up. Either they cannot reach the bucket, "
+            "or another cluster owns the prefix; their logs say which. Choose another "
+            "prefix, or restore that cluster into a new Cluster with spec.restore.");
   }
   if (!seen.is_owned) {
-    return is_not(draft.progress, reason::kWaitingForBucket,
-                  "The cluster does not own " + wanted + " yet." + complaint_of_brokers(draft));
+    return bucket_not_ready(
+        draft.progress, reason::kWaitingForBucket,
+        "The cluster does not own " + wanted + " yet." + complaint_of_brokers(draft));
   }
-  if (seen.location != wanted && may_change_bucket(draft)) {
-    return is_not(draft.progress, reason::kWaitingForBucket,
-                  "The cluster is changing from " + seen.location + " to " + wanted + ".");
-  }
-  if (seen.location != wanted) {
-    hold_bucket_change(draft);
-    return is_not(draft.degraded, reason::kBucketChanged,
-                  "The cluster's objects are in " + seen.location + ", but the spec names " +
-                      wanted + ". The brokers keep their settings while a topic is tiered.");
+  if (seen.is_clone) {
+    return bucket_not_ready(draft.degraded, reason::kBucketCloned,
+                            "A cluster on copies of the same volumes writes to " + wanted +
+                                ", so this cluster only reads it. See `moldau cluster health`.");
   }
   if (seen.is_superseded) {
-    return is_not(draft.degraded, reason::kBucketTaken,
-                  "A restored cluster has taken over " + wanted +
-                      ", so this cluster no longer writes to it.");
+    return bucket_not_ready(draft.degraded, reason::kBucketTaken,
+                            "A restored cluster has taken over " + wanted +
+                                ", so this cluster no longer writes to it.");
   }
   return {condition::kBucketReady, true, reason::kReady, "The cluster owns " + wanted + "."};
 }
@@ -136,11 +175,17 @@ Condition restore_condition(Draft& draft) {
   if (is_done) {
     const Json& restore = object_at(draft.fields, {"restore"});
     const bool may_stay =
-        text_at(restore, {"time"}, "latest") == "latest" && !flag_at(restore, {"force"});
-    return {condition::kRestored, true, reason::kAsWanted,
-            may_stay ? "The restore is complete."
-                     : "The restore is complete. Remove spec.restore now, because its time and "
-                       "force would apply again to any new Cluster from this manifest."};
+        flag_at(restore, {"readOnly"}) ||
+        (text_at(restore, {"time"}, "latest") == "latest" && !flag_at(restore, {"force"}));
+    std::string message =
+        "The restore is complete. `moldau loss list` shows what is missing and which applications "
+        "to reset.";
+    if (!may_stay) {
+      message +=
+          " Remove spec.restore now, because its time and force would apply again to any new "
+          "Cluster from this manifest.";
+    }
+    return {condition::kRestored, true, reason::kAsWanted, message};
   }
   const std::string message =
       "The cluster is being restored from the bucket." + complaint_of_brokers(draft);

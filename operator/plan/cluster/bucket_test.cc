@@ -5,6 +5,7 @@
 #include "common/config/broker_config.h"
 #include "common/config/load/yaml_config.h"
 #include "common/config/tier_config.h"
+#include "operator/plan/drill.h"
 #include "operator/plan/test_run.h"
 
 namespace kube {
@@ -128,6 +129,93 @@ TEST_F(PlanBucket, Restores) {
   EXPECT_THAT(world.restarted, IsEmpty());
 }
 
+// Goal: each cloud's identity and settings reach the brokers. Method: one spec after another.
+TEST_F(PlanBucket, RendersEachProvider) {
+  const auto azure_label = [&](const std::string& pod) {
+    return text_at(*world.pod(pod), {"metadata", "labels", "azure.workload.identity/use"});
+  };
+  want("tieredStorage", R"({"bucket": "b", "provider": "azure", "account": "a",
+      "serviceAccount": {}})");
+  EXPECT_EQ(config_of("demo-broker-1").location(), "az://b/");
+  EXPECT_EQ(azure_label("demo-broker-1"), "true");
+  EXPECT_EQ(azure_label("demo-controller-1"), "");
+  want("tieredStorage", R"({"bucket": "b", "provider": "azure", "account": "a",
+      "credentials": {"secretName": "key"}})");
+  EXPECT_THAT(config_of("demo-broker-1").secret_key_file, HasSubstr("/AZURE_STORAGE_KEY"));
+  EXPECT_EQ(azure_label("demo-broker-1"), "");
+  want("tieredStorage", R"({"bucket": "b", "provider": "gcs", "serviceAccount": {}})");
+  EXPECT_THAT(config_of("demo-broker-1").metadata_endpoint, HasSubstr("google"));
+  want("tieredStorage", R"({"bucket": "b", "serviceAccount": {}, "proxy": "http://proxy.test:1",
+      "encryption": "aws:kms", "encryptionKey": "k"})");
+  const config::TierConfig config = config_of("demo-broker-1");
+  EXPECT_EQ(config.proxy + " " + config.encryption + " " + config.encryption_key,
+            "http://proxy.test:1 aws:kms k");
+  EXPECT_EQ(config.metadata_endpoint, "");
+}
+
+// Goal: a drill never starts as an ordinary restore, and is not Degraded. Method: begin with a
+// feature version that has no drills.
+TEST_F(PlanBucket, RunsADrill) {
+  world.feature_version = base::kTierLevel;
+  world.cluster["spec"]["updatePolicy"]["finalize"] = "Manual";
+  world.cluster["spec"]["restore"] = {{"readOnly", true}, {"time", "1970-01-02"}};
+  want("tieredStorage", R"({"bucket": "b"})");
+  EXPECT_EQ(world.condition("BucketReady"), "False ConfigNeedsLevel");
+  EXPECT_EQ(world.pod("demo-broker-1"), nullptr);
+  world.feature_version = base::kLossLevel;
+  world.bucket = {
+      .location = "b/", .is_owned = true, .is_drill = true, .restore = BucketSeen::Restore::kDone};
+  test::run(world);
+  EXPECT_TRUE(config_of("demo-broker-1").restore_read_only);
+  EXPECT_EQ(world.condition("BucketReady"), "True ReadOnly");
+  EXPECT_EQ(world.condition("Stable"), "True AsWanted");
+  EXPECT_THAT(world.cluster["status"].dump(), HasSubstr("moldau loss list"));
+  EXPECT_FALSE(world.cluster["status"].dump().contains("Remove spec.restore"));
+}
+
+// Goal: the manifest of a drill does nothing to a cluster in use, and a clone is Degraded unless it
+// is declared. Method: both in turn.
+TEST_F(PlanBucket, TellsClonesFromProduction) {
+  world.bucket = {.location = "b/", .is_owned = true};
+  want("tieredStorage", R"({"bucket": "b"})");
+  want("restore", R"({"readOnly": true})");
+  EXPECT_THAT(world.restarted, IsEmpty());
+  EXPECT_FALSE(held_in_drill({}, world.cluster));
+  world.bucket.is_clone = true;
+  test::run(world);
+  EXPECT_EQ(world.condition("Degraded"), "True BucketCloned");
+  EXPECT_TRUE(held_in_drill({}, world.cluster));
+  want("config", R"({"moldau.s3.restore.read.only": true})");
+  EXPECT_EQ(world.condition("BucketReady"), "True ReadOnly");
+  EXPECT_EQ(world.condition("Stable"), "True AsWanted");
+}
+
+// Goal: tiered topics move only to a declared copy. Method: name a wrong and then the right origin.
+TEST_F(PlanBucket, MovesToACopy) {
+  world.bucket = {.location = "b/p/", .is_owned = true};
+  want("tieredStorage", R"({"bucket": "b", "prefix": "p"})");
+  want("tieredStorage", R"({"bucket": "copy"})");
+  want("config", R"({"moldau.s3.moved.from": "b/other"})");
+  EXPECT_EQ(config_of("demo-broker-1").bucket, "b");
+  want("config", R"({"moldau.s3.moved.from": "b/p"})");
+  EXPECT_EQ(config_of("demo-broker-1").bucket, "copy");
+}
+
+// Goal: old brokers keep settings that they know. Method: new fields before the upgrade is
+// finalized.
+TEST_F(PlanBucket, HoldsBackNewFields) {
+  world.feature_version = base::kTierLevel;
+  world.cluster["spec"]["updatePolicy"]["finalize"] = "Manual";
+  world.bucket = {.location = "b/", .is_owned = true};
+  want("tieredStorage", R"({"bucket": "b", "provider": "s3"})");
+  EXPECT_EQ(world.condition("BucketReady"), "True Ready");
+  world.objects.erase("Pod/demo-broker-1");
+  want("tieredStorage", R"({"bucket": "b", "encryption": "AES256"})");
+  EXPECT_EQ(world.condition("BucketReady"), "False ConfigNeedsLevel");
+  EXPECT_EQ(config_of("demo-broker-1").bucket, "b");
+  EXPECT_EQ(config_of("demo-broker-1").encryption, "");
+}
+
 // Goal: a mistake is reported with its field. Method: a table of specs.
 TEST_F(PlanBucket, NamesMistakes) {
   constexpr std::pair<const char*, const char*> kCases[] = {
@@ -136,6 +224,10 @@ TEST_F(PlanBucket, NamesMistakes) {
       {R"({"tieredStorage": {"bucket": "s3://b"}})", "spec.tieredStorage.bucket"},
       {R"({"tieredStorage": {"bucket": "b"}, "restore": {"time": "1h"}})", "spec.restore.time"},
       {R"({"tieredStorage": {"bucket": "b"}, "config": {"moldau.s3.prefix": "p"}})", "together"},
+      {R"({"tieredStorage": {"bucket": "b", "provider": "azure"}})", "spec.tieredStorage.account"},
+      {R"({"tieredStorage": {"bucket": "b", "encryptionKey": "k"}})", ".encryptionKey"},
+      {R"({"tieredStorage": {"bucket": "b"}, "restore": {"readOnly": true, "force": true}})",
+       "together with readOnly"},
       {R"({"config": {"remote.log.storage.system.enable": true}})", "use spec.tieredStorage"},
       {R"({"tieredStorage": {"bucket": "b", "serviceAccount": {"name": "a", "annotations": {}}}})",
        "together with name"}};

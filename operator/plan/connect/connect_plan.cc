@@ -13,6 +13,7 @@
 #include "operator/plan/connect/internal_topics.h"
 #include "operator/plan/connect/render_workers.h"
 #include "operator/plan/connect/worker_problems.h"
+#include "operator/plan/drill.h"
 #include "operator/plan/gateway/gateway.h"
 #include "operator/plan/labels.h"
 #include "operator/plan/ownership.h"
@@ -114,6 +115,8 @@ class ConnectPlan {
       return cluster_not_found(have_.resource, names_.name_space(), names_.cluster(), now_);
     if (!have_.cluster_spec)
       return workers_starting("The workers are waiting for a valid spec of their Cluster.");
+    if (auto held = held_in_drill(have_.resource, have_.cluster); held && replicas_ == 0)
+      return *held;
     if (!have_.denied_kinds.empty())
       return Readiness::failed(reason::kPermissionMissing,
                                "The workers need an object of kind " + *have_.denied_kinds.begin() +

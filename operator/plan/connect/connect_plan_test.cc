@@ -47,6 +47,18 @@ TEST(ConnectPlan, StartsWorkersLast) {
   }
 }
 
+// Goal: a drill runs no restored connector unless a person allows it.
+TEST(ConnectPlan, WaitsInADrill) {
+  ConnectWorld world;
+  world.change_cluster(R"({"tieredStorage": {"bucket": "b"}, "restore": {"readOnly": true}})");
+  world.apply();
+  EXPECT_THAT(world.state(), StartsWith("ReadOnly"));
+  EXPECT_EQ(world.at("Deployment"), nullptr);
+  world.have.resource["metadata"]["annotations"]["moldau.dev/run-in-drill"] = "true";
+  world.apply();
+  EXPECT_THAT(world.state(), StartsWith("Ready"));
+}
+
 // Goal: workers with and without exactly-once never exist together, in either direction.
 TEST(ConnectPlan, ChangesExactlyOnceThroughPreparing) {
   for (const std::size_t actions_max : {1U, 100U}) {

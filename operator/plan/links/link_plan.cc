@@ -5,6 +5,7 @@
 
 #include "common/base/level.h"
 #include "operator/plan/cluster/nodes.h"
+#include "operator/plan/drill.h"
 #include "operator/plan/labels.h"
 #include "operator/plan/links/link_credentials.h"
 #include "operator/plan/links/link_request.h"
@@ -96,6 +97,7 @@ class LinkPlan {
     }
     if (have_.cluster.is_null())
       return cluster_not_found(have_.resource, name_space, cluster, now_);
+    if (auto held = held_in_drill(have_.resource, have_.cluster); held && !have_.link) return *held;
     if (!have_.control_error.empty())
       return Readiness::pending(
           reason::kClusterUnreachable,

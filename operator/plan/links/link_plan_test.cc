@@ -38,6 +38,15 @@ TEST_F(LinkPlans, ApplyEverySetting) {
   EXPECT_EQ(shown("CaughtUp"), "False LinkPaused");
 }
 
+TEST_F(LinkPlans, WaitInADrill) {
+  have.cluster["spec"]["restore"]["readOnly"] = true;
+  run();
+  EXPECT_EQ(shown("Ready"), "False ReadOnly");
+  EXPECT_FALSE(have.link);
+  have.resource["metadata"]["annotations"][annotation::kRunInDrill] = "true";
+  start_mirroring();
+}
+
 TEST_F(LinkPlans, RefuseAnInvalidSpec) {
   const Json valid = have.resource["spec"];
   const std::pair<const char*, const char*> cases[] = {

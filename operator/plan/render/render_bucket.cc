@@ -70,7 +70,7 @@ Json render_egress_policy(const Names& names, const TieredStorageSpec& storage) 
   return out;
 }
 
-// The annotations of the ServiceAccount count, because EKS reads them when it admits a Pod.
+// The annotations of the ServiceAccount count, because EKS and AKS read them when they admit a Pod.
 Json bucket_revision(const ClusterSpec& spec, const NodePlan& plan) {
   if (!spec.tiered_storage || !plan.may_have_bucket) return {};
   Json out = spec.tiered_storage->fields;
@@ -81,12 +81,22 @@ Json bucket_revision(const ClusterSpec& spec, const NodePlan& plan) {
   return out;
 }
 
-void add_bucket(const Names& names, const ClusterSpec& spec, const NodePlan& plan, Json& inside) {
+void add_bucket(const Names& names, const ClusterSpec& spec, const NodePlan& plan, Json& pod) {
   if (!spec.tiered_storage || !plan.may_have_bucket) return;
   const TieredStorageSpec& storage = *spec.tiered_storage;
+  Json& inside = pod["spec"];
   for (const auto& [key, value] : storage.config) add_broker_argument(key, value, inside);
-  if (const Json* credentials = find(storage.fields, {"credentials"}))
-    add_bucket_credentials(*credentials, inside);
+  const Json* credentials = find(storage.fields, {"credentials"});
+  if (text_at(storage.fields, {"provider"}) != "azure") {
+    if (credentials != nullptr) add_bucket_credentials(*credentials, inside);
+  } else if (credentials != nullptr) {
+    add_bucket_file("bucket-credentials", text_at(*credentials, {"secretName"}),
+                    text_at(*credentials, {"accountKeyKey"}, "AZURE_STORAGE_KEY"),
+                    "moldau.s3.secret.key.file", inside);
+  } else if (storage.fields.contains("serviceAccount")) {
+    // Azure's webhook adds the token and its variables only to Pods with this label.
+    pod["metadata"]["labels"]["azure.workload.identity/use"] = "true";
+  }
   if (const Json* ca = find(storage.fields, {"ca"})) {
     add_bucket_file("bucket-ca", text_at(*ca, {"secretName"}), text_at(*ca, {"key"}),
                     "moldau.s3.ca.file", inside);

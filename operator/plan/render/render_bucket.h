@@ -16,7 +16,7 @@ Json render_egress_policy(const Names& names, const TieredStorageSpec& storage);
 
 // Returns what a broker must restart for, or null if it has no bucket.
 Json bucket_revision(const ClusterSpec& spec, const NodePlan& plan);
-// Adds the arguments, mounts and ServiceAccount to the spec of a broker's Pod.
-void add_bucket(const Names& names, const ClusterSpec& spec, const NodePlan& plan, Json& inside);
+// Adds the arguments, mounts and identity to a broker's Pod.
+void add_bucket(const Names& names, const ClusterSpec& spec, const NodePlan& plan, Json& pod);
 
 }  // namespace kube

@@ -172,8 +172,8 @@ Json render_pod(const Names& names, const ClusterSpec& spec, const Node& node,
   add_racks(names, spec, node.role, inside);
   if (broker) add_link_credentials(names, inside);
   add_additional_volumes(node, *plan.pool, inside);
-  add_bucket(names, spec, plan, inside);
   out["spec"] = std::move(inside);
+  add_bucket(names, spec, plan, out);
   if (plan.saved->phase != SecurityPhase::kUnsecured)
     secure_pod(names, spec, node, *plan.saved, out);
   overlay_template(more, out["spec"]);

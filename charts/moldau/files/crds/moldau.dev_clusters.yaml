@@ -1153,6 +1153,9 @@ spec:
                   force:
                     description: "If true, the restore takes the prefix over although the cluster that owns it is still running. That cluster then stops writing to it."
                     type: boolean
+                  readOnly:
+                    description: "If true, the restore is a drill. The cluster serves the bucket's records and never writes there, and its ClusterLinks and Connects do not start."
+                    type: boolean
                   time:
                     default: latest
                     description: "The point to restore: latest, or a time such as 2026-03-01T12:00:00Z."
@@ -1251,10 +1254,14 @@ spec:
                     x-kubernetes-list-type: map
                 type: object
               tieredStorage:
-                description: "An S3 bucket for the backup of the cluster, and for the older records of topics that have remote.storage.enable=true. A change causes a rolling restart of the brokers."
+                description: "A bucket for the backup of the cluster, and for the older records of topics that have remote.storage.enable=true. A change causes a rolling restart of the brokers."
                 properties:
+                  account:
+                    description: The storage account. The provider azure requires it.
+                    maxLength: 24
+                    type: string
                   bucket:
-                    description: "The name of the bucket, which must exist. It cannot change while a topic is tiered."
+                    description: "The name of the bucket or the Azure container, which must exist. While a topic is tiered, a change needs moldau.s3.moved.from in spec.config."
                     maxLength: 255
                     minLength: 1
                     type: string
@@ -1284,6 +1291,11 @@ spec:
                         maxLength: 253
                         pattern: "^[-._a-zA-Z0-9]+$"
                         type: string
+                      accountKeyKey:
+                        description: "On Azure, the key with the storage account's key. If unset, it is AZURE_STORAGE_KEY."
+                        maxLength: 253
+                        pattern: "^[-._a-zA-Z0-9]+$"
+                        type: string
                       secretAccessKeyKey:
                         default: AWS_SECRET_ACCESS_KEY
                         description: The key with the secret access key.
@@ -1305,29 +1317,55 @@ spec:
                       x-kubernetes-preserve-unknown-fields: true
                     type: array
                     x-kubernetes-list-type: atomic
+                  encryption:
+                    description: The server-side encryption that uploads to S3 request.
+                    enum:
+                    - AES256
+                    - "aws:kms"
+                    - "aws:kms:dsse"
+                    type: string
+                  encryptionKey:
+                    description: The ID or ARN of the KMS key for encryption.
+                    maxLength: 2048
+                    type: string
                   endpoint:
-                    description: "The URL of the S3 service. If unset, the bucket is in Amazon S3."
+                    description: "The URL of the service. If unset, it is the provider's public one."
+                    maxLength: 300
+                    type: string
+                  metadataEndpoint:
+                    description: "The URL of a metadata service that issues credentials. If unset, only the provider gcs with a serviceAccount asks one, that of GKE."
                     maxLength: 300
                     type: string
                   pathStyle:
                     description: "Whether URLs name the bucket in the path instead of the host. If unset, they do so when endpoint is set."
                     type: boolean
                   prefix:
-                    description: The folder of the bucket that holds this cluster's objects. Each cluster needs its own. It cannot change while a topic is tiered.
+                    description: The folder of the bucket that holds this cluster's objects. Each cluster needs its own. It can change in the same way as the bucket.
                     maxLength: 512
+                    type: string
+                  provider:
+                    description: "The service that has the bucket. If unset, it is s3."
+                    enum:
+                    - s3
+                    - gcs
+                    - azure
+                    type: string
+                  proxy:
+                    description: "The proxy for HTTPS requests to the bucket and its token service, as http://HOST:PORT, or none to ignore HTTPS_PROXY."
+                    maxLength: 300
                     type: string
                   region:
                     description: The region of the bucket.
                     maxLength: 63
                     type: string
                   serviceAccount:
-                    description: "The ServiceAccount of the brokers, for IRSA or EKS Pod Identity. Unless you name an existing one, the operator creates the ServiceAccount NAME-brokers."
+                    description: "The ServiceAccount of the brokers, for IRSA, EKS Pod Identity, or workload identity on GKE and AKS. Unless you name an existing one, the operator creates the ServiceAccount NAME-brokers."
                     properties:
                       annotations:
                         additionalProperties:
                           maxLength: 4096
                           type: string
-                        description: "The annotations of NAME-brokers, such as eks.amazonaws.com/role-arn."
+                        description: "The annotations of NAME-brokers, such as eks.amazonaws.com/role-arn or azure.workload.identity/client-id."
                         type: object
                       name:
                         description: The name of an existing ServiceAccount.
