@@ -61,6 +61,7 @@ void AdminPages::add_ready(std::string name, std::function<std::string(Broker&)>
 void AdminPages::show(Broker& broker, bool kafka_names) {
   add_broker_metrics(metrics_, broker, kafka_names);
   add_access_metrics(metrics_, *broker.node().access_control);
+  add_loss_metrics(metrics_, broker.node());
   add_link_metrics(metrics_, *broker.node().links);
   if (Tiering* tiering = broker.node().tiering) {
     add_tier_metrics(metrics_, *tiering);

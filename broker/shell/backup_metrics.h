@@ -10,5 +10,7 @@ namespace broker::shell {
 // `backups` and `clock` outlive the registry.
 void add_backup_metrics(host::Metrics& metrics, tier::Backups& backups, const io::Clock& clock);
 void add_cleanup_metrics(host::Metrics& metrics, const tier::CleanupStats& stats);
+// These exist also without a bucket.
+void add_loss_metrics(host::Metrics& metrics, const Node& node);
 
 }  // namespace broker::shell

@@ -1,6 +1,11 @@
 #include "broker/shell/real_broker.h"
 
+#include <sys/stat.h>
+
 #include <algorithm>
+#include <fstream>
+#include <functional>
+#include <string>
 #include <thread>
 #include <utility>
 
@@ -55,6 +60,19 @@ LoadSourceSecurity source_security_loader(const std::string& directory, host::Re
   for (std::size_t i = 0; i < pool.size(); ++i) reactors[i] = &pool[i];
   return [credentials = std::make_shared<SourceCredentials>(directory, std::move(reactors))](
              const meta::Link& link) { return credentials->load(link); };
+}
+
+// Two directories that exist at the same time differ in the kernel's boot ID, the device or the
+// inode. The path and the host's name make it unlikely that a later one gets the same text.
+std::string place_of(const std::string& directory) {
+  std::string boot_id;
+  std::string host_name;
+  std::ifstream("/proc/sys/kernel/random/boot_id") >> boot_id;
+  std::ifstream("/proc/sys/kernel/hostname") >> host_name;
+  struct stat status{};
+  if (boot_id.empty() || ::stat(directory.c_str(), &status) != 0) return {};
+  return std::to_string(std::hash<std::string>()(boot_id + host_name + directory)) + "." +
+         std::to_string(status.st_dev) + "." + std::to_string(status.st_ino);
 }
 
 }  // namespace
@@ -150,6 +168,7 @@ void RealBroker::set_threads(const config::BrokerLayers& layers) {
 void RealBroker::await_restore(Broker::Done ready) {
   Tiering* tiering = broker_->node().tiering;
   if (tiering == nullptr) return ready({});
+  tiering->backups().set_place(place_of(config_.log_dirs.front()));
   tiering->backups().when_restored(
       [this, ready = std::move(ready)](const std::expected<void, std::string>& restored) mutable {
         if (stopping_) return;

@@ -3,6 +3,8 @@
 #include <memory>
 #include <vector>
 
+#include "broker/tier/backup/ownership.h"
+
 namespace broker::shell {
 
 using tier::CopyStatus;
@@ -34,7 +36,8 @@ void add_tier_metrics(host::Metrics& metrics, Tiering& tiering) {
   metrics.gauges("moldau_tier_copy_lag_seconds",
                  "The longest time for which a closed segment has been due to be copied, among the "
                  "partitions that this broker leads.",
-                 [topics](const host::Metrics::Emit& emit) {
+                 [&tiering, topics](const host::Metrics::Emit& emit) {
+                   if (tiering.ownership().is_read_only()) return;
                    for (const CopyStatus& each : *topics)
                      emit({{"topic", each.topic}}, static_cast<double>(each.lag_ms) / 1000);
                  });

@@ -270,7 +270,7 @@ class DevCluster {
     const DevFilesReserve space(disk_, options_.data_dir);
     DevSecurity::Lines lines = write_client_files(options_, members_, given_);
     gateway_.emplace(options_, DevBrokers{options_.data_dir, texts::addresses(members_), given_});
-    lines.others.insert(0, gateway_->greeting());
+    lines.others.insert(0, texts::after_restore(given_, members_) + gateway_->greeting());
     fmt::print("{}", texts::greeting(members_, options_.data_dir, lines, given_));
     std::fflush(stdout);
   }

@@ -156,7 +156,8 @@ class DevNode {
         "%s%sPress Ctrl-C to stop the node.\n",
         address.to_string().c_str(), config_.data_dir.c_str(), texts::http_scheme(config_.given),
         broker_.http_address().to_string().c_str(), lines.profile.c_str(), flag.c_str(),
-        flag.c_str(), flag.c_str(), gateway_->greeting().c_str(), lines.others.c_str());
+        flag.c_str(), flag.c_str(),
+        (texts::after_restore(config_.given) + gateway_->greeting()).c_str(), lines.others.c_str());
     std::fflush(stdout);
   }
 

@@ -9,6 +9,8 @@
 #include <ctime>
 #include <deque>
 #include <fstream>
+#include <limits>
+#include <sstream>
 
 #include "cli/dev/dev_config.h"
 #include "common/cli/table.h"
@@ -69,6 +71,20 @@ std::string addresses(const DevMembers& members) {
 
 const char* http_scheme(const config::GivenValues& given) {
   return config::http_tls(given) ? "https" : "http";
+}
+
+std::string after_restore(const config::GivenValues& given, const DevMembers& members) {
+  if (!given.contains("moldau.s3.restore")) return {};
+  std::string text;
+  for (const DevMember& member : members) {
+    std::istringstream tail(end_of_file(member.log, std::numeric_limits<int>::max()));
+    for (std::string line; std::getline(tail, line);) {
+      if (line.contains(" ERROR loss: ")) text += line + "\n";
+    }
+  }
+  return text +
+         "`moldau loss list` shows all that the restore lacks, and which applications to "
+         "reset.\n\n";
 }
 
 std::string greeting(const DevMembers& members, const std::string& directory,

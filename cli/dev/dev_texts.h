@@ -14,6 +14,10 @@ std::string time_of_day();
 // "http" or "https", for the nodes' HTTP ports.
 const char* http_scheme(const config::GivenValues& given);
 
+// Returns a paragraph for the greeting of a restored cluster, and nothing for any other. It has
+// the losses at the ends of the members' logs.
+std::string after_restore(const config::GivenValues& given, const DevMembers& members = {});
+
 // When all are ready: where to connect, and what to try.
 std::string greeting(const DevMembers& members, const std::string& directory,
                      const DevSecurity::Lines& locked, const config::GivenValues& given);

@@ -43,8 +43,12 @@ void merge_tier_problem(const TiersResponse::Problem& problem, std::int32_t brok
                         std::vector<Finding>& findings) {
   auto finding = std::ranges::find(findings, problem.kind, &Finding::kind);
   if (finding == findings.end()) {
-    finding = findings.insert(
-        finding, {.kind = problem.kind, .message = problem.message, .count = 0, .broker = broker});
+    const bool is_notice = problem.kind == "bucket-read-only" || problem.kind == "bucket-waiting";
+    finding = findings.insert(finding, {.kind = problem.kind,
+                                        .bad = !is_notice,
+                                        .message = problem.message,
+                                        .count = 0,
+                                        .broker = broker});
   } else {
     finding->broker.reset();
   }

@@ -48,7 +48,13 @@ enum class BucketAccess : std::uint8_t {
 // A topic that is being copied out of the bucket's history, or has been.
 struct TopicRestore {
   // The numbers are stored in the metadata log.
-  enum class Stage : std::uint8_t { kRequested = 0, kCopying = 1, kDone = 2, kFailed = 3 };
+  enum class Stage : std::uint8_t {
+    kRequested = 0,
+    kCopying = 1,
+    kDone = 2,
+    kFailed = 3,
+    kIncomplete = 4,  // The topic was created, but records are or may be missing.
+  };
 
   std::string name;  // The new topic gets this name and this ID.
   base::Uuid topic_id;
@@ -68,15 +74,16 @@ struct Bucket {
   std::string prefix;
   base::Uuid owner_id;          // It is random, and tells apart clusters with the same cluster ID.
   std::int64_t generation = 0;  // It is 0 until the cluster owns the prefix.
-  bool superseded = false;      // Another cluster has taken the prefix for good.
+  bool superseded =
+      false;  // Another cluster has the prefix. At generation 0, it refuses a restore.
   RestoreStage restore_stage = RestoreStage::kNone;
   std::string restore_backup;             // This is the key of the backup that is or was restored.
   base::WallMs restored_ms = 0;           // The restore took the prefix at this time.
   std::vector<BucketAncestor> ancestors;  // The newest comes first.
   BucketAccess access = BucketAccess::kOwner;
-  // The heartbeat in the bucket has one of these, unless a clone of the cluster has written it.
+  // It tells apart the clusters that run on copies of the same volumes. `high` counts the sessions.
   base::Uuid session;
-  base::Uuid former_session;
+  base::Uuid join_request;  // A broker that starts sets it, and a member of the session clears it.
   std::vector<TopicRestore> topic_restores;
   friend bool operator==(const Bucket&, const Bucket&) = default;
 

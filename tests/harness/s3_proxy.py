@@ -13,6 +13,7 @@ import socket
 import sys
 import threading
 import time
+from collections.abc import Sequence
 from typing import Any
 
 from harness.ports import free_port
@@ -21,6 +22,7 @@ from harness.tree import ROOT
 
 CONTROL_PATH = "/_faults"  # No bucket can have this name.
 SLOW_DOWN = b"<Error><Code>SlowDown</Code><Message>The proxy refused the request.</Message></Error>"
+DENIED = b"<Error><Code>AccessDenied</Code><Message>Access Denied.</Message></Error>"
 
 
 @dataclasses.dataclass
@@ -34,6 +36,7 @@ class Faults:
     damaged: float = 0  # For this fraction, the first byte of the request's body is changed.
     only: str = ""  # Faults apply only to requests whose line, as in "PUT /bucket/key?query", contains this.
     times: int = -1  # Faults other than the delay end after so many, unless this is negative.
+    denied: Sequence[str] = ()  # These methods, as `counts` names them, get the status 403, as from a policy.
 
 
 class FaultProxy(Process):
@@ -152,9 +155,12 @@ class Relay:
         """Returns the delay and the name of the fault for a request."""
         with self.lock:
             faults = self.faults
-            self.counts["LIST" if "list-type=" in line else line.split()[0]] += 1
+            method = "LIST" if "list-type=" in line else line.split()[0]
+            self.counts[method] += 1
             if faults.only not in line:
                 return 0, ""
+            if method in faults.denied:
+                return 0, "denied"
             for name in ("refused", "lost", "cut", "damaged")[: 3 + has_body]:
                 if faults.times and self.random.random() < getattr(faults, name):
                     faults.times -= 1
@@ -165,10 +171,11 @@ class Relay:
     def relay(self, head: bytes, size: int, client: Peer, server: Peer) -> None:
         delay, fault = self.choose(head.partition(b"\r\n")[0].decode(), size > 0)
         time.sleep(delay)
-        if fault == "refused":
+        if fault in ("refused", "denied"):
             with open(os.devnull, "wb") as nowhere:
                 client.forward(size, nowhere.fileno())
-            client.socket.sendall(response("503 Slow Down", SLOW_DOWN))
+            client.socket.sendall(response("403 Forbidden", DENIED) if fault == "denied"
+                                  else response("503 Slow Down", SLOW_DOWN))
             return
         if fault == "damaged":
             head, size = head + bytes([client.read(1)[0] ^ 1]), size - 1

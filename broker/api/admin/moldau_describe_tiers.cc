@@ -7,9 +7,11 @@
 #include "broker/api/handlers.h"
 #include "broker/api/lookup.h"
 #include "broker/hosting/partition_table.h"
+#include "broker/membership/loss_reports.h"
 #include "broker/partition/tier_state.h"
 #include "broker/tier/backup/backups.h"
 #include "broker/tier/tiering.h"
+#include "common/base/level.h"
 #include "common/wire/msg/moldau_describe_tiers_request.h"
 #include "common/wire/msg/moldau_describe_tiers_response.h"
 #include "common/wire/tier_state.h"
@@ -21,6 +23,9 @@ using TiersResponse = wire::MoldauDescribeTiersResponse;
 
 // An upload that has been due for this long is a problem, also if no request has failed.
 constexpr std::int64_t kUploadDelayMinutesMax = 5;
+// The metadata normally has a loss sooner than this, and the controller then reports it.
+constexpr std::int64_t kUnrecordedLossMs = 5000;
+constexpr std::int64_t kFailedReadShownMs = 60'000;
 // A problem names this many of its partitions, and counts the others.
 constexpr std::size_t kProblemPartitionsMax = 100;
 
@@ -55,14 +60,15 @@ void count_in_problem(TiersResponse::Problem& problem, const tier::CopyStatus& s
 }
 
 void add_copy_problems(const tier::ManifestTable& manifests, const PartitionTable::Snapshot& table,
-                       std::vector<TiersResponse::Problem>& problems) {
+                       bool should_upload, std::vector<TiersResponse::Problem>& problems) {
   TiersResponse::Problem failing{.kind = "tier-failing"};
   for (const tier::CopyStatus& status : manifests.failing()) {
+    if (!should_upload && status.is_loaded) continue;
     if (failing.message.empty()) {
       failing.message =
-          "Segments stay on the disks, because they cannot be copied to the bucket. The last "
-          "error was: " +
-          status.error;
+          should_upload ? "Segments stay on the disks, because they cannot be copied to the bucket."
+                        : "Records in the bucket cannot be read.";
+      failing.message += " The last error was: " + status.error;
     }
     count_in_problem(failing, status);
   }
@@ -71,8 +77,8 @@ void add_copy_problems(const tier::ManifestTable& manifests, const PartitionTabl
       .message = "Segments have waited more than " + std::to_string(kUploadDelayMinutesMax) +
                  " minutes for their upload. Look for an open transaction, a low quota for copying "
                  "or a slow bucket."};
-  const auto is_behind = [](const tier::CopyStatus& status) {
-    return status.lag_ms > kUploadDelayMinutesMax * 60'000;
+  const auto is_behind = [should_upload](const tier::CopyStatus& status) {
+    return should_upload && status.lag_ms > kUploadDelayMinutesMax * 60'000;
   };
   for (const tier::CopyStatus& worst : manifests.by_topic()) {
     const TopicPartitions* topic = is_behind(worst) ? table.find(worst.topic_id) : nullptr;
@@ -86,17 +92,56 @@ void add_copy_problems(const tier::ManifestTable& manifests, const PartitionTabl
   }
 }
 
-void add_backup_problems(tier::Backups& backups, std::vector<TiersResponse::Problem>& problems) {
-  if (const std::string why = backups.ownership().problem(); !why.empty()) {
-    problems.push_back(
-        {.kind = "bucket-not-owned", .message = "Nothing is uploaded or backed up. " + why});
-  } else if (const std::string error = backups.status().error; !error.empty()) {
+void add_read_problems(const tier::ManifestTable& manifests, base::WallMs now_ms,
+                       std::vector<TiersResponse::Problem>& problems) {
+  TiersResponse::Problem unreadable{.kind = "tier-unreadable"};
+  for (const tier::CopyStatus& status : manifests.failed_reads(now_ms - kFailedReadShownMs)) {
+    if (unreadable.message.empty())
+      unreadable.message =
+          "Consumers cannot read records in the bucket. The last error was: " + status.error;
+    count_in_problem(unreadable, status);
+  }
+  if (unreadable.partition_count > 0) problems.push_back(std::move(unreadable));
+}
+
+void add_backup_problems(const tier::Ownership& ownership, const tier::BackupStatus& status,
+                         std::vector<TiersResponse::Problem>& problems) {
+  if (const std::string why = ownership.problem(); !why.empty()) {
+    const char* kind = status.is_waiting ? "bucket-waiting" : "bucket-not-owned";
+    if (ownership.is_read_only() && ownership.may_read())
+      kind = status.is_drill ? "bucket-read-only" : "bucket-clone";
+    problems.push_back({.kind = kind, .message = "Nothing is uploaded or backed up. " + why});
+  } else if (!status.error.empty()) {
     problems.push_back(
         {.kind = "backup-failing",
          .message = "The backup of topics, users and group offsets is not being updated. The last "
                     "error was: " +
-                    error});
+                    status.error});
   }
+  std::string denied;
+  for (std::size_t i = 0; i < status.denials.size(); ++i) {
+    if (status.denials[i].empty()) continue;
+    denied += std::string(" The broker may not ") + tier::kProbedOperations[i] + " objects (" +
+              status.denials[i] + ").";
+  }
+  if (denied.empty()) return;
+  if (!ownership.may_free()) denied += " Local segments are kept meanwhile.";
+  problems.push_back({.kind = "bucket-permission", .message = "A permission is missing." + denied});
+}
+
+void add_unrecorded_losses(const Node& node, std::vector<TiersResponse::Problem>& problems) {
+  if (node.loss_reports == nullptr) return;
+  const bool can_be_recorded = node.image()->level() >= base::kLossLevel;
+  TiersResponse::Problem lost{.kind = "records-lost"};
+  for (const meta::Loss& loss : node.loss_reports->unrecorded()) {
+    if (can_be_recorded && node.clock.wall_ms() - loss.time_ms < kUnrecordedLossMs) continue;
+    if (lost.message.empty())
+      lost.message = "The controllers have not recorded this loss yet: " + loss.subject() + ". " +
+                     loss.message;
+    if (loss.partition >= 0)
+      count_in_problem(lost, {.topic = loss.topic, .partition = loss.partition});
+  }
+  if (!lost.message.empty()) problems.push_back(std::move(lost));
 }
 
 }  // namespace
@@ -119,9 +164,14 @@ void moldau_describe_tiers(Context& context, const wire::MoldauDescribeTiersRequ
     }
   }
   if (request.include_problems && tiering != nullptr) {
-    add_backup_problems(tiering->backups(), response.problems);
-    add_copy_problems(tiering->manifests(), *table, response.problems);
+    const tier::Ownership& ownership = tiering->ownership();
+    const tier::BackupStatus status = tiering->backups().status();
+    add_backup_problems(ownership, status, response.problems);
+    add_read_problems(tiering->manifests(), context.node.clock.wall_ms(), response.problems);
+    add_copy_problems(tiering->manifests(), *table, !ownership.is_read_only() && !status.is_waiting,
+                      response.problems);
   }
+  if (request.include_problems) add_unrecorded_losses(context.node, response.problems);
   reply(response);
 }
 

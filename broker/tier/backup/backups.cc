@@ -7,8 +7,10 @@
 #include "broker/membership/registrar.h"
 #include "broker/tier/backup/backup_writer.h"
 #include "broker/tier/backup/prefix_keeper.h"
+#include "broker/tier/backup/restore_gate.h"
 #include "broker/tier/backup/restorer.h"
 #include "common/base/backoff.h"
+#include "common/base/level.h"
 
 namespace broker::tier {
 namespace {
@@ -18,6 +20,10 @@ constexpr std::chrono::milliseconds kBackupRetryFirst{50};
 constexpr std::chrono::milliseconds kRestoreRetryMax{500};
 // A problem that lasts is logged again after this time.
 constexpr std::chrono::seconds kProblemLoggedEvery{30};
+// The permissions are checked again after this many owner timeouts, if the broker has written
+// meanwhile, and otherwise after the larger number.
+constexpr int kTimeoutsPerBusyProbe = 10;
+constexpr int kTimeoutsPerIdleProbe = 120;
 
 // The pause of a task that works in steps.
 class StepPause {
@@ -65,7 +71,7 @@ void warn_of_restore_config(const meta::Image& image, Node& node) {
     node.diag.warn("restore", "moldau.s3.restore is ignored, because this cluster is not new",
                    {{"hint", "a restore needs empty data directories on all nodes"}});
   }
-  if (config.restore->time_ms || config.restore_force) {
+  if ((config.restore->time_ms || config.restore_force) && !config.restore_read_only) {
     node.diag.warn("restore",
                    "remove the time of moldau.s3.restore and moldau.s3.restore.force once the "
                    "restore has finished",
@@ -76,24 +82,38 @@ void warn_of_restore_config(const meta::Image& image, Node& node) {
 }  // namespace
 
 struct Backups::Running {
-  Running(Node& node, io::ObjectStore& store, base::Random random, Ownership& ownership)
-      : calls(node, store, random), keeper(calls, ownership), writer(calls, ownership) {}
+  Running(Node& node, GuardedStore& store, base::Random random, Ownership& ownership)
+      : calls(node, store, random),
+        keeper(calls, ownership, store, session, [this] { keeper_pause.wake(); }),
+        writer(calls, ownership) {}
 
   BucketCalls calls;
+  PrefixSession session{calls};
   PrefixKeeper keeper;
   BackupWriter writer;
   Restorer restorer{calls, writer};
   StepPause keeper_pause;
   StepPause work_pause;
+  StepPause session_pause;
+  StepPause probe_pause;
   ProblemRation work_problems;
+  std::int64_t backup_generation = 0;
   std::uint32_t work_failures = 0;
   std::optional<base::Instant> backup_due;  // It is absent while another broker makes the backup.
 };
 
 Backups::Backups(Node& node, io::ObjectStore& store, base::Random random)
-    : node_(node), store_(store), random_(random), ownership_(node.clock) {
+    : node_(node),
+      random_(random),
+      ownership_(node.clock),
+      store_(store, ownership_, node.clock, node.config.tier->prefix, [this] {
+        node_.reactors[0]->executor.post(scope_.guard([this] { running_->keeper_pause.wake(); }));
+      }) {
+  ownership_.set_read_only(node.config.tier->restore_read_only);
   ownership_.on_granted([this] {
-    if (running_ != nullptr) running_->work_pause.wake();
+    if (running_ == nullptr) return;
+    running_->probe_pause.wake();
+    running_->work_pause.wake();
   });
 }
 
@@ -102,8 +122,16 @@ Backups::~Backups() { stop(); }
 void Backups::stop() {
   if (scope_.is_cancelled()) return;
   scope_.cancel();
+  store_.stop();
   if (running_ != nullptr) running_->calls.client().shut_down();
   ownership_.revoke("The broker is stopping.");
+}
+
+void Backups::set_place(std::string place) {
+  place_ = std::move(place);
+  if (running_ == nullptr || scope_.is_cancelled()) return;
+  running_->session.set_place(place_);
+  running_->keeper_pause.wake();
 }
 
 void Backups::when_restored(Restored done) {
@@ -133,25 +161,38 @@ void Backups::on_change(const meta::Delta& delta) {
   if (running_ == nullptr) {
     const meta::Broker* self = after.broker(node_.broker_id);
     if (self == nullptr || self->epoch != node_.registrar->epoch()) return;
+    running_ = std::make_unique<Running>(node_, store_, random_, ownership_);
+    running_->session.set_place(place_);
     follow_record(after);
     warn_of_restore_config(after, node_);
-    running_ = std::make_unique<Running>(node_, store_, random_, ownership_);
+    scope_.spawn(keep_probing());
     scope_.spawn(keep_prefix());
+    scope_.spawn(running_->keeper.keep_beating());
+    scope_.spawn(keep_admitting());
     scope_.spawn(restore_and_back_up());
     return;
   }
   const bool has_news = delta.bucket_changed || delta.features_changed;
   if (has_news || node_.restoring) follow_record(after);
   if (has_news) running_->keeper_pause.wake();
+  if (has_news) running_->session_pause.wake();
   if (has_news || !delta.brokers.empty()) running_->work_pause.wake();
 }
 
 void Backups::follow_record(const meta::Image& image) {
   const config::TierConfig& config = *node_.config.tier;
   const meta::Bucket* bucket = image.bucket();
+  const auto access = bucket != nullptr ? bucket->access : meta::BucketAccess::kOwner;
+  ownership_.set_read_only(config.restore_read_only || access != meta::BucketAccess::kOwner);
+  if (bucket != nullptr) running_->session.follow(*bucket);
+  {
+    const base::Lock lock(mutex_);
+    status_.is_drill = access == meta::BucketAccess::kReadOnly;
+  }
   if (is_configured_location(bucket, config) && bucket->generation > 0) {
+    if (!running_->keeper.is_member(image) || ownership_.generation() != bucket->generation)
+      ownership_.shorten(base::Instant::min());
     ownership_.locate(bucket->generation);
-    if (bucket->superseded) ownership_.revoke("A restored cluster has taken over the prefix.");
   } else {
     ownership_.dislocate();
   }
@@ -179,13 +220,68 @@ io::Task<void> Backups::keep_prefix() {
   ProblemRation problems;
   while (true) {
     const auto pause = co_await running.keeper.step();
+    {
+      const base::Lock lock(mutex_);
+      status_.is_waiting = running.keeper.is_waiting();
+    }
     if (pause) backoff.reset();
     if (!pause && problems.allows(pause.error(), client.now())) {
       node_.diag.write(
           pause.error().retriable ? base::Diag::Level::kWarn : base::Diag::Level::kError, "tier",
           "the ownership of the bucket's prefix is not confirmed", {{"why", pause.error().what}});
     }
-    co_await running.keeper_pause.wait(client, pause ? *pause : backoff.next(random_));
+    // Only a person can end these states, by restarting a broker.
+    const auto image = node_.image();
+    const bool is_settled = !pause && !pause.error().retriable &&
+                            running.calls.config().take_over_generation == 0 &&
+                            is_configured_location(image->bucket(), running.calls.config()) &&
+                            (image->bucket()->superseded || ownership_.is_read_only());
+    const base::Duration retry =
+        is_settled ? 2 * running.calls.owner_timeout() : backoff.next(random_);
+    co_await running.keeper_pause.wait(client, pause.value_or(retry));
+  }
+}
+
+// This has a task of its own, so that no lease waits for the controllers.
+io::Task<void> Backups::keep_admitting() {
+  Running& running = *running_;
+  while (true) {
+    const meta::ImagePtr image = node_.image();
+    base::Duration pause = running.calls.owner_timeout() / 3;
+    if (image->level() >= base::kLossLevel && running.keeper.is_member(*image)) {
+      const auto good = co_await running.session.admit_others(*image->bucket());
+      if (!good) pause = std::min<base::Duration>(pause, kRestoreRetryMax);
+    }
+    co_await running.session_pause.wait(running.calls.client(), pause);
+  }
+}
+
+io::Task<void> Backups::keep_probing() {
+  Running& running = *running_;
+  client::Client& client = running.calls.client();
+  const base::Duration timeout = running.calls.owner_timeout();
+  BucketProbe probe(
+      store_, running.calls.home(), ownership_,
+      running.calls.config().prefix + "moldau/probes/" + std::to_string(node_.broker_id.value()));
+  base::Backoff backoff(kBackupRetryFirst, timeout);
+  base::Instant due = base::Instant::min();
+  for (std::uint64_t change_count = 0;;) {
+    base::Duration pause = kTimeoutsPerBusyProbe * timeout;
+    if (ownership_.may_write() && (client.now() >= due || store_.change_count() != change_count)) {
+      const bool is_good = co_await probe.run();
+      change_count = store_.change_count();
+      due = client.now() + (is_good ? kTimeoutsPerIdleProbe : 0) * timeout;
+      if (is_good) backoff.reset();
+      if (!is_good) pause = backoff.next(random_);
+      const base::Lock lock(mutex_);
+      for (std::size_t i = 0; i < kProbedOperations.size(); ++i) {
+        if (!status_.denials[i].empty() || probe.denials()[i].empty()) continue;
+        node_.diag.error("tier", "a permission for the bucket is missing",
+                         {{"operation", kProbedOperations[i]}, {"why", probe.denials()[i]}});
+      }
+      status_.denials = probe.denials();
+    }
+    co_await running.probe_pause.wait(client, pause);
   }
 }
 
@@ -197,7 +293,8 @@ io::Task<void> Backups::restore_and_back_up() {
     const bool is_here = is_configured_location(image->bucket(), running.calls.config());
     if (is_here && image->bucket()->is_restoring()) {
       pause = co_await restore(*image->bucket());
-    } else if (is_here && meta::backup_broker(*image) == node_.broker_id) {
+    } else if (is_here && !ownership_.is_read_only() &&
+               meta::backup_broker(*image) == node_.broker_id) {
       pause = co_await back_up(*image->bucket());
     } else {
       running.writer.forget();
@@ -214,7 +311,8 @@ io::Task<void> Backups::restore_and_back_up() {
 io::Task<base::Duration> Backups::restore(meta::Bucket bucket) {
   Running& running = *running_;
   if (refusal_) co_return running.calls.owner_timeout();
-  const Try<void> good = co_await running.restorer.step(std::move(bucket));
+  const Try<void> good =
+      co_await restore_if_allowed(running.calls, running.restorer, std::move(bucket));
   {
     const base::Lock lock(mutex_);
     status_.restore_progress = good ? "" : good.error().what;
@@ -242,6 +340,12 @@ io::Task<base::Duration> Backups::back_up(meta::Bucket bucket) {
       std::chrono::milliseconds(running.calls.config().backup_interval_ms);
   const base::Instant began = client.now();
   const base::WallMs began_ms = node_.clock.wall_ms();
+  // A generation needs a backup of its own, even if nothing has changed.
+  if (std::exchange(running.backup_generation, bucket.generation) != bucket.generation &&
+      running.backup_due) {
+    running.writer.forget();
+    running.backup_due = began;
+  }
   if (!running.backup_due) {
     running.backup_due = began;
     const base::Lock lock(mutex_);
@@ -251,6 +355,9 @@ io::Task<base::Duration> Backups::back_up(meta::Bucket bucket) {
   // The other task reports why the broker may not write, and wakes this one when it may.
   if (!ownership_.may_write()) co_return interval;
   const auto outcome = co_await running.writer.back_up(std::move(bucket));
+  // The record changes whenever a broker starts.
+  if (!outcome && outcome.error().code == wire::ErrorCode::kInvalidUpdateVersion)
+    co_return kBackupRetryFirst;
   const Try<void> good = outcome ? outcome->completeness : std::unexpected(outcome.error());
   if (!good && running.work_problems.allows(good.error(), client.now())) {
     node_.diag.warn("backup",

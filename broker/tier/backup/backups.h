@@ -1,5 +1,5 @@
 // Runs this broker's part in the ownership of the prefix, the backup and the restore. Tiering owns
-// it, and it lives on the home executor. See docs/internals/backup.md.
+// it, and it lives on the home executor. See docs/internals/ownership.md and backup.md.
 #pragma once
 
 #include <cstdint>
@@ -10,6 +10,8 @@
 #include <string>
 
 #include "broker/node/node.h"
+#include "broker/tier/backup/bucket_probe.h"
+#include "broker/tier/backup/guarded_store.h"
 #include "broker/tier/backup/ownership.h"
 #include "common/base/mutex.h"
 #include "common/base/random.h"
@@ -30,6 +32,9 @@ struct BackupStatus {
   std::uint64_t size = 0;        // of the last backup that this broker has written
   std::string restore_progress;  // It says what a restore waits for.
   bool is_refused = false;
+  bool is_drill = false;
+  bool is_waiting = false;  // The broker is making sure that it is no clone.
+  Denials denials;
 };
 
 class Backups {
@@ -50,7 +55,12 @@ class Backups {
   // Ends all work at once. It may be called after the executors were killed.
   void stop();
 
-  // Any thread may use these two.
+  // `place` is a line that identifies the locked data directory, and differs for every copy of it.
+  // With it, a cluster that restarts where it ran before need not wait to rule out a clone.
+  void set_place(std::string place);
+
+  // Any thread may call these three.
+  io::ObjectStore& store() { return store_; }
   Ownership& ownership() { return ownership_; }
   BackupStatus status() const;
 
@@ -60,14 +70,17 @@ class Backups {
   void tell_restored();
   void follow_record(const meta::Image& image);
   io::Task<void> keep_prefix();
+  io::Task<void> keep_admitting();
+  io::Task<void> keep_probing();
   io::Task<void> restore_and_back_up();
   io::Task<base::Duration> restore(meta::Bucket bucket);
   io::Task<base::Duration> back_up(meta::Bucket bucket);
 
   Node& node_;
-  io::ObjectStore& store_;
   base::Random random_;
   Ownership ownership_;
+  GuardedStore store_;
+  std::string place_;
   Restored restored_;
   std::optional<std::string> refusal_;
   mutable base::Mutex mutex_;

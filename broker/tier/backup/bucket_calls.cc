@@ -15,35 +15,46 @@ namespace broker::tier {
 namespace {
 
 constexpr std::chrono::seconds kBucketCallTimeout{10};
-// Each restore adds two, and the oldest do not matter.
-constexpr std::size_t kOwnerObjectsMax = 1000;
+// Each generation adds two, and each session one.
+constexpr std::size_t kOwnerObjectsMax = 200'000;
+
+std::unexpected<client::Error> failed_request(const io::ObjectError& error) {
+  return std::unexpected(client::Error{.what = error.message, .code = kBucketRequestFailed});
+}
+
+// Only a client that names its software is told the features, which Moldau's own requests need.
+client::Client::Options backup_client_options(const Node& node) {
+  auto options = local_client_options(node, "backup", kBucketCallTimeout);
+  options.connection.software_name = "moldau";
+  options.connection.software_version = "backup";
+  return options;
+}
 
 }  // namespace
 
 BucketCalls::BucketCalls(Node& node, io::ObjectStore& store, base::Random random)
     : node_(node),
       store_(store),
-      client_(home(), local_client_net(node), random,
-              local_client_options(node, "backup", kBucketCallTimeout)) {}
+      client_(home(), local_client_net(node), random, backup_client_options(node)) {}
 
 io::Task<Try<void>> BucketCalls::put(std::string key, std::string bytes) {
   io::PutObject request{.key = std::move(key), .is_urgent = true};
   request.body.emplace_back(std::move(bytes));
   const auto written = co_await io::put_object(store_, home(), std::move(request));
-  co_return written ? Try<void>() : try_later(written.error().message);
+  co_return written ? Try<void>() : failed_request(written.error());
 }
 
 io::Task<Try<std::string>> BucketCalls::get(std::string key) {
   // Bytes that do not compress grow a little.
   auto object = co_await io::get_object(
       store_, home(), {.key = std::move(key), .bytes_max = 2 * kBackupBytesMax, .is_urgent = true});
-  if (!object) co_return try_later(object.error().message);
+  if (!object) co_return failed_request(object.error());
   co_return std::move(object->bytes);
 }
 
 io::Task<Try<void>> BucketCalls::remove(std::vector<std::string> keys) {
   const auto removed = co_await io::delete_objects(store_, home(), {std::move(keys)});
-  co_return removed ? Try<void>() : try_later(removed.error().message);
+  co_return removed ? Try<void>() : failed_request(removed.error());
 }
 
 io::Task<Try<io::ObjectListing>> BucketCalls::list(std::string folder, std::size_t count_max) {
@@ -54,7 +65,7 @@ io::Task<Try<io::ObjectListing>> BucketCalls::list(std::string folder, std::size
                                            .start_after = *all.next,
                                            .limit = std::min(count_max, io::ListObjects::kLimitMax),
                                            .is_urgent = true});
-    if (!page) co_return try_later(page.error().message);
+    if (!page) co_return failed_request(page.error());
     std::ranges::move(page->objects, std::back_inserter(all.objects));
     all.next = std::move(page->next);
     all.store_time_ms = page->store_time_ms;
@@ -68,11 +79,15 @@ io::Task<Try<Owners>> BucketCalls::list_owners(base::Uuid self) {
   const base::WallMs now = listing->store_time_ms.value_or(node_.clock.wall_ms());
   Owners owners{.self = self};
   for (const io::ObjectInfo& object : listing->objects) {
+    const auto session = parse_session_key(config().prefix, object.key);
+    if (session && session->owner_id == self)
+      owners.sessions[session->session] = object.modified_ms;
     const auto name = parse_owner_key(config().prefix, object.key);
     if (!name) continue;
     owners.objects.push_back(
         {*name, object.modified_ms, std::chrono::milliseconds(now - object.modified_ms)});
   }
+  owners.drop_unclaimed();
   co_return owners;
 }
 

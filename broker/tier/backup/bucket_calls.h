@@ -21,6 +21,9 @@ namespace broker::tier {
 
 using client::Try;
 
+// An error has this code if a request to the bucket has failed.
+inline constexpr wire::ErrorCode kBucketRequestFailed = wire::ErrorCode::kKafkaStorageError;
+
 // Returns an error after which the step is tried again.
 inline std::unexpected<client::Error> try_later(std::string why) {
   return std::unexpected(client::Error{.what = std::move(why)});
@@ -42,12 +45,14 @@ class BucketCalls {
     return std::chrono::milliseconds(config().owner_timeout_ms);
   }
   // Returns the bucket and the prefix as a URL, for messages.
-  std::string location() const { return "s3://" + config().bucket + "/" + config().prefix; }
+  std::string location() const { return config().location(); }
+  io::ObjectStore& store() const { return store_; }
   client::Client& client() { return client_; }
 
   io::Task<Try<void>> put(std::string key, std::string bytes);
   io::Task<Try<std::string>> get(std::string key);
   io::Task<Try<void>> remove(std::vector<std::string> keys);
+  io::Task<Try<io::ObjectListing>> list(std::string folder, std::size_t count_max);
 
   io::Task<Try<Owners>> list_owners(base::Uuid self);
   // Returns the newest backups, newest first.
@@ -63,8 +68,6 @@ class BucketCalls {
   io::Task<Try<void>> confirm_backup_broker(meta::Bucket expected);
 
  private:
-  io::Task<Try<io::ObjectListing>> list(std::string folder, std::size_t count_max);
-
   Node& node_;
   io::ObjectStore& store_;
   client::Client client_;

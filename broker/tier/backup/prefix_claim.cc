@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "common/io/task_scope.h"
+#include "common/base/return_if_error.h"
 #include "common/meta/apply.h"
 
 namespace broker::tier {
@@ -24,13 +24,13 @@ std::string describe_owner(const OwnerName& name) {
 
 io::Task<Try<std::int64_t>> PrefixClaim::take(base::Uuid self, Mode mode) {
   auto owners = co_await calls_.list_owners(self);
+  if (!owners) watch_.interrupt();
   if (owners && !owners->is_owner()) owners = co_await claim(std::move(*owners), mode);
   if (!owners) co_return std::unexpected(owners.error());
   // The former owner may write for as long as a heartbeat from before our owner object lasts.
   if (const OwnerObject* former = owners->other_owner()) {
-    const auto left = co_await lease_left(*former);
-    if (!left) co_return std::unexpected(left.error());
-    co_await io::pause_for(calls_.home(), *left);
+    const auto waited = co_await watch_.outwait(*former);
+    CO_RETURN_IF_ERROR(waited);
   }
   co_return owners->own()->name.generation;
 }
@@ -44,7 +44,7 @@ io::Task<Try<bool>> PrefixClaim::take_again(base::Uuid self, std::int64_t genera
   if (!backup) co_return std::unexpected(backup.error());
   OwnerName name{generation, calls_.node().image()->cluster_id(), self, true};
   if (!*backup || meta::from_proto((*backup)->cluster_id()) != name.cluster_id) co_return false;
-  const std::string body = encode_owner_timeout(calls_.owner_timeout());
+  const std::string body = encode_heartbeat({.timeout = calls_.owner_timeout()});
   auto written = co_await calls_.put(owner_key(prefix, name), body);
   if (!written) co_return std::unexpected(written.error());
   const auto owners = co_await calls_.list_owners(self);
@@ -59,21 +59,22 @@ io::Task<Try<bool>> PrefixClaim::take_again(base::Uuid self, std::int64_t genera
 // Returns a listing in which this cluster is the owner.
 io::Task<Try<Owners>> PrefixClaim::claim(Owners owners, Mode mode) {
   const OwnerObject* former = owners.owner();
-  // Backups outlive owner objects that somebody has deleted or has not copied.
-  const auto backups = co_await calls_.list_backups(io::ListObjects::kLimitMax);
-  if (!backups) co_return std::unexpected(backups.error());
-  const std::int64_t floor = backups->empty() ? 0 : backups->front().generation;
   if (former != nullptr && mode == Mode::kIfUnused)
     co_return prefix_is_taken(calls_.location(), describe_owner(former->name));
   if (former != nullptr && owners.own() != nullptr) {
     co_return give_up("The restore has lost " + calls_.location() + " to " +
                       describe_owner(former->name) + ".");
   }
-  if (mode == Mode::kIfUnused && floor > 0)
-    co_return prefix_is_taken(calls_.location(), "another cluster, whose backup is there");
   Try<void> good;
   if (former != nullptr && mode == Mode::kIfStopped) good = co_await check_has_stopped(*former);
-  if (good) good = give_way_to(owners.rival());
+  CO_RETURN_IF_ERROR(good);
+  // Backups outlive owner objects that somebody has deleted or has not copied.
+  const auto backups = co_await calls_.list_backups(io::ListObjects::kLimitMax);
+  CO_RETURN_IF_ERROR(backups);
+  const std::int64_t floor = backups->empty() ? 0 : backups->front().generation;
+  if (mode == Mode::kIfUnused && floor > 0)
+    co_return prefix_is_taken(calls_.location(), "another cluster, whose backup is there");
+  good = give_way_to(owners.rival());
   if (!good) co_return std::unexpected(good.error());
 
   const std::string& prefix = calls_.config().prefix;
@@ -81,7 +82,7 @@ io::Task<Try<Owners>> PrefixClaim::claim(Owners owners, Mode mode) {
                  .cluster_id = calls_.node().image()->cluster_id(),
                  .owner_id = owners.self,
                  .is_claim = true};
-  const std::string body = encode_owner_timeout(calls_.owner_timeout());
+  const std::string body = encode_heartbeat({.timeout = calls_.owner_timeout()});
   good = co_await calls_.put(owner_key(prefix, name), body);
   if (!good) co_return std::unexpected(good.error());
   auto now = co_await calls_.list_owners(owners.self);
@@ -100,18 +101,22 @@ io::Task<Try<Owners>> PrefixClaim::claim(Owners owners, Mode mode) {
   co_return now;
 }
 
-// A cluster that was lost a moment ago has a fresh heartbeat too, but it does not renew it.
 io::Task<Try<void>> PrefixClaim::check_has_stopped(OwnerObject owner) {
-  const auto left = co_await lease_left(owner);
-  if (!left) co_return std::unexpected(left.error());
-  if (*left == base::Duration::zero()) co_return Try<void>();
-  if (!watched_ || watched_->name != owner.name) watched_ = owner;
-  if (owner.written_ms != watched_->written_ms) {
-    co_return give_up(calls_.location() + " belongs to " + describe_owner(owner.name) +
-                      ", which is still running. Stop that cluster, or set "
-                      "moldau.s3.restore.force=true to take the prefix from it for good.");
+  // One renewal may be a late request of a cluster that was lost a moment ago.
+  Try<bool> has_stopped = false;
+  if (watch_.renewal_count() < 2) has_stopped = co_await watch_.has_stopped(owner);
+  CO_RETURN_IF_ERROR(has_stopped);
+  if (watch_.renewal_count() >= 2) {
+    co_return std::unexpected(client::Error{.what = calls_.location() + " belongs to " +
+                                                    describe_owner(owner.name) +
+                                                    ", which is still running.",
+                                            .retriable = false,
+                                            .code = kOwnerIsRunning});
   }
-  co_return try_later("The restore waits until the old cluster's last heartbeat has expired.");
+  if (*has_stopped) co_return Try<void>();
+  co_return try_later(
+      "The restore waits until the old cluster's last heartbeat has expired, and is not renewed "
+      "although the bucket works.");
 }
 
 // A rival that has won needs time to write its owner object. Rivals that have both lost wait for
@@ -127,12 +132,6 @@ Try<void> PrefixClaim::give_way_to(const OwnerObject* rival) {
   }
   if (client.now() >= rival_expires_) return {};
   return try_later("Another cluster claims " + calls_.location() + " at the same time.");
-}
-
-io::Task<Try<base::Duration>> PrefixClaim::lease_left(OwnerObject owner) {
-  const auto bytes = co_await calls_.get(owner_key(calls_.config().prefix, owner.name));
-  if (!bytes) co_return std::unexpected(bytes.error());
-  co_return owner.lease_left_at_most(decode_owner_timeout(*bytes).value_or(calls_.owner_timeout()));
 }
 
 }  // namespace broker::tier

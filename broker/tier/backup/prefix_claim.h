@@ -7,8 +7,12 @@
 #include <string>
 
 #include "broker/tier/backup/bucket_calls.h"
+#include "broker/tier/backup/prefix_watch.h"
 
 namespace broker::tier {
+
+// An error of PrefixClaim::take() has this code if the owner was seen running.
+inline constexpr wire::ErrorCode kOwnerIsRunning = wire::ErrorCode::kFencedInstanceId;
 
 class PrefixClaim {
  public:
@@ -18,7 +22,7 @@ class PrefixClaim {
     kFromAnyone,  // The owner loses the prefix even if it runs.
   };
 
-  explicit PrefixClaim(BucketCalls& calls) : calls_(calls) {}
+  explicit PrefixClaim(BucketCalls& calls) : calls_(calls), watch_(calls) {}
 
   // Returns the cluster's generation once no other cluster can be writing any more. After a
   // retriable error, call it again.
@@ -32,10 +36,9 @@ class PrefixClaim {
   io::Task<Try<Owners>> claim(Owners owners, Mode mode);
   io::Task<Try<void>> check_has_stopped(OwnerObject owner);
   Try<void> give_way_to(const OwnerObject* rival);
-  io::Task<Try<base::Duration>> lease_left(OwnerObject owner);
 
   BucketCalls& calls_;
-  std::optional<OwnerObject> watched_;  // This is the heartbeat that was fresh when first seen.
+  PrefixWatch watch_;
   std::optional<OwnerName> rival_;
   base::Instant rival_expires_{};
 };

@@ -43,6 +43,16 @@ class PrefixClaims : public ::testing::Test, private io::RpcClient {
     world.run_for(2s);
     return result;
   }
+  // Repeats the attempt while it has to wait, but at most for `span`.
+  std::string insist(std::uint64_t cluster, base::Duration span) {
+    for (const base::Instant end = world.now() + span;;) {
+      const std::string& result = take(cluster, kIfStopped);
+      if (result.size() == 1 || world.now() >= end) return result;
+    }
+  }
+  void renew() {
+    for (auto& [key, object] : bucket.objects) object.modified_ms = bucket.wall_ms();
+  }
 
   sim::World world{3};
   sim::SimNetwork network{world};
@@ -91,14 +101,34 @@ TEST_F(PrefixClaims, NoticeARival) {
   EXPECT_TRUE(first.contains("at the same time"));
 }
 
-// Goal: a restore is refused while the owner renews its heartbeat, and succeeds after that.
-TEST_F(PrefixClaims, WaitForTheOwnerToStop) {
+// Goal: a restore that has seen the owner running writes nothing, also after the owner has stopped.
+TEST_F(PrefixClaims, StayRefusedAfterSeeingTheOwnerRun) {
   EXPECT_EQ(take(1, kIfUnused), "1");
-  EXPECT_TRUE(take(2, kIfStopped).contains("until the old cluster's last heartbeat"));
-  for (auto& [key, object] : bucket.objects) object.modified_ms = bucket.wall_ms();
-  EXPECT_TRUE(take(2, kIfStopped).contains("is still running"));
-  world.run_for(15s);
-  EXPECT_EQ(take(2, kIfStopped), "2");
+  const std::size_t count = bucket.objects.size();
+  for (int renewals = 0; renewals < 2; ++renewals) {
+    EXPECT_TRUE(take(2, kIfStopped).contains("until the old cluster's last heartbeat"));
+    renew();
+  }
+  EXPECT_TRUE(insist(2, 60s).contains("is still running"));
+  EXPECT_EQ(bucket.objects.size(), count);
+}
+
+// Goal: an expired heartbeat is watched for a whole timeout after any kind of request has failed.
+TEST_F(PrefixClaims, DoNotTakeAnOutageForTheOwnersEnd) {
+  using Bucket = sim::SimBucket;
+  EXPECT_EQ(take(1, kIfUnused), "1");
+  for (const auto failing : {Bucket::Operation::kPut, Bucket::Operation::kList}) {
+    bucket.choose_fault = [failing](const Bucket::Request& request) {
+      return request.operation == failing ? Bucket::Fault::kRefused : Bucket::Fault::kNone;
+    };
+    EXPECT_NE(insist(2, 40s), "2");
+    bucket.choose_fault = nullptr;
+    EXPECT_TRUE(insist(2, 10s).contains("until the old cluster's last heartbeat"));
+  }
+  // A request that hangs and then succeeds leaves such a pause.
+  world.run_for(40s);
+  EXPECT_NE(insist(2, 10s), "2");
+  EXPECT_EQ(insist(2, 8s), "2");
 }
 
 // Goal: a forced restore does not begin while the former owner may still write.

@@ -13,6 +13,7 @@ namespace {
 constexpr std::int64_t kDescendingMax = 999'999'999'999'999;
 constexpr std::size_t kDescendingDigits = 15;
 constexpr std::string_view kOwnerTimeoutLabel = "timeout.ms=";
+constexpr std::size_t kHeartbeatBytesMax = 4096;
 // A longer time in an owner object is taken for damage.
 constexpr std::int64_t kOwnerTimeoutMsMax = std::int64_t{24} * 3600 * 1000;
 
@@ -68,18 +69,45 @@ std::optional<OwnerName> parse_owner_key(std::string_view prefix, std::string_vi
   return OwnerName{*generation, *cluster_id, *owner_id, parts[3] == "claim"};
 }
 
-std::string encode_owner_timeout(base::Duration timeout) {
-  return std::string(kOwnerTimeoutLabel) + std::to_string(timeout / std::chrono::milliseconds(1)) +
+std::string session_key(std::string_view prefix, const SessionName& name) {
+  return owners_folder(prefix) + "session." + name.owner_id.to_string() + "." +
+         name.session.to_string();
+}
+
+std::optional<SessionName> parse_session_key(std::string_view prefix, std::string_view key) {
+  const std::string folder = owners_folder(prefix);
+  if (!key.starts_with(folder)) return std::nullopt;
+  const auto parts = base::split(key.substr(folder.size()), '.');
+  if (parts.size() != 3 || parts[0] != "session") return std::nullopt;
+  const auto owner_id = base::Uuid::parse(parts[1]);
+  const auto session = base::Uuid::parse(parts[2]);
+  if (!owner_id || !session) return std::nullopt;
+  return SessionName{*owner_id, *session};
+}
+
+std::string encode_heartbeat(const Heartbeat& heartbeat) {
+  return std::string(kOwnerTimeoutLabel) +
+         std::to_string(heartbeat.timeout / std::chrono::milliseconds(1)) +
+         "\nsession=" + heartbeat.session.to_string() +
+         "\nsettled.ms=" + std::to_string(heartbeat.settled_ms) + "\nplace=" + heartbeat.place +
          "\n";
 }
 
 // A later release may add lines.
-std::optional<base::Duration> decode_owner_timeout(std::string_view bytes) {
-  if (!bytes.starts_with(kOwnerTimeoutLabel)) return std::nullopt;
-  bytes.remove_prefix(kOwnerTimeoutLabel.size());
-  const auto timeout_ms = parse_owner_digits(bytes.substr(0, bytes.find('\n')));
+std::optional<Heartbeat> decode_heartbeat(std::string_view bytes) {
+  const auto lines = base::split(bytes.substr(0, kHeartbeatBytesMax), '\n');
+  const auto value_of = [&lines](std::string_view label) {
+    for (const std::string_view line : lines) {
+      if (line.starts_with(label)) return line.substr(label.size());
+    }
+    return std::string_view();
+  };
+  const auto timeout_ms = parse_owner_digits(value_of(kOwnerTimeoutLabel));
   if (!timeout_ms || *timeout_ms > kOwnerTimeoutMsMax) return std::nullopt;
-  return std::chrono::milliseconds(*timeout_ms);
+  return Heartbeat{.timeout = std::chrono::milliseconds(*timeout_ms),
+                   .session = base::Uuid::parse(value_of("session=")).value_or(base::Uuid()),
+                   .settled_ms = parse_owner_digits(value_of("settled.ms=")).value_or(0),
+                   .place = std::string(value_of("place="))};
 }
 
 base::Duration OwnerObject::lease_left_at_most(base::Duration timeout) const {
@@ -109,6 +137,15 @@ const OwnerObject* Owners::rival() const {
   const OwnerObject* claim = first_owner_object(*this, true, false);
   const std::int64_t owned = owner() == nullptr ? 0 : owner()->name.generation;
   return claim != nullptr && claim->name.generation > owned ? claim : nullptr;
+}
+
+base::Uuid Owners::newest_session() const {
+  return sessions.empty() ? base::Uuid() : sessions.rbegin()->first;
+}
+
+void Owners::drop_unclaimed() {
+  if (first_owner_object(*this, true, true) != nullptr) return;
+  std::erase_if(objects, [this](const OwnerObject& each) { return each.name.owner_id == self; });
 }
 
 // The brokers of one cluster claim independently, and agree because their own claim is reused.

@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -34,9 +35,27 @@ std::string owners_folder(std::string_view prefix);
 std::string owner_key(std::string_view prefix, const OwnerName& name);
 std::optional<OwnerName> parse_owner_key(std::string_view prefix, std::string_view key);
 
-// An owner object contains the time for which one heartbeat lets its cluster write.
-std::string encode_owner_timeout(base::Duration timeout);
-std::optional<base::Duration> decode_owner_timeout(std::string_view bytes);
+// The highest session under an owner's name is the one whose brokers may write.
+struct SessionName {
+  base::Uuid owner_id;
+  base::Uuid session;
+  friend bool operator==(const SessionName&, const SessionName&) = default;
+};
+
+std::string session_key(std::string_view prefix, const SessionName& name);
+std::optional<SessionName> parse_session_key(std::string_view prefix, std::string_view key);
+
+// The contents of an owner object. Earlier releases write and read only the timeout.
+struct Heartbeat {
+  base::Duration timeout{};  // One heartbeat lets its cluster write for this long.
+  base::Uuid session;
+  base::WallMs settled_ms = 0;  // The writer's controllers had no join request at this time.
+  std::string place;            // It identifies the writer's data directory, or is empty.
+  friend bool operator==(const Heartbeat&, const Heartbeat&) = default;
+};
+
+std::string encode_heartbeat(const Heartbeat& heartbeat);
+std::optional<Heartbeat> decode_heartbeat(std::string_view bytes);
 
 // Both times of the bucket's clock count whole seconds, so an age may be wrong by this much.
 inline constexpr std::chrono::seconds kHeartbeatAgeError{1};
@@ -56,6 +75,8 @@ struct OwnerObject {
 struct Owners {
   base::Uuid self;
   std::vector<OwnerObject> objects;  // The highest generation is first.
+  // These are the sessions of `self`, each with the time at which it began to write.
+  std::map<base::Uuid, base::WallMs> sessions;
 
   // The next four return null if there is no such object.
   const OwnerObject* owner() const;
@@ -63,6 +84,12 @@ struct Owners {
   const OwnerObject* other_owner() const;
   // Returns another cluster's claim above the owner. That cluster may be about to become the owner.
   const OwnerObject* rival() const;
+
+  // Returns zero, which is every owner's first session, if there is no other.
+  base::Uuid newest_session() const;
+  // Leaves out the cluster's owner objects that have no claim. Heartbeats are written without
+  // looking, so such an object does not show that the prefix still has the cluster's data.
+  void drop_unclaimed();
 
   bool is_owner() const { return owner() != nullptr && owner()->name.owner_id == self; }
   // Returns the generation to claim, which is above `floor`.

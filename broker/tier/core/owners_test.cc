@@ -32,10 +32,22 @@ TEST(Owners, KeysRoundTripAndPutHigherGenerationsFirst) {
   EXPECT_FALSE(parse_descending_digits("-00000000000001"));
 }
 
-TEST(Owners, TimeoutRoundTripsAndRefusesDamage) {
-  EXPECT_EQ(decode_owner_timeout(encode_owner_timeout(seconds(30)) + "later=1\n"), seconds(30));
+TEST(Owners, SessionKeysRoundTripAndAreNoOwnerKeys) {
+  const SessionName name{kOwnId, {3, 77}};
+  const std::string key = session_key("a/", name);
+  EXPECT_EQ(parse_session_key("a/", key), name);
+  EXPECT_FALSE(parse_session_key("a/", key + "x"));
+  EXPECT_FALSE(parse_owner_key("a/", key));
+}
+
+TEST(Owners, HeartbeatRoundTripsAndRefusesDamage) {
+  const Heartbeat heartbeat{seconds(30), {3, 77}, 1234, "here"};
+  EXPECT_EQ(decode_heartbeat(encode_heartbeat(heartbeat) + "later=1\n"), heartbeat);
+  // This is all that earlier releases write and read.
+  EXPECT_TRUE(encode_heartbeat(heartbeat).starts_with("timeout.ms=30000\n"));
+  EXPECT_EQ(decode_heartbeat("timeout.ms=30000\n"), Heartbeat{.timeout = seconds(30)});
   for (const char* bad : {"", "timeout.ms=", "timeout.ms=-1", "timeout.ms=9999999999999999", "30"})
-    EXPECT_FALSE(decode_owner_timeout(bad)) << bad;
+    EXPECT_FALSE(decode_heartbeat(bad)) << bad;
 }
 
 TEST(Owners, LeaseAllowsForWholeSecondsAndForClocksThatWereSetBack) {

@@ -135,6 +135,8 @@ void add_bucket_options(CLI::App& command, DevOptions& options) {
   add("bucket", "NAME",
       "Enable tiered storage and backups in this bucket. Credentials come from the AWS_* "
       "variables");
+  add("provider", "NAME", "The bucket's service: s3 (default), gcs or azure");
+  add("account", "NAME", "The Azure storage account, whose container is the bucket");
   add("endpoint", "URL", "The address of an S3 server other than AWS, such as MinIO");
   add("region", "REGION", "The bucket's region (default: AWS_REGION, or us-east-1)");
   add("prefix", "PREFIX", "What the keys of this cluster's objects begin with");
@@ -156,8 +158,17 @@ void add_restore_options(CLI::App& command, DevChoice& choice) {
       .add_flag_callback(
           "--restore-force",
           [&choice] { choice.node.sets.emplace_back("moldau.s3.restore.force=true"); },
-          "Restore even if the old cluster still runs. It then never writes to the bucket again")
+          "Restore even if the old cluster still runs. It then stops writing to the bucket")
       ->needs(restore);
+  const auto set_read_only = [&choice] {
+    if (!choice.restore) choice.restore = "";
+    choice.node.sets.emplace_back("moldau.s3.restore.read.only=true");
+  };
+  command
+      .add_flag_callback(
+          "--restore-read-only", set_read_only,
+          "Restore for a drill, which never changes the bucket. The old cluster can keep running")
+      ->excludes("--restore-force");
 }
 
 void add_gateway_options(CLI::App& command, DevGatewayOptions& options) {

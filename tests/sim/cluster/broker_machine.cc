@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "broker/tier/backup/backups.h"
+#include "broker/tier/tiering.h"
 #include "common/control/quorum_client.h"
 #include "tests/sim/cluster/clients/leader_client.h"
 #include "tests/sim/cluster/controller_machine.h"
@@ -97,6 +99,8 @@ void BrokerMachine::start() {
       [this](io::IoResult<void> started) {
         if (!started) return on_failed_start(host_, started.error().what);
         world_.trace("serving", host_);
+        if (broker::Tiering* tiering = broker_->node().tiering)
+          tiering->backups().set_place(host_ + " " + place);
         begin_serving(host_);
       },
       [this](const std::string& why) {

@@ -64,6 +64,7 @@ class BrokerMachine final : public BrokerProcess {
   // Of its next process.
   std::int16_t level_max = base::kLevelMax;
   std::int32_t coordinator_partitions = 2;
+  std::string place = "first";  // A change says that its disk was attached to another machine.
 
  private:
   void on_disk_stopped() override { crash(true); }
