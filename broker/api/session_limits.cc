@@ -71,6 +71,8 @@ void Session::charge(std::uint64_t slot, const ApiEntry& entry, std::size_t byte
     ++counts->requests;
     counts->bytes_in += bytes;
   }
+  // A restore brings back the clients' quotas before it writes its records.
+  if (node_.restoring.load(std::memory_order_relaxed)) return;
   if (const Quota& quota = caller_.quota(auth::QuotaKind::kProduce);
       quota && key == wire::ApiKey::kProduce) {
     throttle(slot,
@@ -92,7 +94,7 @@ void Session::charge(std::uint64_t slot, const ApiEntry& entry, std::size_t byte
 // The unit is a hundredth of a second, so that a rate of 100 equals one thread.
 void Session::charge_time(base::Instant since) {
   const Quota& quota = caller_.quota(auth::QuotaKind::kRequest);
-  if (!quota || use_.replica) return;
+  if (!quota || use_.replica || node_.restoring) return;
   const std::chrono::duration<double, std::centi> took = node_.clock.now() - since;
   quota.bucket->use(took.count(), quota.limit, reactor_.executor.now());
 }

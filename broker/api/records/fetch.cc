@@ -91,7 +91,8 @@ FetchOperation::FetchOperation(Context& context, const wire::FetchRequest& reque
       listener_(context.listener),
       may_(context.may),
       is_impostor_(follower_ && !may_.act_as_broker(follower_->id.value())),
-      quota_(follower_ ? Quota() : context.caller.quota(auth::QuotaKind::kFetch)) {
+      quota_(follower_ || context.node.restoring ? Quota()
+                                                 : context.caller.quota(auth::QuotaKind::kFetch)) {
   if (follower_ && !is_impostor_) context.use.replica = true;
   if (quota_) {  // more than a window's worth would never pass
     const auto& window = *node_.config.security;
@@ -232,7 +233,16 @@ void FetchOperation::read() {
     request.any_replica = any_replica_;
     request.nearby = nearby_;
     if (follower_) request.follower->throttled_bytes_max = may_send - throttled_bytes_;
-    const auto outcome = reader_.read(*item.partition, request, item.answer);
+    auto outcome = reader_.read(*item.partition, request, item.answer);
+    if (item.answer.error == ErrorCode::kOffsetOutOfRange && !follower_ &&
+        is_in_leading_gap(
+            meta::losses_of(*node_.image(), item.partition->topic_id(), item.target->key.partition),
+            request.from, item.answer.log_start)) [[unlikely]] {
+      request.from = std::exchange(item.answer, {}).log_start;
+      request.last_fetched_epoch.reset();
+      item.target->fetch_offset = request.from.value();
+      outcome = reader_.read(*item.partition, request, item.answer);
+    }
     if (outcome != tier::TieredReader::Outcome::kAnswered) note_missing_remote();
     if (!item.answer.slice) continue;
     const auto length = static_cast<std::int64_t>(item.answer.slice->bytes.length);

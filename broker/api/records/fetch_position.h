@@ -1,10 +1,13 @@
 // Turns what a Fetch request says of one partition's position into the request for that partition.
 #pragma once
 
+#include <algorithm>
 #include <optional>
+#include <vector>
 
 #include "broker/fetch/fetch_session.h"
 #include "broker/partition/append_and_read.h"
+#include "common/meta/loss.h"
 
 namespace broker {
 
@@ -25,6 +28,21 @@ inline ReadRequest read_request_of(const FetchTarget& target,
   if (target.generation >= 0)
     request.follower->terms = {.generation = target.generation, .stamp = target.stamp};
   return request;
+}
+
+// Returns whether only a gap that was given up lies between `from` and the log's start. A consumer
+// then goes on at the start, because auto.offset.reset could make it skip the records after the
+// gap.
+inline bool is_in_leading_gap(const std::vector<const meta::Loss*>& losses, base::Offset from,
+                              base::Offset log_start) {
+  return from < log_start && std::ranges::any_of(
+                                 losses,
+                                 [&](const meta::Loss* loss) {
+                                   return loss->kind == meta::LossKind::kGap &&
+                                          loss->is_acknowledged && loss->start <= from &&
+                                          log_start <= loss->end &&
+                                          loss->end != meta::Loss::kUnknownEnd;
+                                 });
 }
 
 }  // namespace broker

@@ -128,6 +128,13 @@ void ProduceOperation::check_batch(Node& node, Item& item) {
   }
   const auto config = item.partition->config();
   auto options = config->validate_options(reply_.version(), node.clock.wall_ms());
+  // Only the restore is served then, and the old cluster has accepted its records.
+  if (node.restoring.load(std::memory_order_relaxed)) [[unlikely]] {
+    options.timestamp_before_max_ms = options.timestamp_after_max_ms = INT64_MAX;
+    options.batch_bytes_max = INT32_MAX;
+    options.decompressed_bytes_max = record::ValidateOptions().decompressed_bytes_max;
+    options.codec.reset();
+  }
   options.check_every_record = reads_all_;
   auto checked = record::validate_produce(item.append.batch, options);
   if (!checked) {

@@ -4,6 +4,9 @@
 #include <utility>
 #include <vector>
 
+#include "broker/tier/backup/leader_offsets.h"
+#include "broker/tier/core/backup_defaults.h"
+#include "broker/tier/core/connect_tables.h"
 #include "common/admin/groups.h"
 #include "common/admin/share_groups.h"
 #include "common/io/task_scope.h"
@@ -12,10 +15,12 @@
 namespace broker::tier {
 namespace {
 
-// At the default interval, about 400 backups are kept.
-constexpr std::size_t kListedBackupsMax = 100'000;
 // The older backups are thinned out once in this many intervals.
 constexpr int kBackupIntervalsPerThinning = 10;
+// This many records tell whether a topic is one of Kafka Connect.
+constexpr std::size_t kConnectSampleCount = 200;
+// A topic whose records have told nothing is examined again after this many intervals.
+constexpr int kBackupIntervalsPerSample = 5;
 
 // Offsets name their topic by its ID, so that a topic that is created again does not inherit them.
 // `before` and `after` are the images from before and after the offsets were read.
@@ -71,30 +76,48 @@ Try<void> check_coordinators_are_stable(const meta::Image& before, const meta::I
 void BackupWriter::forget() {
   previous_ = nullptr;
   is_previous_newest_ = false;
-  table_ends_.clear();
+  has_listed_ = false;
+}
+
+void BackupWriter::continue_from(const Rewind& restore) {
+  forget();
+  proto::Backup restored = restore.backup();
+  restored.clear_progress();
+  for (const auto& [where, range] : restore.ranges()) {
+    if (where.second == 0) meta::to_proto(where.first, restored.add_progress()->mutable_topic_id());
+    auto* progress = restored.mutable_progress()->rbegin()->add_partitions();
+    progress->set_start(range.start);
+    progress->set_copied(range.end);
+  }
+  previous_ = std::make_shared<const proto::Backup>(std::move(restored));
 }
 
 io::Task<Try<BackupWriter::Outcome>> BackupWriter::back_up(meta::Bucket bucket) {
   if (!ownership_.may_write()) co_return try_later(ownership_.problem());
   Try<void> good;
-  if (previous_ == nullptr) good = co_await load_previous(bucket);
+  if (!has_listed_) good = co_await load_previous(bucket);
   // A broker that is cut off from the controllers would make old metadata the newest backup.
   if (good) good = co_await calls_.confirm_backup_broker(bucket);
   if (!good) co_return std::unexpected(good.error());
-  const meta::ImagePtr image = calls_.node().image();
-  const base::WallMs time_ms = calls_.node().clock.wall_ms();
 
+  const Node& node = calls_.node();
   const auto backup = std::make_shared<proto::Backup>();
   const auto previous = previous_;
   Outcome outcome;
-  outcome.completeness = co_await add_groups(image, backup.get());
+  // A restore relies on this order: what was written before a commit lies below the ends.
+  outcome.completeness = co_await add_groups(node.image(), backup.get());
   const bool lacks_groups = !outcome.completeness;
-  next_table_ends_.clear();
-  for (const std::string& name : calls_.config().backup_topics) {
-    const meta::TopicPtr topic = image->topic_ptr(name);
-    if (topic == nullptr || topic->is_internal || topic->is_tiered()) continue;
-    if (auto added = co_await add_table(topic, backup.get()); !added) outcome.completeness = added;
+  if (auto added = co_await add_tables(node.image(), backup.get()); !added)
+    outcome.completeness = added;
+  const meta::ImagePtr image = node.image();
+  co_await add_progress(calls_.client(), image, progress_by_partition(*previous), backup.get());
+  const base::WallMs time_ms = node.clock.wall_ms();
+  for (const auto& [key, value] : topic_defaults(*image, node.broker_id, node.config.given)) {
+    auto* entry = backup->add_topic_defaults();
+    entry->set_key(key);
+    entry->set_value(value);
   }
+  backup->set_ends_restore(bucket.is_restoring());
 
   auto encode = [=, must_write = !is_previous_newest_]() -> Try<std::string> {
     backup->MergeFrom(backup_of(*image));
@@ -107,11 +130,12 @@ io::Task<Try<BackupWriter::Outcome>> BackupWriter::back_up(meta::Bucket bucket) 
   if (!bytes) co_return std::unexpected(bytes.error());
   if (!bytes->empty()) {
     outcome.written_size = bytes->size();
-    good = co_await write(bucket.generation, time_ms, std::move(*bytes));
+    // The name has the time at which the reads ended, and the role may have moved during them.
+    good = co_await calls_.confirm_backup_broker(bucket);
+    if (good) good = co_await write(bucket.generation, time_ms, std::move(*bytes));
     if (!good) co_return std::unexpected(good.error());
   }
   previous_ = backup;
-  table_ends_ = std::move(next_table_ends_);
   if (const auto thinned = co_await thin_out(); !thinned) {
     calls_.node().diag.warn("backup", "old backups cannot be deleted",
                             {{"why", thinned.error().what}});
@@ -123,19 +147,19 @@ io::Task<Try<BackupWriter::Outcome>> BackupWriter::back_up(meta::Bucket bucket) 
 io::Task<Try<void>> BackupWriter::load_previous(meta::Bucket bucket) {
   const auto names = co_await calls_.list_backups(io::ListObjects::kLimitMax);
   if (!names) co_return std::unexpected(names.error());
-  std::string key = bucket.restore_backup;
-  if (!names->empty() && names->front().generation == bucket.generation) {
-    key = backup_key(bucket.prefix, names->front());
-    newest_ms_ = std::max(newest_ms_, names->front().time_ms);
-  }
   const auto previous = std::make_shared<proto::Backup>();
-  const auto name = parse_backup_key(bucket.prefix, key);
-  if (name && (bucket.is_restoring() || std::ranges::count(*names, *name) > 0)) {
-    auto read = co_await calls_.read_backup(key);
+  if (!names->empty() && names->front().generation == bucket.generation) {
+    newest_ms_ = std::max(newest_ms_, names->front().time_ms);
+    auto read = co_await calls_.read_backup(backup_key(bucket.prefix, names->front()));
     if (!read) co_return std::unexpected(read.error());
     if (*read) *previous = std::move(**read);
   }
-  previous_ = previous;
+  if (previous_ == nullptr) previous_ = previous;
+  for (const proto::BackupTable& table : previous_->tables()) {
+    if (calls_.config().backup_connect && is_of_connect(table))
+      connect_topics_.insert(meta::from_proto(table.topic_id()));
+  }
+  has_listed_ = true;
   co_return Try<void>();
 }
 
@@ -168,17 +192,85 @@ io::Task<Try<void>> BackupWriter::add_groups(meta::ImagePtr image, proto::Backup
   co_return errors.result();
 }
 
+io::Task<Try<void>> BackupWriter::add_tables(meta::ImagePtr image, proto::Backup* backup) {
+  client::FirstError errors;
+  for (const std::string& name : calls_.config().backup_topics) {
+    const meta::TopicPtr topic = image->topic_ptr(name);
+    if (topic == nullptr || topic->is_internal || topic->is_tiered()) continue;
+    if (auto added = co_await add_table(topic, backup); !added) errors.add(added.error());
+  }
+  if (calls_.config().backup_connect) co_await find_connect_topics(image);
+  // Any producer can write such records, and must not be able to make the backup too large.
+  std::size_t size = 0;
+  for (const base::Uuid& id : connect_topics_) {
+    const meta::TopicPtr topic = image->topic_ptr(id);
+    if (topic->is_tiered() || std::ranges::count(calls_.config().backup_topics, topic->name) > 0)
+      continue;
+    if (auto added = co_await add_table(topic, backup); !added) errors.add(added.error());
+    const proto::BackupTable* table = find_table(*backup, id);
+    if (table == nullptr) continue;
+    if (size + table->ByteSizeLong() <= kTableBytesMax) {
+      size += table->ByteSizeLong();
+      continue;
+    }
+    backup->mutable_tables()->RemoveLast();
+    errors.add({.what = "The topics of Kafka Connect exceed " +
+                        std::to_string(kTableBytesMax >> 20U) + " MiB together, so " + topic->name +
+                        " is left out. Add it to moldau.s3.backup.topics."});
+  }
+  co_return errors.result();
+}
+
+// Each compacted topic is examined once, as soon as it has records.
+io::Task<void> BackupWriter::find_connect_topics(meta::ImagePtr image) {
+  client::Client& client = calls_.client();
+  const Node& node = calls_.node();
+  std::erase_if(connect_topics_, [&](const base::Uuid& id) { return image->topic(id) == nullptr; });
+  std::erase_if(sampled_until_, [&](const auto& each) {
+    return image->topic(each.first) == nullptr || each.second <= client.now();
+  });
+  const std::string inherited =
+      topic_defaults(*image, node.broker_id, node.config.given)["cleanup.policy"];
+  BackupPartitions candidates;
+  for (const auto& [name, topic] : image->topics()) {
+    const auto own = topic->configs.find("cleanup.policy");
+    if ((own == topic->configs.end() ? inherited : own->second) == "compact" &&
+        !topic->is_internal && !topic->is_tiered() && !connect_topics_.contains(topic->id) &&
+        !sampled_until_.contains(topic->id))
+      add_partitions(*topic, candidates);
+  }
+  std::map<base::Uuid, TableEnds> ends_by_topic;
+  const LeaderOffsets stable = co_await read_stable_offsets(client, image, std::move(candidates));
+  for (const auto& [where, end] : stable) ends_by_topic[where.first].push_back(end);
+  const base::Instant until = client.deadline();
+  for (const auto& [id, ends] : ends_by_topic) {
+    if (client.now() >= until) break;  // The next backup goes on with the others.
+    const meta::TopicPtr topic = image->topic_ptr(id);
+    if (ends.size() != topic->partitions.size() || std::ranges::max(ends) == 0) continue;
+    const auto sample = co_await read_table(client, topic, ends, kConnectSampleCount);
+    if (!sample || std::ranges::none_of(sample->rows(), &proto::BackupTable::Row::has_value)) {
+      sampled_until_[id] =
+          client.now() +
+          kBackupIntervalsPerSample * std::chrono::milliseconds(calls_.config().backup_interval_ms);
+    } else if (is_of_connect(*sample)) {
+      connect_topics_.insert(id);
+      node.diag.info("backup", "the backup includes a topic of Kafka Connect",
+                     {{"topic", topic->name}});
+    } else {
+      sampled_until_[id] = base::Instant::max();
+    }
+  }
+}
+
 io::Task<Try<void>> BackupWriter::add_table(meta::TopicPtr topic, proto::Backup* backup) {
   const auto previous = previous_;
-  const auto earlier = std::ranges::find_if(previous->tables(), [&](const auto& table) {
-    return meta::from_proto(table.topic_id()) == topic->id;
-  });
-  const bool has_earlier = earlier != previous->tables().end();
+  const proto::BackupTable* earlier = find_table(*previous, topic->id);
+  const bool has_earlier = earlier != nullptr;
   const auto ends = co_await read_table_ends(calls_.client(), topic);
   Try<proto::BackupTable> table;
   if (!ends) {
     table = std::unexpected(ends.error());
-  } else if (has_earlier && table_ends_.contains(topic->id) && table_ends_[topic->id] == *ends) {
+  } else if (has_earlier && std::ranges::equal(earlier->ends(), *ends)) {
     table = *earlier;
   } else {
     table = co_await read_table(calls_.client(), topic, *ends);
@@ -188,7 +280,6 @@ io::Task<Try<void>> BackupWriter::add_table(meta::TopicPtr topic, proto::Backup*
     co_return std::unexpected(table.error());
   }
   *backup->add_tables() = std::move(*table);
-  next_table_ends_[topic->id] = *ends;
   co_return Try<void>();
 }
 

@@ -5,40 +5,16 @@
 #include <utility>
 #include <vector>
 
-#include "common/admin/partitions.h"
-#include "common/admin/share_groups.h"
+#include "broker/tier/core/backup_defaults.h"
+#include "broker/tier/core/keys.h"
 #include "common/base/mutant.h"
-#include "common/client/group_offsets.h"
+#include "common/base/return_if_error.h"
 #include "common/meta/apply.h"
 #include "common/text/when.h"
 
 namespace broker::tier {
-namespace {
 
 using meta::RestoreStage;
-
-constexpr std::size_t kRestorableBackupsMax = 100'000;
-constexpr std::size_t kGroupsRestoredAtOnce = 64;
-// A partition with a damaged manifest must not keep clients from all others. Once no further end
-// has been learned for this long, the remaining offsets are committed as they are.
-constexpr std::chrono::minutes kRestoredEndsPatience{5};
-
-// Returns null if the topic has been deleted, or lacks the partition.
-const meta::Topic* restored_topic_of(const proto::BackupGroup::Topic& topic, std::int32_t index,
-                                     const meta::Image& image) {
-  const meta::Topic* found = image.topic(meta::from_proto(topic.topic_id()));
-  return found != nullptr && image.partition(found->name, index) != nullptr ? found : nullptr;
-}
-
-bool is_refused_for_good(const client::Error& error) {
-  using enum wire::ErrorCode;
-  return error.code == kOffsetMetadataTooLarge || error.code == kInvalidCommitOffsetSize ||
-         error.code == kInvalidGroupId || error.code == kGroupIdNotFound ||
-         error.code == kGroupMaxSizeReached || error.code == kUnsupportedVersion ||
-         error.kind == client::Error::Kind::kUnsupported;
-}
-
-}  // namespace
 
 io::Task<Try<void>> Restorer::step(meta::Bucket bucket) {
   if (bucket.superseded) {
@@ -46,10 +22,15 @@ io::Task<Try<void>> Restorer::step(meta::Bucket bucket) {
                       " during the restore.");
   }
   if (bucket.restore_stage == RestoreStage::kRequested) co_return co_await take_over(bucket);
-  if (meta::backup_broker(*calls_.node().image()) != calls_.node().broker_id) co_return Try<void>();
+  if (meta::backup_broker(*calls_.node().image()) != calls_.node().broker_id) {
+    ends_.reset();
+    offsets_.reset();
+    co_return Try<void>();
+  }
   const auto is_loaded = co_await load(bucket.restore_backup);
   if (!is_loaded) co_return std::unexpected(is_loaded.error());
   if (!*is_loaded) co_return give_up("The backup " + bucket.restore_backup + " is damaged.");
+  if (ends_ == nullptr) ends_ = std::make_unique<RestoredEnds>(calls_, backup_);
   if (bucket.restore_stage == RestoreStage::kMetadata) co_return co_await restore_metadata(bucket);
   Try<void> good = co_await restore_offsets(bucket);
   // What brokers refuse now, they may accept after an election.
@@ -75,8 +56,13 @@ io::Task<Try<void>> Restorer::take_over(meta::Bucket bucket) {
     if (!chosen) co_return std::unexpected(chosen.error());
   }
   using enum PrefixClaim::Mode;
-  const auto generation =
-      co_await claim_.take(bucket.owner_id, config.restore_force ? kFromAnyone : kIfStopped);
+  // A drill claims nothing. It ends at the present, because the owner may go on writing.
+  Try<std::int64_t> generation = kGenerationMax;
+  std::optional<base::WallMs> until_ms = config.restore->time_ms;
+  const bool is_drill = bucket.access == meta::BucketAccess::kReadOnly;
+  if (!is_drill)
+    generation =
+        co_await claim_.take(bucket.owner_id, config.restore_force ? kFromAnyone : kIfStopped);
   if (!generation) co_return std::unexpected(generation.error());
   const auto name = co_await choose_backup(*generation);
   if (!name) co_return std::unexpected(name.error());
@@ -85,27 +71,29 @@ io::Task<Try<void>> Restorer::take_over(meta::Bucket bucket) {
   next.restore_stage = RestoreStage::kMetadata;
   next.restore_backup = backup_key_;
   next.restored_ms = calls_.node().clock.wall_ms();
+  if (is_drill) until_ms = std::min(until_ms.value_or(next.restored_ms), next.restored_ms);
   proto::AlterBucketRequest request;
   *request.mutable_next() = meta::record_of(next);
-  for (auto& ancestor : ancestors_after_restore(backup_, *name, config.restore->time_ms))
+  for (auto& ancestor : ancestors_after_restore(backup_, *name, until_ms))
     *request.mutable_next()->add_ancestors() = std::move(ancestor);
   request.set_former_producer_id_range(backup_.producer_id_range());
   auto good = co_await calls_.alter(bucket, std::move(request));
   if (!good) co_return good;
-  calls_.node().diag.info("restore", "the cluster has taken over the prefix",
-                          {{"location", calls_.location()},
-                           {"generation", std::to_string(*generation)},
-                           {"backup_time", text::format_when(name->time_ms)},
-                           {"old_cluster", meta::from_proto(backup_.cluster_id()).to_string()},
-                           {"topics", std::to_string(backup_.metadata().topics_size())},
-                           {"groups", std::to_string(backup_.groups_size())}});
+  calls_.node().diag.info(
+      "restore", is_drill ? "the drill reads the prefix" : "the cluster has taken over the prefix",
+      {{"location", calls_.location()},
+       {"generation", std::to_string(*generation)},
+       {"backup_time", text::format_when(name->time_ms)},
+       {"old_cluster", meta::from_proto(backup_.cluster_id()).to_string()},
+       {"topics", std::to_string(backup_.metadata().topics_size())},
+       {"groups", std::to_string(backup_.groups_size())}});
   co_return good;
 }
 
 // Loads the best backup of a generation below `generation_end`.
 io::Task<Try<BackupName>> Restorer::choose_backup(std::int64_t generation_end) {
   const auto time_ms = calls_.config().restore->time_ms;
-  auto names = co_await calls_.list_backups(kRestorableBackupsMax);
+  auto names = co_await calls_.list_backups(kListedBackupsMax);
   if (!names) co_return std::unexpected(names.error());
   std::erase_if(*names, [&](const BackupName& name) { return name.generation >= generation_end; });
   if (names->empty()) {
@@ -167,10 +155,24 @@ Try<void> Restorer::check_brokers_have_joined() {
 
 io::Task<Try<void>> Restorer::restore_metadata(meta::Bucket bucket) {
   if (auto joined = check_brokers_have_joined(); !joined) co_return joined;
-  for (proto::BackupMetadata& part : split_backup_metadata(backup_.metadata())) {
-    proto::AlterBucketRequest request;
-    *request.mutable_restored() = std::move(part);
-    if (auto good = co_await calls_.alter(bucket, std::move(request)); !good) co_return good;
+  CO_RETURN_IF_ERROR(co_await ends_->hold_missing_folders(bucket));
+  // The restored configs of the cluster are among the defaults that the topics will have.
+  proto::BackupMetadata topics = backup_.metadata();
+  proto::BackupMetadata records;
+  records.mutable_records()->Swap(topics.mutable_records());
+  for (proto::BackupMetadata& part : split_backup_metadata(records))
+    CO_RETURN_IF_ERROR(co_await restore_part(bucket, std::move(part)));
+  Node& node = calls_.node();
+  const meta::Configs defaults = topic_defaults(*node.image(), node.broker_id, node.config.given);
+  std::size_t kept_count = 0;
+  for (auto& topic : *topics.mutable_topics())
+    kept_count += keep_inherited_configs(backup_, defaults, topic);
+  for (proto::BackupMetadata& part : split_backup_metadata(topics))
+    CO_RETURN_IF_ERROR(co_await restore_part(bucket, std::move(part)));
+  if (kept_count > 0) {
+    node.diag.warn(
+        "restore", "topics have got configs that keep the old brokers' defaults",
+        {{"configs", std::to_string(kept_count)}, {"hint", "`moldau topic describe` shows them"}});
   }
   const auto image = calls_.node().image();
   const auto reduced = std::ranges::count_if(backup_.metadata().topics(), [&](const auto& topic) {
@@ -187,116 +189,45 @@ io::Task<Try<void>> Restorer::restore_metadata(meta::Bucket bucket) {
   co_return co_await calls_.replace(bucket, std::move(next));
 }
 
-io::Task<Try<void>> Restorer::restore_offsets(meta::Bucket bucket) {
-  if (!has_written_tables_) {
-    for (const proto::BackupTable& table : backup_.tables()) {
-      const auto topic = calls_.node().image()->topic_ptr(meta::from_proto(table.topic_id()));
-      if (topic == nullptr) continue;
-      if (auto good = co_await write_table(calls_, bucket, topic, &table); !good) co_return good;
-    }
-    has_written_tables_ = true;
+// A topic that the controller refuses is left out. An ACL is not, because it may deny access.
+io::Task<Try<void>> Restorer::restore_part(meta::Bucket bucket, proto::BackupMetadata part) {
+  proto::AlterBucketRequest request;
+  *request.mutable_restored() = part;
+  Try<void> good = co_await calls_.alter(bucket, request);
+  if (good || good.error().retriable || part.topics().empty()) co_return good;
+  for (const auto& topic : part.topics()) {
+    request.clear_restored();
+    *request.mutable_restored()->add_topics() = topic;
+    good = co_await calls_.alter(bucket, request);
+    if (good) continue;
+    if (good.error().retriable) co_return good;
+    calls_.node().diag.error("restore", "a topic cannot be restored",
+                             {{"topic", topic.name()}, {"why", good.error().what}});
   }
-  if (auto good = co_await find_ends(); !good) co_return good;
-  if (auto good = co_await commit_groups(bucket); !good) co_return good;
+  co_return Try<void>();
+}
+
+io::Task<Try<void>> Restorer::restore_offsets(meta::Bucket bucket) {
+  if (offsets_ == nullptr) {
+    auto ranges = co_await ends_->find(bucket);
+    CO_RETURN_IF_ERROR(ranges);
+    const BackupName name = parse_backup_key(bucket.prefix, backup_key_).value_or(BackupName());
+    offsets_ = std::make_unique<OffsetRestorer>(calls_, name, backup_, std::move(*ranges));
+  }
+  CO_RETURN_IF_ERROR(co_await offsets_->run(bucket));
   // A later restore finds this generation's records only through a backup of this generation.
-  const auto outcome = co_await writer_.back_up(bucket);
-  if (!outcome) co_return std::unexpected(outcome.error());
+  if (bucket.access == meta::BucketAccess::kOwner) {
+    writer_.continue_from(offsets_->rewind());
+    CO_RETURN_IF_ERROR(co_await writer_.back_up(bucket));
+  }
   meta::Bucket next = bucket;
   next.restore_stage = RestoreStage::kDone;
-  auto good = co_await calls_.replace(bucket, std::move(next));
-  if (good) {
-    backup_ = {};
-    backup_key_.clear();
-    ends_.clear();
-    committed_groups_.clear();
-  }
-  co_return good;
-}
-
-// A leader that is asked for its end loads that partition's manifest before the others.
-io::Task<Try<void>> Restorer::find_ends() {
-  const auto image = calls_.node().image();
-  std::set<client::TopicPartition> unknown;
-  for (const proto::BackupGroup& group : backup_.groups()) {
-    for (const auto& saved : group.topics()) {
-      for (const auto& partition : saved.partitions()) {
-        const meta::Topic* topic = restored_topic_of(saved, partition.index(), *image);
-        if (topic == nullptr) continue;
-        client::TopicPartition where{topic->name, partition.index()};
-        if (!ends_.contains(where)) unknown.insert(std::move(where));
-      }
-    }
-  }
-  const auto found = co_await admin::fetch_ends(calls_.client(), unknown);
-  ends_.insert(found.offsets.begin(), found.offsets.end());
-  std::erase_if(unknown, [&](const auto& where) { return ends_.contains(where); });
-  if (unknown.empty()) co_return Try<void>();
-  const base::Instant now = calls_.client().now();
-  if (!ends_awaited_until_ || !found.offsets.empty() || !writer_.may_write())
-    ends_awaited_until_ = now + kRestoredEndsPatience;
-  const std::string example =
-      client::partition_name(unknown.begin()->first, unknown.begin()->second);
-  if (now < *ends_awaited_until_) {
-    co_return try_later("The restore waits for the manifests of " + std::to_string(unknown.size()) +
-                        " partitions, such as " + example + ".");
-  }
-  calls_.node().diag.error("restore", "group offsets may lie beyond the end of their partition",
-                           {{"partitions", std::to_string(unknown.size())}, {"example", example}});
+  CO_RETURN_IF_ERROR(co_await calls_.replace(bucket, std::move(next)));
+  ends_.reset();
+  offsets_.reset();
+  backup_ = {};
+  backup_key_.clear();
   co_return Try<void>();
-}
-
-io::Task<Try<void>> Restorer::commit_groups(meta::Bucket bucket) {
-  std::vector<const proto::BackupGroup*> left;
-  for (const proto::BackupGroup& group : backup_.groups()) {
-    if (!committed_groups_.contains(group.name())) left.push_back(&group);
-  }
-  for (std::size_t first = 0; first < left.size(); first += kGroupsRestoredAtOnce) {
-    // A broker that has missed the end of the restore would undo the commits of clients.
-    if (auto good = co_await calls_.confirm_backup_broker(bucket); !good) co_return good;
-    std::vector<Try<void>> results(std::min(kGroupsRestoredAtOnce, left.size() - first));
-    std::vector<io::Task<void>> tasks;
-    tasks.reserve(results.size());
-    for (std::size_t i = 0; i < results.size(); ++i)
-      tasks.push_back(admin::store(commit_group(left[first + i]), &results[i]));
-    co_await admin::run_all(std::move(tasks));
-    const auto failed = std::ranges::find(results, false, &Try<void>::has_value);
-    if (failed != results.end()) co_return *failed;
-  }
-  co_return Try<void>();
-}
-
-io::Task<Try<void>> Restorer::commit_group(const proto::BackupGroup* group) {
-  const auto image = calls_.node().image();
-  client::CommittedOffsets offsets;
-  client::Positions positions;
-  for (const auto& saved : group->topics()) {
-    for (const auto& partition : saved.partitions()) {
-      const meta::Topic* topic = restored_topic_of(saved, partition.index(), *image);
-      if (topic == nullptr) continue;
-      const client::TopicPartition where{topic->name, partition.index()};
-      const auto end = ends_.find(where);
-      const auto offset =
-          end == ends_.end() ? partition : clamp_restored_offset(partition, end->second);
-      offsets[where] = {offset.offset(), offset.leader_epoch(), offset.metadata()};
-      positions[where] = offset.offset();
-    }
-  }
-  client::Client& client = calls_.client();
-  Try<void> good;
-  if (!group->is_share()) {
-    good = co_await client::try_commit_with_metadata(client, {.group = group->name()},
-                                                     std::move(offsets), client.deadline());
-  } else if (!positions.empty()) {
-    good = co_await admin::alter_start_offsets(client, group->name(), std::move(positions));
-  }
-  // The new cluster's configs may refuse a group for good, for example for its size.
-  if (!good && is_refused_for_good(good.error())) {
-    calls_.node().diag.error("restore", "the offsets of a group cannot be restored",
-                             {{"group", group->name()}, {"why", good.error().what}});
-    good = {};
-  }
-  if (good) committed_groups_.insert(group->name());
-  co_return good;
 }
 
 }  // namespace broker::tier

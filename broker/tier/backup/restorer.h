@@ -3,19 +3,20 @@
 //
 //   kRequested  Each broker with moldau.s3.restore chooses the backup and takes over the prefix.
 //   kMetadata   meta::backup_broker() has the controller create the users, configs and topics.
-//   kOffsets    It writes the schemas and the groups' offsets, and then the first backup.
+//   kOffsets    It writes the compacted topics, the offsets and the report, and then the first
+//   backup.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
 #include <memory>
-#include <optional>
-#include <set>
 #include <string>
 
 #include "broker/tier/backup/backup_writer.h"
 #include "broker/tier/backup/bucket_calls.h"
+#include "broker/tier/backup/offset_restorer.h"
 #include "broker/tier/backup/prefix_claim.h"
+#include "broker/tier/backup/restored_ends.h"
 
 namespace broker::tier {
 
@@ -33,10 +34,8 @@ class Restorer {
   io::Task<Try<bool>> load(std::string key);
   Try<void> check_brokers_have_joined();
   io::Task<Try<void>> restore_metadata(meta::Bucket bucket);
+  io::Task<Try<void>> restore_part(meta::Bucket bucket, proto::BackupMetadata part);
   io::Task<Try<void>> restore_offsets(meta::Bucket bucket);
-  io::Task<Try<void>> find_ends();
-  io::Task<Try<void>> commit_groups(meta::Bucket bucket);
-  io::Task<Try<void>> commit_group(const proto::BackupGroup* group);
 
   BucketCalls& calls_;
   BackupWriter& writer_;
@@ -45,10 +44,9 @@ class Restorer {
   proto::Backup backup_;  // It was read from `backup_key_`.
   std::size_t broker_count_ = 0;
   base::Instant broker_joined_at_{};
-  bool has_written_tables_ = false;
-  PartitionEnds ends_;
-  std::optional<base::Instant> ends_awaited_until_;
-  std::set<std::string> committed_groups_;
+  // These exist only while this broker carries out their stages.
+  std::unique_ptr<RestoredEnds> ends_;
+  std::unique_ptr<OffsetRestorer> offsets_;
 };
 
 }  // namespace broker::tier

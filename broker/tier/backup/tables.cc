@@ -1,11 +1,12 @@
 #include "broker/tier/backup/tables.h"
 
 #include <algorithm>
-#include <set>
+#include <map>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "common/base/return_if_error.h"
 #include "common/client/fetcher.h"
 #include "common/client/offsets.h"
 #include "common/client/producer/buffered_producer.h"
@@ -16,6 +17,8 @@ namespace {
 
 using TableKey = std::pair<std::int32_t, std::string>;
 
+constexpr std::int32_t kSampleFetchBytes = 64 << 10;
+
 // Keeps the last record of each key, as compaction does.
 class TableBuilder {
  public:
@@ -24,6 +27,7 @@ class TableBuilder {
     if (!record.key) return true;
     proto::BackupTable::Row row;
     row.set_partition(record.partition);
+    row.set_offset(record.offset);
     row.set_timestamp(record.timestamp);
     row.set_key(std::string(*record.key));
     if (record.value) row.set_value(std::string(*record.value));
@@ -84,42 +88,52 @@ client::OutgoingRecord record_of_row(const proto::BackupTable::Row& row) {
   return record;
 }
 
+io::Task<Try<proto::BackupTable>> read_whole_table(client::Client& client, meta::TopicPtr topic) {
+  const auto ends = co_await read_table_ends(client, topic);
+  CO_RETURN_IF_ERROR(ends);
+  co_return co_await read_table(client, topic, *ends);
+}
+
 }  // namespace
 
-io::Task<Try<PartitionEnds>> read_table_ends(client::Client& client, meta::TopicPtr topic) {
+io::Task<Try<TableEnds>> read_table_ends(client::Client& client, meta::TopicPtr topic) {
   const auto info = co_await find_table_topic(client, topic);
   if (!info) co_return std::unexpected(info.error());
   const auto offsets = co_await list_table_offsets(client, *info, client::kLatest);
   if (!offsets) co_return std::unexpected(offsets.error());
-  PartitionEnds ends;
-  std::int32_t index = 0;
-  for (const auto& end : *offsets) ends[{topic->name, index++}] = end.value_or(0);
+  TableEnds ends;
+  for (const auto& end : *offsets) ends.push_back(end.value_or(0));
   co_return ends;
 }
 
 io::Task<Try<proto::BackupTable>> read_table(client::Client& client, meta::TopicPtr topic,
-                                             PartitionEnds ends) {
+                                             TableEnds ends,
+                                             std::optional<std::size_t> sample_count) {
   const auto info = co_await find_table_topic(client, topic);
   if (!info) co_return std::unexpected(info.error());
   const auto starts = co_await list_table_offsets(client, *info, client::kEarliest);
   if (!starts) co_return std::unexpected(starts.error());
-  client::Fetcher fetcher(client, {.response_timeout = client.options().timeout},
-                          [](const std::string&) {});
-  for (const auto& [partition, end] : ends) {
-    const auto index = static_cast<std::size_t>(partition.second);
-    if (index >= starts->size()) co_return try_later("A broker's metadata is behind.");
-    const std::int64_t start = (*starts)[index].value_or(0);
-    if (start < end) fetcher.assign(*info, partition.second, {.next = start, .end = end});
+  if (ends.size() > starts->size()) co_return try_later("A broker's metadata is behind.");
+  client::Fetcher::Options options{.response_timeout = client.options().timeout};
+  if (sample_count) options.bytes_max = kSampleFetchBytes;
+  client::Fetcher fetcher(client, options, [](const std::string&) {});
+  for (std::size_t i = 0; i < ends.size(); ++i) {
+    const std::int64_t start = (*starts)[i].value_or(0);
+    if (start < ends[i])
+      fetcher.assign(*info, static_cast<std::int32_t>(i), {.next = start, .end = ends[i]});
   }
   TableBuilder builder;
-  for (base::Instant until = client.deadline(); !fetcher.finished();) {
+  std::size_t wanted_count = sample_count.value_or(SIZE_MAX);
+  for (base::Instant until = client.deadline(); !fetcher.finished() && wanted_count > 0;) {
     const auto waited = co_await fetcher.wait(std::chrono::seconds(1));
     if (!waited) co_return std::unexpected(waited.error());
-    const auto has_advanced =
-        fetcher.read([&](const client::FetchedRecord& record) { return builder.add(record); });
+    const auto has_advanced = fetcher.read([&](const client::FetchedRecord& record) {
+      return builder.add(record) && --wanted_count > 0;
+    });
     if (!has_advanced) co_return std::unexpected(has_advanced.error());
     if (!builder.fits()) {
-      co_return give_up("The topic " + topic->name + " of moldau.s3.backup.topics has more than " +
+      co_return give_up("The topic " + topic->name +
+                        " is too large for the backup, because it has more than " +
                         std::to_string(kTableBytesMax >> 20U) + " MiB of current records.");
     }
     if (*has_advanced) until = client.deadline();
@@ -129,37 +143,39 @@ io::Task<Try<proto::BackupTable>> read_table(client::Client& client, meta::Topic
   proto::BackupTable table;
   meta::to_proto(topic->id, table.mutable_topic_id());
   builder.move_to(table);
+  table.mutable_ends()->Add(ends.begin(), ends.end());
   co_return table;
 }
 
-io::Task<Try<void>> write_table(BucketCalls& calls, meta::Bucket bucket, meta::TopicPtr topic,
-                                const proto::BackupTable* table) {
+io::Task<Try<WrittenTable>> write_table(BucketCalls& calls, meta::Bucket bucket,
+                                        meta::TopicPtr topic, const proto::BackupTable* table,
+                                        std::int16_t acks) {
   client::Client& client = calls.client();
-  const auto ends = co_await read_table_ends(client, topic);
-  if (!ends) co_return std::unexpected(ends.error());
-  const auto present = co_await read_table(client, topic, *ends);
-  if (!present) co_return std::unexpected(present.error());
-  std::set<TableKey> keys;
-  for (const auto& row : present->rows()) keys.emplace(row.partition(), row.key());
+  auto present = co_await read_whole_table(client, topic);
+  CO_RETURN_IF_ERROR(present);
+  std::map<TableKey, const std::string*> values;
+  for (const auto& row : present->rows()) values[{row.partition(), row.key()}] = &row.value();
   const auto info = co_await find_table_topic(client, topic);
-  if (!info) co_return std::unexpected(info.error());
-  const auto on_too_large = [&calls, topic](std::uint64_t, const client::Error& error) {
-    calls.node().diag.error("restore", "a record of the backup is too large for its topic",
-                            {{"topic", topic->name}, {"why", error.what}});
+  CO_RETURN_IF_ERROR(info);
+  std::size_t refused_count = 0;
+  const auto on_too_large = [&refused_count](std::uint64_t, const client::Error&) {
+    ++refused_count;
   };
-  client::BufferedProducer producer(client, *info,
-                                    {.codec = record::Codec::kZstd, .too_large = on_too_large},
-                                    [](const client::Delivery&) {});
-  Try<void> good;
-  for (auto row = table->rows().begin(); good && row != table->rows().end();) {
-    for (; good && row != table->rows().end() && !producer.is_full(); ++row) {
-      if (keys.contains({row->partition(), row->key()})) continue;
-      good = producer.add(record_of_row(*row), calls.node().clock.wall_ms(), 0);
+  client::BufferedProducer producer(
+      client, *info, {.acks = acks, .codec = record::Codec::kZstd, .too_large = on_too_large},
+      [](const client::Delivery&) {});
+  for (auto row = table->rows().begin(); row != table->rows().end();) {
+    for (; row != table->rows().end() && !producer.is_full(); ++row) {
+      const auto value = values.find({row->partition(), row->key()});
+      if (value != values.end() && *value->second == row->value()) continue;
+      CO_RETURN_IF_ERROR(producer.add(record_of_row(*row), calls.node().clock.wall_ms(), 0));
     }
-    if (good) good = co_await calls.confirm_backup_broker(bucket);
-    if (good) good = co_await producer.flush();
+    CO_RETURN_IF_ERROR(co_await calls.confirm_backup_broker(bucket));
+    CO_RETURN_IF_ERROR(co_await producer.flush());
   }
-  co_return good;
+  present = co_await read_whole_table(client, topic);
+  CO_RETURN_IF_ERROR(present);
+  co_return WrittenTable{std::move(*present), refused_count};
 }
 
 }  // namespace broker::tier

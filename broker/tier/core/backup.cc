@@ -10,9 +10,11 @@
 #include "common/base/level.h"
 #include "common/base/mutant.h"
 #include "common/base/text.h"
+#include "common/config/def.h"
 #include "common/meta/access.h"
 #include "common/meta/apply.h"
 #include "common/meta/bucket.h"
+#include "common/meta/loss.h"
 #include "common/record/compress.h"
 
 namespace broker::tier {
@@ -151,6 +153,9 @@ proto::Backup backup_of(const meta::Image& image) {
   for (const auto& [name, topic] : image.topics()) {
     if (!topic->is_internal) back_up_topic(*topic, *metadata.add_topics());
   }
+  for (const auto& [id, loss] : image.losses()) {
+    if (!loss->is_acknowledged) *backup.add_losses() = meta::record_of(*loss);
+  }
   return backup;
 }
 
@@ -252,13 +257,28 @@ std::vector<proto::BucketAncestor> ancestors_after_restore(const proto::Backup& 
   return ancestors;
 }
 
-proto::BackupGroup::Partition clamp_restored_offset(proto::BackupGroup::Partition saved,
-                                                    std::int64_t end) {
-  if (saved.offset() <= end || MUTANT("tier-restore-keeps-offsets-beyond-end")) return saved;
-  // The epoch is that of a record which the log no longer has.
-  saved.set_offset(end);
-  saved.set_leader_epoch(-1);
-  return saved;
+bool has_flag(const proto::BackupMetadata::Topic& topic, std::string_view key) {
+  const config::Def* def = config::find(config::Resource::kTopic, key);
+  return def != nullptr && std::ranges::any_of(topic.configs(), [&](const auto& entry) {
+           return entry.key() == key &&
+                  config::parse_value(*def, entry.value()).value_or("") == "true";
+         });
+}
+
+const proto::BackupTable* find_table(const proto::Backup& backup, const base::Uuid& topic_id) {
+  for (const proto::BackupTable& table : backup.tables()) {
+    if (meta::from_proto(table.topic_id()) == topic_id) return &table;
+  }
+  return nullptr;
+}
+
+ProgressByPartition progress_by_partition(const proto::Backup& backup) {
+  ProgressByPartition all;
+  for (const proto::BackupProgress& topic : backup.progress()) {
+    for (std::int32_t index = 0; index < topic.partitions_size(); ++index)
+      all[{meta::from_proto(topic.topic_id()), index}] = topic.partitions(index);
+  }
+  return all;
 }
 
 }  // namespace broker::tier

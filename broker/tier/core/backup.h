@@ -5,10 +5,12 @@
 #include <cstddef>
 #include <cstdint>
 #include <expected>
+#include <map>
 #include <optional>
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "common/base/time.h"
@@ -19,6 +21,8 @@ namespace broker::tier {
 
 // A backup is built and read in memory. A larger one is not written, and the broker reports that.
 inline constexpr std::size_t kBackupBytesMax = std::size_t{256} << 20U;
+// At the default interval, about 400 backups are kept.
+inline constexpr std::size_t kListedBackupsMax = 100'000;
 
 struct BackupName {
   std::int64_t generation = 0;
@@ -42,7 +46,7 @@ std::vector<BackupName> backups_to_restore(std::span<const BackupName> names,
 std::vector<BackupName> backups_to_delete(std::span<const BackupName> names, base::WallMs now,
                                           std::int64_t retention_ms);
 
-// Returns a backup without groups and tables.
+// Returns a backup with what the metadata has.
 proto::Backup backup_of(const meta::Image& image);
 // Adds the groups that `backup` lacks and `earlier` has. It is for groups that could not be read.
 void keep_earlier_groups(const proto::Backup& earlier, proto::Backup& backup);
@@ -71,8 +75,13 @@ std::vector<proto::BucketAncestor> ancestors_after_restore(const proto::Backup& 
                                                            const BackupName& name,
                                                            std::optional<base::WallMs> time_ms);
 
-// Returns the offset to commit for a partition whose restored log ends at `end`.
-proto::BackupGroup::Partition clamp_restored_offset(proto::BackupGroup::Partition saved,
-                                                    std::int64_t end);
+// Returns whether the topic has the config `key` with the value true.
+bool has_flag(const proto::BackupMetadata::Topic& topic, std::string_view key);
+// Returns null if the backup has no records of the topic.
+const proto::BackupTable* find_table(const proto::Backup& backup, const base::Uuid& topic_id);
+
+using BackupPartition = std::pair<base::Uuid, std::int32_t>;  // It is a topic ID and an index.
+using ProgressByPartition = std::map<BackupPartition, proto::BackupProgress::Partition>;
+ProgressByPartition progress_by_partition(const proto::Backup& backup);
 
 }  // namespace broker::tier

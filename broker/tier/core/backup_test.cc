@@ -169,15 +169,6 @@ TEST(Backup, AncestorsKeepTheirEarlierCuts) {
   EXPECT_EQ(cuts(50), (BackupNames{{4, 50}, {2, 50}, {1, 10}}));
 }
 
-TEST(Backup, AnOffsetBeyondTheEndLosesItsEpoch) {
-  proto::BackupGroup::Partition saved;
-  saved.set_offset(10);
-  saved.set_leader_epoch(3);
-  EXPECT_EQ(clamp_restored_offset(saved, 10).leader_epoch(), 3);
-  EXPECT_EQ(clamp_restored_offset(saved, 9).offset(), 9);
-  EXPECT_EQ(clamp_restored_offset(saved, 9).leader_epoch(), -1);
-}
-
 // Goal: the error for a backup that is too large says which part fills it.
 TEST(Backup, SaysWhatMakesItTooLarge) {
   proto::Backup backup;
