@@ -1,8 +1,10 @@
 """Starts nodes that back up without delay, waits for their backups, and reads their records."""
 
+import json
 import shutil
 import time
 from collections.abc import Sequence
+from typing import Any
 
 from harness import link
 from harness.cluster import Commands
@@ -40,6 +42,7 @@ def await_bucket(brokers: Sequence[MoldauNode]) -> None:
     await_backup(brokers[0])
     until("all records are copied", link.TIMEOUT,
           lambda: not any(broker.metric("moldau_tier_uncopied_bytes") for broker in brokers))
+    await_backup(brokers[0])  # This one knows that they are copied.
 
 
 def lose(*nodes: MoldauNode) -> None:
@@ -58,3 +61,26 @@ def output(commands: Commands, *words: str) -> str:
 
 def consume(commands: Commands, topic: str, *words: str) -> str:
     return output(commands, "consume", topic, "-o", "beginning", "-e", *words)
+
+
+def reported(commands: Commands, **fields: object) -> list[dict[str, Any]]:
+    """Returns the unacknowledged losses that have these fields."""
+    listed = run([commands.program, "loss", "list", "--json", "--brokers", commands.bootstrap], ok=False)
+    return [loss for loss in json.loads(listed.out)["losses"] if fields.items() <= loss.items()]
+
+
+def restore(sites: TieredSites, minio: Minio, settings: Settings | None = None) -> tuple[Moldau, Commands]:
+    node = new_node(sites, minio, "--restore", settings=settings)
+    node.start()
+    return node, sites.commands(node.bootstrap)
+
+
+def stop_uploads(commands: Commands, topic: str) -> None:
+    commands.run("config", "set", "topic", topic, "moldau.remote.upload.max.ms=-1")
+
+
+def await_retention(node: Moldau, commands: Commands) -> None:
+    """Waits until the node's default retention has expired a record that is newer than all restored ones."""
+    commands.run("topic", "create", "expiring", *TIERED)
+    commands.run("produce", "expiring", lines="x\n")
+    until("retention has run", link.TIMEOUT, lambda: link.offsets(node.bootstrap, "expiring") == [(1, 1)])

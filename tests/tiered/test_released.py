@@ -4,11 +4,22 @@ import functools
 from pathlib import Path
 
 from harness import link, releases
-from harness.checks import equal
+from harness.checks import check, equal
 from harness.cluster import Commands
 from harness.gateway import Gateway
 from harness.wait import until
-from tiered.backups import TIERED, await_bucket, consume, lines, lose, new_node, output
+from tiered.backups import (
+    TIERED,
+    await_bucket,
+    await_retention,
+    consume,
+    lines,
+    lose,
+    new_node,
+    output,
+    reported,
+    restore,
+)
 
 
 def local_segments(node):
@@ -67,8 +78,10 @@ def is_restored(old, sites):
     minio = sites.start_minio()
     node, schema_id = fill(old, sites, minio)
     lose(node)
-    restored = new_node(sites, minio, "--restore")
-    restored.start()
+    # The backup does not tell the old brokers' retention, and that of the new ones must not apply.
+    restored, commands = restore(sites, minio, {"log.retention.ms": "1"})
+    await_retention(restored, commands)
+    check(reported(commands, kind="not-restored", topic="orders", start_offset=30), "the report should name the end")
     check_application(sites, restored, schema_id, end=30, committed=5)
 
 
