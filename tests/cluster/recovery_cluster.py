@@ -92,6 +92,8 @@ class Site:
 
 
 class RecoveryCluster(Cluster):
+    first_offset = 0  # The first record that a test writes to a new topic gets it.
+
     def __init__(self, folder: str, binaries: str, brokers: int, controllers: int, settings: dict[str, Any]) -> None:
         super().__init__(folder, binaries, brokers, controllers, settings)
         self.folder, self.binaries = folder, binaries

@@ -137,7 +137,7 @@ def restore_segment(procedure, site):
 def truncate_damaged_offsets(procedure, site):
     cluster = with_records(site, brokers=2, settings={"offsets.topic.num.partitions": 1})
     topic = "__consumer_offsets"
-    cluster.moldau("consume", "orders", "--group", "earlier", "--count", "5")
+    cluster.moldau("consume", "orders", "--group", "earlier", "--count", str(cluster.first_offset + 5))
     cluster.moldau("consume", "orders", "--group", "damaged", "--count", "3")
     stop(cluster.brokers)
     for broker in cluster.brokers:
@@ -236,7 +236,7 @@ def resolve_divergence(procedure, site):
         procedure.run(cluster, cluster.broker(3), blocks=1 if keeps_leader else None, **NAMES)
         await_ready(cluster)
         cluster.await_in_sync("orders", cluster.brokers)
-        leaders = RECORDS[:end] + ["the-leaders"]
+        leaders = RECORDS[:end - cluster.first_offset] + ["the-leaders"]
         kept, saved = (leaders, RECORDS) if keeps_leader else (RECORDS, leaders)
         equal(cluster.consume("orders"), kept, "the records that were chosen")
         copy = os.path.join(backup_of(cluster.broker(1 if keeps_leader else 3)), "orders-0")
