@@ -157,6 +157,7 @@ Followed take_answer(LockedPartition& locked, const LeaderAnswer& answer) {
   Followed followed = locked.append_copied(*accepted);
   if (followed.kind == Followed::Kind::kFailed) return followed;
   if (followed.kind == Followed::Kind::kAppended) locked.state.on_copied();
+  locked.state.on_agreed();
   locked.state.copying().compared_until = log.end_offset();
   locked.state.copying().shown_epoch.reset();
   // No further than the logs are known to agree.

@@ -1,5 +1,6 @@
 #include "broker/partition/partition_tiers.h"
 
+#include <chrono>
 #include <utility>
 
 #include "broker/log/directories/log_directory.h"
@@ -14,17 +15,11 @@ using wire::ErrorCode;
 
 namespace {
 
+// While the bucket works, a manifest is late only because thousands of others are loaded first.
+constexpr base::Duration kWorkingBucketGrace = std::chrono::seconds(20);
+
 bool wants_space(const LogDirectory* directory) {
   return directory != nullptr && directory->bytes_wanted() > 0;
-}
-
-void limit_manifest_wait(LockedPartition& locked) {
-  const auto* wait = locked.state.as<ReplicaState::AwaitingManifest>();
-  if (wait == nullptr) return;
-  const base::Instant now = locked.services.clock->now();
-  if (!locked.config->remote_storage_enable || (wait->until && now >= *wait->until)) {
-    locked.apply(locked.state.on_manifest(locked.facts(), now));
-  }
 }
 
 }  // namespace
@@ -49,6 +44,12 @@ TierState PartitionTiers::state() {
   state.truncations = locked.log->truncations();
   state.local_bytes = locked.log->size_bytes();
   if (!state.is_tiered) return state;
+  if (const auto* mirror = locked.state.as<ReplicaState::LeadingMirror>())
+    state.rewind_to = mirror->rewind_to;
+  if (reported_in_ == state.leader_epoch) {
+    state.awaits_cut = !report_.has_problem && report_.agrees_after != state.truncations;
+    state.bucket_failing_since = bucket_failing_since_;
+  }
   state.gap = locked.log->next_gap();
   state.knows_producers_at_gap = state.gap && locked.log->knows_producers_at(*state.gap);
   const Uncopied uncopied = locked.log->uncopied(state.last_stable);
@@ -58,6 +59,15 @@ TierState PartitionTiers::state() {
   state.uncopied_since = uncopied.since;
   state.closed_at = uncopied.closed_at;
   return state;
+}
+
+void PartitionTiers::report(base::LeaderEpoch leader_epoch, const CopierReport& report) {
+  const LockedPartition locked(partition_);
+  if (std::exchange(reported_in_, leader_epoch) != leader_epoch || !report.is_bucket_failing)
+    bucket_failing_since_.reset();
+  if (report.is_bucket_failing && !bucket_failing_since_)
+    bucket_failing_since_ = locked.services.clock->wall_ms();
+  report_ = report;
 }
 
 bool PartitionTiers::set_copied(base::LeaderEpoch leader_epoch, base::Offset copied) {
@@ -130,13 +140,30 @@ void PartitionTiers::end_manifest_wait(base::LeaderEpoch leader_epoch) {
   locked.apply(locked.state.on_manifest(locked.facts(), locked.services.clock->now()));
 }
 
+void PartitionTiers::hold_for_manifest(base::LeaderEpoch leader_epoch) {
+  LockedPartition locked(partition_);
+  if (!locked.state.is_named_leader(leader_epoch) || !locked.config->remote_storage_enable) return;
+  if (!MUTANT("tier-wait-ends-behind-the-bucket")) locked.apply(locked.state.hold_for_manifest());
+}
+
+void PartitionTiers::limit_manifest_wait(LockedPartition& locked) const {
+  const auto* wait = locked.state.as<ReplicaState::AwaitingManifest>();
+  if (wait == nullptr) return;
+  const base::Instant now = locked.services.clock->now();
+  const bool is_loading = reported_in_ == locked.state.leader_epoch() && !report_.has_problem;
+  const base::Duration grace = is_loading ? kWorkingBucketGrace : base::Duration::zero();
+  if (!locked.config->remote_storage_enable || (wait->until && now >= *wait->until + grace)) {
+    locked.apply(locked.state.on_manifest(locked.facts(), now));
+  }
+}
+
 void PartitionTiers::want_manifest() {
   LockedPartition locked(partition_);
   want_manifest(locked);
 }
 
 void PartitionTiers::want_manifest(LockedPartition& locked) {
-  limit_manifest_wait(locked);
+  locked.partition.tiers.limit_manifest_wait(locked);
   auto* wait = locked.state.as<ReplicaState::AwaitingManifest>();
   locked.later.manifest_wanted = wait != nullptr && !std::exchange(wait->is_wanted, true);
 }

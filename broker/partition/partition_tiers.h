@@ -22,7 +22,9 @@ class PartitionTiers {
   explicit PartitionTiers(Partition& partition) : partition_(partition) {}
 
   TierState state();
-  // The leader's manifest ends at `copied`. Returns false unless the replica leads in that epoch.
+  void report(base::LeaderEpoch leader_epoch, const CopierReport& report);
+  // The records below `copied` are in the leader's manifest, or in a recorded loss. Returns false
+  // unless the replica leads in that epoch.
   bool set_copied(base::LeaderEpoch leader_epoch, base::Offset copied);
   // Closes the active segment if it is due to be copied or freed.
   void roll_for_upload(base::WallMs now);
@@ -35,6 +37,9 @@ class PartitionTiers {
   // A leader that awaits its manifest serves nothing until this is called, or until it has
   // truncated its log with skipping_to().
   void end_manifest_wait(base::LeaderEpoch leader_epoch);
+  // Makes the leader await its manifest without a limit, also in later epochs. One that already
+  // serves stops, unless its ISR is changing, so call this for as long as the reason lasts.
+  void hold_for_manifest(base::LeaderEpoch leader_epoch);
   // A client was refused. If the leader waits for its manifest, that is loaded before others.
   void want_manifest();
   static void want_manifest(LockedPartition& locked);
@@ -42,7 +47,13 @@ class PartitionTiers {
   void reconcile(LockedPartition& locked);
 
  private:
+  void limit_manifest_wait(LockedPartition& locked) const;
+
   Partition& partition_;
+  // The partition's lock guards these three.
+  base::LeaderEpoch reported_in_{-1};
+  CopierReport report_;
+  std::optional<base::WallMs> bucket_failing_since_;
   std::atomic<bool> has_reported_untiered_{false};
 };
 

@@ -161,6 +161,11 @@ Followed Partition::run_truncation(const TruncationRequest& request) {
     const auto planned = plan_checked(request.reason, locked);
     if (!planned) return failure(name().to_string() + ": " + planned.error());
     cut = *planned;
+    if (auto* leading = state_.as<ReplicaState::LeadingMirror>(); leading && cut.is_remote) {
+      leading->rewind_to = cut.to;
+      locked.later.manifest_wanted = true;
+      return {.kind = Followed::Kind::kStale};
+    }
     bounds_before_cut_ = locked.bounds();
     truncator.emplace(LogTruncator{*log_, *directory_, services_, name(), topic_id(),
                                    state_.high_watermark(),

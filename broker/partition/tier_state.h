@@ -11,6 +11,15 @@
 
 namespace broker {
 
+// What a leader's copier has last said about its work.
+struct CopierReport {
+  // Requests to the bucket fail. A quota, a damaged segment or another owner is no such failure.
+  bool is_bucket_failing = false;
+  bool has_problem = false;  // It is stuck for any reason.
+  // The manifest agrees with the log as it was after this many truncations.
+  std::optional<std::uint64_t> agrees_after;
+};
+
 struct TierState {
   bool is_tiered = false;
   // The metadata names this replica as the leader. While it awaits its manifest, it serves nothing.
@@ -33,6 +42,12 @@ struct TierState {
   std::optional<Gap> gap;  // This is the first one.
   bool knows_producers_at_gap = false;
   std::uint64_t truncations = 0;
+  // The copier of a mirror is to make the log end at this offset, which is among the remote
+  // records.
+  std::optional<base::Offset> rewind_to;
+  // The copier works, and has yet to take out of the manifest what the log has truncated.
+  bool awaits_cut = false;
+  std::optional<base::WallMs> bucket_failing_since;
   std::uint64_t local_bytes = 0;
   // The rest describes the segments that end above the copied offset.
   std::uint64_t uncopied_bytes = 0;

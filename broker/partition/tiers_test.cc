@@ -365,5 +365,21 @@ TEST_F(TieredMirror, EmptyLeaderContinuesAtTheManifest) {
   EXPECT_EQ(mirror(6, 5), Followed::Kind::kAppended);
 }
 
+// Goal: a leader that diverges among its remote records keeps those before the divergence.
+TEST_F(TieredMirror, RewindsWithTheHelpOfItsCopier) {
+  const LogBase shared = manifest_of(two, 4);
+  EXPECT_EQ(continue_at(shared, 9), Followed::Kind::kFailed);
+  const EpochDiverges reason{{base::LeaderEpoch(3), Offset(4)}};
+  one.partition->truncate({.leader_epoch = role.set.leader_epoch, .reason = reason}, *one.executor,
+                          [](const Followed&) {});
+  world.run_for(100ms);
+  EXPECT_EQ(extent_of(one), "0 6 9");
+  EXPECT_EQ(one.partition->tiers.state().rewind_to, Offset(4));
+  ASSERT_EQ(continue_at(shared, 9), Followed::Kind::kTruncated);
+  EXPECT_EQ(extent_of(one), "0 4 4");
+  EXPECT_EQ(one.partition->tiers.state().rewind_to, std::nullopt);
+  EXPECT_EQ(one.partition->mirror.state().last_fetched_epoch, base::LeaderEpoch(3));
+}
+
 }  // namespace
 }  // namespace broker

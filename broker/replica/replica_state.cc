@@ -10,9 +10,16 @@
 namespace broker {
 namespace {
 
-// After an unclean election, a leader that has records waits this long to learn whether the bucket
-// has more.
-constexpr base::Duration kUncleanManifestWait = std::chrono::seconds(10);
+// A leader waits at least this long to learn whether the bucket has more than its log.
+constexpr base::Duration kManifestWait = std::chrono::seconds(10);
+
+// After an unclean election, every leader may lack records of the bucket until one of them has
+// appended. From then on the log's lineage wins.
+bool follows_known_loss(const PartitionRole& role, const LogFacts& log) {
+  const bool is_unclean =
+      role.protected_from > base::LeaderEpoch(0) && log.epoch_at(log.end - 1) < role.protected_from;
+  return is_unclean || (role.restored_epoch && log.end == base::Offset(0));
+}
 
 }  // namespace
 
@@ -63,23 +70,26 @@ ReplicaState::Transition ReplicaState::enter(PartitionRole role, const LogFacts&
     lead(log, now);
     transition.changes_leadership = true;
   } else if (is_new_epoch || !as<AwaitingManifest>()) {
-    state_.emplace<AwaitingManifest>(AwaitingManifest{
-        .until = log.is_empty ? std::nullopt : std::optional(now + kUncleanManifestWait)});
+    const bool is_behind =
+        standing_ == Standing::kBehind || (log.is_empty && follows_known_loss(role_, log));
+    state_.emplace<AwaitingManifest>(
+        AwaitingManifest{.until = is_behind ? std::nullopt : std::optional(now + kManifestWait)});
   }
   return transition;
 }
 
-// After an unclean election, every leader may lack records of the bucket until one of them has
-// appended. From then on the log's lineage wins, and a cleanly elected leader never waits.
+// Followers cannot confirm a restarted leader, because their volumes may have gone back too.
 bool ReplicaState::may_lack_remote_records(const LogFacts& log) const {
   if (!log.is_tiered || had_manifest_in_ == leader_epoch()) return false;
   if (MUTANT("tier-leads-without-manifest")) return false;
-  const bool is_unclean = role_.protected_from > base::LeaderEpoch(0) &&
-                          log.epoch_at(log.end - 1) < role_.protected_from;
-  return is_unclean || (role_.restored_epoch && log.end == base::Offset(0));
+  const bool is_new = leader_epoch() == base::LeaderEpoch(0) && log.end == base::Offset(0);
+  if (standing_ == Standing::kUnknown && !is_new && !MUTANT("tier-trusts-a-restarted-log"))
+    return true;
+  return standing_ == Standing::kBehind || follows_known_loss(role_, log);
 }
 
 void ReplicaState::lead(const LogFacts& log, base::Instant now) {
+  standing_ = Standing::kCurrent;
   Leadership begun({.self = self_,
                     .lag_max = lag_max_,
                     .min_in_sync = log.min_in_sync,
@@ -116,11 +126,29 @@ ReplicaState::Transition ReplicaState::on_manifest(const LogFacts& log, base::In
   return enter(role_, log, now);
 }
 
+ReplicaState::Transition ReplicaState::hold_for_manifest() {
+  if (!is_named_leader(leader_epoch()) || !is_isr_settled()) return {};
+  standing_ = Standing::kBehind;
+  had_manifest_in_.reset();
+  if (auto* wait = as<AwaitingManifest>()) {
+    wait->until.reset();
+    return {};
+  }
+  role_.set = leadership()->set();
+  leave_state();
+  state_.emplace<AwaitingManifest>(AwaitingManifest{});
+  return {.changes_leadership = true};
+}
+
 bool ReplicaState::may_truncate(const TruncationRequest& request) const {
   if (as<Following>()) return request.leader_epoch == leader_epoch();
   if (!is_named_leader(request.leader_epoch)) return false;
   if (!as<LeadingMirror>() && !std::holds_alternative<SkipsRemote>(request.reason)) return false;
-  // A new Leadership would not know of members that the controller may yet add to the ISR.
+  return is_isr_settled();
+}
+
+// A new Leadership would not know of members that the controller may yet add to the ISR.
+bool ReplicaState::is_isr_settled() const {
   const Leadership* led = leadership();
   return !led || (!led->under_way() && led->maximal_isr().size() == led->set().isr.size());
 }
@@ -147,7 +175,12 @@ ReplicaState::Transition ReplicaState::end_truncation(const TruncationReason& re
   }
   if (done && role_.leader == self_ && std::holds_alternative<SkipsRemote>(reason)) {
     had_manifest_in_ = skipped_in_ = leader_epoch();
+    // The log had lost records, so another replica may have even more than the bucket.
+    if (handover_.trust == LogTrust::kUnconfirmed && role_.restored_epoch != leader_epoch())
+      handover_.trust = LogTrust::kRecovered;
   }
+  // The follower may be elected before it has heard where the leader's local log starts.
+  if (done && done->is_remote) standing_ = Standing::kBehind;
   Truncating ended = std::move(*as<Truncating>());
   if (ended.interrupted) state_.emplace<AwaitingManifest>(*ended.interrupted);
   return enter(std::move(ended.next), log, now);

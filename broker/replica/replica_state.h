@@ -5,6 +5,7 @@
 //   on_role()           all but Truncating and Closed   the state for the role
 //                       Truncating                      no change; the role waits there
 //   on_manifest()       AwaitingManifest                Leading or LeadingMirror
+//   hold_for_manifest() those of a leader               AwaitingManifest, without a limit
 //   begin_truncation()  those that may_truncate()       Truncating
 //   end_truncation()    Truncating                      the state for the newest role
 //   close()             all                             Closed, which is final
@@ -33,7 +34,7 @@ class ReplicaState {
   struct Following {};
   // The replica serves nothing, because its first append would discard records of the bucket.
   struct AwaitingManifest {
-    std::optional<base::Instant> until;  // It then leads without a manifest.
+    std::optional<base::Instant> until;  // From then on, it may lead without a manifest.
     bool is_wanted = false;              // A client was refused.
   };
   struct Leading {
@@ -43,6 +44,7 @@ class ReplicaState {
   // The replica stores the batches of a cluster link's source, and takes no others.
   struct LeadingMirror {
     Leadership leadership;
+    std::optional<base::Offset> rewind_to{};  // A truncation to this offset needs the bucket.
   };
   // A worker thread uses the log without the lock, so nobody else may touch it.
   struct Truncating {
@@ -76,7 +78,12 @@ class ReplicaState {
 
   ReplicaState(base::BrokerId self, base::Duration lag_max, base::Offset high_watermark,
                HandoverTerms handover = {})
-      : self_(self), lag_max_(lag_max), high_watermark_(high_watermark), handover_(handover) {}
+      : self_(self),
+        lag_max_(lag_max),
+        high_watermark_(high_watermark),
+        handover_(handover),
+        standing_(handover.trust == LogTrust::kConfirmed ? Standing::kCurrent
+                                                         : Standing::kUnknown) {}
 
   // A role with an older leader epoch changes nothing. `log` is not used while the log is
   // truncated.
@@ -85,6 +92,8 @@ class ReplicaState {
   bool is_live(base::BrokerId id) const { return live_ != nullptr && live_->contains(id); }
   // The manifest has nothing that the log lacks, or the replica waits for it no longer.
   Transition on_manifest(const LogFacts& log, base::Instant now);
+  // The bucket has, or may have, records that the log lacks. The wait goes on in later epochs.
+  Transition hold_for_manifest();
   // A follower and the leader of a mirror may truncate for any reason, and other leaders only to
   // skip remote records. No leader may while its ISR is changing.
   bool may_truncate(const TruncationRequest& request) const;
@@ -93,9 +102,11 @@ class ReplicaState {
   Transition end_truncation(const TruncationReason& reason, std::optional<Truncation> done,
                             const LogFacts& log, base::Instant now);
   void close(wire::ErrorCode why);
-  // A follower has learned that these records are committed.
   // The follower has appended records of its leader.
   void on_copied();
+  // A serving leader has found that its local log continues this one.
+  void on_agreed() { standing_ = Standing::kCurrent; }
+  // A follower has learned that these records are committed.
   void on_committed(base::Offset end) { high_watermark_ = std::max(high_watermark_, end); }
 
   const Variant& variant() const { return state_; }
@@ -125,6 +136,10 @@ class ReplicaState {
   Copying& copying() { return copying_; }
 
  private:
+  // This says how the log compares with the bucket. Any start may be one from a volume snapshot.
+  enum class Standing : std::uint8_t { kUnknown, kBehind, kCurrent };
+
+  bool is_isr_settled() const;
   Transition enter(PartitionRole role, const LogFacts& log, base::Instant now);
   bool may_lack_remote_records(const LogFacts& log) const;
   void lead(const LogFacts& log, base::Instant now);
@@ -139,6 +154,7 @@ class ReplicaState {
   // A Leadership has its own copies of these two.
   base::Offset high_watermark_;
   HandoverTerms handover_;
+  Standing standing_;
   // In these epochs the replica last ended a wait for a manifest, and last skipped remote records
   // as the leader.
   std::optional<base::LeaderEpoch> had_manifest_in_;

@@ -40,8 +40,10 @@ struct TruncationPlanner {
   }
 
   Planned operator()(const SkipsRemote& reason) const {
+    const auto* mirror = state.as<ReplicaState::LeadingMirror>();
+    const bool rewinds = mirror != nullptr && mirror->rewind_to >= reason.local_start;
     if (reason.start.value() < 0 || reason.local_start < reason.start ||
-        reason.local_start <= log.end) {
+        (reason.local_start <= log.end && !rewinds)) {
       return std::unexpected("the log ends at offset " + std::to_string(log.end.value()) +
                              " and cannot continue at offset " +
                              std::to_string(reason.local_start.value()));
@@ -77,17 +79,13 @@ std::expected<Truncation, std::string> plan_truncation(const TruncationReason& r
                                                        const ReplicaState& state,
                                                        const LogFacts& log) {
   Planned planned = std::visit(TruncationPlanner{state, log}, reason);
+  if (!planned || planned->empties) return planned;
   // Lost records at the end of a log would never be copied again.
-  if (planned && !planned->empties && log.end_of_records) {
-    const base::Offset to = log.end_of_records(planned->to);
-    if (to < planned->to && to <= log.local_start) return Truncation{log.start, true};
-    planned->to = to;
-  }
-  // Remote records cannot be truncated here. The log is emptied, and keeps its start offset.
-  if (planned && !planned->empties && planned->to < log.local_start) {
-    return Truncation{log.start, true};
-  }
-  return planned;
+  const base::Offset to = log.end_of_records ? log.end_of_records(planned->to) : planned->to;
+  if (to > log.local_start || (to == log.local_start && to == planned->to)) return Truncation{to};
+  const bool is_remote = log.is_tiered && to > log.start && !MUTANT("tier-failback-starts-over");
+  if (is_remote && state.leadership()) return Truncation{.to = to, .is_remote = true};
+  return Truncation{.to = log.start, .empties = true, .is_remote = is_remote};
 }
 
 std::optional<base::Offset> first_lost_by_leader(const TruncationReason& reason,

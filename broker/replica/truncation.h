@@ -55,6 +55,9 @@ struct TruncationRequest {
 struct Truncation {
   base::Offset to{0};    // The log ends here afterwards, or at the start of the batch that is here.
   bool empties = false;  // No record stays.
+  // The records before the divergence are only in the bucket. A follower empties its log and asks
+  // its leader how to continue behind them. A leader leaves the truncation to its copier.
+  bool is_remote = false;
   friend bool operator==(const Truncation&, const Truncation&) = default;
 };
 

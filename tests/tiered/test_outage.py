@@ -72,6 +72,12 @@ def findings(commands: Commands) -> dict[str, dict[str, Any]]:
     return {each["kind"]: each for each in health["findings"]}
 
 
+def losses(commands: Commands) -> list[tuple[str, int, int]]:
+    """Returns the kind, the start and the end of each loss."""
+    listed = json.loads(commands.run("loss", "list", "--all", "--json", code=None))["losses"]
+    return [(each["kind"], each["start_offset"], each["end_offset"]) for each in listed]
+
+
 def bucket_is_killed(sites: TieredSites) -> None:
     """The node is started as the manual shows it, with flags and variables."""
     minio = sites.start_minio()

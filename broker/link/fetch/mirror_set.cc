@@ -187,6 +187,8 @@ std::string MirrorSet::forwarding_obstacle(Item& item) {
 
 // A follower's fetch counts only if its log agrees with the leader's, so it has truncated too.
 bool MirrorSet::has_finished_resync(const Item& item) const {
+  // A restarted leader would take the truncated records back from the bucket.
+  if (item.partition->tiers.state().awaits_cut) return false;
   const auto followers = item.partition->isr.followers();
   const auto& state = item.topic->partitions[static_cast<std::size_t>(item.partition->index())];
   return std::ranges::all_of(state.isr, [&](base::BrokerId id) {

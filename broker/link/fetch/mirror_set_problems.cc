@@ -226,7 +226,10 @@ void MirrorSet::cut(Items::iterator at, const TruncationReason& reason) {
         set_problem(shorter, Reported::NONE, "");
       }
     }
-    retry(found, Reported::UNAVAILABLE, "The mirror waits for a change of its ISR.");
+    retry(found, Reported::UNAVAILABLE,
+          found->second.partition->tiers.state().rewind_to
+              ? "The mirror waits for its bucket, which has the records that it must truncate."
+              : "The mirror waits for a change of its ISR.");
   };
   item.partition->truncate({.leader_epoch = item.leader_epoch, .reason = reason}, home(),
                            scope_.guard(go_on));
