@@ -10,7 +10,8 @@ moldau_library(broker_log
     durability/flusher_maintenance.cc durability/journal.cc durability/journal_format.cc durability/journal_halves.cc
     durability/journal_replay.cc durability/log_flush.cc durability/sync_scope.cc durability/upkeep.cc
     recovery/recovery.cc recovery/recovery_indexes.cc recovery/recovery_debt.cc recovery/recovery_extent.cc
-    recovery/recovery_scan.cc recovery/scrubber.cc retention/retention.cc retention/retention_rules.cc segments/batch_scanner.cc
+    recovery/recovery_scan.cc recovery/scrubber.cc retention/remote_time.cc
+    retention/retention.cc retention/retention_rules.cc segments/batch_scanner.cc
     segments/copy_file.cc segments/epoch_cache.cc segments/file_cache.cc segments/index_search.cc
     segments/local_start.cc segments/old_segments.cc segments/recent_batches.cc segments/segment.cc
     segments/segment_export.cc segments/index_summary.cc

@@ -52,9 +52,8 @@ bool Log::roll_for_copy(base::WallMs now, bool leads, bool wants_space) {
   const base::Offset done = std::max(start_, copied_.value_or(start_));
   // Another replica has rolled inside this segment, whose first part could otherwise not be freed.
   const bool is_partly_copied = done > segment.base();
-  // Old timestamps alone must not close a segment that is being filled.
-  const base::WallMs newest =
-      std::max({segment.largest->timestamp, segment.written, segment.created});
+  // Old timestamps must not close a segment that is being filled, nor future ones keep it open.
+  const base::WallMs newest = std::max(segment.written, segment.created);
   const bool has_expired =
       config_.local_retention_ms >= 0 && now - newest > config_.local_retention_ms;
   const bool has_waited =

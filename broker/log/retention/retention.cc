@@ -33,7 +33,8 @@ base::Offset local_retention_start(Log& log, base::WallMs now) {
   const auto start = first_retained_offset(
       log, {.limits = {.ms = config.local_retention_ms, .bytes = config.local_retention_bytes},
             .now = now,
-            .upper_bound = *copied});
+            .upper_bound = *copied,
+            .ages_once_closed = true});
   if (start) return std::max(*start, log.local_start_offset());
   log.services().diag.error("log",
                             "local retention is skipped, because the time index cannot be read",
@@ -54,7 +55,8 @@ io::IoResult<base::Offset> first_retained_offset(Log& log, const RetentionCheck&
     if (!can_expire(segment, check)) break;
     const auto largest = log.largest_timestamp(index);
     if (!largest) return std::unexpected(largest.error());
-    segment.largest_timestamp = *largest;
+    const bool is_capped = check.ages_once_closed && index + 1 < log.segment_count();
+    segment.largest_timestamp = is_capped ? std::min(*largest, log.closed_at(index)) : *largest;
     if (!has_expired(segment, check)) break;
   }
   return first_retained_offset(segments, log.start_offset(), check);

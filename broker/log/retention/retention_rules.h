@@ -23,6 +23,8 @@ struct RetentionCheck {
   base::WallMs now = 0;
   // No segment that ends above this offset is deleted.
   base::Offset upper_bound{0};
+  // A segment is at least as old as its closing, even if it has timestamps of the future.
+  bool ages_once_closed = false;
 };
 
 struct RetentionSegment {

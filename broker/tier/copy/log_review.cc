@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "broker/log/retention/remote_time.h"
 #include "broker/log/retention/retention.h"
 #include "broker/tier/core/manifest_edits.h"
 
@@ -52,6 +53,19 @@ base::Offset lag_due_end(Log& log, const config::TopicConfig& config, base::Wall
   return due_end;
 }
 
+// Segments also expire while they cannot be copied. Moving the start also deletes the records below
+// the local start offset, so those must have expired too, or be beyond retention.bytes.
+base::Offset start_without_manifest(Log& log, const config::TopicConfig& config, base::WallMs now,
+                                    base::Offset visible) {
+  if (log.local_start_offset() == log.start_offset() ||
+      (config.retention_ms >= 0 &&
+       remote_time(log, config.timestamp_after_max_ms) < now - config.retention_ms)) {
+    return std::max(log.local_start_offset(), retention_start(log, now, visible));
+  }
+  const RetentionCheck by_size{.limits = {.bytes = config.retention_bytes}, .upper_bound = visible};
+  return first_retained_offset(log, by_size).value_or(log.start_offset());
+}
+
 }  // namespace
 
 bool copies_at_once(const config::TopicConfig& config) {
@@ -71,11 +85,9 @@ LogReview review_log(Partition& partition, const Manifest* manifest, base::WallM
     deletes = log.config().deletes && !partition.is_mirror();
     if (!deletes) return;
     review.start = log.start_offset();
-    // Segments also expire while they cannot be copied, unless older remote ones must stay.
-    if (log.local_start_offset() <= review.start &&
-        (manifest == nullptr || manifest->end <= review.start)) {
-      review.start = retention_start(log, now, visible);
-    } else if (manifest != nullptr && retention.bytes >= 0) {
+    if (manifest == nullptr || manifest->end <= review.start) {
+      review.start = start_without_manifest(log, *config, now, visible);
+    } else if (retention.bytes >= 0) {
       retention.uncopied_bytes = local_bytes_from(log, manifest->end);
     }
   });
