@@ -12,4 +12,5 @@ moldau_test(broker_hosting_test SOURCES directory_watch_test.cc partition_table_
 # Tiered logs with seeded defects, for their own tests.
 moldau_mutants(tiered_log_mutants
   SOURCES tiered_log_mutants.cc tiered_space_test.cc ../log/log_tiers_test.cc ../partition/tiers_test.cc
+    ../partition/manifest_wait_test.cc
   MUTABLE broker_hosting broker_partition broker_replica broker_log DEPS sim_world sim_disk GTest::gtest)

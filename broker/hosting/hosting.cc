@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "broker/hosting/hosting_round.h"
+#include "broker/membership/loss_reports.h"
 #include "broker/membership/registrar.h"
 #include "common/base/level.h"
 #include "common/base/mutant.h"
@@ -36,7 +37,9 @@ Hosting::Hosting(Node& node, io::Disk& disk, LogDirectories& directories, io::Ex
       inventory_(disk, directories),
       strays_(disk, directories, node.diag, node.config.stray_retention_ms),
       shared_(std::make_shared<Shared>()),
-      tiered_space_(disk, node.diag, std::chrono::milliseconds(node.config.tier->task_interval_ms)),
+      tiered_space_(
+          disk, node.diag, std::chrono::milliseconds(node.config.tier->task_interval_ms),
+          [&node](meta::Loss loss) { return node.loss_reports->record(std::move(loss)); }),
       moves_({.node = node,
               .disk = disk,
               .directories = directories,

@@ -22,6 +22,8 @@ constexpr base::Duration kDebtPaidEvery = std::chrono::minutes(1);
 
 // Retention on a full disk does not wait for log.retention.check.interval.ms.
 constexpr base::Duration kRetentionWhenFull = std::chrono::seconds(1);
+// The controller has usually recorded the loss of a planned drop by then.
+constexpr base::Duration kDropRetry = std::chrono::milliseconds(200);
 
 bool is_short_of_space(const LogDirectories& directories) {
   return std::ranges::any_of(directories.all(), &LogDirectory::is_short_of_space);
@@ -98,6 +100,7 @@ void Hosting::start_chores() {
     directory->health().on_full([this] { home_.post([this] { arm(retention_timer_, {}); }); });
   }
   const auto plan_retention = [this] {
+    if (tiered_space_.take_wish_to_retry()) return arm(retention_timer_, kDropRetry);
     const bool full = !directories_.full_ids().empty();
     arm(retention_timer_,
         full ? std::min(kRetentionWhenFull, chores_.retention_every) : chores_.retention_every);

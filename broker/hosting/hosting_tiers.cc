@@ -58,22 +58,20 @@ void Hosting::raise_leader_epoch(const base::Uuid& topic_id, std::int32_t partit
   node_.registrar->tell_soon();
 }
 
-// Total retention of a tiered log is up to its leader's copier, so its start moves only if records
-// are dropped. Returns whether the directory has such a log.
+// Total retention of a tiered log is up to its leader's copier, so its start stays.
+// Returns whether the directory has such a log.
 bool Hosting::free_tiered(LogDirectory& directory, std::vector<Advance>& advances) {
-  std::vector<Advance*> tiered;
   std::vector<TieredSpace::Replica> replicas;
   const auto image = node_.image();
   for (Advance& advance : advances) {
     if (advance.to || advance.partition->directory() != &directory) continue;
     if (!advance.partition->config()->remote_storage_enable) continue;
-    tiered.push_back(&advance);
+    advance.to = base::Offset(0);
     replicas.push_back({.partition = advance.partition.get(),
                         .full_followers = needed_full_followers(*advance.partition, *image)});
   }
   if (replicas.empty()) return false;
   tiered_space_.free(directory, replicas, node_.clock.wall_ms());
-  for (std::size_t i = 0; i < replicas.size(); ++i) tiered[i]->to = replicas[i].drop_below;
   return true;
 }
 

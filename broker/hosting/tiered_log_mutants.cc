@@ -7,7 +7,7 @@ constexpr const char* kTieredLogMutants[] = {
     "tier-frees-uncopied-segments",       "tier-forgets-the-local-start",
     "tier-starts-without-producers",      "tier-exports-damaged-batches",
     "tier-copies-unstable-records",       "tier-leads-without-manifest",
-    "tier-drops-although-it-must-refuse",
+    "tier-drops-although-it-must-refuse", "tier-wait-ends-behind-the-bucket",
 };
 
 }  // namespace

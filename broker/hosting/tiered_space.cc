@@ -11,6 +11,7 @@
 
 #include "broker/log/directories/log_directory.h"
 #include "broker/log/full_disk.h"
+#include "broker/log/retention/remote_time.h"
 #include "broker/log/retention/retention.h"
 #include "broker/log/segments/local_start.h"
 #include "broker/partition/partition.h"
@@ -22,10 +23,15 @@ namespace {
 
 // A full broker looks for space at least every 10 seconds, and then has to tell the controller.
 constexpr std::int64_t kDropSettlesMs = 15'000;
-// Hosting looks at a stall every 5 seconds, so writes probably went on during a longer pause.
-constexpr std::int64_t kStallStepMaxMs = 10'000;
-// A follower that is full again within this time does not have to wait for the copier again.
-constexpr std::int64_t kStallMemoryMs = 300'000;
+// Drops for a follower that is full again within this time go on growing.
+constexpr std::int64_t kDropMemoryMs = 300'000;
+// Less than this share of the leader's disk is not worth any record, unless it ends the shortage.
+constexpr std::uint64_t kNegligibleShare = 100;
+// A full disk may lack only a part of what it must have free, but hardly less than this share.
+constexpr std::uint64_t kLeastShare = 16;
+constexpr const char* kDropMessage =
+    "A disk was full while the bucket was down, so these records were dropped, as "
+    "moldau.remote.when.full=drop-oldest allows. Consumers skip those that had not been copied.";
 
 struct SpareSegment {
   base::WallMs newest = 0;  // It never falls within a log, so that a log's segments go in order.
@@ -73,40 +79,32 @@ void seal_with_reserve(LogDirectory& directory, Partition& partition, io::Disk& 
   if (!sealed && !is_full_disk(sealed.error())) directory.health().fail(sealed.error());
 }
 
-// Moving the log start offset also deletes the records that are only in the bucket. That is no
-// price to pay for segments that are kept on purpose, or that may turn out to be copied.
-const char* why_not_to_drop(const config::TopicConfig& config, const Partition::Bounds& bounds) {
-  if (config.remote_copy_disable) return "remote.log.copy.disable is true";
-  if (!bounds.copied && bounds.local_start > bounds.start) {
-    return "the leader does not know what is copied until the bucket answers";
-  }
-  return nullptr;
+base::Offset first_uncopied(const TierState& state) {
+  return std::max(state.local_start, state.copied.value_or(state.start));
 }
 
 struct FullFollowers {
-  base::Offset end{0};       // None of them has records from here on.
-  bool is_deleting = false;  // One has not yet confirmed the leader's log start offset.
+  base::Offset end{0};                      // None of them has records from here on.
+  std::optional<base::Instant> fetched_at;  // This is the latest fetch of any of them.
 };
 
-FullFollowers look_at_full_followers(const TieredSpace::Replica& replica, base::Offset start) {
+FullFollowers look_at_full_followers(const TieredSpace::Replica& replica) {
   FullFollowers result;
   for (const auto& [id, progress] : replica.partition->isr.followers()) {
-    if (std::ranges::find(replica.full_followers, id) == replica.full_followers.end()) continue;
-    if (!progress.offset || *progress.offset <= start) continue;
+    if (std::ranges::count(replica.full_followers, id) == 0 || !progress.offset) continue;
     result.end = std::max(result.end, *progress.offset);
-    result.is_deleting = result.is_deleting || progress.log_start < start;
+    result.fetched_at = std::max(result.fetched_at, progress.fetched_at);
   }
   return result;
 }
 
-// The leader does not know how much a follower needs. It begins with the least that a full disk
-// must have free to accept records again. Then it doubles what it has dropped, by at most the
-// twentieth of the disk that it would free for itself.
-std::uint64_t next_drop_bytes(LogDirectory& directory, std::uint64_t dropped, io::Disk& disk) {
-  const std::uint64_t least =
-      std::clamp<std::uint64_t>(directory.sync_scope().file_system().headroom_bytes, 1, 1 << 20);
-  const auto space = disk.space(directory.path());
-  return std::max(least, std::min(dropped, space ? space->total_bytes / 20 : 0));
+// Returns what a full disk must have free to accept records again.
+std::uint64_t least_useful_bytes(LogDirectory& directory) {
+  return std::clamp<std::uint64_t>(directory.sync_scope().file_system().headroom_bytes, 1, 1 << 20);
+}
+
+std::uint64_t capacity_of(const LogDirectory& directory, io::Disk& disk) {
+  return disk.space(directory.path()).value_or(io::Space{}).total_bytes;
 }
 
 // Returns the write that frees the fewest segments below `until`.
@@ -160,11 +158,20 @@ io::IoResult<void> free_without_reserve(Partition& partition, base::Offset until
 
 }  // namespace
 
-TieredSpace::TieredSpace(io::Disk& disk, base::Diag& diag, base::Duration copy_interval)
+// A disk needs space, which the records of these replicas below these offsets would give it.
+struct TieredSpace::Need {
+  std::uint64_t bytes = 0;
+  std::uint64_t bytes_min = 0;  // A smaller gain is negligible.
+  std::vector<std::pair<Replica*, base::Offset>> ends;
+};
+
+TieredSpace::TieredSpace(io::Disk& disk, base::Diag& diag, base::Duration copy_interval,
+                         std::function<bool(meta::Loss)> record_loss)
     : disk_(disk),
       diag_(diag),
       patience_ms_(2 *
-                   std::chrono::duration_cast<std::chrono::milliseconds>(copy_interval).count()) {}
+                   std::chrono::duration_cast<std::chrono::milliseconds>(copy_interval).count()),
+      record_loss_(std::move(record_loss)) {}
 
 void TieredSpace::free(LogDirectory& directory, std::span<Replica> replicas, base::WallMs now) {
   if (directory.bytes_wanted() > 0) directory.measure_space();
@@ -173,19 +180,25 @@ void TieredSpace::free(LogDirectory& directory, std::span<Replica> replicas, bas
   for (Replica& replica : replicas) freed += plan_retention(replica, now);
   if (freed < wanted) freed += plan_early(replicas, wanted - freed);
   for (const Replica& replica : replicas) move_local_start(directory, replica);
-  if (wanted == 0) {
-    shortages_.erase(directory.id());
-    return plan_drops_for_followers(directory, replicas, now);
-  }
-  Shortage& shortage = shortages_.try_emplace(directory.id(), Shortage{.since = now}).first->second;
+
+  Shortage& shortage = shortages_[directory.id()];
+  shortage.since = wanted > 0 ? std::optional(shortage.since.value_or(now)) : std::nullopt;
   // Half of what is wanted is enough to leave the nearly full state, and no more is dropped.
   const std::uint64_t needed = (wanted + 1) / 2;
-  if (freed < needed && directory.is_short_of_space() && now - shortage.since >= patience_ms_) {
-    plan_drops(replicas, needed - freed, now, shortage);
+  if (shortage.pending.empty() && freed < needed && directory.is_short_of_space() &&
+      now - shortage.since.value_or(now) >= patience_ms_) {
+    const std::uint64_t share = std::min(needed, capacity_of(directory, disk_) / kNegligibleShare);
+    Need need{.bytes = needed - freed,
+              .bytes_min = std::max(share, least_useful_bytes(directory) / kLeastShare)};
+    for (Replica& replica : replicas) need.ends.emplace_back(&replica, base::Offset(INT64_MAX));
+    plan_drops(need, shortage, now);
   }
   // What a leader drops for itself also frees its followers.
-  const auto drops = [](const Replica& it) { return it.drop_below > base::Offset(0); };
-  if (std::ranges::none_of(replicas, drops)) plan_drops_for_followers(directory, replicas, now);
+  if (shortage.pending.empty()) {
+    const Need need = need_of_followers(directory, replicas, now);
+    shortage.follower_bytes += plan_drops(need, shortage, now);
+  }
+  drop_recorded(directory, replicas, now);
 }
 
 // Returns the size of the segments that are to go.
@@ -216,96 +229,105 @@ std::uint64_t TieredSpace::plan_early(std::span<Replica> replicas, std::uint64_t
   return size;
 }
 
-// A follower never drops by itself. If it led later, its start would delete records that the bucket
-// has received since.
-void TieredSpace::plan_drops(std::span<Replica> replicas, std::uint64_t wanted, base::WallMs now,
-                             Shortage& shortage) {
-  std::vector<SpareSegment> segments;
-  for (Replica& replica : replicas) {
-    const auto config = replica.partition->config();
-    const Partition::Bounds bounds = replica.partition->bounds();
-    const bool may_drop = config->remote_when_full == config::WhenFull::kDropOldest ||
-                          MUTANT("tier-drops-although-it-must-refuse");
-    if (!may_drop || !bounds.is_leader) continue;
-    if (const char* why = why_not_to_drop(*config, bounds)) {
-      const std::string name = replica.partition->name().to_string();
-      if (shortage.reported.insert(name).second) {
-        diag_.warn("log", "the disk is filling, but drop-oldest does not apply to this partition",
-                   {{"partition", name}, {"why", why}});
-      }
-      continue;
-    }
-    const base::Offset from = std::max(bounds.local_start, bounds.copied.value_or(bounds.start));
-    replica.partition->with_open_log([&](Log& log) {
-      add_spare_segments(log, replica, from, bounds.visible, now - patience_ms_, segments);
-    });
-  }
-  keep_oldest(segments, wanted);
-  for (const SpareSegment& segment : segments) segment.replica->drop_below = segment.end;
-  report_drops(replicas,
-               "the disk is filling with records that are not in the bucket, so the oldest "
-               "records are dropped, as moldau.remote.when.full=drop-oldest asks");
-}
-
-// Only segments that could have been uploaded count, and a stalled leader ignores the copy lag. So
-// nothing is dropped while the bucket works, whatever fills the follower.
-void TieredSpace::plan_drops_for_followers(LogDirectory& directory, std::span<Replica> replicas,
-                                           base::WallMs now) {
-  FollowerShortage& shortage = follower_shortages_[directory.id()];
-  std::erase_if(shortage.stalls,
-                [&](const auto& it) { return now - it.second.seen_at > kStallMemoryMs; });
-  if (shortage.stalls.empty()) shortage.dropped_bytes = 0;
-  std::vector<SpareSegment> segments;
-  std::vector<Stall*> stalled;
+// The leader does not know how much a follower needs. It begins with the least that is useful. Then
+// it doubles what it has dropped, by at most the twentieth of the disk that it would free for
+// itself.
+TieredSpace::Need TieredSpace::need_of_followers(LogDirectory& directory,
+                                                 std::span<Replica> replicas, base::WallMs now) {
+  Shortage& shortage = shortages_[directory.id()];
+  std::erase_if(shortage.for_followers,
+                [&](const auto& it) { return now - it.second.settles_at > kDropMemoryMs; });
+  if (shortage.for_followers.empty()) shortage.follower_bytes = 0;
+  const std::uint64_t least = least_useful_bytes(directory);
+  Need need{.bytes_min = least / kLeastShare};
+  bool is_settling = false;
   for (Replica& replica : replicas) {
     Partition& partition = *replica.partition;
     if (replica.full_followers.empty() || partition.isr.can_commit()) continue;
-    const auto config = partition.config();
-    const Partition::Bounds bounds = partition.bounds();
-    if (config->remote_when_full != config::WhenFull::kDropOldest || !bounds.is_leader) continue;
-    if (why_not_to_drop(*config, bounds) != nullptr) continue;
-    const base::Offset from = std::max(bounds.local_start, bounds.copied.value_or(bounds.start));
-    const base::Offset copyable_end = partition.tiers.state().copyable_end;
-    const Stall fresh{.copied = bounds.copied, .visible = bounds.visible, .seen_at = now};
-    Stall& stall =
-        shortage.stalls.try_emplace({partition.topic_id(), partition.index()}, fresh).first->second;
-    if (stall.copied != bounds.copied) stall = fresh;
-    const std::int64_t passed = now - std::exchange(stall.seen_at, now);
-    if (copyable_end > from)
-      stall.overdue_ms += std::clamp<std::int64_t>(passed, 0, kStallStepMaxMs);
-    // Records were committed, so the last drop has helped and the follower is full again.
-    if (std::exchange(stall.visible, bounds.visible) != bounds.visible) stall.settles_at = 0;
-    if (stall.overdue_ms < patience_ms_) continue;
-    const FullFollowers followers = look_at_full_followers(replica, bounds.start);
-    if (followers.is_deleting) stall.settles_at = now + kDropSettlesMs;
-    stalled.push_back(&stall);
-    partition.with_open_log([&](Log& log) {
-      add_spare_segments(log, replica, from, std::min(copyable_end, followers.end),
+    const FullFollowers followers = look_at_full_followers(replica);
+    if (!followers.fetched_at) continue;
+    need.ends.emplace_back(&replica, followers.end);
+    const auto last = shortage.for_followers.find({partition.topic_id(), partition.index()});
+    // If records were committed, the last drop has helped and the follower is full again.
+    if (last == shortage.for_followers.end() || last->second.visible != partition.bounds().visible)
+      continue;
+    if (last->second.fetched_at == followers.fetched_at)
+      last->second.settles_at = now + kDropSettlesMs;
+    is_settling = is_settling || now < last->second.settles_at;
+  }
+  if (is_settling || need.ends.empty()) return {};
+  need.bytes =
+      std::max(least, std::min(shortage.follower_bytes, capacity_of(directory, disk_) / 20));
+  return need;
+}
+
+bool TieredSpace::may_drop(Partition& partition, base::WallMs now) const {
+  const auto config = partition.config();
+  const bool is_allowed = config->remote_when_full == config::WhenFull::kDropOldest ||
+                          MUTANT("tier-drops-although-it-must-refuse");
+  if (!is_allowed || config->remote_copy_disable || !partition.bounds().is_leader) return false;
+  const auto since = partition.tiers.state().bucket_failing_since;
+  return (since && now - *since >= patience_ms_) || MUTANT("tier-drops-while-the-bucket-works");
+}
+
+// Every drop is decided here, whoever needs the space. Only segments that a working bucket would
+// have by now count, so no record of an open transaction does. Returns the size of the drops.
+std::uint64_t TieredSpace::plan_drops(const Need& need, Shortage& shortage, base::WallMs now) {
+  std::vector<SpareSegment> segments;
+  std::map<Replica*, TierState> states;
+  for (const auto& [replica, end] : need.ends) {
+    if (!may_drop(*replica->partition, now)) continue;
+    const TierState& state = states[replica] = replica->partition->tiers.state();
+    replica->partition->with_open_log([&](Log& log) {
+      add_spare_segments(log, *replica, first_uncopied(state), std::min(end, state.copyable_end),
                          now - patience_ms_, segments);
     });
   }
-  const auto settles = [&](const Stall* it) { return now < it->settles_at; };
-  if (segments.empty() || std::ranges::any_of(stalled, settles)) return;
-  shortage.dropped_bytes +=
-      keep_oldest(segments, next_drop_bytes(directory, shortage.dropped_bytes, disk_));
-  for (const SpareSegment& segment : segments) segment.replica->drop_below = segment.end;
-  for (Stall* stall : stalled) stall->settles_at = now + kDropSettlesMs;
-  report_drops(replicas,
-               "a follower's disk is full and the uploads are overdue, so the oldest records are "
-               "dropped, as moldau.remote.when.full=drop-oldest asks");
+  if (keep_oldest(segments, UINT64_MAX) < need.bytes_min) return 0;
+  const std::uint64_t size = keep_oldest(segments, need.bytes);
+  for (const SpareSegment& segment : segments) {
+    const Partition& partition = *segment.replica->partition;
+    const TierState& state = states[segment.replica];
+    shortage.pending[{partition.topic_id(), partition.index()}] = {
+        .leader_epoch = state.leader_epoch,
+        .loss = {.kind = meta::LossKind::kDropped,
+                 .topic = partition.topic(),
+                 .topic_id = partition.topic_id(),
+                 .partition = partition.index(),
+                 .start = first_uncopied(state),
+                 .end = segment.end,
+                 .message = kDropMessage}};
+  }
+  return size;
 }
 
-void TieredSpace::report_drops(std::span<const Replica> replicas, const char* message) {
-  for (const Replica& replica : replicas) {
-    if (replica.drop_below == base::Offset(0)) continue;
-    const base::Offset start = replica.partition->bounds().start;
-    if (replica.drop_below <= start) continue;
-    stats_.dropped_records.add(static_cast<std::uint64_t>(replica.drop_below - start));
-    diag_.error("log", message,
-                {{"partition", replica.partition->name().to_string()},
-                 {"first_offset", std::to_string(start.value())},
-                 {"last_offset", std::to_string(replica.drop_below.value() - 1)}});
+// A drop is abandoned if the bucket returns first. Its loss then names records that still exist.
+void TieredSpace::drop_recorded(LogDirectory& directory, std::span<Replica> replicas,
+                                base::WallMs now) {
+  Shortage& shortage = shortages_[directory.id()];
+  auto planned = std::exchange(shortage.pending, {});
+  for (Replica& replica : replicas) {
+    Partition& partition = *replica.partition;
+    const auto found = planned.find({partition.topic_id(), partition.index()});
+    if (found == planned.end() || !may_drop(partition, now)) continue;
+    const auto& [epoch, loss] = found->second;
+    const TierState state = partition.tiers.state();
+    if (first_uncopied(state) != loss.start || state.copyable_end < loss.end) continue;
+    if (!MUTANT("tier-drops-without-a-loss") && !record_loss_(loss)) {
+      shortage.pending.insert(*found);
+      continue;
+    }
+    if (!partition.tiers.set_copied(epoch, loss.end)) continue;
+    stats_.dropped_records.add(static_cast<std::uint64_t>(loss.end - loss.start));
+    replica.free_below = loss.end;
+    move_local_start(directory, replica);
+    if (replica.full_followers.empty()) continue;
+    shortage.for_followers[found->first] = {
+        .visible = partition.bounds().visible,
+        .fetched_at = look_at_full_followers(replica).fetched_at,
+        .settles_at = now + kDropSettlesMs};
   }
+  if (!shortage.pending.empty()) has_pending_drops_ = true;
 }
 
 void TieredSpace::move_local_start(LogDirectory& directory, const Replica& replica) {
@@ -313,8 +335,12 @@ void TieredSpace::move_local_start(LogDirectory& directory, const Replica& repli
     seal_with_reserve(directory, *replica.partition, disk_);
   }
   std::shared_ptr<LocalStartWrite> write;
-  replica.partition->with_open_log(
-      [&](Log& log) { write = log.prepare_local_start(replica.free_below); });
+  const std::int64_t ahead_ms_max = replica.partition->config()->timestamp_after_max_ms;
+  replica.partition->with_open_log([&](Log& log) {
+    write = log.prepare_local_start(replica.free_below);
+    if (write != nullptr && !directory.health().full())
+      note_remote_time(log, replica.free_below, ahead_ms_max);
+  });
   if (write == nullptr) return;
   auto wrote = directory.health().with_reserve([&] { return write->run(disk_); });
   const bool uses_reserve = directory.sync_scope().file_system().headroom_bytes > 0;

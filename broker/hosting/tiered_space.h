@@ -1,17 +1,20 @@
 // Frees the local disk space of tiered logs. Local retention removes copied segments. While less
 // than a tenth of a disk is free, further copied segments go, the oldest first. If that is not
-// enough, leaders of topics with moldau.remote.when.full=drop-oldest give up their oldest records.
-// They also do so while writes are refused because the disks of their followers are full.
+// enough and the bucket is down, leaders of topics with moldau.remote.when.full=drop-oldest give up
+// their oldest local records. They also do so while the full disks of followers stop all writes.
+//
+// A drop is first recorded as a loss. It then raises the copied offset, so that every replica frees
+// the segments. The log start offset stays, and so do the records in the bucket.
 //
 // Hosting owns it, and calls it on one worker thread at a time.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
-#include <set>
 #include <span>
-#include <string>
 #include <utility>
 #include <vector>
 
@@ -21,6 +24,7 @@
 #include "common/base/time.h"
 #include "common/base/uuid.h"
 #include "common/io/disk.h"
+#include "common/meta/loss.h"
 
 namespace broker {
 
@@ -30,12 +34,13 @@ class Partition;
 class TieredSpace {
  public:
   // Copiers look for work every `copy_interval`. Nothing is dropped before they had two turns.
-  TieredSpace(io::Disk& disk, base::Diag& diag, base::Duration copy_interval);
+  // `record_loss` works like LossReports::record().
+  TieredSpace(io::Disk& disk, base::Diag& diag, base::Duration copy_interval,
+              std::function<bool(meta::Loss)> record_loss);
 
   struct Replica {
     Partition* partition = nullptr;
     base::Offset free_below{0};
-    base::Offset drop_below{0};  // The caller must move the log start offset here.
     // These followers have a full disk, and min.insync.replicas cannot be met without them.
     std::vector<base::BrokerId> full_followers{};
   };
@@ -49,40 +54,43 @@ class TieredSpace {
     base::Counter dropped_records;
   };
   const Stats& stats() const { return stats_; }
+  // Returns true once after a drop had to wait for its loss, so that free() should run again soon.
+  bool take_wish_to_retry() { return has_pending_drops_.exchange(false); }
 
  private:
-  struct Shortage {
-    base::WallMs since = 0;
-    std::set<std::string> reported;  // These partitions could not drop records.
+  struct Drop {
+    base::LeaderEpoch leader_epoch;
+    meta::Loss loss;
   };
-
-  // A leader refuses writes because of full followers, and its copied offset does not move.
-  struct Stall {
-    std::optional<base::Offset> copied;
+  // What was last dropped for a partition's full followers.
+  struct FollowerDrop {
     base::Offset visible{0};
-    base::WallMs seen_at = 0;
-    std::int64_t overdue_ms = 0;  // It was stalled for this long with a segment to copy.
-    base::WallMs settles_at = 0;  // Until then, the last drop may still turn out to be enough.
+    std::optional<base::Instant> fetched_at;  // None of them had fetched later than this.
+    base::WallMs settles_at = 0;              // Until then, it may still turn out to be enough.
   };
-  struct FollowerShortage {
-    std::map<std::pair<base::Uuid, std::int32_t>, Stall> stalls;  // by topic and partition
-    std::uint64_t dropped_bytes = 0;
+  using Key = std::pair<base::Uuid, std::int32_t>;  // These are the topic's ID and the partition.
+  struct Shortage {
+    std::optional<base::WallMs> since;  // It is set while the directory wants space.
+    std::map<Key, Drop> pending;
+    std::map<Key, FollowerDrop> for_followers;
+    std::uint64_t follower_bytes = 0;  // This much was dropped for followers lately.
   };
+  struct Need;
 
   std::uint64_t plan_retention(Replica& replica, base::WallMs now);
   std::uint64_t plan_early(std::span<Replica> replicas, std::uint64_t wanted);
-  void plan_drops(std::span<Replica> replicas, std::uint64_t wanted, base::WallMs now,
-                  Shortage& shortage);
-  void plan_drops_for_followers(LogDirectory& directory, std::span<Replica> replicas,
-                                base::WallMs now);
-  void report_drops(std::span<const Replica> replicas, const char* message);
+  Need need_of_followers(LogDirectory& directory, std::span<Replica> replicas, base::WallMs now);
+  bool may_drop(Partition& partition, base::WallMs now) const;
+  std::uint64_t plan_drops(const Need& need, Shortage& shortage, base::WallMs now);
+  void drop_recorded(LogDirectory& directory, std::span<Replica> replicas, base::WallMs now);
   void move_local_start(LogDirectory& directory, const Replica& replica);
 
   io::Disk& disk_;
   base::Diag& diag_;
   const std::int64_t patience_ms_;
-  std::map<base::Uuid, Shortage> shortages_;                   // by directory, while it wants space
-  std::map<base::Uuid, FollowerShortage> follower_shortages_;  // by the leaders' directory
+  const std::function<bool(meta::Loss)> record_loss_;
+  std::map<base::Uuid, Shortage> shortages_;  // by directory
+  std::atomic<bool> has_pending_drops_{false};
   Stats stats_;
 };
 

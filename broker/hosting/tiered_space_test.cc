@@ -14,40 +14,109 @@ using namespace std::chrono_literals;
 using base::Offset;
 using config::WhenFull;
 
-// Goal: only copied segments go, unless the topic chose drop-oldest and its leader has waited.
-// Method: a table of policies and roles. Offsets below 4 of 9 are copied, and the disk stays full.
-TEST(TieredSpace, FreesCopiedSegmentsBeforeItDropsOthers) {
-  struct Case {
-    WhenFull policy;
-    int broker;
-    std::int64_t dropped_below;
-  };
-  for (const Case& each : {Case{WhenFull::kRefuse, 1, 0}, Case{WhenFull::kDropOldest, 2, 0},
-                           Case{WhenFull::kDropOldest, 1, 6}}) {
-    test::TieredReplicas replicas;
-    replicas.config->remote_when_full = each.policy;
-    replicas.commit(9);
-    replicas.set_copied(4);
-    test::Replica& replica = replicas.at(each.broker);
-    TieredSpace space(replica.disk, replica.diag, 30s);
-    const base::WallMs start = replica.clock.wall_ms();
-    // Returns the local start offset and the offset below which records are to be dropped.
-    const auto round = [&](base::WallMs after_ms) {
-      TieredSpace::Replica one{.partition = replica.partition.get()};
-      space.free(*replica.directory, {&one, 1}, start + after_ms);
-      replica.partition->with_log([](Log& log) { (void)log.take_removals(); });
-      return std::pair(replica.partition->bounds().local_start.value(), one.drop_below.value());
-    };
-    using Result = std::pair<std::int64_t, std::int64_t>;
-    EXPECT_EQ(round(0), Result(0, 0));
-    replica.directory->health().note_full();
-    EXPECT_EQ(round(0), Result(2, 0));
-    EXPECT_EQ(round(1), Result(4, 0));
-    EXPECT_EQ(round(59'999), Result(4, 0));
-    EXPECT_EQ(round(60'000), Result(4, each.dropped_below));
-    EXPECT_EQ(space.stats().dropped_records.value(), each.dropped_below);
-    EXPECT_GT(space.stats().freed_early_bytes.value(), 0u);
+bool record_at_once(const meta::Loss& /*loss*/) { return true; }
+
+void report_bucket(test::Replica& replica, bool is_failing) {
+  replica.partition->tiers.report(replica.partition->bounds().leader_epoch,
+                                  {.is_bucket_failing = is_failing, .has_problem = true});
+}
+
+// Broker 1 leads a topic with drop-oldest during an outage. Offsets below 4 of 9 are copied.
+class FullDisk : public test::TieredReplicas {
+ public:
+  explicit FullDisk(int id = 1, std::uint64_t headroom_bytes = 0) : replica(at(id)) {
+    config->remote_when_full = WhenFull::kDropOldest;
+    replica.disk.traits.headroom_bytes = headroom_bytes;
+    restart();
+    commit(9);
+    set_copied(4);
   }
+  void restart() {
+    replica.crash();
+    replica.boot(++broker_epoch_);
+    elect(1);
+    announce();
+    replicate();
+    report_bucket(replica, true);
+  }
+  // Returns the local start offset after some rounds, which are this long after the present.
+  std::int64_t free(base::WallMs after_ms, int rounds = 1) {
+    for (; rounds > 0; --rounds) {
+      replica.directory->health().note_full();
+      TieredSpace::Replica one{.partition = replica.partition.get()};
+      space.free(*replica.directory, {&one, 1}, replica.clock.wall_ms() + after_ms);
+      replica.partition->with_log(
+          [&](Log& log) { (void)log.take_removals().rename_all(replica.disk); });
+    }
+    EXPECT_EQ(replica.partition->bounds().start, Offset(0));
+    return replica.partition->bounds().local_start.value();
+  }
+
+  test::Replica& replica;
+  bool records = true;
+  std::vector<meta::Loss> losses;
+  TieredSpace space{replica.disk, replica.diag, 30s, [this](const meta::Loss& loss) {
+                      losses.push_back(loss);
+                      return records;
+                    }};
+
+ private:
+  std::int64_t broker_epoch_ = 10;
+};
+
+// Goal: copied segments go first, and others only after a wait and once their loss is recorded.
+TEST(TieredSpace, RecordsALossBeforeItDrops) {
+  FullDisk disk;
+  disk.records = false;
+  EXPECT_EQ(disk.free(0), 2);
+  EXPECT_EQ(disk.free(59'999, 3), 4);
+  EXPECT_TRUE(disk.losses.empty());
+  EXPECT_GT(disk.space.stats().freed_early_bytes.value(), 0u);
+  EXPECT_EQ(disk.free(60'000, 3), 4);
+  EXPECT_TRUE(disk.space.take_wish_to_retry());
+  disk.records = true;
+  EXPECT_EQ(disk.free(60'000), 6);
+  ASSERT_FALSE(disk.losses.empty());
+  EXPECT_EQ(disk.losses.back().subject(), "t-0, offsets 4 to 5");
+  EXPECT_EQ(disk.losses.front(), disk.losses.back());
+  EXPECT_EQ(disk.space.stats().dropped_records.value(), 2u);
+}
+
+// Goal: each condition alone prevents a drop. Method: a list of disks that stay full.
+TEST(TieredSpace, DropsOnlyAsALastResort) {
+  FullDisk follower(2);
+  FullDisk small_gain(1, 64 << 10);
+  FullDisk refusing;
+  refusing.config->remote_when_full = WhenFull::kRefuse;
+  FullDisk not_copying;
+  not_copying.config->remote_copy_disable = true;
+  FullDisk working_bucket;
+  report_bucket(working_bucket.replica, false);
+  for (FullDisk* disk : {&follower, &small_gain, &refusing, &not_copying, &working_bucket}) {
+    EXPECT_EQ(disk->free(0, 2), 4);
+    EXPECT_EQ(disk->free(600'000, 3), 4);
+    EXPECT_TRUE(disk->losses.empty());
+  }
+}
+
+// Goal: a planned drop does not happen if the bucket returns before its loss is recorded.
+TEST(TieredSpace, AbandonsADropWhenTheBucketReturns) {
+  FullDisk disk;
+  disk.records = false;
+  disk.free(0, 2);
+  disk.free(60'000);
+  ASSERT_EQ(disk.losses.size(), 1u);
+  disk.records = true;
+  report_bucket(disk.replica, false);
+  EXPECT_EQ(disk.free(60'000, 3), 4);
+}
+
+// Goal: writes also go on after a restart during the outage, when the copied offset is unknown.
+TEST(TieredSpace, DropsAfterARestart) {
+  FullDisk disk;
+  ASSERT_EQ(disk.free(0, 2), 4);
+  disk.restart();
+  EXPECT_EQ(disk.free(60'000), 6);
 }
 
 // Goal: a disk that is full to the last byte can free a segment that is closed only then. Method: a
@@ -69,7 +138,8 @@ TEST(TieredSpace, FreesTheActiveSegmentOfAFullDisk) {
   replicas.world.run_for(1s);
   ASSERT_TRUE(two.partition->with_log([](Log& log) { return log.has_unsealed_segment(); }));
   TieredSpace::Replica one{.partition = two.partition.get()};
-  TieredSpace(two.disk, two.diag, 30s).free(*two.directory, {&one, 1}, two.clock.wall_ms());
+  TieredSpace(two.disk, two.diag, 30s, record_at_once)
+      .free(*two.directory, {&one, 1}, two.clock.wall_ms());
   EXPECT_FALSE(two.partition->with_log([](Log& log) { return log.take_removals().empty(); }));
   EXPECT_EQ(two.partition->bounds().local_start, Offset(2));
 }
@@ -97,7 +167,8 @@ TEST(TieredSpace, FreesCopiedSegmentsWithoutAReserve) {
   ASSERT_EQ(two.disk.read_file("/data/.moldau-reserve").value_or(""), "");
   two.directory->health().note_full();
   TieredSpace::Replica one{.partition = two.partition.get()};
-  TieredSpace(two.disk, two.diag, 30s).free(*two.directory, {&one, 1}, two.clock.wall_ms());
+  TieredSpace(two.disk, two.diag, 30s, record_at_once)
+      .free(*two.directory, {&one, 1}, two.clock.wall_ms());
   EXPECT_EQ(two.partition->bounds().local_start, Offset(2));
   EXPECT_FALSE(two.disk.exists("/data/t-0/00000000000000000000.log"));
   EXPECT_EQ(read_local_start(two.disk, "/data/t-0").value().local_start, Offset(2));
@@ -119,25 +190,26 @@ class StalledLeader : public test::TieredReplicas {
     apply_config();
     shrink_isr(2);
     shrink_isr(3);
+    report_bucket(at(1), true);
   }
-  // Hosting looks every 5 seconds. Returns the leader's log start offset afterwards.
+  // Hosting looks every 5 seconds. Returns the leader's local start offset afterwards.
   std::int64_t start_after(int seconds) {
     test::Replica& one = at(1);
     for (int i = 0; i < seconds; i += 5) {
       TieredSpace::Replica replica{.partition = one.partition.get(), .full_followers = full};
       space_.free(*one.directory, {&replica, 1}, one.clock.wall_ms() + (passed_ms_ += 5'000));
-      one.partition->with_log(
-          [&](Log& log) { ASSERT_TRUE(log.advance_start(replica.drop_below)); });
+      one.partition->with_log([](Log& log) { (void)log.take_removals(); });
+      world.run_for(1ms);
       for (int fetches = 0; follower_fetches && fetches < 2; ++fetches) fetch(at(2));
     }
-    return one.partition->bounds().start.value();
+    return one.partition->bounds().local_start.value();
   }
 
   std::vector<base::BrokerId> full{base::BrokerId(2)};
   bool follower_fetches = true;
 
  private:
-  TieredSpace space_{at(1).disk, at(1).diag, 30s};
+  TieredSpace space_{at(1).disk, at(1).diag, 30s, record_at_once};
   base::WallMs passed_ms_ = 0;
 };
 
@@ -146,25 +218,22 @@ TEST(TieredSpace, DropsForAFullFollowerUntilItHasSpace) {
   StalledLeader leader;
   EXPECT_TRUE(leader.at(1).partition->tiers.state().is_short_of_space);
   leader.follower_fetches = false;
-  EXPECT_EQ(leader.start_after(60), 0);
+  EXPECT_EQ(leader.start_after(55), 0);
   EXPECT_EQ(leader.start_after(5), 2);
   EXPECT_EQ(leader.start_after(100), 2);
   leader.follower_fetches = true;
   EXPECT_EQ(leader.start_after(15), 2);
   EXPECT_EQ(leader.start_after(5), 4);
   EXPECT_EQ(leader.start_after(15), 8);
+  EXPECT_EQ(leader.at(2).partition->bounds().copied, Offset(8));
   leader.full.clear();
   EXPECT_EQ(leader.start_after(100), 8);
 }
 
-// Goal: a full follower causes no drop while uploads go on or are done, or if the topic refuses.
+// Goal: a full follower causes no drop while the bucket works, or if the topic refuses.
 TEST(TieredSpace, KeepsRecordsThatAFullFollowerIsNoReasonToDrop) {
   StalledLeader uploading;
-  for (std::int64_t copied = 2; copied <= 12; copied += 2) {
-    ASSERT_TRUE(uploading.at(1).partition->tiers.set_copied(uploading.role.set.leader_epoch,
-                                                            Offset(copied)));
-    EXPECT_EQ(uploading.start_after(50), 0);
-  }
+  report_bucket(uploading.at(1), false);
   EXPECT_EQ(uploading.start_after(200), 0);
 
   StalledLeader refusing;
@@ -208,41 +277,6 @@ TEST(TieredSpace, AMoveKeepsTheRemoteRecords) {
     EXPECT_EQ(two.content().rbegin()->second, "8");
     EXPECT_EQ(two.partition->with_log([](Log& log) { return log.epochs().epoch_at(Offset(0)); }),
               base::LeaderEpoch(0));
-  }
-}
-
-// Goal: drop-oldest deletes no archive because of segments that are not waiting for an upload.
-// Method: a table of leaders on a full disk, which have restarted or must not copy.
-TEST(TieredSpace, KeepsTheArchiveUnlessUploadsAreBehind) {
-  struct Case {
-    bool has_archive, restarts, is_copy_disabled, drops;
-  };
-  for (const Case& each : {Case{true, false, false, true}, Case{true, true, false, false},
-                           Case{true, false, true, false}, Case{false, true, false, true}}) {
-    test::TieredReplicas replicas;
-    test::Replica& one = replicas.at(1);
-    replicas.config->remote_when_full = WhenFull::kDropOldest;
-    replicas.config->remote_copy_disable = each.is_copy_disabled;
-    replicas.commit(9);
-    if (each.has_archive) {
-      replicas.set_copied(4);
-      replicas.free_copied(one);
-    }
-    if (each.restarts) {
-      one.crash();
-      one.boot(10);
-      replicas.elect(1);
-      replicas.announce();
-      replicas.replicate();
-    }
-    ASSERT_EQ(one.partition->bounds().visible, Offset(9));
-    TieredSpace space(one.disk, one.diag, 30s);
-    one.directory->health().note_full();
-    TieredSpace::Replica replica{.partition = one.partition.get()};
-    for (const base::WallMs after_ms : {0, 60'000}) {
-      space.free(*one.directory, {&replica, 1}, one.clock.wall_ms() + after_ms);
-    }
-    EXPECT_EQ(replica.drop_below > Offset(0), each.drops) << each.restarts << each.has_archive;
   }
 }
 

@@ -9,6 +9,7 @@
 #include "broker/hosting/hosting.h"
 #include "broker/hosting/partition_table.h"
 #include "broker/log/directories/log_directory.h"
+#include "broker/membership/loss_reports.h"
 #include "broker/partition/compaction.h"
 #include "broker/replication/gap_fill.h"
 #include "broker/replication/gap_producers.h"
@@ -199,6 +200,16 @@ io::Task<GapRepairer::Attempt> GapRepairer::give_up(std::shared_ptr<Partition> p
                                                     Lacking lacking) {
   const Partition::Bounds bounds = partition->bounds();
   base::Offset until = lacking.until;
+  const bool is_recorded = node_.loss_reports->record(
+      {.kind = meta::LossKind::kSkipped,
+       .topic = partition->topic(),
+       .topic_id = partition->topic_id(),
+       .partition = partition->index(),
+       .start = gap.from,
+       .end = until,
+       .message = "The file of a segment is missing and no replica has its records, so consumers "
+                  "skip them. Transactions that ended among them count as aborted."});
+  if (!is_recorded) co_return Attempt{};
   std::string aborted;
   if (gap.from == bounds.start && until <= bounds.visible) {
     co_await io::wait_for<void>(

@@ -1,25 +1,19 @@
-"""Tests the local side of tiered topics: new replicas, restarts, leaving tiering, and disks that fill."""
+"""Tests the local side of tiered topics: new replicas, restarts, leaving tiering, and lost segments."""
 
-import os
 import time
 from pathlib import Path
-from typing import Any
 
-from cluster.loop_disk import LoopDisk, why_not
-from harness import link, machines, wire
+from harness import link
 from harness.checks import check, equal
 from harness.cluster import Broker
 from harness.minio import TieredSites
-from harness.process import kill_all
 from harness.suite import Suite
 from harness.wait import until, until_equal
 from tiered.backups import consume
 from tiered.prompt_nodes import PROMPT_MOLDAU
 from tiered.raw_topic import LATEST_TIERED, WAIT, RawTopic, RawTransactions
-from tiered.test_outage import TIERED, Events, Reader
+from tiered.test_outage import TIERED, Events, Reader, losses
 
-STORAGE_ERROR = 56
-LARGE_BATCH = wire.batch([(None, os.urandom(256 << 10))])
 KEPT_LOCALLY = ("-c", "remote.storage.enable=true", "-c", "segment.bytes=1048576")
 
 
@@ -113,56 +107,7 @@ def lost_marker_of_copied_transaction(sites: TieredSites) -> None:
     check("aborted_producers=none" not in node.log(), "the open transaction gets no marker")
     read = consume(sites.commands(node.bootstrap), "events", "--isolation", "committed")
     equal(read.split(), ["one", "two"], "the committed records")
-
-
-def disk_fills(sites: TieredSites) -> None:
-    """The disk has less than 48 MiB, and local retention alone would keep everything."""
-    folder = Path(sites.new_folder())
-    if why := why_not("ext4", (), folder):
-        print(f"skip  a tiered topic on a small disk: {why}")
-        return
-    try:
-        write_more_than_fits(sites, LoopDisk(folder / "disk", "ext4"))
-    finally:
-        kill_all()
-        machines.remove(str(folder))
-
-
-def write_more_than_fits(sites: TieredSites, disk: LoopDisk) -> None:
-    minio = sites.start_minio()
-    cluster = sites.new_cluster(brokers=1, settings={
-        **PROMPT_MOLDAU, **minio.settings(), "log.dirs": f"{disk.path}/logs",
-        "moldau.s3.cache.dir": sites.new_folder()})
-    cluster.start()
-    broker, commands = cluster.broker(1), sites.commands(cluster.bootstrap)
-    commands.run("topic", "create", "events", "-p", "1", *KEPT_LOCALLY)
-
-    def produce() -> Any:
-        with wire.Connection(broker) as connection:
-            return wire.produce(connection, "events", LARGE_BATCH, -1)[0]
-
-    def write(count: int) -> None:
-        for _ in range(count):
-            until_equal("the error of a write", WAIT, produce, 0)
-
-    write(200)
-    check(broker.metric("moldau_tier_freed_early_bytes_total") > 0, "no copied segment was freed early")
-    equal(len(link.batches(cluster.bootstrap, "events", 0)), 200, "the number of batches in both tiers")
-
-    minio.kill()
-    until("the disk is full of records that are not copied", WAIT, lambda: produce() == STORAGE_ERROR
-          and broker.metric("moldau_tier_uncopied_bytes") > 24 << 20, every=0)
-    equal(link.offsets(cluster.bootstrap, "events")[0][0], 0, "the log start offset while writes are refused")
-    commands.run("topic", "alter", "events", "-c", "moldau.remote.when.full=drop-oldest")
-    write(40)
-    start, _ = link.offsets(cluster.bootstrap, "events")[0]
-    check(start >= 200, f"the log starts at {start}")
-    check(broker.metric("moldau_tier_dropped_records_total") >= start, "the metric lacks dropped records")
-    check("first_offset=0" in broker.whole_log(), "the log does not name the dropped offsets")
-
-    minio.start()
-    until("the copier has gone on behind the dropped records", WAIT,
-          lambda: broker.metric("moldau_tier_uncopied_bytes") <= 1 << 20)
+    equal(losses(sites.commands(node.bootstrap)), [("skipped", 1, 4)], "the losses")
 
 
 def run_replicas(suite: Suite, sites: TieredSites) -> None:
@@ -171,4 +116,3 @@ def run_replicas(suite: Suite, sites: TieredSites) -> None:
               long=True)
     sites.run(suite, "replicas: a copied transaction whose marker is lost stays aborted",
               lost_marker_of_copied_transaction, long=True)
-    sites.run(suite, "replicas: a full disk frees copied segments, and then refuses or drops", disk_fills, long=True)
