@@ -34,9 +34,10 @@ moldau_library(cli
     command/security/quota_setting.cc command/security/user.cc command/topics/partition.cc
     command/topics/partition_move.cc command/topics/topic.cc command/topics/topic_delete_records.cc
     command/topics/topic_describe.cc command/topics/topic_list.cc command/topics/topic_lookup.cc
+    command/topics/topic_restore.cc
     command/topics/topic_replication.cc command/cluster/cluster_verify.cc command/cluster/loss.cc ${bucket_sources}
   DEPS cli_text cli_client cli_dev cli_dev_node cli_dump cli_import cli_verify meta CLI11::CLI11 fmt::fmt
-    nlohmann_json::nlohmann_json client_share)
+    nlohmann_json::nlohmann_json client_share broker_tier_audit host_s3)
 
 moldau_program(moldau SOURCES main.cc DEPS cli host_allocator FIRST ${moldau_data_path})
 

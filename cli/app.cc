@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "cli/command/bucket/bucket.h"
 #include "cli/command/context.h"
 #include "cli/command/dev/container.h"
 #include "cli/command/help.h"
@@ -46,6 +47,7 @@ void add_commands(CLI::App& root, Context& context) {
   add_container_commands(root, context);
   add_profile_commands(root, context);
   add_log_commands(root, context);
+  add_bucket_commands(root, context);
   add_completion_command(root, context);
   add_version_command(root, context);
 }
